@@ -21,7 +21,7 @@ for (const file of benches) {
   });
 }
 
-test('benchmarks: there are some', () => {
+test('benchmarks: the benchmark files are found', () => {
   assert.ok(benches.length >= quick.length, benches.join());
 });
 

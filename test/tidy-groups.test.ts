@@ -49,7 +49,7 @@ function getLevel(path: string): number {
 
 const describe = ({ from, to }: (typeof imports)[number]) => `${from} imports ${to}`;
 
-test('groups: imports lead downwards', () => {
+test('groups: no group imports a higher layer', () => {
   assert.ok(imports.length > 3000, `${imports.length} imports`);
   assert.equal(imports.filter(({ from, to }) => getLevel(from) < getLevel(to)).map(describe), []);
 });

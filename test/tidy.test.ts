@@ -28,7 +28,7 @@ function ratchet(found: ReadonlyMap<string, string>, excepted: readonly string[]
   none([...fresh, ...stale.map((path) => `${path}: is fine now, delete its exception`)]);
 }
 
-test('tidy: the tree is read', () => {
+test('tidy: the scan finds source files, imports and exports', () => {
   assert.ok(sources.length > 50, `${sources.length} files`);
   assert.ok(sources.flatMap(listImports).length > 200, 'imports are found');
   assert.ok(sources.flatMap(exportedValues).length > 100, 'exports are found');
@@ -37,7 +37,7 @@ test('tidy: the tree is read', () => {
 /** The package's main module exports everything that users need, from its original place. */
 const mainModule = 'src/index.ts';
 
-test('tidy: files of src do not import each other in a circle, not even types', () => {
+test('tidy: src has no import cycles, including type imports', () => {
   const targets = new Map(
     sources.map((file) => [
       file.path,
@@ -63,7 +63,7 @@ const anywhere = ['index', 'nets', 'tables'].map((name) => `src/models/anywhere/
 /** The build takes these in by name: stand-ins for modules that need Node, and the parts of a page. */
 const takenIn = /^src\/apps\/tab\/(node\/|stubs\/|(hosts|page\/html|page\/worker)\.ts$)/;
 
-test('tidy: src/models/anywhere needs no Node, no kernel and no thread, wherever its imports lead', () => {
+test('tidy: src/models/anywhere has no transitive dependency on Node, kernels or threads', () => {
   const byPath = new Map(sources.map((file) => [file.path, file]));
   const reached = new Set(under('src/models/anywhere').map(({ path }) => path));
   const problems: string[] = [];
@@ -89,7 +89,7 @@ test('tidy: the host pool is imported through #node, so that browsers get their 
   none(wrong.map(({ path }) => `${path}: import #node/apps/api/shared-hosts`));
 });
 
-test('tidy: solvers that are there to compare schedules have one entry point', () => {
+test('tidy: the scheduled-cd solvers are imported only by their entry points', () => {
   const folder = 'src/models/linear/solvers/scheduled-cd/';
   const doors = ['src/models/linear/shared/independent.ts', 'src/models/programs.ts'];
   const entered = sources
@@ -98,7 +98,7 @@ test('tidy: solvers that are there to compare schedules have one entry point', (
   assert.equal([...new Set(entered.map(({ from }) => from))].sort(), doors);
 });
 
-test('tidy: nothing but tests imports tests, and examples import the library alone', () => {
+test('tidy: only tests import tests, and examples import only the library', () => {
   const wrong = under('src', 'actors', 'examples')
     .flatMap(listImports)
     // The model of examples/worker.js is trained by its reader.
@@ -129,7 +129,7 @@ const packages: Readonly<Record<string, readonly string[]>> = {
   aws4fetch: ['src/data/remote/target.ts'],
 };
 
-test('tidy: a package is imported in its one place', () => {
+test('tidy: each dependency is imported only by its designated modules', () => {
   const problems: string[] = [];
   for (const { from, to } of [...sources, ...under('actors')].flatMap(listImports)) {
     if (/^(node:|src\/|actors\/|build\/)/.test(to)) continue;
@@ -182,7 +182,7 @@ const pureFiles = [
   'src/data/remote/retry.ts',
 ];
 
-test('tidy: pure files have no clock, no randomness, no waiting, no node', () => {
+test('tidy: pure modules use no clock, randomness, timers or Node APIs', () => {
   const impure: readonly (readonly [RegExp, string])[] = [
     [/\bDate\b/, 'take nowMs as an argument'],
     [/\bperformance\b/, 'take nowMs as an argument'],
@@ -265,7 +265,7 @@ for (const [name, pattern, instead, excepted] of banned) {
   });
 }
 
-test('tidy: nothing silences the compiler, no test runs alone or not at all', () => {
+test('tidy: there are no compiler suppressions and no focused or skipped tests', () => {
   const problems: string[] = [];
   for (const { path, text, code } of [...under('src', 'actors', 'test', 'bench', 'examples')]) {
     if (/@ts-(ignore|nocheck|expect-error)/.test(text) && path !== 'test/tidy.test.ts') {
@@ -278,7 +278,7 @@ test('tidy: nothing silences the compiler, no test runs alone or not at all', ()
   none(problems);
 });
 
-test('tidy: what is exported is used somewhere else', () => {
+test('tidy: src has no unused exports', () => {
   const fileCounts = new Map<string, number>();
   for (const { code } of tree.filter(isCode))
     for (const word of new Set(code.match(/\w+/g)))
@@ -307,7 +307,7 @@ test('tidy: every file of src is imported by the program', () => {
   none(dead.map(({ path }) => `${path}: nothing imports it`));
 });
 
-test('tidy: tests that docs/petuum-claims.md names are there, and it names all of their claims', () => {
+test('tidy: docs/petuum-claims.md cites an existing test for every claim', () => {
   const page = readRoot('docs/petuum-claims.md') ?? '';
   const tests = under('test').filter(isCode);
   const rows = page.split('\n').filter((line) => /^\| T\d+ \|/.test(line));
@@ -327,7 +327,7 @@ test('tidy: tests that docs/petuum-claims.md names are there, and it names all o
   none(problems);
 });
 
-test('tidy: files that comments and pages name are there', () => {
+test('tidy: paths mentioned in comments and docs exist', () => {
   const named = /(?<![\w./-])(?:src|actors|assembly|bench|examples|test)\/[\w./-]*\w/g;
   const problems: string[] = [];
   for (const { path, text } of tree) {
@@ -339,7 +339,7 @@ test('tidy: files that comments and pages name are there', () => {
   none(problems);
 });
 
-test('tidy: no file names a place of the machine it was written on', () => {
+test('tidy: no file contains a machine-specific absolute path', () => {
   const place = /(^|[^\w.])\/(?:work|tmp|home|root|Users)\/\w*/gm;
   const problems: string[] = [];
   for (const { path, text } of tree) {

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { built, withFolder } from '../helpers/command.ts';
 
-test('a loader runs in the process alone, given to Node or in NODE_OPTIONS', async () => {
+test('a module loader from the command line or NODE_OPTIONS does not run in threads', async () => {
   await withFolder((folder) => {
     const loads = join(folder, 'loads');
     const loader = (name: string): string => {

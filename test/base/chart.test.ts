@@ -10,7 +10,7 @@ function numbersBelow(to: number): readonly string[] {
   return Array.from(drawn.matchAll(/class="tick"[^>]*>([^<]*)/g), ([, text]) => text!);
 }
 
-test('chart: numbers below an axis that would touch are thinned out', () => {
+test('chart: drops axis labels that would overlap', () => {
   assert.equal(numbersBelow(100), ['0', '20', '40', '60', '80', '100']);
   assert.equal(numbersBelow(1e6), ['0', '400,000', '800,000']);
 });

@@ -13,7 +13,7 @@ import { applySmallLimits } from '../helpers/small-parts.ts';
 
 applySmallLimits();
 
-test('temporary files: those of a process with the same id are not in the way', () =>
+test('temporary files do not collide with those of a process with the same PID', () =>
   withFolder(async (folder) => {
     const path = join(folder, 'weights');
     for (const count of [1, 2, 3]) writeFileSync(`${path}.new-${process.pid}-${count}`, '');
@@ -27,7 +27,7 @@ for (const [where, other] of Object.entries({
   machine: { boot: 'other' },
   container: { space: 'other' },
 })) {
-  test(`locks: the process id of another ${where} with this host name says nothing`, () =>
+  test(`locks: liveness in another ${where} depends on the heartbeat, not the PID`, () =>
     withFolder(async (folder) => {
       const path = join(folder, 'lock');
       writeFileSync(path, JSON.stringify({ ...createLockHolder(), ...other }));
@@ -38,7 +38,7 @@ for (const [where, other] of Object.entries({
     }));
 }
 
-test('rendezvous: ranks find a rank 0 whose process they cannot see', () =>
+test('rendezvous: ranks find a rank 0 in another PID namespace', () =>
   withFolder(async (directory) => {
     const options = { launch: 'a', timeoutMs: 5000, directory };
     const zero = createFileRendezvous(options);
@@ -52,7 +52,7 @@ test('rendezvous: ranks find a rank 0 whose process they cannot see', () =>
     assert.is(found.rankZero.port, 7);
   }));
 
-test('status: a user needs no name and no home folder', () =>
+test('status works for a user without a name or home directory', () =>
   withFolder((folder) => {
     const nameless = ['--user', '--map-user=54321', '--map-group=54321'];
     if (spawnSync('unshare', [...nameless, 'true']).status !== 0) return;

@@ -1,9 +1,9 @@
-// Bytes are copied to and from shared memory at any address, and nowhere else.
+// Unaligned copies to and from shared memory, and their bounds checks.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { copyBytes } from '../../src/base/copy.ts';
 
-test('copyBytes: short and long runs, at places that differ within a word', () => {
+test('copyBytes copies short and long ranges between unaligned offsets', () => {
   for (const length of [0, 5, 16_384, 40_001]) {
     const from = new Uint8Array(length + 3).map((_, i) => 1 + (i % 251)).subarray(3);
     const shared = new Uint8Array(new SharedArrayBuffer(length + 20)).subarray(2);
@@ -16,7 +16,7 @@ test('copyBytes: short and long runs, at places that differ within a word', () =
   }
 });
 
-test('copyBytes: nothing is written behind the view', () => {
+test('copyBytes rejects a write past the end of the view', () => {
   const whole = new Uint8Array(50_000);
   const from = new Uint8Array(20_000).fill(1);
   assert.throws(() => copyBytes(from, whole.subarray(0, 20_000), 1), /beyond the end/);

@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { parsePerformanceCores, usefulCores, chooseCoreCount } from '../../src/base/cores.ts';
 import { defaultThreads } from '../../src/base/threads.ts';
 
-test('cores: the number that does most work if all get equal parts', () => {
+test('cores: picks the count with the best throughput under an equal split of work', () => {
   for (const [speeds, count] of [
     [[1024], 1],
     [[1024, 1024, 1024, 1024], 4],
@@ -29,14 +29,14 @@ const sysctl = (...levels: readonly (readonly [string | undefined, number])[]) =
     'hw.memsize: 17179869184',
   ].join('\n');
 
-test('cores: on Apple, all but the efficient ones count', () => {
+test('cores: efficiency cores are excluded on Apple silicon', () => {
   assert.is(parsePerformanceCores(sysctl(['Performance', 8], ['Efficiency', 2])), 8);
   assert.is(parsePerformanceCores(sysctl(['Super', 6], ['Performance', 12])), 18);
   assert.is(parsePerformanceCores(sysctl([undefined, 4], [undefined, 4])), 4);
   assert.is(parsePerformanceCores(sysctl()), undefined, 'one kind of cores');
 });
 
-test('cores: at least one, and none that this process may not use', () => {
+test('cores: the count is between 1 and availableParallelism()', () => {
   assert.ok(usefulCores() >= 1 && usefulCores() <= availableParallelism());
   assert.ok(defaultThreads() <= usefulCores());
 });

@@ -15,7 +15,7 @@ const onHosts = (value: unknown) => {
 const values: readonly (readonly [string, unknown])[] = [
   ['plain data', { list: [1, -0.5, 'é', null, true], inner: { empty: {} } }],
   ['Float32Array', Float32Array.of(1, -2.5, Infinity)],
-  ['a view in the middle', new Float64Array(4).fill(3).subarray(1, 3)],
+  ['a subarray', new Float64Array(4).fill(3).subarray(1, 3)],
   ['Int32Array', Int32Array.of(-1, 2 ** 30)],
   ['Uint8Array', Uint8Array.of(1, 255)],
   ['BigInt64Array', BigInt64Array.of(-5n)],
@@ -32,7 +32,7 @@ for (const [road, send] of [
   ['one thread', cloneValue],
 ] as const) {
   for (const [name, value] of values) {
-    test(`values: ${name} arrives as it was (${road})`, () => {
+    test(`values: ${name} survives a round trip (${road})`, () => {
       const arrived = send([{ value }]) as [{ value: unknown }];
       assert.equal(arrived, [{ value }]);
       const [{ value: own }] = arrived;
@@ -44,7 +44,7 @@ for (const [road, send] of [
   });
 }
 
-test('values: loops of one thread get a copy, the same that others would get', () => {
+test('cloneValue makes a deep copy, normalized like a message to another thread', () => {
   const numbers = Float64Array.of(1, 2);
   const value = { zero: -0, gap: [1, undefined], none: undefined, deep: [{ numbers }] };
   const copy = cloneValue(value) as typeof value;
@@ -58,7 +58,7 @@ test('values: loops of one thread get a copy, the same that others would get', (
 for (const [name, value] of [
   ['a WeakMap', new WeakMap()],
   ['an Error', new Error('lost')],
-  ['an expression', /a/],
+  ['a RegExp', /a/],
   ['a function', () => 1],
 ] as const) {
   test(`values: ${name} is refused, not sent as {}`, () => {

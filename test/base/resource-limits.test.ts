@@ -1,4 +1,4 @@
-// Threads by default: the limits by control groups, cores, memory and files.
+// The default thread count, from cgroup limits, cores, memory and input size.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readResourceLimits } from '../../src/base/resource-limits.ts';
@@ -14,7 +14,7 @@ const group = '/sys/fs/cgroup';
 const among = (files: Readonly<Record<string, string>>) =>
   readResourceLimits((path) => files[path]);
 
-test('allowance: a container of version 2 has limits at the top of what it sees', () => {
+test('resource limits: reads the cgroup v2 limits of a container', () => {
   const files = {
     '/proc/self/cgroup': '0::/\n',
     [`${group}/memory.max`]: '536870912\n',
@@ -25,7 +25,7 @@ test('allowance: a container of version 2 has limits at the top of what it sees'
   assert.equal(among(open), { cores: Infinity, bytes: Infinity });
 });
 
-test('resource limits: a service has the minimum of its own limits and of those around it', () => {
+test('resource limits: the tightest limit of a cgroup and its ancestors applies', () => {
   const files = {
     '/proc/self/cgroup': '0::/batch.slice/job.scope\n',
     [`${group}/batch.slice/memory.max`]: `${2 * GB}\n`,
@@ -36,7 +36,7 @@ test('resource limits: a service has the minimum of its own limits and of those 
   assert.equal(among(files), { cores: 4, bytes: 2 * GB });
 });
 
-test('allowance: version 1, where a container does not see the path of its group', () => {
+test('resource limits: reads cgroup v1 limits when the group path is not mounted', () => {
   const files = {
     '/proc/self/cgroup': '4:memory:/docker/4bea\n2:cpu,cpuacct:/docker/4bea\n0::/docker/4bea\n',
     [`${group}/memory/memory.limit_in_bytes`]: `${GB}\n`,
@@ -49,7 +49,7 @@ test('allowance: version 1, where a container does not see the path of its group
   assert.equal(among({}), { cores: Infinity, bytes: Infinity }, 'a system without such groups');
 });
 
-test('threads: by cores, memory and files, and always one', () => {
+test('threads: the count is capped by cores, memory and file size, and is at least 1', () => {
   for (const [cores, bytes, fileBytes, threads] of [
     [2, 16 * GB, Infinity, 2],
     [64, 256 * GB, Infinity, 64],
@@ -66,7 +66,7 @@ test('threads: by cores, memory and files, and always one', () => {
   }
 });
 
-test('threads: a run has as many workers as its steps are worth', () => {
+test('threads: the worker count grows with the cost of a step', () => {
   const { sharedStepNs, workerStepNs } = limits;
   for (const [stepNs, workers] of [
     [0, 1],
@@ -80,7 +80,7 @@ test('threads: a run has as many workers as its steps are worth', () => {
   }
 });
 
-test('threads: short steps are shared only if that saves the start of another thread', () => {
+test('threads: short steps run in parallel only if the gain covers thread startup', () => {
   const { workerStepNs, workerStartNs } = limits;
   const enough = workerStartNs / workerStepNs;
   for (const [steps, share, threads, workers] of [

@@ -1,16 +1,16 @@
-// Tells whether a process runs, even if its parent takes no notice of its end.
+// Process liveness checks, including zombies.
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isRunning } from '../../src/base/running.ts';
 
-test('running: this process runs, and none with a number that is not given out', () => {
+test('isRunning is true for this process and false for an unused PID', () => {
   assert.ok(isRunning(process.pid));
   assert.not(isRunning(2 ** 30));
 });
 
-test('running: a process whose parent ignores its end does not run', async () => {
+test('isRunning is false for a zombie process', async () => {
   if (process.platform !== 'linux') return;
   // Before the child ends, the shell becomes `sleep`, which asks for no end of a child.
   const parent = spawn('sh', ['-c', 'sleep 0.2 & echo $!; exec sleep 20']);

@@ -1,10 +1,10 @@
-// Long work in steps gives the results of doing it at once.
+// Incremental computations yield regularly, and match their blocking versions.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import { sortInSteps } from '../../src/base/steps.ts';
 
-test('steps: a sort gives the order of the built-in one, for any number of runs', () => {
+test('sortInSteps matches the built-in sort and yields regularly', () => {
   const prng = createPrng(1);
   const specials = [NaN, Infinity, -Infinity, 1];
   for (const length of [0, 5, 2 ** 15, 2 ** 15 + 1, 100_000, 170_000]) {

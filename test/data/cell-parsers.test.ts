@@ -1,5 +1,5 @@
-// Cells that TypeScript alone reads, as programs and people write them: dates, numbers in several parts, several
-// numbers in a cell, and choices.
+// Cell parsers written in TypeScript: dates, formatted numbers,
+// number lists and multi-select answers.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { splitAmount, parseAmount } from '../../src/data/cells/amounts.ts';
@@ -71,10 +71,10 @@ const dates: readonly (readonly [text: string, moment: string])[] = [
 ];
 
 for (const [text, moment] of dates) {
-  test(`a date as a program writes it: ${text}`, () => assert.is(parseMoment(text), moment));
+  test(`parses the machine-formatted date ${text}`, () => assert.is(parseMoment(text), moment));
 }
 
-test('codes, names and days without a year are no dates', () => {
+test('codes, names and dates without a year are not parsed as dates', () => {
   for (const text of [
     '30-Apr',
     'Q123',
@@ -129,14 +129,14 @@ const numbers: Readonly<Record<string, number>> = {
   '7억 1,000만원': 710_000_000,
 };
 
-test('a number in several parts is one number', () => {
+test('a number written in several parts is parsed as one value', () => {
   for (const [text, number] of Object.entries(numbers))
     assert.is(parseAmount(toAscii(text), '.'), number, text);
   for (const text of ['120/80', '12-34', 'A (5)', '1.2.3', '1+', '4:30', '4 BEDS', '5 miles'])
     assert.ok(Number.isNaN(parseAmount(text, '.')), text);
 });
 
-test('10,000+ shows that a column has numbers, the age 18+ does not', () => {
+test('the "+" suffix is classified differently in 10,000+ and in the age 18+', () => {
   assert.equal([splitAmount('10,000+')?.kind, splitAmount('18+')?.kind], ['multiple', 'count']);
 });
 
@@ -165,12 +165,12 @@ const pieces: Readonly<Record<string, readonly number[]>> = {
   'A4 B5': [],
 };
 
-test('several numbers in a cell are read with their signs, in brackets and between units', () => {
+test('number lists are parsed with signs, brackets and units', () => {
   for (const [text, own] of Object.entries(pieces))
     assert.equal(parseNumberList(toAscii(text), '.'), own, text);
 });
 
-test('choices may stand in a list of a program', () => {
+test('multi-select answers are parsed from list literals', () => {
   for (const text of ["['Excel', 'R']", '["Excel", "R"]', '{Excel, R}', 'Excel, R, '])
     assert.equal(splitChoices(text, ', '), ['Excel', 'R'], text);
 });

@@ -1,4 +1,4 @@
-// Columns with equal names, or without a name: options and later files tell them apart.
+// Duplicate and unnamed columns, in options and at prediction time.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -21,7 +21,7 @@ const listValues = (got: PlainLoad) => got.data.map(({ values }) => values);
 
 const scores = 'score,group,score,final\n1,q,0.5,a\n2,r,0.25,b\n3,q,0.125,a\n';
 
-test('columns with equal names: a later file has them in the same order, perhaps at other places', async () => {
+test('duplicate column names are matched in order at prediction time', async () => {
   const train = await read(scores);
   assert.equal(train.columnNames, ['score', 'group=q', 'group=r', 'score.1']);
   assert.match(train.warnings.join(), /2 columns are named "score".*score\.1/);
@@ -41,14 +41,14 @@ test('columns with equal names: a later file has them in the same order, perhaps
   assert.equal(listValues(renamed), rows.slice(0, 1), 'as pandas writes them');
 });
 
-test('columns of one name: a file that lacks one of them is refused', async () => {
+test('a file that lacks one of two same-named columns is rejected', async () => {
   const train = await read(scores);
   const { code, message } = await refusal('score,group,final\n1,q,a\n', { like: train });
   assert.is(code, 'ERR_DATA');
   assert.match(message, /2 columns named "score", this file has 1/);
 });
 
-test('columns of one name: the label may be one of them, and be missing later', async () => {
+test('the label may share its name with a feature and be absent at prediction time', async () => {
   const train = await read('score,a,score\n1,5,x\n2,6,y\n1,7,x\n');
   assert.equal(train.classes, ['x', 'y']);
   const bare = await read('score,a\n2,6\n', { like: train });
@@ -59,7 +59,7 @@ test('columns of one name: the label may be one of them, and be missing later', 
   assert.equal(listValues(await read('a,score\n6,2\n', { like: first })), [[6, 2]]);
 });
 
-test('columns without a name are told apart by their order', async () => {
+test('unnamed columns are matched by order', async () => {
   const text = 'depth,,,flow\n1,0.5,7.5,a\n2,0.25,9.5,b\n3,0.5,8.5,a\n';
   const train = await read(text);
   const rows = [
@@ -74,7 +74,7 @@ test('columns without a name are told apart by their order', async () => {
   assert.match(message, /2 columns without a name, this file has 1/);
 });
 
-test('options name all columns of one name, and the label is one of them by number', async () => {
+test('a name selects all duplicate columns, and an index selects one as the label', async () => {
   const table = { drop: ['score'] };
   assert.equal((await read(scores, { table })).columnNames, ['group=q', 'group=r']);
   const one = await read(scores, { table: { drop: ['score.1'] } });
@@ -90,7 +90,7 @@ test('options name all columns of one name, and the label is one of them by numb
   );
 });
 
-test('a model that was saved with equal names takes them in their order', async () => {
+test('a model saved with duplicate feature names matches them in order', async () => {
   const train = await read('x,y,x,z\n1,2,3,a\n4,5,6,b\n');
   const schema = train.schema;
   assert.ok(schema);

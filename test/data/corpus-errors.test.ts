@@ -33,34 +33,48 @@ const labelled = { label: 'label' } as const;
 const cases: readonly Case[] = [
   ['a count is negative', '1:1 2:-3\n', '1:7', 'a positive integer', '"-3"', libsvm],
   [
-    'a count is a weight',
+    'a count is fractional',
     '1:1\n2:1.5\n',
     '2:3',
     'weights such as tf-idf are not counts',
     '"1.5"',
     libsvm,
   ],
-  ['a count is no number', '1:1\n2:x\n', '2:3', 'a positive integer', '"x"', libsvm],
+  ['a count is not a number', '1:1\n2:x\n', '2:3', 'a positive integer', '"x"', libsvm],
   ['a count is too large', '1:16777217\n', '1:3', 'at most 16777216', '"16777217"', libsvm],
-  ['a word is no number', '1:1 dog:2\n', '1:5', 'index:value expected', '"dog:2"', libsvm],
+  ['a word index is not a number', '1:1 dog:2\n', '1:5', 'index:value expected', '"dog:2"', libsvm],
   ['a word has no colon', '1:1 2 3:1\n', '1:5', 'the colon is missing', '"2"', libsvm],
   ['lda-c: too few pairs', '2 0:1 1:1\n3 0:1 1:2\n', '2:1', 'the pairs here are 2', '"3"', ldac],
-  ['lda-c: no number of pairs', '0:1 1:1\n', '1:1', 'M word:count', '"0:1"', ldac],
+  ['lda-c: missing pair count', '0:1 1:1\n', '1:1', 'M word:count', '"0:1"', ldac],
   ['bow: no sizes', '3\n4\nx\n', '3:1', 'begins with D, W and NNZ', '"x"', bow],
   ['bow: sizes are missing', '3\n4\n', '3:1', 'begins with D, W and NNZ', 'the end', bow],
   ['bow: no documents', '0\n4\n0\n', '1:1', 'documents D is an integer from 1', '"0"', bow],
   ['bow: fewer entries', '2\n4\n3\n1 1 1\n2 1 1\n', '6:1', 'declares 3 entries', 'the end', bow],
   ['bow: more entries', '2\n4\n1\n1 1 1\n2 1 1\n', '5:1', 'declares 1 entries', '"2"', bow],
-  ['bow: a word is too high', '2\n4\n1\n1 5 1\n', '4:3', 'the word must be between 1', '"5"', bow],
+  [
+    'bow: a word index is out of range',
+    '2\n4\n1\n1 5 1\n',
+    '4:3',
+    'the word must be between 1',
+    '"5"',
+    bow,
+  ],
   ['bow: document 0', '2\n4\n1\n0 1 1\n', '4:1', 'the document must be between 1', '"0"', bow],
-  ['bow: a word without sizes is 0.5', '1 1 1\n2 1.5 2\n', '2:3', 'must be integers', '"1.5"', bow],
-  ['bow: a count is a share', '2\n4\n1\n1 1 .5\n', '4:5', 'a positive integer', '".5"', bow],
+  [
+    'bow: a fractional word index without a size header',
+    '1 1 1\n2 1.5 2\n',
+    '2:3',
+    'must be integers',
+    '"1.5"',
+    bow,
+  ],
+  ['bow: a count is fractional', '2\n4\n1\n1 1 .5\n', '4:5', 'a positive integer', '".5"', bow],
   ['mtx: a count is negative', `${MTX}1 2 1\n1 1 -1\n`, '3:5', 'a positive integer', '"-1"'],
   ['csv: too few fields', `${csv}1790,a\n1791\n`, '3:5', '2 fields expected', 'the end'],
   ['csv: too many fields', `${csv}1790,a\n1791,b,c\n`, '3:7', 'there are more', '","'],
   ['csv: an open quote', `${csv}1790,"a\n`, '2:6', 'is not closed', '"\\"a"'],
   [
-    'csv: a date is none',
+    'csv: an invalid date',
     `${csv}1790,a\nlong ago,b\n`,
     '3:1',
     'a date must be a year',
@@ -109,7 +123,7 @@ const failed = async (text: string, options: CorpusOptions, name = 'data') => {
   return `${code} ${message}`;
 };
 
-test('corpus: words beyond the vocabulary, whether the first one is 0 or 1', async () => {
+test('corpus: out-of-vocabulary indices are rejected, whether 0-based or 1-based', async () => {
   const vocabulary = put(getTestHost(), 'one\ntwo\nthree\n');
   const options = { ...libsvm, vocabulary };
   assert.match(
@@ -125,7 +139,7 @@ test('corpus: words beyond the vocabulary, whether the first one is 0 or 1', asy
   );
 });
 
-test('corpus: files that are no vocabulary are refused', async () => {
+test('corpus: malformed vocabulary files are rejected', async () => {
   const load = (content: string) => {
     const vocabulary = put(getTestHost(), content, 'words');
     return failed('0:1\n', { vocabulary });

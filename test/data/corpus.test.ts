@@ -1,4 +1,4 @@
-// Corpora from files of counts: the same documents out of every format, in every way of reading.
+// Bag-of-words corpora load identically from every format, with any chunk size and thread count.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -50,7 +50,7 @@ const forms: readonly (readonly [format: string, text: string, base: number])[] 
 ];
 
 for (const [format, text, base] of forms) {
-  test(`${format} is recognised and gives the documents, whatever chunks and threads (${text.slice(0, 9).trim()})`, async () => {
+  test(`${format} is detected and loads with any chunk size and thread count (${text.slice(0, 9).trim()})`, async () => {
     await everyWay(text, (at, path) => loadPlainCorpus(at, [path]));
     const got = await loadPlainCorpus(host(), [put(host(), text)]);
     assert.equal(
@@ -66,7 +66,7 @@ for (const [format, text, base] of forms) {
   });
 }
 
-test('documents of a thousand words are recognised by their counts', async () => {
+test('the bag-of-words format is detected for documents with 1,000 terms', async () => {
   const long = [0, 1, 2].map((d) =>
     Array.from({ length: 1000 + d }, (_, word) => [word, 1] as const),
   );
@@ -79,7 +79,7 @@ test('documents of a thousand words are recognised by their counts', async () =>
   }
 });
 
-test('labels of counts are kept', async () => {
+test('bag-of-words files keep their labels', async () => {
   const got = await loadPlainCorpus(host(), [put(host(), libsvm(bags))]);
   assert.equal(got.classes, ['0', '1', '2']);
   assert.equal(
@@ -106,7 +106,7 @@ async function loadBags(text: string, options: CorpusOptions = {}) {
   return got.data.map(({ bag }) => bag);
 }
 
-test('words in any order are sorted, and words that stand twice summed up', async () => {
+test('word indices are sorted, and duplicates are summed', async () => {
   assert.equal(await loadBags('3:1 0:2 3:4 1:1\n\n0:1 0:1 0:1\n'), [
     [0, 2, 1, 1, 3, 5],
     [],
@@ -126,7 +126,7 @@ test('words in any order are sorted, and words that stand twice summed up', asyn
   );
 });
 
-test('stop words of counts are left out where the words are known', async () => {
+test('stop words are removed from counts if a vocabulary is given', async () => {
   const vocabulary = Array.from({ length: WORDS }, (_, w) => (w % 5 === 0 ? `stop${w}` : `w${w}`));
   const stop = put(host(), lines(vocabulary.filter((word) => word.startsWith('stop'))));
   const options = { vocabulary: put(host(), lines(vocabulary)), stopWords: stop };

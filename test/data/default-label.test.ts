@@ -1,4 +1,4 @@
-// The column that is predicted where no option names one: the last, unless its cells cannot be an answer.
+// The default target is the last column, unless its values make it implausible.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
@@ -94,7 +94,7 @@ const passed: readonly (readonly [header: string, label: string, why: RegExp, Sa
   ];
 
 for (const [header, label, why, options] of passed) {
-  test(`a last column that is no answer is passed over: ${header}${options ? ', by options' : ''}`, async () => {
+  test(`an implausible last column is skipped as the default target: ${header}${options ? ', by options' : ''}`, async () => {
     const { name, notLast, told } = await chosen(header, options);
     assert.is(name, label);
     assert.is(notLast, true);
@@ -102,13 +102,13 @@ for (const [header, label, why, options] of passed) {
   });
 }
 
-test('the number to predict is the same column as the class', async () => {
+test('regression and classification choose the same default target', async () => {
   for (const header of ['age,price,id', 'age,price,version', 'price,age,row']) {
     assert.is((await chosen(header, { labels: 'number' })).name, 'price', header);
   }
 });
 
-test('a last column that may be an answer is predicted, whatever the others are called', async () => {
+test('a plausible last column is the default target, regardless of other names', async () => {
   for (const header of [
     'churn,age,city',
     'price,class,age',
@@ -133,7 +133,7 @@ test('a last column that may be an answer is predicted, whatever the others are 
   }
 });
 
-test('a named label is taken, also if it names the rows', async () => {
+test('an explicit label is used even if it is an ID column', async () => {
   const { name, told } = await chosen('age,churn,id', { label: 'id' });
   assert.is(name, 'id');
   assert.not.match(told, /so "churn"/);

@@ -1,5 +1,5 @@
-// Cells that say several things become several columns: a date and its weekday, two numbers, a list of choices. A file, a
-// single row and inspect say the same of them.
+// Features derived from dates, number pairs and multi-select answers
+// agree between files, single rows and inspect.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
@@ -45,7 +45,7 @@ const START = Date.UTC(2021, 0, 1);
 const moment = (i: number) => new Date(START + i * 53 * HOUR);
 const stamp = (date: Date) => date.toISOString().slice(0, 16).replace('T', ' ');
 
-test('a date has a weekday, a month and an hour, and there are days between two', async () => {
+test('dates yield weekday, month, hour and date-difference features', async () => {
   const table = await read(
     (i) => ({
       ordered: stamp(moment(i)),
@@ -68,7 +68,7 @@ test('a date has a weekday, a month and an hour, and there are days between two'
   });
 });
 
-test('hours are those of the clock that wrote the time, whatever its zone', async () => {
+test('the hour feature uses the local time of the timestamp', async () => {
   for (const zone of ['+05:30', ':00+05', ':00-03:00']) {
     const table = await read((i) => ({
       sent: `${moment(i).toISOString().slice(0, 16)}${zone}`,
@@ -79,7 +79,7 @@ test('hours are those of the clock that wrote the time, whatever its zone', asyn
   }
 });
 
-test('a few days have no months, and dates of a few rows nothing but days', async () => {
+test('dates within one month yield weekday features, but no month or hour', async () => {
   const { columnNames } = await read((i) => ({
     sent: `2021-03-${String(1 + (i % 28)).padStart(2, '0')}`,
     size: `${i % 5}.5`,
@@ -96,7 +96,7 @@ test('two numbers in a cell are two columns', async () => {
   assert.match(JSON.stringify(columns?.[0]), /2 numbers per cell, one feature each/);
 });
 
-test('scores of two sides are two columns, and times of day are not', async () => {
+test('match scores are split into two columns, but times of day are not', async () => {
   const score = await read((i) => ({ score: `${i % 30}:${(7 * i) % 11}`, size: `${i % 5}.5` }));
   assert.equal(score.columnNames, ['score 1', 'score 2', 'size']);
   const time = await read((i) => ({ time: `${i % 24}:${10 + (i % 50)}`, size: `${i % 5}.5` }));
@@ -118,7 +118,7 @@ test('telephone numbers, codes and repeated ranges stay one column', async () =>
   }
 });
 
-test('an answer with several choices has a column for each', async () => {
+test('a multi-select answer yields one indicator column per choice', async () => {
   const other = 'Another language, such as those that are taught at schools';
   const tools = ['.NET', other, 'R', 'SQL'];
   const table = await read((i) => ({
@@ -129,7 +129,7 @@ test('an answer with several choices has a column for each', async () => {
   assert.equal(table.rowAt(4), { 'tools: .NET': 1, 'tools: R': 1, size: 4.5 });
 });
 
-test('inspect counts the cells of a column that a training reads, and their mean', async () => {
+test('inspect reports the missing count and mean of the values used in training', async () => {
   const marks = ['', '#NULL!', 'n/a'];
   const createRow = (i: number) => ({
     size: i % 10 < 3 ? marks[i % 10]! : i % 2 === 0 ? `${i},5` : `${i}.5`,
@@ -143,7 +143,7 @@ test('inspect counts the cells of a column that a training reads, and their mean
   assert.ok(Math.abs(range!.mean - mean) < 1e-9, `${range!.mean}, not ${mean}`);
 });
 
-test('rows that sum up others are left out, by their names', async () => {
+test('subtotal rows are recognized by name and dropped', async () => {
   const areas = ['North', 'South', 'West'];
   const path = write((i) => ({
     area: i % 40 === 39 ? `${areas[Math.floor(i / 40) % 3]!} total` : areas[i % 3]!,
@@ -159,7 +159,7 @@ test('rows that sum up others are left out, by their names', async () => {
   assert.is((await loadPlainSamples(host, [path], { labels: 'none', like: train })).rows, ROWS);
 });
 
-test('dates later than the training data are noted, in evaluations, too', async () => {
+test('dates after the training range are reported, also during evaluation', async () => {
   const createRow = (from: number) => (i: number) => ({
     sent: moment(from + i)
       .toISOString()
@@ -177,7 +177,7 @@ test('dates later than the training data are noted, in evaluations, too', async 
   assert.is(await notes(behind, { compared: true }), await notes(behind));
 });
 
-test('a date to predict is a number of days', async () => {
+test('a date target is encoded as days since the epoch', async () => {
   const path = write((i) => ({ size: `${i % 50}`, sent: moment(i).toISOString().slice(0, 10) }));
   const { data } = await loadPlainSamples(host, [path], { labels: 'number', label: 'sent' });
   assert.is(data[7]?.label, Math.floor(moment(7).getTime() / (24 * HOUR)));

@@ -31,32 +31,37 @@ const single: readonly (readonly [
   ProbeOptions?,
 ])[] = [
   ['towns', ['town', 'New York', 'Paris', 'San Francisco'], ['town']],
-  ['towns of two words', ['town', 'New York', 'Los Angeles', 'San Francisco'], ['town']],
-  ['towns without a name', ['New York', 'Paris', 'San Francisco', 'Rome'], []],
-  ['towns for a model', ['New York', 'Los Angeles', 'San Francisco'], [], model],
-  ['towns with a name that a model knows', ['Town', 'Rome', 'Oslo', 'Bonn'], ['Town'], model],
+  ['two-word town names', ['town', 'New York', 'Los Angeles', 'San Francisco'], ['town']],
+  ['towns without a header', ['New York', 'Paris', 'San Francisco', 'Rome'], []],
+  ['headerless towns at prediction time', ['New York', 'Los Angeles', 'San Francisco'], [], model],
+  ['towns with a header known to the model', ['Town', 'Rome', 'Oslo', 'Bonn'], ['Town'], model],
   ['texts in quotes', ['review', '"good, cheap"', '"bad, slow, dear"', '"fine"'], ['review']],
   ['texts with commas', ['review', 'good, cheap', 'bad, slow', 'never, ever', 'no'], ['review']],
-  ['texts in quotes, and a comma named', ['"a, b"', '"c, d"', 'e', 'f g'], [], { delimiter: ',' }],
   [
-    'texts with commas and a name',
+    'quoted strings with an explicit comma delimiter',
+    ['"a, b"', '"c, d"', 'e', 'f g'],
+    [],
+    { delimiter: ',' },
+  ],
+  [
+    'strings with commas and a header',
     ['My words', 'a, b', 'c', 'd, e, f'],
     ['My words'],
     { header: true },
   ],
   ['times', ['when', '2024-03-04 01:00:00+01:00', '2024-03-05 02:00:00+01:00'], ['when']],
-  ['times without a name', ['2024-03-04 01:00', '2024-03-05 02:00', '2024-03-06 02:00'], []],
-  ['days in words', ['4 Mar 2021', '5 Mar 2021', '16 April 2021'], []],
-  ['days with commas', ['Mon, 4 Mar 2024', 'Tue, 5 Mar 2024', 'Wed, 6 Mar 2024'], []],
+  ['times without a header', ['2024-03-04 01:00', '2024-03-05 02:00', '2024-03-06 02:00'], []],
+  ['dates in words', ['4 Mar 2021', '5 Mar 2021', '16 April 2021'], []],
+  ['dates with commas', ['Mon, 4 Mar 2024', 'Tue, 5 Mar 2024', 'Wed, 6 Mar 2024'], []],
   ['decimal commas', ['price', '3,50', '4,25', '7'], ['price']],
   ['thousands', ['price', '1 250', '3 400', '12 000'], ['price']],
   ['weights', ['8.2 kg', '9.1 kg', '7 kg'], []],
   ['numbers', ['x', '1', '2', '3'], ['x']],
-  ['numbers without a name', ['1', '2', '3'], []],
+  ['numbers without a header', ['1', '2', '3'], []],
 ];
 
 for (const [name, lines, names, said] of single) {
-  test(`one column: ${name}`, () => {
+  test(`detects a single column: ${name}`, () => {
     const found = detectDialect(lines, said);
     assert.equal([found.fields, found.names, found.row], [1, names, names.length + 1]);
   });
@@ -84,45 +89,51 @@ const several: readonly (readonly [
     2,
   ],
   [
-    'days and times between blanks',
+    'space-delimited dates and times',
     ['2024-03-04 01:00 1.5', '2024-03-05 02:00 2.5', '2024-03-06 02:30 7'],
     [],
     1,
   ],
+  ['a spreadsheet error in the first cell', ['a,b', '#DIV/0!,1', '2,3', '4,5'], ['a', 'b'], 2],
   [
-    'an error of a spreadsheet in the first cell',
-    ['a,b', '#DIV/0!,1', '2,3', '4,5'],
-    ['a', 'b'],
-    2,
-  ],
-  [
-    'words that begin with a sign of comments',
+    'values that start with a comment character',
     ['tag,count', '#ai,5', '#ml,3', 'bob,3', 'eve,4', 'joe,5'],
     ['tag', 'count'],
     2,
   ],
   [
-    'a comment below the names',
+    'a comment below the header',
     ['tag,count', '# made by hand', 'bob,3', 'eve,4', 'joe,5'],
     ['tag', 'count'],
     3,
   ],
-  ['one, and a delimiter behind it', ['town,', 'Rome,', 'New York,', 'Oslo,'], ['town', ''], 2],
+  [
+    'one column with a trailing delimiter',
+    ['town,', 'Rome,', 'New York,', 'Oslo,'],
+    ['town', ''],
+    2,
+  ],
   ['two words a line', ['big red', 'small red', 'big blue', 'small blue'], [], 1],
   [
-    'years as names',
+    'years as column names',
     ['country,1990,1991,1992', 'Chad,1.5,2,3', 'Peru,4,5.25,6'],
     ['country', '1990', '1991', '1992'],
     2,
   ],
   [
-    'days as names',
+    'dates as column names',
     ['Region,Lat,1/22/20,1/23/20,1/24/20', 'Hubei,30.9,0,2,17', 'Ohio,40.3,1,1,5'],
     ['Region', 'Lat', '1/22/20', '1/23/20', '1/24/20'],
     2,
   ],
   ['rows of years', ['Ann,1990,1991,1992', 'Bob,1991,1992,1993', 'Cem,1980,1990,2000'], [], 1],
-  ['names that a model knows', ['price|town', 'a b|c d', 'e f|g h'], ['price', 'town'], 2, model],
+  [
+    'column names known to the model',
+    ['price|town', 'a b|c d', 'e f|g h'],
+    ['price', 'town'],
+    2,
+    model,
+  ],
   [
     'groups above the names',
     ['2019,,2020,,', 'q1,q2,q1,q2,y', '1,2,3,4,0', '5,6,7,8,1', '9,1,2,3,0'],
@@ -173,7 +184,7 @@ const several: readonly (readonly [
     4,
   ],
   [
-    'kinds and roles, as Orange writes them',
+    'Orange type and role rows',
     ['diagnosis\tmarker\tdose', 'd\tc\td', 'class\t\t', 'pos\t5.54\tlo', 'neg\t3.7\thi'],
     ['diagnosis', 'marker', 'dose'],
     4,
@@ -186,7 +197,7 @@ const several: readonly (readonly [
     2,
   ],
   [
-    'a sign of HTML before the closing quote',
+    'an HTML entity before the closing quote',
     ['id,body', ...[1, 2, 3, 4].map((i) => `${i},"tide&nbsp;&amp; ${i}&#39;s rope&nbsp;"`)],
     ['id', 'body'],
     2,
@@ -200,7 +211,7 @@ const several: readonly (readonly [
 ];
 
 for (const [name, lines, names, row, said] of several) {
-  test(`several columns: ${name}`, () => {
+  test(`detects the header and first row: ${name}`, () => {
     const found = detectDialect(lines, said);
     assert.equal([found.names, found.row], [names, row]);
     assert.ok(found.fields > 1 && [0, found.fields].includes(names.length));
@@ -213,7 +224,7 @@ for (const [name, by] of [
   ['semicolons', ';'],
   ['blanks', ' '],
 ] as const) {
-  test(`as R writes them, with ${name}: names in quotes, none above the names of the rows`, () => {
+  test(`detects R output with quoted headers and unnamed row names (${name})`, () => {
     const rows = [
       ['"east"', '"north"', 4],
       ['NA', '"south"', 3],
@@ -228,7 +239,7 @@ for (const [name, by] of [
   });
 }
 
-test('one column: what stands above an empty line is a title, cells further down may be missing', () => {
+test('in a single column, a blank line ends a title, and later ones are missing values', () => {
   for (const gap of ['', '""']) {
     const towns = ['town', 'New York', 'Rome', 'Paris', 'Oslo'];
     const titled = detectDialect(['Towns of March', gap, ...towns]);
@@ -242,7 +253,7 @@ test('one column: what stands above an empty line is a title, cells further down
   }
 });
 
-test('names of texts that go over several lines are found, and the text is written again', () => {
+test('multi-line fields are detected and marked for rewriting', () => {
   const path = join(folder, 'wrapped');
   const rows = Array.from({ length: 8 }, (_, i) => `"good\n\n, number ${i}\nreally"`);
   for (const [lines, delimiter] of [
@@ -256,7 +267,7 @@ test('names of texts that go over several lines are found, and the text is writt
   }
 });
 
-test('wide tables: a first line of any length, whatever separates and ends the lines', () => {
+test('wide tables are detected with any delimiter and line ending', () => {
   for (const columns of [4000, 12_000]) {
     const names = Array.from({ length: columns }, (_, i) => `GENE_${i}_of_many`);
     for (const [by, end] of [
@@ -279,7 +290,7 @@ const foreign = [
   ['1 |text great movie', '-1 |text bad film'],
 ];
 for (const lines of foreign) {
-  test(`Vowpal Wabbit's format is named: ${lines[0]}`, () => {
+  test(`Vowpal Wabbit format is recognized and rejected: ${lines[0]}`, () => {
     const rule = /table:1:1: this is Vowpal Wabbit's format.*libsvm.*; found "/;
     assert.throws(() => detectDialect(lines), rule);
   });

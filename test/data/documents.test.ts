@@ -1,5 +1,5 @@
-// Documents in tables: the column with the texts, dates as people write them, and tables whose
-// columns are words.
+// Documents in tables: text column detection, date
+// formats and document-term matrices.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadPlainCorpus, type PlainCorpus } from '../helpers/corpus.ts';
@@ -35,18 +35,18 @@ const dated: readonly (readonly [form: string, dates: readonly string[], said?: 
   ['ISO dates with times', ['2001-03-04T10:00:00Z', '2009-05-06 11:30', '2021-07-08 12:00+02:00']],
   ['months', ['2001-03', '2009-05', '2021-07']],
   ['compact dates', ['20010304', '20090506', '20210708']],
-  ['days of a spreadsheet', ['36954', '39939', '44385'], /read as spreadsheet/],
+  ['spreadsheet serial dates', ['36954', '39939', '44385'], /read as spreadsheet/],
   ['seconds', ['983664000', '1241568000', '1625702400'], /read as Unix timestamps/],
   ['milliseconds', ['983664000000', '1241568000000', '1625702400000'], /Unix timestamps/],
   ['names of months', ['4 Mar 2001', 'May 6 2009', 'Thu Jul 08 12:00:00 +0000 2021']],
   ['the day first', ['04/03/2001', '06/05/2009', '28/07/2021']],
   ['the month first', ['03/04/2001', '05/06/2009', '07/28/2021']],
-  ['either first', ['03/04/2001', '05/06/2009', '07/08/2021'], /read day first/],
+  ['ambiguous day/month order', ['03/04/2001', '05/06/2009', '07/08/2021'], /read day first/],
   ['dots', ['4.3.2001', '6.5.2009', '8.7.2021']],
 ];
 
 for (const [form, dates, said] of dated) {
-  test(`dates of documents: ${form}`, async () => {
+  test(`document dates are parsed: ${form}`, async () => {
     const text = `date,text\n${texts.map((words, i) => `${dates[i]},"${words}"\n`).join('')}`;
     const got = await load(text);
     assert.equal(summarize(got), { words: words.join(), years: [2001, 2009, 2021] });
@@ -55,7 +55,7 @@ for (const [form, dates, said] of dated) {
   });
 }
 
-test('documents: notes and separators below a table are none', async () => {
+test('documents: footer notes and delimiter-only lines are skipped', async () => {
   const rows = Array.from({ length: 9 }, (_, i) => `${i},"${texts[i % 3]}",${i % 2}\n`).join('');
   for (const below of [',,\n,,\n', '```\n', 'Source: our shops,,\n']) {
     const got = await load(`id,text,stars\n${rows}${below}`);
@@ -68,7 +68,7 @@ test('documents: notes and separators below a table are none', async () => {
   }
 });
 
-test('documents: a cell that is no date or label counts as missing where nobody named its column', async () => {
+test('documents: invalid dates and labels in auto-detected columns become missing', async () => {
   const text =
     'date,label,text\n2001-03-04,a,the old river\nsoon,,a river in spring\n2009-05-06,b,old trees\n';
   const got = await load(text);
@@ -86,7 +86,7 @@ test('documents: a cell that is no date or label counts as missing where nobody 
   assert.match(await refused(text, { ...all, folderClasses: true }), /column "label": .*missing/);
 });
 
-test('dates of documents: the month first decides for those that might be either', async () => {
+test('an unambiguous month-first date decides how ambiguous dates are read', async () => {
   const got = await load('date,text\n02/01/2001,a river\n12/31/2001,the river\n');
   assert.equal(got.dates, [Math.fround(2001 + 1 / 12), Math.fround(2001 + 11 / 12 + 30 / 372)]);
   assert.equal(got.warnings, []);
@@ -94,7 +94,7 @@ test('dates of documents: the month first decides for those that might be either
   assert.match(mixed.warnings.join(), /some dates are day first, others month/);
 });
 
-test('dates of documents: none where nothing is written, refused where they mean two things', async () => {
+test('empty document dates are missing, and mixed date units are rejected', async () => {
   const none = ['', 'NA', 'null', '?', '-', 'None', 'nan', 'n/a'];
   const got = await load(`date,text\n1990,river\n${none.map((word) => `${word},x\n`).join('')}`);
   assert.equal(got.dates, [1990, ...none.map(() => null)]);
@@ -108,7 +108,7 @@ test('dates of documents: none where nothing is written, refused where they mean
   );
 });
 
-test('texts: a table of one column has a document in each cell, as inspect counts them', async () => {
+test('texts: a single-column table has one document per cell', async () => {
   const comments = [
     'the old river',
     'a "new" river, in spring',
@@ -128,7 +128,7 @@ test('texts: a table of one column has a document in each cell, as inspect count
   }
 });
 
-test('texts: the column is found by its name, else by the longest texts, which is reported', async () => {
+test('texts: the text column is chosen by name, or by length with a warning', async () => {
   const rows = texts.map((text, i) => ['ham', 'spam', 'ham'][i] + '\t' + text);
   const wanted = words.join();
   const named = await load(`kind\tmessage\n${rows.join('\n')}\n`);
@@ -149,7 +149,7 @@ test('texts: the column is found by its name, else by the longest texts, which i
   assert.equal(numbered.vocabulary.join(' '), wanted);
 });
 
-test('texts: prose with commas is prose', async () => {
+test('texts: prose with commas is not mistaken for CSV', async () => {
   const text = 'Hello, river\nSpring, winter\nold, new\n';
   const got = await load(text);
   assert.equal([got.format, got.warnings], ['text', []]);
@@ -160,7 +160,7 @@ test('texts: prose with commas is prose', async () => {
 
 const bags = [[0, 2, 2, 1], [], [1, 3, 2, 12]];
 
-test('tables of counts: documents in rows, words in the header', async () => {
+test('a document-term matrix takes its vocabulary from the header', async () => {
   const forms = [
     'river,old,spring\n2,0,1\n0,0,0\n0,3,12\n',
     ',river,old,spring\n0,2,0,1\n1,0,0,0\n2,0,3,12\n',
@@ -191,7 +191,7 @@ test('tables of counts: documents in rows, words in the header', async () => {
   assert.match(other.warnings.join(), /5 out-of-vocabulary tokens/);
 });
 
-test('tables of counts: a first line of counts is a document, and options name the labels', async () => {
+test('a document-term matrix may lack a header and have a label column', async () => {
   const text = 'x,2,0,5\ny,0,1,1\nx,3,0,1\n';
   const plain = await load(text);
   assert.equal([plain.documents, plain.vocabulary, plain.classes], [3, [], []]);
@@ -210,14 +210,14 @@ test('tables of counts: a first line of counts is a document, and options name t
   );
 });
 
-test('tables of counts: weights and ragged lines are refused by line and column', async () => {
+test('a document-term matrix rejects fractional counts and ragged rows', async () => {
   const weights = await refused('river,old,spring\n0.2,0,1\n0,1,0.5\n');
   assert.match(weights, /^ERR_DATA table:2:1: column "river": a count .* weights such as tf-idf/);
   const short = await refused(`river,old,spring\n${'0,1,1\n'.repeat(9)}0,1\n`);
   assert.match(short, /^ERR_DATA table:11:4: 3 fields expected/);
 });
 
-test('texts: a corpus that keeps no word names the options that decide it', async () => {
+test('texts: the empty-vocabulary error names the filter options', async () => {
   const one = await refused('the quick brown fox jumps\n', {});
   assert.match(
     one,

@@ -1,4 +1,4 @@
-// Bags of words whose files lack their sizes, or give 0, are read as the same corpus.
+// Bag-of-words files load identically when their size header is missing or zero.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -41,13 +41,13 @@ const forms = [
   ['without sizes', text(entries)],
   ['with sizes of 0', `0\n0\n0\n${text(entries)}`],
   ['with the sizes on one line', `${DOCUMENTS} ${WORDS} ${entries.length}\n${text(entries)}`],
-  ['with commas and names', `docId,wordId,count\n${text(entries, ',')}`],
+  ['with commas and a header', `docId,wordId,count\n${text(entries, ',')}`],
   ['with counts of 0', `${text(entries)}1 ${WORDS} 0\n`],
-  ['documents from 0', text(entries.map(([d = 0, w = 0, n = 0]) => [d - 1, w, n]))],
+  ['with 0-based document numbers', text(entries.map(([d = 0, w = 0, n = 0]) => [d - 1, w, n]))],
 ] as const;
 
 for (const [name, content] of forms) {
-  test(`entries ${name}: the same corpus`, async () => {
+  test(`entries ${name} load as the same corpus`, async () => {
     const wanted = await load(sized);
     assert.equal([wanted.documents, wanted.words], [DOCUMENTS, WORDS]);
     assert.equal(await load(content), wanted);
@@ -84,7 +84,7 @@ test('entries: document numbers with large gaps are refused before memory is fil
   );
 });
 
-test('entries: a vocabulary may have words that no document has', async () => {
+test('entries: a vocabulary may contain unused words', async () => {
   const vocabulary = put(host(), ['a', 'b', 'c', 'd'].join('\n'));
   const got = await load('1 1 2\n2 3 1\n', { vocabulary });
   assert.equal([got.words, got.vocabulary], [4, ['a', 'b', 'c', 'd']]);

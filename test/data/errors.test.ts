@@ -60,7 +60,7 @@ for (const [name, text, place, words, found] of ratings) {
   });
 }
 
-test('the first violation in the file wins, whatever the timing (200 violations, chunks of 64)', async () => {
+test('the first of 200 errors in file order is reported, regardless of timing', async () => {
   const good = '1 1:1 2:1\n'.repeat(30);
   const path = put(host, good + '1 5:oops\n' + '1 2:1 1:1\n'.repeat(200), 'bad.data');
   for (let round = 0; round < 20; round++) {
@@ -71,7 +71,7 @@ test('the first violation in the file wins, whatever the timing (200 violations,
   }
 });
 
-test('a violation that is found late still wins over later ones, and ends the load', async () => {
+test('an earlier error wins even if it is detected late, and stops the load', async () => {
   const path = put(
     host,
     '1 1:1\n'.repeat(30) + '1 5:late\n' + '1 1:early\n'.repeat(2000),
@@ -96,7 +96,7 @@ test('a violation that is found late still wins over later ones, and ends the lo
   assert.ok(started < 20, `${started} of 300 tasks were started`);
 });
 
-test('in a second file lines count from its own start', async () => {
+test('line numbers restart in each file', async () => {
   const paths = [
     put(host, '1 1:1\n'.repeat(50), 'good.data'),
     put(host, '1 1:1\n1 x\n', 'bad.data'),
@@ -120,7 +120,7 @@ test('a damaged gzip file is refused', async () => {
   }
 });
 
-longTest('a line beyond the limit is refused, after the violations before it', async () => {
+longTest('an overlong line is rejected, but earlier errors take precedence', async () => {
   const long = `1 ${'1:1 '.repeat(limits.lineBytesMax / 4 + 1)}\n`.replace('1:1 1:1', '1:1 2:1');
   const line = '1'.repeat(limits.lineBytesMax + 2);
   for (const pack of [
@@ -139,7 +139,7 @@ longTest('a line beyond the limit is refused, after the violations before it', a
   }
 });
 
-test('too many classes are refused at the first label too many, within and across chunks', async () => {
+test('the class limit is reported at the first excess label, with any chunk size', async () => {
   const text = Array.from({ length: limits.classesMax + 5 }, (_, i) => `${i} 1:1\n`).join('');
   const path = put(host, text, 'many.data');
   for (const chunkBytes of [1000, 1 << 20]) {
@@ -152,7 +152,7 @@ test('too many classes are refused at the first label too many, within and acros
   assert.is(got.rows, limits.classesMax + 5);
 });
 
-test('labels of a matrix: their number, their shape, a row without one', async () => {
+test('matrix labels with a wrong count, a wrong shape or a missing row are rejected', async () => {
   const x = put(host, `${MTX}2 2 1\n1 1 1\n`, 'x.mtx');
   const table = [
     [
@@ -172,7 +172,7 @@ test('labels of a matrix: their number, their shape, a row without one', async (
   }
 });
 
-test('labels of images: their number and their size', async () => {
+test('image labels with a wrong count or size are rejected', async () => {
   const x = put(host, idxFile([2, 3], Buffer.alloc(6)), 'x.idx');
   const table = [
     [idxFile([3], Buffer.alloc(3)), 'y.idx:1:5: there must be a label for each of the 2 images'],
@@ -197,7 +197,7 @@ test('labels of images: their number and their size', async () => {
   }
 });
 
-test('files that cannot be read are refused by name, options by name, rule and value', async () => {
+test('errors name the unreadable file, or the invalid option and its value', async () => {
   mkdirSync(join(host.folder, 'folder'));
   const path = put(host, 'a,b,c\n1,2,3\n', 'good.csv');
   const table: readonly (readonly [string[], SamplesOptions, string, RegExp])[] = [

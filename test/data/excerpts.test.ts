@@ -1,4 +1,4 @@
-// Beginnings of documents, read again from their files, are the same in every format.
+// Document excerpts are re-read from their source files, and are identical in every format.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -46,7 +46,7 @@ const quoted = (text: string) => `"${text.replaceAll('"', '""')}"`;
 const table = (lines: readonly string[]) =>
   ['stars,text', ...lines.map((text) => `5,${quoted(text)}`), ''].join('\n');
 
-test('excerpts: rows of a table and lines, in chunks of any size, compressed or not', async () => {
+test('excerpts of rows and lines do not depend on chunk size or compression', async () => {
   const forms: readonly (readonly [string, CorpusOptions])[] = [
     [table(texts), {}],
     [`${texts.join('\n')}\n`, { format: 'text' }],
@@ -57,7 +57,7 @@ test('excerpts: rows of a table and lines, in chunks of any size, compressed or 
   }
 });
 
-test('excerpts: texts that parsers cannot read as they are have the same beginnings', async () => {
+test('excerpts are the same for files that need conversion', async () => {
   // An empty line is no row of a table, and one in quotes is a blank.
   const broken = table(texts.with(0, `She said\n\n"no"`)).replace('\n5', '\n\n5');
   const { 0: first, ...others } = await read(host(), put(host(), broken));
@@ -70,7 +70,7 @@ test('excerpts: texts that parsers cannot read as they are have the same beginni
   assert.equal(await read(host(), put(host(), records)), expected);
 });
 
-test('excerpts: files of a folder, documents of several files; none of counts', async () => {
+test('excerpts are read from folders and multiple files, but not from count files', async () => {
   const folder = join(put(host(), ''), '..', 'folder');
   mkdirSync(folder);
   const paths = texts.map((text, i) => {
@@ -86,7 +86,7 @@ test('excerpts: files of a folder, documents of several files; none of counts', 
   assert.is((await loadExcerpts([bags], {}, [0], host())).size, 0);
 });
 
-test('excerpts: a text that was cut between two bytes loses no half of a character', () => {
+test('excerpts drop a truncated multi-byte character', () => {
   assert.is(createExcerpt('one two thr\ufffd', false), 'one two thr…');
   assert.is(createExcerpt(' one \n\t two ', true), 'one two');
 });

@@ -1,4 +1,4 @@
-// Lines below a table that are no rows: totals, notes and other tables. Each case is read in one chunk, in many and compressed.
+// Table footers (totals, notes, further tables) are skipped, with any chunk size and compression.
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -23,17 +23,17 @@ const read = async (lines: readonly string[], options: SamplesOptions = {}) => {
 };
 
 const cases: Readonly<Record<string, readonly [below: readonly string[], told: RegExp]>> = {
-  'a total that is no sum': [['Total,,95.5'], /1 line is below the table.*"Total,,95.5"/],
+  'a total that is not the sum': [['Total,,95.5'], /1 line is below the table.*"Total,,95.5"/],
   'several statistics': [
     ['Average,12.5,128.1', 'Max,22,158.5', 'Sum,500,5124'],
     /3 lines are below/,
   ],
-  'a note behind a total': [
+  'a note after a total': [
     ['', 'Grand total:,500,5124', 'Source: our shops,,'],
     /2 lines are below/,
   ],
-  'the note of a database': [['(40 rows)'], /1 line is below/],
-  'a rule, and texts behind it': [['_____', 'State: 4 March,,'], /2 lines are below/],
+  'a database status line': [['(40 rows)'], /1 line is below/],
+  'a horizontal rule followed by text': [['_____', 'State: 4 March,,'], /2 lines are below/],
   'another table': [
     ['', 'month,sold,returned', 'May,17,3', 'June,12,4'],
     /ignoring a second table below the first \("month,sold,returned"\)/,
@@ -49,7 +49,7 @@ const cases: Readonly<Record<string, readonly [below: readonly string[], told: R
 };
 
 for (const [name, [below, told]] of Object.entries(cases)) {
-  test(`lines below a table are no rows: ${name}`, async () => {
+  test(`a footer is skipped: ${name}`, async () => {
     const plain = await read([head, ...shops]);
     const found = await read([head, ...shops, ...below]);
     assert.equal(found.data, plain.data);
@@ -62,7 +62,7 @@ for (const [name, [below, told]] of Object.entries(cases)) {
   });
 }
 
-test('separators alone are no rows, as spreadsheets write their empty ones', async () => {
+test('delimiter-only lines are skipped', async () => {
   const plain = await read([head, ...shops]);
   const found = await read([head, ...shops, ',,', ',,']);
   assert.equal(
@@ -71,7 +71,7 @@ test('separators alone are no rows, as spreadsheets write their empty ones', asy
   );
 });
 
-test('rows that only look like totals stay', async () => {
+test('rows that only resemble totals are kept', async () => {
   for (const below of [
     ['north,3,99', 'Max,3,99'],
     ['Media,3,99'],
@@ -86,7 +86,7 @@ test('rows that only look like totals stay', async () => {
   assert.is((await read([head, ...grades])).rows, grades.length);
 });
 
-test('last rows stay rows: a category such as average, a rare text, a cell of several lines', async () => {
+test('final rows with "average", rare strings or multi-line cells are kept', async () => {
   const rated = shops.map((_, i) => `${i},${20 + (i % 9)},${['good', 'poor'][i % 2]!}`);
   const rowsWith = async (rows: readonly string[], last: readonly string[]) => {
     const found = await read(['id,age,rating', ...rows, ...last], { labels: 'class' });
@@ -103,7 +103,7 @@ test('last rows stay rows: a category such as average, a rare text, a cell of se
   assert.is(things.rows, shops.length + 1);
 });
 
-test('the end of a table is found in a long file, and predictions are for all lines', async () => {
+test('the footer of a long file is skipped in training but kept in prediction', async () => {
   const many = Array.from({ length: 6000 }, (_, i) => shops[i % shops.length]!);
   const lines = [head, ...many, 'Total,,95.5'];
   const path = put(host, lines.join('\n'));

@@ -1,5 +1,5 @@
-// Every format comes out as the oracle reads it, however the file is cut, compressed or
-// parallelized.
+// Every format matches a reference parser, with any chunk
+// size, compression and thread count.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -38,7 +38,7 @@ function libsvmText(seed: number, rows: number, base: number): string {
 }
 
 for (const base of [0, 1]) {
-  test(`libsvm: rows are the oracle's whatever the chunks, threads and compression (base ${base})`, async () => {
+  test(`libsvm: matches the reference for any chunks, threads and compression (base ${base})`, async () => {
     const text = libsvmText(17 + base, 200, base);
     const wanted = libsvmOracle(text);
     assert.is(wanted.base, base);
@@ -75,7 +75,7 @@ test('libsvm: CRLF, byte order mark, blank lines, comments and no last line feed
   }
 });
 
-test('libsvm: labels are numbers to predict when asked', async () => {
+test('libsvm: labels can be read as regression targets', async () => {
   const path = put(host(), '0.5 1:1\n-2.25e1 1:2\n3 2:1\n');
   const got = await loadPlainSamples(host(), [path], { labels: 'number' });
   assert.equal(
@@ -85,7 +85,7 @@ test('libsvm: labels are numbers to predict when asked', async () => {
   assert.equal(got.classes, []);
 });
 
-test('libsvm: files follow one another and share classes and base', async () => {
+test('libsvm: multiple files are concatenated and share classes and index base', async () => {
   const paths = [put(host(), '+1 1:1\n2 2:1\n'), put(host(), gzipMembers('1 0:3\n-1 1:1', 2))];
   const got = await loadPlainSamples(withChunks(host(), 7), paths);
   assert.equal(
@@ -124,7 +124,7 @@ for (const [name, delimiter] of [
   ['semicolon', ';'],
   ['bar', '|'],
 ] as const) {
-  test(`csv: rows are the oracle's whatever the chunks, threads and compression (${name})`, async () => {
+  test(`csv: matches the reference for any chunks, threads and compression (${name})`, async () => {
     const body = csvText(5, 100, delimiter, (u) => (u * 200 - 100).toFixed(3));
     const text = `${['a', 'b', 'c', 'd', 'e', 'kind'].join(delimiter)}\n${body}`;
     const got = await loadPlainSamples(host(), [put(host(), text)]);
@@ -135,7 +135,7 @@ for (const [name, delimiter] of [
   });
 }
 
-test('csv: integers from 0 to 255 stay bytes until one value is none', async () => {
+test('csv: values are stored as u8 only if all are integers from 0 to 255', async () => {
   const bytes = csvText(6, 60, ',', (u) => String(Math.floor(u * 256)));
   const got = await loadPlainSamples(withChunks(host(), 64), [put(host(), bytes)]);
   assert.is(got.storage, 'u8');
@@ -152,7 +152,7 @@ test('csv: integers from 0 to 255 stay bytes until one value is none', async () 
   }
 });
 
-test('csv: the label column is a name, a number or the last one', async () => {
+test('csv: the label is selected by name or index, and defaults to the last column', async () => {
   const text = 'size,kind,"the, weight"\n1,x,2\n3,y,4\n';
   const path = put(host(), text);
   for (const label of ['kind', '1']) {
@@ -185,7 +185,7 @@ test('csv: quoted fields, blanks around fields, CRLF and a byte order mark are r
   }
 });
 
-test('csv: blanks delimit, the header can be forced either way', async () => {
+test('csv: spaces can delimit fields, and header detection can be overridden', async () => {
   const text = '  1.5   2 a\n3\t4  b\n';
   const got = await loadPlainSamples(host(), [put(host(), text)], { delimiter: ' ' });
   assert.equal(got.data, [
@@ -211,7 +211,7 @@ const separators = [
   ['::', '::', /::/],
 ] as const;
 for (const [name, separator, pattern] of separators) {
-  test(`ratings: triples are the oracle's whatever the chunks, threads and compression (${name})`, async () => {
+  test(`ratings: match the reference for any chunks, threads and compression (${name})`, async () => {
     const prng = createPrng(3);
     const triple = () => [3 + prng.below(50), 7 + prng.below(9), prng.below(10) / 2, 978300760];
     const text = Array.from({ length: 150 }, () => triple().join(separator)).join('\n');
@@ -231,7 +231,7 @@ for (const [name, separator, pattern] of separators) {
   });
 }
 
-test('ratings: a header line is skipped, a line may be without time (movielens)', async () => {
+test('ratings: the MovieLens header is skipped, and timestamps are optional', async () => {
   const text = 'userId,movieId,rating,timestamp\r\n1,31,2.5,1260759144\r\n2,30,4\r\n';
   for (const chunkBytes of CHUNKS) {
     const got = await loadPlainRatings(withChunks(host(), chunkBytes), [put(host(), text)]);
@@ -243,7 +243,7 @@ test('ratings: a header line is skipped, a line may be without time (movielens)'
   }
 });
 
-test('ratings: a Matrix Market file has the users and items of its size line', async () => {
+test('ratings: the Matrix Market size line sets the user and item counts', async () => {
   const text =
     '%%MatrixMarket matrix coordinate integer general\n% note\n4 5 3\n1 1 3\n4 2 5\n2 5 -1\n';
   const got = await loadPlainRatings(withChunks(host(), 7), [put(host(), text)]);

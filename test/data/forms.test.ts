@@ -1,5 +1,5 @@
-// A model keeps how the cells of each column are written: a row means the same in a large file, in a file of its own,
-// and in a program.
+// A model stores the format of each column, so a row is encoded
+// identically in a large file, alone, and through the API.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
@@ -75,7 +75,7 @@ const ways: Readonly<Record<string, (x: number, i: number) => string>> = {
     `${1 + Math.floor(x * 27)} ${['мая', 'июня'][Math.floor(x * 2)]} 2021 г.`,
 };
 
-test('a file, its rows in files of their own and single rows are the same numbers', async () => {
+test('a row is encoded identically in a full file, a one-row file and the API', async () => {
   const random = createPrng(7);
   for (let turn = 0; turn < 4; turn++) {
     const names = Object.keys(ways).filter(() => random.uniform() < 0.7);
@@ -101,13 +101,13 @@ test('a file, its rows in files of their own and single rows are the same number
 /** Texts that a column has each in several rows, and their numbers. */
 const columns: readonly (readonly [string, readonly string[], readonly number[]])[] = [
   ['a unit', ['8.2 kg', '1,200 kg', '3kg', '0.5 kgs'], [8.2, 1200, 3, 0.5]],
-  ['a unit with signs', ['120 m²', '7.5m²', '1e3 m²'], [120, 7.5, 1000]],
+  ['a unit with symbols', ['120 m²', '7.5m²', '1e3 m²'], [120, 7.5, 1000]],
   [
-    'a unit behind a blank that does not break',
+    'a unit after a non-breaking space',
     ['8.2\u00a0kg', '1\u202f200\u00a0kg', '3\u202fkg'],
     [8.2, 1200, 3],
   ],
-  ['a unit behind thousands', ['1’234 kg', '12 kg', '2’000’000 kg'], [1234, 12, 2e6]],
+  ['a unit and thousands separators', ['1’234 kg', '12 kg', '2’000’000 kg'], [1234, 12, 2e6]],
   ['a currency in front', ['CHF 70', 'CHF 1,200.50', '35 CHF'], [70, 1200.5, 35]],
   ['errors', ['120 ± 5', '7.5±0.25', '1,200 +/- 40', '3 ± 1'], [120, 7.5, 1200, 3]],
   ['errors and a unit', ['120 ± 5 kg', '7.5 ± 0.2 kg', '80 kg'], [120, 7.5, 80]],
@@ -122,7 +122,7 @@ const columns: readonly (readonly [string, readonly string[], readonly number[]]
     [0.1, 100, 5, 3, 1, 2.5, 7],
   ],
   ['times of day', ['14:30', '9:15', '00:00'], [14.5, 9.25, 0]],
-  ['halves of a day', ['2:30 PM', '12:15 am', '12:00 PM', '9 am'], [14.5, 0.25, 12, 9]],
+  ['AM and PM', ['2:30 PM', '12:15 am', '12:00 PM', '9 am'], [14.5, 0.25, 12, 9]],
   ['seconds', ['09:00:36', '36:10:30.0', '-0:30:00'], [9.01, 36.175, -0.5]],
   ['minutes and seconds', ['59:30', '1:02:15', '48:00'], [59.5 / 60, 1.0375, 0.8]],
   ['named units of time', ['1h 30m', '45 min', '2 hours', '1d'], [1.5, 0.75, 2, 24]],
@@ -130,7 +130,7 @@ const columns: readonly (readonly [string, readonly string[], readonly number[]]
   ['pandas', ['0 days 01:30:00', '2 days 00:15:00'], [1.5, 48.25]],
   ['a unit in some cells', ['8.2 kg', '1200', '3', '0.5'], [8.2, 1200, 3, 0.5]],
   ['shares', ['0,125', '0,5', '2,25'], [0.125, 0.5, 2.25]],
-  ['no cents behind a currency', ['CHF 70.-', "CHF 1'200.-", 'CHF 35.--'], [70, 1200, 35]],
+  ['currency amounts without cents', ['CHF 70.-', "CHF 1'200.-", 'CHF 35.--'], [70, 1200, 35]],
   ['thousands beside hundreds', ['¥1,040', '¥950', '¥12,300'], [1040, 950, 12300]],
   ['lakhs and crores', ['3,05,111.5', '12,34,56,789', '45,000'], [305111.5, 123456789, 45000]],
   ['debits and credits', ['12.50 S', '1,200.00 H', '3.00 S'], [-12.5, 1200, -3]],
@@ -139,11 +139,11 @@ const columns: readonly (readonly [string, readonly string[], readonly number[]]
   ['paces', ['4:30 /km', '5:15 min/km'], [4.5, 5.25]],
   ['ages', ['2 years', '3 weeks', '1 month'], [17_532, 504, 730.5]],
   ['hours with a letter', ['1h30', '45 min', '2 h'], [1.5, 0.75, 2]],
-  ['thousands in a letter', ['305.1k', '305100', '12k'], [305100, 305100, 12000]],
+  ['a thousands suffix', ['305.1k', '305100', '12k'], [305100, 305100, 12000]],
 ];
 
 for (const [name, texts, numbers] of columns) {
-  test(`numbers are numbers, whatever they wear: ${name}`, async () => {
+  test(`formatted numbers are parsed: ${name}`, async () => {
     const rows = Array.from({ length: 12 }, (_, i) => [texts[i % texts.length]!, `${i % 2}`]);
     const got = await read(table(['size', 'side'], rows));
     assert.equal(got.columnNames, ['size', 'side']);
@@ -153,7 +153,7 @@ for (const [name, texts, numbers] of columns) {
   });
 }
 
-test('texts that only look like numbers stay texts', async () => {
+test('strings that only resemble numbers stay categorical', async () => {
   for (const texts of [
     ['A4', 'A5', 'B2'],
     ['R1', 'R2', 'R3'],
@@ -177,13 +177,13 @@ test('texts that only look like numbers stay texts', async () => {
   }
 });
 
-test('codes are no prices in rand, though one cell has another text', async () => {
+test('codes such as R1 are not parsed as South African rand', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => [i === 9 ? 'other' : `R${i % 4}`, `${i % 3}`]);
   const got = await read(table(['zone', 'side'], rows));
   assert.equal(got.columnNames.slice(0, 2), ['zone=R0', 'zone=R1']);
 });
 
-test('numbers that mean different things in one column are reported', async () => {
+test('mixed percentages, currencies or decimal separators raise a warning', async () => {
   const loadWarnings = async (write: (i: number) => string) => {
     const rows = Array.from({ length: 40 }, (_, i) => [write(i), `${i % 3}.5`]);
     return (await read(table(['size', 'side'], rows))).warnings.join();
@@ -207,7 +207,7 @@ test('numbers that mean different things in one column are reported', async () =
   }
 });
 
-test('marks of missing values are reported, as are unreadable cells, with their position', async () => {
+test('missing-value markers and unparsable cells are reported with their position', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => {
     return [i % 4 === 1 ? '..' : String(i * 1.5), `2021-03-${two(1 + (i % 28))}`, `${i % 3}`];
   });
@@ -225,7 +225,7 @@ test('marks of missing values are reported, as are unreadable cells, with their 
   assert.match(warnings[1]!, /:3: column "day": 2 cells are not dates.*, such as "soon"/);
 });
 
-test('codes for missing values are missing wherever they stand, in later files and rows, too', async () => {
+test('missing-value codes apply to all columns, also at prediction time', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => {
     const code = i % 5 === 2;
     return [code ? '-999' : `${20 + i}`, i % 4 === 1 ? 'refused' : ['a', 'b'][i % 2]!, `${i % 3}`];
@@ -249,7 +249,7 @@ test('codes for missing values are missing wherever they stand, in later files a
   assert.equal(encodeSingleRows(train, later), wanted);
 });
 
-test('inspect points at codes far from all other numbers', async () => {
+test('inspect flags outliers that look like missing-value codes', async () => {
   const rows = Array.from({ length: 60 }, (_, i) => {
     return [
       i % 9 === 0 ? '999' : `${18 + i}`,
@@ -267,7 +267,7 @@ test('inspect points at codes far from all other numbers', async () => {
   assert.match(warnings[1]!, /"visits": 9 cells have the outlier -1/);
 });
 
-test('a column is looked at again for codes only where one end may be far from all others', () => {
+test('a column is rescanned for sentinels only if an extreme may be an outlier', () => {
   const mayHave = (numbers: readonly number[]) => {
     const numberBits = new Uint8Array(32);
     [...new Set(numbers)].forEach((_, i) => (numberBits[i >> 3]! |= 1 << (i & 7)));
@@ -286,7 +286,7 @@ test('a column is looked at again for codes only where one end may be far from a
   assert.is(mayHave([...from18(90), -99]), true);
 });
 
-test('three digits behind a point are thousands only where every number can have them', async () => {
+test('a period is a thousands separator only if every value in the column allows it', async () => {
   for (const [least, largest] of [
     [0.2, 3],
     [800, 1300],
@@ -315,7 +315,7 @@ test('three digits behind a point are thousands only where every number can have
   assert.equal(points.warnings, []);
 });
 
-test('a later file that is written in another way than the training data is reported', async () => {
+test('a file formatted differently from the training data raises a warning', async () => {
   const names = ['area', 'income', 'built'];
   const createRows = (cells: (i: number) => readonly string[]) =>
     table(
@@ -352,7 +352,7 @@ test('a later file that is written in another way than the training data is repo
   assert.is(told.data[1]?.values[2], Date.UTC(2021, 1, 2) / 86_400_000);
 });
 
-test('a model without a record of forms reads files by the conventions of its table', async () => {
+test('a model without column formats falls back to table-level conventions', async () => {
   const rows = Array.from({ length: 20 }, (_, i) => [`${i}.5`, `2021-03-${two(1 + i)}`]);
   const { blockRows: _, data: __, ...train } = await read(table(['a', 'day'], rows));
   const features = train.schema!.features.map((feature) => {
@@ -364,7 +364,7 @@ test('a model without a record of forms reads files by the conventions of its ta
   assert.equal(toDenseRows(later)[0], [1.5, Date.UTC(2021, 2, 4) / 86_400_000]);
 });
 
-test('numbers with several units are texts, with a warning that names the units', async () => {
+test('numbers with mixed units raise a warning that lists the units', async () => {
   const loadWarnings = async (units: readonly string[]) => {
     const rows = Array.from({ length: 40 }, (_, i) => `${1 + (i % 9)}${units[i % 2]},${i % 7}`);
     const found = await inspectFile(put(host, `size,y\n${rows.join('\n')}\n`), {}, host);

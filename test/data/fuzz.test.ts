@@ -1,4 +1,4 @@
-// Any bytes at all: a load ends, with data or with an error of the file, and never with a bug.
+// Fuzzing: any input either loads or fails with a data error, never an internal one.
 import { fc } from '../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -95,7 +95,7 @@ async function check(
 
 const chunk = fc.constantFrom(7, 64, 1000);
 for (const [format, text] of Object.entries(seeds)) {
-  test(`${format}: a mutated valid file loads or is refused with its place (${numRuns} cases)`, async () => {
+  test(`${format}: a mutated file loads or fails with a position (${numRuns} cases)`, async () => {
     const encoding = format === 'idx' ? 'latin1' : 'utf8';
     await fc.assert(
       fc.asyncProperty(edits, chunk, fc.boolean(), (changes, chunkBytes, gzip) =>
@@ -105,7 +105,7 @@ for (const [format, text] of Object.entries(seeds)) {
     );
   });
 
-  test(`${format}: random bytes load or are refused with their place (${numRuns} cases)`, async () => {
+  test(`${format}: random bytes load or fail with a position (${numRuns} cases)`, async () => {
     const random = fc.oneof(
       fc.uint8Array({ maxLength: 200 }),
       fc

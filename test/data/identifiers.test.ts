@@ -1,4 +1,4 @@
-// Columns that number or name rows are left out; others with similar names are used.
+// ID and row index columns are dropped; features with similar names are kept.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -29,7 +29,7 @@ async function read(
   return { names: got.columnNames?.filter((column) => column !== 'x'), told };
 }
 
-test('names that end in the letters "id" are no identifiers', async () => {
+test('a column is not an ID just because its name ends in "id"', async () => {
   for (const name of ['paid', 'bid', 'malic_acid', 'covid', 'Humid', 'GRID']) {
     assert.equal((await read(name, () => prng.below(500))).names, [name]);
   }
@@ -37,7 +37,7 @@ test('names that end in the letters "id" are no identifiers', async () => {
   assert.equal((await read('bid_id', () => prng.uniform().toFixed(3))).names, ['bid_id']);
 });
 
-test('a zero in front makes codes of a column, wherever it stands first', async () => {
+test('a leading zero in any row makes a column categorical', async () => {
   const rows = Array.from({ length: 900 }, (_, i) => {
     const code = String(10_000 + 37 * (i % 40));
     return `${i < 600 ? code : `0${code.slice(1)}`},${(i * 7) % 5},${i % 13}`;
@@ -48,14 +48,14 @@ test('a zero in front makes codes of a column, wherever it stands first', async 
   assert.match(got.warnings.join(), /"region" has numbers with leading zeros/);
 });
 
-test('two values tell members from others, and name nobody', async () => {
+test('a binary column is kept despite an ID-like name', async () => {
   for (const name of ['member', 'student', 'client_id']) {
     assert.equal((await read(name, (i) => i % 2)).names, [name], 'a number');
     assert.equal((await read(name, (i) => (i % 2 ? 'yes' : 'no'))).names, [name]);
   }
 });
 
-test('an identifier that each row has to itself, or few rows share, is left out by name', async () => {
+test('a column with an ID-like name and nearly unique values is dropped', async () => {
   for (const name of ['id', 'customer_id', 'PassengerId', 'userid', 'order ID', 'id_order']) {
     for (const each of [1, 3]) {
       const { names, told } = await read(name, (i) => 1000 + 17 * ((((i * 37) % ROWS) / each) | 0));
@@ -65,7 +65,7 @@ test('an identifier that each row has to itself, or few rows share, is left out 
   }
 });
 
-test('numbers that name customers or orders are identifiers, counts are not', async () => {
+test('customer and order numbers are IDs, but counts are not', async () => {
   const names = ['customer', 'customer_number', 'order no', 'InvoiceNo', 'Kundennummer', 'account'];
   const short = ['Kd.-Nr.', 'Art.-Nr.', 'N° client', 'Code client'];
   for (const name of [...names, ...short, 'número de cliente', 'Auftrags-Nr.']) {
@@ -86,7 +86,7 @@ test('numbers that name customers or orders are identifiers, counts are not', as
   }
 });
 
-test('a column that is left out though most cells are numbers is reported', async () => {
+test('dropping a mostly numeric column raises a warning', async () => {
   const { names, told } = await read('size', (i) => (i % 8 ? 40 + i / 8 : `see ${40 + i}`));
   assert.equal(names, []);
   assert.match(told, /"size": 78 of 90 cells are numbers.* "see 40".*--numeric size/);
@@ -98,7 +98,7 @@ test('an identifier that many rows share is a category', async () => {
   assert.equal((await read('shop_id', (i) => `S${i % 2}`)).names, ['shop_id=S0', 'shop_id=S1']);
 });
 
-test('a column that counts the rows is left out, whatever its name, and the option that takes it in is named', async () => {
+test('a row index is dropped regardless of its name, with a hint at --numeric', async () => {
   const gaps = (i: number) => i + Math.floor(i / 4);
   for (const name of ['Serial No.', 'plant', 'case', 'nr', 'Unnamed: 0']) {
     for (const cell of [(i: number) => i + 1, (i: number) => i + 1000, gaps]) {
@@ -111,7 +111,7 @@ test('a column that counts the rows is left out, whatever its name, and the opti
   assert.equal(asked.names, ['plant']);
 });
 
-test('times and measurements that go up with the rows are kept', async () => {
+test('monotonically increasing times and measurements are kept', async () => {
   for (const name of ['t', 'month', 'week_no', 'age', 'distance', 'time step']) {
     assert.equal((await read(name, (i) => i + 1)).names, [name]);
   }
@@ -119,7 +119,7 @@ test('times and measurements that go up with the rows are kept', async () => {
   assert.equal((await read('paid', (i) => i * 3)).names, ['paid'], 'steps of more than 1');
 });
 
-test('a column that counts the rows is kept where there is no other', async () => {
+test('a row index is kept if it is the only feature', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => `${i},${i % 2}\n`).join('');
   const got = await loadPlainSamples(host, [put(host, `plant,y\n${rows}`)]);
   assert.equal(got.columnNames, ['plant']);

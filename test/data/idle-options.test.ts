@@ -1,4 +1,4 @@
-// An option about files that has no effect on a file says so.
+// Input options that have no effect on a file are reported.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
@@ -14,15 +14,10 @@ const dated = 'day,y\n04/03/2001,a\n05/03/2001,b\n';
 const quoted = '"size,y"\n"1,a"\n"2,b"\n"3,a"\n';
 
 const cases: readonly (readonly [name: string, text: string, SamplesOptions, idle: string])[] = [
-  ['a sheet of a table', table, { sheet: '2' }, '--sheet has'],
-  [
-    'a size of images in a table',
-    table,
-    { imageSize: { width: 8, height: 8 } },
-    '--image-size has',
-  ],
-  ['the order of dates without any', table, { table: { dayFirst: false } }, '--day-first has'],
-  ['the order of dates', dated, { table: { dayFirst: false } }, ''],
+  ['sheet for CSV', table, { sheet: '2' }, '--sheet has'],
+  ['image size for CSV', table, { imageSize: { width: 8, height: 8 } }, '--image-size has'],
+  ['date order without dates', table, { table: { dayFirst: false } }, '--day-first has'],
+  ['date order with dates', dated, { table: { dayFirst: false } }, ''],
   [
     'columns of libsvm',
     libsvm,
@@ -30,15 +25,20 @@ const cases: readonly (readonly [name: string, text: string, SamplesOptions, idl
     '--drop and --missing-values have',
   ],
   ['the label of libsvm', libsvm, { label: '2' }, '--label has'],
-  ['alike labels of libsvm', libsvm, { table: { ignoreCase: true } }, ''],
+  ['label merging for libsvm', libsvm, { table: { ignoreCase: true } }, ''],
   ['the delimiter of libsvm', libsvm, { format: 'libsvm', delimiter: ',' }, '--delimiter has'],
-  ['the form of JSON', json, { delimiter: ';', header: false }, '--delimiter and --header have'],
-  ['the form of a table', table, { delimiter: ',', header: true }, ''],
-  ['the form of a table that is written again', quoted, { delimiter: ';', header: true }, ''],
+  [
+    'dialect options for JSON',
+    json,
+    { delimiter: ';', header: false },
+    '--delimiter and --header have',
+  ],
+  ['dialect options for CSV', table, { delimiter: ',', header: true }, ''],
+  ['dialect options for converted CSV', quoted, { delimiter: ';', header: true }, ''],
 ];
 
 for (const [name, text, options, idle] of cases) {
-  test(`options without an effect are reported: ${name}`, async () => {
+  test(`only options that have no effect are reported: ${name}`, async () => {
     const told: string[] = [];
     const onNote = (note: { readonly text: string }) => void told.push(note.text);
     const { warnings } = await loadPlainSamples(host, [put(host, text)], { ...options, onNote });

@@ -16,7 +16,7 @@ const cells = (first: boolean, width = 3) =>
     }),
   );
 
-test('arrays: images in one .npy file, labels in another', async () => {
+test('arrays: images and labels load from separate .npy files', async () => {
   const labels = put(getTestHost(), createNpy("'<i8'", [2], BigInt64Array.of(7n, 3n)));
   const files: readonly (readonly [Buffer, storage: string, scale: number])[] = [
     [createNpy("'|u1'", [2, 2, 3, 3], Uint8Array.from(cells(false))), 'u8', 1 / 255],
@@ -38,7 +38,7 @@ test('arrays: images in one .npy file, labels in another', async () => {
   }
 });
 
-test('arrays: colours that come first, as in PyTorch, come last', async () => {
+test('arrays: channels-first images are converted to channels-last', async () => {
   const labels = put(getTestHost(), createNpy("'|u1'", [2], Uint8Array.of(1, 0)));
   for (const [type, values] of [
     ["'|u1'", Uint8Array.from(cells(true, 5))],
@@ -54,7 +54,7 @@ test('arrays: colours that come first, as in PyTorch, come last', async () => {
   }
 });
 
-test('arrays: rows may have classes or numbers in a second array', async () => {
+test('arrays: a second array supplies class labels or regression targets', async () => {
   const x = put(getTestHost(), createNpy("'<f8'", [3, 2], Float64Array.of(1, 2, 3, 4, 5, 6)));
   const y = put(getTestHost(), createNpy("'<f8'", [3, 1], Float64Array.of(0.5, 2, 0.5)));
   const classes = await loadPlainSamples(getTestHost(), [x, y]);
@@ -83,7 +83,7 @@ test('arrays: rows may have classes or numbers in a second array', async () => {
   assert.equal([table.rows, table.columns], [6, 1]);
 });
 
-test('arrays: missing values, and labels that are texts, end with a message', async () => {
+test('arrays: NaN values and string labels are rejected', async () => {
   const x = put(
     getTestHost(),
     createNpy("'<f4'", [3, 1, 2], Float32Array.of(1, 2, 3, NaN, 5, 6)),

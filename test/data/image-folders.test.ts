@@ -22,7 +22,7 @@ const photos = () =>
     'emu/3.png': grey(70),
   });
 
-test('images: a folder has a class for each subfolder; what is no image is named and left out', async () => {
+test('images: subfolders are classes, and other files are reported and skipped', async () => {
   const got = await loadPlainSamples(getTestHost(), [photos()]);
   assert.equal(got.classes, ['cat', 'dog', 'emu']);
   const rows = got.data.map(({ label, values }) => [label, Math.round(values[0]! * 255)]);
@@ -46,7 +46,7 @@ test('images: a folder has a class for each subfolder; what is no image is named
   ]);
 });
 
-test('images: hosts hold their rows, whichever of them finds a damaged one', async () => {
+test('images: sharding is consistent whichever host finds a corrupt file', async () => {
   const folder = photos();
   const without = ({ ids, ...rest }: PlainLoad) => ({ names: listNames(ids ? { ids } : {}), rest });
   const whole = without(await loadPlainSamples(getTestHost(), [folder]));
@@ -68,7 +68,7 @@ test('images: hosts hold their rows, whichever of them finds a damaged one', asy
   }
 });
 
-test('images: of one size they stay as they are; others become squares, large ones smaller', async () => {
+test('images: uniform sizes are kept, mixed sizes made square, large ones downscaled', async () => {
   const loadSize = async (
     sizes: readonly (readonly [number, number])[],
     options: SamplesOptions = {},
@@ -117,7 +117,7 @@ test('images: of one size they stay as they are; others become squares, large on
   );
 });
 
-test('images: later images get the size and colours of the training data', async () => {
+test('images: new images are converted to the training size and channels', async () => {
   const like = await loadPlainSamples(getTestHost(), [photos()]);
   const file = put(getTestHost(), picture('baseline.jpg'));
   const got = await loadPlainSamples(getTestHost(), [file], { like });
@@ -139,7 +139,7 @@ for (const [what, files] of [
   ['folders', { '17/a.png': grey(1), '17/b.png': grey(2), '63.5/a.png': grey(3) }],
   ['files', { '17.0.png': grey(1), '17.png': grey(2), '63.5.png': grey(3) }],
 ] as const) {
-  test(`images: ${what} whose names are numbers are numbers to predict`, async () => {
+  test(`images: ${what} with numeric names supply regression targets`, async () => {
     const got = await loadPlainSamples(getTestHost(), [createFolder(files)], { labels: 'number' });
     assert.equal([got.labels, got.classes], ['number', []]);
     const labels = got.data.map(({ label }) => label);
@@ -147,7 +147,7 @@ for (const [what, files] of [
   });
 }
 
-test('images: a class is the same however a system writes its letters', async () => {
+test('images: class names are Unicode-normalized', async () => {
   const [composed, apart] = ['café', 'café'.normalize('NFD')];
   const like = await loadPlainSamples(getTestHost(), [
     createFolder({ [`${apart}/1.png`]: grey(1), 'tea/1.png': grey(2) }),
@@ -161,7 +161,7 @@ test('images: a class is the same however a system writes its letters', async ()
   assert.equal([data[0]!.label, warnings], [composed, []]);
 });
 
-test('images: other formats are named, with the command that converts them', async () => {
+test('images: unsupported formats are reported with a conversion command', async () => {
   const avif = Buffer.from('\0\0\0\x20ftypavif', 'latin1');
   const mixed = await loadPlainSamples(getTestHost(), [
     createFolder({ 'a/1.png': grey(1), 'a/2.avif': avif, 'b/1.png': grey(2) }),
@@ -186,13 +186,13 @@ const refused: readonly (readonly [string, () => readonly string[], SamplesOptio
     'ERR_DATA cut.png: it is corrupt or truncated',
   ],
   [
-    'a JPEG file that is cut off',
+    'a truncated JPEG file',
     () => [put(getTestHost(), picture('baseline.jpg').subarray(0, 250), 'cut.jpg')],
     { labels: 'none' },
     'ERR_DATA cut.jpg: it is corrupt or truncated',
   ],
   [
-    'colours of printers',
+    'CMYK colors',
     () => [put(getTestHost(), picture('cmyk.jpg'), 'cmyk.jpg')],
     { labels: 'none' },
     `ERR_DATA cmyk.jpg: ${cmyk}`,
@@ -210,19 +210,19 @@ const refused: readonly (readonly [string, () => readonly string[], SamplesOptio
     'a folder with no PNG, JPEG, WebP, BMP, GIF or TIFF images; pass the data files themselves; found a/b.txt',
   ],
   [
-    'numbers to learn from folders that have other names',
+    'regression on non-numeric folder names',
     () => [photos()],
     { labels: 'number' },
     'cat/1.png: for regression, the folder or file names of the images must be numbers',
   ],
   [
-    'a format that it is not',
+    'a wrong explicit format',
     () => [put(getTestHost(), 'a,b\n1,2\n', 'a.csv')],
     { format: 'images' },
     'ERR_DATA a.csv:1:1: an image is a file of PNG',
   ],
   [
-    'images for a model of other columns',
+    'a model trained on other features',
     () => [photos()],
     { like: { storage: 'u8', columns: 4, base: 0, classes: [], scale: 1 } },
     'ERR_DATA the model was not trained on grayscale or color images',
@@ -230,7 +230,7 @@ const refused: readonly (readonly [string, () => readonly string[], SamplesOptio
 ];
 
 for (const [what, paths, options, wanted] of refused) {
-  test(`images: ${what} ends with a message`, async () => {
+  test(`images: reports an error for ${what}`, async () => {
     const { code, message } = await captureLoadError(getTestHost(), () =>
       loadPlainSamples(getTestHost(), paths(), options),
     );
@@ -238,7 +238,7 @@ for (const [what, paths, options, wanted] of refused) {
   });
 }
 
-test('images: classes in the names of the files, but not in those that cameras give', async () => {
+test('images: classes are inferred from file names, except camera-generated ones', async () => {
   const named = (nameOf: (i: number) => string) =>
     createFolder(Object.fromEntries(dots.map((i) => [nameOf(i), dot(i)])));
   const pets = named((i) => `${i % 2 === 0 ? 'cat' : 'great_dane'}_${i}.png`);
@@ -257,7 +257,7 @@ test('images: classes in the names of the files, but not in those that cameras g
   );
 });
 
-test('images: classes that differ by capitals alone are joined if asked', async () => {
+test('images: class names can be merged case-insensitively', async () => {
   const files = { 'a.png': dot(0), 'b.png': dot(1), 'c.png': dot(2) };
   const folder = createFolder({
     ...files,

@@ -34,7 +34,7 @@ const files = [
 ] as const;
 
 for (const [name, pixel, channels] of files) {
-  test(`images: ${name}`, async () => {
+  test(`images: decodes ${name}`, async () => {
     const bytes = readFileSync(join(folder, name));
     assert.equal(readShape(bytes), { width, height, channels });
     const found = await decodeImage(bytes, false);
@@ -46,7 +46,7 @@ for (const [name, pixel, channels] of files) {
   });
 }
 
-test('images: TIFF of 16 bits keeps them where they are requested', async () => {
+test('images: 16-bit TIFF keeps its depth on request', async () => {
   const bytes = readFileSync(join(folder, 'deep.tif'));
   assert.equal(readShape(bytes), { width, height, channels: 1, depth: 16 });
   const found = await decodeImage(bytes, true);
@@ -58,7 +58,7 @@ test('images: TIFF of 16 bits keeps them where they are requested', async () => 
   );
 });
 
-test('images: damaged files are a reason, never an error or another size', async () => {
+test('images: decoding a corrupt file never throws or returns a wrong size', async () => {
   const prng = createTestPrng(6);
   for (const [name] of files) {
     const whole = readFileSync(join(folder, name));

@@ -11,7 +11,7 @@ import { createFolder, dot, dots, grey, load } from '../helpers/image-folders.ts
 
 test.after(closeShares);
 
-test('images: a table that names images of two folders is refused', async () => {
+test('images: a file name that matches images in two folders is rejected', async () => {
   const grey = { colours: 'grey', depth: 8 } as const;
   const image = (value: number) => pngFile([[value], [value]], grey);
   const names = ['new/0', 'new/1', 'old/0', 'old/1'];
@@ -39,7 +39,7 @@ test('images: a table that names images of two folders is refused', async () => 
   }
 });
 
-test('images: a table without names keeps its first row, whose image may be missing', async () => {
+test('images: a missing image in the first row is not mistaken for a header', async () => {
   const rows = 'none.png,cat\na.png,cat\nb.png,dog\n';
   const folder = createFolder({ 'list.csv': rows, 'a.png': grey(1), 'b.png': grey(2) });
   const { message } = await captureLoadError(getTestHost(), () =>
@@ -54,7 +54,7 @@ test('images: a table without names keeps its first row, whose image may be miss
   assert.match((await captureLoadError(getTestHost(), () => read(false))).message, /list\.csv:1:1/);
 });
 
-test('images: a table may name them as Windows does', async () => {
+test('images: a manifest may use Windows paths', async () => {
   const files = { 'pets/a.png': grey(1), 'pets/b.png': grey(2) };
   const table = 'file,kind\npets\\a.png,cat\npets\\b.png,dog\n';
   const folder = createFolder({ 'list.csv': table, ...files });
@@ -65,7 +65,7 @@ test('images: a table may name them as Windows does', async () => {
   }
 });
 
-test('images: a table that names them may be saved as spreadsheets do', async () => {
+test('images: a manifest may use spreadsheet CSV dialects', async () => {
   const folder = createFolder({ 'a.png': grey(1), 'b.png': grey(2), 'c.png': grey(3) });
   const path = join(folder, 'list.csv');
   const plain = 'file,kind\na.png,cat\nb.png,dog\nc.png,cat\n';
@@ -92,7 +92,7 @@ test('images: a table that names them may be saved as spreadsheets do', async ()
   );
 });
 
-test('images: a table with a column for each class, and paths of another machine', async () => {
+test('images: a manifest may have one-hot labels and paths from another machine', async () => {
   const files = Object.fromEntries(dots.map((i) => [`pics/p${i}.png`, dot(i)]));
   const hot = dots.map((i) => `p${i},${i % 2},${1 - (i % 2)}\n`).join('');
   const far = dots.map((i) => `/kaggle/input/pics/p${i}.png,${i % 2 === 0 ? 'rust' : 'healthy'}\n`);
@@ -116,7 +116,7 @@ test('images: a table with a column for each class, and paths of another machine
   }
 });
 
-test('images: a table that names them is inspected as images, and says if it leaves them out', async () => {
+test('images: inspect recognizes a manifest, and warns if its images are unused', async () => {
   const files = Object.fromEntries(dots.map((i) => [`p${i}.png`, dot(i)]));
   const folder = createFolder({
     ...files,

@@ -33,7 +33,7 @@ const kinds: readonly (readonly [PngKind, pixels: readonly number[], bytes: read
   ];
 
 for (const [kind, samples, bytes] of kinds) {
-  test(`images: PNG in ${kind.colours} of ${kind.depth} bits`, async () => {
+  test(`images: decodes ${kind.colours} PNG at ${kind.depth} bits`, async () => {
     const got = await load(put(getTestHost(), pngFile(two(samples), kind)));
     assert.equal(pixels(got), bytes);
     const colour =
@@ -47,7 +47,7 @@ for (const [kind, samples, bytes] of kinds) {
   });
 }
 
-test('images: white drawings on transparent ground are seen, as black ones are', async () => {
+test('images: white and black drawings on a transparent background stay visible', async () => {
   const draw = (value: number, ground: number) =>
     [0, 1, 2].map((y) => [0, 1, 2].flatMap((x) => (x === y ? [value, 255] : [ground, 0])));
   const loadRow = async (rows: readonly (readonly number[])[]) => {
@@ -63,7 +63,7 @@ test('images: white drawings on transparent ground are seen, as black ones are',
   assert.equal(await loadRow(draw(0, 0)), off);
 });
 
-test('images: sensors use some of 16 bits, and keep all of their values', async () => {
+test('images: 12-bit sensor data in a 16-bit file keeps its precision', async () => {
   const sensor = (values: readonly number[]) =>
     pngFile(two(values), { colours: 'grey', depth: 16 });
   const files = { 'a/1.png': sensor([0, 1, 2, 4000]), 'b/1.png': sensor([900, 901, 4095, 7]) };
@@ -110,14 +110,14 @@ function corners(got: PlainLoad): string {
 }
 
 for (const name of ['baseline.jpg', 'progressive.jpg', 'interlaced.png', 'grey.jpg']) {
-  test(`images: ${name} has the pixels of the picture`, async () => {
+  test(`images: ${name} decodes to the expected pixels`, async () => {
     const got = await load(put(getTestHost(), picture(name)));
     assert.equal(got.image, { width: 24, height: 16, channels: name === 'grey.jpg' ? 1 : 3 });
     assert.is(corners(got), 'black white white red');
   });
 }
 
-test('images: JPEG files are turned as Exif says that the camera was held', async () => {
+test('images: JPEG files are rotated according to their Exif orientation', async () => {
   const seen = [
     'black white white red',
     'white black red white',

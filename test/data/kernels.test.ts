@@ -104,7 +104,7 @@ for (const variant of variants) {
     assert.ok(exact / total > 0.9999, `${exact} of ${total} exact`);
   });
 
-  test(`numbers at the edges are exact (${variant})`, () => {
+  test(`edge-case numbers are parsed exactly (${variant})`, () => {
     const texts = [
       '0',
       '-0',
@@ -142,7 +142,7 @@ for (const variant of variants) {
     assert.ok(Object.is(parsed[1], -0));
   });
 
-  test(`random bytes: kernels stay inside their text and their outputs (${variant})`, () => {
+  test(`kernels stay within bounds on random bytes (${variant})`, () => {
     const prng = createPrng(23);
     const alphabet = '0123456789  ::..,,eE+-#"\t\r\n\n\u0000abqid%';
     for (let round = 0; round < (all ? 3000 : 600); round++) {
@@ -209,7 +209,7 @@ function run(kernels: Kernels, which: number, end: number, room: number): number
   return kernels.parse_ratings(TEXT, end, STATE, 0, 3, 0, 1e9, 1e9, 0, -1, room, 3, 8, 0, a, b, c);
 }
 
-test('sorting rows: any order of columns becomes ascending, a column that stands twice is found', () => {
+test('csr_sort_rows sorts column indices and detects duplicates', () => {
   const kernels = instantiateKernels(compileKernels('release'), memory);
   const i32 = new Int32Array(memory.buffer);
   const prng = createPrng(5);

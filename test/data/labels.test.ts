@@ -11,7 +11,7 @@ test.after(() => host.close());
 const read = (text: string, options: SamplesOptions = {}) =>
   loadPlainSamples(host, [put(host, text)], options);
 
-test('the label: what was decided comes with the data', async () => {
+test('loaded data records the label column and whether it was inferred', async () => {
   const text = 'a,b,c\n1,2.5,x\n2,3.5,y\n';
   const last = { name: 'c', at: 2, isGuessed: true, labels: 'class' };
   assert.equal((await read(text)).label, last);
@@ -21,7 +21,7 @@ test('the label: what was decided comes with the data', async () => {
   assert.equal((await read('1,2\n3,4\n')).label, { ...last, name: '', at: 1 });
 });
 
-test('the label: times to predict are numbers, in hours', async () => {
+test('time targets are converted to hours', async () => {
   const times = await read('a,took\n1,1:30:00\n2,2:15:00\n3,0:45:00\n', { labels: 'number' });
   assert.is(times.label?.unit, 'hours');
   const found = times.data.map(({ label }) => label);
@@ -30,7 +30,7 @@ test('the label: times to predict are numbers, in hours', async () => {
 
 const churn = 'calls,churn\n1,No\n2,no\n3,YES\n4,yes\n5,Yes\n6,no\n';
 
-test('labels that differ by capitals alone: a warning names them and the option', async () => {
+test('labels that differ only in case raise a warning that names the option', async () => {
   const got = await read(churn);
   assert.is(got.classes.length, 5);
   const said = got.warnings.join('\n');
@@ -39,7 +39,7 @@ test('labels that differ by capitals alone: a warning names them and the option'
   assert.is((await read('a,y\n1,no\n2,yes\n')).warnings.join(), '');
 });
 
-test('labels that differ by capitals alone are joined, in later files, too', async () => {
+test('labels can be merged case-insensitively, also at prediction time', async () => {
   const train = await read(churn, { table: { ignoreCase: true } });
   assert.equal(train.classes, ['no', 'yes']);
   assert.equal(train.warnings, []);
@@ -55,7 +55,7 @@ test('labels that differ by capitals alone are joined, in later files, too', asy
   assert.equal(later.warnings, []);
 });
 
-test('labels of a first letter are those of the whole word, in later files, too', async () => {
+test('one-letter labels such as Y can be merged with the full word', async () => {
   const short = 'calls,churn\n1,No\n2,N\n3,Y\n4,yes\n5,no\n6,yes\n';
   assert.match((await read(short)).warnings.join(), /case and abbreviation .*makes them 2/);
   const train = await read(short, { table: { ignoreCase: true } });
@@ -73,7 +73,7 @@ test('labels of a first letter are those of the whole word, in later files, too'
   assert.equal(letters.warnings, [], 'n may be several words');
 });
 
-test('labels that differ by a full stop are reported, also those of documents', async () => {
+test('near-duplicate labels raise a warning in tables and corpora', async () => {
   assert.match((await read('a,y\n1,ok\n2,ok.\n3,bad\n')).warnings.join(), '"ok", "ok."');
   const path = put(host, 'text,label\nriver boat,tech\nriver boat,TECH\nriver boat,food\n');
   const { warnings } = await loadPlainCorpus(host, [path], { label: 'label' });

@@ -37,7 +37,7 @@ const sales = ['North', 'South', 'West'].flatMap((region) =>
 );
 const header = ['Region', 'Product', 'Quarter', 'Sales'];
 
-test('blanks of a pivot table are the value above them, and its sums are no rows', async () => {
+test('blank pivot table cells are forward-filled, and subtotals are dropped', async () => {
   const sold = sales.map((_, i) => 10 + ((7 * i) % 11));
   const full = sales.map((cells, i) => [...cells, sold[i]!]);
   const held = sales.map(([region, product, quarter], i) => {
@@ -58,7 +58,7 @@ test('a column with many missing cells does not make a pivot table', async () =>
   assert.is(found.schema?.leftOut.find(({ name }) => name === 'mark')?.why, 'identifier');
 });
 
-test('pixels in a cell are read with any separator, and where some rows have none', async () => {
+test('pixel lists are read with any delimiter, even if some are missing', async () => {
   const pixels = (i: number) => Array.from({ length: 64 }, (_, j) => (i * j) % 17).join(' ');
   const lines = Array.from({ length: 30 }, (_, i) => {
     return [i % 3, pixels(i), i < 20 ? 'Training' : 'PublicTest'];
@@ -73,7 +73,7 @@ test('pixels in a cell are read with any separator, and where some rows have non
   assert.equal([gap.found.rows, gap.found.columnNames.includes('pixels.63')], [31, true]);
 });
 
-test('bytes of a picture are numbers, and a table in quotes is a table', async () => {
+test('hex-encoded pixels and fully quoted lines are decoded', async () => {
   const bytes = (i: number) => Buffer.from(Array.from({ length: 100 }, (_, j) => (i * j) % 251));
   const lines = (write: (own: Buffer) => string) =>
     Array.from({ length: 20 }, (_, i) => [i % 3, write(bytes(i))]);
@@ -89,7 +89,7 @@ test('bytes of a picture are numbers, and a table in quotes is a table', async (
   assert.equal((await read([quoted])).data, (await read([rows])).data);
 });
 
-test('an item whose name goes over several lines is one rating', async () => {
+test('a multi-line item name yields a single rating', async () => {
   const lines = Array.from({ length: 12 }, (_, i) => [
     `u${i % 5}`,
     `"Part ${i % 3}\nof it"`,
@@ -101,7 +101,7 @@ test('an item whose name goes over several lines is one rating', async () => {
   assert.equal([ratings.count, ratings.items, ratings.warnings], [12, 3, []]);
 });
 
-test('samples in columns are read as rows, in later files by the names of the columns', async () => {
+test('transposed tables load as rows, and are matched by name at prediction time', async () => {
   const samples = Array.from({ length: 12 }, (_, i) => i);
   const genes = [0, 1, 2, 3].map((gene) => [`G${gene}`, ...samples.map((i) => i * 1.5 - gene)]);
   const names = ['sample', ...samples.map((i) => `S${i}`)];
@@ -116,7 +116,7 @@ test('samples in columns are read as rows, in later files by the names of the co
   assert.equal(later.data.numbers, upright.data.numbers);
 });
 
-test('a second table with one column has the labels of the first', async () => {
+test('a second, single-column file supplies the labels', async () => {
   const rows = Array.from({ length: 30 }, (_, i) => [i * 0.5, (i * 7) % 13]);
   const labels = rows.map(([a = 0, b = 0]) => [a + b]);
   const joined = await read([[['a', 'b', 'y'], ...rows.map((row, i) => [...row, ...labels[i]!])]]);

@@ -39,20 +39,20 @@ async function load(text: string, options: SamplesOptions = {}) {
 
 const forms: readonly (readonly [name: string, text: string, said: readonly RegExp[]])[] = [
   [
-    'blanks after the colon',
+    'spaces after the colon',
     join(lines.map((line) => usual(line).replaceAll(':', ':  ') + '  ')),
     [],
   ],
-  ['blanks before the colon', join(lines.map((line) => usual(line).replaceAll(':', ' :'))), []],
+  ['spaces before the colon', join(lines.map((line) => usual(line).replaceAll(':', ' :'))), []],
   [
-    'tabs and trailing blanks',
+    'tabs and trailing spaces',
     join(lines.map((line) => `${usual(line)} `.replaceAll(' ', '\t'))),
     [],
   ],
-  ['line ends of Windows', join(lines.map(usual), '\r\n'), []],
+  ['CRLF line endings', join(lines.map(usual), '\r\n'), []],
   ['comments', `# made by hand\n${join(lines.map((line) => `${usual(line)} # 1:2 x`))}`, []],
   [
-    'groups of a ranking',
+    'ranking query IDs',
     join(lines.map((line, r) => usual(line).replace(/^\S+/, `$& qid:${r >> 3}`))),
     [/^ignoring qid: entries \(ranking groups\)$/],
   ],
@@ -61,12 +61,12 @@ const forms: readonly (readonly [name: string, text: string, said: readonly RegE
     join(lines.map(({ label, entries }) => usual({ label, entries: [...entries].reverse() }))),
     [/^sorted indices that were out of order in their line$/],
   ],
-  ['a line of sizes', `80 21 3\n${plain}`, [/:1: skipped the size line "80 21 3"$/]],
+  ['a size header', `80 21 3\n${plain}`, [/:1: skipped the size line "80 21 3"$/]],
   ['labels as decimal numbers', plain.replace(/^\d/gm, '+$&.0'), []],
 ];
 
 for (const [name, text, said] of forms) {
-  test(`libsvm: ${name}: the same samples`, async () => {
+  test(`libsvm: loads the same samples with ${name}`, async () => {
     assert.is.not(text, plain);
     const [wanted, got] = [await load(plain), await load(text)];
     assert.equal(got.rest, wanted.rest);
@@ -80,7 +80,7 @@ for (const [name, text, said] of forms) {
   });
 }
 
-test('libsvm: labels are texts as well', async () => {
+test('libsvm: labels may be strings', async () => {
   const names = ['ham', 'spam', 'späm'];
   const text = join(
     lines.map((line) => usual({ ...line, label: names[Number(line.label)] ?? '' })),
@@ -93,7 +93,7 @@ test('libsvm: labels are texts as well', async () => {
   );
 });
 
-test('libsvm: lines without a label are for predicting, and are reported', async () => {
+test('libsvm: unlabeled lines load for prediction, with a warning', async () => {
   const like = (await load(plain)).rest;
   const some = lines.filter(({ entries }) => entries.length > 0);
   const bare = join(some.map(({ entries }) => entries.map(pair).join(' ')));
@@ -119,14 +119,14 @@ test('libsvm: lines without a label are for predicting, and are reported', async
   assert.ok(numbers.rest.data.every(({ label }) => Number.isNaN(label)));
 });
 
-test('libsvm: recognised behind more labels than are looked at first', async () => {
+test('libsvm: the format is detected after many label-only lines', async () => {
   const zeros = '0\n'.repeat(50_000);
   const got = await load(`${zeros}1 3:1\n`);
   assert.equal([got.rest.format, got.rest.rows, got.rest.columns], ['libsvm', 50_001, 3]);
   assert.equal(got.rest.classes, ['0', '1']);
 });
 
-test('libsvm: several labels in a line are named as such, with sizes above them or without', async () => {
+test('libsvm: multi-label lines are rejected, with or without a size header', async () => {
   for (const above of ['', '4 9 30\n']) {
     const text = `${above}3 0:1 4:1\n3,17,21 1:2 8:1\n5 0:1\n`;
     const path = put(host(), text, 'extreme');

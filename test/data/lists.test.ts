@@ -40,7 +40,7 @@ const toSparse = (vector: readonly number[]) => {
   return { type: 0, size: SIZE, indices, values: indices.map((k) => vector[k]!) };
 };
 
-test('options name a column of vectors as the file does', async () => {
+test('options refer to a vector column by its original name', async () => {
   const lines = upTo(40).map(
     (i) => `${(i * 7) % 11},"[${vectors[i % 3]!.join()}]",${'ab'[i % 2]}\n`,
   );
@@ -60,23 +60,23 @@ test('options name a column of vectors as the file does', async () => {
 
 const vectorForms: Readonly<Record<string, (vector: number[]) => unknown>> = {
   'an array': (vector) => vector,
-  'the text of pgvector': (vector) => `[${vector.join()}]`,
-  'the text of a PostgreSQL array': (vector) => `{${vector.join()}}`,
-  'the text of NumPy': (vector) => `[ ${vector.join('  ')}]`,
+  'a pgvector literal': (vector) => `[${vector.join()}]`,
+  'a PostgreSQL array literal': (vector) => `{${vector.join()}}`,
+  'a printed NumPy array': (vector) => `[ ${vector.join('  ')}]`,
   'a sparse vector of pgvector': (vector) =>
     `{${findNonzeros(vector)
       .map((k) => `${k + 1}:${vector[k]}`)
       .join()}}/${SIZE}`,
   'a sparse vector of Spark': toSparse,
   'a dense vector of Spark': (values) => ({ type: 1, size: null, indices: null, values }),
-  'the text of Spark': (vector) => {
+  'a printed Spark vector': (vector) => {
     const { indices, values } = toSparse(vector);
     return `(${SIZE},[${indices.join()}],[${values.join()}])`;
   },
 };
 
 for (const [name, format] of Object.entries(vectorForms)) {
-  test(`a vector has a column for each number: ${name}`, async () => {
+  test(`a vector expands to one column per element: ${name}`, async () => {
     const values = vectors.map(format);
     const fromArrays = await load(writeJson(vectors));
     const areTexts = typeof values[0] === 'string';
@@ -93,7 +93,7 @@ for (const [name, format] of Object.entries(vectorForms)) {
   });
 }
 
-test('a single row must have the whole vector, unless the training data had shorter ones', async () => {
+test('a short vector is rejected unless the training data had short vectors', async () => {
   const trained = await load(writeJson([...vectors, null]), { coded: true });
   assert.throws(() => encode(trained, [[1, 2]]), /the row must have "x.2"/);
   assert.equal(encode(trained, [[], null]).flat(), new Array(2 * SIZE).fill(NaN));
@@ -102,7 +102,7 @@ test('a single row must have the whole vector, unless the training data had shor
   assert.equal(encode(ragged, lists), toDenseRows(ragged));
 });
 
-test('a sparse vector that is too long is refused, with another way to write it', async () => {
+test('an oversized sparse vector is rejected with a suggested alternative', async () => {
   const path = writeJson([{ type: 0, size: 262_144, indices: [5], values: [1] }, null]);
   const { code, message } = await captureLoadError(host, () => load(path));
   assert.match(`${code} ${message}`, /^ERR_DATA .*"x" has sparse vectors of Spark.*262144.*libsvm/);
@@ -113,7 +113,7 @@ const tagLists = upTo(16).map((i) => tags.filter((_, k) => (i >> k) & 1));
 const indicators = tagLists.map((list) => tags.map((tag) => Number(list.includes(tag))));
 
 for (const coded of [false, true]) {
-  test(`a list of tags has a column of 1 or 0 for each tag (coded: ${coded})`, async () => {
+  test(`tag lists are multi-hot encoded (coded: ${coded})`, async () => {
     const trained = await load(writeJson(tagLists), { coded });
     assert.equal(trained.columnNames, ['x: eco', 'x: gift', 'x: next day']);
     assert.equal(toDenseRows(trained), indicators);
@@ -155,14 +155,14 @@ for (const [format, write] of Object.entries(idFiles)) {
   });
 }
 
-test('few integer tags in any number of combinations have a column each', async () => {
+test('low-cardinality integer tags are multi-hot encoded', async () => {
   for (const count of [11, 16]) {
     const lists = upTo(2 ** count).map((i) => upTo(count).filter((k) => (i >> k) & 1));
     assert.is((await load(writeJson(lists))).columns, count);
   }
 });
 
-test('many integer tags are words', async () => {
+test('high-cardinality integer tags are encoded as a bag of words', async () => {
   const lists = upTo(900).map((i) => upTo(1 + (i % 7)).map((k) => (i + 11 * k) % 150));
   assert.is((await load(writeJson(lists.map((list) => list.map(String))))).columns, 150);
   const trained = await load(writeJson(lists));
@@ -180,14 +180,14 @@ test('integer lists stay vectors if they have one length, repeats or unique valu
     assert.is((await load(writeJson(upTo(40).map(create)))).columnNames[0], 'x.0');
 });
 
-test('a model that read integer lists by position still does', async () => {
+test('an older model still reads integer lists by position', async () => {
   const trained = await load(writeJson(idLists), { keepsPositions: true, coded: true });
   assert.equal(toDenseRows(trained)[7], ids);
   for (const write of [idFiles.JSON, idFiles.Parquet])
     assert.equal(await apply(trained, write()), toDenseRows(trained));
 });
 
-test('a model of choices in a CSV file takes lists', async () => {
+test('a model trained on multi-select CSV cells accepts lists', async () => {
   const trained = await load(writeCsv(tagLists.map((list) => list.join(';'))));
   const [lists, expected] = [tagLists.slice(1, 8), indicators.slice(1, 8)];
   assert.equal(
@@ -196,7 +196,7 @@ test('a model of choices in a CSV file takes lists', async () => {
   );
 });
 
-test('thousands of combinations of few tags are tags, and many tags are words', async () => {
+test('tag encoding depends on the number of tags, not of combinations', async () => {
   const listTags = (i: number) => upTo(12).flatMap((k) => ((i >> k) & 1 ? [`tag${k}`] : []));
   const lists = upTo(4000).map((i) => (i % 2 === 0 ? [`tag${i % 8}`] : listTags(i)));
   assert.is((await load(writeJson(lists))).columns, 12);
@@ -206,7 +206,7 @@ test('thousands of combinations of few tags are tags, and many tags are words', 
   assert.equal(encode(trained, many.slice(0, 9)), toDenseRows(trained).slice(0, 9));
 });
 
-test('a model whose categories are lists with spaces, as earlier releases read them, finds them', async () => {
+test('an older model still matches categories that are space-joined lists', async () => {
   const lists = tagLists.slice(1, 8);
   const trained = await load(writeCsv([...lists, ...lists].map((list) => list.join(' '))), {
     header: true,
@@ -218,7 +218,7 @@ test('a model whose categories are lists with spaces, as earlier releases read t
   );
 });
 
-test('a model whose categories are lists in a CSV file takes arrays', async () => {
+test('a model whose categories are CSV list literals accepts arrays', async () => {
   const lists = upTo(12).map((i) => [['next day', 'eco'], ['gift']][i % 2]!);
   for (const format of [JSON.stringify, (list: string[]) => `{${list.join()}}`]) {
     const trained = await load(writeCsv(lists.map((list) => format(list))), { header: true });
@@ -227,7 +227,7 @@ test('a model whose categories are lists in a CSV file takes arrays', async () =
   }
 });
 
-test("a model whose columns are named after the fields of Spark's vectors finds them", async () => {
+test('a model with columns named after Spark vector fields still matches them', async () => {
   const trained = await load(put(host, 'x.values.0,x.values.1,y\n1.5,2.5,a\n3.5,0.5,b\n'));
   const values = [
     [1.5, 2.5],
@@ -240,7 +240,7 @@ test("a model whose columns are named after the fields of Spark's vectors finds 
   );
 });
 
-test('a list as a label is its items with spaces', async () => {
+test('a list label is joined with spaces', async () => {
   const path = put(host, '{"x":1.5,"y":["a","b"]}\n{"x":2.5,"y":["a"]}\n');
   assert.equal((await load(path)).classes, ['a', 'a b']);
 });

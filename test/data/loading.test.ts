@@ -21,7 +21,7 @@ test.after(() => host.close());
 
 const big = '1 1:0.25 7:3 19:0.125\n-1 2:1 3:1 4:-0.5\n'.repeat(60_000);
 
-test('like: a libsvm test set takes base, columns and classes; what is beyond is counted', async () => {
+test('a libsvm test set uses the training index base, columns and classes', async () => {
   const train = await loadPlainSamples(host, [put(host, '+1 1:1 3:1\n-1 2:1\n')]);
   const test = put(host, '-1 1:5 2:6 4:7 9:8\n1 3:1\n3 4:4\n');
   const got = await loadPlainSamples(withChunks(host, 7), [test], { like: train });
@@ -41,7 +41,7 @@ test('like: a libsvm test set takes base, columns and classes; what is beyond is
   assert.match(low.message, /^low:1:3: indices start at 1, as in the training data/);
 });
 
-test('text in memory is read like a file, whatever its chunks, and no file of its name is looked for', async () => {
+test('in-memory text loads like a file, without reading its path', async () => {
   const text = 'age,city,y\n34,"{ Bad, Aussee }",no\n,PK,yes\n51,Oslo,no\n';
   const shared = new SharedArrayBuffer(Buffer.byteLength(text));
   new Uint8Array(shared).set(Buffer.from(text));
@@ -55,7 +55,7 @@ test('text in memory is read like a file, whatever its chunks, and no file of it
   }
 });
 
-test('like: pixels in a table have the scale of the training images', async () => {
+test('tabular pixels are scaled like the training images', async () => {
   const load = (path: string, like?: Samples) => {
     return loadSamples([path], like === undefined ? {} : { like }, host);
   };
@@ -69,13 +69,13 @@ test('like: pixels in a table have the scale of the training images', async () =
   assert.is((await load(shares, images)).scale, 1);
 });
 
-test('like: a 0-based training set makes indices from 1 on 0-based too', async () => {
+test('a test set inherits 0-based indexing from the training set', async () => {
   const train = await loadPlainSamples(host, [put(host, '1 0:1 5:1\n-1 2:1\n')]);
   const got = await loadPlainSamples(host, [put(host, '1 1:5\n')], { like: train });
   assert.equal([got.data[0]?.values, got.columns, got.base], [[1, 5], 6, 0]);
 });
 
-test('like: a csv test set takes storage and classes, and may lack the label column', async () => {
+test('a CSV test set uses the training storage and classes, and may lack labels', async () => {
   const train = await loadPlainSamples(host, [put(host, '0.5,2,x\n3,4,y\n')]);
   const got = await loadPlainSamples(host, [put(host, '1,2,y\n3,4,new\n')], { like: train });
   assert.is(got.storage, 'f32');
@@ -101,7 +101,7 @@ test('like: a csv test set takes storage and classes, and may lack the label col
   assert.match(other.message, /^o: the training data is dense, this file is sparse/);
 });
 
-test('like: ratings of unknown users and items are kept with index -1', async () => {
+test('test ratings of unknown users and items are kept with index -1', async () => {
   const train = await loadPlainRatings(host, [put(host, '5 10 1\n7 12 2\n')]);
   const got = await loadPlainRatings(host, [put(host, '6 11 3\n4 12 4\n8 13 5\n7 99 1\n')], {
     like: train,
@@ -116,7 +116,7 @@ test('like: ratings of unknown users and items are kept with index -1', async ()
   assert.is(got.warnings.length, 1);
 });
 
-test('like: images and matrices take the classes and columns of the training set', async () => {
+test('test images and matrices use the training classes and columns', async () => {
   const image = (pixels: number[]) =>
     put(host, idxFile([pixels.length, 1, 1], Buffer.from(pixels)));
   const label = (labels: number[]) => put(host, idxFile([labels.length], Buffer.from(labels)));
@@ -136,7 +136,7 @@ test('like: images and matrices take the classes and columns of the training set
   assert.equal([matrix.columns, matrix.warnings.length], [3, 2]);
 });
 
-test('the format comes from the content; a name never decides, an option does', async () => {
+test('the format is detected from content, not file name, and can be overridden', async () => {
   const detected = async (text: string, name: string) =>
     (await loadPlainSamples(host, [put(host, text, name)])).format;
   assert.is(await detected('1 1:1\n', 'a.csv'), 'libsvm');
@@ -169,7 +169,7 @@ test('abort: a load ends with ERR_ABORTED and the pool stays usable', async () =
   assert.is(after.rows, 120_000);
 });
 
-test('progress rises and ends at the size of the text, compressed or not', async () => {
+test('progress increases up to the uncompressed size', async () => {
   for (const bytes of [Buffer.from(big), gzipMembers(big, 2)]) {
     const reports: (readonly [number, number])[] = [];
     const onProgress = (done: number, total: number) => reports.push([done, total]);
@@ -195,7 +195,7 @@ test('progress does not count the chunks that are sampled for the spill policy',
   assert.is(reports.at(-1), big.length);
 });
 
-test('the event loop of the caller stays free: p99 below 20 ms while 5 MB load in 2000 tasks', async () => {
+test('event loop p99 delay stays below 20 ms while 5 MB load in 2000 tasks', async () => {
   const path = put(host, big);
   const lag = monitorEventLoopDelay({ resolution: 1 });
   const mark = host.arena.mark();
@@ -215,7 +215,7 @@ test('memory: the arena grows by the size of the blocks', async () => {
   assert.ok(bytes <= wanted * 1.01, `${bytes} for ${wanted}`);
 });
 
-test('full memory is ERR_LIMIT with what to do', async () => {
+test('running out of memory fails the load with advice', async () => {
   const header = '%%MatrixMarket matrix array real general\n100000000 100 \n1\n';
   const y = put(host, '%%MatrixMarket matrix array real general\n100000000 1\n1\n');
   const counts = '%%MatrixMarket matrix coordinate real general\n90000000 1 0\n';

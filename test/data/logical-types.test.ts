@@ -139,12 +139,12 @@ async function checkLegacyModel(name: string, source: Source): Promise<void> {
   assert.ok(areEqual(await predictOn(source, model), expected), name);
 }
 
-test('logical types: older models keep their reading of Parquet and of objects', async () => {
+test('logical types: older models read Parquet and objects as before', async () => {
   await checkLegacyModel('parquet', 'pyarrow.parquet');
   await checkLegacyModel('objects', usual.objects);
 });
 
-longTest('logical types: an older model keeps its reading of an Arrow table', () =>
+longTest('logical types: an older model reads an Arrow table as before', () =>
   checkLegacyModel('arrow', readArrowTable),
 );
 

@@ -42,7 +42,7 @@ async function countCategories(file: string, options: SamplesOptions, site = hos
   );
 }
 
-test('many categories: five rows per value make a category, in chunks of any size', async () => {
+test('a high-cardinality column is categorical at five rows per value', async () => {
   const expected = { product: 1500, shop_id: 1400, zip: 1300, key: 1200, brand: 300 };
   for (const site of [host, withChunks(host, 30_000)]) {
     for (const coded of [true, false])
@@ -50,7 +50,7 @@ test('many categories: five rows per value make a category, in chunks of any siz
   }
 });
 
-test('many categories: other models leave them out, and trees keep those with few rows too', async () => {
+test('high-cardinality columns are dropped unless the model supports them', async () => {
   assert.equal(await countCategories(path, {}), { brand: 300 });
   const table = { categorical: ['rare'], drop: ['product', 'shop_id', 'zip', 'key'] };
   const counts = await countCategories(path, { coded: true, manyCategories: true, table });

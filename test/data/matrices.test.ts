@@ -1,4 +1,4 @@
-// Matrix Market and idx files come out as an oracle reads them, however they are cut or compressed.
+// Matrix Market and IDX files match a reference parser, with any chunk size and compression.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -40,7 +40,7 @@ function matrixText(
   return head + entries.map(({ text }) => text).join('\n') + '\n';
 }
 
-test('mtx: an entry that stands twice is refused', async () => {
+test('mtx: duplicate entries are rejected', async () => {
   const symmetric = '%%MatrixMarket matrix coordinate real symmetric\n2 2 3\n1 1 1\n2 1 1\n2 1 1\n';
   for (const [text, entry] of [
     [`${MTX}2 2 4\n2 1 1\n1 2 3\n\n1 1 5\n2 1 2\n`, 'row 2 and column 1'],
@@ -53,7 +53,7 @@ test('mtx: an entry that stands twice is refused', async () => {
   }
 });
 
-test('mtx: rows that need no labels are one file', async () => {
+test('mtx: unlabeled data loads from a single file', async () => {
   const paths = [put(host(), matrixText(40, 60, 8, 'row'))];
   const { rows, warnings } = await loadPlainSamples(host(), paths, { labels: 'none' });
   assert.equal([rows, warnings], [40, []]);
@@ -123,7 +123,7 @@ for (const dimensions of [
   [12, 33],
   [9, 2, 2, 3],
 ]) {
-  test(`idx: images of ${dimensions.length - 1} dimensions are bytes over 255`, async () => {
+  test(`idx: ${dimensions.length - 1}-dimensional images are stored as bytes scaled by 1/255`, async () => {
     const [rows = 0, ...inner] = dimensions;
     const rowBytes = inner.reduce((a, b) => a * b, 1);
     const prng = createPrng(4);
@@ -156,7 +156,7 @@ for (const dimensions of [
   });
 }
 
-test('idx: images without labels, where none are needed', async () => {
+test('idx: images load without labels unless labels are required', async () => {
   const images = [put(host(), idxFile([2, 1, 2], Buffer.of(0, 255, 255, 0)))];
   const got = await loadPlainSamples(host(), images, { labels: 'none' });
   assert.equal(

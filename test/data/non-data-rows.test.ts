@@ -1,4 +1,4 @@
-// Totals below a table, and its line of names between the rows, are neither trained nor evaluated on.
+// Total rows and repeated headers are excluded from training and evaluation.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -56,7 +56,7 @@ for (const [name, write] of Object.entries(writings)) {
   });
 }
 
-test('totals are left out of a table of numbers alone, and where several columns are predicted', async () => {
+test('total rows are dropped from all-numeric and multi-target tables', async () => {
   const sizes = flats.reduce((all, { size }) => all + size, 0);
   const numbers = formatRows(writings['plain']!).map(([, size = '', price = '']) => [size, price]);
   const text = [['size', 'price'], ...numbers, [String(sizes), (sum / 100).toFixed(2)]];
@@ -77,13 +77,13 @@ test('totals are left out of a table of numbers alone, and where several columns
   assert.match(several.warnings.join(), /"size": .* all others.*"price": .* all others/);
 });
 
-test('a count that happens to be the sum of a few others is a row as any other', async () => {
+test('a row that equals the sum of a few others by chance is kept', async () => {
   const counts = [...Array.from({ length: 40 }, () => 0), 1, 2, 3, 4, 10];
   const rows = counts.map((count, i) => [['a', 'b'][i % 2]!, String(i * 7), String(count)]);
   assert.is((await read(rows)).rows, counts.length);
 });
 
-test('the line of names between the rows is no class', async () => {
+test('repeated header lines are dropped and do not become a class', async () => {
   const rows = flats.map(({ city, size }) => [city, String(size), size > 100 ? 'high' : 'low']);
   const twice = [...rows.slice(0, 30), names, ...rows.slice(30)];
   const [all, repeated] = [

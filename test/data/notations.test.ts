@@ -1,5 +1,5 @@
-// Tables drawn at random, in every way of writing them: each row has a prediction, inspect says what a training does,
-// and a row gives the same numbers alone as in its file.
+// Random tables in every dialect: training, prediction,
+// inspect and single-row encoding must agree.
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -58,7 +58,7 @@ const writings: Readonly<Record<string, (table: Table) => string | Uint8Array>> 
   'all cells in quotes': (table) => separated(table, { quotesAll: true }),
   'NA for missing cells': (table) => separated(table, { missing: 'NA' }),
   'a title above': (table) => `Customers of March\n\n${separated(table)}`,
-  'no last line end': (table) => separated(table).slice(0, -1),
+  'no final newline': (table) => separated(table).slice(0, -1),
   'a byte order mark': (table) => `\ufeff${separated(table)}`,
   'decomposed letters': (table) => separated(table).normalize('NFD'),
   'Windows-1252': (table) => Buffer.from(separated(table, { by: ';' }), 'latin1'),
@@ -68,7 +68,7 @@ const writings: Readonly<Record<string, (table: Table) => string | Uint8Array>> 
 };
 
 for (const [name, write] of Object.entries(writings)) {
-  test(`random tables are understood once (${name}, ${SEEDS} seeds)`, async () => {
+  test(`training, prediction and inspect agree on random tables (${name}, ${SEEDS} seeds)`, async () => {
     for (let seed = 1; seed <= SEEDS; seed++) {
       const table = drawTable(createPrng(seed));
       const path = put(host, write(table));

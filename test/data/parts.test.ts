@@ -47,7 +47,7 @@ async function load(paths: readonly string[], options: SamplesOptions = {}) {
 const refuse = async (paths: readonly string[]) =>
   (await captureLoadError(getTestHost(), () => load(paths))).message;
 
-test('a folder of parts is one table, in the order of their numbers', async () => {
+test('a folder of part files loads as one table, in numeric order', async () => {
   const { folder } = writeFolder({
     _SUCCESS: '',
     '_temporary/0/part-3.csv': 'a,y\n9,u\n',
@@ -60,7 +60,7 @@ test('a folder of parts is one table, in the order of their numbers', async () =
   assert.is((await inspectFile(folder, {}, getTestHost())).rows, 4);
 });
 
-test('other folders are not tables', async () => {
+test('folders that are not plain part folders are rejected', async () => {
   const table = 'a,y\n7,u\n3,v\n';
   const splits = writeFolder({ 'train.csv': table, 'test.csv': table });
   assert.match(await refuse([splits.folder]), /pass the data files themselves/);
@@ -71,7 +71,7 @@ test('other folders are not tables', async () => {
 const [low, high] = ['a,y\n1,u\n2,v\n', 'a,y\n7,u\n3,v\n'];
 const bothRows = ['1 u', '2 v', '7 u', '3 v'];
 
-test('parts without rows are skipped, in a folder and among named files', async () => {
+test('empty parts are skipped in folders and in file lists', async () => {
   const schema = parquetWriteBuffer({ columnData: [{ name: 'a', data: [], type: 'DOUBLE' }] });
   const empty = ['', '\n', '[]', 'a,y\n', gzipSync(''), new Uint8Array(schema)];
   const parts = [...empty, low, high].map((part, i) => [`part-${i}.csv`, part] as const);
@@ -85,7 +85,7 @@ test('parts without rows are skipped, in a folder and among named files', async 
   assert.match((await load(pair.paths)).notes, /y.csv: skipping this file/);
 });
 
-test('parts may lie in date folders, and have no extension', async () => {
+test('parts may be in date folders and lack an extension', async () => {
   for (const [first, second] of [
     ['2026/01/31/data.csv', '2026/02/01/data.csv'],
     ['2026-01-31/events-1.csv', '2026-02-01/events-1.csv'],
@@ -192,7 +192,7 @@ test('ratings take their columns from the paths, too', async () => {
   assert.equal(data.map(([, , rating]) => rating).toSorted(), [2, 2, 5, 5]);
 });
 
-test('records of a part may lack a column, and lines may not have an extra cell', async () => {
+test('JSON parts may lack a column, but text rows may not have an extra cell', async () => {
   const records = writeFolder({
     '0.json': '{"y":"u","a":1.5}\n{"y":"v","a":0.5}\n',
     '1.json': '{"a":7.5,"b":6,"y":"u"}\n{"a":2.5,"b":2,"y":"v"}\n',
@@ -221,13 +221,13 @@ test('Extended JSON has one column for a field, whatever its types', async () =>
   ]);
 });
 
-test('a single row may have wrappers, too', () => {
+test('Extended JSON wrappers are unwrapped in single rows', () => {
   const row = JSON.parse('{"n":{"$numberInt":"50"},"at":{"$date":{"$numberLong":"0"}}}') as Row;
   const cells = ['n', 'at', 'n.$numberInt'].map((name) => readCell(row, name, 'row'));
   assert.equal(cells, [50, '1970-01-01T00:00:00.000Z', '50']);
 });
 
-test('a model whose columns are named after wrappers still finds them', async () => {
+test('a model with columns named after Extended JSON wrappers still matches them', async () => {
   const { paths } = writeFolder({
     'train.csv': 'n.$numberInt,y\n7,u\n3,v\n',
     'test.json': '{"n":{"$numberInt":"5"},"y":"u"}\n{"n":{"$numberInt":"2"},"y":"v"}\n',
@@ -236,7 +236,7 @@ test('a model whose columns are named after wrappers still finds them', async ()
   assert.equal((await load(paths.slice(1), { like })).rows, ['5 u', '2 v']);
 });
 
-test('options may name columns after wrappers, and the model then reads its files', () =>
+test('options may refer to columns by their Extended JSON wrapper names', () =>
   withFolder(async (folder) => {
     const wrap = (n: number) => `{"$numberInt":"${n}"}`;
     const records = Array.from(

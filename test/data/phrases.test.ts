@@ -1,4 +1,4 @@
-// Pairs of words that belong together become one word: found in texts, joined on threads, and again in later texts.
+// Collocations are detected and merged into single tokens, in training and in new documents.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -11,7 +11,7 @@ import { joinPhrases } from '../../src/data/parse/segment-words.ts';
 
 test.after(() => close());
 
-test('phrases: pairs are joined from the left, over one blank, in any case', () => {
+test('phrases: bigrams merge left to right, across one space, ignoring case', () => {
   const join = (text: string) => joinPhrases(text, 'new york\nyork city\nça va');
   assert.is(join('New York City, a new york; new  york'), 'New-York City, a new-york; new  york');
   assert.is(join('news york new, york Ça va? york city'), 'news york new, york Ça-va? york-city');
@@ -33,7 +33,7 @@ function texts(): string[] {
   });
 }
 
-test('phrases: a program finds them, and sees them in other texts', async () => {
+test('phrases: the API learns phrases and applies them to new documents', async () => {
   const model = await new Lda({ topics: 2, passes: 40, alpha: 0.1, phrases: true }).fit(texts());
   const found = new Set(model.topics.flatMap(({ words }) => words));
   assert.ok(found.has('interest-rate'), [...found].join());
@@ -48,7 +48,7 @@ test('phrases: a program finds them, and sees them in other texts', async () => 
   assert.ok(both[money]! > 0.7, both.join());
 });
 
-test('phrases: lines, a column, packed files and a folder have the same words', async () => {
+test('phrases: lines, columns, compressed files and folders give the same objective', async () => {
   await withFolder(async (folder) => {
     const all = texts();
     const put = (name: string, text: string | Uint8Array) =>

@@ -1,4 +1,4 @@
-// Ordinary tables and ratings in many spellings: no rule for baskets, layouts or headers may claim them.
+// Ordinary tables and ratings must not trigger the heuristics for baskets, layouts or headers.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -64,7 +64,7 @@ const extras: readonly (Speller | undefined)[] = [
       .join('/'),
 ];
 
-test('ratings and pairs are not baskets', () => {
+test('ratings and user-item pairs are not mistaken for baskets', () => {
   const prng = createPrng(1);
   for (const delimiter of delimiters) {
     for (const [item, score] of items.flatMap((a) => scores.map((b) => [a, b] as const))) {
@@ -98,7 +98,7 @@ const kinds: readonly Speller[] = [
   (n) => `${words[n % 7]} ${words[n % 5]}son`,
 ];
 
-test('a table has its header, with or without group names above it', () => {
+test('the header is detected with or without a group header above it', () => {
   const prng = createPrng(2);
   const header = ['joined', 'town', 'plan', 'visits', 'renewed'];
   for (let round = 0; round < 60; round++) {

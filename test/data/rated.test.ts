@@ -12,10 +12,10 @@ const rating = (i: number) => [1 + ((i * 7) % 90), 1 + ((i * 11) % 50), 1 + (i %
 const stamped = (i: number) => 880_000_000 + ((i * 7919) % 100_000);
 
 const tables: readonly (readonly [string, boolean, header: string, (i: number) => unknown[]])[] = [
-  ['ratings without names', true, '', (i) => [...rating(i)]],
+  ['ratings without a header', true, '', (i) => [...rating(i)]],
   ['ratings with times', true, '', (i) => [...rating(i), stamped(i)]],
   [
-    'ratings with names',
+    'ratings with a header',
     true,
     'userId,movieId,rating,timestamp',
     (i) => [...rating(i), stamped(i)],
@@ -26,7 +26,7 @@ const tables: readonly (readonly [string, boolean, header: string, (i: number) =
 ];
 
 for (const [name, isRated, header, cells] of tables) {
-  test(`inspect: ${name} ${isRated ? 'may be' : 'are no'} ratings of items`, async () => {
+  test(`inspect: ${name} ${isRated ? 'are' : 'are not'} detected as ratings`, async () => {
     const lines = Array.from({ length: ROWS }, (_, i) => cells(i).join());
     const text = [...(header === '' ? [] : [header]), ...lines].join('\n');
     const { ratings = false } = await inspectFile(put(host, `${text}\n`), {}, host);

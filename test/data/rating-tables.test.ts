@@ -48,7 +48,7 @@ const expectedRatings = (userOf: (u: number) => string, itemOf: (i: number) => s
     }),
   );
 
-test('a table of users and items is read as its ratings, whatever names it has', async () => {
+test('a user-item matrix loads as ratings, with or without names', async () => {
   const named = expectedRatings(
     (u) => users[u]!,
     (i) => items[i]!,
@@ -80,7 +80,7 @@ test('a table of users and items is read as its ratings, whatever names it has',
   assert.equal(byItem.toSorted(), named.toSorted());
 });
 
-test('Jester: no names, how many were rated, and 99 for jokes that were not', async () => {
+test('the Jester format loads: no header, a count column and 99 for unrated', async () => {
   const counts = users.map((_, u) => String(items.filter((_, i) => makeRating(u, i)).length));
   const lines = table((u, i) => String(makeRating(u, i) ?? 99), counts);
   const numbers = expectedRatings(
@@ -90,7 +90,7 @@ test('Jester: no names, how many were rated, and 99 for jokes that were not', as
   assert.equal(await triples(`${lines.join('\n')}\n`), numbers);
 });
 
-test('zeros in a table without blanks are refused until an option says what they mean', async () => {
+test('zeros in a full user-item matrix are rejected unless an option defines them', async () => {
   const lines = table((u, i) => String(makeRating(u, i) ?? 0), users);
   const text = `user,${items.join()}\n${lines.join('\n')}\n`;
   const named = expectedRatings(
@@ -108,7 +108,7 @@ test('zeros in a table without blanks are refused until an option says what they
   assert.equal(await triples(text, { repeated: 'sum', values: 'optional' }), named, 'implicit');
 });
 
-test('a cell that is no number is named by its place in the table', async () => {
+test('a non-numeric cell in a user-item matrix fails with ERR_DATA', async () => {
   const lines = table((u, i) => (u === 2 && i === 3 ? 'great' : blank(u, i)), users);
   const { code, message } = await captureLoadError(host, () =>
     triples(`user,${items.join()}\n${lines.join('\n')}\n`),
@@ -116,7 +116,7 @@ test('a cell that is no number is named by its place in the table', async () => 
   assert.is(code, 'ERR_DATA', message);
 });
 
-test('lines of ratings stay lines, though all of their columns are numbers', async () => {
+test('all-numeric rating rows are not mistaken for a user-item matrix', async () => {
   for (const names of ['userId,movieId,rating,timestamp,age', 'user,item,x,y,z']) {
     const rows = users.map((_, u) => `${u + 1},${u + 7},4,${u},30`);
     const got = await triples(

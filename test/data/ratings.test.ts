@@ -35,7 +35,7 @@ function expectedRatings(lines: readonly Line[]) {
   return { users, items, data };
 }
 
-test('ids of any kind are numbered as they come, whatever the chunks, threads and compression', async () => {
+test('IDs are indexed in order of appearance for any chunks, threads and compression', async () => {
   const prng = createPrng(11);
   const kinds = [
     (n: number) => `user${n}@example.org`,
@@ -60,7 +60,7 @@ test('ids of any kind are numbered as they come, whatever the chunks, threads an
   }
 });
 
-test('tables of ids grow: 30,000 users in one chunk, and again in the next', async () => {
+test('the ID table grows to 30,000 users and stays consistent across chunks', async () => {
   const lines = Array.from({ length: 60_000 }, (_, k): Line => {
     return [`u${(k * 7919) % 30_000}`, `i${k % 7}`, (k % 9) + 1];
   });
@@ -71,7 +71,7 @@ test('tables of ids grow: 30,000 users in one chunk, and again in the next', asy
   assert.ok(lines.every(([user], k) => first.get(user) === data[k]?.[0]));
 });
 
-test('small integers are the same data in every form', async () => {
+test('small integer IDs load identically in every format', async () => {
   const prng = createPrng(5);
   const rows = Array.from({ length: 90 }, () => {
     return [3 + prng.below(40), 7 + prng.below(30), 1 + prng.below(9) / 2, 978_300_760];
@@ -115,7 +115,7 @@ test('small integers are the same data in every form', async () => {
   }
 });
 
-test('one side may be texts: ISBNs keep their zeros, though only the last one has an X', async () => {
+test('one non-numeric ISBN makes all item IDs strings, keeping leading zeros', async () => {
   const isbns = Array.from({ length: 50 }, (_, k) => `0345${String(451_000 + k * 7)}`);
   const lines = [...isbns, '034545111X'].map((isbn, k): Line => [String(9 - (k % 5)), isbn, 1]);
   const got = await read(lines.map((line) => line.join(';')).join('\n'));
@@ -130,7 +130,7 @@ test('one side may be texts: ISBNs keep their zeros, though only the last one ha
   assert.equal((await read(late)).itemNames, ['8', 'eight']);
 });
 
-test('integer ids that are far apart are numbered, so that memory grows with their count only', async () => {
+test('sparse integer IDs are remapped to dense indices', async () => {
   for (const far of [600_000_000, 2_000_000]) {
     const got = await read(`1,${far},3\n2,5,4\n1,5,2\n`);
     assert.equal([got.items, got.itemNames], [2, [String(far), '5']]);
@@ -141,7 +141,7 @@ test('integer ids that are far apart are numbered, so that memory grows with the
   assert.equal([near.items, near.itemNames], [193_609, []]);
 });
 
-test('a header is obeyed; where it says little, options and positions decide', async () => {
+test('columns are identified by header, then by options and position', async () => {
   const of = async (names: string, options: RatingsOptions = {}) => {
     const { data, columns, warnings } = await read(`${names}\na,b,3\na,c,4\n`, options);
     return { first: data[0], columns, warnings: warnings.length };
@@ -162,7 +162,7 @@ test('a header is obeyed; where it says little, options and positions decide', a
   );
 });
 
-test('a rating is no header, and texts without a number are pairs', async () => {
+test('a first rating is not mistaken for a header, and unrated lines load as pairs', async () => {
   const counting = await read('1,2,3\n4,5,1\n4,2,2\n');
   assert.is(counting.count, 3);
   const pairs = await read('alice,Dune\nbob,Solaris\n', { values: 'optional' });
@@ -171,7 +171,7 @@ test('a rating is no header, and texts without a number are pairs', async () => 
   assert.is((await read('user,item\nalice,Dune\n', { values: 'optional' })).count, 1);
 });
 
-test('a test set is read in the terms of the training set', async () => {
+test('a test set uses the ID mapping of the training set', async () => {
   const { arena, pool } = host;
   const { loadRatings } = await import('../../src/data/load-ratings.ts');
   const load = (text: string, options: RatingsOptions = {}) =>
@@ -207,7 +207,7 @@ test('a test set is read in the terms of the training set', async () => {
   }
 });
 
-test('a Matrix Market file whose size line promises far more than it has is refused at once', async () => {
+test('a Matrix Market file with an inflated size line is rejected before allocating', async () => {
   const text = '%%MatrixMarket matrix coordinate real general\n90000000 90000000 2\n1 1 1\n2 2 3\n';
   const before = host.arena.mark();
   const { code, message } = await captureLoadError(host, () => read(text));
@@ -218,7 +218,7 @@ test('a Matrix Market file whose size line promises far more than it has is refu
   );
 });
 
-test('times in the column of ratings raise a warning', async () => {
+test('timestamps in the rating column raise a warning', async () => {
   const { warnings } = await read('1 2 978300760\n1 3 978300761\n');
   assert.match(warnings.join(), /look like timestamps; choose the column with --rating/);
 });

@@ -1,5 +1,5 @@
-// Tables drawn at random: inspect says what a training does, and why, in the words of the cells. Each row has a
-// prediction, and gives the same numbers in a file and alone.
+// On random tables, inspect reports how training treats each column and
+// why. Files and single rows are encoded alike.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
@@ -53,7 +53,7 @@ async function inspectAndLoad(
   };
 }
 
-test('inspect and a training leave the same columns out, for the same reasons', async () => {
+test('inspect and training drop the same columns for the same reasons', async () => {
   for (let table = 0; table < 12; table++) {
     const gaps = prng.below(3) * 4;
     const some = Object.entries(kinds).filter(() => prng.below(3) > 0);
@@ -92,7 +92,7 @@ test('inspect and a training leave the same columns out, for the same reasons', 
   }
 });
 
-test('days of a spreadsheet are dates where their column is named so', async () => {
+test('spreadsheet serial numbers are dates if the column name suggests it', async () => {
   const { seen, train } = await inspectAndLoad(
     {
       sale_date: kinds['sale_date']!,
@@ -110,14 +110,14 @@ test('days of a spreadsheet are dates where their column is named so', async () 
   assert.is(plain.seen[0]?.kind, 'numbers');
 });
 
-test('labels that differ by capitals alone are reported before training', async () => {
+test('inspect warns about labels that differ only in case', async () => {
   const label: Cell = (i) => ['yes', 'no', 'Yes'][i % 3]!;
   const { doubts, train } = await inspectAndLoad({ size: kinds['size']!, churned: label });
   const said = train.warnings.find((text) => text.includes('differ only in capitals'));
   assert.ok(said !== undefined && doubts.includes(said), doubts.join('\n'));
 });
 
-test('the part of a data set is no answer', async () => {
+test('a train/test split column is neither the label nor a feature', async () => {
   const emotion: Cell = (i) => String((i * 5) % 7);
   const pixel = (at: number) => (i: number) => String((i * at) % 251);
   const pixels = Object.fromEntries([3, 5, 7, 11].map((at) => [`pixel${at}`, pixel(at)]));

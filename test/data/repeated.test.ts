@@ -32,7 +32,7 @@ const plays = [
 const counts = plays.map((line) => `${line.join(',')}\n`).join('');
 const events = plays.map(([user, item, n]) => `${user},${item}\n`.repeat(n)).join('');
 
-test('a log of events is the same data as its counts, whatever the chunks', async () => {
+test('an event log loads like its aggregated counts, with any chunk size', async () => {
   const options = { values: 'optional', repeated: 'sum' } as const;
   const right = await read(`user,item,plays\n${counts}`, options);
   assert.equal([right.count, right.mean, right.notes], [5, 3, []]);
@@ -47,7 +47,7 @@ test('a log of events is the same data as its counts, whatever the chunks', asyn
   }
 });
 
-test('the latest opinion counts, whatever form its time has; without times the mean', async () => {
+test('duplicate ratings resolve to the latest, or to the mean without timestamps', async () => {
   const forms = [
     ['user,item,rating,timestamp', '1110000000', '1100000000', '1120000000'],
     ['user,item,rating,date', '2005-03-05', '2004-11-09', '2005-06-28'],
@@ -74,7 +74,7 @@ test('the latest opinion counts, whatever form its time has; without times the m
   assert.is((await read('7,3,1\n7,3,4\n', {})).count, 2);
 });
 
-test('ratings in a file are those in memory, and are merged some users at a time', async () => {
+test('ratings on disk are merged in user batches and match those in memory', async () => {
   const text = (names: boolean) => {
     const lines = Array.from({ length: 900 }, (_, k) => {
       const [user, item] = [(k * 7) % 31, (k * k) % 23];
@@ -115,7 +115,7 @@ test('several hosts merge the same ratings as one', async () => {
   }
 });
 
-test('a bad cell is left out and named; more than one in a hundred are refused', async () => {
+test('invalid lines are dropped with a warning, and over 1% is an error', async () => {
   const lines = Array.from({ length: 300 }, (_, k) => `u${k % 17},i${k % 13},${1 + (k % 5)}`);
   const withBad = (bad: readonly (readonly [number, string])[]) => {
     const changed = new Map(bad);

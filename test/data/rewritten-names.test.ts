@@ -1,9 +1,9 @@
-// Names that other programs rewrite are found again, where only one column can be meant.
+// Column names that other tools have sanitized are matched, if the match is unambiguous.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findRewritten, isRewritten } from '../../src/data/table/rewritten-names.ts';
 
-test('signs besides letters and digits may be gone or underscores, and nothing else', () => {
+test('a sanitized name may only drop punctuation or replace it with underscores', () => {
   for (const [written, name] of [
     ['city_name', 'city name'],
     ['price__CHF_', 'price [CHF]'],
@@ -28,7 +28,7 @@ test('signs besides letters and digits may be gone or underscores, and nothing e
   assert.not(isRewritten(`${'_'.repeat(20_000)}x`, '_ '.repeat(20_000)));
 });
 
-test('each name fits one column only', () => {
+test('a sanitized name must match exactly one column', () => {
   assert.equal(findRewritten(['a_b', 'c'], ['c', 'a b'], [-1, 0]), { positions: [1, 0] });
   assert.equal(findRewritten(['a_b', 'd'], ['c', 'a b'], [-1, -1]), { positions: [1, -1] });
   const findWarning = (columns: string[], names: string[]) =>

@@ -1,4 +1,4 @@
-// Rows of samples as a program without kernels reads them: decoded, from every storage, cut anywhere.
+// The row iterator of custom programs, for every storage type and range.
 import { unknownClassTarget } from '../../src/base/unknown-classes.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -21,7 +21,7 @@ for (const [storage, scale] of [
   ['u8', 0.25],
   ['csr', 1],
 ] as const satisfies readonly (readonly [Storage, number])[]) {
-  test(`rows: values, label and number of every row of any range (${storage})`, () =>
+  test(`rows: any range yields the values, label and index of each row (${storage})`, () =>
     withHost(1, ({ arena }) => {
       const plain = { storage, scale, values, targets, columns, classes: 3 };
       const data = placeSamples(arena, plain);
@@ -55,7 +55,7 @@ for (const [storage, scale] of [
     }));
 }
 
-test('rows: a row that is used after its turn, or a wrong list of weights, is refused', () =>
+test('rows: using a row after its iteration, or with invalid weights, throws', () =>
   withHost(1, ({ arena }) => {
     const plain = { storage: 'f32' as const, scale: 1, values, targets, columns, classes: 3 };
     const own = sampleRows(arena, placeSamples(arena, plain), { first: 0, last: rows });

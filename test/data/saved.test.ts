@@ -1,5 +1,5 @@
-// Tables as people and programs save them: words for missing days, codes with a zero in front, comments between rows, and
-// labels in a file of their own.
+// Quirks of exported tables: missing-date markers, leading zeros,
+// comment lines and separate label files.
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -23,29 +23,29 @@ const spanish = (i: number) =>
   `2024/03/${10 + (i % 20)} ${1 + (i % 12)}:15:22 ${i % 2 ? 'a' : 'p'}. m. GMT-5`;
 
 const columns: Readonly<Record<string, readonly [cells: readonly string[], kind: string]>> = {
-  'errors of a spreadsheet': [
+  'spreadsheet errors': [
     mixed(
       days.map((_, i) => `${i / 7}`),
       ['#DIV/0!', '#¡DIV/0!'],
     ),
     'number',
   ],
-  'days, and words for none': [mixed(days, ['NaT', 'ongoing']), 'date'],
-  'days, and those of MySQL for none': [mixed(days, ['0000-00-00']), 'date'],
-  'months as in Germany': [
+  'dates with missing-value words': [mixed(days, ['NaT', 'ongoing']), 'date'],
+  'dates with MySQL zero dates': [mixed(days, ['0000-00-00']), 'date'],
+  'German months': [
     days.map((_, i) => `${String(1 + (i % 12)).padStart(2, '0')}.${2021 + (i % 3)}`),
     'date',
   ],
-  'times of a form in Spanish': [days.map((_, i) => spanish(i)), 'date'],
-  'times with a zone of Europe': [
+  'Spanish form timestamps': [days.map((_, i) => spanish(i)), 'date'],
+  'times with a European time zone': [
     days.map((day, i) => `${day} 09:1${i % 10}:22 ${i % 2 ? 'CET' : 'CEST'}`),
     'date',
   ],
-  'days in Danish': [days.map((_, i) => `${1 + (i % 28)} ${i % 2 ? 'maj' : 'juni'} 2021`), 'date'],
+  'Danish dates': [days.map((_, i) => `${1 + (i % 28)} ${i % 2 ? 'maj' : 'juni'} 2021`), 'date'],
 };
 
 for (const [what, [cells, kind]] of Object.entries(columns)) {
-  test(`saved: a column of ${what}`, async () => {
+  test(`the column type is inferred for ${what}`, async () => {
     const { schema } = await read(createTable('own', cells));
     const own = schema!.features.filter(({ name }) => name === 'own' || name.startsWith('own'));
     assert.ok(own.length > 0 && own.every((feature) => feature.kind === kind || 'part' in feature));
@@ -66,7 +66,7 @@ for (const [labels, classes] of [
     ['1', '2'],
   ],
 ] as const) {
-  test(`saved: labels ${labels.join(', ')}`, async () => {
+  test(`classes are inferred from the labels ${labels.join(', ')}`, async () => {
     const lines = labels.flatMap((label, i) =>
       Array.from({ length: 4 }, (_, k) => `x${k},${i},${label}\n`),
     );
@@ -75,7 +75,7 @@ for (const [labels, classes] of [
   });
 }
 
-test('saved: comments between rows are left out, also without one above the table', async () => {
+test('comments between rows are skipped, even without a leading comment', async () => {
   const rows = days.map(
     (_, i) =>
       `${i},${i / 3},${i % 2 ? 'ok' : 'bad'}\n${i % 9 ? '' : '# restarted, again, and again\n'}`,
@@ -88,7 +88,7 @@ test('saved: comments between rows are left out, also without one above the tabl
   );
 });
 
-test('saved: a total below a compressed table is no row', async () => {
+test('a total row in a compressed table is dropped', async () => {
   const rows = Array.from(
     { length: 9000 },
     (_, i) => `shop ${i % 50},${i % 97},${i % 2 ? 'a' : 'b'}\n`,
@@ -100,7 +100,7 @@ test('saved: a total below a compressed table is no row', async () => {
   assert.equal([plain.rows, packed.rows], [rows.length, rows.length]);
 });
 
-test('saved: joined files, each with a byte order mark before its names', async () => {
+test('concatenated files may each have a byte order mark and a header', async () => {
   const rows = days.map((_, i) => `${(i * 7) % 23},${['Oslo', 'Rome'][i % 2]},${'abc'[i % 3]}\n`);
   for (const names of ['n,town,kind', '"n","town","kind"']) {
     const part = `\ufeff${names}\n${rows.join('')}`;
@@ -110,19 +110,19 @@ test('saved: joined files, each with a byte order mark before its names', async 
   }
 });
 
-test('saved: ids and groups of the rows are read in one pass', async () => {
+test('row IDs and groups are read in one pass', async () => {
   const text = 'id,shop,size,kind\nR1,north,1,a\nR2,south,5,b\nR3,north,2,a\nR4,east,7,b\n';
   const { ids, groups = [], columnNames } = await read(text, { ids: true, group: 'shop' });
   assert.equal(ids, { column: 'id', parts: [{ rows: 4, lines: 'R1\nR2\nR3\nR4' }] });
   assert.equal([[...groups], columnNames], [[0, 1, 0, 2], ['size']]);
 });
 
-test('saved: rows of tabs alone are none', async () => {
+test('tab-only lines are skipped', async () => {
   const text = createTable('name', days).replaceAll(',', '\t');
   assert.is((await read(`${text}\t\t\n\t\t\n`, { labels: 'none' })).rows, days.length);
 });
 
-test('saved: shuffled rows, and their labels in a file of their own', async () => {
+test('shuffled rows load with a separate label file', async () => {
   const order = days.map((_, i) => (i * 17) % 40);
   const rows = order.map((i) => `${i},${i % 7},${i / 3}\n`);
   const paths = [

@@ -1,4 +1,4 @@
-// Texts whose scripts have no blanks between words: the same words in lines, fields, files and tables.
+// Word segmentation for scripts without spaces is the same in lines, fields, files and tables.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -26,7 +26,7 @@ const words = {
 };
 const expected = Object.values(words).flat().toSorted();
 
-test('words without blanks between them are found, however texts come', async () => {
+test('text without spaces is segmented into words in every input format', async () => {
   const lines = put(host(), `${texts.join('\n')}\n`);
   const right = await loadPlainCorpus(host(), [lines], { ...all, format: 'text' });
   assert.equal([right.vocabulary, right.cut], [expected, true]);
@@ -46,7 +46,7 @@ test('words without blanks between them are found, however texts come', async ()
   assert.equal([files.data, files.vocabulary, files.cut], [right.data, right.vocabulary, true]);
 });
 
-test('models without a record of cut words take a run of letters for a word', async () => {
+test('models saved without segmentation treat a run of letters as one word', async () => {
   const path = put(host(), `${texts[0]}\n`);
   const known = { words: 2, base: 0, classes: [], vocabulary: ['昨天的足球比赛', '足球'] };
   const old = await loadPlainCorpus(host(), [path], { format: 'text', like: known });
@@ -68,7 +68,7 @@ test('models without a record of cut words take a run of letters for a word', as
   assert.not('cut' in english);
 });
 
-test('a column of texts in a table has its words cut, too', async () => {
+test('text columns of tables are segmented too', async () => {
   const rows = ['好吃的餐厅,好', '难吃的餐厅,坏', '好吃的菜餐厅,好', '难吃的菜餐厅,坏'];
   const path = put(host(), `评论,label\n${rows.join('\n')}\n`);
   const options = { label: 'label', table: { text: ['评论'] } };

@@ -43,17 +43,17 @@ async function borrow(
 
 const text = '1 1:1 7:0.25\n-1 2:1 3:1 4:-0.5\n2 5:1\n'.repeat(40);
 
-test('borrowed: text of every chunk size', async () => {
+test('hosts fetch text from rank 0 with any chunk size', async () => {
   for (const chunkBytes of some([7, 1, 100, 1 << 20], 2)) await borrow([text, text], chunkBytes);
 });
 
-test('borrowed: a last line without its end, and a line longer than many chunks', async () => {
+test('fetching from rank 0 handles unterminated lines and lines that span chunks', async () => {
   await borrow([`${text}1 3:4`], 7);
   const long = Array.from({ length: 30_000 }, (_, i) => `${i + 1}:1`).join(' ');
   await borrow([`${text}1 ${long}\n${text}`], 1000);
 });
 
-test('borrowed: compressed text, Matrix Market, idx', async () => {
+test('hosts fetch compressed text, Matrix Market and IDX files from rank 0', async () => {
   await borrow([gzipMembers(text, 3)], 100);
   const cells = Array.from({ length: 30 }, (_, i) => `${i + 1} ${(i % 4) + 1} 1\n`).join('');
   const y = Array.from({ length: 30 }, (_, i) => `${i % 2}\n`).join('');
@@ -63,7 +63,7 @@ test('borrowed: compressed text, Matrix Market, idx', async () => {
   await borrow([idxFile([40, 2, 3], pixels), idxFile([40], labels)], 30);
 });
 
-test('borrowed: a host fetches its share and little more', async () => {
+test('a host fetches a bounded number of bytes from rank 0', async () => {
   const big = '1 1:1 7:0.25\n-1 2:1 3:1 4:-0.5\n'.repeat(60_000);
   const reads = await borrow([big], 1 << 16, [1, 1]);
   const fetched = reads.reduce((sum, { bytes }) => sum + bytes, 0);
@@ -71,7 +71,7 @@ test('borrowed: a host fetches its share and little more', async () => {
   assert.ok(fetched > 0.4 * big.length && fetched < 1.2 * big.length, `${fetched} bytes`);
 });
 
-test('borrowed: a file that rank 0 lacks, too, is an error on all hosts', async () => {
+test('a file that is also missing on rank 0 fails on all hosts', async () => {
   const found = await reasons(
     await loadShares([1, 1], () => [join(getTestHost().folder, 'absent')]),
   );
@@ -79,7 +79,7 @@ test('borrowed: a file that rank 0 lacks, too, is an error on all hosts', async 
   assert.is(found[1], found[0]);
 });
 
-test('borrowed: reading that fails on rank 0 ends the load on all', async () => {
+test('a read error on rank 0 fails the load on all hosts', async () => {
   const path = put(getTestHost(), text);
   const absent = join(getTestHost().folder, 'absent');
   const settled = await loadShares(
@@ -96,7 +96,7 @@ test('borrowed: reading that fails on rank 0 ends the load on all', async () => 
   assert.is(found[1], found[0]);
 });
 
-test('borrowed: nothing is left behind', async () => {
+test('fetching from rank 0 leaves no temporary files', async () => {
   const folder = mkdtempSync(join(getTestHost().folder, 'temporary-'));
   const before = process.env['TMPDIR'];
   process.env['TMPDIR'] = folder;

@@ -75,19 +75,19 @@ function countsText(seed: number, documents: number): string {
 for (const form of ['plain', 'gzip'] as const) {
   const pack = (text: string) => put(getTestHost(), form === 'gzip' ? gzipMembers(text, 2) : text);
 
-  test(`shares of counts, ${form}`, async () => {
+  test(`sharded word counts match a single-host load (${form})`, async () => {
     const whole = await everyCast([pack(countsText(1, 67)), pack(countsText(2, 20))], {});
     assert.equal([whole.documents, whole.classes.length], [87, 4]);
   });
 
-  test(`shares of entries, ${form}`, async () => {
+  test(`sharded coordinate entries match a single-host load (${form})`, async () => {
     const prng = createPrng(3);
     const entries = Array.from({ length: 150 }, () => [50, 9, 4].map((n) => 1 + prng.below(n)));
     const text = `50\n9\n150\n${entries.map((entry) => `${entry.join(' ')}\n`).join('')}`;
     await everyCast([pack(text)], {}, [7, 1 << 20]);
   });
 
-  test(`shares of texts: words that one host alone sees, ${form}`, async () => {
+  test(`the vocabulary includes words that only one host sees (${form})`, async () => {
     const prng = createPrng(5);
     const word = (d: number) => (prng.below(3) === 0 ? `only${d >> 3}` : `word${prng.below(20)}`);
     const line = (d: number) => Array.from({ length: prng.below(6) }, () => word(d)).join(' ');
@@ -96,13 +96,13 @@ for (const form of ['plain', 'gzip'] as const) {
     assert.ok(whole.words > 20 && whole.vocabulary.includes('only3'), whole.vocabulary.join());
   });
 
-  test(`shares of csv texts, ${form}`, async () => {
+  test(`sharded CSV documents match a single-host load (${form})`, async () => {
     const lines = Array.from({ length: 40 }, (_, d) => `${1790 + d},name ${d},w${d % 5} w${d % 3}`);
     await everyCast([pack(`year,name,text\n${lines.join('\n')}\n`)], { minDf: 1 });
   });
 }
 
-test('shares of files that are documents', async () => {
+test('a sharded folder of documents matches a single-host load', async () => {
   const folder = join(getTestHost().folder, 'documents');
   mkdirSync(folder);
   for (let d = 0; d < 23; d++) put(getTestHost(), `w${d % 5} w${d % 3}`, `documents/${d}.txt`);
@@ -110,7 +110,7 @@ test('shares of files that are documents', async () => {
   assert.equal([whole.documents, whole.words, whole.names[1]], [23, 5, '1.txt']);
 });
 
-test('shares of documents to be scored', async () => {
+test('sharded test documents match a single-host load', async () => {
   const like = { words: 20, vocabulary: [], base: 0, classes: ['1', '2'] };
   const whole = await everyCast([put(getTestHost(), countsText(9, 40))], { like });
   assert.match(

@@ -47,7 +47,7 @@ async function sameEverywhere(
 }
 
 for (const [name, text, , , , given = {}] of samples) {
-  test(`${name}: all hosts report the same`, async () => {
+  test(`${name}: all hosts report the same error`, async () => {
     const { y, ...options } = given;
     for (const content of some([text, gzipMembers(text, 1)], 1)) {
       for (const chunkBytes of some([7, 1000], 1)) {
@@ -59,7 +59,7 @@ for (const [name, text, , , , given = {}] of samples) {
   });
 }
 
-test('violations: the first in file order wins, whichever host finds it', async () => {
+test('the first error in file order is reported, whichever host finds it', async () => {
   const good = '1 1:1 2:1\n'.repeat(20);
   for (const before of [0, 1, 2, 3]) {
     const after = '1 2:1 1:1\n'.repeat(40);
@@ -68,12 +68,12 @@ test('violations: the first in file order wins, whichever host finds it', async 
   }
 });
 
-test('violations: too many classes over all hosts', async () => {
+test('the class limit applies across all hosts', async () => {
   const text = Array.from({ length: 5000 }, (_, i) => `${i} 1:1\n`).join('');
   await sameEverywhere([put(getTestHost(), text, 'bad.data')], {}, 4000);
 });
 
-test('violations: the second file of two', async () => {
+test('all hosts report an error in the second file', async () => {
   const paths = [
     put(getTestHost(), '1 1:1\n'.repeat(50)),
     put(getTestHost(), '1 1:1\n1 x\n', 'bad.data'),
@@ -81,20 +81,20 @@ test('violations: the second file of two', async () => {
   await sameEverywhere(paths, {}, 40);
 });
 
-test('files: no such file, a folder, no name', async () => {
+test('all hosts report a missing file, a folder or an empty file list', async () => {
   await sameEverywhere([join(getTestHost().folder, 'absent')], {}, 1000);
   await sameEverywhere([getTestHost().folder], {}, 1000);
   await sameEverywhere([], {}, 1000);
 });
 
-test('files: hosts that have different files under one name', async () => {
+test('a file whose size differs between hosts is rejected', async () => {
   const paths = ['1 1:1\n', '1 1:1\n2 1:1\n'].map((text) => put(getTestHost(), text));
   const found = await reasons(await loadShares([1, 1], (rank) => [paths[rank] ?? '']));
   assert.match(found[0] ?? '', /^ERR_DATA .*only on rank 0; it has 6 bytes on rank 0 and 12 on/);
   assert.is(found[1], found[0]);
 });
 
-test('files: one that changes behind the probe is an error on all hosts', async () => {
+test('a file that changes during loading fails on all hosts', async () => {
   const path = put(getTestHost(), '1 1:1\n'.repeat(100), 'changing.data');
   const worlds = fakeWorlds(2).map((world) => ({
     ...world,
@@ -117,7 +117,7 @@ test('files: one that changes behind the probe is an error on all hosts', async 
   rmSync(path);
 });
 
-test('abort: on one host ends the load on all', async () => {
+test('an abort on one host stops the load on all hosts', async () => {
   const path = put(getTestHost(), '1 1:1\n'.repeat(100));
   for (const rank of [0, 1]) {
     const worlds = fakeWorlds(2);
@@ -131,7 +131,7 @@ test('abort: on one host ends the load on all', async () => {
   }
 });
 
-test('memory: full on one host ends the load on all', async () => {
+test('running out of memory on one host fails the load on all hosts', async () => {
   const text = '1 1:1 2:2 3:3\n'.repeat(1000);
   const { arena } = getTestHost(1);
   for (const content of [text, gzipMembers(text, 1)]) {
@@ -146,7 +146,7 @@ test('memory: full on one host ends the load on all', async () => {
   }
 });
 
-test('together: the fault of the lowest rank is thrown by all, whatever the round', async () => {
+test('all hosts throw the error of the lowest failing rank, in any round', async () => {
   const settled = await onAll(fakeWorlds(3), (world) =>
     collective(world, 'rounds', async (talk) => {
       await talk.allGather(world.rank);
@@ -158,7 +158,7 @@ test('together: the fault of the lowest rank is thrown by all, whatever the roun
   assert.equal(await reasons(settled), Array(3).fill('ERR_INTERNAL host 1 fell over'));
 });
 
-test('together: a fault behind the last round is a fault of all', async () => {
+test('an error after the last collective round reaches all hosts', async () => {
   const settled = await onAll(fakeWorlds(2), (world) =>
     collective(world, 'end', async (talk) => {
       const all = await talk.allGather(world.rank);

@@ -1,5 +1,5 @@
-// Models over samples that lie on several hosts: the values that they gather before and after a run are those of
-// one host alone, and jobs end with one result.
+// Training on sharded samples gives the statistics
+// and results of a single host.
 import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -96,7 +96,7 @@ for (const [kind, textOf] of [
   ['sparse', sparseText],
   ['dense', denseText],
 ] as const) {
-  test(`mlr: ${kind}: the steps of sgd are those of one host`, async () => {
+  test(`mlr: ${kind}: SGD step sizes match those of a single host`, async () => {
     const options = { lambda: 1e-3, intercept: true, batchSize: 16, learningRate: undefined };
     for (const rows of all ? [2, 700, 1500] : [700]) {
       const path = put(textOf(rows));
@@ -118,7 +118,7 @@ for (const [kind, textOf] of [
     }
   });
 
-  test(`mlr: ${kind}: scores of several hosts are those of one`, async () => {
+  test(`mlr: ${kind}: distributed metrics match those of a single host`, async () => {
     const path = put(textOf(300));
     for (const test of (all ? [1, 2, 300] : [2]).map((rows) => put(textOf(rows)))) {
       const [fitted, alone] = await withHost(2, async (host) => {
@@ -148,7 +148,7 @@ for (const [kind, textOf] of [
   });
 }
 
-test('the moments of columns are those of all rows', async () => {
+test('column moments cover the rows of all hosts', async () => {
   const text = sparseText(400);
   const wanted = Array.from({ length: 70 }, () => [0, 0, 0]);
   for (const [, column, value] of text.matchAll(/ (\d+):(\S+)/g)) {
@@ -169,7 +169,7 @@ test('the moments of columns are those of all rows', async () => {
   }
 });
 
-test('rows: a range that does not lie here is a bug', async () => {
+test('indexing rows that another host holds throws', async () => {
   await onHosts([1, 1], put(denseText(40)), async ({ session, data, world }) => {
     const elsewhere = world.rank === 0 ? { first: 10, last: 21 } : { first: 19, last: 30 };
     assert.throws(() => buildRowIndex(session.host, data, elsewhere), /lie on this host/);
@@ -181,12 +181,12 @@ test('rows: a range that does not lie here is a bug', async () => {
   });
 });
 
-test('partitions: one for every worker of all hosts, 16 at least', () => {
+test('the default is one partition per worker, and at least 16', () => {
   assert.is(defaultPartitionCount({ threads: [1, 2] }), 16);
   assert.is(defaultPartitionCount({ threads: [16, 8] }), 24);
 });
 
-test('labels that are more numbers than there may be classes are predicted by all hosts', async () => {
+test('distributed regression accepts more distinct targets than the class limit', async () => {
   const data = put(Array.from({ length: 5000 }, (_, i) => `${i % 7},${i * 3}\n`).join(''));
   const job = parseTrainJob(`boosting ${data} --trees 2`);
   const { objective } = await trainOnSite(job, { threads: [1, 1] }, () => ({}));
@@ -195,7 +195,7 @@ test('labels that are more numbers than there may be classes are predicted by al
 
 const steady = fileURLToPath(new URL('./steady-program.js', import.meta.url));
 
-test('train: one result for all hosts, one model saved, rank 0 speaks', async () => {
+test('train: all hosts return the same result, and only rank 0 saves and reports', async () => {
   const data = put(sparseText(100));
   const events: JobEvent[][] = [[], []];
   const out = [0, 1].map((rank) => join(folder, `model${rank}`));

@@ -55,11 +55,11 @@ function text(seed: number, count: number): string {
   return Array.from({ length: count }, line).join('');
 }
 
-test('ratings: of several files, one of them compressed', async () => {
+test('ratings: a mix of plain and compressed files is sharded correctly', async () => {
   await everyCast([text(1, 150), gzipMembers(text(1, 90), 2), text(2, 30)]);
 });
 
-test('ratings: ids of any kind have the same numbers on all hosts, whatever each has read', async () => {
+test('ratings: IDs map to the same indices on all hosts', async () => {
   const prng = createPrng(7);
   const line = () => `u${prng.below(40)};${prng.below(30) * 1e9}X;${prng.below(10) / 2}\n`;
   const lines = (count: number) => Array.from({ length: count }, line).join('');
@@ -68,11 +68,11 @@ test('ratings: ids of any kind have the same numbers on all hosts, whatever each
   assert.ok(train.userNames.length > 20 && train.itemNames.length > 20);
 });
 
-test('ratings: integer ids that turn out to be texts on the last host only', async () => {
+test('ratings: a string ID that only the last host sees changes the ID type on all', async () => {
   await everyCast([`${text(1, 400)}ann\t8\t1\n`], {}, { chunkSizes: [100], casts: [[1, 2, 1]] });
 });
 
-test('ratings: with `whole`, every host has all', async () => {
+test('ratings: `whole` replicates the data on every host', async () => {
   const paths = [put(getTestHost(), text(1, 150))];
   const options = { whole: true, repeated: 'sum' } as const;
   const alone = await loadPlainRatings(withChunks(getTestHost(), 100), paths, options);
@@ -113,7 +113,7 @@ for (const [what, file, options] of [
   });
 }
 
-test('ratings: a host parses its share, and sends few ratings of a file that is sorted by user', async () => {
+test('ratings: hosts exchange little data if the file is sorted by user', async () => {
   const count = 90_000;
   const lines = Array.from(
     { length: count },
@@ -135,16 +135,16 @@ test('ratings: a host parses its share, and sends few ratings of a file that is 
   assert.equal(values(hosts), [count / 4, count / 2, count / 4]);
 });
 
-test('ratings: fewer chunks than hosts', async () => {
+test('ratings: loading works with fewer chunks than hosts', async () => {
   await everyCast(['1 1 1\n']);
 });
 
-test('ratings: a test set in the terms of the training set', async () => {
+test('ratings: a sharded test set uses the training ID mapping', async () => {
   const train = await loadPlainRatings(getTestHost(), [put(getTestHost(), text(1, 150))]);
   await everyCast([`${text(3, 40)}999 1 1\n`], { like: train });
 });
 
-test('ratings: Matrix Market, and more entries than its size line promises', async () => {
+test('ratings: Matrix Market is sharded, and excess entries fail on all hosts', async () => {
   const entries = Array.from({ length: 60 }, (_, i) => `${(i % 9) + 1} ${(i % 7) + 1} ${i % 5}\n`);
   await everyCast([`${MTX}9 7 60\n${entries.join('')}`]);
   for (const promised of [10, 59, 61]) {

@@ -60,7 +60,7 @@ function libsvmText(seed: number, rows: number, base: number): string {
   return lines.join('\n') + '\n';
 }
 
-test('tables of numbers: hosts that hold all rows know what one host does', async () => {
+test('a replicated numeric table matches a single-host load', async () => {
   const rows = Array.from(
     { length: 50 },
     (_, i) => `${(i * 7) % 11},${i % 5}.5,${100 + ((i * 37) % 50)}`,
@@ -80,7 +80,7 @@ test('tables of numbers: hosts that hold all rows know what one host does', asyn
   }
 });
 
-test('tables with weights: missing numbers have the same mean on any number of hosts', async () => {
+test('weighted mean imputation is the same on any number of hosts', async () => {
   const rows = Array.from(
     { length: 31 },
     (_, i) => `${i % 4 ? i * i : ''},${(i % 7) + 1},${i % 2}`,
@@ -89,7 +89,7 @@ test('tables with weights: missing numbers have the same mean on any number of h
   await everyCast([`x,w,y\n${rows.join('\n')}\n`], options, [60, 100]);
 });
 
-test('tables of texts: hosts know the words of all, and count each text once', async () => {
+test('text columns get the same vocabulary and counts on any number of hosts', async () => {
   const rows = Array.from({ length: 60 }, (_, i) => `red w${i % 23} v${i >> 1} u${i},${i % 3}`);
   const text = `note,y\n${rows.join('\n')}\n`;
   const options = { table: { text: ['note'], tfIdf: true } };
@@ -102,12 +102,12 @@ test('tables of texts: hosts know the words of all, and count each text once', a
 });
 
 for (const base of [0, 1]) {
-  test(`libsvm: hosts hold their rows (base ${base})`, async () => {
+  test(`libsvm: shards match a single-host load (base ${base})`, async () => {
     await everyCast([libsvmText(5 + base, 61, base)]);
   });
 }
 
-test('libsvm: hosts hold their rows of several files', async () => {
+test('libsvm: shards of multiple files match a single-host load', async () => {
   const files = [
     libsvmText(1, 40, 1),
     '7 1:1',
@@ -118,7 +118,7 @@ test('libsvm: hosts hold their rows of several files', async () => {
   await everyCast(files, { format: 'libsvm' }, [7, 100]);
 });
 
-test('libsvm: plain and compressed files in one load', async () => {
+test('libsvm: plain and compressed files can be mixed', async () => {
   const texts = [libsvmText(1, 40, 1), libsvmText(2, 25, 1), libsvmText(3, 30, 1)];
   const paths = texts.map((text, i) => put(getTestHost(), i === 1 ? gzipSync(text) : text));
   const whole = await loadPlainSamples(withChunks(getTestHost(), 50), paths);
@@ -128,14 +128,14 @@ test('libsvm: plain and compressed files in one load', async () => {
   }
 });
 
-test('libsvm: fewer rows than hosts leave some without', async () => {
+test('libsvm: loading works with fewer rows than hosts', async () => {
   for (const rows of [1, 2, 3]) {
     const text = Array.from({ length: rows }, (_, i) => `${i} ${i + 1}:1\n`).join('');
     await everyCast([text]);
   }
 });
 
-test('libsvm: a class, a column and base 0 that one host alone sees', async () => {
+test('libsvm: a class, column or index 0 that one host sees applies to all', async () => {
   const common = '1 1:1 2:1\n-1 2:1\n'.repeat(20);
   await everyCast(
     [`${common}5 1:1\n${common}`, `${common}-1 900:1\n`, `1 0:1\n${common}`],
@@ -144,12 +144,12 @@ test('libsvm: a class, a column and base 0 that one host alone sees', async () =
   );
 });
 
-test('libsvm: test data in the terms of the training data', async () => {
+test('libsvm: sharded test data uses the training schema', async () => {
   const train = await loadPlainSamples(getTestHost(), [put(getTestHost(), '+1 1:1 3:1\n-1 2:1\n')]);
   await everyCast(['-1 1:5 2:6 4:7\n1 3:1\n3 4:4\n'.repeat(9)], { like: train }, [20]);
 });
 
-test('libsvm: numbers to predict', async () => {
+test('libsvm: sharded regression targets match a single-host load', async () => {
   await everyCast([libsvmText(8, 40, 1)], { labels: 'number' }, [64]);
 });
 
@@ -160,22 +160,22 @@ function csvText(seed: number, rows: number, value: (row: number) => string): st
   return 'x,y,"the label"\n' + Array.from({ length: rows }, (_, row) => line(row)).join('');
 }
 
-test('csv: hosts hold their rows, u8', async () => {
+test('csv: u8 shards match a single-host load', async () => {
   await everyCast([csvText(1, 67, (row) => String(row % 200))]);
 });
 
-test('csv: a value that is no byte makes all hosts f32, wherever it stands', async () => {
+test('csv: one non-byte value switches all hosts to f32', async () => {
   for (const odd of [0, 33, 66]) {
     await everyCast([csvText(1, 67, (row) => (row === odd ? '0.5' : '7'))], {}, [40, 1 << 20]);
   }
 });
 
-test('csv: test data without labels', async () => {
+test('csv: unlabeled test shards match a single-host load', async () => {
   const train = await loadPlainSamples(getTestHost(), [put(getTestHost(), '0.5,2,x\n3,4,y\n')]);
   await everyCast(['1,2\n3,4\n'.repeat(30)], { like: train }, [30]);
 });
 
-test('mtx: coordinate matrices and their labels', async () => {
+test('mtx: coordinate shards and labels match a single-host load', async () => {
   const prng = createPrng(4);
   const cells = Array.from({ length: 50 * 9 }, (_, i) => i).filter(() => prng.below(3) === 0);
   cells.sort((a, b) => ((a * 379) % 450) - ((b * 379) % 450));
@@ -190,7 +190,7 @@ test('mtx: coordinate matrices and their labels', async () => {
   await everyCast([X, y], {}, [100]);
 });
 
-test('mtx: array matrices', async () => {
+test('mtx: array shards match a single-host load', async () => {
   const prng = createPrng(6);
   const column = (n: number, of: () => string) => Array.from({ length: n }, of).join('\n') + '\n';
   for (const value of [() => String(prng.below(255)), () => String(prng.uniform())]) {
@@ -202,7 +202,7 @@ test('mtx: array matrices', async () => {
   }
 });
 
-test('idx: hosts hold their rows', async () => {
+test('idx: shards match a single-host load', async () => {
   for (const rows of [1, 3, 50]) {
     const prng = createPrng(rows);
     const bytes = (n: number, most: number) =>
@@ -212,7 +212,7 @@ test('idx: hosts hold their rows', async () => {
   }
 });
 
-test('partitions: the number that is asked for decides who has which rows', async () => {
+test('the requested partition count determines the rows of each host', async () => {
   const path = put(getTestHost(), '1 1:1\n'.repeat(10));
   const shares = values(await loadShares([1, 1], () => [path], { partitions: 3 }));
   assert.equal(

@@ -1,5 +1,5 @@
-// Corpora that several hosts read into a file each: the file of a host has the documents that it would have in
-// memory.
+// Sharded corpora that spill to disk: each host has the
+// same documents as it would in memory.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -54,13 +54,13 @@ const forms: readonly (readonly [name: string, text: string, options?: CorpusOpt
 ];
 
 for (const [name, text, options] of forms) {
-  test(`spill: shares of ${name}`, async () => {
+  test(`spill: shards on disk match those in memory (${name})`, async () => {
     await everyCast(put(getTestHost(), text), options);
     await everyCast(put(getTestHost(), gzipMembers(text, 2)), options);
   });
 }
 
-test('spill: shares of files that are documents', async () => {
+test('spill: shards of a document folder match those in memory', async () => {
   const folder = join(getTestHost().folder, 'documents');
   mkdirSync(folder);
   for (let d = 0; d < 40; d++) put(getTestHost(), `w${d % 5} w${d % 3}`, `documents/${d}.txt`);

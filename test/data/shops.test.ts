@@ -1,4 +1,4 @@
-// Purchases and opinions as shops and sites keep them: sessions, baskets, invoices with returns, likes in words.
+// E-commerce data as ratings: sessions, baskets, invoices with returns, and verbal ratings.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -29,7 +29,7 @@ async function read(text: string, options: RatingsOptions = {}) {
 
 const goods = ['pot', 'seeds', 'spade', 'whisk', 'ladle', 'kettle', 'rake', 'bulbs'];
 
-test('ratings as people write them are numbers', async () => {
+test('human-readable ratings are parsed as numbers', async () => {
   const scores = [1, 2, 3, 4, 5, 3, 5, 1];
   const write = (form: (score: number) => string) =>
     `user,book,rating\n${scores.map((score, i) => `u${i % 4},${goods[i]},${form(score)}\n`).join('')}`;
@@ -56,7 +56,7 @@ test('ratings as people write them are numbers', async () => {
   );
 });
 
-test('ratings with halves in full-width digits are numbers', async () => {
+test('half-point ratings in full-width digits are parsed', async () => {
   const cells = ['１．５', '４', '３．０', '５', '２．５', '１'];
   const lines = cells.map((cell, i) => `u${i % 3},${goods[i]},${cell}\n`).join('');
   const { data } = await read(`user,book,rating\n${lines}`);
@@ -66,7 +66,7 @@ test('ratings with halves in full-width digits are numbers', async () => {
   );
 });
 
-test('an item of a basket is the same however often it was bought', async () => {
+test('a quantity in a basket is not part of the item name', async () => {
   const cells = ['2x pot, seeds', 'pot, 3 x seeds', 'seeds x2, pot', 'pot (2), seeds'];
   const lines = Array.from({ length: 12 }, (_, i) => `c${i};"${cells[i % 4]}"\n`);
   const { itemNames, data } = await read(`customer;items\n${lines.join('')}`, events);
@@ -77,7 +77,7 @@ test('an item of a basket is the same however often it was bought', async () => 
   );
 });
 
-test('an item whose name begins with a number and an X is no number of items', async () => {
+test('the prefix of "3XL hoodie" is not parsed as a quantity', async () => {
   const cells = ['3XL hoodie, seeds', 'pot, 3XL hoodie', '2× pot, seeds'];
   const lines = Array.from({ length: 12 }, (_, i) => `c${i};"${cells[i % 3]}"\n`);
   const { itemNames } = await read(`customer;items\n${lines.join('')}`, events);
@@ -96,7 +96,7 @@ function baskets(seed: number, count = 40): string[][] {
 const listPairs = (all: readonly (readonly string[])[], idOf: (i: number) => string | number) =>
   all.flatMap((items, i) => items.map((item) => `${idOf(i)} ${item} 1`)).toSorted();
 
-test('baskets: a line or a cell has the items of a purchase, whatever stands beside them', async () => {
+test('baskets are read from lines or cells, ignoring other columns', async () => {
   for (const seed of [1, 2, 3]) {
     const all = baskets(seed);
     const numbered = listPairs(all, (i) => i + 1);
@@ -135,7 +135,7 @@ test('baskets: a line or a cell has the items of a purchase, whatever stands bes
   assert.is(got.lines.length, numbers.flat().length);
 });
 
-test('logs of shops: visits stand for people, and a category is no item', async () => {
+test('in clickstream logs, sessions are users and categories are not items', async () => {
   const lines = Array.from({ length: 30 }, (_, k) => [(k % 7) * 9, 500 + (k % 5) * 8] as const);
   const wanted = [...new Set(lines.map(([u, i]) => `${u} ${i}`))].toSorted();
   const forms = [
@@ -160,7 +160,7 @@ test('logs of shops: visits stand for people, and a category is no item', async 
   }
 });
 
-test('a text may stand before the plays, and a place in the basket is no rating', async () => {
+test('title and cart position columns are not mistaken for ratings', async () => {
   const plays = Array.from(
     { length: 12 },
     (_, k) => `u${k % 3}\ti${k % 4}\tBand ${k % 4}\t${k + 5}`,
@@ -171,7 +171,7 @@ test('a text may stand before the plays, and a place in the basket is no rating'
   assert.is((await read(text, events)).lines[0], '0 40 1');
 });
 
-test('lines of orders: the customer is the user, and a quantity is no opinion', async () => {
+test('in order lines, the customer is the user and quantities suggest --implicit', async () => {
   for (const names of [
     'Beleg-Nr.;Kd.-Nr.;Artikel;Menge',
     'N° facture;N° client;Article;Quantité',
@@ -186,7 +186,7 @@ test('lines of orders: the customer is the user, and a quantity is no opinion', 
   }
 });
 
-test('invoices: returns are taken off, and lines without a customer are left out and counted', async () => {
+test('invoices: returns are subtracted, and lines without a customer are dropped', async () => {
   const text = [
     'InvoiceNo,StockCode,Description,Quantity,CustomerID',
     '1,a,POT,3,12.0',
@@ -205,7 +205,7 @@ test('invoices: returns are taken off, and lines without a customer are left out
   assert.match(notes.join(), /2 pairs are dropped: all purchases were returned/);
 });
 
-test('opinions in words are ratings of 1, 0 and -1', async () => {
+test('verbal likes and dislikes map to ratings of 1, 0 and -1', async () => {
   const forms = [
     ['like', 'dislike'],
     ['👍', '👎'],
@@ -227,7 +227,7 @@ test('opinions in words are ratings of 1, 0 and -1', async () => {
   assert.match(message, /decimal number; .*found "fine"/);
 });
 
-test('codes for "not rated" leave lines out, and a warning names them', async () => {
+test('"not rated" codes raise a warning, and drop their lines once declared', async () => {
   const ratings = [8, 0, 7, 10, 0, 9, 0, 5, 6, 0];
   const text = `user,book,rating\n${ratings.map((r, k) => `u${k % 3},b${k},${r}`).join('\n')}\n`;
   const all = await read(text);
@@ -268,7 +268,7 @@ for (const names of [
   });
 }
 
-test('ratings with their scale in words, grades, and hearts', async () => {
+test('ratings are parsed from "4.0 out of 5 stars", grades and hearts', async () => {
   const by = (form: (score: number) => string, between = ',') =>
     read(
       write(['user', 'item', 'rating'].join(between), ({ user, item, score }) =>
@@ -288,12 +288,12 @@ test('ratings with their scale in words, grades, and hearts', async () => {
   );
 });
 
-test('without names of columns, texts may stand before the rating', async () => {
+test('in a headerless file, text columns may precede the rating', async () => {
   const plays = write('', ({ user, item, score }) => [user, item, 'play', score].join('\t'));
   assert.equal((await read(plays, events)).lines, expected);
 });
 
-test('an order says its customer on its first line only', async () => {
+test('the customer is forward-filled from the first line of an order', async () => {
   const lines = users.map((user) =>
     goods
       .filter((item) => findScore(user, item) !== '')
@@ -303,7 +303,7 @@ test('an order says its customer on its first line only', async () => {
   assert.equal((await read(text, events)).lines, expected);
 });
 
-test('tables with a column for each item: times before the names, and totals', async () => {
+test('user-item matrices may have a timestamp column and totals', async () => {
   const listCells = (user: string) => goods.map((item) => findScore(user, item));
   const answers = users.map(
     (user, i) => `2024/03/0${1 + i} 9:15:00 AM GMT+1,${user},${listCells(user).join()}\n`,
@@ -318,7 +318,7 @@ test('tables with a column for each item: times before the names, and totals', a
   assert.equal((await read(pivot, events)).lines, expected);
 });
 
-test('records of JSON may have a list of items, whose names have blanks', async () => {
+test('JSON records may list items whose names contain spaces', async () => {
   const orders = users.map((customer) => {
     const items = goods
       .filter((item) => findScore(customer, item) !== '')

@@ -116,7 +116,7 @@ for (const storage of ['f32', 'csr'] as const) {
   }
 }
 
-test('shuffle: a single host has its rows back after a training that failed', async () => {
+test('shuffle: a single host restores the row order after training fails', async () => {
   const [arena, range] = [createArena(0), { first: 0, last: 50 }];
   const data = placeSamples(arena, { rows: 50, storage: 'f32' }, range);
   const shuffle = { arena, world: fakeWorlds(1)[0]!, data, seed };

@@ -120,7 +120,7 @@ test('in a column of calendar dates, midnight in any offset is that day', async 
   for (const row of await encode(trained, cells)) assert.equal(row, [19_882, 5, 5]);
 });
 
-test('a Date at local midnight is its day, also where the clocks skip midnight', () => {
+test('a Date at local midnight maps to its day, even if DST skips midnight', () => {
   const original = process.env['TZ'] ?? 'UTC';
   for (const zone of ['Pacific/Kiritimati', 'America/Santiago', 'Asia/Kolkata']) {
     process.env['TZ'] = zone;
@@ -157,7 +157,7 @@ for (const [categories, cells, codes] of [
     [0, 1, 1],
   ],
 ] as const) {
-  test(`the categories ${categories.join(' ')} are found as ${cells.join(' ')}`, async () => {
+  test(`the categories ${categories.join(' ')} match the values ${cells.join(' ')}`, async () => {
     const trained = await train([...categories, ...categories], { table: { categorical: ['x'] } });
     assert.equal((await encode(trained, cells)).flat(), [...codes]);
     assert.is(readFormat(trained), 1);
@@ -170,14 +170,14 @@ test('spellings of one value in the training data are one category', async () =>
   assert.equal([toDenseRows(trained).flat(), readFormat(trained)], [[1, 1, 0, 0, 2], 5]);
 });
 
-test('true and false are 1 and 0 in a column of numbers, and 1.0 is true in one of truth values', async () => {
+test('booleans and 1/0 are interchangeable in numeric and boolean columns', async () => {
   const words = ['true', 'False', 'TRUE', 'false', 'True', 'FALSE'];
   const numbers = await encode(await train(['1', '0', '0', '1']), [...words, ...words]);
   assert.equal(numbers.flat().join(''), '101010101010');
   assert.equal(await encode(await train([...words, ...words]), ['1.0', '0.0']), [[1], [0]]);
 });
 
-test('labels: true and 1 are one class, and long integers stay apart', async () => {
+test('labels: true and 1 are one class, and long integers stay distinct', async () => {
   const load = (labels: string, options: SamplesOptions = {}) =>
     loadPlainSamples(host, [put(host, `x,y\n${labels.replace(/\S+ ?/g, '0.5,$&\n')}`)], options);
   assert.equal((await load('true 1 0 false')).classes, ['0', '1']);

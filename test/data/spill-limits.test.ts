@@ -1,4 +1,4 @@
-// Documents in a file: the memory that they need, and the removal of the file when reading fails.
+// Corpora that spill to disk: memory use, and cleanup after failures.
 import { existsSync, fstatSync, mkdtempSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -42,7 +42,7 @@ function forms(documents: number) {
   } as const;
 }
 
-longTest('spill: corpora several times larger than the arena', async () => {
+longTest('spill: loads corpora several times larger than the arena', async () => {
   const fixed = 1 * MiB + 3 * 256 * 1024 + 40 * MiB;
   const small = startHost(1, Math.ceil((fixed + 8 * MiB) / 65536) * 65536);
   try {
@@ -75,7 +75,7 @@ longTest('spill: corpora several times larger than the arena', async () => {
   }
 });
 
-test('spill: more tokens than an i32 counts', async () => {
+test('spill: the token count may exceed the int32 range', async () => {
   const text = '0:16777216 1:16777216\n'.repeat(70);
   const path = put(host, text);
   const { code, message } = await captureLoadError(host, () => loadPlainCorpus(host, [path]));
@@ -84,7 +84,7 @@ test('spill: more tokens than an i32 counts', async () => {
   assert.is(got.tokens, 140 * 16777216);
 });
 
-test('spill: the file is private, and has no name', async () => {
+test('spill: the file is unlinked and has mode 0600', async () => {
   const directory = join(freshFolder(), 'not', 'there', 'yet');
   const path = put(host, '0:1\n');
   const loads = [1, 2].map(() => loadCorpus([path], spillOptions(directory), host));
@@ -102,7 +102,7 @@ test('spill: the file is private, and has no name', async () => {
   assert.match(message, /^--spill .* cannot be written: .*a file, not a folder\n/);
 });
 
-test('spill: nothing is left of a load that is refused or aborted, at whatever task', async () => {
+test('spill: a failed or aborted load leaves no files', async () => {
   const directory = freshFolder();
   const good = put(host, '0:1 2:1\n0:3\n'.repeat(50));
   const gone = () => assert.equal(readdirSync(directory), []);
@@ -127,7 +127,7 @@ test('spill: nothing is left of a load that is refused or aborted, at whatever t
   }
 });
 
-test('spill: a job reads what it trains on into a file, not what it is tested on', async () => {
+test('spill: a job spills its training corpus but not its test corpus', async () => {
   const path = put(host, '0:1 2:1\n0:3\n');
   const said: string[] = [];
   const readContext: ReadContext = {

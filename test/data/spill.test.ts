@@ -1,5 +1,5 @@
-// Corpora that are read into a file: the same documents as in memory, out of every format, however
-// they are read; and memory that does not grow with them.
+// Corpora that spill to disk match those in memory in
+// every format, and use bounded memory.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -53,7 +53,7 @@ const counts: readonly (readonly [name: string, text: string])[] = [
 ];
 
 for (const [name, text] of counts) {
-  test(`spill: ${name}: the documents in the file are those in memory`, async () => {
+  test(`spill: documents on disk match those in memory (${name})`, async () => {
     await sameEveryWay(text);
   });
 }
@@ -76,7 +76,7 @@ const bow = (text: string, gaps: (d: number) => number = () => 0) => {
   return `${documents}\n40\n${entries.length}\n${entries.join('')}`;
 };
 
-longTest('spill: entries: documents over several chunks, and empty ones anywhere', async () => {
+longTest('spill: documents may span chunks or be empty', async () => {
   await sameEveryWay(bow(counts[0]![1]));
   const prng = createPrng(8);
   await sameEveryWay(bow(counts[1]![1], () => prng.below(4)));
@@ -85,7 +85,7 @@ longTest('spill: entries: documents over several chunks, and empty ones anywhere
   await sameEveryWay(`%%MatrixMarket matrix coordinate pattern general\n9 3 2\n4 1\n4 3\n`);
 });
 
-longTest('spill: entries: many empty documents', async () => {
+longTest('spill: long runs of empty documents are split into bounded blocks', async () => {
   const many = 300_000;
   const text = `${2 * many}\n3\n3\n1 1 1\n${many} 2 5\n${many} 3 1\n`;
   const got = await loadSpilledCorpus(host(), [put(host(), text)]);
@@ -102,7 +102,7 @@ longTest('spill: entries: many empty documents', async () => {
   assert.equal(comparable(small), comparable(got));
 });
 
-test('spill: entries: out of order is refused where it stands, first violations first', async () => {
+test('spill: out-of-order entries are rejected at the first offending line', async () => {
   const refused = async (text: string, words: RegExp) => {
     for (const chunkBytes of some([7, 12, 20, 1 << 20], 2)) {
       for (const content of [text, gzipMembers(text, 2)]) {
@@ -145,7 +145,7 @@ const vocabulary = () =>
 const stopWords = () =>
   put(host(), [0, 5, 10, 15, 20, 25, 30, 35, 40].map((w) => `stop${w}\n`).join(''));
 
-test('spill: counts without stop words, and in the words of the training data', async () => {
+test('spill: counts are filtered by stop words and the training vocabulary', async () => {
   const text = randomLines(4, 60, (d) => `${d % 3} `);
   await sameEveryWay(text, { vocabulary: vocabulary(), stopWords: stopWords() });
   const words = put(
@@ -161,7 +161,7 @@ test('spill: counts without stop words, and in the words of the training data', 
 
 const word = (prng: ReturnType<typeof createPrng>) => `word${prng.below(30)}`;
 
-test('spill: lines of texts, with words that are too rare and too frequent', async () => {
+test('spill: rare and frequent words are filtered from text', async () => {
   const prng = createPrng(5);
   const line = () => Array.from({ length: prng.below(9) }, () => word(prng)).join(' ');
   const text = Array.from({ length: 80 }, () => `${line()} always\n`).join('');
@@ -170,7 +170,7 @@ test('spill: lines of texts, with words that are too rare and too frequent', asy
   assert.ok(got.words > 10);
 });
 
-test('spill: columns of csv: labels are kept, names and dates are not', async () => {
+test('spill: CSV labels are kept, but names and dates are dropped', async () => {
   const prng = createPrng(6);
   const line = (d: number) => `${1790 + d},name ${d},${word(prng)} ${word(prng)},${'xy'[d % 2]}\n`;
   const lines = Array.from({ length: 50 }, (_, d) => line(d)).join('');

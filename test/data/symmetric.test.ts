@@ -1,4 +1,4 @@
-// Matrix Market files of symmetric matrices have one half: the whole matrix is read.
+// Symmetric Matrix Market files store one triangle, and are expanded to the full matrix.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -58,7 +58,7 @@ for (const [symmetry, sign] of [
     ],
     ['array', array(matrix, symmetry), array(matrix, 'general')],
   ] as const) {
-    test(`${layout} ${symmetry}: the same samples as the whole matrix`, async () => {
+    test(`${layout} ${symmetry} expands to the full matrix`, async () => {
       for (const chunkBytes of CHUNKS) {
         const small = withChunks(host(), chunkBytes);
         const load = (text: string) =>
@@ -75,7 +75,7 @@ for (const [symmetry, sign] of [
   }
 }
 
-test('symmetric ratings and patterns: each entry off the diagonal counts twice', async () => {
+test('symmetric ratings and patterns mirror their off-diagonal entries', async () => {
   const matrix = createMatrix(1);
   for (const field of ['real', 'pattern']) {
     const load = async (text: string) => {
@@ -88,7 +88,7 @@ test('symmetric ratings and patterns: each entry off the diagonal counts twice',
   }
 });
 
-test('unsigned-integer values are numbers as others', async () => {
+test('the unsigned-integer field type is accepted', async () => {
   const text = coordinate(createMatrix(1), 'unsigned-integer', 'general', false);
   const paths = [put(host(), text), put(host(), labels)];
   assert.is((await loadPlainSamples(host(), paths)).rows, SIZE);

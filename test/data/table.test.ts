@@ -1,5 +1,5 @@
-// Tables in practice, against their real contents: kinds of columns, missing cells, headers, numbers and dates of
-// several countries, and later files in the terms of the first.
+// Real-world tables: column types, missing values, headers, localized
+// numbers and dates, and reuse of the training schema.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { inspectFile } from '../../src/data/inspect.ts';
@@ -36,7 +36,7 @@ const people =
   '9,50,Paris,yes,,wrote a long and friendly letter about nothing,no\n' +
   '10,36,?,no,2020-01-05,never answered any of the calls that we made,yes\n';
 
-test('columns become numbers, categories, truth values and dates; the rest is left out by name', async () => {
+test('columns are typed as numeric, categorical, boolean or date, or are dropped', async () => {
   const got = await read(people);
   assert.equal(got.columnNames, [
     'age',
@@ -57,7 +57,7 @@ test('columns become numbers, categories, truth values and dates; the rest is le
   assert.match(got.notes?.[0] ?? '', /dropped id: ID-like \(.*\); notes: free text \(/);
 });
 
-test('where another column is named as a label is, the last one is predicted with a question', async () => {
+test('defaulting to the last column warns if another has a target-like name', async () => {
   const lines = (header: string) => `${header}\n1,2,3\n4,5,6\n7,8,9\n`;
   const loadWarnings = async (header: string, options: SamplesOptions = {}) => {
     const { warnings } = await read(lines(header), { labels: 'number', ...options });
@@ -89,18 +89,24 @@ const written: readonly (readonly [string, string, SamplesOptions?])[] = [
     'semicolons and decimal commas',
     'size;price;kind\n1,5;1234;a\n22,25;61000,5;b\n3;7;a\n4;8000;b\n',
   ],
-  ['thousands points', 'size;price;kind\n1,5;1.234;a\n22,25;61.000,5;b\n3;7;a\n4;8.000;b\n'],
-  ['thousands commas', 'size,price,kind\n1.5,"1,234",a\n22.25,"61,000.5",b\n3,7,a\n4,"8,000",b\n'],
+  [
+    'periods as thousands separators',
+    'size;price;kind\n1,5;1.234;a\n22,25;61.000,5;b\n3;7;a\n4;8.000;b\n',
+  ],
+  [
+    'commas as thousands separators',
+    'size,price,kind\n1.5,"1,234",a\n22.25,"61,000.5",b\n3,7,a\n4,"8,000",b\n',
+  ],
   ['tabs', plain.replaceAll(',', '\t')],
   ['bars', plain.replaceAll(',', '|')],
   ['blanks', plain.replaceAll(',', '  ')],
   ['carriage returns', plain.replaceAll('\n', '\r\n')],
   ['quotes', plain.replaceAll(/[^,\n]+/g, '"$&"')],
-  ['a line that says the delimiter', `sep=,\n${plain}`],
-  ['titles above the names', `Sales of March\n\n${plain}`],
+  ['a sep= line', `sep=,\n${plain}`],
+  ['titles above the header', `Sales of March\n\n${plain}`],
   ['comments', `# made by hand\n${plain}`],
-  ['units below the names', plain.replace('\n', '\nmm,EUR,\n')],
-  ['names in a comment', `# ${plain}`],
+  ['units below the header', plain.replace('\n', '\nmm,EUR,\n')],
+  ['a commented header', `# ${plain}`],
   [
     'an index without a name',
     plain
@@ -109,11 +115,11 @@ const written: readonly (readonly [string, string, SamplesOptions?])[] = [
       .join('\n'),
   ],
   ['an empty last column', plain.replaceAll('\n', ',\n')],
-  ['signs of currency', 'size,price,kind\n1.5,$1234,a\n22.25,$61000.5,b\n3,$7,a\n4,$8000,b\n'],
+  ['currency symbols', 'size,price,kind\n1.5,$1234,a\n22.25,$61000.5,b\n3,$7,a\n4,$8000,b\n'],
 ];
 
 for (const [name, text, options] of written) {
-  test(`the same table with ${name}`, async () => {
+  test(`a table loads identically with ${name}`, async () => {
     const want = await read(plain);
     const got = await read(text, options);
     assert.equal(listValues(got), listValues(want));
@@ -126,7 +132,7 @@ for (const [comment, cells] of [
   ['#', ['#N/A', '#NV', '#REF!', '#DIV/0!', '#NAME?']],
   ['//', ['/home', '/']],
 ] as const) {
-  test(`lines that begin with ${comment} are left out, and not ${cells.join(', ')}`, async () => {
+  test(`lines starting with ${comment} are comments, but ${cells.join(', ')} are data`, async () => {
     const rows = [...cells, 'x', 'y'].map((cell, i) => `${cell},${i},${i % 2 ? 'a' : 'b'}\n`);
     const head = `${comment} made by hand\nname,size,kind\n`;
     const { data } = await read(`${head}${rows.join(`${comment} and so on\n`)}`);
@@ -135,11 +141,11 @@ for (const [comment, cells] of [
 }
 
 for (const [name, write] of [
-  ['a minus sign of Unicode', (size: string) => `\u2212${size}`],
-  ['brackets, as accounts have them', (size: string) => `(${size})`],
-  ['a sign behind them', (size: string) => `${size}-`],
+  ['a Unicode minus sign', (size: string) => `\u2212${size}`],
+  ['accounting parentheses', (size: string) => `(${size})`],
+  ['a trailing minus sign', (size: string) => `${size}-`],
 ] as const) {
-  test(`numbers below 0 with ${name}`, async () => {
+  test(`negative numbers are parsed with ${name}`, async () => {
     const text = (minus: (size: string) => string) =>
       `change,kind\n3,a\n${minus('4.5')},b\n${minus('1234')},a\n0.5,b\n`;
     const want = await read(text((size) => `-${size}`));
@@ -159,7 +165,7 @@ test('titles padded with delimiters, as spreadsheets write them, are left out', 
   );
 });
 
-test('codes with a zero in front are texts, and names of most rows are left out', async () => {
+test('codes with leading zeros are categorical, and near-unique strings are dropped', async () => {
   const codes = ['01067', '80331', '01067', '80331'].map((code, i) => `${code},${i},${i % 2}`);
   const got = await read(`zip,x,y\n${codes.join('\n')}\n`);
   assert.equal(got.columnNames, ['zip=01067', 'zip=80331', 'x']);
@@ -172,7 +178,7 @@ test('codes with a zero in front are texts, and names of most rows are left out'
   assert.equal(left.columnNames, ['x']);
 });
 
-test('a column without a name has the numbers of rows, in any order', async () => {
+test('an unnamed index column is dropped, even if it is shuffled', async () => {
   const rows = [17, 4, 92, 8, 33].map((n, i) => `${n},${i % 3},${i % 2 ? 'yes' : 'no'}\n`).join('');
   for (const name of ['', 'Unnamed: 0', 'index']) {
     const got = await read(`${name},size,sold\n${rows}`);
@@ -182,7 +188,7 @@ test('a column without a name has the numbers of rows, in any order', async () =
   assert.equal((await read(`dose,size,sold\n${rows}`)).columnNames, ['dose', 'size']);
 });
 
-test('categories that differ in capitals or a full stop are named', async () => {
+test('categories that differ only in case or a period raise a warning', async () => {
   const got = await read('city,x,y\nParis,1,a\nPARIS,2,b\nRome,3,a\nParis,4,b\nRome,5,a\n');
   assert.match(got.warnings.join(), /"city" has "PARIS" and "Paris", which count as two/);
   const other = await read('city,x,y\nParis,1,a\nOslo,2,b\nRome,3,a\nParis,4,b\nRome,5,a\n');
@@ -197,7 +203,7 @@ test('a header of numbers is reported, and --no-header reads it as a row', async
   assert.is((await read(text, { header: false })).rows, 4);
 });
 
-test('missing cells: they get a column of their own, or their rows are left out, or they are an error with its position', async () => {
+test('missing values get an indicator, drop the row or fail, as configured', async () => {
   const text = 'a,b,y\n1,2,u\n,4,v\n3,6,u\n';
   const marked = await read(text, { table: { missing: 'category' } });
   assert.equal(marked.columnNames, ['a', 'a missing', 'b']);
@@ -212,7 +218,7 @@ test('missing cells: they get a column of their own, or their rows are left out,
   assert.match(failure.message, /:3:1: column "a": the value is missing/);
 });
 
-test('missing cells of a column that has one number are marked, as they are all that it says', async () => {
+test('a constant column with missing values gets a missing indicator', async () => {
   const text = 'a,b,y\n1,2,u\n,4,v\n1,,u\n';
   const got = await read(text);
   assert.equal(got.columnNames, ['a', 'a missing', 'b']);
@@ -232,7 +238,7 @@ test('columns are chosen by name or number', async () => {
   assert.match(failure.message, /--drop must name columns of the data.*got "d"\nit has a, b, c, y/);
 });
 
-test('a cell that is no number counts as missing, with its place', async () => {
+test('a non-numeric cell is treated as missing, and its position is reported', async () => {
   const rows = Array.from({ length: 30 }, (_, i) => `${i === 20 ? 'l2.5' : i},${i % 2}`);
   const got = await read(`a,y\n${rows.join('\n')}\n`);
   assert.equal(got.columnNames, ['a']);
@@ -242,7 +248,7 @@ test('a cell that is no number counts as missing, with its place', async () => {
   );
 });
 
-test('labels: rows without one are left out of training', async () => {
+test('unlabeled rows are dropped from training', async () => {
   const got = await read('a,b,y\n1,2,u\n2,3,\n3,4,v\n');
   assert.equal(listLabels(got), ['u', 'v']);
   assert.match(got.warnings.join(), /dropped 1 row with no label/);
@@ -267,7 +273,7 @@ test('labels: rows without one are left out of training', async () => {
   assert.equal(listLabels(await read('a,y\n1,+\n2,-\n3,+\n')), ['+', '-', '+']);
 });
 
-test('a later file is matched by name, in any order, with more columns and without the label', async () => {
+test('new data is matched by column name, and may add columns or omit the label', async () => {
   const train = await read(people);
   const later =
     'city,source,member,joined,age\nRome,web,no,2020-01-03,\nParis,web,yes,2020-01-02,34\nOslo,shop,no,2020-01-05,36\n';
@@ -289,7 +295,7 @@ test('a later file is matched by name, in any order, with more columns and witho
   assert.match(lacking.message, /the model needs columns "member", "joined"/);
 });
 
-test('numbers alone: another order of the columns, and a label in front', async () => {
+test('all-numeric test data may reorder its columns or put the label first', async () => {
   const train = await read('y,a,b\nu,1,20\nv,2,10\n', { label: 'y' });
   assert.is(train.columnNames.join(), 'a,b');
   const moved = await read('b,a\n20,1\n10,2\n', { like: train });
@@ -298,7 +304,7 @@ test('numbers alone: another order of the columns, and a label in front', async 
   assert.equal([listLabels(bare), listValues(bare)], [['v'], [[2, 10]]]);
 });
 
-test('rows have the ids of their file', async () => {
+test('row IDs are read from the ID column', async () => {
   const train = await read(people);
   const later = 'member,id,age,city,joined\nno,A-1,30,Rome,2020-01-03\nno,A-2,31,Rome,2020-01-03\n';
   const got = await read(later, { like: train, ids: true });
@@ -306,19 +312,19 @@ test('rows have the ids of their file', async () => {
   assert.is(got.unlabelled, true);
 });
 
-test('files that follow one another need one column order only if names repeat', async () => {
+test('multiple files need the same column order only if names repeat', async () => {
   const paths = ['a,a,b,y\n1,1,2,u\n', 'b,a,a,y\n2,1,1,v\n'].map((text) => put(host, text));
   const failure = await captureLoadError(host, () => loadPlainSamples(host, paths));
   assert.match(failure.message, /the columns must be those of .*, in the same order/);
 });
 
-test('labels that differ by a full stop are the same', async () => {
+test('labels that differ only by a trailing period are matched', async () => {
   const train = await read('a,y\n1,<=50K\n2,>50K\n');
   const got = await read('a,y\n1,<=50K.\n2,>50K.\n', { like: train });
   assert.equal(listLabels(got), ['<=50K', '>50K']);
 });
 
-test('--text: the words of a column count, and later files have the same', async () => {
+test('--text counts words and reuses the vocabulary for new data', async () => {
   const text =
     'size,note,y\n1,red wheel and wheel,u\n2,blue door,v\n3,blue wheel,u\n4,red door,v\n5,grey,u\n';
   const train = await read(text, { table: { text: ['note'] } });
@@ -328,13 +334,13 @@ test('--text: the words of a column count, and later files have the same', async
   assert.equal(wholeRows(got), [[7, 0, 1, 0, 1]]);
 });
 
-test('--text: numbers are words', async () => {
+test('--text keeps numbers as tokens', async () => {
   const text = 'note,y\nerror 404,u\n404 again,v\nerror 5,u\n';
   const train = await read(text, { table: { text: ['note'] } });
   assert.equal(train.columnNames, ['note:404', 'note:error']);
 });
 
-test('--phrases: words side by side are columns of their own, stop words among them', async () => {
+test('--phrases adds bigram features, including those with stop words', async () => {
   const text =
     'note,y\n"not good, dear",u\ngood and not dear,v\n"so good, not good",u\nnot dear,v\n';
   const table = { text: ['note'], phrases: true };
@@ -348,7 +354,7 @@ test('--phrases: words side by side are columns of their own, stop words among t
   assert.equal(wholeRows(got), [[1, 1, 1, 1]]);
 });
 
-test('--tf-idf: rare words count more, and a text of any length as much', async () => {
+test('--tf-idf upweights rare words and normalizes for length', async () => {
   const text =
     'size,note,y\n1,red wheel and wheel,u\n2,blue red,v\n3,blue red,u\n4,wheel,v\n5,grey,u\n';
   const table = { text: ['note'], tfIdf: true };
@@ -363,7 +369,7 @@ test('--tf-idf: rare words count more, and a text of any length as much', async 
   assert.match(failure.message, /but there are none: select them with --text/);
 });
 
-test('inspect: what each column has, and what becomes of it', async () => {
+test('inspect reports the contents and the role of each column', async () => {
   const found = await inspectFile(put(host, people), {}, host);
   assert.equal([found.format, found.rows, found.delimiter, found.hasHeader], ['csv', 4, ',', true]);
   const [id, age, city, , joined, notes, label] = found.columns ?? [];
@@ -380,7 +386,7 @@ test('inspect: what each column has, and what becomes of it', async () => {
   assert.match(label?.use ?? '', /the target/);
 });
 
-test('inspect: the first and the last date, by the order of day and month', async () => {
+test('inspect reports date ranges using the detected day/month order', async () => {
   const text = 'when,y\n03/04/2001,1\n05/02/2001,2\n04/01/2001,3\n';
   for (const [dayFirst, first, last] of [
     [true, '2001-01-04', '2001-04-03'],
@@ -391,7 +397,7 @@ test('inspect: the first and the last date, by the order of day and month', asyn
   }
 });
 
-test('inspect: dates that are written as one number are shown as days, not rounded', async () => {
+test('inspect shows YYYYMMDD values as dates', async () => {
   const text = 'date,y\n20090414,1\n20081028,2\n20081231,3\n';
   const { columns = [] } = await inspectFile(put(host, text), {}, host);
   assert.equal(columns[0]?.kind, 'dates');
@@ -399,7 +405,7 @@ test('inspect: dates that are written as one number are shown as days, not round
   assert.equal(columns[0]?.range, undefined);
 });
 
-test('inspect: ranges are of the numbers as they are read, whatever their signs', async () => {
+test('inspect computes ranges from the parsed values of formatted numbers', async () => {
   const inspectRanges = async (text: string) => {
     const { columns = [] } = await inspectFile(put(host, text), {}, host);
     return columns.map(({ range }) => range && [range.min, range.max, range.mean]);
@@ -417,7 +423,7 @@ test('inspect: ranges are of the numbers as they are read, whatever their signs'
   ]);
 });
 
-test('a table of times is no sparse data, and quotes stand between blanks, too', async () => {
+test('timestamps are not mistaken for libsvm, and space-delimited fields may be quoted', async () => {
   const times = await read('day,size\n2010/01/01 00:00,39.4\n2010/01/02 12:00,38.9\n', {
     labels: 'number',
   });
@@ -432,7 +438,7 @@ test('a table of times is no sparse data, and quotes stand between blanks, too',
   assert.equal(wholeRows(got)[0], [41, 1, 0]);
 });
 
-test('names are found above texts alone, where the rows are named and have commas in their names', async () => {
+test('the header of an all-string table is detected when row names contain commas', async () => {
   const rows = ['M1,SF,no', 'M2,BF,yes', 'M1,SF,no', 'M4,BF,yes', 'M2,SF,no'];
   const framed = rows.map((row, i) => `"${i + 1}","${row.replaceAll(',', '","')}"\n`).join('');
   const names = ['Site=M1', 'Site=M2', 'Site=M4', 'Use=BF', 'Use=SF'];
@@ -444,7 +450,7 @@ test('names are found above texts alone, where the rows are named and have comma
   assert.equal([got.columnNames, got.data.length], [['size'], 5]);
 });
 
-test('years of two digits stand first where all dates of a column allow that, and nothing else', async () => {
+test('two-digit years are read year-first only if no other order fits', async () => {
   const day = (text: string) => Date.parse(text) / 864e5;
   const days = async (dates: readonly string[]) => {
     const rows = dates.map((date, i) => `${date},${i % 2}`);
@@ -456,7 +462,7 @@ test('years of two digits stand first where all dates of a column allow that, an
   assert.equal(await days(last), [day('2012-05-23'), day('2002-03-04'), day('1995-01-26')]);
 });
 
-test('names stand above dates with names of months, and dates above dates are no names', async () => {
+test('a header is detected above dates with month names, but a date is not a header', async () => {
   const rows = [
     '3. März 2020,Oslo,a',
     '14. Mai 2021,Rome,b',
@@ -468,13 +474,13 @@ test('names stand above dates with names of months, and dates above dates are no
   assert.is((await read(`${rows.join('\n')}\n`)).rows, 4);
 });
 
-test('whole numbers with signs around them have one reading', async () => {
+test('annotated integers such as ~125 or 140* load without warnings', async () => {
   const rows = ['ca. 120,0', '130,1', '~125,0', '140*,1', '122,0', '128,1'];
   const { warnings } = await read(`size,y\n${rows.join('\n')}\n`);
   assert.equal(warnings, []);
 });
 
-test('rows without a label, or left out for their missing cells, have no part in the means', async () => {
+test('dropped rows do not contribute to imputation means', async () => {
   for (const wide of [false, true]) {
     const towns = Array.from({ length: 6 }, (_, i) => `t${i}`);
     const lines = ['1,7,a', '1e30,5,', ',3,b', '4,2,a'].map((line, i) => {
@@ -491,7 +497,7 @@ test('rows without a label, or left out for their missing cells, have no part in
   }
 });
 
-test('missing numbers become the mean by the weights of the rows, dense and sparse, and in later files', async () => {
+test('missing values are imputed with the weighted mean, for dense and sparse data', async () => {
   const cells = ['1,1,a', ',3,b', '5,3,a', '9,,b', '9,0,a'];
   const towns = 'pqrstuvabcdefg'.split('');
   for (const wide of [false, true]) {

@@ -1,4 +1,4 @@
-// Corpora from texts: words against a simple tokenizer, and the counts.
+// Text corpora: tokenization against a reference tokenizer, and word counts.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -100,7 +100,7 @@ function randomText(seed: number, lines: number): string {
   return Array.from({ length: lines }, () => line() + '\n').join('');
 }
 
-test('texts: words of any script, as a regular expression finds them', async () => {
+test('texts: tokenization matches a reference regular expression in any script', async () => {
   for (const seed of [1, 2, 3]) {
     const text = randomText(seed, 150);
     const got = await loadPlainCorpus(host(), [put(host(), text)], all);
@@ -114,12 +114,12 @@ test('texts: words of any script, as a regular expression finds them', async () 
   }
 });
 
-test('texts: the same corpus whatever chunks, threads and compression', async () => {
+test('texts: the corpus does not depend on chunks, threads or compression', async () => {
   const text = randomText(4, 60);
   await everyWay(text, (at, path) => loadPlainCorpus(at, [path], { ...all, minDf: 2 }));
 });
 
-test('texts: apostrophes and hyphens inside words, numbers that are none, signs, pictographs and what PDF files have', async () => {
+test('texts: tokenizes apostrophes, hyphens, digits, symbols, emoji and PDF artifacts', async () => {
   const text =
     "Don't — the ‘well-known’ rock-'n'-roll of 1984, R2D2 and 10-20; it’s -here-\n" +
     '<p class="text">C++ and C#,&nbsp;a+b</p> HTTP 404 👍👍🏽 ❤️ for the ﬁne of\u00adﬁce\n';
@@ -130,7 +130,7 @@ test('texts: apostrophes and hyphens inside words, numbers that are none, signs,
   ]);
 });
 
-test('texts: stop words are those of the language, or of one that is named', async () => {
+test('texts: stop words follow the detected or specified language', async () => {
   const texts = {
     german: 'Der Zug ist nicht an dem Gleis und die Suppe auch nicht',
     french: 'Le train est dans la gare et la soupe est sur une table',
@@ -149,7 +149,7 @@ test('texts: stop words are those of the language, or of one that is named', asy
   assert.ok((await load(texts.german, 'english')).vocabulary.includes('nicht'));
 });
 
-test('texts: stop words, shortest words, rare and frequent ones', async () => {
+test('texts: filters stop words and short, rare and frequent words', async () => {
   const text = 'The house of cards\nA house, a garden\nhouse and cards are my x\n';
   const load = async (options: CorpusOptions) => {
     const got = await loadPlainCorpus(host(), [put(host(), text)], { format: 'text', ...options });
@@ -170,14 +170,14 @@ test('texts: stop words, shortest words, rare and frequent ones', async () => {
   assert.is(await load({ stopWords: own, minDf: 1 }), 'and are cards garden my the');
 });
 
-test('texts: an empty line is an empty document, and the last line needs no end', async () => {
+test('texts: an empty line is an empty document, and the final newline is optional', async () => {
   const got = await loadPlainCorpus(host(), [put(host(), 'one two\n\n \nthree')], all);
   assert.equal(readable(got), ['one two', '', '', 'three']);
   assert.is(got.empty, 2);
   assert.equal(got.warnings, ['2 of 4 documents have no words; keeping them as empty documents']);
 });
 
-test('texts: documents of a folder are read in the encoding of each', async () => {
+test('texts: the encoding is detected per file in a folder', async () => {
   const folder = join(host().folder, 'pages');
   mkdirSync(folder);
   const texts: readonly (readonly [string, BufferEncoding])[] = [
@@ -205,7 +205,7 @@ test('texts: a word has at most 64 bytes', async () => {
 
 const train = 'apples and pears\nred apples\nred pears, ripe pears\n';
 
-test('texts: documents to be scored have the words of the training set', async () => {
+test('texts: test documents use the training vocabulary', async () => {
   const known = await loadPlainCorpus(host(), [put(host(), train)], { format: 'text' });
   assert.equal(known.vocabulary, ['apples', 'pears', 'red']);
   const path = put(host(), 'Apples of the blue tree, red red\nnothing here\n');
@@ -221,7 +221,7 @@ test('texts: documents to be scored have the words of the training set', async (
   assert.equal([got.words, got.vocabulary], [3, known.vocabulary]);
 });
 
-test('texts: all words of a vocabulary file count, stop words too, and no others', async () => {
+test('texts: a vocabulary file is used exactly, including its stop words', async () => {
   const vocabulary = put(host(), 'the\npears\nnew_york\napples\n');
   const text = put(host(), 'The apples, the pears and a plum\n');
   const got = await loadPlainCorpus(host(), [text], { format: 'text', vocabulary });
@@ -274,7 +274,7 @@ const csv =
   'year,title,text,label\n1790,"Washington, first","Fellow ""citizens"" of, the Senate",x\n' +
   '1801-07,,citizens and senate,y\n,third,,x\n1801-07-16,Jefferson,"senate",y\n';
 
-test('texts: a column of a csv file, with dates, names and labels', async () => {
+test('texts: documents load from a CSV column with dates, names and labels', async () => {
   const options = { minDf: 1 };
   await everyWay(csv, (at, path) => loadPlainCorpus(at, [path], options));
   const got = await loadPlainCorpus(host(), [put(host(), csv)], options);
@@ -288,7 +288,7 @@ test('texts: a column of a csv file, with dates, names and labels', async () => 
   assert.equal(got.dates, [1790, 1801.5, null, Math.fround(1801.5 + 15 / 372)]);
 });
 
-test('texts: columns of a csv file by name and number, other delimiters', async () => {
+test('texts: CSV columns are selected by name or index, with any delimiter', async () => {
   const text = 'when\tspeech\tby\n1790\tthe senate\tW\n1791\ta senate\tJ\n';
   const options = { textColumn: 'speech', dateColumn: '0', nameColumn: 'by', minDf: 1 };
   const got = await loadPlainCorpus(host(), [put(host(), text)], options);

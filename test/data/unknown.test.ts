@@ -41,7 +41,7 @@ const unknown: readonly (readonly [name: string, content: string | Uint8Array, w
     'name: Ann\nage: 4\n\n'.repeat(5),
     /a record of several lines.*a column for each name/,
   ],
-  ['a page', '<!DOCTYPE html>\n<html><body>1,2,3</body></html>\n', /this is HTML or XML/],
+  ['an HTML page', '<!DOCTYPE html>\n<html><body>1,2,3</body></html>\n', /this is HTML or XML/],
   ['XML', '<?xml version="1.0"?>\n<a>1</a>\n', /this is HTML or XML; .*; found "<\?xml/],
   [
     'bytes',
@@ -58,12 +58,12 @@ const unknown: readonly (readonly [name: string, content: string | Uint8Array, w
 ];
 
 for (const [name, content, words] of unknown) {
-  test(`${name} is no data: reported at once`, async () => {
+  test(`non-data input is rejected immediately: ${name}`, async () => {
     assert.match(await samples(content), words);
   });
 }
 
-test('a data error names the format that was assumed, what speaks for it, and how to force another', async () => {
+test('a data error states the detected format, the evidence and the override', async () => {
   const sparse = await samples('1 1:2\n2 1:3\n1 2:x\n');
   assert.match(
     sparse,
@@ -81,7 +81,7 @@ test('a data error names the format that was assumed, what speaks for it, and ho
   assert.match(forced.message, /there are more; found "5"$/);
 });
 
-test('a corpus of binary files or pages is refused, the lines of a log are texts', async () => {
+test('binary and HTML files are rejected as corpora, but log files are accepted', async () => {
   const load = (content: string | Uint8Array) =>
     loadPlainCorpus(host(), [put(host(), content, 'data')]);
   assert.is((await load(log.join('\n'))).documents, log.length);
@@ -99,7 +99,7 @@ test('a corpus of binary files or pages is refused, the lines of a log are texts
   assert.match(message, /^c:1:1: expected a text document, found binary data/);
 });
 
-test('SQL is named as such', async () => {
+test('SQL is recognized and rejected', async () => {
   for (const start of [
     'INSERT INTO `t` (`a`, `b`) VALUES\n',
     '--\n-- PostgreSQL database dump\n--\n',

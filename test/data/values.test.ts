@@ -55,7 +55,7 @@ test('toCell tells lists from records', () => {
   }
 });
 
-test('the columns of an instance are those of its record, its getters or its own fields', () => {
+test('a class instance supplies columns through its record, getters or own fields', () => {
   class Private {
     readonly #a = 1;
     get a() {

@@ -1,4 +1,4 @@
-// Rows of a file window by window: how they are cut, and the batches that steps take from them.
+// Out-of-core windows: how rows are divided into windows and mini-batches.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Range } from '../../src/base/ranges.ts';
@@ -58,7 +58,7 @@ for (const [rows, steps, holdoutFraction] of [
   });
 }
 
-test('windows: their rows are brought before their steps', () => {
+test('windows: each window is loaded before its steps run', () => {
   const [data, steps] = [inFile(5000), 50];
   const turns = numbers(steps + countWindows(data, steps)).map((turn) =>
     resolveSlot(data, steps, turn),

@@ -1,4 +1,4 @@
-// Written files are complete or missing, failures have a reason, and a file belongs to one run.
+// Atomic file writes, write errors and lock files.
 import { execFileSync } from 'node:child_process';
 import {
   chmodSync,
@@ -24,7 +24,7 @@ import { withFolder } from '../helpers/command.ts';
 
 const windows = process.platform === 'win32';
 
-test('a file appears when it is whole; the old one stays until then', async () => {
+test('a file is replaced atomically when the write finishes', async () => {
   await withFolder(async (folder) => {
     const path = join(folder, 'predictions');
     writeFileSync(path, 'old');
@@ -41,7 +41,7 @@ test('a file appears when it is whole; the old one stays until then', async () =
   });
 });
 
-test('a file is flushed where handles have no sync that works, as in plug-and-play of Yarn', async () => {
+test('writing succeeds where FileHandle.sync is broken, as in Yarn PnP', async () => {
   await withFolder(async (folder) => {
     const path = join(folder, 'model');
     const handle = await open(path, 'w');
@@ -60,7 +60,7 @@ test('a file is flushed where handles have no sync that works, as in plug-and-pl
   });
 });
 
-test('a failure leaves what was there, and nothing else', async () => {
+test('a failed write keeps the old file and leaves no temporary file', async () => {
   await withFolder(async (folder) => {
     const path = join(folder, 'page');
     writeFileSync(path, 'old');
@@ -76,7 +76,7 @@ test('a failure leaves what was there, and nothing else', async () => {
   });
 });
 
-test('links stay links, devices are written where they are', async () => {
+test('symlinks are preserved, and devices are written in place', async () => {
   if (windows) return void process.stdout.write('SKIPPED links and devices: not on Windows\n');
   await withFolder(async (folder) => {
     mkdirSync(join(folder, 'disk'));
@@ -152,7 +152,7 @@ test('a lock has one holder until it is released', async () => {
   });
 });
 
-test('of many processes that find a dead lock, one gets it', async () => {
+test('exactly one of many processes takes over a stale lock', async () => {
   await withFolder(async (folder) => {
     const path = join(folder, 'lock');
     const lock = await acquireLock(path);
@@ -172,7 +172,7 @@ test('of many processes that find a dead lock, one gets it', async () => {
   });
 });
 
-test('a lock of another machine lives as long as it beats', async () => {
+test('a lock held by another machine expires when its heartbeat stops', async () => {
   await withFolder(async (folder) => {
     const path = join(folder, 'lock');
     writeFileSync(path, JSON.stringify({ run: 'far', pid: 1, machine: 'elsewhere' }));

@@ -1,4 +1,4 @@
-// The algorithms of the examples find what independent computations find.
+// The example algorithms match independent reference computations.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -15,7 +15,7 @@ import { longTest } from '../helpers/long.ts';
 
 test.after(close);
 
-test('examples: ADMM has the weights of the lasso', async () => {
+test('examples: ADMM matches the reference lasso coefficients', async () => {
   const prng = createTestPrng(3);
   const x = Array.from({ length: 240 }, () =>
     Array.from({ length: 5 }, () => prng.uniform() - 0.5),
@@ -31,7 +31,7 @@ test('examples: ADMM has the weights of the lasso', async () => {
   });
 });
 
-test('examples: PageRank is the distribution that a step leaves as it is', () =>
+test('examples: PageRank converges to the stationary distribution', () =>
   withFolder(async (folder) => {
     const prng = createTestPrng(5);
     const count = 40;
@@ -53,7 +53,7 @@ test('examples: PageRank is the distribution that a step leaves as it is', () =>
     rank.forEach((want, i) => assert.ok(Math.abs(tables['rank']![0]![i]! - want) < 1e-5, `${i}`));
   }));
 
-longTest('examples: word vectors are near those of words from the same texts', () =>
+longTest('examples: the nearest word vectors belong to the same topic', () =>
   withFolder(async (folder) => {
     const prng = createTestPrng(7);
     // Four subjects with five words each; a text is about one. Words of a subject are never side by side with others.
@@ -82,7 +82,7 @@ longTest('examples: word vectors are near those of words from the same texts', (
   }),
 );
 
-test('examples: the factors leave no more of the rows than the best ones do', async () => {
+test('examples: factorization error is within 2% of the noise floor', async () => {
   const prng = createTestPrng(8);
   // Two directions, and noise whose squares add up to 4 · 0.1² / 3 a row.
   const rows = Array.from({ length: 400 }, () => {

@@ -14,7 +14,7 @@ import { longTest, some } from '../helpers/long.ts';
 const folder = join(packageFolder, 'examples');
 const examples = readdirSync(folder).filter((name) => /^\d.*(?<!\.kernel)\.ts$/.test(name));
 
-test('there are examples, numbered from 01', () => {
+test('examples are numbered consecutively from 01', () => {
   assert.ok(examples.length >= 4, examples.join(' '));
   examples.forEach((name, i) => assert.is(Number(name.slice(0, 2)), i + 1, name));
 });
@@ -25,7 +25,7 @@ for (const name of examples) {
   const line = /^\/\/ Prints "(.*)"\.$/m.exec(header)?.[1];
   const command = /^\/\/ +perpetuum (train .*)$/m.exec(header)?.[1];
 
-  test(`examples/${name}: imports nothing but the library and Node, and says what it prints`, () => {
+  test(`examples/${name}: imports only perpetuum and Node, and documents its output or command`, () => {
     const imports = [...source.matchAll(/from '([^']+)'/g)].map(([, from]) => from);
     const packages = imports.filter((from) => from?.startsWith('node:') !== true);
     assert.equal([...new Set(packages)], ['perpetuum']);
@@ -48,7 +48,7 @@ for (const name of examples) {
       assert.ok(Math.abs(got / said - 1) <= 0.05, `header ${said}, printed ${got}`);
     });
     (name.startsWith('07') ? longTest : test)(
-      `examples/${name}: the same bits on 1, 2 and 3 hosts`,
+      `examples/${name}: is bit-identical on 1, 2 and 3 hosts`,
       () =>
         withFolder(async (place) => {
           const [, program = '', file = ''] = command.split(' ');

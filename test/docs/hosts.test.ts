@@ -1,5 +1,5 @@
-// The programs that pages in docs/ show, trained by the commands beside them: on 1, 2 and 3 hosts they have
-// the same bits.
+// The custom programs in docs/, trained with their documented commands,
+// are bit-identical on 1, 2 and 3 hosts.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ for (const page of readPages()) {
   const { named } = findPrograms(page);
   const commands = findCommands(page).inBlocks.map(({ words }) => words);
   for (const { path, code } of named) {
-    test(`${page.path}: ${path} has the same bits on 1, 2 and 3 hosts`, async () => {
+    test(`${page.path}: ${path} is bit-identical on 1, 2 and 3 hosts`, async () => {
       const own = createPageFolder(folder, page, path);
       process.chdir(own);
       writeFileSync(path, code);

@@ -145,7 +145,7 @@ async function follow(page: Page): Promise<void> {
 test.before(async () => {
   for (const page of pages) await follow(page);
 });
-test('docs: there are pages with commands', () => {
+test('docs: at least 20 commands and programs are run', () => {
   const runs = [...ended.values()].reduce((sum, results) => sum + results.size, 0);
   assert.ok(runs >= 20, `${runs} commands and programs`);
 });
@@ -156,7 +156,7 @@ function comparable(text: string, page: Page): string {
   return text.replaceAll(numbers, '#').replaceAll(/ +/g, ' ');
 }
 
-test('docs: commands are understood', () => assert.equal(misunderstood, []));
+test('docs: every documented command parses', () => assert.equal(misunderstood, []));
 
 for (const page of pages) {
   const { inBlocks } = findCommands(page);
@@ -175,7 +175,7 @@ for (const page of pages) {
   }
 
   if (isManual(page) && findOutputs(page).length > 0) {
-    test(`${page.path}: its commands print what it shows`, () => {
+    test(`${page.path}: its commands print the documented output`, () => {
       const outputs = [...ended.get(page.path)!.values()].map(({ out }) => out);
       const own = join(folder, page.path.replaceAll('/', '-'), 'commands');
       const tables = readdirSync(own).filter((name) => /^predictions/.test(name));
@@ -210,7 +210,7 @@ test('docs: links lead to existing files and headings', () => {
 const foreign =
   /--(shared-memory|global-base|mpi|bind-to|nnodes|no-python|cpus-per-task|signal|nodes|ntasks|time|requeue|open-mode|host|max-old-space-size|allow-git|external|logdir|use-env-proxy|pty)\b/;
 
-test('docs: options that pages name exist', () => {
+test('docs: every documented option exists', () => {
   const own = [
     ...commonOptions,
     ...commandNames.flatMap(listCommandOptions),

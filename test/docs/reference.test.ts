@@ -19,7 +19,7 @@ function assertUpToDate(script: string): void {
   assert.is(status, 0);
 }
 
-test('reference: pages have the options, errors and limits of the code', () =>
+test('reference: documented options, errors and limits match the code', () =>
   assertUpToDate('build/reference.mjs'));
 
 test('reference: the API page matches the declarations, and every export has a doc comment', () =>

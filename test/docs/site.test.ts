@@ -1,4 +1,4 @@
-// The manual as a static folder: every link of it leads somewhere, old addresses too, without a server.
+// The static documentation site: links and redirects resolve without a server.
 import { spawnSync } from 'node:child_process';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -56,7 +56,7 @@ test('site: the navigation has the sections of the table of contents, and every 
   assert.equal(unlisted, [contents.path]);
 });
 
-test('site: the search knows each part of a page', () => {
+test('site: the search index contains the text of page sections', () => {
   const data = readFileSync(join(folder, 'docs/site/search-data.js'), 'utf8');
   const parts = JSON.parse(data.slice(data.indexOf('['), data.lastIndexOf(']') + 1)) as {
     readonly id: string;

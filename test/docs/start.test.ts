@@ -54,7 +54,7 @@ function follow(folder: string, run: Run): void {
   assert.is(run(process.execPath, 'program.mjs'), 'yes\n');
 }
 
-test('start: from the packed package to predictions in a program', () =>
+test('the quickstart works after installing from a tarball', () =>
   withFolder((home) => {
     const folder = join(home, 'shop');
     mkdirSync(folder);
@@ -78,7 +78,7 @@ function commitPackage(repository: string): void {
 }
 
 // Minutes: npm fetches the tools, and the package is built where it is installed.
-longTest('start: from a git URL to predictions in a program', () =>
+longTest('the quickstart works after installing from a git URL', () =>
   withFolder((home) => {
     const [repository, folder] = [join(home, 'perpetuum.git'), join(home, 'shop')];
     commitPackage(repository);

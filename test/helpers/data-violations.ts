@@ -20,7 +20,7 @@ const Y2 = `${ARRAY}2 1\n1\n-1\n`;
 
 export const samples: readonly Case[] = [
   [
-    'libsvm: label to predict is text',
+    'libsvm: regression target is text',
     '1 1:1\nspam 2:1\n',
     '2:1',
     'label must be a number',
@@ -68,8 +68,15 @@ export const samples: readonly Case[] = [
   ],
   ['libsvm: value is an index', '1 1: 2:5\n', '1:6', 'decimal number', '"2:5"', libsvm],
   ['libsvm: value is text', '1 1:1\n\n1 2:abc\n', '3:5', 'decimal number', '"abc"', libsvm],
-  ['libsvm: value has a tail', '1 1:1 2:3.5x 3:1\n', '1:9', 'decimal number', '"3.5x"', libsvm],
-  ['libsvm: value is a comma number', '1 1:1,5\n', '1:5', 'decimal number', '"1', libsvm],
+  [
+    'libsvm: value has trailing characters',
+    '1 1:1 2:3.5x 3:1\n',
+    '1:9',
+    'decimal number',
+    '"3.5x"',
+    libsvm,
+  ],
+  ['libsvm: value has a decimal comma', '1 1:1,5\n', '1:5', 'decimal number', '"1', libsvm],
   ['libsvm: value is NaN', '1 1:NaN\n', '1:5', 'must be finite', '"NaN"', libsvm],
   ['libsvm: value is infinite', '1 1:-inf\n', '1:5', 'must be finite', '"-inf"', libsvm],
   ['libsvm: value is beyond f32', '1 1:1e39\n', '1:5', '32-bit float', '"1e39"', libsvm],
@@ -118,7 +125,7 @@ export const samples: readonly Case[] = [
     '"5"',
     csv,
   ],
-  ['csv: a quote stays open', '1,2,a\n3,4,"b\n5,6,c\n', '2:5', 'is not closed', '"\\"b"', csv],
+  ['csv: unclosed quote', '1,2,a\n3,4,"b\n5,6,c\n', '2:5', 'is not closed', '"\\"b"', csv],
   [
     'csv: a long label',
     `1,a\n2,${'b'.repeat(257)}\n`,
@@ -137,7 +144,7 @@ export const samples: readonly Case[] = [
   ],
   ['csv: a header and no rows', 'a,b\n', '1:1', 'no rows', 'the end of the file', csv],
   [
-    'csv: label to predict is text',
+    'csv: regression target is text',
     '1,x\n3,y\n',
     '1:1',
     'must be numeric, it has none',
@@ -145,7 +152,7 @@ export const samples: readonly Case[] = [
     { ...csv, labels: 'number' },
   ],
   [
-    'csv: label to predict is empty',
+    'csv: regression target is empty',
     'x,y\n1,\n3,\n',
     '1:1',
     'must be numeric, it has none',
@@ -177,7 +184,7 @@ export const samples: readonly Case[] = [
     { y: Y2 },
   ],
   [
-    'mtx: a symmetry that is none',
+    'mtx: unknown symmetry',
     '%%MatrixMarket matrix coordinate real diagonal\n1 1 1\n',
     '1:39',
     'general, symmetric or skew-symmetric',
@@ -281,7 +288,14 @@ export const samples: readonly Case[] = [
     'the end of the line',
     { y: Y2 },
   ],
-  ['mtx: entry with more', `${MTX}2 2 1\n1 1 1 1\n`, '3:7', 'nothing may follow', '"1"', { y: Y2 }],
+  [
+    'mtx: entry with extra fields',
+    `${MTX}2 2 1\n1 1 1 1\n`,
+    '3:7',
+    'nothing may follow',
+    '"1"',
+    { y: Y2 },
+  ],
   ['mtx: commas', `${MTX}2 2 1\n1,1,1\n`, '3:1', 'integers, separated by spaces', '"1"', { y: Y2 }],
   [
     'mtx: array too short',
@@ -325,7 +339,7 @@ export const samples: readonly Case[] = [
     { y: idxFile([2], Buffer.of(1, 2)) },
   ],
   [
-    'idx: images go on',
+    'idx: trailing data after the images',
     idxFile([2, 2], Buffer.of(1, 2, 3, 4, 5)),
     '1:17',
     'declares 2 × 2 bytes',

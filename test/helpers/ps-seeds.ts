@@ -16,7 +16,7 @@ export function testSeeds(part: number): void {
   const first = firstSeed + (part - 1) * share;
   const last = Math.min(first + share, firstSeed + seeds);
   const count = Math.max(0, last - first);
-  test(`simulated cluster: reads in their bounds, exact sums everywhere (${count} seeds)`, () => {
+  test(`simulated cluster: reads respect staleness bounds, and sums are exact (${count} seeds)`, () => {
     const total = { reads: 0, finished: 0, faults: 0 };
     for (let seed = first; seed < last; seed++) {
       const { findings, reads, finished, faults, last: lines } = fuzz(seed);

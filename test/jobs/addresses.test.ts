@@ -1,5 +1,5 @@
-// Jobs whose data, models and results lie at addresses: the same results as with files, and no secret in what they leave
-// behind.
+// Jobs with data, models and results at URLs match jobs with
+// local files, and leak no secrets.
 import { mkdirSync, readdirSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
@@ -78,7 +78,7 @@ function readAllOutput(folder: string): string {
     .join('\n');
 }
 
-test('addresses: a training has the model that files give, and keeps the secrets of its addresses', () =>
+test('training from URLs matches local files and leaks no URL secrets', () =>
   withServer(async ({ server, folder }) => {
     writeFileSync(join(folder, 'customers.csv'), customers);
     writeFileSync(join(folder, 'later.csv'), later);
@@ -100,7 +100,7 @@ test('addresses: a training has the model that files give, and keeps the secrets
     assert.not.match(all, 'SECRET');
   }));
 
-test('addresses: a bucket has data and model, and takes a model', () =>
+test('data and models are read from a bucket, and models are saved to it', () =>
   withServer(async ({ server, folder }) => {
     const out = 's3://bucket/models/churn';
     const done = await train({ model: 'logistic', data: 's3://bucket/a b/customers.csv', out });
@@ -121,7 +121,7 @@ test('addresses: a bucket has data and model, and takes a model', () =>
     assert.match(`${broken as string}`, /s3:\/\/bucket\/copy/);
   }));
 
-test('addresses: a bucket that refuses a file during a save has the old model or the new one', () =>
+test('a failed upload leaves the old or the new model intact in the bucket', () =>
   withServer(async ({ server }) => {
     const out = 's3://bucket/models/churn';
     const data = 's3://bucket/a b/customers.csv';
@@ -162,7 +162,7 @@ test('addresses: a bucket that refuses a file during a save has the old model or
     assert.equal(listNames().sort(), ['model.json', 'weights.safetensors']);
   }));
 
-test('addresses: a killed training resumes from its state in a bucket', () =>
+test('a killed run resumes from its checkpoint in a bucket', () =>
   withServer(async ({ server, folder }) => {
     const data = join(packageFolder, 'examples/data/digits.csv.gz');
     const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '40', '--json'];
@@ -207,7 +207,7 @@ export const program = defineRows({
   },
 });`;
 
-test('addresses: a custom program gets the rows, or the whole address to fetch it itself', () =>
+test('a custom program receives the rows, or the full URL to fetch itself', () =>
   withServer(async ({ server, folder }) => {
     const data = `${server.url}/customers.csv?key=SECRET`;
     const model = await run(counted, { data, target: 'churned' });
@@ -223,7 +223,7 @@ test('addresses: a custom program gets the rows, or the whole address to fetch i
     assert.is(server.requests.length, asked);
   }));
 
-test('addresses: unsupported locations of a model or a state are refused before the training', () =>
+test('unsupported model and checkpoint URLs are rejected before training', () =>
   withServer(async ({ server, folder }) => {
     const data = join(folder, 'customers.csv');
     writeFileSync(data, customers);

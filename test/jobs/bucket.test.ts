@@ -119,14 +119,14 @@ async function checkFallback(bucket: string): Promise<void> {
 }
 
 for (const [name, changed] of Object.entries(layouts)) {
-  test(`bucket: a load during saves finds a whole model (${name})`, () =>
+  test(`bucket: a load concurrent with saves sees a complete model (${name})`, () =>
     withMock(() => withLimits(changed, () => checkLoadsDuringSaves('s3://bucket/model', 6))));
 }
 
 test('bucket: a damaged checkpoint falls back to the one before', () =>
   withMock(() => checkFallback('s3://bucket')));
 
-test('bucket: a server that fails does not make a checkpoint count as damaged', () =>
+test('bucket: a server error is not mistaken for a corrupt checkpoint', () =>
   withMock(async (server) => {
     await saveState('s3://bucket/state', 1);
     server.fault = ({ path }, response) =>
@@ -137,7 +137,7 @@ test('bucket: a server that fails does not make a checkpoint count as damaged', 
     assert.match(`${failure}`, /cannot be read: the server returned 500\ncheck the address/);
   }));
 
-test('--fresh: a restart keeps the states of its own launch, and no others', () =>
+test('--fresh: a restart keeps only the checkpoints of its own launch', () =>
   withMock(async () => {
     await saveState('s3://bucket/state', 1, 'first');
     assert.is(await resume('s3://bucket/state', 'first'), 1);
@@ -161,7 +161,7 @@ test('bucket: transient errors are retried, and others are not', () =>
     assert.is(await countRequests(403, 'AccessDenied'), 1);
   }));
 
-test('bucket: a server that restarts is waited for, before its first answer and after it', () =>
+test('bucket: requests survive a server restart, before or after the first response', () =>
   withMock(async (server) => {
     server.files.set('/bucket/a', Buffer.from('text'));
     for (const remoteFirstContactMs of [10_000, 0]) {
@@ -172,7 +172,7 @@ test('bucket: a server that restarts is waited for, before its first answer and 
     }
   }));
 
-test('bucket: a clock that is wrong is corrected by that of the server', () =>
+test('bucket: clock skew is corrected from the server time', () =>
   withMock(async (server) => {
     const date = new Date('2001-02-03T04:05:06Z').toUTCString();
     server.fault = ({ headers }, response) => {
@@ -182,7 +182,7 @@ test('bucket: a clock that is wrong is corrected by that of the server', () =>
     assert.is(await fetchText('s3://bucket', 'a'), 'text');
   }));
 
-longTest('bucket: SeaweedFS takes models and checkpoints, also with Object Lock', () =>
+longTest('bucket: SeaweedFS stores models and checkpoints, also with Object Lock', () =>
   withFolder(async (folder) => {
     const program = findSeaweedFs(folder);
     if (program === undefined) {

@@ -14,7 +14,7 @@ for (const [model, options] of [
   ['kmeans', {}],
   ['dnn', { hidden: '8' }],
 ] as const) {
-  test(`threads: ${model} on few rows takes one of two by default, to the same bits`, async () => {
+  test(`${model} defaults to one thread on small data, with a bit-identical model`, async () => {
     const train = (more: Partial<TrainJob>) =>
       trainJob(a9aJob({ ...digits, model, options, threads: 2, ...more }), hooks);
     const [all, byWork] = [await train({}), await train({ byWork: true })];

@@ -1,4 +1,4 @@
-// Trainings that are killed resume from their last state, with `--checkpoint`, and end with the same model.
+// Killed runs resume from their last checkpoint and produce the same model.
 import { cpSync, existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -47,7 +47,7 @@ async function trainAndKill(
 
 const referenceHash = perpetuum(line, packageFolder).then((ended) => lastEvent(ended)['modelHash']);
 
-test('checkpoint: killed twice, on other threads each time', () =>
+test('checkpoint: a run killed twice resumes with different thread counts', () =>
   withFolder(async (folder) => {
     await trainAndKill(folder, 1, 'SIGKILL');
     await trainAndKill(folder, 3, 'SIGKILL');
@@ -75,7 +75,7 @@ test('checkpoint: killed twice, on other threads each time', () =>
     assert.not(existsSync(join(folder, 'state')), 'a finished training leaves no states');
   }));
 
-test('checkpoint: another training is refused in the folder from the first moment on', () =>
+test('checkpoint: the folder is locked against other runs from the start', () =>
   withFolder(async (folder) => {
     const first = start([...line, '--checkpoint', 'state'], folder);
     const lock = join(folder, 'state', '.training.lock');
@@ -87,7 +87,7 @@ test('checkpoint: another training is refused in the folder from the first momen
     assert.not(existsSync(join(folder, 'state')));
   }));
 
-test('checkpoint: a training that is asked to end leaves its state and a model', () =>
+test('checkpoint: a graceful stop saves a checkpoint and a model', () =>
   withFolder(async (folder) => {
     await trainAndKill(folder, 1, 'SIGTERM');
     assert.ok(listStates(folder).length > 0);
@@ -95,7 +95,7 @@ test('checkpoint: a training that is asked to end leaves its state and a model',
     assert.is(lastEvent(ended)['modelHash'], await referenceHash);
   }));
 
-test('checkpoint: states of another version are replaced by the model that the training has left', () =>
+test('checkpoint: an incompatible checkpoint falls back to the saved model', () =>
   withFolder(async (folder) => {
     const saved = [...often, '--out', 'model'];
     const state = join(folder, 'state');
@@ -140,7 +140,7 @@ test('checkpoint: SIGUSR1 writes one, and the run continues', () =>
     assert.match(ended.err, /checkpoint after pass \d+ saved to state/);
   }));
 
-longTest('checkpoint: states that are written leave no garbage behind (100 states of 12 MB)', () =>
+longTest('checkpoint: writing 100 checkpoints of 12 MB does not leak memory', () =>
   withFolder(async (folder) => {
     const lines = Array.from({ length: 60_000 }, (_, user) => `${user} ${user % 499} ${user % 5}`);
     writeFileSync(join(folder, 'ratings'), lines.join('\n'));

@@ -7,7 +7,7 @@ import { joinHosts } from '../../src/jobs/cluster.ts';
 import type { JobEvent, TrainJob } from '../../src/jobs/job.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 
-test('joining hosts: trouble with connections is reported, but not of a run that is stopped at once', async () => {
+test('connection warnings during join are suppressed if the run stops immediately', async () => {
   const trouble = 'refused a connection from 127.0.0.1';
   const host = {
     threads: 1,

@@ -59,7 +59,7 @@ const outputLines = ({ out }: { readonly out: string }) => out.trimEnd().split('
 
 for (const data of ['named.csv', 'plain.csv', 'rows.svm', 'X.npy y.npy']) {
   test(
-    `${data}: the column is trained on`,
+    `${data}: a column with a large offset is usable for training`,
     withFiles(async (run, folder) => {
       await run(`train logistic ${data} --lambda 1e-4 --threads 1 --out m`);
       const { format, facts } = readCard(folder);
@@ -72,7 +72,7 @@ for (const data of ['named.csv', 'plain.csv', 'rows.svm', 'X.npy y.npy']) {
 }
 
 test(
-  'two hosts, and rows on disk, get the model of one host',
+  'distributed and out-of-core runs match the single-host model',
   withFiles(async (run, folder) => {
     const train = 'train boosting named.csv --trees 3 --partitions 2 --threads 1 --out m';
     const hashes = new Set<string>();
@@ -86,7 +86,7 @@ test(
 );
 
 test(
-  'restored rows have all their digits',
+  'reconstructed rows keep their precision',
   withFiles(async (run) => {
     await run('train pca plain.csv --components 3 --threads 1 --out m');
     await run('predict m plain.csv --as csv --out codes.csv');
@@ -99,7 +99,7 @@ test(
 );
 
 test(
-  'Matrix Market has no offsets, and says what it loses',
+  'Matrix Market input gets no offsets, and warns about precision loss',
   withFiles(async (run) => {
     const { out, err } = await run('train kmeans X.mtx --clusters 1 --threads 1');
     assert.match(out + err, /X\.mtx: column \d .*32-bit/);

@@ -241,7 +241,7 @@ for (const [name, { metrics, end }] of Object.entries({
   means: { metrics: { rmse: 0, r2: 1 }, end: null },
   votes: { metrics: { accuracy: 1 }, end: null },
 })) {
-  test(`custom model: ${name} has the same bits on 1, 2 and 3 hosts, and is right`, () =>
+  test(`custom model: ${name} is accurate and bit-identical on 1, 2 and 3 hosts`, () =>
     withPrograms(async (folder) => {
       const job = createJob(folder, name, createPolicy('bsp'));
       const found = [];
@@ -260,7 +260,7 @@ for (const [name, { metrics, end }] of Object.entries({
     }));
 }
 
-test('custom model: a program that reads its files itself has each row once on any hosts', () =>
+test('custom model: a custom reader yields each row once on any number of hosts', () =>
   withPrograms(async (folder) => {
     const job = createJob(folder, 'lengths', { ...createPolicy('bsp'), test: [] });
     const characters = texts.length - 70;
@@ -270,7 +270,7 @@ test('custom model: a program that reads its files itself has each row once on a
     }
   }));
 
-test('custom model: each host reads the files of a program once, and the rows are shared out', () =>
+test('custom model: each host reads the input once, and the rows are partitioned', () =>
   withPrograms(async (folder) => {
     const job = createJob(folder, 'shared', { ...createPolicy('bsp'), test: [] });
     const hashes = [];
@@ -287,8 +287,8 @@ test('custom model: each host reads the files of a program once, and the rows ar
   }));
 
 for (const [name, what] of [
-  ['replaced', 'a table with reducer replace has the changes of the last pass alone'],
-  ['named', 'a push reads the rows of a large table that it names'],
+  ['replaced', 'the replace reducer keeps only the updates of the last pass'],
+  ['named', 'a push reads its declared rows of a large table'],
 ] as const) {
   test(`custom model: ${what}, on any hosts`, () =>
     withPrograms(async (folder) => {
@@ -307,7 +307,7 @@ for (const [name, what] of [
 }
 
 for (const [name, pushes] of Object.entries({ passes: 16, batches: 48 })) {
-  test(`custom model: a push sees nothing of its own clock (${name})`, () =>
+  test(`custom model: a push sees no updates from the current clock (${name})`, () =>
     withPrograms(async (folder) => {
       const done = await perpetuum(
         ['train', `./${name}.mjs`, 'line.txt', '--threads', '2', '--json'],
@@ -318,7 +318,7 @@ for (const [name, pushes] of Object.entries({ passes: 16, batches: 48 })) {
     }));
 }
 
-test('custom model: a program in TypeScript trains on any Node.js, by the esbuild of its project', () =>
+test("custom model: TypeScript runs on any Node.js through the project's esbuild", () =>
   withPrograms(async (folder) => {
     const code = `import { defineSamples } from 'perpetuum';
 import { half } from './half.ts';
@@ -347,7 +347,7 @@ export const program = defineSamples({
     assert.is((await train()).done.metrics['sum'], 200);
   }));
 
-test('custom model: it ends soon after `stop` says so, whatever the staleness', () =>
+test('custom model: training ends soon after `stop` returns true, at any staleness', () =>
   withPrograms(async (folder) => {
     for (const policy of [createPolicy('bsp'), createPolicy('essp', 2), createPolicy('async')]) {
       const { done } = await trainSimulated(createJob(folder, 'line', policy), [1, 2], noFaults);
@@ -357,38 +357,36 @@ test('custom model: it ends soon after `stop` says so, whatever the staleness', 
     }
   }));
 
-longTest(
-  'custom model: the command line trains, predicts and evaluates it, and says what it misses',
-  () =>
-    withPrograms(async (folder) => {
-      const train = ['train', './line.mjs', 'line.txt', '--out', 'model', '--json'];
-      const trained = await perpetuum([...train, '--rate', '0.6', '--set', 'rate=0.6'], folder);
-      assert.is(trained.code, 2, 'one option, given twice');
-      const done = await perpetuum([...train, '--rate', '0.6'], folder);
-      assert.is(done.code, 0, done.err);
-      assert.is(lastEvent(done)['model'], './line.mjs');
-      const { out } = await perpetuum(['predict', 'model', 'line.txt'], folder);
-      assert.is(out.trim().split('\n').length, 200);
-      assert.ok(Math.abs(Number(out.split('\n')[1]) - (2 / 7 - 1 / 5)) < 0.05, out.slice(0, 40));
-      const score = await perpetuum(['evaluate', 'model', 'line.txt', '--json'], folder);
-      assert.ok((lastEvent(score)['metrics'] as { rmse: number }).rmse < 0.05, score.err);
-      const next = await perpetuum([...train, '--warm-start', 'model', '--passes', '1'], folder);
-      assert.ok(Number(lastEvent(next)['objective']) < 3e-4, next.err);
-      const help = await perpetuum(['train', './line.mjs', '--help'], folder);
-      assert.match(help.out, /--rate X +size of a step.*0\.9/);
-      const wrong = await perpetuum([...train, '--rate', '-1'], folder);
-      assert.match(wrong.err, /ERR_CONFIG --rate must be a number >= 0, got "-1"/);
-      writeFileSync(join(folder, 'line.mjs'), `${line}\n// better`);
-      const changed = await perpetuum(['predict', 'model', 'line.txt'], folder);
-      assert.match(changed.err, /line\.mjs has changed since this model was trained/);
-      renameSync(join(folder, 'line.mjs'), join(folder, 'moved.mjs'));
-      const moved = await perpetuum(['predict', 'model', 'line.txt'], folder);
-      assert.is(moved.code, 7);
-      assert.match(moved.err, /model was trained by \.\/line\.mjs, which does not exist/);
-    }),
+longTest('custom model: the CLI trains, predicts, evaluates and reports what is missing', () =>
+  withPrograms(async (folder) => {
+    const train = ['train', './line.mjs', 'line.txt', '--out', 'model', '--json'];
+    const trained = await perpetuum([...train, '--rate', '0.6', '--set', 'rate=0.6'], folder);
+    assert.is(trained.code, 2, 'one option, given twice');
+    const done = await perpetuum([...train, '--rate', '0.6'], folder);
+    assert.is(done.code, 0, done.err);
+    assert.is(lastEvent(done)['model'], './line.mjs');
+    const { out } = await perpetuum(['predict', 'model', 'line.txt'], folder);
+    assert.is(out.trim().split('\n').length, 200);
+    assert.ok(Math.abs(Number(out.split('\n')[1]) - (2 / 7 - 1 / 5)) < 0.05, out.slice(0, 40));
+    const score = await perpetuum(['evaluate', 'model', 'line.txt', '--json'], folder);
+    assert.ok((lastEvent(score)['metrics'] as { rmse: number }).rmse < 0.05, score.err);
+    const next = await perpetuum([...train, '--warm-start', 'model', '--passes', '1'], folder);
+    assert.ok(Number(lastEvent(next)['objective']) < 3e-4, next.err);
+    const help = await perpetuum(['train', './line.mjs', '--help'], folder);
+    assert.match(help.out, /--rate X +size of a step.*0\.9/);
+    const wrong = await perpetuum([...train, '--rate', '-1'], folder);
+    assert.match(wrong.err, /ERR_CONFIG --rate must be a number >= 0, got "-1"/);
+    writeFileSync(join(folder, 'line.mjs'), `${line}\n// better`);
+    const changed = await perpetuum(['predict', 'model', 'line.txt'], folder);
+    assert.match(changed.err, /line\.mjs has changed since this model was trained/);
+    renameSync(join(folder, 'line.mjs'), join(folder, 'moved.mjs'));
+    const moved = await perpetuum(['predict', 'model', 'line.txt'], folder);
+    assert.is(moved.code, 7);
+    assert.match(moved.err, /model was trained by \.\/line\.mjs, which does not exist/);
+  }),
 );
 
-test('custom model: a program that declares its passes has a clock for each', () => {
+test('custom model: a program that declares passes runs one clock per pass', () => {
   const options = { passes: 3 };
   const program = defineProgram({
     name: 'short',

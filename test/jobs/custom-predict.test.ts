@@ -91,7 +91,7 @@ test('custom predict: the library returns probabilities, and scores them', async
   assert.is(metrics['auc'], 0.75);
 });
 
-test('custom predict: scores are not taken for probabilities', async () => {
+test('custom predict: raw scores are not accepted as probabilities', async () => {
   for (const scores of [0.5, [1], [1, 2], [-1, 2]]) {
     const model = await trainClassifier(() => scores);
     assert.match(await captureError(model.predict(data)), 'must return 2 probabilities');

@@ -33,7 +33,7 @@ const { classes, numbers, ratings, texts, wide, sparse } = smallData('data-parti
 const train = async (line: string, threads: readonly number[]) =>
   (await trainOnSite(parseTrainJob(line), { threads }, () => ({}))).modelHash;
 
-test('partitions: the defaults are those of the manual', () => {
+test('partitions: default counts match the manual', () => {
   const sizes = [0, 8e6, 9e6, 34e6, 68e6, 537e6].map((entries) => ({ entries, columns: 28 }));
   assert.equal(
     sizes.map((size) => countRowPartitions(size)),
@@ -127,7 +127,7 @@ test('partitions: a custom program ends early with idle workers, but rank 0 need
     assert.match(await run([1, 3]).then(String, String), /need at least 4 partitions/);
   }));
 
-test('partitions: each has its own random numbers, up to the limit', async () => {
+test('partitions: each has its own random stream, up to the maximum count', async () => {
   const draws = upTo(3 * limits.partitionsMax).map((i) => {
     const prng = createPushPrng(1, Math.floor(i / 3), i % 3);
     return `${prng.uint32()} ${prng.uint32()}`;
@@ -141,7 +141,7 @@ test('partitions: each has its own random numbers, up to the limit', async () =>
   );
 });
 
-test('many loaders leave the solver as much memory as one does, if the rows fit beside them', () => {
+test("extra loader threads reduce the solver's memory only if the data is large", () => {
   const arena = { layout: planLayout(18, limits.memoryBytes), mark: () => 0 } as never;
   const budget = (loaders: number, count: number) =>
     computeTrainingBudget({ arena, loaders, threads: 16 }, {}, { kind: 'ratings', count } as never)
@@ -150,7 +150,7 @@ test('many loaders leave the solver as much memory as one does, if the rows fit 
   assert.ok(budget(12, 3.1e8) < budget(1, 3.1e8));
 });
 
-longTest('partitions: 2,048 simulated workers train the model of two', async () => {
+longTest('partitions: 2,048 simulated workers train the same model as two', async () => {
   const line = `kmeans ${numbers} --clusters 2 --passes 1 --partitions 2048`;
   assert.is(
     await train(

@@ -1,5 +1,5 @@
-// Trainings that are asked to end early, as processes: their state at the end of their pass is the result. Also the
-// other signals of schedulers.
+// Graceful stops of real processes return the model of the last finished
+// epoch. Also covers other job scheduler signals.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -27,7 +27,7 @@ type Card = { readonly training: Readonly<Record<string, unknown>> };
 const readTrainingCard = (folder: string) =>
   (JSON.parse(readFileSync(join(folder, 'model.json'), 'utf8')) as Card).training;
 
-test('SIGTERM: the model of the finished passes is saved and marked, exit code 143', () =>
+test('SIGTERM saves the model, marks it as stopped early and exits with 143', () =>
   withFolder(async (folder) => {
     const data = documents(folder);
     const out = join(folder, 'model');
@@ -49,7 +49,7 @@ test('SIGTERM: the model of the finished passes is saved and marked, exit code 1
     assert.is(lastEvent(whole)['stoppedEarly'], undefined);
   }));
 
-longTest('--deadline: the result says so, exit code 124', async () => {
+longTest('--deadline marks the result as stopped early and exits with 124', async () => {
   const args = ['train', 'mlr', 'examples/data/digits.csv.gz', '--solver', 'sgd'];
   const ended = await start([...args, '--passes', '1000000', '--deadline', '10']).ended;
   assert.is(ended.code, 124, ended.err);
@@ -59,7 +59,7 @@ longTest('--deadline: the result says so, exit code 124', async () => {
 
 for (const consistency of ['bsp', 'essp', 'async']) {
   longTest(
-    `SIGTERM to two hosts on the parameter server, ${consistency}: whole passes`,
+    `SIGTERM stops two parameter server hosts at an epoch boundary (${consistency})`,
     async () => {
       const run = start(['launch', '--local', '2', '--', ...sgd, '--consistency', consistency]);
       await run.waitForText('"pass":1');
@@ -74,7 +74,7 @@ for (const consistency of ['bsp', 'essp', 'async']) {
   );
 }
 
-longTest('SIGTERM to one rank of two: rank 0 hears of it, and both end', async () => {
+longTest('SIGTERM to one of two ranks stops both', async () => {
   const port = String(15_000 + (process.pid % 15_000));
   const of = (rank: string) =>
     start([
@@ -104,7 +104,7 @@ longTest('SIGTERM to one rank of two: rank 0 hears of it, and both end', async (
   );
 });
 
-test('a run that cannot end early says so, and saves nothing', () =>
+test('a run that cannot stop gracefully reports it and saves nothing', () =>
   withFolder(async (folder) => {
     const [program, out] = [join(folder, 'endless.mjs'), join(folder, 'model')];
     writeFileSync(
@@ -130,29 +130,27 @@ test('a run that cannot end early says so, and saves nothing', () =>
     assert.not(existsSync(out));
   }));
 
-longTest(
-  'SIGTERM and Ctrl-C, or SIGKILL of the host: the file of documents has no name to be left',
-  () =>
-    withFolder(async (folder) => {
-      const [data, spill] = [documents(folder), join(folder, 'spill')];
-      const args = ['train', 'lda', data, '--topics', '5', ...endless, '--spill', spill];
-      for (const how of ['twice', 'killed'] as const) {
-        const run = start(args);
-        await run.waitForText('"clock"');
-        assert.equal(readdirSync(spill), []);
-        const [host = 0] = listChildProcesses(run.child.pid ?? 0);
-        if (how === 'killed' && host > 0) process.kill(host, 'SIGKILL');
-        else run.child.kill('SIGTERM');
-        run.child.kill('SIGINT');
-        run.child.kill('SIGINT');
-        await run.ended;
-        if (host > 0) assert.ok(await isGone(host));
-        assert.equal(readdirSync(spill), [], how);
-      }
-    }),
+longTest('SIGTERM, Ctrl-C and SIGKILL leave no spill file', () =>
+  withFolder(async (folder) => {
+    const [data, spill] = [documents(folder), join(folder, 'spill')];
+    const args = ['train', 'lda', data, '--topics', '5', ...endless, '--spill', spill];
+    for (const how of ['twice', 'killed'] as const) {
+      const run = start(args);
+      await run.waitForText('"clock"');
+      assert.equal(readdirSync(spill), []);
+      const [host = 0] = listChildProcesses(run.child.pid ?? 0);
+      if (how === 'killed' && host > 0) process.kill(host, 'SIGKILL');
+      else run.child.kill('SIGTERM');
+      run.child.kill('SIGINT');
+      run.child.kill('SIGINT');
+      await run.ended;
+      if (host > 0) assert.ok(await isGone(host));
+      assert.equal(readdirSync(spill), [], how);
+    }
+  }),
 );
 
-longTest('SIGUSR1 and SIGUSR2: no debugger, and the run continues', async () => {
+longTest('SIGUSR1 and SIGUSR2 neither start the debugger nor stop the run', async () => {
   if (process.platform === 'win32') return;
   const run = startScript(built('cli.js'), [...sgd, '--deadline', '60']);
   await run.waitForText('"clock"');
@@ -170,7 +168,7 @@ longTest('SIGUSR1 and SIGUSR2: no debugger, and the run continues', async () => 
   assert.not.match(err, /Debugger listening/);
 });
 
-longTest('SIGUSR1 to a host process that has not loaded yet: no debugger', async () => {
+longTest('SIGUSR1 during host startup does not start the debugger', async () => {
   if (!existsSync('/proc/self')) return;
   const run = startScript(built('cli.js'), ['train', 'mlr', a9a, '--json', '--tolerance', '0']);
   // The time between Node's own listener (a bit of SigCgt) and that of Perpetuum.

@@ -1,5 +1,5 @@
-// The whole program as its user meets it: the real command line with the shipped data, and the
-// library in the caller's process. Limits on time are there so that nothing hangs, no more.
+// End-to-end tests of the CLI and the library on the bundled
+// data. Timeouts only guard against hangs.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -149,7 +149,7 @@ test('ratings: train and evaluate mf from the command line', async () => {
   });
 });
 
-longTest('demo: topics of two centuries, printed, saved, and on a page', async () => {
+longTest('demo prints and saves its topics, and writes an HTML page', async () => {
   await withFolder(async (folder) => {
     const passes = all ? [] : ['--passes', '30'];
     const { code, out, err } = await perpetuum(['demo', '--out', 'm', ...passes], folder);
@@ -168,7 +168,7 @@ longTest('demo: topics of two centuries, printed, saved, and on a page', async (
   });
 });
 
-longTest('a custom program with a custom kernel', async () => {
+longTest('a custom program trains with a custom kernel', async () => {
   await withFolder(async (folder) => {
     const model = join(folder, 'm');
     const words = ['--set', 'lambda=1e-3', '--out', model, '--json', '--audit'];
@@ -186,7 +186,7 @@ longTest('a custom program with a custom kernel', async () => {
   });
 });
 
-test('one model hash from the command line and the library, for 1, 2 and 3 threads', async () => {
+test('the CLI and the library give the same model on 1, 2 and 3 threads', async () => {
   for (const solver of some(['sgd', 'batch'], 1)) {
     const words = ['--solver', solver, '--consistency', 'bsp', '--passes', '2', '--json'];
     const hashes = [lastEvent(await perpetuum(['train', 'mlr', digits, ...words]))['modelHash']];
@@ -255,7 +255,7 @@ async function ticksDuring(work: () => Promise<unknown>) {
   return { longestMs, ticks, tookMs: performance.now() - beganMs };
 }
 
-longTest('Mlr.fit and Mf.fit let the event loop turn while they train', async () => {
+longTest('Mlr.fit and Mf.fit do not block the event loop', async () => {
   const X = Array.from({ length: 5000 }, (_, i) =>
     Float32Array.from({ length: 40 }, (_, j) => Math.sin(i * (j + 1))),
   );

@@ -1,6 +1,6 @@
-// A run resumes after any fault, at any time, and ends with the same model: at random moments a process of a training is killed
-// or stands still, the links between its hosts are cut, or the disk is full. It goes on with other numbers of hosts and
-// threads, and never trains again what it has saved. PERPETUUM_FAULTS is their number, PERPETUUM_FIRST_SEED the first seed.
+// Fault injection: at a random moment a process is killed or paused, the network is partitioned, or the disk fills
+// up. The run resumes with other host and thread counts, repeats no checkpointed work, and produces the same model.
+// PERPETUUM_FAULTS sets the number of faults, PERPETUUM_FIRST_SEED the first seed.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -238,7 +238,7 @@ for (let seed = first; seed < first + faults; seed++) {
       ? withIsolatedMachine((machine) => check(own, machine))
       : withFolder((folder) => check(own, { folder, within: [] }));
   test(
-    `fault ${seed}: ${what}, ${casts.join(', then ')}: ${[model, ...rest].join(' ')}`,
+    `recovers from fault ${seed}: ${what}, ${casts.join(', then ')}: ${[model, ...rest].join(' ')}`,
     createFaultTest(meet),
   );
 }

@@ -1,5 +1,5 @@
-// 6 and 20 GB of text within 4 GB of memory. The text repeats some thousand rows: a host that has a single copy of
-// them, and room for it, must find the same model. Every case names its time and memory.
+// Training on 6 and 20 GB of text in 4 GB of memory. The text repeats a few thousand rows, so the model
+// must match in-memory training on one copy. Each case reports its time and memory.
 import { statfsSync, statSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import * as assert from 'uvu/assert';
@@ -84,7 +84,7 @@ function hasDisk(gigabytes: number, what: string): boolean {
   return false;
 }
 
-test('gigabytes: the text that these tests make is as large as they say', () =>
+test('gigabytes: the generated data has the stated size', () =>
   withFolder((own) => {
     const { size } = statSync(writeRows(own, { rows: 2000, ...shape }));
     for (const { gigabytes, rows } of sizes) {
@@ -93,30 +93,32 @@ test('gigabytes: the text that these tests make is as large as they say', () =>
   }));
 
 for (const { gigabytes, rows, which } of sizes) {
-  longTest(`gigabytes: ${gigabytes} GB of rows within 4 GB give the model of one copy`, () =>
-    withFolder(async (own) => {
-      if (!hasDisk(gigabytes, 'rows')) return;
-      const distinct = rows / copies;
-      const one = writeRows(own, { rows: distinct, ...shape });
-      const all = writeRows(own, { rows, distinct, ...shape });
-      for (const model of which) {
-        const { options, error } = models[model]!;
-        const wanted = await train(model, one, onOneCopy(model, options));
-        const found = await train(model, all, [...options, '--memory', '4G']);
-        const ratio = found.objective / wanted.objective / (areSums.includes(model) ? copies : 1);
-        // A network that has seen a row 50 times is not the one that has seen 50 copies of it.
-        const least = networks.includes(model) ? 0 : 1 - error;
-        assert.ok(least < ratio && ratio < 1 + error, `${model}: ${ratio} times the objective`);
-        assert.ok(found.memoryBytesMax < limitBytes, `${model}: ${found.memoryBytesMax} bytes`);
-      }
-      // Trees keep a byte for each column of each row: 5 GB and more.
-      const refused = await perpetuum(['train', 'boosting', all, '--memory', '4G']);
-      assert.match(refused.err, /ERR_LIMIT .* boosting would need at least \d+\.\d GB/);
-    }),
+  longTest(
+    `gigabytes: ${gigabytes} GB of repeated rows train in 4 GB to the objective of one copy`,
+    () =>
+      withFolder(async (own) => {
+        if (!hasDisk(gigabytes, 'rows')) return;
+        const distinct = rows / copies;
+        const one = writeRows(own, { rows: distinct, ...shape });
+        const all = writeRows(own, { rows, distinct, ...shape });
+        for (const model of which) {
+          const { options, error } = models[model]!;
+          const wanted = await train(model, one, onOneCopy(model, options));
+          const found = await train(model, all, [...options, '--memory', '4G']);
+          const ratio = found.objective / wanted.objective / (areSums.includes(model) ? copies : 1);
+          // A network that has seen a row 50 times is not the one that has seen 50 copies of it.
+          const least = networks.includes(model) ? 0 : 1 - error;
+          assert.ok(least < ratio && ratio < 1 + error, `${model}: ${ratio} times the objective`);
+          assert.ok(found.memoryBytesMax < limitBytes, `${model}: ${found.memoryBytesMax} bytes`);
+        }
+        // Trees keep a byte for each column of each row: 5 GB and more.
+        const refused = await perpetuum(['train', 'boosting', all, '--memory', '4G']);
+        assert.match(refused.err, /ERR_LIMIT .* boosting would need at least \d+\.\d GB/);
+      }),
   );
 }
 
-longTest('gigabytes: 2 GB of ratings within 1 GB are learned as well as a fifth of them', () =>
+longTest('gigabytes: 2 GB of ratings train in 1 GB as accurately as a fifth of them', () =>
   withFolder(async (own) => {
     if (!hasDisk(2, 'ratings')) return;
     const sides = { users: 100_000, items: 20_000 };

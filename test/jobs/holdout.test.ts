@@ -83,7 +83,7 @@ write('sorted.csv', [
   }),
 ]);
 
-test('holdout: rows of a file are evaluated as those in memory are', async () => {
+test('holdout: out-of-core rows are evaluated like in-memory rows', async () => {
   const accuracies = async (line: string) => {
     const { test: holdout } = await train(`${line} --columns a,b,size`);
     const reports = holdout!.targets?.map(({ report }) => report) ?? [holdout!.report];
@@ -110,7 +110,7 @@ test('holdout: rows of a file are evaluated as those in memory are', async () =>
   assert.ok(Math.abs(error) < 0.03, `${error}`);
 });
 
-test('holdout: a model of rows in time order is evaluated on later ones, too', async () => {
+test('holdout: time-ordered data is also evaluated on a temporal split', async () => {
   const line = (file: string) =>
     train(`random-forest ${file}.csv --label sold --trees 10 --test 20%`);
   const { test: holdout } = await line('series');
@@ -136,7 +136,7 @@ write('visits.csv', [
   }),
 ]);
 
-test('holdout: a model that knows its patients is evaluated on others, too', async () => {
+test('holdout: a model that memorizes groups is also evaluated on new groups', async () => {
   for (const model of ['random-forest', 'logistic']) {
     const { test: holdout } = await train(`${model} visits.csv --label ill --test 20%`);
     const [drawn, others] = [holdout?.report, holdout?.harderSplit];
@@ -146,7 +146,7 @@ test('holdout: a model that knows its patients is evaluated on others, too', asy
   }
 });
 
-test('holdout: numbered people count as memorized even if they predict only a part', async () => {
+test('holdout: numeric subject IDs count as groups even if only partly predictive', async () => {
   const drift = Array.from({ length: 30 }, () => prng.below(100));
   write('tests.csv', [
     'Subject,day,speed',
@@ -162,7 +162,7 @@ test('holdout: numbered people count as memorized even if they predict only a pa
   assert.ok(others?.by === 'group' && others.column === 'Subject');
 });
 
-test('holdout: a model that memorizes copies is evaluated on rows without one', async () => {
+test('holdout: data with duplicates is also evaluated on rows without a duplicate', async () => {
   const once = Array.from(
     { length: 100 },
     () => `${prng.below(1e6)},${prng.below(1e6)},${'no'.repeat(1 + prng.below(2))}`,
@@ -179,7 +179,7 @@ test('holdout: a model that memorizes copies is evaluated on rows without one', 
   assert.is((await line('once')).test?.harderSplit, undefined);
 });
 
-test('test files: rows that the model was trained on are counted', async () => {
+test('test rows that also occur in the training set are counted', async () => {
   const rows = (count: number) =>
     Array.from({ length: count }, () => `${prng.below(1e6)},${prng.below(9)},${prng.below(2)}`);
   const [own, others] = [rows(100), rows(60)];
@@ -215,7 +215,7 @@ test('holdout and test files: the baseline for dates is a date', async () => {
   }
 });
 
-test('a given threshold is saved without rows to try it on', async () => {
+test('an explicit threshold is saved without a validation set', async () => {
   await train('logistic table.csv --out first.dir');
   const line = 'logistic table.csv --warm-start first.dir --threshold 0.2 --positive low';
   const { test: holdout } = await train(`${line} --test table.csv --out next.dir`);
@@ -242,7 +242,7 @@ const lines: readonly (readonly [string, string])[] = [
   ['lda texts.txt --topics 2 --passes 5 --test 20%', 'perplexity'],
 ];
 for (const [line, metric] of lines) {
-  test(`holdout: train ${line}`, async () => {
+  test(`holdout: scores a split, then fits all rows: train ${line}`, async () => {
     const { test: holdout, modelHash } = await train(line);
     assert.is(holdout?.from, 'held back');
     assert.ok(Number.isFinite(holdout?.metrics[metric]), JSON.stringify(holdout?.metrics));
@@ -280,7 +280,7 @@ test('holdout: by default, documents with labels are held out, too', async () =>
   assert.is(none, undefined, 'without labels only on request');
 });
 
-test('holdout: a score on noise is that of the baseline', async () => {
+test('holdout: accuracy on pure noise is at chance level', async () => {
   write('noise.csv', [
     'a,b,label',
     ...Array.from({ length: 400 }, () => `${prng.uniform()},${prng.uniform()},${prng.below(2)}x`),
@@ -293,7 +293,7 @@ test('holdout: a score on noise is that of the baseline', async () => {
   assert.not.ok('accuracy' in metrics);
 });
 
-test('holdout: a model that auto found after a long search is evaluated if its own training was short', async () => {
+test('holdout: auto evaluates a fast final model even after a long search', async () => {
   const now = performance.now.bind(performance);
   let searched = 0;
   performance.now = () => now() + searched;
@@ -308,7 +308,7 @@ test('holdout: a model that auto found after a long search is evaluated if its o
   }
 });
 
-test('holdout: --time says so where it has nothing to choose', () => {
+test('holdout: --time warns if sharding prevents a temporal split', () => {
   const job = { apart: { time: 'day' } };
   assert.match(
     formatUnusedTimeWarning(job, { size: 2 }) ?? '',

@@ -26,7 +26,7 @@ for (const asked of [
   `mf ${ratings} --solver ccd --rank 6 --subspace 4 --passes 2`,
 ]) {
   const [model, path, ...rest] = asked.split(' ');
-  test(`hosts on disk: ${[model, basename(path!), ...rest].join(' ')}`, async () => {
+  test(`distributed out-of-core training matches in-memory training: ${[model, basename(path!), ...rest].join(' ')}`, async () => {
     const line = `${asked} --consistency bsp`;
     const { done } = await takeAllCheckpoints(line, { threads: [2, 1] });
     const filed = await takeAllCheckpoints(`${line} --spill ${disk}`, { threads: [2, 1] });
@@ -36,7 +36,7 @@ for (const asked of [
 }
 
 for (const asked of [`dnn ${two} --layers 8 --passes 3`, `svm ${three} --lambda 0.01`]) {
-  test(`hosts on disk: ${asked.split(' ')[0]}: as good as from memory`, async () => {
+  test(`distributed out-of-core ${asked.split(' ')[0]} is within 10% of the in-memory objective`, async () => {
     const line = `${asked} --consistency bsp`;
     const { done } = await takeAllCheckpoints(line, { threads: [1, 1] });
     const filed = await takeAllCheckpoints(`${line} --spill ${disk}`, { threads: [1, 1] });
@@ -46,7 +46,7 @@ for (const asked of [`dnn ${two} --layers 8 --passes 3`, `svm ${three} --lambda 
   });
 }
 
-test('hosts on disk: a folder that cannot be made ends the training on all hosts', async () => {
+test('distributed training fails if the spill folder cannot be created', async () => {
   const line = `kmeans ${two} --clusters 3 --spill ${two}/none`;
   const thrown = await takeAllCheckpoints(line, { threads: [1, 1] }).then(
     () => assert.unreachable('it must fail'),

@@ -1,4 +1,4 @@
-// A state of --checkpoint serves the training that it was saved for: the same options, and files of the same content.
+// A checkpoint resumes only a run with the same options and the same file contents.
 import { createHash } from 'node:crypto';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ const identify = async (line: string) => (await prepare(line))();
 
 const MiB = 2 ** 20;
 
-test('identity: each host hashes its share, and any hosts get the same hash', () =>
+test('identity: hosts hash their own shards, and the hash is independent of host count', () =>
   withFolder(async (folder) => {
     const [path, bytes] = [join(folder, 'data.csv'), Buffer.alloc(8 * MiB, '1,23\n')];
     writeFileSync(path, bytes);
@@ -45,7 +45,7 @@ test('identity: each host hashes its share, and any hosts get the same hash', ()
     }
   }));
 
-test('identity: a state with the SHA-256 of whole files is still checked against the data', () =>
+test('identity: a checkpoint with whole-file SHA-256 hashes still detects changed data', () =>
   withFolder(async (folder) => {
     const path = join(folder, 'data.csv');
     writeFileSync(path, '1,2\n');
@@ -58,7 +58,7 @@ test('identity: a state with the SHA-256 of whole files is still checked against
     assert.equal(await compare(), ['the data has changed']);
   }));
 
-test('identity: files that options name count by their content, wherever they lie', () =>
+test('identity: files given in options are compared by content, not path', () =>
   withFolder(async (folder) => {
     for (const [name, centre] of Object.entries({ a: 1, b: 2 })) {
       mkdirSync(join(folder, name));
@@ -83,7 +83,7 @@ test('identity: files that options name count by their content, wherever they li
     assert.equal(found, ['the file of --stop-words has changed']);
   }));
 
-test('identity: the rows that decide when to stop are data, wherever they lie', () =>
+test('identity: validation data is compared by content, not path', () =>
   withFolder(async (folder) => {
     const inFolder = (name: string) => join(folder, name);
     for (const name of ['data.csv', 'same.csv', 'copy.csv']) {
@@ -97,7 +97,7 @@ test('identity: the rows that decide when to stop are data, wherever they lie', 
     assert.equal(diffIdentities(first, await stopBy('same.csv')), ['the data has changed']);
   }));
 
-test('identity: states of earlier versions know the names of these files alone', () =>
+test('identity: older checkpoints compare option files by name only', () =>
   withFolder(async (folder) => {
     const data = join(folder, 'data.csv');
     writeFileSync(data, 'x,y\n1,2\n');

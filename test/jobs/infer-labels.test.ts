@@ -1,4 +1,4 @@
-// Labels that may be classes or numbers: the files are read again for numbers, and the user is informed once.
+// Inferring classification or regression from the labels: files are reloaded for regression, without repeating messages.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadInferringLabels } from '../../src/jobs/infer-labels.ts';
@@ -8,7 +8,7 @@ import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 
 test.after(closeShares);
 
-test('files that are read twice report their notes and the end of the loading once', async () => {
+test('reloading a file does not repeat notes or the completion event', async () => {
   const rows = [
     'North,1,10.5',
     ',2,11.5',
@@ -45,12 +45,12 @@ async function loadCountingPasses(length: number, label: (row: number) => number
   return { labels: found.labels, passes, why: found.label?.why };
 }
 
-test('a table that is read again for numbers is profiled once', async () => {
+test('a table that is reloaded for regression is profiled once', async () => {
   const { labels, passes } = await loadCountingPasses(120, (i) => (i * i * 37) % 1009);
   assert.equal([labels, passes], ['number', ['profile', 'table', 'table']]);
 });
 
-test('hundreds of integers whose range rules classes out are encoded once', async () => {
+test('wide-ranging integer targets are inferred as regression without a reload', async () => {
   for (const [from, step] of [
     [-150, 1],
     [7, 3],
@@ -75,7 +75,7 @@ test('hundreds of numbered classes, or of codes of one length, stay classes', as
   }
 });
 
-test('numbers are numbers on several hosts, too, whether each has all rows or some', async () => {
+test('regression is inferred on several hosts, with sharded or replicated data', async () => {
   const rows = Array.from({ length: 120 }, (_, i) => `${i % 7},${(i * 37) % 101},${i / 8}\n`);
   const path = put(getTestHost(), `a,b,y\n${rows.join('')}`);
   for (const whole of [true, false]) {

@@ -97,7 +97,7 @@ for (const [what, line, measure, isDistributed] of [
   ['the choice of k', `neighbours ${noise}`, logLoss, false],
   ['a linear prediction interval', `lasso ${noise} --lambda 0.003 --interval 80`, missRate, false],
 ] as const) {
-  test(`inner splits: ${what} holds on new groups and times`, async () => {
+  test(`inner splits: ${what} generalizes to new groups and times`, async () => {
     const leaking = measure(await runCommand(`train ${line} --drop patient`));
     for (const rule of ['--group patient', '--time day --drop patient']) {
       const loss = measure(await runCommand(`train ${line} ${rule}`));
@@ -110,7 +110,7 @@ for (const [what, line, measure, isDistributed] of [
   });
 }
 
-test('random forest: out-of-bag scores are those of new groups, with weights too', async () => {
+test('random forest: out-of-bag scores respect groups, also with sample weights', async () => {
   const rows = drawPatients(100, () => ({ x: prng.uniform(), w: 1 + prng.below(3) }));
   for (const weights of ['', ' --weights w']) {
     const line = `random-forest ${write('bags.csv', rows)} --trees 20 --partitions 4${weights}`;
@@ -126,7 +126,7 @@ test('random forest: out-of-bag scores are those of new groups, with weights too
   }
 });
 
-test('inner splits: few groups, and rows without one, do not stop a training', async () => {
+test('inner splits: training succeeds with few groups or missing group values', async () => {
   for (const groups of [['a'], ['a', 'b'], ['a', '']]) {
     const file = write(
       'few.csv',
@@ -168,7 +168,7 @@ test('ranking: holdouts keep queries whole', async () => {
   }
 });
 
-test('weights: holdouts, test files and evaluate --weights score like repeated rows', async () => {
+test('sample weights act like repeated rows in holdouts, test files and evaluate', async () => {
   const rows = upTo(100).flatMap(() => {
     const x = prng.uniform();
     return [

@@ -1,4 +1,4 @@
-// Jobs that are written down can be repeated from any folder.
+// Serialized jobs can be rerun from any working directory.
 import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -13,12 +13,12 @@ function writtenDown(line: string) {
   return toPortableJob(request.job);
 }
 
-test('a job that is written down names its files from the root, also those of options', () => {
+test('a serialized job has absolute paths, also in its options', () => {
   const { data, options } = writtenDown('train kmeans a.csv --centers first.csv');
   assert.equal([data, options['centers']], [[resolve('a.csv')], resolve('first.csv')]);
 });
 
-test('a job that is written down keeps a language of stop words, and finds a file of them', () => {
+test('a serialized job resolves a stop word file, but not a language name', () => {
   const stopWords = (which: string) =>
     writtenDown(`train lda a.txt --stop-words ${which}`).input.corpus?.stopWords;
   assert.equal(['german', 'none', 'own.txt'].map(stopWords), [

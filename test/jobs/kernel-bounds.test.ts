@@ -79,20 +79,20 @@ for (const [body, words] of some(breaches, 3)) {
   });
 }
 
-test('bounds: a write to constants, where static variables lie, is reported', async () => {
+test('bounds: a write to the static data segment is reported', async () => {
   const body = 'kernels.f32_axpy(1, 1, scratch.at, 40_000)';
   const { message } = await captureFailure(train({ model: writeProgram(body), options: {} }));
   assert.match(message, "a kernel wrote to address 40002, which holds the kernels' constants");
   assert.match(message, '(worker 1 at clock 2)');
 });
 
-test('bounds: an assertion of a kernel names it', async () => {
+test('bounds: a failed assertion names its kernel', async () => {
   const body = 'kernels.topics_fold(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)';
   const { message } = await captureFailure(train({ model: writeProgram(body), options: {} }));
   assert.match(message, 'an assertion failed in the kernel topics_fold (worker 1 at clock 2)');
 });
 
-test('bounds: a schedule that writes beside a buffer is reported', async () => {
+test('bounds: a buffer overrun in schedule is reported', async () => {
   const more = `schedule: (ctx) => (ctx.clock < 2 ? [1] : undefined),
     pull: (ctx) => void ctx.kernels.f32_scale(11, 2, ctx.buffer('b')),`;
   const { message } = await captureFailure(train({ model: writeProgram('', more), options: {} }));
@@ -100,7 +100,7 @@ test('bounds: a schedule that writes beside a buffer is reported', async () => {
   assert.match(message, '(the scheduler at clock 0)');
 });
 
-test('bounds: simulations check programs by themselves', async () => {
+test('bounds: simulations enable checking by default', async () => {
   const model = writeProgram('kernels.f32_scale(5, 2, delta)');
   const train = a9aJob({ model, options: {}, data: [data] });
   const run = simulate({ train, hosts: 2, policies: policies('bsp') });
@@ -109,7 +109,7 @@ test('bounds: simulations check programs by themselves', async () => {
   assert.match(message, '(worker 0 of host 1 at clock 2)');
 });
 
-test('bounds: the library checks, too', async () => {
+test('bounds: checking is available through the library', async () => {
   const model = writeProgram('kernels.f32_scale(5, 2, delta)');
   const run = { model, data, threads: 2 };
   const { message } = await captureFailure(trainFiles({ ...run, check: true }));
@@ -118,7 +118,7 @@ test('bounds: the library checks, too', async () => {
   await close();
 });
 
-test('bounds: without --check nothing is looked at', async () => {
+test('bounds: nothing is checked without --check', async () => {
   const model = writeProgram('kernels.f32_scale(5, 2, delta)');
   const done = await train({ model, options: {}, check: false });
   assert.is(done.clocks, 3);
@@ -146,7 +146,7 @@ const validPrograms = [
   ['mf', { model: 'mf', options: {}, data: [ratings] }],
 ] as const;
 for (const [name, job] of some(validPrograms, 2)) {
-  test(`bounds: ${name} keeps them, and its result`, async () => {
+  test(`bounds: ${name} passes the check with an unchanged model`, async () => {
     const run = { ...job, consistency: 'bsp' as const, staleness: 0, passes: 2 };
     const [checked, free] = [await train(run), await train({ ...run, check: false })];
     assert.is(checked.modelHash, free.modelHash);

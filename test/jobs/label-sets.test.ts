@@ -37,7 +37,7 @@ write('fresh.svm', fresh);
 
 const run = async (line: string) => (await runLine(folder, line)).done;
 
-test('medlda: a document has several labels, and so has its prediction', async () => {
+test('medlda trains on and predicts multi-label documents', async () => {
   const options = '--topics 20 --passes 40 --test @fresh.svm --out @sets';
   const trained = await run(`train medlda @known.svm ${options}`);
   if (trained.command !== 'train') throw new Error('no training');
@@ -64,7 +64,7 @@ test('medlda: a document has several labels, and so has its prediction', async (
   assert.ok(alike.length >= 15, `${alike.length} of 20 documents, read by other random numbers`);
 });
 
-test('medlda: a label that is predicted but nowhere true counts as an F1 of 0', async () => {
+test('medlda: a predicted label with no true instances has an F1 of 0', async () => {
   const judged = [
     { predicted: [0, 1], truth: ['a'] },
     { predicted: [0], truth: ['a'] },
@@ -83,7 +83,7 @@ const tables = {
   ],
 } as const;
 for (const [name, [head, rowOf]] of Object.entries(tables)) {
-  test(`medlda: later files have their labels where those of the training had them: ${name}`, async () => {
+  test(`medlda: test files use the label column of the training data: ${name}`, async () => {
     const rows = Array.from({ length: 80 }, (_, i) =>
       i % 2 === 0 ? `sea,${rowOf(9 + (i % 5), 1)}` : `town,${rowOf(1, 9 + (i % 5))}`,
     );

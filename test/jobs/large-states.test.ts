@@ -1,5 +1,5 @@
-// Large states of trainings on several hosts: at whatever moment these are killed, the training resumes with one, two or three
-// hosts, to the same model. Here every state counts as large.
+// Distributed runs with sharded checkpoints resume on one, two or three hosts to the same model,
+// whenever they are killed. These tests shard every checkpoint, regardless of size.
 import { cpSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { test } from 'uvu';
@@ -30,7 +30,7 @@ const inFolder = (body: (folder: string) => Promise<void>) =>
 for (const [asked, isSame] of some(lines, 3)) {
   const [model, , ...rest] = asked.split(' ');
   const line = `${asked} --consistency bsp`;
-  test(`large states: ${[basename(model!), ...rest].join(' ')}`, () =>
+  test(`a sharded checkpoint resumes on 1, 2 or 3 hosts: ${[basename(model!), ...rest].join(' ')}`, () =>
     inFolder(async (folder) => {
       const { done: whole, copies, isLeft } = await trainCopying(folder, line, [2, 1]);
       assert.not(isLeft, 'a finished training leaves no states');

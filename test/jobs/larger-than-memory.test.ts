@@ -1,5 +1,5 @@
-// Data within a limit of memory: each model trains, keeps to the limit, and is the one that is found without it.
-// gigabytes.test.ts has data that no host has room for.
+// Each model stays within a memory limit and matches an unlimited
+// run. See gigabytes.test.ts for larger data.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
@@ -70,7 +70,7 @@ longTest(
     }),
 );
 
-test('a limit of memory does not change a model that fits', () =>
+test('a memory limit does not change the model if the data fits', () =>
   withFolder(async (own) => {
     const path = writeRatings(own, { ratings: 20_000, users: 500, items: 300 });
     const options = ['--threads', '1', '--passes', '2'];

@@ -34,7 +34,7 @@ async function refused(job: () => Promise<unknown>, code: string, words: RegExp)
   assert.unreachable();
 }
 
-test('train lda --spill: the objective of memory, and a file without a name', async () => {
+test('train lda --spill matches in-memory training and uses an unlinked file', async () => {
   const memory = await trainOn('lda', { data, passes: 5, options });
   const seen: string[][] = [];
   const said: string[] = [];
@@ -51,13 +51,13 @@ test('train lda --spill: the objective of memory, and a file without a name', as
   assert.ok(readdirSync(out).includes('model.json'));
 });
 
-test('train --spill: what cannot be is refused, before anything is read', async () => {
+test('train --spill is rejected for models without out-of-core support', async () => {
   const train = (model: string, job: object) => trainOn(model, { data, spill, passes: 2, ...job });
   await refused(() => train('medlda', {}), 'ERR_CONFIG', /--spill is for .*lda.*; medlda keeps/);
   await refused(() => train('neighbours', {}), 'ERR_CONFIG', /neighbours keeps its data in memory/);
 });
 
-test('train lda --spill: a failure afterwards leaves no file', async () => {
+test('train lda --spill leaves no file after a failure', async () => {
   const test = join(folder, 'broken.svm');
   writeFileSync(test, '0 1:2\n0 1:x\n');
   const job = { data, spill, options, passes: 2 };

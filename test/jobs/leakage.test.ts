@@ -43,7 +43,7 @@ for (const [kind, cellOf] of Object.entries(cells)) {
       return findLeakageWarnings(host.arena, data).join();
     };
 
-    test(`telling columns: ${name} that only customers who left have`, async () => {
+    test(`leakage: warns if a column is filled in for only one class (${name})`, async () => {
       const most = await collectWarnings((i, left) => left && i % 5 > 0);
       assert.match(most, /"column" \(80 of 80 rows are "yes"\)\. .* --drop column/);
       assert.match(
@@ -52,7 +52,7 @@ for (const [kind, cellOf] of Object.entries(cells)) {
       );
     });
 
-    test(`telling columns: ${name} that others have, too, or too few rows, are no reason`, async () => {
+    test(`leakage: ignores a column filled in for both classes or too few rows (${name})`, async () => {
       assert.is(await collectWarnings((i) => i % 3 > 0), '');
       assert.is(await collectWarnings((i, left) => left || i % 9 === 1), '');
       assert.is(await collectWarnings((i, left) => left && i < 48), '');
@@ -72,7 +72,7 @@ for (const [name, words] of Object.entries({
       return findLeakageWarnings(host.arena, data).join();
     };
 
-    test(`telling columns: the label in other words, as ${name}${coded ? ' for trees' : ''}`, async () => {
+    test(`leakage: warns if a column restates the label as ${name}${coded ? ' for trees' : ''}`, async () => {
       assert.match(
         await collectWarnings(() => true),
         /^columns that restate "churned": "column"\. .* --drop column/,
@@ -84,7 +84,7 @@ for (const [name, words] of Object.entries({
 }
 
 for (const coded of [false, true]) {
-  test(`telling columns: numbers of classes, one of which is the mean${coded ? ', for trees' : ''}`, async () => {
+  test(`leakage: detects class indices even if one equals the mean${coded ? ', for trees' : ''}`, async () => {
     const kinds = ['setosa', 'versicolor', 'virginica'];
     const rows = Array.from({ length: 150 }, (_, i) => `${(i * 7) % 31},${i % 3},${kinds[i % 3]}`);
     const path = put(host, ['width,target,species', ...rows, ''].join('\n'));
@@ -93,7 +93,7 @@ for (const coded of [false, true]) {
   });
 }
 
-test('telling columns: inspect warns of them, as train does', async () => {
+test('leakage: inspect gives the same warnings as train', async () => {
   const path = join(folder, 'customers.csv');
   const rows = Array.from({ length: 200 }, (_, i) => {
     const left = i % 4 === 0;

@@ -1,5 +1,5 @@
-// The memory need of a training is computed from sizes alone, before anything is read; it is compared with the
-// memory that its host had used in the end.
+// Memory is estimated from sizes alone, before loading. These
+// tests compare the estimate with actual use.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -87,7 +87,7 @@ async function measureUsedBytes(
   return Math.max(afterRun, host.arena.mark()) - before;
 }
 
-test('memory need: mf', () =>
+test('the memory estimate for mf is close to actual use', () =>
   withFolder(async (folder) => {
     const count = 300_000;
     for (const { given, sides = fewSides, most = Infinity } of factored) {
@@ -103,7 +103,7 @@ test('memory need: mf', () =>
     }
   }));
 
-longTest('memory need: one host has the factors of items once while mf is tried', () =>
+longTest('mf keeps one copy of the item factors during holdout evaluation', () =>
   withFolder(async (folder) => {
     const data = writeRatings(folder, { ratings: 20_000, users: 2000, items: 400_000 });
     const job = { data, passes: 1, options: { 'n-components': 64 } };
@@ -117,7 +117,7 @@ longTest('memory need: one host has the factors of items once while mf is tried'
 const resolved = (model: string) => findModel(model) as unknown as LooseModel;
 
 for (const model of models) {
-  test(`memory need: ${model}`, () =>
+  test(`the memory estimate for ${model} is close to actual use`, () =>
     withFolder(async (folder) => {
       const data = writeRows(folder, { rows, each, columns });
       const options = withDefaults(specsFor(model), {});
@@ -136,7 +136,7 @@ for (const model of models) {
     }));
 }
 
-test('memory need: each host needs less where more share the weights of wide rows', () => {
+test('the per-host estimate falls when more hosts shard a wide model', () => {
   const classes = Array.from({ length: 20 }, (_, k) => `${k}`);
   const wide = { ...estimateSamples(rows), columns: 500_000, classes };
   const options = withDefaults(specsFor('mlr'), {});
@@ -146,7 +146,7 @@ test('memory need: each host needs less where more share the weights of wide row
   assert.ok(eight < two && eight < one, `${one}, ${two} and ${eight} bytes`);
 });
 
-test('memory need: a network on several hosts has a replica, its anchor and a velocity', () => {
+test('the estimate for a distributed neural network adds three weight copies', () => {
   const options = withDefaults(specsFor('dnn'), { 'hidden-layer-sizes': '2000,2000' });
   const [one = 0, two = 0] = [1, 2].map(
     (hosts) =>
@@ -156,7 +156,7 @@ test('memory need: a network on several hosts has a replica, its anchor and a ve
   assert.ok(copies > 2.5 && copies < 3.5, `${copies} more copies of the weights`);
 });
 
-test('memory need: hosts keep their shares on disk where they have no addresses for them', async () => {
+test('hosts spill shards that exceed their address space', async () => {
   const layout = planLayout(1, 2 ** 26);
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const choosePolicy = (model: string, memory?: number, spill?: string, hosts = 2) =>
@@ -198,7 +198,7 @@ test('memory need: hosts keep their shares on disk where they have no addresses 
   assert.ok(arrayBytes !== undefined && arrayBytes > 20e6, `${arrayBytes}`);
 });
 
-test('memory need: several processes have enough memory where one lacks addresses', async () => {
+test('data that exceeds one address space is split across enough processes', async () => {
   const layout = planLayout(1, 2 ** 28);
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const createRequest = (job: Partial<TrainJob>) => ({
@@ -241,7 +241,7 @@ test('memory need: several processes have enough memory where one lacks addresse
   assert.is(explainMemoryFailure(other, createRequest({}), { ...many, blocks: [] }), other);
 });
 
-test('memory need: a model that spreads asks for more processes when its host is full', () => {
+test('a sharded model requests more processes when its host runs out of memory', () => {
   const layout = planLayout(1, 2 ** 28);
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const whole = layout.bytes + limits.processBytes;
@@ -278,7 +278,7 @@ test('memory need: a model that spreads asks for more processes when its host is
   assert.is(hostsFor(1, { model: 'medlda' }), undefined, 'each host has all of it');
 });
 
-test('memory need: less memory does not make classes of numbers', () =>
+test('a low memory limit does not turn regression into classification', () =>
   withFolder(async (folder) => {
     const path = join(folder, 'prices.csv');
     const cells = Array.from({ length: 40 }, (_, column) => column);

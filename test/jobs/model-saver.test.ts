@@ -39,7 +39,7 @@ async function trained(
 const digits = exampleData('digits.csv.gz');
 const forest = ['random-forest', digits, '--trees', '200'];
 
-test('a forest that is asked to end: saved before it is evaluated, then with its scores', () =>
+test('a forest stopped early is saved before evaluation, then again with metrics', () =>
   withFolder(async (folder) => {
     const out = join(folder, 'model');
     let first: Card | undefined;
@@ -54,7 +54,7 @@ test('a forest that is asked to end: saved before it is evaluated, then with its
     assert.is(readCard(out).training['objective'], done.objective);
   }));
 
-test('costs count for a model that is asked to end before a trial has weighed them', () =>
+test('--cost sets the threshold even if training stops before tuning it', () =>
   withFolder(async (folder) => {
     const out = join(folder, 'model');
     const table = [exampleData('customers.csv'), '--label', 'churned', '--positive', 'yes'];
@@ -71,7 +71,7 @@ test('costs count for a model that is asked to end before a trial has weighed th
     }
   }));
 
-test('a path that cannot be written: the model is kept, and saved when it can be', () =>
+test('saving is retried until the output path becomes writable', () =>
   withFolder(async (folder) => {
     const out = join(folder, 'model');
     const said: string[] = [];
@@ -89,7 +89,7 @@ test('a path that cannot be written: the model is kept, and saved when it can be
     assert.is(readCard(out).modelHash, done.modelHash);
   }));
 
-test('--fallback-out: takes the model when --out cannot', () =>
+test('--fallback-out receives the model if --out is not writable', () =>
   withFolder(async (folder) => {
     const [out, other] = [join(folder, 'model'), join(folder, 'other')];
     const words = ['mlr', digits, '--passes', '2', '--out', out, '--fallback-out', other];

@@ -1,5 +1,5 @@
-// Tables of predictions say how far a row is from other rows, and with neighbours which rows are most like it. Odd
-// rows are far from all others.
+// Predictions include each row's distance to the training data and,
+// for k-NN, the IDs of its nearest neighbors.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -39,7 +39,7 @@ async function predicted(model: string, data: string): Promise<Readonly<Record<s
 }
 
 for (const model of ['neighbours', 'kmeans --clusters 1']) {
-  test(`nearest: rows that are unlike all others have the largest distance (${model})`, async () => {
+  test(`nearest: outliers have the largest distance (${model})`, async () => {
     await run(`train ${model} @rows.csv --out @m`);
     const found = await predicted('m', 'rows.csv');
     const far = found.map(({ distance }, i) => ({ i, distance: Number(distance) }));
@@ -51,7 +51,7 @@ for (const model of ['neighbours', 'kmeans --clusters 1']) {
   });
 }
 
-test('nearest: neighbours names the rows that are most like one, as their table does', async () => {
+test('nearest: k-NN lists the nearest training rows by ID', async () => {
   await run('train neighbours @rows.csv --out @names');
   const asked = [5, 80, 33];
   write(
@@ -66,7 +66,7 @@ test('nearest: neighbours names the rows that are most like one, as their table 
   assert.ok(found.every(({ nearest = '' }) => new Set(nearest.split('; ')).size === 5));
 });
 
-test('nearest: rows keep their names where --group keeps them together', async () => {
+test('nearest: row IDs are preserved with --group', async () => {
   const heads = ['machine_id', 'vibration', 'current', 'load', 'plant'];
   const lines = [heads, ...rows.map((row, i) => [...row, `plant ${i % 12}`])];
   writeFileSync(join(folder, 'plants.csv'), lines.map((row) => row.join()).join('\n'));
@@ -79,10 +79,10 @@ test('nearest: rows keep their names where --group keeps them together', async (
 });
 
 for (const [what, first] of [
-  ['by their names', 0],
-  ['by their numbers in the table', 1],
+  ['by ID', 0],
+  ['by row number', 1],
 ] as const) {
-  test(`nearest: rows without a vote are left out, and the others named ${what}`, async () => {
+  test(`nearest: zero-weight rows are excluded, and the others are listed ${what}`, async () => {
     const hasVote = (i: number) => i % 4 !== 0;
     const heads = ['machine_id', 'vibration', 'current', 'load', 'votes'];
     const lines = [heads, ...rows.map((row, i) => [...row, hasVote(i) ? '1' : '0'])];

@@ -18,7 +18,7 @@ for (const [what, price] of [
   ['numbers', (i: number) => `${100 + 10 * (i % 9)}`],
   ['classes', (i: number) => ((i % 9) * 10 > 40 ? 'dear' : 'cheap')],
 ] as const) {
-  test(`new rows: the column of the labels may be empty (${what})`, async () => {
+  test(`new rows: the label column may be empty (${what})`, async () => {
     const rows = Array.from({ length: 90 }, (_, i) => `${i % 9},${(i * 7) % 5}`);
     put('old.csv', ['rooms,size,price', ...rows.map((row, i) => `${row},${price(i)}`)]);
     put('new.csv', ['rooms,size,price', ...rows.slice(0, 7).map((row) => `${row},`)]);
@@ -30,7 +30,7 @@ for (const [what, price] of [
   });
 }
 
-test('new rows: predictions have commas and points, whatever their table has', async () => {
+test('new rows: predictions are standard CSV regardless of the input locale', async () => {
   const rows = Array.from({ length: 60 }, (_, i) => `Nr ${i};${i % 9},5;${(i * 7) % 5}`);
   const price = (i: number) => `${10 * (i % 9)},25`;
   put('alt.csv', ['Kunde;Zimmer;Alter;Preis', ...rows.map((row, i) => `${row};${price(i)}`)]);

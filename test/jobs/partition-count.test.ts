@@ -36,7 +36,7 @@ for (const line of [
   `logistic ${broad}`,
   `logistic ${broad} --l1-ratio 1 --lambda-ratio 0.1`,
 ]) {
-  test(`one partition: ${line.replace(/ \S+/, '')} on three hosts is the model of one, and says why`, () =>
+  test(`one partition: ${line.replace(/ \S+/, '')} on three hosts trains on rank 0 and reports why`, () =>
     withFolder(async (folder) => {
       const one = await train(folder, line, [1]);
       const three = await train(folder, line, [1, 1, 1]);
@@ -46,7 +46,7 @@ for (const line of [
     }));
 }
 
-test('one partition: --partitions uses all hosts, and so does --memory that rank 0 would fill', () =>
+test('one partition: --partitions or a tight --memory forces distributed training', () =>
   withFolder(async (folder) => {
     const line = `mlr ${broadClasses} --passes 2`;
     const { bytesSent } = await train(folder, line, [1, 1, 1]);
@@ -57,7 +57,7 @@ test('one partition: --partitions uses all hosts, and so does --memory that rank
     }
   }));
 
-test('one partition: with millions of features, only for losses that are not smooth', () => {
+test('one partition: with millions of features, is chosen only for non-smooth losses', () => {
   const data = {
     kind: 'samples',
     storage: 'csr',
@@ -85,7 +85,7 @@ async function onAllHosts<T>(body: () => Promise<T>): Promise<T> {
 
 for (const isAlone of [true, false]) {
   const who = isAlone ? 'rank 0 alone' : 'all hosts';
-  test(`one partition: a state of ${who} resumes in the same way, to the same model`, () =>
+  test(`one partition: a checkpoint from ${who} resumes in the same mode to the same model`, () =>
     withFolder(async (folder) => {
       // Many passes, so that a state is there when the folder is copied.
       const line = `mlr ${broadClasses} --lambda ${isAlone ? '1e-5 --tolerance 1e-9 --passes 60' : '2e-3'}`;
@@ -110,7 +110,7 @@ test('one partition: a launch ends with the result of rank 0, or with its error'
   });
 });
 
-test('one partition: SIGTERM to a host that only waits ends the training of rank 0, with a model', () =>
+test('one partition: SIGTERM to an idle host stops rank 0 gracefully', () =>
   withFolder(async (folder) => {
     // Random classes with hardly a penalty: hundreds of passes, of some 30 ms each.
     const { below } = createPrng(1);

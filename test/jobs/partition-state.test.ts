@@ -1,4 +1,4 @@
-// What partitions keep from push to push (`ctx.local`): it moves with them, and is saved with the run.
+// Partition-local state (`ctx.local`) moves with its partition and is checkpointed.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -69,7 +69,7 @@ const data = Array.from({ length: 130 }, (_, i) => `${(i % 7) - (i % 5) / 5},${i
 const sites = [{ threads: [2] }, { threads: [1] }, { threads: [1, 2] }];
 
 for (const [name, code] of Object.entries(programs)) {
-  test(`partition state: ${name}: stopped after any pass, it ends with the same bits elsewhere`, () =>
+  test(`partition state: ${name} resumes bit-identically on other hosts`, () =>
     withFolder(async (folder) => {
       mkdirSync(join(folder, 'node_modules'));
       symlinkSync(packageFolder, join(folder, 'node_modules/perpetuum'), 'junction');

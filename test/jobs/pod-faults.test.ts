@@ -256,12 +256,12 @@ for (let seed = first; canRun && seed < first + faults / faultsPerJob; seed++) {
   const run = (folder: string) =>
     isBucket ? checkInBucket(drawn, folder) : check(drawn, folder, openFolder(folder));
   test(
-    `pod faults ${seed}: ${where}: ${what.join(', ')}`,
+    `a Job recovers from pod faults ${seed}: ${where}: ${what.join(', ')}`,
     enqueue(() => withFolder(run)),
   );
 }
 
-test('pods: a Job without faults saves its states and its model in parts', async () => {
+test('pods: a fault-free Job saves sharded checkpoints and a sharded model', async () => {
   if (canRun) await trainReference({ line: lines[0]!, hosts: 2 });
 });
 

@@ -39,7 +39,7 @@ const answers = {
 } as const;
 for (const [name, words] of Object.entries(answers)) writeTable(`${name}.csv`, words);
 
-test('positive class: models keep those who left, whatever the words are', async () => {
+test('positive class: models store the churn class, however it is spelled', async () => {
   for (const [name, [left]] of Object.entries(answers)) {
     await run(`train logistic @${name}.csv --label answer --quiet --out @${name}`);
     assert.is(readMetadata(name).wanted, left);
@@ -50,7 +50,7 @@ test('positive class: models keep those who left, whatever the words are', async
   }
 });
 
-test('positive class: sorted by the last column, those who left come first', async () => {
+test('positive class: sorting by the last output column ranks churners first', async () => {
   for (const [name, [left]] of Object.entries(answers)) {
     const out = join(folder, `${name}-said.csv`);
     await run(`predict @${name} @${name}.csv --as csv --out ${out}`);
@@ -67,7 +67,7 @@ test('positive class: sorted by the last column, those who left come first', asy
   }
 });
 
-test('positive class: --cost decides about it, and evaluations report it', async () => {
+test('positive class: --cost applies to it, and evaluate reports it', async () => {
   await run('train logistic @ja.csv --label answer --cost fn=20,fp=1 --quiet --out @careful');
   assert.is(readMetadata('careful').operatingPoint?.label, 'ja');
   const done = await run('evaluate @careful @ja.csv');
@@ -77,7 +77,7 @@ test('positive class: --cost decides about it, and evaluations report it', async
   assert.is(averagePrecision, classes[0]!.averagePrecision);
 });
 
-test('positive class: --positive names another class, also among more than two', async () => {
+test('positive class: --positive overrides it, also for multiclass targets', async () => {
   const train = 'train mlr @ja.csv --quiet --out @asked';
   await run(`${train} --label answer --positive nein`);
   assert.is(readMetadata('asked').wanted, 'nein');
@@ -94,7 +94,7 @@ test('positive class: --positive names another class, also among more than two',
   assert.match(await wrong(numbers), /--positive is for classification/);
 });
 
-test('positive class: each of several columns has its own', async () => {
+test('positive class: each target has its own', async () => {
   for (const model of ['mlr', 'random-forest', 'dnn --passes 2']) {
     await run(`train ${model} @churned.csv --label answer,city --quiet --out @both`);
     const own = readMetadata('both').targets?.map(({ facts }) => facts.wanted);

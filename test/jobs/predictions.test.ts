@@ -1,4 +1,4 @@
-// Predictions in the forms that people take them in: one a line, as a table, as objects.
+// Prediction output formats: plain lines, CSV and JSON Lines.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -79,7 +79,7 @@ const json = (predictions: Predictions, names?: RowNames) =>
 
 const ids: RowNames = { columns: ['customer'], readCells: (row) => [['00017', '=1+1'][row]!] };
 
-test('lines: one prediction each', () => {
+test('lines: writes one prediction per line', () => {
   const lines = (of: Predictions) => [...formatPredictions(of, form('lines'))];
   assert.equal(lines(labelled), [classes[1], 'ham']);
   assert.equal(lines(floats), ['3.5', '-1e-7', '0.1']);
@@ -102,7 +102,7 @@ test('lines: probabilities are a table, whatever the labels contain', () => {
   assert.equal(dense, ['topic0\ttopic1', '0.125000\t0.875000', '0.750000\t0.250000']);
 });
 
-test('csv: names of rows, prediction and probabilities under a header', () => {
+test('csv: writes a header, row IDs, predictions and probabilities', () => {
   assert.equal(csv(labelled, ids), [
     ['customer', 'label', ...classes],
     ['00017', classes[1], '0.25', '0.75'],
@@ -117,7 +117,7 @@ test('csv: names of rows, prediction and probabilities under a header', () => {
   ]);
 });
 
-test('csv: what a spreadsheet would compute gets an apostrophe, numbers do not', () => {
+test('csv: formulas are escaped with an apostrophe, but numbers are not', () => {
   const cells: readonly (readonly [string, string])[] = [
     ['=HYPERLINK("http://x.test")', '\'=HYPERLINK("http://x.test")'],
     ...(['@SUM(A1)', '+cmd', '-2+3', '\tx', '\rx', '-a', '＝1'] as const).map(
@@ -139,7 +139,7 @@ test('csv: what a spreadsheet would compute gets an apostrophe, numbers do not',
   );
 });
 
-test('jsonl: an object a line', () => {
+test('jsonl: writes one object per line', () => {
   assert.equal(json(labelled, ids), [
     { customer: '00017', label: classes[1], probabilities: { ham: 0.25, [classes[1]!]: 0.75 } },
     { customer: '=1+1', label: 'ham', probabilities: { ham: 0.9, [classes[1]!]: 0.1 } },
@@ -150,14 +150,14 @@ test('jsonl: an object a line', () => {
   assert.equal(json(infinite), [{ prediction: null }]);
 });
 
-test('a column of the rows that is called like another one gets a name of its own', () => {
+test('an ID column that collides with an output column is renamed', () => {
   const names: RowNames = { columns: ['label', 'ham'], readCells: () => ['a', 'b'] };
   assert.equal(csv(labelled, names)[0], ['label_id', 'ham_id', 'label', ...classes]);
   const [first] = json(labelled, names) as [Record<string, unknown>];
   assert.equal([first['label_id'], first['ham'], first['label']], ['a', 'b', classes[1]]);
 });
 
-test('rows as several numbers: columns of their own, a list in JSON', () => {
+test('vector outputs are separate columns in CSV and an array in JSON', () => {
   assert.equal(csv(codes, ids), [
     ['customer', 'part0', 'part1'],
     ['00017', '0.1', '2'],

@@ -89,8 +89,18 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     /\nat /,
   ],
   ['no tables', short({ tables: undefined }), 'ERR_CONFIG', 'needs the function tables', /\nat /],
-  ['a promised push', short({ push: '() => Promise.resolve()' }), 'ERR_PROGRAM', 'promise'],
-  ['a sum of a number', short({ push: '(ctx) => ctx.sum(5)' }), 'ERR_PROGRAM', 'ctx.sum({ loss'],
+  [
+    'a short-form push that returns a promise',
+    short({ push: '() => Promise.resolve()' }),
+    'ERR_PROGRAM',
+    'promise',
+  ],
+  [
+    'passing a bare number to sum',
+    short({ push: '(ctx) => ctx.sum(5)' }),
+    'ERR_PROGRAM',
+    'ctx.sum({ loss',
+  ],
   [
     'local without a result',
     short({ local: '() => {}' }),
@@ -99,13 +109,13 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'write local',
   ],
   [
-    'own of a list',
+    'a plain array in local state',
     short({ local: '() => ({ u: [1] })' }),
     'ERR_PROGRAM',
     'local: "u" must be a Float',
   ],
   [
-    'own state of no partition',
+    'local state outside a partition',
     scheduled({ local: '() => ({ u: new Float32Array(2) })', push: '({ local }) => local.u' }),
     'ERR_PROGRAM',
     'ctx.local.u: a worker',
@@ -148,7 +158,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'give every table staleness 0',
   ],
   [
-    'a row that reads does not name',
+    'a row not declared in reads',
     short({
       tables: "() => [{ name: 'w', rows: 3, columns: 1, access: 'rows' }]",
       reads: '() => ({ w: [2, 0, 2] })',
@@ -166,7 +176,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'default',
     'write export const',
   ],
-  ['another name', 'export const svm = { push() {} };', 'ERR_CONFIG', 'called `svm`', 'write'],
+  ['a misnamed export', 'export const svm = { push() {} };', 'ERR_CONFIG', 'called `svm`', 'write'],
   ['no export', 'const program = {};', 'ERR_CONFIG', 'exports nothing', 'defineProgram'],
   ['a class', 'export class program { push() {} }', 'ERR_CONFIG', 'got a class', 'write'],
   ['a promise', 'export const program = Promise.resolve({});', 'ERR_CONFIG', 'await'],
@@ -179,7 +189,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
   ['an error while it loads', '\nnowhere();', 'ERR_CONFIG', 'nowhere', /at .*program-\d+\.mjs:2:1/],
   ['no clocks', source({ clocks: undefined }), 'ERR_CONFIG', 'function clocks', 'write clocks: '],
   [
-    'clock for clocks',
+    'clocks misspelled as clock',
     source({ clocks: undefined, clock: '() => 3' }),
     'ERR_CONFIG',
     'it has `clock`',
@@ -210,7 +220,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
   ],
   // In its functions.
   [
-    'a schedule without end',
+    'a schedule that returns an empty list',
     scheduled({ schedule: '() => []' }),
     'ERR_PROGRAM',
     'return undefined',
@@ -223,13 +233,13 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'await',
   ],
   [
-    'a promised pull',
+    'a pull that returns a promise',
     scheduled({ pull: '() => Promise.resolve()' }),
     'ERR_PROGRAM',
     'pull must be synchronous',
   ],
   [
-    'a promised schedule',
+    'a schedule that returns a promise',
     scheduled({ schedule: '() => Promise.resolve([])' }),
     'ERR_PROGRAM',
     'schedule must',
@@ -247,7 +257,12 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'got NaN',
     'undefined',
   ],
-  ['one table', source({ tables: "() => ({ name: 'w' })" }), 'ERR_PROGRAM', 'must return a list'],
+  [
+    'a table that is not in an array',
+    source({ tables: "() => ({ name: 'w' })" }),
+    'ERR_PROGRAM',
+    'must return a list',
+  ],
   [
     'an unknown type',
     source({ tables: "() => [{ name: 'w', rows: 1, columns: 1, type: 'f64' }]" }),
@@ -255,7 +270,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'type must be one of f32, i32',
   ],
   [
-    'a table twice',
+    'a duplicate table',
     source({ tables: "() => [1, 1].map((n) => ({ name: 'w', rows: n, columns: n }))" }),
     'ERR_CONFIG',
     'table "w": another table has this name',
@@ -294,9 +309,9 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
     'not a function',
     /\nat .*program-\d+\.mjs:7:5/,
   ],
-  ['a report of a number', push('ctx.report(0.5)'), 'ERR_PROGRAM', 'report({ objective: 0.5 })'],
+  ['reporting a bare number', push('ctx.report(0.5)'), 'ERR_PROGRAM', 'report({ objective: 0.5 })'],
   [
-    'a result that cannot travel',
+    'a non-serializable result',
     scheduled({ push: '() => new WeakMap()' }),
     'ERR_PROGRAM',
     'plain data',
@@ -305,7 +320,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
 ];
 
 for (const [what, text, code, ...words] of some(failures, 10)) {
-  test(`mistakes: ${what} is ${code}`, async () => {
+  test(`mistakes: ${what} fails with ${code}`, async () => {
     const error = await run(text).then(
       () => undefined,
       (thrown: unknown) => thrown,
@@ -316,7 +331,7 @@ for (const [what, text, code, ...words] of some(failures, 10)) {
   });
 }
 
-test('mistakes: a training that throws measures its event loop no longer', async () => {
+test('mistakes: a failed run stops its event loop monitor', async () => {
   const { monitorEventLoopDelay } = perfHooks;
   let running = 0;
   perfHooks.monitorEventLoopDelay = (options) => {
@@ -336,7 +351,7 @@ test('mistakes: a training that throws measures its event loop no longer', async
   assert.is(running, 0);
 });
 
-test('mistakes: a program that is not there is reported', async () => {
+test('mistakes: a missing program file is reported', async () => {
   const job = a9aJob({ model: './nowhere.mjs', data: [data], options: {} });
   const hooks = { onEvent: () => undefined, signal: new AbortController().signal };
   const error = await trainJob(job, hooks).catch((thrown: Error) => thrown);
@@ -350,14 +365,8 @@ const warned = ({ events }: Ran) =>
   events.flatMap((event) => (event.kind === 'warning' ? [event.text] : [])).join('\n');
 
 for (const [what, text, ...words] of [
-  [
-    'what get returns is changed',
-    push("ctx.table('w').get(0)[1] += 1"),
-    'table "w"',
-    'inc',
-    'copy',
-  ],
-  ['no clock runs', source({ clocks: '() => 0' }), 'no push has run'],
+  ['mutating the result of get', push("ctx.table('w').get(0)[1] += 1"), 'table "w"', 'inc', 'copy'],
+  ['a run with zero clocks', source({ clocks: '() => 0' }), 'no push has run'],
   [
     'predictions without defineProgram',
     source({ predict: '() => 1' }),
@@ -367,20 +376,20 @@ for (const [what, text, ...words] of [
   ['pull without schedule', source({ pull: '() => {}' }), 'pull is never called'],
   ['a misspelt function', source({ pasClocks: '() => 1' }), 'did you mean passClocks?'],
 ] as const) {
-  test(`mistakes: ${what}: a warning`, async () => {
+  test(`mistakes: warns about ${what}`, async () => {
     const said = warned(await run(text));
     for (const word of words) assert.match(said, word);
   });
 }
 
-test('mistakes: numbers to predict that are read as classes: a warning', async () => {
+test('mistakes: warns if regression targets are read as classes', async () => {
   const prices = join(folder, 'prices.csv');
   writeFileSync(prices, Array.from({ length: 60 }, (_, i) => `${i % 7},${i / 7}\n`).join(''));
   const said = warned(await run(short({}), {}, undefined, prices));
   assert.match(said, /60 distinct numbers, each treated as a class\n.*labels: 'number'/);
 });
 
-test('mistakes: labels that are numbers, and others as classes: a warning, unless classes are meant', async () => {
+test('mistakes: warns if numeric labels implicitly become class indices', async () => {
   const tens = join(folder, 'tens.csv');
   writeFileSync(tens, '1,10\n2,20\n3,30\n4,10\n5,20\n6,30\n');
   const said = warned(await run(source({}), {}, undefined, tens));
@@ -391,7 +400,7 @@ test('mistakes: labels that are numbers, and others as classes: a warning, unles
   assert.is(warned(await run(short({ labels: "'class'" }), {}, undefined, tens)), '');
 });
 
-test('mistakes: a program without one has no warning', async () => {
+test('mistakes: a correct program raises no warning', async () => {
   assert.is(warned(await run(source({}))), '');
 });
 
@@ -408,7 +417,7 @@ test('mistakes: the advice after NaN names the options that were given', async (
   assert.not.match((error as Error).message, '--learning-rate');
 });
 
-test('mistakes: an option that the program does not declare is reported, with those it has', async () => {
+test('mistakes: an undeclared option is reported with the valid options', async () => {
   const error = await run(short({}), { rte: 1 }).catch((thrown: Error) => thrown);
   assert.match((error as Error).message, 'the program has no option "rte"; it has rate');
 });
@@ -418,7 +427,7 @@ for (const [kind, text, lacks] of [
   ['clocks alone', source({}), 'it needs passClocks and checkpoint'],
   ['a short form', short({}), undefined],
 ] as const) {
-  test(`mistakes: --checkpoint says at the start whether it saves ${kind}`, async () => {
+  test(`mistakes: --checkpoint warns at startup only if unsupported: ${kind}`, async () => {
     const checkpoint = { directory: join(folder, kind), everyMs: 1e6, fresh: false };
     const { events } = await run(text, {}, undefined, data, { checkpoint });
     const told = events.flatMap((event) => (event.kind === 'log' ? [event.line] : []));
@@ -427,7 +436,7 @@ for (const [kind, text, lacks] of [
   });
 }
 
-test('mistakes: what push returns is at pull what it was, from threads and hosts', async () => {
+test('push results reach pull unchanged across threads and hosts', async () => {
   const path = join(folder, 'returning.mjs');
   const pull = `(ctx, partials) => {
     const right = partials.filter(({ list, map }) => list instanceof Float32Array && map.get(1) === 2);
@@ -442,7 +451,7 @@ test('mistakes: what push returns is at pull what it was, from threads and hosts
   assert.is((await trainSimulated(job, [1, 1, 1], noFaults)).done.objective, 3, 'hosts');
 });
 
-test('mistakes: tables of integers and sparse ones are saved, too', async () => {
+test('integer and sparse tables are saved', async () => {
   const tables = `() => [
     { name: 'n', rows: 2, columns: 3, type: 'i32' },
     { name: 's', rows: 3, columns: 9, layout: 'sparse' },
@@ -464,7 +473,7 @@ test('mistakes: tables of integers and sparse ones are saved, too', async () => 
   ]);
 });
 
-test('mistakes: what a program prints arrives as in Node, whole, and at once', async () => {
+test('console output of a program is formatted as in Node, untruncated and prompt', async () => {
   const value = '{ a: { b: [1, 2] }, f: new Float32Array(2) }';
   const body = `console.log('%d of', 5, ${value}); console.table([{ a: 1 }]);
     console.log('x'.repeat(100000)); process.stdout.write('no end');`;

@@ -1,4 +1,4 @@
-// The tables of a finished program are saved from where they lie, in steps between which the host answers others.
+// The tables of a finished program are saved in place, in steps that keep the host responsive.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tablesToTensors } from '../../src/jobs/program-result.ts';

@@ -25,7 +25,7 @@ for (const [data, options] of [
   [names, { implicit: true }],
   [numbers, { solver: 'ccd', subspace: 4, 'n-components': 6 }],
 ] as const) {
-  test(`ratings on disk: ${JSON.stringify(options)}: the model that memory gives, and no file`, async () => {
+  test(`ratings on disk: ${JSON.stringify(options)} matches the in-memory model and leaves no file`, async () => {
     const job = { data, test: data, passes: 9, options };
     const { modelHash, metrics } = await trainOn('mf', job);
     const filed = await trainFromFile('mf', job);
@@ -34,7 +34,7 @@ for (const [data, options] of [
   });
 }
 
-test('ratings on disk: a limit decides, and says what a pass reads; what it keeps of users has to fit', async () => {
+test('ratings on disk: a memory limit triggers spilling, but per-user data must fit', async () => {
   const told: string[] = [];
   const onEvent = (event: JobEvent) => event.kind === 'facts' && told.push(event.text);
   const job = { data: numbers, passes: 2, onEvent, options: { 'n-components': 1 } };
@@ -52,7 +52,7 @@ test('ratings on disk: a limit decides, and says what a pass reads; what it keep
   assert.equal(filesLeft(), []);
 });
 
-test('ratings on disk: a test set that does not fit beside the training is measured as from memory', async () => {
+test('ratings on disk: a spilled test set gives the in-memory metrics', async () => {
   const job = { data: numbers, test: numbers, passes: 2, options: { 'n-components': 1 } };
   const { metrics } = await trainOn('mf', job);
   let files = 0;
@@ -65,7 +65,7 @@ test('ratings on disk: a test set that does not fit beside the training is measu
   assert.equal(filesLeft(), []);
 });
 
-test('ratings on disk: predictions and metrics of a saved model are those of ratings in memory', () =>
+test('ratings on disk: predict and evaluate match their in-memory results', () =>
   withHost(2, async (host) => {
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };

@@ -1,4 +1,4 @@
-// Recommendations for many users, on the command line and in the library: the lists of one user at a time.
+// Bulk recommendations match per-user recommendations, in the CLI and the library.
 import { execFileSync } from 'node:child_process';
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -51,7 +51,7 @@ for (const [name, id, implicit] of [
   ['names', (n: number) => `n${n}`, false] as const,
   ['integers', (n: number) => n, true] as const,
 ]) {
-  test(`recommendAll: the lists of one user at a time (${name})`, async () => {
+  test(`recommendAll matches per-user recommendations (${name})`, async () => {
     const ratings = drawRatings(id);
     const model = await new Mf({ rank: 5, implicit, passes: 5, threads: 2 }).fit(ratings);
     const seen = [...ratings, ...ratings.slice(0, 20).map((pair) => ({ ...pair, user: id(9999) }))];
@@ -107,7 +107,7 @@ test('recommendAll: streams, lets timers and other calls run, and refuses bad in
   }
 });
 
-test('recommend --all-users and --users: the output of repeated --user, and the lists of the library', async () => {
+test('recommend --all-users and --users match repeated --user and the library', async () => {
   await withFolder(async (folder) => {
     const ratings = drawRatings((n) => (n === 2 ? 'user' : `Zoë, ${n}`));
     const write = (name: string, text: string) => writeFileSync(join(folder, name), text);

@@ -20,7 +20,7 @@ function books(): { readonly text: string; readonly rows: readonly (readonly str
   return { rows, text: `Leser;Buch;Note\r\n${rows.map((row) => row.join(';')).join('\r\n')}\r\n` };
 }
 
-test('names: train, predict pairs, evaluate, recommend', async () => {
+test('train, predict, evaluate and recommend work with string IDs', async () => {
   await withFolder(async (folder) => {
     const { text, rows } = books();
     writeFileSync(join(folder, 'books.csv'), text);
@@ -60,7 +60,7 @@ test('names: train, predict pairs, evaluate, recommend', async () => {
   });
 });
 
-test('a model saved by the first release recommends, too; others say what they are', async () => {
+test('recommend accepts a first-release model and rejects other model types', async () => {
   const models = 'test/testdata/releases/1e4a981';
   const { code, out, err } = await perpetuum(['recommend', `${models}/mf/model`, '--user', '5']);
   assert.is(code, 0, err);
@@ -69,7 +69,7 @@ test('a model saved by the first release recommends, too; others say what they a
   assert.equal([other.code, /must contain a mf model, got lasso/.test(other.err)], [2, true]);
 });
 
-test('recommended items are compared with liked ones: train, evaluate and score agree', async () => {
+test('train, evaluate and score report the same ranking metrics', async () => {
   await withFolder(async (folder) => {
     const rows = Array.from({ length: 900 }, (_, k) => {
       const [user, item] = [k % 30, Math.floor(k / 30)];
@@ -99,7 +99,7 @@ test('recommended items are compared with liked ones: train, evaluate and score 
   });
 });
 
-test('similar items, and ratings of somebody new', async () => {
+test('recommend finds similar items and folds in a new user', async () => {
   await withFolder(async (folder) => {
     const rows = Array.from({ length: 300 }, (_, k) => [k % 20, Math.floor(k / 20)] as const);
     const lines = rows
@@ -136,7 +136,7 @@ test('similar items, and ratings of somebody new', async () => {
   });
 });
 
-test('ratings that are all equal are called what they are; their users are known', async () => {
+test('constant ratings suggest --implicit, and unknown users are reported', async () => {
   await withFolder(async (folder) => {
     const lines = Array.from({ length: 60 }, (_, k) => `${3 + (k % 7) * 2},i${k % 11},1`);
     writeFileSync(join(folder, 'likes.csv'), `user,item,rating\n${lines.join('\n')}\n`);
@@ -149,7 +149,7 @@ test('ratings that are all equal are called what they are; their users are known
   });
 });
 
-test('mf: a file of pairs without ratings is implicit feedback by itself', async () => {
+test('mf: pairs without ratings default to implicit feedback', async () => {
   await withFolder(async (folder) => {
     const pairs = Array.from(
       { length: 200 },

@@ -1,5 +1,5 @@
-// The same command can always be run again: for every pair of the options that concern running, a killed training is
-// repeated, and gives the model of a run without a fault.
+// For every pair of run options, rerunning a killed command
+// gives the model of an uninterrupted run.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -96,12 +96,12 @@ for (const given of all
   ? [...pairs.filter((pair) => !isExcluded(pair)), ...nested]
   : nested.slice(0, 2)) {
   test(
-    `killed and repeated: ${given}`,
+    `rerunning a killed command gives the same model: ${given}`,
     enqueue(() => withFolder((folder) => killAndRepeat(given, folder))),
   );
 }
 
-test('several processes for one train: they continue the log of the first', () =>
+test('a run that switches to several processes keeps its log directory', () =>
   withFolder(async (folder) => {
     const log = join(folder, 'log');
     const { code, err } = await startLaunch(['train', 'mlr', 'growing', '--log', log]).ended;
@@ -110,7 +110,7 @@ test('several processes for one train: they continue the log of the first', () =
     assert.is((JSON.parse(begin!) as { hosts: unknown[] }).hosts.length, 4);
   }));
 
-test('several processes for one train: their shares of --memory make no other training', () => {
+test('--memory is not part of the checkpoint identity', () => {
   const create = (memory: number): Identity => ({
     job: { model: 'mlr', memory },
     kernels: '',

@@ -1,4 +1,4 @@
-// Rows of known patients are changed to rows of new patients.
+// Masking group IDs makes known groups look unseen.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadSamples } from '../../src/data/load-samples.ts';
@@ -16,7 +16,7 @@ const visits = (patient: string) => {
 };
 
 for (const coded of [true, false]) {
-  test(`forgotten patients are read as new ones, ${coded ? 'as codes' : 'in columns of 0 and 1'}`, async () => {
+  test(`masked groups are encoded as unseen, ${coded ? 'as ordinal codes' : 'in one-hot columns'}`, async () => {
     const data = await loadSamples([visits('p')], { coded, labels: 'number' }, host);
     const later = await loadSamples([visits('new')], { coded, like: data }, host);
     const patient = data.schema?.features.find(({ name }) => name === 'patient');

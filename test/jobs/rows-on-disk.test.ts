@@ -67,7 +67,7 @@ const cases = [
 
 for (const [model, data, options] of cases) {
   const name = `${model}, ${basename(data)}`;
-  test(`rows on disk: ${name}: the model that memory gives, and no file afterwards`, async () => {
+  test(`rows on disk: ${name} matches the in-memory model and leaves no file`, async () => {
     const job = { data, passes: 4, partitions: 1, options };
     const { modelHash } = await trainOn(model, job);
     const filed = await trainFromFile(model, job);
@@ -82,7 +82,7 @@ for (const [model, data, options] of [
   ['lasso', two, { 'working-set': 8, 'alpha-ratio': 0.001 }],
 ] as const) {
   const name = `${model}, ${basename(data)}`;
-  test(`rows on disk: ${name}: columns are read some partitions at a time`, async () => {
+  test(`rows on disk: ${name} reads columns a few partitions at a time`, async () => {
     const job = { data, partitions: 5, options };
     const { modelHash } = await trainOn(model, job);
     assert.is((await trainFromFile(model, job)).modelHash, modelHash);
@@ -94,7 +94,7 @@ for (const [model, data, label, options] of [
   ['random-forest', few, 'class,city', { 'n-estimators': 6 }],
   ['boosting', towns, 'class,age', {}],
 ] as const) {
-  test(`rows on disk: ${model} learns several columns, the models that memory gives`, async () => {
+  test(`rows on disk: multi-target ${model} matches the in-memory model`, async () => {
     const input = { format: undefined, label, delimiter: undefined, header: undefined };
     const job = { data, passes: 3, partitions: 1, options, input };
     const { modelHash } = await trainOn(model, job);
@@ -113,7 +113,7 @@ test('rows on disk: trees on wide sparse rows need less than a byte per cell', a
   }
 });
 
-test('rows on disk: elastic-net finds the optimum with more dense columns than are solved together', async () => {
+test('rows on disk: elastic-net converges with more dense columns than fit in one block', async () => {
   const job = { data: amounts, options: { 'working-set': 8, 'alpha-ratio': 0.001 } };
   const inMemory = await trainOn('elastic-net', job);
   const filed = await trainFromFile('elastic-net', job);
@@ -121,7 +121,7 @@ test('rows on disk: elastic-net finds the optimum with more dense columns than a
   assert.ok(Math.abs(filed.objective / inMemory.objective - 1) < 1e-5);
 });
 
-test('rows on disk: a test set that does not fit beside the training is scored as from memory', async () => {
+test('rows on disk: a spilled test set gives the in-memory metrics', async () => {
   for (const [model, data, options] of [
     ['logistic', two, {}],
     ['kmeans', cells, { 'n-clusters': 3 }],
@@ -165,7 +165,7 @@ const scored = [
   ['neighbours', cells, {}],
 ] as const;
 
-longTest('rows on disk: predictions and scores are those of rows in memory', () =>
+longTest('rows on disk: predictions and metrics match their in-memory results', () =>
   withHost(2, async (host) => {
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
@@ -206,7 +206,7 @@ longTest('rows on disk: predictions and scores are those of rows in memory', () 
   }),
 );
 
-test('rows on disk: a thread reads range after range into the same memory', () =>
+test('rows on disk: a thread reuses its buffer for successive ranges', () =>
   withHost(1, async (host) => {
     const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
@@ -233,7 +233,7 @@ test('rows on disk: a thread reads range after range into the same memory', () =
     });
   }));
 
-test('rows on disk: distances and rankings are evaluated with all rows in memory, or not at all', async () => {
+test('rows on disk: evaluating distances or rankings requires all rows in memory', async () => {
   const groups = join(folder, 'groups.libsvm');
   const lines = Array.from({ length: 2000 }, (_, i) => `${i % 3} qid:${i >> 3} 1:${uniform()}\n`);
   writeFileSync(groups, lines.join(''));
@@ -252,7 +252,7 @@ test('rows on disk: distances and rankings are evaluated with all rows in memory
   }
 });
 
-test('rows on disk: an evaluation without memory for rankings leaves them out, and one without memory for labels is refused', async () => {
+test('rows on disk: evaluate skips AUC if memory is short, and fails if labels do not fit', async () => {
   const out = join(folder, 'compared');
   await trainOn('mlr', { data: three, passes: 2, out });
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
@@ -288,7 +288,7 @@ test('rows on disk: an error or an abort leaves no file', async () => {
   await refused(() => trainOn('kmeans', endless), 'ERR_ABORTED', /./);
 });
 
-test('rows on disk: models that cannot say at once what they would need, and which can', async () => {
+test('rows on disk: in-memory-only models report the memory needed and alternatives', async () => {
   const few = (model: string, options = {}) => trainOn(model, { data: two, memory, options });
   await refused(
     () => few('neighbours'),
@@ -308,7 +308,7 @@ test('rows on disk: models that cannot say at once what they would need, and whi
   );
 });
 
-test('rows on disk: SIGTERM ends a command with its model, and no file is left', async () => {
+test('rows on disk: SIGTERM returns a model and leaves no file', async () => {
   const endless = ['--clusters', '20', '--restarts', '999', '--tolerance', '0'];
   const limits = ['--memory', '113M', '--threads', '1'];
   const { child, ended, waitForText } = start([

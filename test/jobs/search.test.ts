@@ -24,7 +24,7 @@ const run = (line: string, onEvent: (event: JobEvent) => void = () => undefined)
   trainOnSite(parseTrainJob(line), { threads: [1] }, () => ({ onEvent }));
 const boosting = `boosting ${data} --trees 10 --early-stopping no`;
 
-test('search: a grid finds the depth, reads the file once, and gives the model of its winner', async () => {
+test('search: a grid finds the best maxDepth, loads once and returns the best model', async () => {
   const notes: string[] = [];
   const { search, modelHash } = await run(
     `${boosting} --search depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --scoring log-loss`,
@@ -56,7 +56,7 @@ test('search: a column with many categories is left out if any candidate cannot 
   assert.match(notes.join('\n'), /dropped shop/);
 });
 
-test('search: the rows of --test N% take no part in it', async () => {
+test('search: rows held out by --test N% are excluded', async () => {
   const job = parseTrainJob(`${boosting} --search depth=1,2 --search-folds 2`);
   const heldBack = { share: 0.25, asked: true };
   const { search } = await trainOnSite({ ...job, heldBack }, { threads: [1] }, () => ({}));
@@ -77,7 +77,7 @@ const request = {
   },
 } as const;
 
-test('search: the same results on one thread, on two, and on two hosts', async () => {
+test('search: results are the same on one thread, two threads and two hosts', async () => {
   const one = await train({ ...request, threads: 1 });
   assert.equal(one.search!.cvResults.map(({ folds }) => folds.length).sort(), [1, 1, 1, 2, 3, 3]);
   for (const place of [{ threads: 2 }, { hosts: 2, threads: 1 }]) {
@@ -139,7 +139,7 @@ test('search: interactions without ratings are compared by NDCG', async () => {
   );
 });
 
-test('search: wrong spaces and combinations are refused', async () => {
+test('search: invalid search spaces and option combinations are rejected', async () => {
   const cases = {
     '--search max-dept=1,2': /cannot vary "max-dept" of boosting.*depth/,
     '--search depth=0..4': /--max-depth must be an integer from 1 to 30, or none, got "0"/,

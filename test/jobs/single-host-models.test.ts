@@ -1,4 +1,4 @@
-// Several hosts: rank 0 trains alone if steps are too small for their exchange.
+// Rank 0 trains alone if steps are too small to pay for their communication.
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -22,7 +22,7 @@ for (const line of [
   `lda ${texts} --topics 4 --passes 3 --test 20%`,
   `kmeans ${classes} --clusters 4 --batch-size 30 --passes 3`,
 ]) {
-  test(`single host: ${line.split(' ')[0]} with small steps takes the clocks of one host, and finds its model`, () =>
+  test(`single host: ${line.split(' ')[0]} with small steps trains on rank 0 and matches one host`, () =>
     withFolder(async (folder) => {
       const notes: string[] = [];
       const hear = (event: JobEvent) => void ('text' in event && notes.push(event.text));
@@ -50,7 +50,7 @@ const sparse = (nonzeros: number, columns: number, classCount = 2) => ({
 const corpus = (tokens: number) => ({ kind: 'corpus', tokens });
 const ratings = (count: number, items: number) => ({ kind: 'ratings', count, items, users: 1e5 });
 
-test('single host: each term of the rule can change the decision', () => {
+test('single host: each term of the cost model can change the decision', () => {
   const cost = { steps: 100, computeNs: 1e7, roundTrips: 1, bytes: 0 };
   const choose = (change: object, hosts = 2, rows = 1) =>
     preferSingleHost(dense(rows, 1) as never, hosts, { ...cost, ...change });

@@ -1,4 +1,4 @@
-// Folders of data sets: parts for training and evaluation, each with a folder for each class.
+// Dataset folders with train and test splits, each with one subfolder per class.
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -66,7 +66,7 @@ const layouts: readonly (readonly [string, string, string | undefined, string[],
   ['ImageNet', 'train', undefined, ['train'], ['val', 'test']],
   ['Kaggle, unpacked twice', 'a/a/Training', 'a/a/Test', ['a/a/Training', 'a/a/Test'], []],
   [
-    'names with more in them',
+    'split names with affixes',
     's_train/s_train',
     's_test/s_test',
     ['s_train/s_train', 's_test/s_test'],
@@ -75,7 +75,7 @@ const layouts: readonly (readonly [string, string, string | undefined, string[],
 ];
 
 for (const [what, learnt, tried, parts, bare] of layouts) {
-  test(`parts: ${what} gives the model of plain folders`, async () => {
+  test(`splits: the layout "${what}" gives the same model as explicit folders`, async () => {
     const root = dataSet(parts, bare);
     const path = (name: string) => join(root, name);
     const plain = await train(path(learnt), ...(tried ? ['--test', path(tried)] : []));
@@ -87,7 +87,7 @@ for (const [what, learnt, tried, parts, bare] of layouts) {
   });
 }
 
-test('parts: what --test names comes first', async () => {
+test('splits: --test overrides a detected validation folder', async () => {
   const root = dataSet(['train', 'val', 'other/val']);
   rmSync(join(root, 'other'), { recursive: true });
   const other = dataSet(['x']);
@@ -97,24 +97,32 @@ test('parts: what --test names comes first', async () => {
 });
 
 const asks: readonly (readonly [string, () => string, string])[] = [
-  ['parts beside classes', () => dataSet(['train', 'val'], ['cat']), 'and cat like classes'],
-  ['parts without one to learn from', () => dataSet(['val', 'test']), 'pass the folder to read'],
-  ['parts without classes', () => dataSet([], ['train', 'test1']), 'have no folder for each class'],
+  [
+    'splits mixed with class folders',
+    () => dataSet(['train', 'val'], ['cat']),
+    'and cat like classes',
+  ],
+  ['splits without a training set', () => dataSet(['val', 'test']), 'pass the folder to read'],
+  [
+    'splits without classes',
+    () => dataSet([], ['train', 'test1']),
+    'have no folder for each class',
+  ],
 ];
 for (const [what, root, rule] of asks) {
-  test(`parts: ${what} end with a question`, async () => {
+  test(`splits: ${what} are rejected`, async () => {
     const thrown = await train(root()).catch((error: unknown) => error);
     assert.ok(thrown instanceof SystemError && thrown.code === 'ERR_DATA', String(thrown));
     assert.ok(thrown.message.includes(rule), thrown.message);
   });
 }
 
-test('parts: classes may have the names of parts', async () => {
+test('splits: classes may be named like splits', async () => {
   const { said } = await train(dataSet([], ['train', 'car', 'valid']));
   assert.ok(said.includes('3 classes'), said);
 });
 
-test('parts: a model is evaluated on one of them, and predicts for all', async () => {
+test('splits: evaluate needs a single split, and predict covers all', async () => {
   const root = dataSet(['train', 'test']);
   const model = join(folder, 'judged');
   await train(root, '--out', model);
@@ -128,7 +136,7 @@ test('parts: a model is evaluated on one of them, and predicts for all', async (
   assert.not.ok(said.includes('not in the training set'), said);
 });
 
-test('parts: a table names images and their classes, beside them or in a folder', async () => {
+test('splits: a manifest table supplies image paths and classes', async () => {
   const plain = dataSet(['']);
   const names = ['bar', 'pole'].flatMap((kind) =>
     [0, 1, 2, 3, 4, 5].map((i) => [kind, i] as const),
@@ -176,7 +184,7 @@ function texts(parts: readonly string[]): string {
   return root;
 }
 
-test('parts: texts in folders have these as classes, for topics and for models of tables', async () => {
+test('splits: folder names label documents for topic and tabular models', async () => {
   const root = texts(['']);
   const topics = await run('train', 'medlda', root, '--topics', '2', '--passes', '5', '--json');
   assert.ok(topics.done.command === 'train' && topics.done.result.metrics['trainAccuracy']! > 0.9);
@@ -190,7 +198,7 @@ test('parts: texts in folders have these as classes, for topics and for models o
   assert.is(predicted.done.command === 'predict' && predicted.done.rows, 8);
 });
 
-test('parts: 20 Newsgroups has two parts', async () => {
+test('splits: the 20 Newsgroups layout is detected', async () => {
   const root = texts(['news-bydate-train', 'news-bydate-test']);
   const { done } = await run('train', 'logistic', root, '--json');
   assert.ok(done.command === 'train');

@@ -40,7 +40,7 @@ async function train(line: string, warnings: string[] = []): Promise<TrainDone> 
 }
 
 for (const model of ['kmeans --clusters 2', 'logistic', 'pca --components 1', 'svm', 'mlr']) {
-  test(`standardize: ${model} on a table, with and without names`, async () => {
+  test(`standardize: is the default for ${model} on tables, with or without a header`, async () => {
     const label =
       model.startsWith('kmeans') || model.startsWith('pca') ? '--drop group' : '--label group';
     const hash = async (rest: string) => (await train(`${model} ${rest}`)).modelHash;
@@ -52,7 +52,7 @@ for (const model of ['kmeans --clusters 2', 'logistic', 'pca --components 1', 's
   });
 }
 
-test('standardize: a given penalty applies to the unscaled columns, and a warning says so', async () => {
+test('standardize: explicit regularization applies to unscaled columns, with a warning', async () => {
   const hash = async (line: string) => (await train(line)).modelHash;
   const warnings: string[] = [];
   const own = `${named} --lambda 0.01`;
@@ -77,7 +77,7 @@ function createTable(columns: number, sizeOf: (column: number) => number): strin
   return path;
 }
 
-test('standardize: columns of one unit stay as they are where rows are few', async () => {
+test('standardize: is skipped for small tables whose columns share a unit', async () => {
   const detectDefault = async (data: string) => {
     const usual = (await train(`mlr ${data}`)).modelHash;
     const plainly = (await train(`mlr ${data} --no-standardize`)).modelHash;

@@ -1,5 +1,5 @@
-// Files of large states: each host writes the parts that it has, and any number of hosts read them. They are a state when the
-// last of them is there, and not before: whenever the hosts are killed, the state before is whole.
+// Sharded checkpoints: each host writes its own shards, and any number of hosts can read them. A checkpoint is
+// committed only when all shards exist, so a kill always leaves the previous one intact.
 import { cpSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -156,7 +156,7 @@ const withDirectory = (body: (directory: string, folder: string) => Promise<void
     }
   });
 
-test('state files: whenever hosts are killed while they save, the state before is whole', () =>
+test('a kill at any point during a save leaves the previous checkpoint intact', () =>
   withDirectory(async (directory, folder) => {
     await saveFrom(2, directory, 1);
     let count = 0;
@@ -186,7 +186,7 @@ test('state files: whenever hosts are killed while they save, the state before i
     }
   }));
 
-test('state files: any number of hosts read them, of others or through rank 0', () =>
+test('any number of hosts can read checkpoint shards, directly or through rank 0', () =>
   withDirectory(async (directory) => {
     await saveFrom(3, directory, 5);
     const [state] = await readFolderStates(directory);
@@ -197,7 +197,7 @@ test('state files: any number of hosts read them, of others or through rank 0', 
     await checkValues({ ...state!, folder }, others);
   }));
 
-test('state files: rank 0 writes for hosts that do not see the folder', () =>
+test('rank 0 writes shards for hosts that cannot access the checkpoint folder', () =>
   withFolder(async (directory) => {
     // Without a lock it is not the same one.
     await saveFrom(3, directory, 4);
@@ -205,7 +205,7 @@ test('state files: rank 0 writes for hosts that do not see the folder', () =>
     await checkValues(state!, fakeWorlds(2));
   }));
 
-test('state files: a missing or damaged one is named, and the state before it is used', () =>
+test('a missing or corrupt shard is reported, and the previous checkpoint is used', () =>
   withDirectory(async (directory) => {
     for (const clock of [1, 2, 3]) await saveFrom(2, directory, clock);
     assert.is(readdirSync(directory).filter((name) => name.endsWith('.parts')).length, 2);
@@ -235,7 +235,7 @@ test('state files: a missing or damaged one is named, and the state before it is
     assert.match(gone, `${other} is missing: it holds part of the checkpoint`);
   }));
 
-test('state files: in a bucket, with the files of older states removed', async () => {
+test('sharded checkpoints work in a bucket, and older ones are pruned', async () => {
   const server = await serveFiles();
   const before = { ...process.env };
   Object.assign(process.env, {

@@ -1,4 +1,4 @@
-// Files of states, and what hosts take over from them.
+// Checkpoint files, and the settings that hosts restore from them.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -21,7 +21,7 @@ const snapshot: Snapshot = {
 const identity = { job: {}, kernels: 'release', data: [], program: [] };
 const card = { run: 0, program: 'lasso', partitions: 16, identity, written: 'then' };
 
-test('states: hosts share the rows out as the run did, if it had enough partitions for them', () =>
+test("a resumed run keeps the checkpoint's partition count if it is large enough", () =>
   withFolder(async (folder) => {
     await writeState(folder, card, snapshot);
     const checkpoint = { directory: folder, everyMs: 1000, fresh: false };
@@ -40,7 +40,7 @@ test('states: hosts share the rows out as the run did, if it had enough partitio
     assert.equal(await partitionsOn([3, 2]), [16, 16]);
   }));
 
-test('states: the version that has written a state of another format is named', () =>
+test('an unsupported checkpoint format names the version that wrote it', () =>
   withFolder(async (folder) => {
     await writeState(folder, card, snapshot);
     const path = join(folder, readdirSync(folder)[0]!);

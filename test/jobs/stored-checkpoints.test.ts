@@ -97,7 +97,7 @@ for (const release of readdirSync(releases)) {
   if (!existsSync(list)) continue;
   const runs = JSON.parse(readFileSync(list, 'utf8')) as Record<string, StoredRun>;
   for (const name of Object.keys(runs)) {
-    test(`stored checkpoints: ${release}/${name}`, async () => {
+    test(`the stored checkpoint ${release}/${name} resumes`, async () => {
       if (process.env['STORE'] === release) {
         runs[name] = await storeRun(join(folder, name), runs[name]!);
         const lines = Object.entries(runs).map(
@@ -157,7 +157,7 @@ test('stored checkpoints: shards in files migrate to other hosts, also after a s
   }
 });
 
-test('checkpoints: a solve is one run of its job, and resumes in either of its programs', async () => {
+test('a two-program solver resumes from a checkpoint of either program', async () => {
   // Large and wide enough for the ascent to start, and too correlated for it to finish.
   const { below } = createPrng(1);
   const formatRow = () =>

@@ -1,6 +1,6 @@
-// Stored files of users open in every later release, with the same output. Each folder of test/testdata/releases is
-// of the release at that commit: data, the models that it trained on them, logs of runs, and its output in
-// `commands.txt`. STORE=COMMIT writes all of that anew.
+// Files saved by any release load in all later ones, with the same output. Each folder of
+// test/testdata/releases holds the data, models, logs and output (`commands.txt`) of the
+// release at that commit. STORE=COMMIT regenerates them.
 import { cpSync, existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -32,7 +32,7 @@ const folders = listStoredFolders().map((place) => ({
 test.after.each(() => process.chdir(packageFolder));
 test.after(close);
 
-test('stored models: there is one of every model and released format', () => {
+test('stored models: fixtures cover every model and released format', () => {
   const cards = folders.flatMap(({ folder }) =>
     readdirSync(folder, { recursive: true, encoding: 'utf8' })
       .filter((name) => name.endsWith('model.json'))
@@ -52,7 +52,7 @@ for (const { place, folder, storing } of folders) {
   const path = join(folder, 'commands.txt');
   const exchanges = readTranscript(readFileSync(path, 'utf8'));
   if (storing) {
-    test(`${place}: is stored`, async () => {
+    test(`${place}: regenerates the fixtures`, async () => {
       process.chdir(folder);
       const { partBytes } = limits;
       // Lowers the limit, so that small models are saved in parts.
@@ -63,14 +63,14 @@ for (const { place, folder, storing } of folders) {
     continue;
   }
   for (const { asked, answer } of exchanges.filter((each) => !isStoring(each.asked))) {
-    test(`${place}: ${asked}`, async () => {
+    test(`${place}: output is unchanged for ${asked}`, async () => {
       process.chdir(folder);
       assertTranscriptMatches(await answerTo(asked), answer);
     });
   }
 }
 
-test('stored logs: a page shows all that they have', async () => {
+test('stored logs: view renders all of their contents', async () => {
   const logs = folders.flatMap(({ folder }) =>
     readdirSync(folder)
       .map((name) => join(folder, name))
@@ -93,7 +93,7 @@ const idle = ['path', 'lambda', 'alpha', 'nonzeros', 'particles', 'tokens', 'doc
 /** Facts that give the weights their shape. */
 const sizes = ['features', 'users', 'items', 'rank', 'topics', 'words'];
 
-test('facts that do not fit the weights are refused', async () => {
+test('metadata that does not match the weights is rejected', async () => {
   const first = folders.filter(({ place }) => place.startsWith('1e4a981/'));
   const layout = planLayout(1, 64 * 2 ** 20);
   const memory = createMemory(layout.bytes);

@@ -1,6 +1,6 @@
-// States of --checkpoint that releases have written: this version resumes from them, to the same model (objective, if the
-// solver was removed). A change of a model's state shows here.
-// Later releases also recorded their results: see stored-checkpoints.test.ts.
+// Checkpoints written by releases resume to the same model (or objective, if
+// the solver was removed), which catches changes to a model's state. For later
+// releases, see stored-checkpoints.test.ts.
 import { cpSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -178,7 +178,7 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Res
 
 for (const [name, training] of Object.entries(trainings)) {
   const { line, threads = [1], partitions, near, legacyWeights, defaults } = training;
-  test(`stored states: ${name}`, async () => {
+  test(`a released checkpoint resumes: ${name}`, async () => {
     const checkpointer = { everyMs: 3_600_000, hasRawLabels: true, begin: () => ({ keep() {} }) };
     const whole = await trainOnSite(
       {
@@ -204,14 +204,14 @@ for (const [name, training] of Object.entries(trainings)) {
   });
 }
 
-test('stored states: one of a machine with other kernels is resumed, with a note', async () => {
+test('a checkpoint from another kernel build resumes with a note', async () => {
   const change = (text: string) => text.replace('"kernels":"release"', '"kernels":"relaxed"');
   const { said } = await goOn('mlr', { change });
   assert.match(said, /computed with relaxed kernels, but this machine has release ones/);
   assert.match(said, /resuming after pass \d+/);
 });
 
-test('stored states: options that nobody gave keep the values of their release; the library gives all', async () => {
+test('unset CLI options keep their checkpointed values, but API options must match', async () => {
   const change = (text: string) => text.replace('"continuation":true', '"continuation":false');
   const { said } = await goOn('mf', { change });
   assert.match(said, /resuming after pass/);
@@ -220,7 +220,7 @@ test('stored states: options that nobody gave keep the values of their release; 
   assert.match(refused, /--continuation was false and is now true/);
 });
 
-test('stored states: a program, which gives all options, keeps the loss that boosting had by default', async () => {
+test('an API run resumes a boosting checkpoint with the former default loss', async () => {
   const { typed: _, ...job } = parseTrainJob(trainings['boosting']!.line);
   const goOnFrom = (loss: string) => {
     const change = (text: string) =>

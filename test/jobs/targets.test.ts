@@ -1,4 +1,4 @@
-// Several columns to predict on the command line: training, scores, later files, and what is refused.
+// Multi-target models on the command line: training, metrics, prediction and errors.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ const failure = (line: string) =>
     (error: Error & { code: string }) => `${error.code} ${error.message}`,
   );
 
-test('targets: rows that lack one are left out, and each is reported beside a baseline', async () => {
+test('targets: rows missing a target are dropped, and each target gets a baseline', async () => {
   for (const model of ['boosting', 'dnn --passes 20']) {
     const out = `@${model.split(' ')[0]}`;
     const options = '--label grade,price --text text --test @fresh.csv --quiet';
@@ -72,7 +72,7 @@ test('targets: rows that lack one are left out, and each is reported beside a ba
   }
 });
 
-test('targets: predictions have a column for each, also for files without them', async () => {
+test('targets: predictions have a column per target, even for unlabeled files', async () => {
   await run('predict @boosting @plain.csv --as csv --out @plain-out.csv');
   await run('predict @boosting @fresh.csv --as csv --out @fresh-out.csv');
   const [plain, other] = ['plain', 'fresh'].map((name) =>

@@ -65,7 +65,7 @@ check(longTest, 'boosting --label size --trees 3');
 check(longTest, 'neighbours --label kind');
 check(longTest, 'dnn --label kind,flag --passes 2');
 
-test('--test on three hosts: test rows that were trained on are counted, wherever they are', () =>
+test('--test counts train/test overlap across three hosts', () =>
   withFolder(async (folder) => {
     writeTables(folder);
     const [data, copies] = [join(folder, 'train.csv'), join(folder, 'copies.csv')];

@@ -92,7 +92,7 @@ const sums = {
 };
 
 for (const input of ['samples', 'ratings', 'corpus'] as const) {
-  test(`own rows of ${input}: each once a pass on any hosts, whatever the clocks of a pass`, () =>
+  test(`local rows of ${input} are visited once per pass for any host and clock count`, () =>
     withFolder(async (folder) => {
       const [model, file] = [join(folder, 'own.mjs'), join(folder, 'data.txt')];
       writeFileSync(model, ownRows(input));
@@ -106,7 +106,7 @@ for (const input of ['samples', 'ratings', 'corpus'] as const) {
     }));
 }
 
-test('a schedule whose workers take every n-th row of the blocks has all of them on any hosts', () =>
+test('a schedule that strides over rows covers all of them on any number of hosts', () =>
   withFolder(async (folder) => {
     const [model, file] = [join(folder, 'strides.mjs'), join(folder, 'data.txt')];
     writeFileSync(
@@ -134,7 +134,7 @@ test('a schedule whose workers take every n-th row of the blocks has all of them
     }
   }));
 
-test('work and partial results longer than a ring arrive whole, on threads and hosts', () =>
+test('messages larger than the ring buffer arrive intact across threads and hosts', () =>
   withFolder(async (folder) => {
     const [model, file] = [join(folder, 'long.mjs'), join(folder, 'data.txt')];
     writeFileSync(

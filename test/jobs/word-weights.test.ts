@@ -1,4 +1,4 @@
-// The words of texts count by their rarity where a trial says so, and the model keeps that for every row that it reads.
+// TF-IDF is selected by validation, and the model applies it to all later input.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ const rows = Array.from({ length: 240 }, (_, i) => {
 });
 write('texts.csv', rows);
 
-test('words: they count by their rarity where holdout rows are predicted better so', async () => {
+test('TF-IDF is enabled if it improves holdout accuracy', async () => {
   const notes = await run('train logistic @texts.csv --label topic --text text --out @rare');
   assert.match(notes, /using TF-IDF weighting: accuracy 0\.\d+ instead of 0\.\d+/);
   assert.match(read('rare/model.json'), /"rarity"/);
@@ -38,7 +38,7 @@ test('words: they count by their rarity where holdout rows are predicted better 
   assert.is(read('one.txt').trim(), read('all.txt').split('\n')[7]);
 });
 
-test('words: --no-tf-idf and an explicit penalty leave them as they are', async () => {
+test('--no-tf-idf or explicit regularization disables automatic TF-IDF', async () => {
   for (const option of ['--no-tf-idf', '--lambda 0.01']) {
     const notes = await run(
       `train logistic @texts.csv --label topic --text text ${option} --out @plain`,

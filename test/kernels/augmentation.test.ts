@@ -1,5 +1,5 @@
-// Images that are moved and mirrored (assembly/nets/augmentation.ts): each is one of the ways to do so, all ways
-// come, and the seed and the number of an image alone decide.
+// Image augmentation (assembly/nets/augmentation.ts):
+// every shift and flip occurs, determined by seed and image index.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { onEveryBuild, type Lab } from '../helpers/lab.ts';
@@ -31,7 +31,7 @@ function move(lab: Lab, shift: number, flip: number, first: number, images: numb
   return Array.from({ length: images }, (_, i) => lab.f32(x + i * rowBytes, size).join(' '));
 }
 
-onEveryBuild('net_move: all ways to move an image by up to a pixel, and to mirror it', (lab) => {
+onEveryBuild('net_move produces every one-pixel shift and flip of an image', (lab) => {
   const offsets = [-1, 0, 1];
   for (const flip of [0, 1]) {
     const ways = offsets.flatMap((right) =>

@@ -68,7 +68,7 @@ function checkRows(lab: Lab, rows: readonly Row[], how: { base: number; map?: In
   lab.check(`${rows.length} rows`);
 }
 
-onEveryBuild('bag_rows, bag_empty: sorts, sums up, leaves out, moves together', (lab) => {
+onEveryBuild('bag_rows, bag_empty: sort, merge, filter and compact word counts', (lab) => {
   const prng = createPrng(7);
   const map = Int32Array.from({ length: 60 }, () => prng.below(70) - 10);
   for (const most of [1, 2, 8, 70, 900, 3000]) {
@@ -132,7 +132,7 @@ function runBags(lab: Lab, content: string, how: { head: number; least?: number;
   };
 }
 
-onEveryBuild('parse_bags: lines of counts behind nothing, a label, a number of pairs', (lab) => {
+onEveryBuild('parse_bags parses counts with an optional leading label or pair count', (lab) => {
   const bare = '3:1 0:12\n\n# nothing\n7:3.0 # all\n 7:1e2\t9:4\r\n';
   const rows = ['3:1 0:12', '', '7:3', '7:100 9:4'];
   assert.equal(runBags(lab, bare, { head: 0 }), { targets: [-1, -1, -1, -1], rows });

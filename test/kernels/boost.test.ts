@@ -76,7 +76,7 @@ const readCells = (lab: Lab, at: number, count: number) => [
   ...new BigInt64Array(lab.u8(at, count * 8).buffer),
 ];
 
-onEveryBuild('boosting: parts of a histogram add up, and what is left is the sibling', (lab) => {
+onEveryBuild('boosting: partial histograms add up, and subtraction gives the sibling', (lab) => {
   for (const size of sizes) {
     lab.reset();
     const { histogram, fill } = open(lab, size);
@@ -103,57 +103,60 @@ onEveryBuild('boosting: parts of a histogram add up, and what is left is the sib
   }
 });
 
-onEveryBuild('boosting: scattered rows are added up in groups of any width', (lab) => {
-  const prng = createPrng(3);
-  const [count, columns] = [700, 71];
-  const codes = upTo(count).map(() =>
-    upTo(columns).map(() => (prng.below(9) === 0 ? missing : prng.below(15))),
-  );
-  const listed = upTo(count).filter(() => prng.below(8) > 0);
-  for (const [groupWidth, size] of [
-    [3, 16],
-    [17, 256],
-    [36, 16],
-    [47, 256],
-    [64, 256],
-  ] as const) {
-    lab.reset();
-    const groups = upTo(Math.ceil(columns / groupWidth));
-    const bytes = groups.flatMap((group) =>
-      codes.flatMap((row) => upTo(groupWidth).map((j) => row[group * groupWidth + j] ?? 77)),
+onEveryBuild(
+  'boosting: histograms of scattered rows are correct for any column group width',
+  (lab) => {
+    const prng = createPrng(3);
+    const [count, columns] = [700, 71];
+    const codes = upTo(count).map(() =>
+      upTo(columns).map(() => (prng.below(9) === 0 ? missing : prng.below(15))),
     );
-    const gradients = lab.input(Int32Array.from(upTo(count).flatMap((row) => [row, 0])));
-    const padded = lab.output(new Float64Array(columns * size));
-    const args = [
-      listed.length,
-      lab.input(Int32Array.from(listed)),
-      gradients,
-      columns,
-      count,
-      groupWidth,
-    ] as const;
-    lab.kernels.boost_fill(
-      ...args,
-      lab.input(Uint8Array.from(bytes)),
-      size,
-      padded,
-      lab.output(36 * 1024),
-    );
-    lab.check(`width ${groupWidth}`);
-    const expected = new Int32Array(2 * columns * size);
-    for (const row of listed)
-      codes[row]!.forEach((bin, j) => (expected[2 * (j * size + (bin % size))]! += row));
-    assert.ok(
-      lab.i32(padded, expected.length).every((sum, i) => sum === expected[i]),
-      `width ${groupWidth}`,
-    );
-  }
-});
+    const listed = upTo(count).filter(() => prng.below(8) > 0);
+    for (const [groupWidth, size] of [
+      [3, 16],
+      [17, 256],
+      [36, 16],
+      [47, 256],
+      [64, 256],
+    ] as const) {
+      lab.reset();
+      const groups = upTo(Math.ceil(columns / groupWidth));
+      const bytes = groups.flatMap((group) =>
+        codes.flatMap((row) => upTo(groupWidth).map((j) => row[group * groupWidth + j] ?? 77)),
+      );
+      const gradients = lab.input(Int32Array.from(upTo(count).flatMap((row) => [row, 0])));
+      const padded = lab.output(new Float64Array(columns * size));
+      const args = [
+        listed.length,
+        lab.input(Int32Array.from(listed)),
+        gradients,
+        columns,
+        count,
+        groupWidth,
+      ] as const;
+      lab.kernels.boost_fill(
+        ...args,
+        lab.input(Uint8Array.from(bytes)),
+        size,
+        padded,
+        lab.output(36 * 1024),
+      );
+      lab.check(`width ${groupWidth}`);
+      const expected = new Int32Array(2 * columns * size);
+      for (const row of listed)
+        codes[row]!.forEach((bin, j) => (expected[2 * (j * size + (bin % size))]! += row));
+      assert.ok(
+        lab.i32(padded, expected.length).every((sum, i) => sum === expected[i]),
+        `width ${groupWidth}`,
+      );
+    }
+  },
+);
 
 const lambda = 0.5;
 const leafScore = ({ g, h }: { g: number; h: number }, more = 0) => (g * g) / (h + lambda + more);
 
-onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
+onEveryBuild('boosting: the chosen split has the highest gain', (lab) => {
   const size = 16;
   const { histogram, fill, kinds, offsets } = open(lab, size);
   const whole = histogram();
@@ -209,33 +212,36 @@ onEveryBuild('boosting: the split that is found gains most of all', (lab) => {
   }
 });
 
-onEveryBuild('boosting: a set of categories gains as much less as it would by chance', (lab) => {
-  const { histogram, fill, kinds, offsets } = open(lab, 16);
-  const whole = histogram();
-  fill(0, n, whole);
-  const gainWith = (noise: number) => {
-    const job = Float64Array.of(
-      unit,
-      unit,
-      lambda,
-      1,
-      -Infinity,
-      Infinity,
-      ...new Array<number>(12).fill(0),
-    );
-    job[17] = noise;
-    const at = lab.output(job);
-    const list = lab.input(Int32Array.of(10));
-    lab.kernels.boost_find(1, list, kinds, 0, offsets, whole, 0, 10, at, lab.output(4096));
-    return lab.f64(at + 48, 1)[0]!;
-  };
-  const noise = 0.1;
-  // Five categories gain by chance what numbers do.
-  const chance = (2 / Math.PI) * noise * (categories - 5);
-  close(gainWith(noise), gainWith(0) - chance, 1e-9, 'gain');
-});
+onEveryBuild(
+  'boosting: a categorical split is penalized by its expected gain from noise',
+  (lab) => {
+    const { histogram, fill, kinds, offsets } = open(lab, 16);
+    const whole = histogram();
+    fill(0, n, whole);
+    const gainWith = (noise: number) => {
+      const job = Float64Array.of(
+        unit,
+        unit,
+        lambda,
+        1,
+        -Infinity,
+        Infinity,
+        ...new Array<number>(12).fill(0),
+      );
+      job[17] = noise;
+      const at = lab.output(job);
+      const list = lab.input(Int32Array.of(10));
+      lab.kernels.boost_find(1, list, kinds, 0, offsets, whole, 0, 10, at, lab.output(4096));
+      return lab.f64(at + 48, 1)[0]!;
+    };
+    const noise = 0.1;
+    // Five categories gain by chance what numbers do.
+    const chance = (2 / Math.PI) * noise * (categories - 5);
+    close(gainWith(noise), gainWith(0) - chance, 1e-9, 'gain');
+  },
+);
 
-onEveryBuild('boosting: gradients are the slopes of the loss', (lab) => {
+onEveryBuild('boosting: gradients match finite differences of the loss', (lab) => {
   const [many, K] = [40, 3];
   const prng = createPrng(2);
   const scores = Float32Array.from({ length: many * K }, () => 4 * prng.uniform() - 2);

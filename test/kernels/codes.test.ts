@@ -36,7 +36,7 @@ for (const ask of [
   { positive: true, l1: 0.2, l2: 0.1 },
   { positive: false, l1: 0.3, l2: 0 },
 ]) {
-  onEveryBuild(`codes_descend: no other code is better, ${JSON.stringify(ask)}`, (lab) => {
+  onEveryBuild(`codes_descend minimizes the objective, ${JSON.stringify(ask)}`, (lab) => {
     const W = lab.output(cells(() => 0));
     const limits = [ask.positive ? 1 : 0, ask.l1, ask.l2, 3000, 1e-12] as const;
     const [g, a, work] = [lab.input(G), lab.input(products), lab.output(descentWorkBytes(width))];
@@ -61,7 +61,7 @@ for (const ask of [
   });
 }
 
-onEveryBuild('codes_descend: rows have the same codes together as alone', (lab) => {
+onEveryBuild('codes_descend gives the same codes for a batch as for single rows', (lab) => {
   for (const positive of [0, 1]) {
     lab.reset();
     const start = cells((i, t) => ((i + t) % 3) / 4);
@@ -82,7 +82,7 @@ onEveryBuild('codes_descend: rows have the same codes together as alone', (lab) 
 for (const most of [0, 6]) {
   for (const positive of [0, 1]) {
     const name = `${most} nonzero codes together, ${positive ? 'positive' : 'any sign'}`;
-    onEveryBuild(`codes_settle: the minimum where vectors are nearly parallel, ${name}`, (lab) => {
+    onEveryBuild(`codes_settle converges with nearly collinear atoms, ${name}`, (lab) => {
       // Vectors of length 1 with a product of .99: sweeps alone need hundreds. The last two are equal.
       const near = cells((s, t) => (s === t || Math.min(s, t) === k - 2 ? 1 : 0.99), width);
       const a = cells((i, t) => 2 + 0.1 * products[i * width + Math.min(t, k - 2)]!);
@@ -114,7 +114,7 @@ for (const most of [0, 6]) {
   }
 }
 
-onEveryBuild('codes_scale: a step lowers it; codes_gram: S + WᵀW', (lab) => {
+onEveryBuild('codes_scale lowers the objective, and codes_gram computes S + WᵀW', (lab) => {
   const positive = (values: Float32Array) => lab.input(values.map(Math.abs));
   const start = cells(() => 0.5);
   const W = lab.output(start);
@@ -141,47 +141,53 @@ onEveryBuild('codes_scale: a step lowers it; codes_gram: S + WᵀW', (lab) => {
   lab.check('scale');
 });
 
-onEveryBuild('codes_pursue: the atoms that say most, and the best codes for them', (lab) => {
-  for (const positive of [0, 1]) {
-    lab.reset();
-    const W = lab.output(count * width * 4);
-    const most = 2;
-    const work = lab.output(8 * (most + 2) * most + 4 * (width + most));
-    const places = [lab.input(G), positive, most, lab.input(products), W, work] as const;
-    lab.kernels.codes_pursue(count, k, width, ...places);
-    for (let i = 0; i < count; i++) {
-      const w = lab.f32(W + i * width * 4, width);
-      const chosen = [...w.keys()].filter((t) => w[t] !== 0);
-      assert.ok(chosen.length <= most);
-      if (positive) assert.ok(w.every((x) => x >= 0));
-      else {
-        // The residual is orthogonal to the chosen atoms.
-        for (const t of chosen) {
-          let left = products[i * width + t]!;
-          for (let s = 0; s < k; s++) left -= G[s * width + t]! * w[s]!;
-          close(left, 0, 1e-5, `row ${i}, atom ${t}`);
+onEveryBuild(
+  'codes_pursue selects the most correlated atoms and fits least-squares codes',
+  (lab) => {
+    for (const positive of [0, 1]) {
+      lab.reset();
+      const W = lab.output(count * width * 4);
+      const most = 2;
+      const work = lab.output(8 * (most + 2) * most + 4 * (width + most));
+      const places = [lab.input(G), positive, most, lab.input(products), W, work] as const;
+      lab.kernels.codes_pursue(count, k, width, ...places);
+      for (let i = 0; i < count; i++) {
+        const w = lab.f32(W + i * width * 4, width);
+        const chosen = [...w.keys()].filter((t) => w[t] !== 0);
+        assert.ok(chosen.length <= most);
+        if (positive) assert.ok(w.every((x) => x >= 0));
+        else {
+          // The residual is orthogonal to the chosen atoms.
+          for (const t of chosen) {
+            let left = products[i * width + t]!;
+            for (let s = 0; s < k; s++) left -= G[s * width + t]! * w[s]!;
+            close(left, 0, 1e-5, `row ${i}, atom ${t}`);
+          }
+          const size = (t: number) => Math.abs(products[i * width + t]!);
+          const first = [...w.keys()].reduce((best, t) => (size(t) > size(best) ? t : best), 0);
+          assert.ok(chosen.includes(first), `row ${i}: ${first}`);
         }
-        const size = (t: number) => Math.abs(products[i * width + t]!);
-        const first = [...w.keys()].reduce((best, t) => (size(t) > size(best) ? t : best), 0);
-        assert.ok(chosen.includes(first), `row ${i}: ${first}`);
       }
+      lab.check('pursuit');
     }
-    lab.check('pursuit');
-  }
-});
+  },
+);
 
-onEveryBuild('codes_threshold, codes_penalty', (lab) => {
-  const a = lab.input(Float32Array.of(3, -3, 0.5, 0));
-  const W = lab.output(16);
-  lab.kernels.codes_threshold(4, 0, 1, a, W);
-  allClose(lab.f32(W, 4), [2, -2, 0, 0], 0, 'any sign');
-  close(lab.kernels.codes_penalty(1, 4, 2, 1, 0, W), 2 * 4 + 4, 1e-12, 'penalty');
-  lab.kernels.codes_threshold(4, 1, 1, a, W);
-  allClose(lab.f32(W, 4), [2, 0, 0, 0], 0, 'not negative');
-  lab.check('threshold');
-});
+onEveryBuild(
+  'codes_threshold soft-thresholds, and codes_penalty sums the L1 and L2 terms',
+  (lab) => {
+    const a = lab.input(Float32Array.of(3, -3, 0.5, 0));
+    const W = lab.output(16);
+    lab.kernels.codes_threshold(4, 0, 1, a, W);
+    allClose(lab.f32(W, 4), [2, -2, 0, 0], 0, 'any sign');
+    close(lab.kernels.codes_penalty(1, 4, 2, 1, 0, W), 2 * 4 + 4, 1e-12, 'penalty');
+    lab.kernels.codes_threshold(4, 1, 1, a, W);
+    allClose(lab.f32(W, 4), [2, 0, 0, 0], 0, 'not negative');
+    lab.check('threshold');
+  },
+);
 
-onEveryBuild('atoms_descend: lower, and no atom is longer than 1', (lab) => {
+onEveryBuild('atoms_descend lowers the objective and keeps atom norms at most 1', (lab) => {
   const d = 9;
   const start = cells((j, t) => ((j + 2 * t) % 5) / 4, d);
   const square = cells((s, t) => (s === t ? 3 : 0.5), width);
@@ -219,7 +225,7 @@ onEveryBuild('atoms_descend: lower, and no atom is longer than 1', (lab) => {
   }
 });
 
-onEveryBuild('pairs_nearest: a row with the nearest of some', (lab) => {
+onEveryBuild('pairs_nearest pairs each row with its nearest candidate', (lab) => {
   const z = lab.input(Float32Array.from({ length: 5 * 4 }, (_, at) => (at >> 2) ** 2));
   const lists = lab.input(Int32Array.of(0, 3, 2, 4, 3, 0, 4, 2));
   const pairs = lab.output(16);
@@ -228,7 +234,7 @@ onEveryBuild('pairs_nearest: a row with the nearest of some', (lab) => {
   lab.check('nearest');
 });
 
-onEveryBuild('pairs_pull: what pairs cost, and the gradient of it', (lab) => {
+onEveryBuild('pairs_pull computes the pairwise loss and its gradient', (lab) => {
   const z = cells((i, t) => noise(count * k, 8)[i * k + t]!);
   const pairs = [0, 1, 2, 3, 0, 5];
   for (const margin of [0, 0.9]) {
@@ -279,7 +285,7 @@ onEveryBuild('codes: a row of weight 2 counts as two rows in every sum', (lab) =
 
 const columns = 21;
 const rows = randomRows({ count, columns, classes: 2, seed: 4 });
-onEveryBuild('divergence_sparse: the divergence, and steps that lower it', (lab) => {
+onEveryBuild('divergence_sparse computes the KL divergence, and each update lowers it', (lab) => {
   const { directory } = placeRows(lab, rows, 'csr');
   const values = cells((j, t) => 0.1 + ((j * 7 + t * 3) % 10) / 10, columns);
   const H = lab.output(values);
@@ -328,42 +334,36 @@ onEveryBuild('divergence_sparse: the divergence, and steps that lower it', (lab)
   lab.check('sparse divergence');
 });
 
-onEveryBuild(
-  'codes_extrapolate: along the last change, down to 0 or to a positive floor',
-  (lab) => {
-    const [now, before] = [
-      Float32Array.of(8, 6, 1.5, 0.5, 0, 0, 0, 0),
-      Float32Array.of(4, 20, 1, 2, 1, 0, 0, 0),
-    ];
-    const [x, y, p, q] = [lab.output(now), lab.output(now), lab.output(before), lab.output(before)];
-    lab.kernels.codes_extrapolate(8, 0.5, x, p);
-    lab.kernels.codes_extrapolate_positive(1, 8, 0.5, 1 / 8, 1 / 32, y, q);
-    assert.equal([...lab.f32(x, 5)], [10, 0, 1.75, 0, 0]);
-    assert.equal([...lab.f32(y, 5)], [10, 3, 2, 0.5, 0]);
-    for (const saved of [p, q]) assert.equal([...lab.f32(saved, 8)], [...now]);
-    lab.check('extrapolated');
-  },
-);
+onEveryBuild('codes_extrapolate extends the last step, clipped at 0 or a positive floor', (lab) => {
+  const [now, before] = [
+    Float32Array.of(8, 6, 1.5, 0.5, 0, 0, 0, 0),
+    Float32Array.of(4, 20, 1, 2, 1, 0, 0, 0),
+  ];
+  const [x, y, p, q] = [lab.output(now), lab.output(now), lab.output(before), lab.output(before)];
+  lab.kernels.codes_extrapolate(8, 0.5, x, p);
+  lab.kernels.codes_extrapolate_positive(1, 8, 0.5, 1 / 8, 1 / 32, y, q);
+  assert.equal([...lab.f32(x, 5)], [10, 0, 1.75, 0, 0]);
+  assert.equal([...lab.f32(y, 5)], [10, 3, 2, 0.5, 0]);
+  for (const saved of [p, q]) assert.equal([...lab.f32(saved, 8)], [...now]);
+  lab.check('extrapolated');
+});
 
-onEveryBuild(
-  'divergence_dense, divergence_ratios, divergence_codes: with zeros and missing values',
-  (lab) => {
-    const X = lab.input(Float32Array.of(6, 0, NaN, 0, 1, 2, 0, 0));
-    const Y = lab.output(Float32Array.of(2, 3, 5, 0, 4, 2, 0, 0));
-    const want = 6 * Math.log(3) - 4 + 3 + 2 * (Math.log(1 / 4) + 3);
-    close(
-      lab.kernels.divergence_dense(2, 16, lab.input(Float64Array.of(1, 2)), X, Y),
-      want,
-      2 ** -21 * want,
-      'divergence',
-    );
-    lab.kernels.divergence_ratios(8, X, Y);
-    assert.equal([...lab.f32(Y, 8)], [3, 0, 1, 0, 0.25, 1, 0, 0]);
-    const W = lab.output(Float32Array.of(2, 2, 1, 0));
-    lab.kernels.divergence_codes(1, 4, lab.input(Float32Array.of(3, 1, 1, 0)), 1, 2, Y, W);
-    assert.equal([...lab.f32(W, 4)], [0.75, 0, 0.25, 0]);
-    lab.check('dense divergence');
-  },
-);
+onEveryBuild('dense divergence kernels handle zeros and missing values', (lab) => {
+  const X = lab.input(Float32Array.of(6, 0, NaN, 0, 1, 2, 0, 0));
+  const Y = lab.output(Float32Array.of(2, 3, 5, 0, 4, 2, 0, 0));
+  const want = 6 * Math.log(3) - 4 + 3 + 2 * (Math.log(1 / 4) + 3);
+  close(
+    lab.kernels.divergence_dense(2, 16, lab.input(Float64Array.of(1, 2)), X, Y),
+    want,
+    2 ** -21 * want,
+    'divergence',
+  );
+  lab.kernels.divergence_ratios(8, X, Y);
+  assert.equal([...lab.f32(Y, 8)], [3, 0, 1, 0, 0.25, 1, 0, 0]);
+  const W = lab.output(Float32Array.of(2, 2, 1, 0));
+  lab.kernels.divergence_codes(1, 4, lab.input(Float32Array.of(3, 1, 1, 0)), 1, 2, Y, W);
+  assert.equal([...lab.f32(W, 4)], [0.75, 0, 0.25, 0]);
+  lab.check('dense divergence');
+});
 
 test.run();

@@ -193,7 +193,7 @@ for (const [name, storage] of Object.entries(storages)) {
   });
 }
 
-onEveryBuild('sparse rows get the scores of the trees whose bags lack them', (lab) => {
+onEveryBuild('sparse rows are scored by their out-of-bag trees', (lab) => {
   const prng = createPrng(9);
   const [forest, count, first, bagBytes] = [createForest(prng), 150, 3, 20];
   // All entries of column 2 are equal.

@@ -29,7 +29,7 @@ function mergeCell(
   return { u, w, m, s, start: prox(w + m) };
 }
 
-onEveryBuild('consensus_merge: weights, momentum and steps, in two calls', (lab) => {
+onEveryBuild('consensus_merge updates weights, momentum and step sizes across two calls', (lab) => {
   for (const width of [1, 4, 12]) {
     lab.reset();
     const cells = align((d + 1) * width, 4);

@@ -6,7 +6,7 @@ import { floats, integers, lengths, onEveryBuild, createTestPrng, same } from '.
 const bytes = (n: number, seed: number) => Uint8Array.from(integers(n, 256, createTestPrng(seed)));
 const indexes = (n: number) => Array.from({ length: n }, (_, i) => i);
 
-onEveryBuild('bytes_copy, bytes_zero: n bytes at any alignment, overlap allowed', (lab) => {
+onEveryBuild('bytes_copy and bytes_zero handle any alignment and overlapping ranges', (lab) => {
   const view = (at: number, n: number) => new Uint8Array(lab.u16(at, (n + 1) >> 1).buffer, 0, n);
   for (const n of lengths) {
     lab.reset();
@@ -23,7 +23,7 @@ onEveryBuild('bytes_copy, bytes_zero: n bytes at any alignment, overlap allowed'
   }
 });
 
-onEveryBuild('i32_shift, i32_rebase, i32_remap, i32_fill, i32_find', (lab) => {
+onEveryBuild('i32_shift, i32_rebase, i32_remap, i32_fill and i32_find match plain loops', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const x = integers(n, 40, createTestPrng(n));
@@ -51,95 +51,92 @@ onEveryBuild('i32_shift, i32_rebase, i32_remap, i32_fill, i32_find', (lab) => {
   }
 });
 
-onEveryBuild(
-  'i32_scatter: places values, through a map or not; rows outside are left out',
-  (lab) => {
-    for (const n of lengths) {
-      for (const mapped of [false, true]) {
-        lab.reset();
-        const [rows, base] = [20, 3];
-        const places = integers(n, 26, createTestPrng(n));
-        const [from, map] = [
-          integers(n, 9, createTestPrng(n + 1)),
-          integers(9, 99, createTestPrng(2)),
-        ];
-        const to = lab.output(new Int32Array(rows).fill(-1));
-        const mapAt = mapped ? lab.input(map) : 0;
-        lab.kernels.i32_scatter(n, base, rows, mapAt, lab.input(places), lab.input(from), to);
-        lab.check(`n=${n}`);
-        const want = new Int32Array(rows).fill(-1);
-        places.forEach((place, i) => {
-          // A typed array ignores writes outside of it.
-          want[place - base] = mapped ? map[from[i]!]! : from[i]!;
-        });
-        same(lab.i32(to, rows), want, `n=${n} mapped=${mapped}`);
-      }
-    }
-  },
-);
-
-onEveryBuild('u8_rows_pad, f32_to_u8_rows, u8_to_f32_rows: rows restrided, padding 0', (lab) => {
-  const rows = 3;
-  for (const columns of lengths) {
-    for (const stride of [columns, columns + 5]) {
+onEveryBuild('i32_scatter writes optionally remapped values and skips out-of-range rows', (lab) => {
+  for (const n of lengths) {
+    for (const mapped of [false, true]) {
       lab.reset();
-      const label = `columns=${columns} stride=${stride}`;
-      const packed = bytes(rows * columns, columns);
-      const want = new Uint8Array(rows * stride);
-      for (const r of indexes(rows)) {
-        want.set(packed.subarray(r * columns, (r + 1) * columns), r * stride);
-      }
-      const u8 = (at: number) => new Uint8Array(lab.u16(at, want.length).buffer, 0, want.length);
-      const padded = lab.output(want.length);
-      lab.kernels.u8_rows_pad(rows, columns, stride, lab.input(packed), padded);
-      same(u8(padded), want, `${label} pad`);
-      const narrow = lab.output(want.length);
-      const floatsAt = lab.input(Float32Array.from(packed));
-      lab.kernels.f32_to_u8_rows(rows, columns, columns, stride, floatsAt, narrow);
-      same(u8(narrow), want, `${label} narrow`);
-      const wide = lab.output(want.length * 4);
-      lab.kernels.u8_to_f32_rows(rows, columns, columns, stride, lab.input(packed), wide);
-      same(lab.f32(wide, want.length), want, `${label} widen`);
-      lab.check(label);
+      const [rows, base] = [20, 3];
+      const places = integers(n, 26, createTestPrng(n));
+      const [from, map] = [
+        integers(n, 9, createTestPrng(n + 1)),
+        integers(9, 99, createTestPrng(2)),
+      ];
+      const to = lab.output(new Int32Array(rows).fill(-1));
+      const mapAt = mapped ? lab.input(map) : 0;
+      lab.kernels.i32_scatter(n, base, rows, mapAt, lab.input(places), lab.input(from), to);
+      lab.check(`n=${n}`);
+      const want = new Int32Array(rows).fill(-1);
+      places.forEach((place, i) => {
+        // A typed array ignores writes outside of it.
+        want[place - base] = mapped ? map[from[i]!]! : from[i]!;
+      });
+      same(lab.i32(to, rows), want, `n=${n} mapped=${mapped}`);
     }
   }
 });
 
 onEveryBuild(
-  'f32_columns_to_rows: column by column in pieces, columns beyond are dropped',
+  'u8_rows_pad, f32_to_u8_rows, u8_to_f32_rows: change the stride and pad with 0',
   (lab) => {
-    const [all, columns, stride] = [5, 4, 6];
-    for (const rows of lengths.slice(1)) {
-      lab.reset();
-      const values = Float32Array.from(integers(rows * all, 256, createTestPrng(rows)));
-      const cut = Math.floor(values.length / 3);
-      const wanted = new Float32Array(rows * stride);
-      values.forEach((value, at) => {
-        const column = Math.floor(at / rows);
-        if (column < columns) wanted[(at % rows) * stride + column] = value;
-      });
-      for (const asBytes of [0, 1]) {
-        const x = lab.output(asBytes ? new Uint8Array(wanted.length) : wanted.map(() => 0));
-        for (const [first, last] of [
-          [0, cut],
-          [cut, values.length],
-        ] as const) {
-          const from = lab.input(values.slice(first, last));
-          const n = last - first;
-          lab.kernels.f32_columns_to_rows(n, first, rows, columns, stride, asBytes, from, x);
+    const rows = 3;
+    for (const columns of lengths) {
+      for (const stride of [columns, columns + 5]) {
+        lab.reset();
+        const label = `columns=${columns} stride=${stride}`;
+        const packed = bytes(rows * columns, columns);
+        const want = new Uint8Array(rows * stride);
+        for (const r of indexes(rows)) {
+          want.set(packed.subarray(r * columns, (r + 1) * columns), r * stride);
         }
-        lab.check(`rows=${rows}`);
-        const got = asBytes
-          ? new Uint8Array(lab.u16(x, wanted.length).buffer, 0, wanted.length)
-          : lab.f32(x, wanted.length);
-        same(got, wanted, `rows=${rows} bytes=${asBytes}`);
+        const u8 = (at: number) => new Uint8Array(lab.u16(at, want.length).buffer, 0, want.length);
+        const padded = lab.output(want.length);
+        lab.kernels.u8_rows_pad(rows, columns, stride, lab.input(packed), padded);
+        same(u8(padded), want, `${label} pad`);
+        const narrow = lab.output(want.length);
+        const floatsAt = lab.input(Float32Array.from(packed));
+        lab.kernels.f32_to_u8_rows(rows, columns, columns, stride, floatsAt, narrow);
+        same(u8(narrow), want, `${label} narrow`);
+        const wide = lab.output(want.length * 4);
+        lab.kernels.u8_to_f32_rows(rows, columns, columns, stride, lab.input(packed), wide);
+        same(lab.f32(wide, want.length), want, `${label} widen`);
+        lab.check(label);
       }
     }
   },
 );
 
+onEveryBuild('f32_columns_to_rows transposes in chunks and drops extra columns', (lab) => {
+  const [all, columns, stride] = [5, 4, 6];
+  for (const rows of lengths.slice(1)) {
+    lab.reset();
+    const values = Float32Array.from(integers(rows * all, 256, createTestPrng(rows)));
+    const cut = Math.floor(values.length / 3);
+    const wanted = new Float32Array(rows * stride);
+    values.forEach((value, at) => {
+      const column = Math.floor(at / rows);
+      if (column < columns) wanted[(at % rows) * stride + column] = value;
+    });
+    for (const asBytes of [0, 1]) {
+      const x = lab.output(asBytes ? new Uint8Array(wanted.length) : wanted.map(() => 0));
+      for (const [first, last] of [
+        [0, cut],
+        [cut, values.length],
+      ] as const) {
+        const from = lab.input(values.slice(first, last));
+        const n = last - first;
+        lab.kernels.f32_columns_to_rows(n, first, rows, columns, stride, asBytes, from, x);
+      }
+      lab.check(`rows=${rows}`);
+      const got = asBytes
+        ? new Uint8Array(lab.u16(x, wanted.length).buffer, 0, wanted.length)
+        : lab.f32(x, wanted.length);
+      same(got, wanted, `rows=${rows} bytes=${asBytes}`);
+    }
+  }
+});
+
 onEveryBuild(
-  'csr_row_starts, csr_take_rows: sums so far; as many rows as fit, one at least',
+  'csr_row_starts computes prefix sums; csr_take_rows takes what fits, at least one row',
   (lab) => {
     for (const n of lengths) {
       lab.reset();
@@ -163,7 +160,7 @@ onEveryBuild(
 );
 
 onEveryBuild(
-  'csr_count_entries, csr_scatter: counted and placed alike, columns beyond left out',
+  'csr_count_entries and csr_scatter build CSR rows, skipping out-of-range columns',
   (lab) => {
     const [rows, columns, base] = [6, 10, 1];
     for (const n of lengths) {
@@ -201,7 +198,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('csr_twice: the first repeated column', (lab) => {
+onEveryBuild('csr_twice returns the first duplicate column', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const sorted = integers(n, 3 * n + 1, createTestPrng(n)).sort();

@@ -14,68 +14,77 @@ for (const [isBytes, isWeighted, usesFloats] of [
   [false, false, true],
 ]) {
   const name = `${isBytes ? 'bytes' : 'floats far from 0'}${isWeighted ? ', weighted' : ''}`;
-  onEveryBuild(`covariance${usesFloats ? ' in f32' : ''}: ${name}`, (lab) => {
-    const prng = createPrng(7);
-    for (const [count, d] of [[1, 1] as const, [13, 8] as const, [512, 19] as const]) {
-      lab.reset();
-      const offset = isBytes ? 0 : 1e5;
-      // Bytes are as far from their origin as they can be, which must not overflow. One float is an outlier.
-      const draw = (i: number) =>
-        isBytes
-          ? 255 - prng.below(3)
-          : offset + (i === 5 ? 1e4 : prng.uniform() + (Math.floor(i / d) % 2));
-      const x = isBytes ? new Uint8Array(count * d) : new Float32Array(count * d);
-      for (let i = 0; i < x.length; i++) x[i] = draw(i);
-      const at = lab.input(x);
-      const rowBytes = d * x.BYTES_PER_ELEMENT;
-      const directory = lab.input(
-        Int32Array.from({ length: 4 * count }, (_, i) => at + (i >> 2) * rowBytes),
-      );
-      const w = Float64Array.from({ length: count }, () => (isWeighted ? 0.1 + prng.uniform() : 1));
-      const factors = Float32Array.from({ length: d }, (_, j) => Number(j !== 3));
-      const vectors = [lab.input(new Float32Array(d).fill(offset)), lab.input(factors)] as const;
-      const sums = lab.output(new Float64Array(covarianceCells(d)));
-      const rows = [
-        isBytes ? 0 : 1,
-        count,
-        directory,
-        d,
-        ...vectors,
-        isWeighted ? lab.input(w) : 0,
-      ] as const;
-      const work = lab.output(covarianceWorkBytes(d));
-      const add = usesFloats ? lab.kernels.covariance_add_floats : lab.kernels.covariance_add;
-      for (let call = 0; call < 2; call++) add(...rows, sums, work);
-      assert.ok(lab.f64(sums, covarianceCells(d)).every(Number.isFinite), 'the padding is finite');
-      const [scales, means] = [(j: number) => j + 1, (j: number) => j / 2].map((value) =>
-        lab.input(Float64Array.from({ length: d }, (_, j) => value(j))),
-      );
-      const A = lab.output(d * d * 8);
-      lab.kernels.covariance_matrix(d, 3, scales!, means!, sums, A);
-      lab.check(name);
-      const matrix = lab.f64(A, d * d);
-      const product = (i: number, j: number) =>
-        2 *
-        factors[i]! *
-        factors[j]! *
-        w.reduce((sum, c, r) => sum + c * (x[r * d + i]! - offset) * (x[r * d + j]! - offset), 0);
-      for (let i = 0; i < d; i++) {
-        for (let j = i; j < d; j++) {
-          // Each of two columns is off by at most √count / 2 in a norm of 32,000; the errors are uncorrelated.
-          const quantized = isBytes && !isWeighted ? 0 : i === j ? 1e-6 : Math.sqrt(count) / 32_000;
-          const share = usesFloats ? (128 + 6) * 2 ** -24 : quantized;
-          const scale = (i + 1) * (j + 1);
-          const bound = scale * (share * Math.sqrt(product(i, i) * product(j, j)) + 1e-12);
-          close(
-            matrix[i * d + j]!,
-            scale * (product(i, j) - (3 * i * j) / 4),
-            bound,
-            `${count} rows, cell ${i}, ${j}`,
-          );
+  onEveryBuild(
+    `covariance${usesFloats ? ' in f32' : ''} matches the float64 reference (${name})`,
+    (lab) => {
+      const prng = createPrng(7);
+      for (const [count, d] of [[1, 1] as const, [13, 8] as const, [512, 19] as const]) {
+        lab.reset();
+        const offset = isBytes ? 0 : 1e5;
+        // Bytes are as far from their origin as they can be, which must not overflow. One float is an outlier.
+        const draw = (i: number) =>
+          isBytes
+            ? 255 - prng.below(3)
+            : offset + (i === 5 ? 1e4 : prng.uniform() + (Math.floor(i / d) % 2));
+        const x = isBytes ? new Uint8Array(count * d) : new Float32Array(count * d);
+        for (let i = 0; i < x.length; i++) x[i] = draw(i);
+        const at = lab.input(x);
+        const rowBytes = d * x.BYTES_PER_ELEMENT;
+        const directory = lab.input(
+          Int32Array.from({ length: 4 * count }, (_, i) => at + (i >> 2) * rowBytes),
+        );
+        const w = Float64Array.from({ length: count }, () =>
+          isWeighted ? 0.1 + prng.uniform() : 1,
+        );
+        const factors = Float32Array.from({ length: d }, (_, j) => Number(j !== 3));
+        const vectors = [lab.input(new Float32Array(d).fill(offset)), lab.input(factors)] as const;
+        const sums = lab.output(new Float64Array(covarianceCells(d)));
+        const rows = [
+          isBytes ? 0 : 1,
+          count,
+          directory,
+          d,
+          ...vectors,
+          isWeighted ? lab.input(w) : 0,
+        ] as const;
+        const work = lab.output(covarianceWorkBytes(d));
+        const add = usesFloats ? lab.kernels.covariance_add_floats : lab.kernels.covariance_add;
+        for (let call = 0; call < 2; call++) add(...rows, sums, work);
+        assert.ok(
+          lab.f64(sums, covarianceCells(d)).every(Number.isFinite),
+          'the padding is finite',
+        );
+        const [scales, means] = [(j: number) => j + 1, (j: number) => j / 2].map((value) =>
+          lab.input(Float64Array.from({ length: d }, (_, j) => value(j))),
+        );
+        const A = lab.output(d * d * 8);
+        lab.kernels.covariance_matrix(d, 3, scales!, means!, sums, A);
+        lab.check(name);
+        const matrix = lab.f64(A, d * d);
+        const product = (i: number, j: number) =>
+          2 *
+          factors[i]! *
+          factors[j]! *
+          w.reduce((sum, c, r) => sum + c * (x[r * d + i]! - offset) * (x[r * d + j]! - offset), 0);
+        for (let i = 0; i < d; i++) {
+          for (let j = i; j < d; j++) {
+            // Each of two columns is off by at most √count / 2 in a norm of 32,000; the errors are uncorrelated.
+            const quantized =
+              isBytes && !isWeighted ? 0 : i === j ? 1e-6 : Math.sqrt(count) / 32_000;
+            const share = usesFloats ? (128 + 6) * 2 ** -24 : quantized;
+            const scale = (i + 1) * (j + 1);
+            const bound = scale * (share * Math.sqrt(product(i, i) * product(j, j)) + 1e-12);
+            close(
+              matrix[i * d + j]!,
+              scale * (product(i, j) - (3 * i * j) / 4),
+              bound,
+              `${count} rows, cell ${i}, ${j}`,
+            );
+          }
         }
       }
-    }
-  });
+    },
+  );
 }
 
 const matrices: Readonly<Record<string, (i: number, j: number) => number>> = {
@@ -87,7 +96,7 @@ const matrices: Readonly<Record<string, (i: number, j: number) => number>> = {
 };
 
 for (const [name, cell] of Object.entries(matrices)) {
-  onEveryBuild(`leading eigenvectors: ${name}`, (lab) => {
+  onEveryBuild(`leading eigenvectors are orthonormal and satisfy A v = λ v (${name})`, (lab) => {
     for (const n of [1, 2, 7, 40]) {
       lab.reset();
       const k = Math.ceil(0.6 * n);
@@ -133,7 +142,7 @@ for (const [name, cell] of Object.entries(matrices)) {
   });
 }
 
-onEveryBuild('leading eigenvectors: a full log is reported, not overrun', (lab) => {
+onEveryBuild('symmetric_values returns −1 instead of overflowing its rotation log', (lab) => {
   const n = 7;
   const A = lab.output(
     Float64Array.from({ length: n * n }, (_, at) => matrices['full']!(Math.floor(at / n), at % n)),

@@ -5,7 +5,7 @@ import { integers, onEveryBuild, createTestPrng, same, type Lab } from '../helpe
 import { listRowPairs, placeRows, randomRows, storages } from '../helpers/samples.ts';
 import { shuffled } from '../oracle/shuffle.ts';
 
-onEveryBuild('directory_dense: place and target of every row', (lab) => {
+onEveryBuild('directory_dense records the address and target of every row', (lab) => {
   for (const rows of [0, 1, 2, 9]) {
     lab.reset();
     const targets = integers(rows, 10, createTestPrng(rows));
@@ -17,23 +17,26 @@ onEveryBuild('directory_dense: place and target of every row', (lab) => {
   }
 });
 
-onEveryBuild('directory_csr: places, length and target of every row, empty rows too', (lab) => {
-  for (const sizes of [[], [0], [3], [2, 0, 0, 5, 1], [0, 0, 4]]) {
-    lab.reset();
-    // A block in the middle of a longer one: its first entry is number 10.
-    const starts = Int32Array.of(10, ...sizes.map((_, i) => 10 + addUp(sizes.slice(0, i + 1))));
-    const targets = integers(sizes.length, 10, createTestPrng(sizes.length));
-    const out = lab.output(sizes.length * 16);
-    const [cells, targetsAt] = [lab.input(starts), lab.input(targets)];
-    lab.kernels.directory_csr(sizes.length, cells, 8000, 9600, targetsAt, out);
-    const entry = (size: number, i: number) => {
-      const skip = 4 * starts[i]!;
-      return [8000 + skip, 9600 + skip, size, targets[i]!];
-    };
-    same(lab.i32(out, sizes.length * 4), sizes.flatMap(entry), sizes.join());
-    lab.check(sizes.join());
-  }
-});
+onEveryBuild(
+  'directory_csr records addresses, length and target, including for empty rows',
+  (lab) => {
+    for (const sizes of [[], [0], [3], [2, 0, 0, 5, 1], [0, 0, 4]]) {
+      lab.reset();
+      // A block in the middle of a longer one: its first entry is number 10.
+      const starts = Int32Array.of(10, ...sizes.map((_, i) => 10 + addUp(sizes.slice(0, i + 1))));
+      const targets = integers(sizes.length, 10, createTestPrng(sizes.length));
+      const out = lab.output(sizes.length * 16);
+      const [cells, targetsAt] = [lab.input(starts), lab.input(targets)];
+      lab.kernels.directory_csr(sizes.length, cells, 8000, 9600, targetsAt, out);
+      const entry = (size: number, i: number) => {
+        const skip = 4 * starts[i]!;
+        return [8000 + skip, 9600 + skip, size, targets[i]!];
+      };
+      same(lab.i32(out, sizes.length * 4), sizes.flatMap(entry), sizes.join());
+      lab.check(sizes.join());
+    }
+  },
+);
 
 const addUp = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
 
@@ -53,7 +56,7 @@ function shuffle(lab: Lab, count: number, seed: number) {
   return { order: Array.from({ length: count }, (_, i) => cells[4 * i]!), state };
 }
 
-onEveryBuild('directory_shuffle: the permutation of its seed, entries kept whole', (lab) => {
+onEveryBuild('directory_shuffle permutes whole entries as determined by the seed', (lab) => {
   for (const count of [0, 1, 2, 3, 10, 67, 1000]) {
     for (const seed of [1, 12345, 0xffffffff]) {
       assert.equal(shuffle(lab, count, seed), shuffled(count, seed), `${count} entries, ${seed}`);
@@ -91,24 +94,27 @@ onEveryBuild('csr_count_columns: counts every entry of every row once', (lab) =>
   }
 });
 
-onEveryBuild('columns_moments: count, sum and squares of nonzero values, all storages', (lab) => {
-  for (let columns = 1; columns <= 67; columns++) {
-    const rows = randomRows({ count: 19, columns, classes: 2, seed: columns });
-    const before = Float64Array.from({ length: 4 * columns }, (_, at) => (at % 4 === 3 ? 0 : at));
-    const want = before.slice();
-    rows.pixels.forEach((_, i) => {
-      for (const [j, x] of listRowPairs(rows, i))
-        [1, x, x * x].forEach((v, m) => (want[4 * j + m]! += v));
-    });
-    for (const storage of storages) {
-      lab.reset();
-      const { code, directory, scale } = placeRows(lab, rows, storage);
-      const [moments, work] = [lab.output(before), lab.output(2 * (columns + 16) * 4)];
-      lab.kernels.columns_moments(code, 19, directory, columns, scale, 0, moments, work);
-      lab.check(`${storage}, ${columns} columns`);
-      same(lab.f64(moments, 4 * columns), want, `${storage}, ${columns} columns`);
+onEveryBuild(
+  'columns_moments computes count, sum and squares of nonzeros in every format',
+  (lab) => {
+    for (let columns = 1; columns <= 67; columns++) {
+      const rows = randomRows({ count: 19, columns, classes: 2, seed: columns });
+      const before = Float64Array.from({ length: 4 * columns }, (_, at) => (at % 4 === 3 ? 0 : at));
+      const want = before.slice();
+      rows.pixels.forEach((_, i) => {
+        for (const [j, x] of listRowPairs(rows, i))
+          [1, x, x * x].forEach((v, m) => (want[4 * j + m]! += v));
+      });
+      for (const storage of storages) {
+        lab.reset();
+        const { code, directory, scale } = placeRows(lab, rows, storage);
+        const [moments, work] = [lab.output(before), lab.output(2 * (columns + 16) * 4)];
+        lab.kernels.columns_moments(code, 19, directory, columns, scale, 0, moments, work);
+        lab.check(`${storage}, ${columns} columns`);
+        same(lab.f64(moments, 4 * columns), want, `${storage}, ${columns} columns`);
+      }
     }
-  }
-});
+  },
+);
 
 test.run();

@@ -1,4 +1,4 @@
-// Dates: every form against JavaScript's calendar, texts that are no dates, and nothing read beyond the text.
+// Date parsing: every format against JavaScript's Date, invalid input, and no out-of-bounds reads.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -42,7 +42,7 @@ function agrees(text: string, date: string, found: number): void {
 
 const months = ['Jan', 'Feb', 'Mar', 'Apr', 'May', 'Jun', 'Jul', 'Aug', 'Sep', 'Oct', 'Nov', 'Dec'];
 
-test('every form of a thousand days is the day that the calendar says', () => {
+test('1,000 random dates parse correctly in every format', () => {
   const prng = createPrng(3);
   for (let i = 0; i < 1000; i++) {
     const day = prng.below(180_000) - 100_000; // 1696 to 2189
@@ -63,7 +63,7 @@ test('every form of a thousand days is the day that the calendar says', () => {
   }
 });
 
-test('times count as a share of the day, in UTC where a zone is named', () => {
+test('times parse as fractions of a day, converted to UTC if a zone is given', () => {
   for (const [text, date, found] of [
     ['2001-03-04T12:30:00Z', '2001-03-04T12:30Z', form.yearFirst],
     ['2001-03-04 12:30', '2001-03-04T12:30Z', form.yearFirst],
@@ -86,7 +86,7 @@ test('times count as a share of the day, in UTC where a zone is named', () => {
   }
 });
 
-test('names of months are whole or of three letters, whatever their case', () => {
+test('month names may be full or abbreviated, in any case', () => {
   for (const text of ['4th March 2001', '04-MAR-2001', '04mar2001', '4. march 2001']) {
     agrees(text, '2001-03-04', form.dayName);
   }
@@ -101,7 +101,7 @@ test('names of months are whole or of three letters, whatever their case', () =>
   }
 });
 
-test('months have their names in seven languages, with accents and without', () => {
+test('month names parse in seven languages, with or without accents', () => {
   const march = ['4. März 2001', '4 mars 2001', '4 de marzo de 2001', '4-mar-2001', '4. Mrz. 2001'];
   for (const text of [...march, 'domingo 4 marzo 2001', '4 de março de 2001', '4 maart 2001']) {
     agrees(text, '2001-03-04', form.dayName);
@@ -115,7 +115,7 @@ test('months have their names in seven languages, with accents and without', () 
   agrees('févr. 2001', '2001-02-01', form.monthOnly);
 });
 
-test('years of two digits are those from 1930 to 2029, behind a day and a month', () => {
+test('a trailing two-digit year maps to 1930–2029', () => {
   for (let year = 1930; year < 2030; year++) {
     const short = String(year).slice(2);
     agrees(`14.03.${short}`, `${year}-03-14`, form.dayFirst);
@@ -125,7 +125,7 @@ test('years of two digits are those from 1930 to 2029, behind a day and a month'
   agrees('04/03/01', '2001-03-04', form.dayFirst | form.monthFirst);
 });
 
-test('a year of two digits stands first where that is asked for', () => {
+test('a leading two-digit year parses only when that format is requested', () => {
   const readShortYearFirst = (text: string) => read(text, 1024);
   assert.equal(readShortYearFirst('95/01/26'), { found: 1024, days: toDays('1995-01-26') });
   assert.equal(readShortYearFirst('01-03-04 12:00'), {
@@ -138,7 +138,7 @@ test('a year of two digits stands first where that is asked for', () => {
   assert.is(read('95/01/26').found, 0);
 });
 
-test('numbers are years, days of a spreadsheet or time since 1970, by their size', () => {
+test('numbers parse as years, spreadsheet serials or Unix times, by magnitude', () => {
   agrees('1998', '1998-01-01', form.year);
   agrees('36954', '2001-03-04', form.serial);
   agrees('36954.5', '2001-03-04T12:00Z', form.serial);
@@ -151,7 +151,7 @@ test('numbers are years, days of a spreadsheet or time since 1970, by their size
   }
 });
 
-test('what is no date, or none of the allowed forms, is refused', () => {
+test('invalid dates and disallowed formats are rejected', () => {
   const none = [
     '',
     ' ',
@@ -197,7 +197,7 @@ test('what is no date, or none of the allowed forms, is refused', () => {
   assert.is(read(' 2001-03-04\t').found, form.yearFirst);
 });
 
-test('any bytes end with an answer', () => {
+test('random input is rejected or parses to a finite date', () => {
   const prng = createPrng(5);
   const letters = '0123456789 -/.:,+TZaeMarpmSun\t"é';
   for (let i = 0; i < 50_000; i++) {

@@ -73,7 +73,7 @@ function prepare(lab: Lab, storage: 'csr' | 'f32' | 'u8', classes: number) {
 const allGroups = { first: 0, last: 5, group: 5, hop: 2, offset: 3 };
 
 for (const [name, [loss, classes, computeTerms]] of Object.entries(losses)) {
-  onEveryBuild(`dual ascent: ${name} keeps w = Σ β x, measures its gap, and closes it`, (lab) => {
+  onEveryBuild(`dual ascent: ${name} maintains w = Σ β x and closes the duality gap`, (lab) => {
     for (const storage of ['csr', 'f32', 'u8'] as const) {
       const { rows, zeros, operands } = prepare(lab, storage, classes);
       const { K, width, w, duals, batch } = operands;
@@ -127,29 +127,26 @@ for (const [name, [loss, classes, computeTerms]] of Object.entries(losses)) {
   });
 }
 
-onEveryBuild(
-  'dual_select: leaves out rows of cost 0, shrunk rows, and others for their passes',
-  (lab) => {
-    const { operands } = prepare(lab, 'csr', 2);
-    const skips = lab.output(Uint8Array.from({ length: count + 16 }, (_, i) => [255, 1][i] ?? 0));
-    for (const absent of [
-      [0, 1, 4],
-      [0, 4],
-    ]) {
-      const selected = callKernel(lab, 'dual_select', { ...allGroups, skips }, operands);
-      lab.kernels.dual_shuffle(2, selected, 1, operands.batch);
-      const found = upTo(selected).map(
-        (i) => (lab.i32(operands.batch + 16 * i + 8, 1)[0]! >>> 0) - skips,
-      );
-      assert.equal(
-        found.toSorted((a, b) => a - b),
-        upTo(count).filter((i) => !absent.includes(i)),
-      );
-    }
-  },
-);
+onEveryBuild('dual_select omits zero-cost, shrunk and temporarily skipped rows', (lab) => {
+  const { operands } = prepare(lab, 'csr', 2);
+  const skips = lab.output(Uint8Array.from({ length: count + 16 }, (_, i) => [255, 1][i] ?? 0));
+  for (const absent of [
+    [0, 1, 4],
+    [0, 4],
+  ]) {
+    const selected = callKernel(lab, 'dual_select', { ...allGroups, skips }, operands);
+    lab.kernels.dual_shuffle(2, selected, 1, operands.batch);
+    const found = upTo(selected).map(
+      (i) => (lab.i32(operands.batch + 16 * i + 8, 1)[0]! >>> 0) - skips,
+    );
+    assert.equal(
+      found.toSorted((a, b) => a - b),
+      upTo(count).filter((i) => !absent.includes(i)),
+    );
+  }
+});
 
-onEveryBuild('dual_moments: weighted sums of norms, costs, labels and columns', (lab) => {
+onEveryBuild('dual_moments computes weighted sums of norms, costs, labels and columns', (lab) => {
   for (const storage of ['csr', 'f32', 'u8'] as const) {
     const { rows, zeros, operands } = prepare(lab, storage, 0);
     const columns = upTo(d).map(() => 0);

@@ -76,7 +76,7 @@ function computeGradient(
 
 for (const classes of [0, 2, 3]) {
   onEveryBuild(
-    `fm_gradient: weighted loss and gradient, with a held-out row (${classes} classes)`,
+    `fm_gradient computes weighted loss and gradient with a held-out row (${classes} classes)`,
     (lab) => {
       for (const rank of ranks) {
         const machine = createMachine(rank, classes, 3);
@@ -129,7 +129,7 @@ for (const classes of [0, 2, 3]) {
   );
 }
 
-onEveryBuild('fm_scores: a centred column counts in rows that lack it', (lab) => {
+onEveryBuild('fm_scores applies centering to implicit zeros', (lab) => {
   const [centres, scales] = [Float32Array.of(0, 0.5, 0, 0, 0), Float32Array.of(1, 0.5, 1, 0.25, 1)];
   for (const rank of ranks) {
     const machine = createMachine(rank, 3, 0);
@@ -169,20 +169,17 @@ onEveryBuild('fm_scores: a centred column counts in rows that lack it', (lab) =>
   }
 });
 
-onEveryBuild(
-  'fm_count, fm_penalties, fm_clear_unseen: follow the occurrences of features',
-  (lab) => {
-    const counts = lab.output(Int32Array.of(2, 0, 0, 0, 0, 0));
-    const squares = lab.kernels.fm_count(2, rows.length, 6, 1, storeDirectory(lab), counts, 0);
-    same([squares], [rows.flat().reduce((sum, [, x]) => sum + x * x, 0)], 'squares');
-    same(lab.i32(counts, 6), [4, 1, 2, 2, 3, 0], 'counts');
-    const [out, table] = [lab.output(16), lab.output(new Float32Array(8).fill(1))];
-    lab.kernels.fm_penalties(2, 2, 8, 1, lab.input(Int32Array.of(0, 5)), counts, out);
-    same(lab.f32(out, 4), [3, 0.25, 10, 1], 'penalties');
-    lab.kernels.fm_clear_unseen(2, 16, counts + 16, table);
-    same(lab.f32(table, 8), [1, 1, 1, 1, 0, 0, 0, 0], 'table');
-    lab.check('counts');
-  },
-);
+onEveryBuild('fm_count counts features for fm_penalties and fm_clear_unseen', (lab) => {
+  const counts = lab.output(Int32Array.of(2, 0, 0, 0, 0, 0));
+  const squares = lab.kernels.fm_count(2, rows.length, 6, 1, storeDirectory(lab), counts, 0);
+  same([squares], [rows.flat().reduce((sum, [, x]) => sum + x * x, 0)], 'squares');
+  same(lab.i32(counts, 6), [4, 1, 2, 2, 3, 0], 'counts');
+  const [out, table] = [lab.output(16), lab.output(new Float32Array(8).fill(1))];
+  lab.kernels.fm_penalties(2, 2, 8, 1, lab.input(Int32Array.of(0, 5)), counts, out);
+  same(lab.f32(out, 4), [3, 0.25, 10, 1], 'penalties');
+  lab.kernels.fm_clear_unseen(2, 16, counts + 16, table);
+  same(lab.f32(table, 8), [1, 1, 1, 1, 0, 0, 0, 0], 'table');
+  lab.check('counts');
+});
 
 test.run();

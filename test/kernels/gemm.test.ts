@@ -68,29 +68,32 @@ const sizes: readonly Sizes[] = [
 for (const a of [0, 1] as const) {
   for (const b of [0, 1] as const) {
     const name = `${a ? 'Aᵀ' : 'A'} ${b ? 'Bᵀ' : 'B'}`;
-    onEveryBuild(`gemm: ${name} within k + 2 roundings, written or added`, (lab) => {
-      for (const size of sizes) {
-        for (const add of [0, 1] as const) {
-          lab.reset();
-          const { A, B, before, got } = multiply(lab, size, { a, b, add });
-          const [m, n, k] = size;
-          const [want, bound] = [new Float64Array(m * n), new Float64Array(m * n)];
-          for (let at = 0; at < m * n; at++) {
-            const [i, j] = [Math.floor(at / n), at % n];
-            const terms = Array.from({ length: k }, (_, l) => A.of(i, l) * B.of(l, j));
-            if (add) terms.push(before.of(i, j));
-            want[at] = terms.reduce((sum, x) => sum + x, 0);
-            bound[at] = gamma(k + 2) * terms.reduce((sum, x) => sum + Math.abs(x), 0);
+    onEveryBuild(
+      `gemm: ${name} is accurate to k + 2 roundings, overwriting or accumulating`,
+      (lab) => {
+        for (const size of sizes) {
+          for (const add of [0, 1] as const) {
+            lab.reset();
+            const { A, B, before, got } = multiply(lab, size, { a, b, add });
+            const [m, n, k] = size;
+            const [want, bound] = [new Float64Array(m * n), new Float64Array(m * n)];
+            for (let at = 0; at < m * n; at++) {
+              const [i, j] = [Math.floor(at / n), at % n];
+              const terms = Array.from({ length: k }, (_, l) => A.of(i, l) * B.of(l, j));
+              if (add) terms.push(before.of(i, j));
+              want[at] = terms.reduce((sum, x) => sum + x, 0);
+              bound[at] = gamma(k + 2) * terms.reduce((sum, x) => sum + Math.abs(x), 0);
+            }
+            allClose(got, want, bound, `${size.join(' × ')}, add ${add}`);
+            lab.check(size.join());
           }
-          allClose(got, want, bound, `${size.join(' × ')}, add ${add}`);
-          lab.check(size.join());
         }
-      }
-    });
+      },
+    );
   }
 }
 
-onEveryBuild('gemm: shares of the rows have the same bits as all of them', (lab) => {
+onEveryBuild('gemm is bit-identical when the rows are split into blocks', (lab) => {
   for (const a of [0, 1] as const) {
     const size = [23, 13, 530] as const;
     const { got: whole } = multiply(lab, size, { a, b: 0, add: 0 });
@@ -100,7 +103,7 @@ onEveryBuild('gemm: shares of the rows have the same bits as all of them', (lab)
   }
 });
 
-onEveryBuild('gemm: columns of zeros change nothing', (lab) => {
+onEveryBuild('gemm is correct with all-zero columns', (lab) => {
   const { A, B, got } = multiply(lab, [10, 9, 40], { a: 0, b: 0, add: 0, sparse: true });
   const want = got.map((_, at) => {
     const [i, j] = [Math.floor(at / 9), at % 9];
@@ -109,7 +112,7 @@ onEveryBuild('gemm: columns of zeros change nothing', (lab) => {
   allClose(got, want, 1e-5, 'sparse');
 });
 
-onEveryBuild('gemm_pack_rows: shares of the rows give the panels of gemm_pack', (lab) => {
+onEveryBuild('gemm_pack_rows on row blocks matches gemm_pack', (lab) => {
   const k = 11;
   for (const n of [1, 8, 15, 16, 17, 24, 43]) {
     lab.reset();
@@ -125,7 +128,7 @@ onEveryBuild('gemm_pack_rows: shares of the rows give the panels of gemm_pack', 
   }
 });
 
-onEveryBuild('gemm_sparse: the bits of gemm at any density', (lab) => {
+onEveryBuild('gemm_sparse is bit-identical to gemm at any density', (lab) => {
   const shapes: readonly Sizes[] = [
     [1, 128, 1],
     [7, 141, 177],

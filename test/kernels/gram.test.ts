@@ -19,7 +19,7 @@ function definite(n: number): Float64Array {
 }
 
 onEveryBuild(
-  'cholesky: L Lᵀ = A within n + 1 roundings of |L| |L|ᵀ; cholesky_solve_vector: A x = b',
+  'cholesky factors A, and cholesky_solve_vector solves A x = b, up to rounding',
   (lab) => {
     for (const n of lengths) {
       lab.reset();
@@ -65,7 +65,7 @@ function checkSolution(
   }
 }
 
-onEveryBuild('cholesky: a pivot that is not positive gives 1 + its row', (lab) => {
+onEveryBuild('cholesky returns the 1-based row of a non-positive pivot', (lab) => {
   for (const n of lengths.slice(1)) {
     for (const [row, pivot] of [
       [n - 1, 0],
@@ -83,30 +83,27 @@ onEveryBuild('cholesky: a pivot that is not positive gives 1 + its row', (lab) =
   assert.is(lab.kernels.cholesky(2, lab.output(Float64Array.of(1, NaN, 2, 1))), 2);
 });
 
-onEveryBuild(
-  'rows_repack: packs, pads, repeats and takes single lanes, nothing in between',
-  (lab) => {
-    for (const n of lengths) {
-      for (const rows of [0, 1, 5]) {
-        for (const [from, to] of [
-          [n, n],
-          [n + 3, n],
-          [n, n + 5],
-          [0, n + 1],
-        ] as const) {
-          lab.reset();
-          const source = floats(rows * from + n, createTestPrng(n));
-          const before = floats(rows * to + n, createTestPrng(n + 1));
-          const at = lab.output(before);
-          lab.kernels.rows_repack(rows, n * 4, from * 4, to * 4, lab.input(source), at);
-          lab.check(`n=${n}`);
-          const want = before.slice();
-          for (let i = 0; i < rows; i++) want.set(source.subarray(i * from, i * from + n), i * to);
-          same(lab.f32(at, want.length), want, `n=${n} rows=${rows} ${from} → ${to}`);
-        }
+onEveryBuild('rows_repack copies between any strides and leaves the gaps untouched', (lab) => {
+  for (const n of lengths) {
+    for (const rows of [0, 1, 5]) {
+      for (const [from, to] of [
+        [n, n],
+        [n + 3, n],
+        [n, n + 5],
+        [0, n + 1],
+      ] as const) {
+        lab.reset();
+        const source = floats(rows * from + n, createTestPrng(n));
+        const before = floats(rows * to + n, createTestPrng(n + 1));
+        const at = lab.output(before);
+        lab.kernels.rows_repack(rows, n * 4, from * 4, to * 4, lab.input(source), at);
+        lab.check(`n=${n}`);
+        const want = before.slice();
+        for (let i = 0; i < rows; i++) want.set(source.subarray(i * from, i * from + n), i * to);
+        same(lab.f32(at, want.length), want, `n=${n} rows=${rows} ${from} → ${to}`);
       }
     }
-  },
-);
+  }
+});
 
 test.run();

@@ -1,4 +1,4 @@
-// assembly/trees/grower: trees against ones that try all splits of each node, however the work is divided.
+// assembly/trees/grower against an exhaustive split search, for every way of dividing the work.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { createPrng } from '../../src/base/prng.ts';
@@ -204,7 +204,7 @@ onEveryBuild('grower: a level of all trees takes two barriers', (lab) => {
   assert.is(runWorkers(step, 3), 2 * 4 + 1);
 });
 
-onEveryBuild('grower: a fast worker takes the tasks that a slow one has not begun', (lab) => {
+onEveryBuild('grower: a fast worker steals pending tasks from a slow one', (lab) => {
   const shape = { depth: 2, leaves: 4 };
   const trees = beginTrees(lab, shape, { workers: 2, copies: 4, shards: 4 });
   assert.is(trees.step(1), paused);

@@ -69,7 +69,7 @@ function checkEncode(lab: Lab, kind: Kind, values: Float32Array, label: string):
 }
 
 for (const kind of ['f16', 'bf16'] as const) {
-  onEveryBuild(`halves_decode: all 65 536 numbers (${kind})`, (lab) => {
+  onEveryBuild(`halves_decode decodes all 65,536 values (${kind})`, (lab) => {
     const halves = Uint16Array.from({ length: 65_536 }, (_, i) => i);
     const out = lab.output(halves.length * 4);
     lab.kernels.halves_decode(kinds[kind], halves.length, lab.input(halves), out);
@@ -84,35 +84,38 @@ for (const kind of ['f16', 'bf16'] as const) {
     lab.check('all');
   });
 
-  onEveryBuild(`halves_encode: every number, and between two of them (${kind})`, (lab) => {
-    const values: number[] = [];
-    for (let half = 0; half < 65_536; half++) {
-      const [value, next] = [decodeHalf(kind, half), decodeHalf(kind, half + 1)];
-      if (!Number.isFinite(value)) continue;
-      values.push(value);
-      if (!Number.isFinite(next) || half % 0x8000 === shapes[kind].largest) continue;
-      const middle = Math.fround((value + next) / 2);
-      const [bits] = toBits(Float32Array.of(middle));
-      // The tie, and its two neighbours among the f32 numbers.
-      values.push(middle, ...new Float32Array(Uint32Array.of(bits! - 1, bits! + 1).buffer));
-    }
-    checkEncode(lab, kind, Float32Array.from(values), 'every number');
-  });
+  onEveryBuild(
+    `halves_encode rounds every representable value and midpoint correctly (${kind})`,
+    (lab) => {
+      const values: number[] = [];
+      for (let half = 0; half < 65_536; half++) {
+        const [value, next] = [decodeHalf(kind, half), decodeHalf(kind, half + 1)];
+        if (!Number.isFinite(value)) continue;
+        values.push(value);
+        if (!Number.isFinite(next) || half % 0x8000 === shapes[kind].largest) continue;
+        const middle = Math.fround((value + next) / 2);
+        const [bits] = toBits(Float32Array.of(middle));
+        // The tie, and its two neighbours among the f32 numbers.
+        values.push(middle, ...new Float32Array(Uint32Array.of(bits! - 1, bits! + 1).buffer));
+      }
+      checkEncode(lab, kind, Float32Array.from(values), 'every number');
+    },
+  );
 
-  onEveryBuild(`halves_encode: any bits of an f32 (${kind})`, (lab) => {
+  onEveryBuild(`halves_encode rounds random f32 bit patterns correctly (${kind})`, (lab) => {
     const prng = createTestPrng(16);
     const bits = Uint32Array.from({ length: 50_000 }, () => prng.uint32());
     checkEncode(lab, kind, new Float32Array(bits.buffer), 'any bits');
   });
 
-  onEveryBuild(`halves_encode: too large, infinite, not a number, tiny (${kind})`, (lab) => {
+  onEveryBuild(`halves_encode handles overflow, infinity, NaN and subnormals (${kind})`, (lab) => {
     const sizes = [0, 2 ** -149, 2 ** -126, 2 ** -25, 2 ** -24, 65_504, 65_519, 65_520, 65_536];
     sizes.push(3.3e38, 3.39e38, 3.4e38, Infinity);
     const values = Float32Array.of(...sizes, ...sizes.map((size) => -size), NaN);
     checkEncode(lab, kind, values, 'special');
   });
 
-  onEveryBuild(`halves_encode, halves_decode: every length (${kind})`, (lab) => {
+  onEveryBuild(`halves_encode and halves_decode handle every length (${kind})`, (lab) => {
     for (const n of lengths) {
       const prng = createTestPrng(n);
       checkEncode(

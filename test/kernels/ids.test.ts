@@ -40,7 +40,7 @@ function readTexts(lab: Lab, { table, cell }: ReturnType<typeof makeTable>): str
 
 const ids = ['a', 'b', '', '12345678', '123456789', 'é', 'a', '12345678', 'b b'];
 
-onEveryBuild('ids: equal texts have one entry, whatever their length', (lab) => {
+onEveryBuild('ids: equal strings of any length share one entry', (lab) => {
   lab.reset();
   const made = makeTable(lab, { shared: true });
   assert.equal(enter(lab, made.table, ids), [0, 1, 2, 3, 4, 5, 0, 3, 6]);
@@ -50,7 +50,7 @@ onEveryBuild('ids: equal texts have one entry, whatever their length', (lab) => 
   lab.check('ids');
 });
 
-onEveryBuild('ids: integers are known by their form, and keep their order', (lab) => {
+onEveryBuild('ids: integer IDs are detected and keep their numeric order', (lab) => {
   for (const [lines, whole] of [
     [['12', '7', '2147483646'], 1],
     [['12', '2147483647'], 0],
@@ -77,7 +77,7 @@ onEveryBuild('ids: integers are known by their form, and keep their order', (lab
   }
 });
 
-onEveryBuild('ids: entries get numbers as they come in the data', (lab) => {
+onEveryBuild('ids: entries are numbered in order of first appearance', (lab) => {
   lab.reset();
   const made = makeTable(lab, { shared: true });
   enter(lab, made.table, ['late', 'first', 'unused', 'second']);
@@ -101,7 +101,7 @@ onEveryBuild('ids: entries get numbers as they come in the data', (lab) => {
   lab.check('numbers');
 });
 
-onEveryBuild('i32: counts', (lab) => {
+onEveryBuild('i32_count counts the occurrences of a value', (lab) => {
   assert.is(lab.kernels.i32_count(4, -1, lab.input(Int32Array.of(3, -1, 4, 5))), 1);
 });
 
@@ -183,11 +183,14 @@ const bad: readonly (readonly [
   ['a,b,3,4\n', plain, [parseErrorCode.manyFields, 0, 6]],
 ];
 
-onEveryBuild('ratings with any ids: columns, quotes, blanks, comments', (lab) => {
-  for (const [text, rules, wanted] of good) assert.equal(parse(lab, text, rules), wanted, text);
-  for (const [text, rules, wanted] of bad) assert.equal(parse(lab, text, rules), wanted, text);
-  const many = Array.from({ length: ROOM }, (_, k) => `u${k} i${k % 3} 1`);
-  assert.equal(parse(lab, `${many.join('\n')}\n`, [' ', 3, 0, 1, 2]), many);
-});
+onEveryBuild(
+  'the ratings parser handles string IDs, column order, quotes, spaces and comments',
+  (lab) => {
+    for (const [text, rules, wanted] of good) assert.equal(parse(lab, text, rules), wanted, text);
+    for (const [text, rules, wanted] of bad) assert.equal(parse(lab, text, rules), wanted, text);
+    const many = Array.from({ length: ROOM }, (_, k) => `u${k} i${k % 3} 1`);
+    assert.equal(parse(lab, `${many.join('\n')}\n`, [' ', 3, 0, 1, 2]), many);
+  },
+);
 
 test.run();

@@ -29,7 +29,7 @@ const depths = [
 ] as const;
 
 for (const { Pixels, white, names } of depths)
-  onEveryBuild(`${names}: the mean of the pixels in reach, on white`, (lab) => {
+  onEveryBuild(`${names}: resize by averaging pixels over a white background`, (lab) => {
     const isWide = white > 255;
     const { image_bytes, image_floats } = lab.kernels;
     const add = isWide ? lab.kernels.image_add_wide : lab.kernels.image_add;

@@ -1,5 +1,5 @@
-// Layers that look at images (assembly/nets/windows.ts), on the way through a network and back: their outputs, and
-// every gradient against finite differences of the same formulas in float64.
+// Convolution and pooling layers (assembly/nets/windows.ts): forward outputs, and gradients against finite
+// differences in float64.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { buildNet } from '../../src/models/nets/build.ts';
@@ -115,65 +115,68 @@ function computeGradient(
 
 for (const { layers: text, image, normed = false } of some(cases, 4)) {
   const [width, height, channels] = image;
-  onEveryBuild(`images of ${image.join(' × ')}: ${text}`, (lab) => {
-    const shape = { features: width * height * channels, outputs: classes };
-    const net = buildNet(
-      { ...shape, image: { width, height, channels }, items: parseLayers(text) },
-      { activation: 'relu', normed, keep: 1, sparse: false },
-    );
-    const { tables, weights, tools } = placeNetwork(lab, net, count, createLeakyKernels(lab));
-    const activations = layOutActivations(net, count, 1);
-    const at = lab.output(new Float32Array(activations.bytes / 4));
-    const part = { at, activations, first: 0, count, groups: [0, count], group: 0, seed: 7 };
-    const samples = placeImages(lab, net, part, channels);
-    const outputs = forward(tools, net, weights, part);
-    const values = tables.map((table, l) => {
-      const { rowBytes, units } = net.layers[l]!;
-      return Array.from({ length: (4 * table.length) / rowBytes }, (_, row) => [
-        ...table.subarray((row * rowBytes) / 4, (row * rowBytes) / 4 + units),
-      ]);
-    });
-    const found = Array.from({ length: count }, (_, i) => [
-      ...lab.f32(outputs + i * paddedRowBytes(classes), classes),
-    ]);
-    const run = () => computeOutputs(samples, net.layers, values);
-    allClose(found.flat(), run().flat(), 2e-5, 'outputs');
-
-    const directory = lab.input(
-      Int32Array.from({ length: 4 * count }, (_, i) => (i % 4 === 3 ? (i >> 2) % classes : 0)),
-    );
-    const loss = { kind: 'softmax', target: 'class', mean: 0, factor: 1 } as const;
-    computeLoss(lab.kernels, { net, loss, part, directory, sampleWeights: 0, share: 1 });
-    backward(tools, net, weights, part);
-    const total = () => run().reduce((sum, z, i) => sum + softmaxLoss(z, i % classes), 0);
-    net.layers.forEach((layer, l) => {
-      const { inputs, units } = layer;
-      if (tableRows(layer) === 0) return;
-      const gradient = computeGradient(
-        lab,
-        net,
-        l,
-        createLayerArgs(tools, net, weights, part, l),
-        part,
+  onEveryBuild(
+    `gradients match finite differences on ${image.join(' × ')} images: ${text}`,
+    (lab) => {
+      const shape = { features: width * height * channels, outputs: classes };
+      const net = buildNet(
+        { ...shape, image: { width, height, channels }, items: parseLayers(text) },
+        { activation: 'relu', normed, keep: 1, sparse: false },
       );
-      const free = normed && l < net.layers.length - 1 ? 2 : 1;
-      const all = (inputs + free) * units;
-      // Some of the many weights, and all that a channel has once.
-      for (let cell = 0; cell < all; cell += cell < inputs * units ? 1 + (all >> 5) : 1) {
-        const [row, k] = [Math.floor(cell / units), cell % units];
-        const cells = values[l]![row]!;
-        const slope = differentiate((value) => {
-          const before = cells[k]!;
-          cells[k] = value;
-          const result = total();
-          cells[k] = before;
-          return result;
-        }, cells[k]!);
-        close(gradient(row, k), slope, 5e-5, `layer ${l + 1}, row ${row}, ${k}`);
-      }
-    });
-    lab.check(text);
-  });
+      const { tables, weights, tools } = placeNetwork(lab, net, count, createLeakyKernels(lab));
+      const activations = layOutActivations(net, count, 1);
+      const at = lab.output(new Float32Array(activations.bytes / 4));
+      const part = { at, activations, first: 0, count, groups: [0, count], group: 0, seed: 7 };
+      const samples = placeImages(lab, net, part, channels);
+      const outputs = forward(tools, net, weights, part);
+      const values = tables.map((table, l) => {
+        const { rowBytes, units } = net.layers[l]!;
+        return Array.from({ length: (4 * table.length) / rowBytes }, (_, row) => [
+          ...table.subarray((row * rowBytes) / 4, (row * rowBytes) / 4 + units),
+        ]);
+      });
+      const found = Array.from({ length: count }, (_, i) => [
+        ...lab.f32(outputs + i * paddedRowBytes(classes), classes),
+      ]);
+      const run = () => computeOutputs(samples, net.layers, values);
+      allClose(found.flat(), run().flat(), 2e-5, 'outputs');
+
+      const directory = lab.input(
+        Int32Array.from({ length: 4 * count }, (_, i) => (i % 4 === 3 ? (i >> 2) % classes : 0)),
+      );
+      const loss = { kind: 'softmax', target: 'class', mean: 0, factor: 1 } as const;
+      computeLoss(lab.kernels, { net, loss, part, directory, sampleWeights: 0, share: 1 });
+      backward(tools, net, weights, part);
+      const total = () => run().reduce((sum, z, i) => sum + softmaxLoss(z, i % classes), 0);
+      net.layers.forEach((layer, l) => {
+        const { inputs, units } = layer;
+        if (tableRows(layer) === 0) return;
+        const gradient = computeGradient(
+          lab,
+          net,
+          l,
+          createLayerArgs(tools, net, weights, part, l),
+          part,
+        );
+        const free = normed && l < net.layers.length - 1 ? 2 : 1;
+        const all = (inputs + free) * units;
+        // Some of the many weights, and all that a channel has once.
+        for (let cell = 0; cell < all; cell += cell < inputs * units ? 1 + (all >> 5) : 1) {
+          const [row, k] = [Math.floor(cell / units), cell % units];
+          const cells = values[l]![row]!;
+          const slope = differentiate((value) => {
+            const before = cells[k]!;
+            cells[k] = value;
+            const result = total();
+            cells[k] = before;
+            return result;
+          }, cells[k]!);
+          close(gradient(row, k), slope, 5e-5, `layer ${l + 1}, row ${row}, ${k}`);
+        }
+      });
+      lab.check(text);
+    },
+  );
 }
 
 onEveryBuild('net_unpool: the first maximum gets the gradient, and all other pixels 0', (lab) => {
@@ -190,7 +193,7 @@ onEveryBuild('net_unpool: the first maximum gets the gradient, and all other pix
   lab.check('net_unpool');
 });
 
-test('pieces: whole groups, of as many images as go through a network at once', () => {
+test('splitIntoChunks splits a batch of images at group boundaries', () => {
   const image = { width: 64, height: 64, channels: 1 };
   const how = { activation: 'relu', normed: false, keep: 1, sparse: false } as const;
   const net = buildNet({ features: 4096, image, items: parseLayers('conv 16'), outputs: 2 }, how);
@@ -216,7 +219,7 @@ test('pieces: whole groups, of as many images as go through a network at once', 
   );
 });
 
-test('pieces: fit their buffers, whatever the size of the batch', () => {
+test('chunks fit their buffers for any batch size', () => {
   const image = { width: 28, height: 28, channels: 1 };
   for (const normed of [true, false]) {
     const how = { activation: 'relu', normed, keep: 1, sparse: false } as const;

@@ -92,36 +92,39 @@ function open(lab: Lab, { d, K, groups, isBytes = false, apart = 4 }: Case) {
   return { slack, prng, rows, weights, centres, near, lower, nearest, assign, check };
 }
 
-onEveryBuild('dense kmeans: rows go to the first nearest centre as the centres move', (lab) => {
-  for (const each of cases) {
-    const { name, d, K, groups } = each;
-    const { prng, rows, weights, lower, nearest, assign, check, ...start } = open(lab, each);
-    const groupSize = 8 * Math.ceil(Math.ceil(K / 8) / groups);
-    let { centres } = start;
-    for (const [pass, reach] of [0, 1, 1 / 8, 0, 4].entries()) {
-      centres = centres.map((c) => c.map((x) => x + reach * (prng.below(3) - 1)));
-      const sums = assign(centres, -1, Number(pass > 0));
-      const all = check(centres, `${name}, pass ${pass}`);
-      const own = lab.i32(nearest, count);
-      lab.f32(lower, count * groups).forEach((bound, cell) => {
-        const [i, group] = [Math.floor(cell / groups), cell % groups];
-        const others = all[i]!.filter(
-          (_, k) => Math.floor(k / groupSize) === group && k !== own[i],
+onEveryBuild(
+  'dense kmeans: assigns rows to the nearest center as centers move, first on ties',
+  (lab) => {
+    for (const each of cases) {
+      const { name, d, K, groups } = each;
+      const { prng, rows, weights, lower, nearest, assign, check, ...start } = open(lab, each);
+      const groupSize = 8 * Math.ceil(Math.ceil(K / 8) / groups);
+      let { centres } = start;
+      for (const [pass, reach] of [0, 1, 1 / 8, 0, 4].entries()) {
+        centres = centres.map((c) => c.map((x) => x + reach * (prng.below(3) - 1)));
+        const sums = assign(centres, -1, Number(pass > 0));
+        const all = check(centres, `${name}, pass ${pass}`);
+        const own = lab.i32(nearest, count);
+        lab.f32(lower, count * groups).forEach((bound, cell) => {
+          const [i, group] = [Math.floor(cell / groups), cell % groups];
+          const others = all[i]!.filter(
+            (_, k) => Math.floor(k / groupSize) === group && k !== own[i],
+          );
+          const distance = Math.sqrt(Math.min(...others));
+          assert.ok(bound <= distance, `${name}: bound ${bound}, distance ${distance}`);
+          const isUseful =
+            pass > 0 || others.length === 0 || bound ** 2 >= distance ** 2 - start.slack;
+          assert.ok(isUseful, `${name}: bound ${bound} is far below ${distance}`);
+        });
+        const wanted = new Float64Array(K * (d + 1));
+        rows.forEach((x, i) =>
+          [...x, 1].forEach((value, j) => (wanted[own[i]! * (d + 1) + j]! += weights[i]! * value)),
         );
-        const distance = Math.sqrt(Math.min(...others));
-        assert.ok(bound <= distance, `${name}: bound ${bound}, distance ${distance}`);
-        const isUseful =
-          pass > 0 || others.length === 0 || bound ** 2 >= distance ** 2 - start.slack;
-        assert.ok(isUseful, `${name}: bound ${bound} is far below ${distance}`);
-      });
-      const wanted = new Float64Array(K * (d + 1));
-      rows.forEach((x, i) =>
-        [...x, 1].forEach((value, j) => (wanted[own[i]! * (d + 1) + j]! += weights[i]! * value)),
-      );
-      same(sums.subarray(1), wanted, `${name}: sums`);
+        same(sums.subarray(1), wanted, `${name}: sums`);
+      }
     }
-  }
-});
+  },
+);
 
 onEveryBuild('dense kmeans: a group is not searched while its bound holds', (lab) => {
   const { centres, lower, nearest, assign } = open(lab, cases[1]!);
@@ -132,7 +135,7 @@ onEveryBuild('dense kmeans: a group is not searched while its bound holds', (lab
   same(lab.i32(nearest, count), new Array<number>(count).fill(7), 'rows keep a wrong centre');
 });
 
-onEveryBuild('dense kmeans: more centres add to those before', (lab) => {
+onEveryBuild('dense kmeans: assignments update incrementally as centers are added', (lab) => {
   for (const each of cases.slice(1)) {
     const { centres, weights, near, assign, check } = open(lab, each);
     for (const [first, last] of [[0, 2] as const, [2, 3] as const, [3, each.K] as const]) {
@@ -144,7 +147,7 @@ onEveryBuild('dense kmeans: more centres add to those before', (lab) => {
   }
 });
 
-onEveryBuild('dense kmeans: the row loops ignore what follows a row, at every length', (lab) => {
+onEveryBuild('dense kmeans: ignores memory past the end of a row, at every length', (lab) => {
   for (let d = 1; d <= 17; d++) {
     lab.reset();
     const x = Array.from({ length: d }, (_, j) => j + 1);

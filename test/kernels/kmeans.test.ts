@@ -50,7 +50,7 @@ function open(lab: Lab, storage: (typeof storages)[number]) {
 }
 
 for (const storage of storages) {
-  onEveryBuild(`kmeans: rows go to their nearest centres, ${storage}`, (lab) => {
+  onEveryBuild(`kmeans: assigns rows to their nearest centers, ${storage}`, (lab) => {
     const centres = drawCentres(K, 5);
     const { s, norms, near, lower, nearest, assign } = open(lab, storage);
     allClose(
@@ -93,7 +93,7 @@ for (const storage of storages) {
     lab.check(storage);
   });
 
-  onEveryBuild(`kmeans: a row leaves its centre where another comes nearer, ${storage}`, (lab) => {
+  onEveryBuild(`kmeans: reassigns a row when another center moves closer, ${storage}`, (lab) => {
     const { nearest, assign } = open(lab, storage);
     const sums = lab.output(new Float64Array(1 + K * (columns + 1)));
     const [before, after] = [drawCentres(K, 5), drawCentres(K, 6)];
@@ -109,27 +109,30 @@ for (const storage of storages) {
     same(lab.i32(nearest, count), want, 'nearest');
   });
 
-  onEveryBuild(`kmeans: more centres add to those before, ${storage}`, (lab) => {
-    const { near, nearest, assign } = open(lab, storage);
-    const [one, other] = [drawCentres(3, 7), drawCentres(4, 9)];
-    assign(one, 0, unknown, lab.output(new Float64Array(1)));
-    const total = assign(other, 3, unknown, lab.output(new Float64Array(1)));
-    const all = [...one, ...other];
-    const want = X.map((x) =>
-      Array.from({ length: 7 }, (_, k) => square(x, sliceCentre(Float32Array.from(all), k))),
-    );
-    const least = want.map((distances) => Math.min(...distances));
-    allClose(lab.f32(near, count), least, 1e-4, 'near');
-    same(
-      lab.i32(nearest, count),
-      want.map((distances, i) => distances.indexOf(least[i]!)),
-      'nearest',
-    );
-    const sum = least.reduce((a, b) => a + b, 0);
-    close(total, sum, 1e-4, 'sum');
-  });
+  onEveryBuild(
+    `kmeans: assignments update incrementally as centers are added, ${storage}`,
+    (lab) => {
+      const { near, nearest, assign } = open(lab, storage);
+      const [one, other] = [drawCentres(3, 7), drawCentres(4, 9)];
+      assign(one, 0, unknown, lab.output(new Float64Array(1)));
+      const total = assign(other, 3, unknown, lab.output(new Float64Array(1)));
+      const all = [...one, ...other];
+      const want = X.map((x) =>
+        Array.from({ length: 7 }, (_, k) => square(x, sliceCentre(Float32Array.from(all), k))),
+      );
+      const least = want.map((distances) => Math.min(...distances));
+      allClose(lab.f32(near, count), least, 1e-4, 'near');
+      same(
+        lab.i32(nearest, count),
+        want.map((distances, i) => distances.indexOf(least[i]!)),
+        'nearest',
+      );
+      const sum = least.reduce((a, b) => a + b, 0);
+      close(total, sum, 1e-4, 'sum');
+    },
+  );
 
-  onEveryBuild(`rows: one as dense numbers, ${storage}`, (lab) => {
+  onEveryBuild(`row_dense expands a row to dense floats, ${storage}`, (lab) => {
     const { code, directory, scale } = placeRows(lab, rows, storage);
     const [to, work] = [lab.output(columns * 4), lab.output(2 * (columns + 16) * 4)];
     lab.kernels.row_dense(code, directory + 16 * 3, columns, scale, to, work);
@@ -139,7 +142,7 @@ for (const storage of storages) {
 }
 
 onEveryBuild(
-  'kmeans: sparse rows far from 0 tell centres apart whose products are equal in f32',
+  'kmeans: sparse rows with large offsets are assigned correctly despite f32 rounding',
   (lab) => {
     const values = Float32Array.from({ length: 8 }, (_, i) => 50_000.25 + ((3 * i) % 8));
     const [index, at] = [lab.input(Int32Array.of(1)), lab.input(values)];
@@ -168,17 +171,20 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('kmeans: centres go to the means of their rows; one without rows stays', (lab) => {
-  const s = lab.input(Float32Array.of(1, 1));
-  const centres = lab.input(Float32Array.of(0, 0, 7, 8));
-  const sums = lab.input(Float64Array.of(50, 6, 8, 2, 0, 0, 0));
-  const next = lab.output(20);
-  assert.is(lab.kernels.kmeans_step(2, 2, s, centres, sums, next), 50);
-  same(lab.f32(next, 5), [3, 4, 7, 8, 5], 'centres, and how far one went');
-  lab.check('step');
-});
+onEveryBuild(
+  'kmeans: centers move to their cluster means, and an empty cluster stays put',
+  (lab) => {
+    const s = lab.input(Float32Array.of(1, 1));
+    const centres = lab.input(Float32Array.of(0, 0, 7, 8));
+    const sums = lab.input(Float64Array.of(50, 6, 8, 2, 0, 0, 0));
+    const next = lab.output(20);
+    assert.is(lab.kernels.kmeans_step(2, 2, s, centres, sums, next), 50);
+    same(lab.f32(next, 5), [3, 4, 7, 8, 5], 'centres, and how far one went');
+    lab.check('step');
+  },
+);
 
-onEveryBuild('f32_draw: each in proportion to its value, never one of 0', (lab) => {
+onEveryBuild('f32_draw samples in proportion to weight and never picks a zero weight', (lab) => {
   const x = lab.input(Float32Array.of(0, 2, 0, 1, 0));
   const draws = [0, 1.9, 2, 2.9, 3, 9].map((share) => lab.kernels.f32_draw(5, x, 0, share));
   assert.equal(draws, [1, 1, 3, 3, 3, 3]);

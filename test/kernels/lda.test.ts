@@ -5,7 +5,7 @@ import { close, onEveryBuild, createTestPrng } from '../helpers/lab.ts';
 import { createChain, plantTopics, samplers } from '../helpers/lda.ts';
 import { joint, logGamma } from '../oracle/lda.ts';
 
-onEveryBuild('lda_sample: finds a count that was lost', (lab) => {
+onEveryBuild('lda_words detects a corrupted topic count', (lab) => {
   const { documents, words } = plantTopics(createTestPrng(1), {
     topics: 3,
     documents: 9,
@@ -30,7 +30,7 @@ onEveryBuild('lda_sample: finds a count that was lost', (lab) => {
   assert.is(lost, 1);
 });
 
-onEveryBuild('lda_documents, lda_words, lda_totals: the joint log-likelihood', (lab) => {
+onEveryBuild('lda_documents, lda_words and lda_totals sum to the joint log-likelihood', (lab) => {
   for (const [topics, beta, weight, sampler] of [
     [2, 0.01, 0.1, 'exact'],
     [7, 3, 0.0003, 'exact'],
@@ -94,7 +94,7 @@ function derivative(a: number, n: number): number {
 
 for (const sampler of samplers) {
   onEveryBuild(
-    `${sampler}: lda_document_slopes, lda_word_slopes, lda_total_slopes, lda_alpha`,
+    `${sampler}: prior gradients and the lda_alpha update match their formulas`,
     (lab) => {
       const prng = createTestPrng(3);
       const { documents, words } = plantTopics(prng, { topics: 3, documents: 14, length: 20 });
@@ -152,7 +152,7 @@ for (const sampler of samplers) {
 }
 
 onEveryBuild(
-  'lda_blocks, lda_rows: blocks of about as many tokens, room for min(N_w, K) topics',
+  'lda_blocks balances tokens, and lda_rows reserves min(N_w, K) topics per word',
   (lab) => {
     const topics = 5;
     for (const [words, blocks] of [1, 7, 300].flatMap((v) =>
@@ -188,7 +188,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('lda_list: the words that occur, and where their tokens begin', (lab) => {
+onEveryBuild('lda_list lists the words that occur and their token offsets', (lab) => {
   for (const counts of [[0], [3], [0, 2, 0, 0, 5, 1, 0]]) {
     lab.reset();
     const places = lab.output(Int32Array.from(counts));
@@ -206,7 +206,7 @@ onEveryBuild('lda_list: the words that occur, and where their tokens begin', (la
   }
 });
 
-onEveryBuild('lda_starts: where the tokens of each word begin', (lab) => {
+onEveryBuild('lda_starts computes the token offset of each word', (lab) => {
   for (const counts of [[0], [3], [0, 2, 0, 5, 1]]) {
     lab.reset();
     const places = lab.output(Int32Array.from(counts));
@@ -226,7 +226,7 @@ onEveryBuild('lda_document_bytes: refuses a document that is too long', (lab) =>
   assert.is(lab.kernels.lda_document_bytes(0, 1, 2, 9, starts!, counts!), 8 + 16);
 });
 
-onEveryBuild('lda_fold: adds what the copies gained, and finds a lost token', (lab) => {
+onEveryBuild('lda_fold merges the deltas of replicas and detects a lost token', (lab) => {
   const totals = lab.output(Int32Array.of(5, 3, 2));
   const copies = lab.input(Int32Array.of(4, 4, 2, 7, 2, 1));
   // Gains −1 1 0 and 2 −1 −1: n_k is 6 3 1, off by 2 1 1 and 1 1 0.
@@ -236,7 +236,7 @@ onEveryBuild('lda_fold: adds what the copies gained, and finds a lost token', (l
   lab.check('fold');
 });
 
-onEveryBuild('lda_gain: differences of counts', (lab) => {
+onEveryBuild('lda_gain computes count deltas', (lab) => {
   const gains = lab.output(12);
   lab.kernels.lda_gain(
     3,
@@ -249,73 +249,76 @@ onEveryBuild('lda_gain: differences of counts', (lab) => {
 });
 
 for (const sampler of samplers) {
-  onEveryBuild(`${sampler}: lda_export_documents, lda_export_words: what is saved`, (lab) => {
-    const { documents, words } = plantTopics(createTestPrng(2), {
-      topics: 3,
-      documents: 9,
-      length: 12,
-    });
-    const chain = createChain(
-      lab,
-      documents,
-      { words, alpha: [0.2, 0.2, 0.2], beta: 0.1 },
-      { sampler },
-    );
-    for (let pass = 0; pass < 3; pass++) chain.sample(4);
-    const z = chain.topicsNow();
-    const read = (starts: Int32Array, topics: Int32Array, counts: Int32Array, i: number) =>
-      new Map(
-        Array.from({ length: starts[i + 1]! - starts[i]! }, (_, j) => {
-          return [topics[starts[i]! + j]!, counts[starts[i]! + j]!] as const;
-        }),
-      );
-    const place = 5;
-    const room = chain.size + place;
-    const [starts, topics, counts] = [documents.length, room, room].map((n) => lab.output(n * 4));
-    const end = lab.kernels.lda_export_documents(
-      documents.length,
-      3,
-      chain.bits,
-      place,
-      chain.documents,
-      starts!,
-      topics!,
-      counts!,
-    );
-    const bounds = Int32Array.of(...lab.i32(starts!, documents.length), end);
-    documents.forEach((_, d) => {
-      const mine = new Map<number, number>();
-      for (const k of z[d]!) mine.set(k, (mine.get(k) ?? 0) + 1);
-      assert.equal(read(bounds, lab.i32(topics!, room), lab.i32(counts!, room), d), mine);
-    });
-    const [wordStarts, wordTopics, wordCounts] = [words + 1, room, room].map((n) =>
-      lab.output(n * 4),
-    );
-    lab.kernels.lda_export_words(
-      words,
-      0,
-      chain.rows,
-      chain.lengths,
-      chain.entries,
-      wordStarts!,
-      wordTopics!,
-      wordCounts!,
-    );
-    for (let w = 0; w < words; w++) {
-      const mine = new Map<number, number>();
-      documents.forEach((own, d) => {
-        own.forEach((word, i) => {
-          if (word === w) mine.set(z[d]![i]!, (mine.get(z[d]![i]!) ?? 0) + 1);
-        });
+  onEveryBuild(
+    `${sampler}: exported document and word counts match the token assignments`,
+    (lab) => {
+      const { documents, words } = plantTopics(createTestPrng(2), {
+        topics: 3,
+        documents: 9,
+        length: 12,
       });
-      const arrays = [lab.i32(wordTopics!, room), lab.i32(wordCounts!, room)] as const;
-      assert.equal(read(lab.i32(wordStarts!, words + 1), ...arrays, w), mine);
-    }
-    lab.check('export');
-  });
+      const chain = createChain(
+        lab,
+        documents,
+        { words, alpha: [0.2, 0.2, 0.2], beta: 0.1 },
+        { sampler },
+      );
+      for (let pass = 0; pass < 3; pass++) chain.sample(4);
+      const z = chain.topicsNow();
+      const read = (starts: Int32Array, topics: Int32Array, counts: Int32Array, i: number) =>
+        new Map(
+          Array.from({ length: starts[i + 1]! - starts[i]! }, (_, j) => {
+            return [topics[starts[i]! + j]!, counts[starts[i]! + j]!] as const;
+          }),
+        );
+      const place = 5;
+      const room = chain.size + place;
+      const [starts, topics, counts] = [documents.length, room, room].map((n) => lab.output(n * 4));
+      const end = lab.kernels.lda_export_documents(
+        documents.length,
+        3,
+        chain.bits,
+        place,
+        chain.documents,
+        starts!,
+        topics!,
+        counts!,
+      );
+      const bounds = Int32Array.of(...lab.i32(starts!, documents.length), end);
+      documents.forEach((_, d) => {
+        const mine = new Map<number, number>();
+        for (const k of z[d]!) mine.set(k, (mine.get(k) ?? 0) + 1);
+        assert.equal(read(bounds, lab.i32(topics!, room), lab.i32(counts!, room), d), mine);
+      });
+      const [wordStarts, wordTopics, wordCounts] = [words + 1, room, room].map((n) =>
+        lab.output(n * 4),
+      );
+      lab.kernels.lda_export_words(
+        words,
+        0,
+        chain.rows,
+        chain.lengths,
+        chain.entries,
+        wordStarts!,
+        wordTopics!,
+        wordCounts!,
+      );
+      for (let w = 0; w < words; w++) {
+        const mine = new Map<number, number>();
+        documents.forEach((own, d) => {
+          own.forEach((word, i) => {
+            if (word === w) mine.set(z[d]![i]!, (mine.get(z[d]![i]!) ?? 0) + 1);
+          });
+        });
+        const arrays = [lab.i32(wordTopics!, room), lab.i32(wordCounts!, room)] as const;
+        assert.equal(read(lab.i32(wordStarts!, words + 1), ...arrays, w), mine);
+      }
+      lab.check('export');
+    },
+  );
 }
 
-onEveryBuild('lda_pack, lda_unpack: a table that is packed range by range comes back', (lab) => {
+onEveryBuild('lda_pack and lda_unpack round-trip a table range by range', (lab) => {
   const prng = createTestPrng(5);
   const sum = (numbers: readonly number[]) => numbers.reduce((total, n) => total + n, 0);
   for (const [v, bits] of [

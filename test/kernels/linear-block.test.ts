@@ -32,7 +32,7 @@ type Problem = ReturnType<typeof problem>;
 const off = ({ u, g, l1 }: Problem, j: number) =>
   u[j] === 0 ? Math.max(0, Math.abs(g[j]!) - l1[j]!) : Math.abs(g[j]! + Math.sign(u[j]!) * l1[j]!);
 
-onEveryBuild('block: violations, active variables', (lab) => {
+onEveryBuild('block: finds the largest KKT violation and the active set', (lab) => {
   for (let seed = 1; seed < 6; seed++) {
     lab.reset();
     const one = problem(lab, seed);
@@ -50,7 +50,7 @@ onEveryBuild('block: violations, active variables', (lab) => {
   }
 });
 
-onEveryBuild('block: a sweep is coordinate descent, and keeps the gradients', (lab) => {
+onEveryBuild('block: a sweep matches coordinate descent and updates the gradients', (lab) => {
   for (let seed = 1; seed < 6; seed++) {
     lab.reset();
     const { G, u, g, l1, l2, at } = problem(lab, seed);
@@ -73,37 +73,40 @@ onEveryBuild('block: a sweep is coordinate descent, and keeps the gradients', (l
   }
 });
 
-onEveryBuild('block: conjugate gradients solve the free variables, the search lowers', (lab) => {
-  for (let seed = 1; seed < 6; seed++) {
-    lab.reset();
-    const { G, u, g, l1, l2, at } = problem(lab, seed);
-    const [gAt, uAt, d] = [lab.output(g), lab.output(u), lab.output(stride * 8)];
-    const work = lab.output(3 * stride * 8 + stride * 4 + 16);
-    const places = [at.G, at.l1, at.l2, gAt, uAt, d, work] as const;
-    assert.ok(lab.kernels.block_newton(count, stride, 50, 1e-6, ...places) <= 50);
-    const step = lab.f64(d, count);
-    const times = (x: ArrayLike<number>, j: number) =>
-      G[j]!.reduce((all, value, k) => all + value * x[k]!, l2[j]! * x[j]!);
-    for (let j = 0; j < count; j++) {
-      if (u[j] === 0) assert.is(step[j], 0, 'what is not free stays');
-      else close(times(step, j), -(g[j]! + Math.sign(u[j]!) * l1[j]!), 1e-4, `row ${j}`);
+onEveryBuild(
+  'block: CG solves for the free variables, and the line search lowers the objective',
+  (lab) => {
+    for (let seed = 1; seed < 6; seed++) {
+      lab.reset();
+      const { G, u, g, l1, l2, at } = problem(lab, seed);
+      const [gAt, uAt, d] = [lab.output(g), lab.output(u), lab.output(stride * 8)];
+      const work = lab.output(3 * stride * 8 + stride * 4 + 16);
+      const places = [at.G, at.l1, at.l2, gAt, uAt, d, work] as const;
+      assert.ok(lab.kernels.block_newton(count, stride, 50, 1e-6, ...places) <= 50);
+      const step = lab.f64(d, count);
+      const times = (x: ArrayLike<number>, j: number) =>
+        G[j]!.reduce((all, value, k) => all + value * x[k]!, l2[j]! * x[j]!);
+      for (let j = 0; j < count; j++) {
+        if (u[j] === 0) assert.is(step[j], 0, 'what is not free stays');
+        else close(times(step, j), -(g[j]! + Math.sign(u[j]!) * l1[j]!), 1e-4, `row ${j}`);
+      }
+      const t = lab.kernels.block_line(count, stride, ...places);
+      assert.ok(Math.abs(t) > 0 && Math.abs(t) <= 1, `t = ${t}`);
+      const moved = lab.f64(uAt, count).map((value, j) => value - u[j]!);
+      const penalty = (x: ArrayLike<number>, j: number) => l1[j]! * Math.abs(x[j]!);
+      let change = 0;
+      for (let j = 0; j < count; j++) {
+        change += moved[j]! * g[j]! + 0.5 * moved[j]! * times(moved, j);
+        change += penalty(lab.f64(uAt, count), j) - penalty(u, j);
+        close(lab.f64(gAt, count)[j]!, g[j]! + times(moved, j), 1e-4, `gradient ${j}`);
+        assert.ok(u[j]! * lab.f64(uAt, count)[j]! >= 0, 'no sign changes');
+      }
+      assert.ok(change < 0, `the objective falls, by ${-change}`);
     }
-    const t = lab.kernels.block_line(count, stride, ...places);
-    assert.ok(Math.abs(t) > 0 && Math.abs(t) <= 1, `t = ${t}`);
-    const moved = lab.f64(uAt, count).map((value, j) => value - u[j]!);
-    const penalty = (x: ArrayLike<number>, j: number) => l1[j]! * Math.abs(x[j]!);
-    let change = 0;
-    for (let j = 0; j < count; j++) {
-      change += moved[j]! * g[j]! + 0.5 * moved[j]! * times(moved, j);
-      change += penalty(lab.f64(uAt, count), j) - penalty(u, j);
-      close(lab.f64(gAt, count)[j]!, g[j]! + times(moved, j), 1e-4, `gradient ${j}`);
-      assert.ok(u[j]! * lab.f64(uAt, count)[j]! >= 0, 'no sign changes');
-    }
-    assert.ok(change < 0, `the objective falls, by ${-change}`);
-  }
-});
+  },
+);
 
-onEveryBuild('block: changes of some are applied to the gradients of all', (lab) => {
+onEveryBuild('block_apply updates all gradients after a subset of variables changes', (lab) => {
   lab.reset();
   const { G, g, l2, at } = problem(lab, 3);
   const list = [5, 0, 3];
@@ -118,7 +121,7 @@ onEveryBuild('block: changes of some are applied to the gradients of all', (lab)
   allClose([...lab.f64(gAt, count)], [...g.subarray(0, count)], 1e-12, 'g');
 });
 
-onEveryBuild('block_gather: the matrix may be gathered where it stands, slots ascending', (lab) => {
+onEveryBuild('block_gather works in place with ascending indices', (lab) => {
   const size = 8;
   const G = Float32Array.from(
     { length: size * size },

@@ -69,7 +69,7 @@ function oracleOrder(lengthsOf: readonly number[]): number[] {
   return lengthsOf.map((_, j) => j).sort((a, b) => lengthsOf[b]! - lengthsOf[a]! || a - b);
 }
 
-onEveryBuild('columns: rows of every storage become columns, rows ascending', (lab) => {
+onEveryBuild('columns: rows in every format are transposed to columns sorted by row', (lab) => {
   for (const columns of lengths) {
     const rows = drawRows(columns);
     const want = oracleColumns(rows);
@@ -124,59 +124,64 @@ onEveryBuild('columns_order: columns above the longest bucket keep their order',
   same(lab.i32(at, counts.length), [9045, 0, 9051, 2000, 3023, 8023, 9048], 'next');
 });
 
-onEveryBuild('columns_dots, columns_add: all columns, and a list with repetitions', (lab) => {
-  for (const columns of lengths) {
-    const rows = drawRows(columns);
-    const x = oracleColumns(rows);
-    const n = rows.pixels.length;
-    const picked =
-      columns === 0 ? new Int32Array(0) : integers(7, columns, createTestPrng(columns));
-    const every = Int32Array.from({ length: columns }, (_, j) => j);
-    for (const storage of storages) {
-      for (const list of [undefined, picked]) {
-        const chosen = list ?? every;
-        const label = `${storage} columns=${columns} ${list ? 'list' : 'all'}`;
-        lab.reset();
-        const placed = placeColumns(lab, rows, storage);
-        const vector = doubles(placed.length, 7 + columns).fill(0, n);
-        const v = lab.input(vector);
-        const to = lab.output(new Float64Array(chosen.length));
-        const target = lab.output(vector);
-        const factors = doubles(chosen.length, 3).map((f, k) => (k === 1 ? 0 : f));
-        const a = lab.input(factors);
-        const at = list ? lab.input(list) : 0;
-        const { kernels } = lab;
-        if (placed.dense) {
-          const { stride } = placed;
-          kernels.columns_dots_dense(chosen.length, at, stride, placed.x, v, to);
-          kernels.columns_add_dense(chosen.length, at, stride, placed.x, a, target);
-        } else {
-          const { place, order, starts, entries } = placed;
-          const shape = [list ? place : order, starts, entries] as const;
-          kernels.columns_dots_sparse(chosen.length, at, ...shape, v, to);
-          kernels.columns_add_sparse(chosen.length, at, ...shape, a, target);
+onEveryBuild(
+  'columns_dots and columns_add work on all columns or a list with duplicates',
+  (lab) => {
+    for (const columns of lengths) {
+      const rows = drawRows(columns);
+      const x = oracleColumns(rows);
+      const n = rows.pixels.length;
+      const picked =
+        columns === 0 ? new Int32Array(0) : integers(7, columns, createTestPrng(columns));
+      const every = Int32Array.from({ length: columns }, (_, j) => j);
+      for (const storage of storages) {
+        for (const list of [undefined, picked]) {
+          const chosen = list ?? every;
+          const label = `${storage} columns=${columns} ${list ? 'list' : 'all'}`;
+          lab.reset();
+          const placed = placeColumns(lab, rows, storage);
+          const vector = doubles(placed.length, 7 + columns).fill(0, n);
+          const v = lab.input(vector);
+          const to = lab.output(new Float64Array(chosen.length));
+          const target = lab.output(vector);
+          const factors = doubles(chosen.length, 3).map((f, k) => (k === 1 ? 0 : f));
+          const a = lab.input(factors);
+          const at = list ? lab.input(list) : 0;
+          const { kernels } = lab;
+          if (placed.dense) {
+            const { stride } = placed;
+            kernels.columns_dots_dense(chosen.length, at, stride, placed.x, v, to);
+            kernels.columns_add_dense(chosen.length, at, stride, placed.x, a, target);
+          } else {
+            const { place, order, starts, entries } = placed;
+            const shape = [list ? place : order, starts, entries] as const;
+            kernels.columns_dots_sparse(chosen.length, at, ...shape, v, to);
+            kernels.columns_add_sparse(chosen.length, at, ...shape, a, target);
+          }
+          lab.check(label);
+          const products = [...chosen].map((j) => x[j]!.map((value, i) => value * vector[i]!));
+          const rounding = gamma(n + 4, U64);
+          allClose(
+            lab.f64(to, chosen.length),
+            products.map(sum),
+            products.map((terms) => rounding * sum(terms.map(Math.abs))),
+            label,
+          );
+          const sums = [...vector].map((value, i) => [
+            value,
+            ...[...chosen].map((j, k) => (i < n ? factors[k]! * x[j]![i]! : 0)),
+          ]);
+          const bounds = sums.map(
+            (terms) => gamma(terms.length + 2, U64) * sum(terms.map(Math.abs)),
+          );
+          allClose(lab.f64(target, placed.length), sums.map(sum), bounds, `${label}: added`);
         }
-        lab.check(label);
-        const products = [...chosen].map((j) => x[j]!.map((value, i) => value * vector[i]!));
-        const rounding = gamma(n + 4, U64);
-        allClose(
-          lab.f64(to, chosen.length),
-          products.map(sum),
-          products.map((terms) => rounding * sum(terms.map(Math.abs))),
-          label,
-        );
-        const sums = [...vector].map((value, i) => [
-          value,
-          ...[...chosen].map((j, k) => (i < n ? factors[k]! * x[j]![i]! : 0)),
-        ]);
-        const bounds = sums.map((terms) => gamma(terms.length + 2, U64) * sum(terms.map(Math.abs)));
-        allClose(lab.f64(target, placed.length), sums.map(sum), bounds, `${label}: added`);
       }
     }
-  }
-});
+  },
+);
 
-onEveryBuild('columns_moments: Σ w x and Σ w (x − c)², rows without an entry too', (lab) => {
+onEveryBuild('columns_moments computes Σ w x and Σ w (x − c)², including implicit zeros', (lab) => {
   for (const columns of lengths) {
     const rows = drawRows(columns);
     const x = oracleColumns(rows);

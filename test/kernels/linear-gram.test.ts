@@ -46,7 +46,7 @@ function placePartition(lab: Lab, x: readonly Float32Array[], rows: number, dens
 }
 
 onEveryBuild(
-  'gram: parts of two partitions, mirrored, appended slots, weights and means',
+  'gram: two partitions sum to the weighted, centered Gram matrix as columns are added',
   (lab) => {
     for (const [columns, base] of [
       [1, 0],
@@ -142,7 +142,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('block: the solution meets the conditions of optimality, also degenerate', (lab) => {
+onEveryBuild('block: the solution satisfies the KKT conditions, even if rank-deficient', (lab) => {
   for (const [count, rank, ridge] of [
     [1, 1, 0],
     [3, 6, 0],

@@ -42,7 +42,7 @@ function each(
   }
 }
 
-onEveryBuild('targets_widen, residual_finish: residuals, masks and their sums', (lab) => {
+onEveryBuild('targets_widen and residual_finish compute residuals and their masked sums', (lab) => {
   for (const n of lengths) {
     for (const masked of [false, true]) {
       lab.reset();
@@ -84,7 +84,7 @@ onEveryBuild('targets_widen, residual_finish: residuals, masks and their sums', 
 });
 
 onEveryBuild(
-  'folds_mask: a row of each `folds` in a row is left out, the same from any row',
+  'folds_mask holds out each row in exactly one balanced fold, from any offset',
   (lab) => {
     for (const folds of [2, 5, 7]) {
       lab.reset();
@@ -107,124 +107,130 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('parts_mean, lasso_scales, lasso_fold, lasso_export: units of columns', (lab) => {
-  each(lab, (n, list, chosen) => {
-    const { kernels } = lab;
-    const { c, means, t, omega, u } = variables(n);
-    const parts = [11, 12, 13].map((seed) => doubles(n, seed));
-    const flat = new Float64Array(3 * n);
-    parts.forEach((part, p) => flat.set(part, p * n));
-    const part = lab.input(flat);
-    const mean = lab.output(n * 8);
-    kernels.parts_mean(n, 3, n * 8, 7, part, mean);
-    const totals = Array.from({ length: n }, (_, j) => sum(parts.map((values) => values[j]!)));
-    allClose(
-      lab.f64(mean, n),
-      totals.map((total) => total / 7),
-      4 * U64,
-      'means',
-    );
-    const out = lab.output(c);
-    const [at, m, scale] = [list ? lab.input(list) : 0, lab.input(means), lab.input(t)];
-    kernels.lasso_fold(chosen.length, at, 3, n * 8, 0.5, 7, part, m, scale, out);
-    const want = c.slice();
-    chosen.forEach((j, k) => {
-      const total = sum(parts.map((values) => values[k]!));
-      want[j] = (t[j]! * (total - means[j]! * 0.5)) / 7;
-    });
-    allClose(lab.f64(out, n), want, 32 * U64, 'slopes');
-    const variance = omega.map((value, j) => (j === 7 ? 1e-30 : value));
-    for (const standardize of [0, 1]) {
-      const own = lab.output(variance);
-      const factors = lab.output(n * 8);
-      const varying = kernels.lasso_scales(n, standardize, m, own, factors);
-      const scales = variance.map((v, j) => (v > 1e-24 * means[j]! ** 2 ? 1 / Math.sqrt(v) : 0));
-      same(lab.f64(own, n), scales, 'scales');
-      same(
-        lab.f64(factors, n),
-        scales.map((s) => (s > 0 && standardize ? 1 : s)),
-        'factors',
+onEveryBuild(
+  'parts_mean, lasso_scales, lasso_fold, lasso_export: apply and undo column scaling',
+  (lab) => {
+    each(lab, (n, list, chosen) => {
+      const { kernels } = lab;
+      const { c, means, t, omega, u } = variables(n);
+      const parts = [11, 12, 13].map((seed) => doubles(n, seed));
+      const flat = new Float64Array(3 * n);
+      parts.forEach((part, p) => flat.set(part, p * n));
+      const part = lab.input(flat);
+      const mean = lab.output(n * 8);
+      kernels.parts_mean(n, 3, n * 8, 7, part, mean);
+      const totals = Array.from({ length: n }, (_, j) => sum(parts.map((values) => values[j]!)));
+      allClose(
+        lab.f64(mean, n),
+        totals.map((total) => total / 7),
+        4 * U64,
+        'means',
       );
-      assert.is(varying, scales.filter((s) => s > 0).length);
-    }
-    const weights = lab.output(n * 4);
-    const moved = kernels.lasso_export(n, lab.input(u), m, scale, weights);
-    const beta = Float32Array.from(u, (value, j) => t[j]! * value);
-    same(lab.f32(weights, n), beta, 'weights');
-    close(
-      moved,
-      sum([...beta].map((value, j) => means[j]! * value)),
-      gamma(n + 2, U64) * n,
-      'Σ m β',
-    );
-    lab.check(`n=${n}`);
-  });
-});
-
-onEveryBuild('lasso_scan, lasso_screen, lasso_violators, lasso_support: who counts', (lab) => {
-  each(lab, (n, list, chosen) => {
-    const { kernels } = lab;
-    const { c, u, omega } = variables(n);
-    const at = list ? lab.input(list) : 0;
-    const vectors = [lab.input(c), lab.input(u), lab.input(omega)] as const;
-    const [l1, l2] = [0.3, 0.2];
-    const scan = lab.output(40);
-    kernels.lasso_scan(chosen.length, at, l1, l2, ...vectors, scan);
-    const live = chosen.filter((j) => omega[j]! > 0);
-    const absGradient = (j: number) => Math.abs(c[j]! / omega[j]! - l2 * omega[j]! * u[j]!);
-    const scaled = live.map((j) => Math.abs(omega[j]! * u[j]!));
-    const over = live.map((j) => Math.max(0, Math.abs(c[j]!) / omega[j]! - l1) ** 2);
-    const want = [
-      Math.max(0, ...live.map(absGradient)),
-      sum(scaled),
-      sum(scaled.map((value) => value * value)),
-      sum(over),
-      scaled.filter((value) => value > 0).length,
-    ];
-    allClose(
-      lab.f64(scan, 5),
-      want,
-      want.map((value) => gamma(n + 8, U64) * (value + 4)),
-      'scan',
-    );
-
-    const out = lab.output(n * 4);
-    const kept = kernels.lasso_screen(chosen.length, at, l1, l2, 0.9, 0.05, ...vectors, out);
-    const safe = live.filter((j) => {
-      const reach = 0.9 * Math.abs(c[j]!) + Math.sqrt(1 + l2 * omega[j]! ** 2) * 0.05;
-      return u[j] !== 0 || reach >= l1 * omega[j]!;
+      const out = lab.output(c);
+      const [at, m, scale] = [list ? lab.input(list) : 0, lab.input(means), lab.input(t)];
+      kernels.lasso_fold(chosen.length, at, 3, n * 8, 0.5, 7, part, m, scale, out);
+      const want = c.slice();
+      chosen.forEach((j, k) => {
+        const total = sum(parts.map((values) => values[k]!));
+        want[j] = (t[j]! * (total - means[j]! * 0.5)) / 7;
+      });
+      allClose(lab.f64(out, n), want, 32 * U64, 'slopes');
+      const variance = omega.map((value, j) => (j === 7 ? 1e-30 : value));
+      for (const standardize of [0, 1]) {
+        const own = lab.output(variance);
+        const factors = lab.output(n * 8);
+        const varying = kernels.lasso_scales(n, standardize, m, own, factors);
+        const scales = variance.map((v, j) => (v > 1e-24 * means[j]! ** 2 ? 1 / Math.sqrt(v) : 0));
+        same(lab.f64(own, n), scales, 'scales');
+        same(
+          lab.f64(factors, n),
+          scales.map((s) => (s > 0 && standardize ? 1 : s)),
+          'factors',
+        );
+        assert.is(varying, scales.filter((s) => s > 0).length);
+      }
+      const weights = lab.output(n * 4);
+      const moved = kernels.lasso_export(n, lab.input(u), m, scale, weights);
+      const beta = Float32Array.from(u, (value, j) => t[j]! * value);
+      same(lab.f32(weights, n), beta, 'weights');
+      close(
+        moved,
+        sum([...beta].map((value, j) => means[j]! * value)),
+        gamma(n + 2, U64) * n,
+        'Σ m β',
+      );
+      lab.check(`n=${n}`);
     });
-    same(lab.i32(out, kept), safe, 'survivors');
+  },
+);
 
-    const slots = Int32Array.from({ length: n }, (_, j) => (j % 5 === 0 ? j : -1));
-    const [found, priorities] = [lab.output(n * 4), lab.output(n * 8)];
-    const count = kernels.lasso_violators(
-      chosen.length,
-      at,
-      l1,
-      vectors[0],
-      vectors[2],
-      lab.input(slots),
-      found,
-      priorities,
-    );
-    const excess = (j: number) => Math.abs(c[j]!) - l1 * omega[j]!;
-    const wrong = live.filter((j) => slots[j]! < 0 && excess(j) > 0);
-    same(lab.i32(found, count), wrong, 'violators');
-    allClose(lab.f64(priorities, count), wrong.map(excess), 4 * U64, 'priorities');
+onEveryBuild(
+  'lasso_scan, lasso_screen, lasso_violators, lasso_support: select the expected variables',
+  (lab) => {
+    each(lab, (n, list, chosen) => {
+      const { kernels } = lab;
+      const { c, u, omega } = variables(n);
+      const at = list ? lab.input(list) : 0;
+      const vectors = [lab.input(c), lab.input(u), lab.input(omega)] as const;
+      const [l1, l2] = [0.3, 0.2];
+      const scan = lab.output(40);
+      kernels.lasso_scan(chosen.length, at, l1, l2, ...vectors, scan);
+      const live = chosen.filter((j) => omega[j]! > 0);
+      const absGradient = (j: number) => Math.abs(c[j]! / omega[j]! - l2 * omega[j]! * u[j]!);
+      const scaled = live.map((j) => Math.abs(omega[j]! * u[j]!));
+      const over = live.map((j) => Math.max(0, Math.abs(c[j]!) / omega[j]! - l1) ** 2);
+      const want = [
+        Math.max(0, ...live.map(absGradient)),
+        sum(scaled),
+        sum(scaled.map((value) => value * value)),
+        sum(over),
+        scaled.filter((value) => value > 0).length,
+      ];
+      allClose(
+        lab.f64(scan, 5),
+        want,
+        want.map((value) => gamma(n + 8, U64) * (value + 4)),
+        'scan',
+      );
 
-    const support = lab.output(n * 4);
-    const others = kernels.lasso_support(n, vectors[1], support);
-    same(
-      lab.i32(support, others),
-      [...u.keys()].filter((j) => u[j] !== 0),
-      'support',
-    );
-    lab.check(`n=${n}`);
-  });
-});
+      const out = lab.output(n * 4);
+      const kept = kernels.lasso_screen(chosen.length, at, l1, l2, 0.9, 0.05, ...vectors, out);
+      const safe = live.filter((j) => {
+        const reach = 0.9 * Math.abs(c[j]!) + Math.sqrt(1 + l2 * omega[j]! ** 2) * 0.05;
+        return u[j] !== 0 || reach >= l1 * omega[j]!;
+      });
+      same(lab.i32(out, kept), safe, 'survivors');
 
-onEveryBuild('lasso_block, lasso_changes: a block there and back', (lab) => {
+      const slots = Int32Array.from({ length: n }, (_, j) => (j % 5 === 0 ? j : -1));
+      const [found, priorities] = [lab.output(n * 4), lab.output(n * 8)];
+      const count = kernels.lasso_violators(
+        chosen.length,
+        at,
+        l1,
+        vectors[0],
+        vectors[2],
+        lab.input(slots),
+        found,
+        priorities,
+      );
+      const excess = (j: number) => Math.abs(c[j]!) - l1 * omega[j]!;
+      const wrong = live.filter((j) => slots[j]! < 0 && excess(j) > 0);
+      same(lab.i32(found, count), wrong, 'violators');
+      allClose(lab.f64(priorities, count), wrong.map(excess), 4 * U64, 'priorities');
+
+      const support = lab.output(n * 4);
+      const others = kernels.lasso_support(n, vectors[1], support);
+      same(
+        lab.i32(support, others),
+        [...u.keys()].filter((j) => u[j] !== 0),
+        'support',
+      );
+      lab.check(`n=${n}`);
+    });
+  },
+);
+
+onEveryBuild('lasso_block extracts a block, and lasso_changes writes its updates back', (lab) => {
   each(lab, (n, _, chosen) => {
     const { kernels } = lab;
     const { c, u, omega, means, t } = variables(n);
@@ -304,7 +310,7 @@ onEveryBuild('lasso_block, lasso_changes: a block there and back', (lab) => {
   });
 });
 
-onEveryBuild('linear_scores: scores and squared errors of every storage', (lab) => {
+onEveryBuild('linear_scores computes scores and squared errors in every storage format', (lab) => {
   for (const columns of lengths) {
     const rows = randomRows({ count: 5, columns, classes: 2, seed: 60 + columns });
     const labels = floats(5, createTestPrng(columns));
@@ -346,7 +352,7 @@ onEveryBuild('linear_scores: scores and squared errors of every storage', (lab) 
   }
 });
 
-onEveryBuild('f64_gather, f64_scatter, f64_subtract, block_gather: parts of vectors', (lab) => {
+onEveryBuild('f64_gather, f64_scatter, f64_subtract and block_gather match plain loops', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const { kernels } = lab;
@@ -376,7 +382,7 @@ onEveryBuild('f64_gather, f64_scatter, f64_subtract, block_gather: parts of vect
   }
 });
 
-onEveryBuild('mask_weigh: a mask takes on the weights of its rows', (lab) => {
+onEveryBuild('mask_weigh multiplies a mask by the sample weights', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const weights = positive(n, 11 + n);

@@ -34,7 +34,7 @@ function computePseudoGradient({ g, u, l1 }: ReturnType<typeof createVariables>)
 }
 
 onEveryBuild(
-  'orthant_gradient: the pseudo-gradient, the free variables and the violation',
+  'orthant_gradient computes the pseudo-gradient, free variables and violation',
   (lab) => {
     for (const n of lengths) {
       lab.reset();
@@ -74,7 +74,7 @@ onEveryBuild('orthant_project: penalized variables stop at 0', (lab) => {
   }
 });
 
-onEveryBuild('f64_weighted_dot, f64_weighted_axpy', (lab) => {
+onEveryBuild('f64_weighted_dot and f64_weighted_axpy match their formulas', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const [w, x, y] = [noise(n, 1), noise(n, 2), noise(n, 3)];
@@ -88,7 +88,7 @@ onEveryBuild('f64_weighted_dot, f64_weighted_axpy', (lab) => {
   }
 });
 
-onEveryBuild('lasso_active: what is not 0 or violates', (lab) => {
+onEveryBuild('lasso_active selects nonzero coefficients and KKT violators', (lab) => {
   const c = Float64Array.of(0.5, -2, 0.1, 3, 0, -1);
   const u = Float64Array.of(0, 0, 1, 0, -1, 0);
   const omega = Float64Array.of(1, 1, 1, 0, 1, 1);
@@ -101,7 +101,7 @@ onEveryBuild('lasso_active: what is not 0 or violates', (lab) => {
   same(lab.i32(out, 3), [5, 4, 1], 'listed');
 });
 
-onEveryBuild('lasso_changes: without a list of changes, one value for each variable', (lab) => {
+onEveryBuild('lasso_changes writes one value per variable when given no index output', (lab) => {
   const [list, next] = [lab.input(Int32Array.of(2, 0)), lab.input(Float64Array.of(3, 5))];
   const u = lab.output(Float64Array.of(1, 2, 3));
   const columns = [
@@ -137,7 +137,7 @@ onEveryBuild('active_select: rows that do not fit are refused', (lab) => {
 });
 
 onEveryBuild(
-  'active_gradient: new residuals, and their products with the active columns',
+  'active_gradient updates residuals and their products with the active columns',
   (lab) => {
     for (const isWeighted of [false, true]) {
       lab.reset();

@@ -40,7 +40,7 @@ async function compileProbe(): Promise<(values: Float32Array) => Float32Array> {
   };
 }
 
-test('log4: error below 1.2e-7 of the larger of 1 and |ln x|, over all binades and around 1', async () => {
+test('log4: the error is below 1.2e-7 × max(1, |ln x|) in every binade and near 1', async () => {
   const log4 = await compileProbe();
   const values: number[] = [];
   for (let exponent = -126; exponent <= 127; exponent++) {

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { onEveryBuild, same } from '../helpers/lab.ts';
 
-onEveryBuild('triples_mirror: entries off the diagonal stand twice', (lab) => {
+onEveryBuild('triples_mirror mirrors the off-diagonal entries', (lab) => {
   const state = lab.output(new Float64Array(8));
   const row = lab.output(Int32Array.of(2, 1, 3, 0, 0, 0));
   const column = lab.output(Int32Array.of(1, 1, 0, 0, 0, 0));
@@ -19,7 +19,7 @@ onEveryBuild('triples_mirror: entries off the diagonal stand twice', (lab) => {
 
 for (const skip of [0, 1]) {
   onEveryBuild(
-    `f32_half_to_rows: both halves, ${skip ? 'without' : 'with'} the diagonal`,
+    `f32_half_to_rows expands a triangle ${skip ? 'without' : 'with'} the diagonal`,
     (lab) => {
       const size = 5;
       const want = Array.from({ length: size }, () => new Array<number>(size).fill(0));
@@ -50,7 +50,7 @@ for (const skip of [0, 1]) {
   );
 }
 
-onEveryBuild('parse_documents: names, labels and the counts that are not 0', (lab) => {
+onEveryBuild('parse_documents reads names, labels and nonzero counts', (lab) => {
   const text = Buffer.from('first,0,3,red,12\n\n"sec,ond", ,1,blue,0\n');
   const at = lab.output(new Uint8Array(text));
   const [state, labels] = [
@@ -98,7 +98,7 @@ onEveryBuild('parse_documents: names, labels and the counts that are not 0', (la
 });
 
 onEveryBuild(
-  'text_oddities: bytes that are no UTF-8, loose accents, line ends of old Macs',
+  'text_oddities detects invalid UTF-8, combining accents and CR line endings',
   (lab) => {
     const cases: readonly (readonly [string | Uint8Array, number])[] = [
       [`${'plain text, '.repeat(20)}\n`, 0],

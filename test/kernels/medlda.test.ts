@@ -89,89 +89,83 @@ function checkCounts(lab: Lab, opened: Opened, documents: Documents, topics: num
 
 const posteriors = { 'three topics': small, 'ten topics': wide };
 for (const [name, { documents, problem }] of Object.entries(posteriors)) {
-  onEveryBuild(
-    `medlda_sample: long chains have the posterior of all assignments (${name})`,
-    (lab) => {
-      const topics = problem.alpha.length;
-      const opened = createSupervised(lab, documents, problem);
-      open(lab, opened, documents.length);
-      const prng = createTestPrng(3);
-      const want = supervisedPosterior(documents, problem);
-      const found = new Float64Array(want.length);
-      const [draws, thinning] = [lab.variant === 'debug' ? 4_000 : 40_000, 6];
-      for (let pass = 0; pass < draws * thinning; pass++) {
-        const word = 1 + (pass % 2);
-        for (const [low, high] of [
-          [0, word],
-          [word, 3],
-        ] as const) {
-          lab.kernels.medlda_sample(
-            0,
-            documents.length,
-            low,
-            high,
-            prng.uint32(),
-            prng.uint32(),
-            opened.plan,
-          );
-        }
-        if (pass % thinning !== 0) continue;
-        found[
-          opened
-            .topicsNow()
-            .flat()
-            .reduceRight((code, k) => code * topics + k, 0)
-        ]! += 1;
+  onEveryBuild(`medlda_sample: long chains converge to the exact posterior (${name})`, (lab) => {
+    const topics = problem.alpha.length;
+    const opened = createSupervised(lab, documents, problem);
+    open(lab, opened, documents.length);
+    const prng = createTestPrng(3);
+    const want = supervisedPosterior(documents, problem);
+    const found = new Float64Array(want.length);
+    const [draws, thinning] = [lab.variant === 'debug' ? 4_000 : 40_000, 6];
+    for (let pass = 0; pass < draws * thinning; pass++) {
+      const word = 1 + (pass % 2);
+      for (const [low, high] of [
+        [0, word],
+        [word, 3],
+      ] as const) {
+        lab.kernels.medlda_sample(
+          0,
+          documents.length,
+          low,
+          high,
+          prng.uint32(),
+          prng.uint32(),
+          opened.plan,
+        );
       }
-      lab.check('chain');
-      checkCounts(lab, opened, documents, topics);
-      const { statistic, bound, cells } = chiSquared(found, want, draws);
-      assert.ok(statistic < bound, `${statistic} of ${cells} cells`);
-    },
-  );
+      if (pass % thinning !== 0) continue;
+      found[
+        opened
+          .topicsNow()
+          .flat()
+          .reduceRight((code, k) => code * topics + k, 0)
+      ]! += 1;
+    }
+    lab.check('chain');
+    checkCounts(lab, opened, documents, topics);
+    const { statistic, bound, cells } = chiSquared(found, want, draws);
+    assert.ok(statistic < bound, `${statistic} of ${cells} cells`);
+  });
 }
 
-onEveryBuild(
-  'medlda_open, medlda_sample: counts are those of the tokens, for many topics',
-  (lab) => {
-    for (const topics of [2, 7, 8, 9, 33, 100]) {
-      lab.reset();
-      const prng = createTestPrng(topics);
-      const documents = Array.from({ length: 9 }, () =>
-        Array.from({ length: prng.below(30) }, () => prng.below(11)).sort((a, b) => a - b),
-      );
-      const row = (size: number) => Array.from({ length: topics }, () => size * prng.uniform() - 3);
-      const problem = {
-        words: 11,
-        alpha: row(0).fill(0.2),
-        beta: 0.1,
-        cost: 1.6,
-        margin: 64,
-        targets: documents.map((_, d) => (d % 4) - 1),
-        eta: [row(60), row(60), row(6)],
-        lambda: documents.map(() => [1e-6, 3, 80]),
-      };
-      const opened = createSupervised(lab, documents, problem);
-      assert.is(opened.end, opened.size);
-      assert.equal([...lab.i32(opened.tokens, opened.size)], documents.flat());
-      open(lab, opened, documents.length);
-      checkCounts(lab, opened, documents, topics);
-      let changes = 0;
-      for (const [low, high] of [
-        [0, 4],
-        [4, 11],
-      ] as const) {
-        changes += lab.kernels.medlda_sample(0, 9, low, high, 5, topics, opened.plan);
-      }
-      assert.ok(changes > 0);
-      lab.check(`K=${topics}`);
-      checkCounts(lab, opened, documents, topics);
+onEveryBuild('medlda_open, medlda_sample: counts match the token assignments', (lab) => {
+  for (const topics of [2, 7, 8, 9, 33, 100]) {
+    lab.reset();
+    const prng = createTestPrng(topics);
+    const documents = Array.from({ length: 9 }, () =>
+      Array.from({ length: prng.below(30) }, () => prng.below(11)).sort((a, b) => a - b),
+    );
+    const row = (size: number) => Array.from({ length: topics }, () => size * prng.uniform() - 3);
+    const problem = {
+      words: 11,
+      alpha: row(0).fill(0.2),
+      beta: 0.1,
+      cost: 1.6,
+      margin: 64,
+      targets: documents.map((_, d) => (d % 4) - 1),
+      eta: [row(60), row(60), row(6)],
+      lambda: documents.map(() => [1e-6, 3, 80]),
+    };
+    const opened = createSupervised(lab, documents, problem);
+    assert.is(opened.end, opened.size);
+    assert.equal([...lab.i32(opened.tokens, opened.size)], documents.flat());
+    open(lab, opened, documents.length);
+    checkCounts(lab, opened, documents, topics);
+    let changes = 0;
+    for (const [low, high] of [
+      [0, 4],
+      [4, 11],
+    ] as const) {
+      changes += lab.kernels.medlda_sample(0, 9, low, high, 5, topics, opened.plan);
     }
-  },
-);
+    assert.ok(changes > 0);
+    lab.check(`K=${topics}`);
+    checkCounts(lab, opened, documents, topics);
+  }
+});
 
 onEveryBuild(
-  'medlda_lambda: the reciprocal is inverse Gaussian; hinge loss and accuracy',
+  'medlda_lambda draws inverse Gaussian 1/λ and reports hinge loss and accuracy',
   (lab) => {
     const { documents, problem } = small;
     const opened = createSupervised(lab, documents, problem);
@@ -217,102 +211,108 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('medlda_system, medlda_weights: the Gaussian of the weights', (lab) => {
-  const { documents, problem } = small;
-  const opened = createSupervised(lab, documents, problem);
-  open(lab, opened, documents.length);
-  const z = opened.topicsNow();
-  const [P, work, b] = [72, 48, 24].map((bytes) => lab.output(bytes)) as [number, number, number];
-  const sum = lab.output(new Float64Array(3));
-  const random = words(lab, 4);
-  const { kernels } = lab;
-  const want = system(problem, z, 1);
-  kernels.medlda_system(1, 0, 2, opened.plan, P, b, work);
-  kernels.medlda_system(1, 2, 3, opened.plan, P, b, work);
-  allClose(lab.f64(b, 3), want.b, 1e-5, 'b');
-  const lower = (at: number) => [0, 3, 4, 6, 7, 8].map((i) => lab.f64(at, 9)[i]!);
-  const flat = want.P.flat();
-  allClose(
-    lower(P),
-    [0, 3, 4, 6, 7, 8].map((i) => flat[i]!),
-    1e-5,
-    'P',
-  );
-  assert.is(kernels.cholesky(3, P), 0);
-  const mean = lab.output(lab.f64(b, 3));
-  kernels.cholesky_solve_vector(3, P, mean);
-  const right = lab.i32(b, 6);
-  const draws = lab.variant === 'debug' ? 4_000 : 40_000;
-  const centered: number[][] = [];
-  const center = [...lab.f64(mean, 3)];
-  for (let draw = 0; draw < draws; draw++) {
-    right.forEach((word, i) => lab.write(b + 4 * i, word));
-    kernels.medlda_weights(1, opened.plan, P, b, draw === 0 ? sum : 0, work, random);
-    centered.push([...lab.f32(opened.etas + opened.width * 4, 3)].map((x, k) => x - center[k]!));
-    if (draw % 500 === 499) lab.check('weights');
-  }
-  allClose(lab.f64(sum, 3), center, 1e-12, 'the mean');
-  const covariance = (i: number, j: number) =>
-    centered.reduce((all, x) => all + x[i]! * x[j]!, 0) / draws;
-  // P times the covariance is the unit matrix.
-  for (let i = 0; i < 3; i++) {
-    const first = centered.reduce((all, x) => all + x[i]!, 0) / draws;
-    close(first, 0, 5 * Math.sqrt(covariance(i, i) / draws), `mean ${i}`);
-    for (let j = 0; j < 3; j++) {
-      const cell = want.P[i]!.reduce((all, p, k) => all + p * covariance(k, j), 0);
-      const spread = Math.sqrt((want.P[i]![i]! * covariance(j, j) + 1) / draws);
-      close(cell, i === j ? 1 : 0, 6 * spread, `P Σ ${i} ${j}`);
+onEveryBuild(
+  'medlda_system and medlda_weights sample the Gaussian posterior of the weights',
+  (lab) => {
+    const { documents, problem } = small;
+    const opened = createSupervised(lab, documents, problem);
+    open(lab, opened, documents.length);
+    const z = opened.topicsNow();
+    const [P, work, b] = [72, 48, 24].map((bytes) => lab.output(bytes)) as [number, number, number];
+    const sum = lab.output(new Float64Array(3));
+    const random = words(lab, 4);
+    const { kernels } = lab;
+    const want = system(problem, z, 1);
+    kernels.medlda_system(1, 0, 2, opened.plan, P, b, work);
+    kernels.medlda_system(1, 2, 3, opened.plan, P, b, work);
+    allClose(lab.f64(b, 3), want.b, 1e-5, 'b');
+    const lower = (at: number) => [0, 3, 4, 6, 7, 8].map((i) => lab.f64(at, 9)[i]!);
+    const flat = want.P.flat();
+    allClose(
+      lower(P),
+      [0, 3, 4, 6, 7, 8].map((i) => flat[i]!),
+      1e-5,
+      'P',
+    );
+    assert.is(kernels.cholesky(3, P), 0);
+    const mean = lab.output(lab.f64(b, 3));
+    kernels.cholesky_solve_vector(3, P, mean);
+    const right = lab.i32(b, 6);
+    const draws = lab.variant === 'debug' ? 4_000 : 40_000;
+    const centered: number[][] = [];
+    const center = [...lab.f64(mean, 3)];
+    for (let draw = 0; draw < draws; draw++) {
+      right.forEach((word, i) => lab.write(b + 4 * i, word));
+      kernels.medlda_weights(1, opened.plan, P, b, draw === 0 ? sum : 0, work, random);
+      centered.push([...lab.f32(opened.etas + opened.width * 4, 3)].map((x, k) => x - center[k]!));
+      if (draw % 500 === 499) lab.check('weights');
     }
-  }
-  const sums = lab.input(Float64Array.of(2, 4, 6, -2, 0, 8));
-  const packed = lab.output(24);
-  assert.is(kernels.medlda_mean(2, sums, packed, opened.plan), 1 + 4 + 9 + 1 + 0 + 16);
-  assert.equal([...lab.f32(packed, 6)], [1, 2, 3, -1, 0, 4]);
-  assert.equal([...lab.f32(opened.etas + opened.width * 4, 3)], [-1, 0, 4]);
-  lab.check('mean');
-});
+    allClose(lab.f64(sum, 3), center, 1e-12, 'the mean');
+    const covariance = (i: number, j: number) =>
+      centered.reduce((all, x) => all + x[i]! * x[j]!, 0) / draws;
+    // P times the covariance is the unit matrix.
+    for (let i = 0; i < 3; i++) {
+      const first = centered.reduce((all, x) => all + x[i]!, 0) / draws;
+      close(first, 0, 5 * Math.sqrt(covariance(i, i) / draws), `mean ${i}`);
+      for (let j = 0; j < 3; j++) {
+        const cell = want.P[i]!.reduce((all, p, k) => all + p * covariance(k, j), 0);
+        const spread = Math.sqrt((want.P[i]![i]! * covariance(j, j) + 1) / draws);
+        close(cell, i === j ? 1 : 0, 6 * spread, `P Σ ${i} ${j}`);
+      }
+    }
+    const sums = lab.input(Float64Array.of(2, 4, 6, -2, 0, 8));
+    const packed = lab.output(24);
+    assert.is(kernels.medlda_mean(2, sums, packed, opened.plan), 1 + 4 + 9 + 1 + 0 + 16);
+    assert.equal([...lab.f32(packed, 6)], [1, 2, 3, -1, 0, 4]);
+    assert.equal([...lab.f32(opened.etas + opened.width * 4, 3)], [-1, 0, 4]);
+    lab.check('mean');
+  },
+);
 
-onEveryBuild('medlda_lost, medlda_export: rows that add up, and as they are saved', (lab) => {
-  const rows = Int32Array.of(
-    1,
-    0,
-    2,
-    9,
-    9,
-    9,
-    9,
-    9,
-    0,
-    0,
-    0,
-    9,
-    9,
-    9,
-    9,
-    9,
-    4,
-    5,
-    0,
-    9,
-    9,
-    9,
-    9,
-    9,
-  );
-  const at = lab.input(rows);
-  const totals = lab.output(Int32Array.of(10, 0, 0));
-  const starts = lab.input(Int32Array.of(3, 6, 6, 14));
-  assert.is(lab.kernels.medlda_lost(3, 3, 32, starts, at, totals), 1, 'one row has 9 and not 8');
-  assert.equal([...lab.i32(totals, 3)], [15, 5, 2]);
-  const out = [4, 9, 9].map((n) => lab.output(new Int32Array(n))) as [number, number, number];
-  assert.is(lab.kernels.medlda_export(3, 3, 32, 2, at, ...out), 6);
-  assert.equal([...lab.i32(out[0], 4)], [2, 4, 4, 6]);
-  assert.equal([...lab.i32(out[1] + 8, 4)], [0, 2, 0, 1]);
-  assert.equal([...lab.i32(out[2] + 8, 4)], [1, 2, 4, 5]);
-  lab.check('tables');
-});
+onEveryBuild(
+  'medlda_lost detects inconsistent counts, and medlda_export writes sparse rows',
+  (lab) => {
+    const rows = Int32Array.of(
+      1,
+      0,
+      2,
+      9,
+      9,
+      9,
+      9,
+      9,
+      0,
+      0,
+      0,
+      9,
+      9,
+      9,
+      9,
+      9,
+      4,
+      5,
+      0,
+      9,
+      9,
+      9,
+      9,
+      9,
+    );
+    const at = lab.input(rows);
+    const totals = lab.output(Int32Array.of(10, 0, 0));
+    const starts = lab.input(Int32Array.of(3, 6, 6, 14));
+    assert.is(lab.kernels.medlda_lost(3, 3, 32, starts, at, totals), 1, 'one row has 9 and not 8');
+    assert.equal([...lab.i32(totals, 3)], [15, 5, 2]);
+    const out = [4, 9, 9].map((n) => lab.output(new Int32Array(n))) as [number, number, number];
+    assert.is(lab.kernels.medlda_export(3, 3, 32, 2, at, ...out), 6);
+    assert.equal([...lab.i32(out[0], 4)], [2, 4, 4, 6]);
+    assert.equal([...lab.i32(out[1] + 8, 4)], [0, 2, 0, 1]);
+    assert.equal([...lab.i32(out[2] + 8, 4)], [1, 2, 4, 5]);
+    lab.check('tables');
+  },
+);
 
-onEveryBuild('medlda_classes: the class of the greatest score, from shares', (lab) => {
+onEveryBuild('medlda_classes predicts the highest-scoring class from topic proportions', (lab) => {
   const documents = [[0, 0, 1, 4], [2, 4], [4], [1]];
   const bags = toBags(documents);
   const [rowStart, index, count] = [bags.starts, bags.words, bags.counts].map((values) =>
@@ -365,7 +365,7 @@ onEveryBuild('medlda_classes: the class of the greatest score, from shares', (la
   lab.check('classes');
 });
 
-onEveryBuild('lda_rises, lda_length_rises: sums of lnΓ(a + n) − lnΓ(a)', (lab) => {
+onEveryBuild('lda_rises and lda_length_rises sum lnΓ(a + n) − lnΓ(a)', (lab) => {
   const counts = [0, 1, 3, 8, 9, 250];
   const ends = counts.reduce((all, n) => [...all, all.at(-1) + n], [4]);
   for (const a of [0.01, 2.5, 300]) {

@@ -13,7 +13,7 @@ const createLists = (users: number, items: number) =>
     })),
   );
 
-onEveryBuild('mf_choice_users, mf_choice_items: sums over runs of every length', (lab) => {
+onEveryBuild('mf_choice_users and mf_choice_items sum over rating lists of every length', (lab) => {
   const prng = createTestPrng(8);
   const [users, items, sampled] = [9, 12, 7];
   const own = createLists(users, items);
@@ -54,7 +54,7 @@ onEveryBuild('mf_choice_users, mf_choice_items: sums over runs of every length',
   }
 });
 
-onEveryBuild('mf_choice_rows, mf_choice_scores: rows from ratings, and back from scores', (lab) => {
+onEveryBuild('mf_choice_rows and mf_choice_scores match their float64 formulas', (lab) => {
   const prng = createTestPrng(3);
   const [users, items, lanes] = [6, 8, 8];
   const own = createLists(users, items);
@@ -89,7 +89,7 @@ onEveryBuild('mf_choice_rows, mf_choice_scores: rows from ratings, and back from
   lab.check('rows');
 });
 
-onEveryBuild('mf_choice_turn: rows times a matrix', (lab) => {
+onEveryBuild('mf_choice_turn multiplies rows by a matrix', (lab) => {
   const prng = createTestPrng(4);
   const [n, lanes] = [5, 12];
   const [rows, turn] = [floats(n * lanes, prng), floats(lanes * lanes, prng)];

@@ -9,7 +9,7 @@ import { gamma, sum, U64 } from '../oracle/rounding.ts';
 const others = 7;
 const dot = (a: readonly number[], c: readonly number[]) => sum(a.map((v, k) => v * c[k]!));
 
-onEveryBuild('mf_order: ids as they come, in parts of equal cost', (lab) => {
+onEveryBuild('mf_order splits unshuffled IDs into partitions of equal cost', (lab) => {
   for (const [n, G] of [1, 2, 3, 17, 400].flatMap((n) => [1, 4, 64].map((G) => [n, G] as const))) {
     lab.reset();
     const counts = integers(n, 20, createTestPrng(n)).map((count, id) => (id === 0 ? 90 : count));
@@ -32,72 +32,74 @@ onEveryBuild('mf_order: ids as they come, in parts of equal cost', (lab) => {
   }
 });
 
-onEveryBuild('mf_row_starts, mf_place_rows: input order in each row, the pilot first', (lab) => {
-  for (const [count, every] of [0, 1, 7, 500].flatMap((n) => [1, 3].map((e) => [n, e] as const))) {
-    lab.reset();
-    const prng = createTestPrng(count);
-    const [rows, others, firstRow] = [9, 13, 40];
-    const row = integers(count, rows, prng).map((r) => r + firstRow);
-    const other = integers(count, others, prng);
-    const values = floats(count, prng);
-    const parts = integers(others, 5, prng);
-    const counts = new Int32Array(rows);
-    row.forEach((r) => (counts[r - firstRow] = counts[r - firstRow]! + 1));
-    const [starts, cursors] = [lab.output((rows + 1) * 4), lab.output(rows * 4)];
-    lab.kernels.mf_row_starts(rows, lab.input(counts), starts, cursors);
-    const [ids, out] = [lab.output(count * 4), lab.output(count * 4)];
-    const [rowAt, otherAt, valueAt] = [lab.input(row), lab.input(other), lab.input(values)];
-    const partAt = lab.input(parts);
-    const ends: number[][] = [];
-    for (let which = 0; which < (every > 1 ? 2 : 1); which++) {
-      lab.kernels.mf_place_rows(
-        count,
-        firstRow,
-        0.5,
-        every,
-        which,
-        rowAt,
-        otherAt,
-        valueAt,
-        partAt,
-        cursors,
-        ids,
-        out,
-      );
-      ends.push([...lab.i32(cursors, rows)]);
-    }
-    lab.check(`count=${count} every=${every}`);
-    for (let r = 0; r < rows; r++) {
-      const mine = [...row.keys()].filter((j) => row[j] === r + firstRow);
-      const early = (j: number) => parts[other[j]!]! % every === 0;
-      const want = [...mine.filter(early), ...mine.filter((j) => !early(j))];
-      const start = lab.i32(starts, rows + 1)[r]!;
-      assert.is(ends.at(-1)[r], start + mine.length);
-      assert.is(ends[0]![r], start + mine.filter(early).length);
-      want.forEach((j, place) => {
-        assert.is(lab.i32(ids, count)[start + place], other[j]);
-        assert.is(lab.f32(out, count)[start + place], Math.fround(values[j]! - 0.5));
-      });
-    }
-  }
-});
-
 onEveryBuild(
-  'mf_confidence: a weight’s root and a target; what is not liked weighs nothing',
+  'mf_row_starts, mf_place_rows: keep input order within a row, pilot sample first',
   (lab) => {
-    const counts = Float32Array.of(3, 0, 0.25, 1000, -2);
-    const [values, weights] = [lab.output(counts), lab.output(counts.length * 4)];
-    lab.kernels.mf_confidence(counts.length, 0.5, values, weights);
-    lab.check('confidence');
-    counts.forEach((count, j) => {
-      const w = count > 0 ? count / 2 : 0;
-      assert.is(lab.f32(weights, 5)[j], Math.fround(Math.sqrt(w)));
-      assert.is(lab.f32(values, 5)[j], w > 0 ? Math.fround((1 + w) / Math.sqrt(w)) : 0);
-    });
+    for (const [count, every] of [0, 1, 7, 500].flatMap((n) =>
+      [1, 3].map((e) => [n, e] as const),
+    )) {
+      lab.reset();
+      const prng = createTestPrng(count);
+      const [rows, others, firstRow] = [9, 13, 40];
+      const row = integers(count, rows, prng).map((r) => r + firstRow);
+      const other = integers(count, others, prng);
+      const values = floats(count, prng);
+      const parts = integers(others, 5, prng);
+      const counts = new Int32Array(rows);
+      row.forEach((r) => (counts[r - firstRow] = counts[r - firstRow]! + 1));
+      const [starts, cursors] = [lab.output((rows + 1) * 4), lab.output(rows * 4)];
+      lab.kernels.mf_row_starts(rows, lab.input(counts), starts, cursors);
+      const [ids, out] = [lab.output(count * 4), lab.output(count * 4)];
+      const [rowAt, otherAt, valueAt] = [lab.input(row), lab.input(other), lab.input(values)];
+      const partAt = lab.input(parts);
+      const ends: number[][] = [];
+      for (let which = 0; which < (every > 1 ? 2 : 1); which++) {
+        lab.kernels.mf_place_rows(
+          count,
+          firstRow,
+          0.5,
+          every,
+          which,
+          rowAt,
+          otherAt,
+          valueAt,
+          partAt,
+          cursors,
+          ids,
+          out,
+        );
+        ends.push([...lab.i32(cursors, rows)]);
+      }
+      lab.check(`count=${count} every=${every}`);
+      for (let r = 0; r < rows; r++) {
+        const mine = [...row.keys()].filter((j) => row[j] === r + firstRow);
+        const early = (j: number) => parts[other[j]!]! % every === 0;
+        const want = [...mine.filter(early), ...mine.filter((j) => !early(j))];
+        const start = lab.i32(starts, rows + 1)[r]!;
+        assert.is(ends.at(-1)[r], start + mine.length);
+        assert.is(ends[0]![r], start + mine.filter(early).length);
+        want.forEach((j, place) => {
+          assert.is(lab.i32(ids, count)[start + place], other[j]);
+          assert.is(lab.f32(out, count)[start + place], Math.fround(values[j]! - 0.5));
+        });
+      }
+    }
   },
 );
 
-onEveryBuild('mf_first_rows: small and random, by id', (lab) => {
+onEveryBuild('mf_confidence computes √weight and target, both 0 for non-positive counts', (lab) => {
+  const counts = Float32Array.of(3, 0, 0.25, 1000, -2);
+  const [values, weights] = [lab.output(counts), lab.output(counts.length * 4)];
+  lab.kernels.mf_confidence(counts.length, 0.5, values, weights);
+  lab.check('confidence');
+  counts.forEach((count, j) => {
+    const w = count > 0 ? count / 2 : 0;
+    assert.is(lab.f32(weights, 5)[j], Math.fround(Math.sqrt(w)));
+    assert.is(lab.f32(values, 5)[j], w > 0 ? Math.fround((1 + w) / Math.sqrt(w)) : 0);
+  });
+});
+
+onEveryBuild('mf_first_rows initializes small random factors determined by ID', (lab) => {
   for (const [lanes, skip, rank, one] of [
     [4, 0, 3, -1],
     [24, 2, 20, 0],
@@ -140,7 +142,7 @@ onEveryBuild('mf_first_rows: small and random, by id', (lab) => {
   }
 });
 
-onEveryBuild('mf_moments: Σ x xᵀ of some rows', (lab) => {
+onEveryBuild('mf_moments computes Σ x xᵀ', (lab) => {
   for (const [lanes, n] of [
     [4, 1],
     [12, 20],
@@ -167,7 +169,7 @@ onEveryBuild('mf_moments: Σ x xᵀ of some rows', (lab) => {
   }
 });
 
-onEveryBuild('mf_near: rows that ratings need are numbered in their order, and copied', (lab) => {
+onEveryBuild('mf_near renumbers and copies the rows that ratings reference', (lab) => {
   for (const n of [1, 31, 32, 33, 64, 500]) {
     lab.reset();
     const ids = integers(Math.ceil(n / 3), n, createTestPrng(n));
@@ -195,7 +197,7 @@ onEveryBuild('mf_near: rows that ratings need are numbered in their order, and c
   }
 });
 
-onEveryBuild('mf_top: the best rows that are not marked, best first', (lab) => {
+onEveryBuild('mf_top returns the top unmasked rows in descending order of score', (lab) => {
   for (const [n, known] of [
     [1, 0],
     [3, 3],
@@ -222,7 +224,7 @@ onEveryBuild('mf_top: the best rows that are not marked, best first', (lab) => {
   }
 });
 
-onEveryBuild('mf_rows_error: errors and norms in f64 at packed rows', (lab) => {
+onEveryBuild('mf_rows_error computes errors and norms of packed rows in f64', (lab) => {
   for (const [lanes, weighted] of [4, 12].flatMap((n) =>
     [false, true].map((w) => [n, w] as const),
   )) {

@@ -9,7 +9,7 @@ import { shuffled } from '../oracle/shuffle.ts';
 
 const total = (values: Iterable<number>) => sum(values);
 
-onEveryBuild('mf_count: ratings per user and item, Σ r and Σ r² added to what is there', (lab) => {
+onEveryBuild('mf_count accumulates counts per user and item, Σ r and Σ r²', (lab) => {
   for (const count of [0, 1, 2, 7, 67, 500]) {
     lab.reset();
     const prng = createTestPrng(count);
@@ -31,45 +31,42 @@ onEveryBuild('mf_count: ratings per user and item, Σ r and Σ r² added to what
   }
 });
 
-onEveryBuild(
-  'mf_order: a seeded permutation and its inverse, cut into parts of equal weight',
-  (lab) => {
-    const sizes = [1, 2, 3, 17, 400].flatMap((n) => [1, 4, 16].map((G) => [n, G] as const));
-    for (const [n, G] of sizes) {
-      lab.reset();
-      // Skewed: id 0 has as many as all others together could have.
-      const counts = integers(n, 20, createTestPrng(n)).map((count, id) => (id === 0 ? 40 : count));
-      const { values } = runOrder(lab, counts, G, 12345);
-      lab.check(`n=${n} G=${G}`);
-      const { order, rank, sorted, starts } = values;
-      assert.equal([...order], shuffled(n, 12345).order, `n=${n}: the order of its seed`);
-      same(
-        rank,
-        Int32Array.from(rank, (_, id) => order.indexOf(id)),
-        'rank is its inverse',
-      );
-      same(
-        sorted,
-        order.map((id) => counts[id]!),
-        'counts in its order',
-      );
-      assert.is(starts[0], 0);
-      assert.is(starts[G], n);
-      const all = total(counts);
-      const largest = Math.max(...counts);
-      for (let g = 0; g < G; g++) {
-        const [from, to] = [starts[g]!, starts[g + 1]!];
-        assert.ok(from <= to, 'starts ascend');
-        const weight = total(Array.from(order.subarray(from, to), (id) => counts[id]!));
-        // A part begins at the first rank at or after its share: off by less than one count.
-        const label = `n=${n} G=${G} part ${g}: ${weight} of ${all}`;
-        assert.ok(Math.abs(weight - all / G) <= largest, label);
-      }
+onEveryBuild('mf_order builds a seeded permutation, its inverse and balanced partitions', (lab) => {
+  const sizes = [1, 2, 3, 17, 400].flatMap((n) => [1, 4, 16].map((G) => [n, G] as const));
+  for (const [n, G] of sizes) {
+    lab.reset();
+    // Skewed: id 0 has as many as all others together could have.
+    const counts = integers(n, 20, createTestPrng(n)).map((count, id) => (id === 0 ? 40 : count));
+    const { values } = runOrder(lab, counts, G, 12345);
+    lab.check(`n=${n} G=${G}`);
+    const { order, rank, sorted, starts } = values;
+    assert.equal([...order], shuffled(n, 12345).order, `n=${n}: the order of its seed`);
+    same(
+      rank,
+      Int32Array.from(rank, (_, id) => order.indexOf(id)),
+      'rank is its inverse',
+    );
+    same(
+      sorted,
+      order.map((id) => counts[id]!),
+      'counts in its order',
+    );
+    assert.is(starts[0], 0);
+    assert.is(starts[G], n);
+    const all = total(counts);
+    const largest = Math.max(...counts);
+    for (let g = 0; g < G; g++) {
+      const [from, to] = [starts[g]!, starts[g + 1]!];
+      assert.ok(from <= to, 'starts ascend');
+      const weight = total(Array.from(order.subarray(from, to), (id) => counts[id]!));
+      // A part begins at the first rank at or after its share: off by less than one count.
+      const label = `n=${n} G=${G} part ${g}: ${weight} of ${all}`;
+      assert.ok(Math.abs(weight - all / G) <= largest, label);
     }
-  },
-);
+  }
+});
 
-onEveryBuild('mf_order: no ratings at all still make G parts', (lab) => {
+onEveryBuild('mf_order returns G partitions even without ratings', (lab) => {
   const { values } = runOrder(lab, new Int32Array(9), 3, 1);
   assert.is(values.starts[0], 0);
   assert.is(values.starts[3], 9);
@@ -78,7 +75,7 @@ onEveryBuild('mf_order: no ratings at all still make G parts', (lab) => {
 
 for (const G of [1, 2, 3, 8]) {
   onEveryBuild(
-    `mf grid: a permutation of the input, in its blocks, order kept (G = ${G})`,
+    `mf grid: every rating lands in its block once, in input order (G = ${G})`,
     (lab) => {
       for (const sizes of [[0], [1], [40, 0, 7, 300], [500, 500]]) {
         const ratings = randomRatings(37, 23, sizes);
@@ -126,20 +123,23 @@ for (const G of [1, 2, 3, 8]) {
   );
 }
 
-onEveryBuild('mf_partition: chunks sorted by user part, input order kept, ends right', (lab) => {
-  const ratings = randomRatings(37, 23, [64, 0, 1, 200]);
-  const { partitioned, users, items } = buildBlocks(lab, ratings, 4, [0, 1]);
-  partitioned.forEach((chunk, c) => {
-    const input = ratings.chunks[c]!;
-    const rows = input.map((r) => [users.rank[r.user]!, items.rank[r.item]!, r.value]);
-    const part = (row: number[]) => users.part[row[0]!]!;
-    const want = [0, 1, 2, 3].map((g) => rows.filter((row) => part(row) === g));
-    const got = Array.from(chunk.user, (u, j) => [u, chunk.item[j]!, chunk.value[j]!]);
-    assert.equal(got, want.flat());
-    const ends = want.map((_, g) => want.slice(0, g + 1).flat().length);
-    assert.equal([...chunk.ends], ends);
-  });
-});
+onEveryBuild(
+  'mf_partition stably sorts chunks by user partition and records the offsets',
+  (lab) => {
+    const ratings = randomRatings(37, 23, [64, 0, 1, 200]);
+    const { partitioned, users, items } = buildBlocks(lab, ratings, 4, [0, 1]);
+    partitioned.forEach((chunk, c) => {
+      const input = ratings.chunks[c]!;
+      const rows = input.map((r) => [users.rank[r.user]!, items.rank[r.item]!, r.value]);
+      const part = (row: number[]) => users.part[row[0]!]!;
+      const want = [0, 1, 2, 3].map((g) => rows.filter((row) => part(row) === g));
+      const got = Array.from(chunk.user, (u, j) => [u, chunk.item[j]!, chunk.value[j]!]);
+      assert.equal(got, want.flat());
+      const ends = want.map((_, g) => want.slice(0, g + 1).flat().length);
+      assert.equal([...chunk.ends], ends);
+    });
+  },
+);
 
 onEveryBuild('mf_partition: only ratings of a range of users are kept', (lab) => {
   lab.reset();
@@ -171,7 +171,7 @@ function smallBlock(lab: Lab, lengths: readonly number[]) {
   return { ...at, runCount: runs.length / 2, items: ix, reals: values, users };
 }
 
-onEveryBuild('mf_item_sums, mf_user_sums: sums of a block added in f64', (lab) => {
+onEveryBuild('mf_item_sums and mf_user_sums accumulate a block in f64', (lab) => {
   for (const lengths of [[], [1], [3, 0, 9, 1, 4]]) {
     lab.reset();
     const block = smallBlock(lab, lengths);
@@ -213,40 +213,43 @@ function startRows(lab: Lab, order: Int32Array, bias: boolean) {
   return { values: lab.f32(rows, n * 16), counts, sums };
 }
 
-onEveryBuild('mf_start_rows: N(0, spread²) in its first moments, biases shrunk to 0', (lab) => {
-  const { lanes, spread } = startOptions;
-  const order = permutation(300, createTestPrng(5));
-  const plain = startRows(lab, order, false);
-  const factors = [...plain.values].filter((_, at) => at % 16 < lanes);
-  same(
-    plain.values.filter((_, at) => at % 16 >= lanes),
-    new Float32Array(order.length * (16 - lanes)),
-    'padding is 0',
-  );
-  const n = factors.length;
-  const mean = total(factors) / n;
-  const variance = total(factors.map((x) => (x - mean) ** 2)) / n;
-  // The sum of four uniforms has kurtosis 2.7, so its variance is known to √(1.7 / n); 4 σ.
-  close(mean, 0, (4 * spread) / Math.sqrt(n), 'mean');
-  close(variance / spread ** 2, 1, 4 * Math.sqrt(1.7 / n), 'variance');
-  const products = factors.map((x, at) => (at === 0 ? 0 : x * factors[at - 1]!));
-  close(total(products) / n / spread ** 2, 0, 4 / Math.sqrt(n), 'neighbours are unrelated');
-  assert.ok(Math.max(...factors) <= spread * 2 * Math.sqrt(3), 'no outliers');
-  const biased = startRows(lab, order, true);
-  for (let row = 0; row < order.length; row++) {
-    assert.is(biased.values[16 * row + 1], 1, 'the constant lane');
-    const count = biased.counts[row]!;
-    const want = biased.sums[row]! / (count + 5);
-    close(biased.values[16 * row]!, want, 1.001 * U32 * Math.abs(want), 'the bias');
+onEveryBuild(
+  'mf_start_rows draws factors from N(0, spread²) and shrinks biases toward 0',
+  (lab) => {
+    const { lanes, spread } = startOptions;
+    const order = permutation(300, createTestPrng(5));
+    const plain = startRows(lab, order, false);
+    const factors = [...plain.values].filter((_, at) => at % 16 < lanes);
     same(
-      biased.values.subarray(16 * row + 2, 16 * row + 16),
-      plain.values.subarray(16 * row + 2, 16 * row + 16),
-      'the factors',
+      plain.values.filter((_, at) => at % 16 >= lanes),
+      new Float32Array(order.length * (16 - lanes)),
+      'padding is 0',
     );
-  }
-});
+    const n = factors.length;
+    const mean = total(factors) / n;
+    const variance = total(factors.map((x) => (x - mean) ** 2)) / n;
+    // The sum of four uniforms has kurtosis 2.7, so its variance is known to √(1.7 / n); 4 σ.
+    close(mean, 0, (4 * spread) / Math.sqrt(n), 'mean');
+    close(variance / spread ** 2, 1, 4 * Math.sqrt(1.7 / n), 'variance');
+    const products = factors.map((x, at) => (at === 0 ? 0 : x * factors[at - 1]!));
+    close(total(products) / n / spread ** 2, 0, 4 / Math.sqrt(n), 'neighbours are unrelated');
+    assert.ok(Math.max(...factors) <= spread * 2 * Math.sqrt(3), 'no outliers');
+    const biased = startRows(lab, order, true);
+    for (let row = 0; row < order.length; row++) {
+      assert.is(biased.values[16 * row + 1], 1, 'the constant lane');
+      const count = biased.counts[row]!;
+      const want = biased.sums[row]! / (count + 5);
+      close(biased.values[16 * row]!, want, 1.001 * U32 * Math.abs(want), 'the bias');
+      same(
+        biased.values.subarray(16 * row + 2, 16 * row + 16),
+        plain.values.subarray(16 * row + 2, 16 * row + 16),
+        'the factors',
+      );
+    }
+  },
+);
 
-onEveryBuild('mf_start_rows: values belong to the id, whatever its rank', (lab) => {
+onEveryBuild('mf_start_rows: initial values depend on the ID, not its position', (lab) => {
   const orders = [6, 7].map((seed) => permutation(300, createTestPrng(seed)));
   const byId = orders.map((order) => {
     const { values } = startRows(lab, order, false);
@@ -256,7 +259,7 @@ onEveryBuild('mf_start_rows: values belong to the id, whatever its rank', (lab) 
   for (const [id, row] of byId[0]!) assert.equal(byId[1]!.get(id), row, `${id}`);
 });
 
-onEveryBuild('mf_rates: steps and decays as their formula, users and items', (lab) => {
+onEveryBuild('mf_rates: user and item learning rates and decays match their formulas', (lab) => {
   const [lambda, c, meanCount, slices] = [0.02, 5, 12.5, 32];
   for (const items of [0, 1]) {
     for (const n of [0, 1, 9]) {
@@ -285,7 +288,7 @@ onEveryBuild('mf_rates: steps and decays as their formula, users and items', (la
   }
 });
 
-onEveryBuild('mf_penalty: Σ count · ‖factors‖² without the skipped lanes', (lab) => {
+onEveryBuild('mf_penalty computes Σ count · ‖factors‖², excluding skipped lanes', (lab) => {
   for (const lanes of [4, 8, 36]) {
     for (const skip of [0, 2]) {
       lab.reset();
@@ -307,7 +310,7 @@ onEveryBuild('mf_penalty: Σ count · ‖factors‖² without the skipped lanes'
   }
 });
 
-onEveryBuild('mf_lay: the rows that are here, in the order of ids and times a unit', (lab) => {
+onEveryBuild('mf_lay exports the local rows, scaled and in ID order', (lab) => {
   const [n, lanes, unit] = [11, 12, 1.7];
   const starts = Int32Array.of(0, 4, 4, 9, n);
   for (const here of [[0, 1, 2, 3], [0, 3], []]) {

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, floats, onEveryBuild, createTestPrng } from '../helpers/lab.ts';
 
-onEveryBuild('mf_liked: what an average user thinks of items, less where few have rated', (lab) => {
+onEveryBuild('mf_liked scores items for the average user, shrinking rarely rated ones', (lab) => {
   const prng = createTestPrng(4);
   for (const [users, items, rank] of [
     [5, 7, 3],
@@ -53,7 +53,7 @@ onEveryBuild('mf_liked: what an average user thinks of items, less where few hav
   }
 });
 
-onEveryBuild('mf_rare: items with few ratings, or a bias of 0', (lab) => {
+onEveryBuild('mf_rare marks items with few ratings or a zero bias', (lab) => {
   const marks = lab.output(5);
   lab.kernels.mf_rare(5, 3, lab.input(Int32Array.of(0, 3, 2, 900, 1)), marks);
   assert.equal([...lab.u8(marks, 5)], [1, 0, 1, 0, 1]);

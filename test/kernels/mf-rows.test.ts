@@ -218,7 +218,7 @@ onEveryBuild('mf_rows: a step solves its system, on all sizes of blocks', (lab) 
   }
 });
 
-onEveryBuild('mf_rows: weights, a base, longer steps, and no penalty', (lab) => {
+onEveryBuild('mf_rows supports weights, a base matrix, over-relaxation and lambda = 0', (lab) => {
   for (const b of [4, 12]) {
     checkStep(lab, { b, blocks: 2, counts, weighted: true, base: true, lambda: 2 }, 1, b);
     checkStep(lab, { b, blocks: 2, counts, omega: 1.5, stored: true }, 0, b);
@@ -226,20 +226,20 @@ onEveryBuild('mf_rows: weights, a base, longer steps, and no penalty', (lab) => 
   }
 });
 
-onEveryBuild('mf_rows: nothing below 0', (lab) => {
+onEveryBuild('mf_rows respects the non-negativity constraint', (lab) => {
   for (const b of [4, 8]) {
     checkStep(lab, { b, blocks: 2, counts, nonNegative: true }, 1, b);
     checkStep(lab, { b, blocks: 2, counts, nonNegative: true, bias: true }, 0, b);
   }
 });
 
-onEveryBuild('mf_rows: a row with more ratings than are gathered at once', (lab) => {
+onEveryBuild('mf_rows handles a row with more ratings than its gather buffer holds', (lab) => {
   checkStep(lab, { b: 16, blocks: 1, counts: [1100, 3] }, 0, 3);
   // Too many for the room: gathered block by block.
   checkStep(lab, { b: 16, blocks: 4, counts: [1100, 3] }, 2, 3);
 });
 
-onEveryBuild('mf_rows: residuals kept and brought up to date are those computed anew', (lab) => {
+onEveryBuild('mf_rows: incrementally updated residuals match recomputed ones', (lab) => {
   lab.reset();
   const shape = { b: 4, blocks: 2, counts: [5, 9, 300], stored: true };
   const { at, plan, part, starts } = placeCase(lab, shape, 1);

@@ -22,7 +22,7 @@ const cases: Readonly<Record<string, (item: number) => number>> = {
 };
 
 for (const [name, draw] of Object.entries(cases)) {
-  onEveryBuild(`top items of a block of users: ${name}`, (lab) => {
+  onEveryBuild(`batched top items match mf_top for each user (${name})`, (lab) => {
     for (const [n, width, most] of [
       [1, 4, 1] as const,
       [21, 8, 21] as const,

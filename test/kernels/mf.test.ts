@@ -119,21 +119,24 @@ function checkBlock(lab: Lab, block: Block, label: string): void {
 }
 
 for (const bias of [false, true]) {
-  onEveryBuild(`mf_block: runs of 1…9 ratings, K = 4, 8, 32, 36 (bias ${bias})`, (lab) => {
-    for (const K of [4, 8, 32, 36]) {
-      for (let length = 1; length <= 9; length++) {
-        const block = createBlock({ K, bias, slices: 1, lengths: [length] }, 10 * K + length);
-        checkBlock(lab, block, `K=${K}, one run of ${length}`);
+  onEveryBuild(
+    `mf_block matches the reference for 1…9 ratings and K = 4, 8, 32, 36 (bias ${bias})`,
+    (lab) => {
+      for (const K of [4, 8, 32, 36]) {
+        for (let length = 1; length <= 9; length++) {
+          const block = createBlock({ K, bias, slices: 1, lengths: [length] }, 10 * K + length);
+          checkBlock(lab, block, `K=${K}, one run of ${length}`);
+        }
+        for (const slices of [1, 2, 3, 7]) {
+          const block = createBlock({ K, bias, slices, lengths: [3, 1, 9, 4, 2, 5] }, K + slices);
+          checkBlock(lab, block, `K=${K}, ${slices} slices`);
+        }
       }
-      for (const slices of [1, 2, 3, 7]) {
-        const block = createBlock({ K, bias, slices, lengths: [3, 1, 9, 4, 2, 5] }, K + slices);
-        checkBlock(lab, block, `K=${K}, ${slices} slices`);
-      }
-    }
-  });
+    },
+  );
 }
 
-onEveryBuild('mf_block: the constant lanes stay 1, rows of others are only decayed', (lab) => {
+onEveryBuild('mf_block leaves constant lanes and users without ratings unchanged', (lab) => {
   const block = createBlock({ K: 8, bias: true, slices: 2, lengths: [5, 6, 7] }, 3);
   const { users, items } = runBlock(lab, block);
   for (let row = 0; row < userCount; row++) assert.is(users[row * 8 + 1], 1, `user ${row}`);
@@ -158,13 +161,13 @@ onEveryBuild('mf_block: an item that a batch holds twice gets both updates', (la
   checkBlock(lab, { ...block, runs: twice }, 'twice');
 });
 
-onEveryBuild('mf_block: no runs only decay the items, once a slice', (lab) => {
+onEveryBuild('mf_block: an empty block only decays the items, once per slice', (lab) => {
   for (const bias of [false, true]) {
     checkBlock(lab, createBlock({ K: 12, bias, slices: 3, lengths: [] }, 4), `bias ${bias}`);
   }
 });
 
-onEveryBuild('mf_block, mf_block_error: coded values are the same bits as plain ones', (lab) => {
+onEveryBuild('mf_block, mf_block_error: byte-coded ratings give bit-identical results', (lab) => {
   const [scale, base] = [Math.fround(0.41), Math.fround(-2.3)];
   for (const length of [1, 2, 3, 4, 5, 9]) {
     const block = createBlock({ K: 12, bias: true, slices: 2, lengths: [length, 7] }, length);
@@ -190,7 +193,7 @@ onEveryBuild('mf_block, mf_block_error: coded values are the same bits as plain 
   }
 });
 
-onEveryBuild('mf_codable: star ratings are, others are not', (lab) => {
+onEveryBuild('mf_codable accepts only ratings on a grid of at most 256 steps', (lab) => {
   const check = (ratings: number[], minimum: number, step: number) => {
     lab.reset();
     return lab.kernels.mf_codable(
@@ -208,7 +211,7 @@ onEveryBuild('mf_codable: star ratings are, others are not', (lab) => {
   assert.is(check([1, 1.3, 2.7], 1, 0.5), 0);
 });
 
-onEveryBuild('mf_block_error: Σ (v − p·q)² in f64, rows standing still', (lab) => {
+onEveryBuild('mf_block_error computes Σ (v − p·q)² in f64', (lab) => {
   for (const K of [4, 8, 12, 32, 36, 64]) {
     for (let length = 0; length <= 9; length++) {
       const block = createBlock({ K, bias: true, slices: 1, lengths: [length, 3] }, K + length);
@@ -250,7 +253,7 @@ function predicted(
 }
 
 onEveryBuild(
-  'mf_predict: p·q, the known side’s bias, or the mean; clipped; sums of errors',
+  'mf_predict clips p·q, falls back to a bias or the mean, and sums the errors',
   (lab) => {
     const unit = { mean: 3.5, scale: 1.25, low: 3.1, high: 3.9 };
     for (const K of [4, 8, 36]) {

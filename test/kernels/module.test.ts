@@ -12,7 +12,7 @@ const helper = (name: string) => `helpers/${name}`;
 const wasmUrl = (name: string) => new URL(`../wasm/${name}`, import.meta.url);
 
 for (const variant of variants) {
-  test(`kernel module: exactly the kernels of the written table (${variant})`, () => {
+  test(`kernel module: exports exactly the declared kernels (${variant})`, () => {
     const module = new WebAssembly.Module(readFileSync(wasmUrl(`kernels.${variant}.wasm`)));
     const exported = WebAssembly.Module.exports(module).map(({ name, kind }) => `${kind} ${name}`);
     const wanted = Object.keys(kernelArguments).map((name) => `function ${name}`);
@@ -29,7 +29,7 @@ for (const variant of variants) {
     }
   });
 
-  test(`kernel module: no start, no state, no import but the memory (${variant})`, () => {
+  test(`kernel module: has no start function or state, and imports only memory (${variant})`, () => {
     const text = readFileSync(wasmUrl(`kernels.${variant}.wat`), 'utf8');
     checkModule(text, variant);
     assert.not.match(text, /\(func \$~lib\/rt/, 'no allocator');

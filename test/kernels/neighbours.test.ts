@@ -57,7 +57,7 @@ function search(lab: Lab, { count, d, n, k, rows, points, own, lists }: Search):
     assert.equal(summarize(unordered + at), summarize(lists + at));
 }
 
-onEveryBuild('neighbours: the nearest points are found, the first of equal ones first', (lab) => {
+onEveryBuild('neighbours: finds the k nearest points and breaks ties by index', (lab) => {
   const prng = createPrng(3);
   for (const [n, d, k, zeros] of [
     [1, 1, 1, 0] as const,
@@ -117,170 +117,165 @@ onEveryBuild('neighbours: the nearest points are found, the first of equal ones 
   }
 });
 
-onEveryBuild(
-  'neighbours: quantized products lose no point, whatever the offsets and sizes',
-  (lab) => {
-    const prng = createPrng(5);
-    const [count, n, d, k] = [70, 600, 20, 4];
-    const cases: Readonly<Record<string, (vector: number, j: number) => number>> = {
-      offset: () => 1e6 + prng.below(9),
-      // The distances within a group are far below the error of the products.
-      groups: (vector, j) => 5000 * ((vector * (j + 1)) % 3) + prng.below(4),
-      outliers: (vector) => (vector % 50 === 0 ? 2 ** 70 : 1) * (1 + prng.below(5)),
-      tiny: () => 2 ** -50 * (1 + prng.below(9)),
-      zeros: () => Number(prng.below(30) === 0),
-    };
-    for (const [name, draw] of Object.entries(cases)) {
-      lab.reset();
-      // The last case has more rows than a block of the sparse search.
-      const columns = name === 'zeros' ? 2 * d : d;
-      const create = (length: number) =>
-        Float32Array.from({ length: length * columns }, (_, i) =>
-          draw(Math.floor(i / columns), i % columns),
-        );
-      const [rows, points] = [create(count), create(n)];
-      const empty = new Int32Array(2 * count * k).fill(-1);
-      new Float32Array(empty.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = Infinity));
-      const lists = lab.output(empty);
-      search(lab, {
-        count,
-        d: columns,
-        n,
-        k,
-        lists,
-        own: 0,
-        rows: lab.input(rows),
-        points: lab.input(points),
-      });
-      lab.check(name);
-      for (let i = 0; i < count; i++) {
-        const measure = (point: number) => {
-          let sum = 0;
-          for (let j = 0; j < columns; j++) {
-            const gap = Math.fround(rows[i * columns + j]! - points[point * columns + j]!);
-            sum = Math.fround(sum + Math.fround(gap * gap));
-          }
-          return { point, distance: sum };
-        };
-        const all = Array.from({ length: n }, (_, point) => measure(point));
-        const wanted = all
-          .filter(({ distance }) => distance < Infinity)
-          .sort((a, b) => a.distance - b.distance);
-        const found = lab
-          .i32(lists + i * k * 8, 2 * k)
-          .filter((point, cell) => cell % 2 === 1 && point >= 0);
-        assert.equal(
-          [...found],
-          wanted.slice(0, k).map(({ point }) => point),
-          `${name}, row ${i}`,
-        );
-      }
-    }
-  },
-);
-
-onEveryBuild(
-  'neighbours: points as lists of entries have the distances that they have as numbers',
-  (lab) => {
-    const prng = createPrng(4);
-    // The index has dense and sparse columns. One point has no entries.
-    for (const [count, n, d, k] of [
-      [5, 60, 40, 7],
-      [21, 90, 33, 4],
-    ] as const) {
-      lab.reset();
-      const draw = (rows: number) =>
-        Float32Array.from({ length: rows * d }, () =>
-          prng.below(6) > 0 ? 0 : prng.uniform() - 0.5,
-        );
-      const [rows, points] = [draw(count), draw(n)];
-      points.fill(0, 3 * d, 4 * d);
-      const ones = lab.input(new Float32Array(d).fill(1));
-      const placeEntries = (all: Float32Array) => {
-        const at = lab.input(all);
-        const length = all.length / d;
-        const directory = Int32Array.from({ length: 4 * length }, (_, i) =>
-          i % 4 === 0 ? at + i * d : 0,
-        );
-        const entries = all.filter((x) => x !== 0).length;
-        const places = [
-          lab.output(Int32Array.from({ length: length + 1 }, () => 0)),
-          lab.output(entries * 4),
-          lab.output(entries * 4),
-        ] as const;
-        const work = lab.output(8 * (d + 16));
-        // f32, and in two calls.
-        const [first, rest] = [length >> 1, length - (length >> 1)];
-        const own = lab.input(directory);
-        lab.kernels.near_entries(1, first, own, d, 1, ones, ...places, work);
-        const [starts, ...lists] = places;
-        const behind = [own + first * 16, d, 1, ones, starts + first * 4] as const;
-        lab.kernels.near_entries(1, rest, ...behind, ...lists, work);
-        assert.is(lab.i32(starts, length + 1)[length], entries);
-        return { at, places, entries, directory: own };
+onEveryBuild('neighbours: quantized search is exact for any feature offset and scale', (lab) => {
+  const prng = createPrng(5);
+  const [count, n, d, k] = [70, 600, 20, 4];
+  const cases: Readonly<Record<string, (vector: number, j: number) => number>> = {
+    offset: () => 1e6 + prng.below(9),
+    // The distances within a group are far below the error of the products.
+    groups: (vector, j) => 5000 * ((vector * (j + 1)) % 3) + prng.below(4),
+    outliers: (vector) => (vector % 50 === 0 ? 2 ** 70 : 1) * (1 + prng.below(5)),
+    tiny: () => 2 ** -50 * (1 + prng.below(9)),
+    zeros: () => Number(prng.below(30) === 0),
+  };
+  for (const [name, draw] of Object.entries(cases)) {
+    lab.reset();
+    // The last case has more rows than a block of the sparse search.
+    const columns = name === 'zeros' ? 2 * d : d;
+    const create = (length: number) =>
+      Float32Array.from({ length: length * columns }, (_, i) =>
+        draw(Math.floor(i / columns), i % columns),
+      );
+    const [rows, points] = [create(count), create(n)];
+    const empty = new Int32Array(2 * count * k).fill(-1);
+    new Float32Array(empty.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = Infinity));
+    const lists = lab.output(empty);
+    search(lab, {
+      count,
+      d: columns,
+      n,
+      k,
+      lists,
+      own: 0,
+      rows: lab.input(rows),
+      points: lab.input(points),
+    });
+    lab.check(name);
+    for (let i = 0; i < count; i++) {
+      const measure = (point: number) => {
+        let sum = 0;
+        for (let j = 0; j < columns; j++) {
+          const gap = Math.fround(rows[i * columns + j]! - points[point * columns + j]!);
+          sum = Math.fround(sum + Math.fround(gap * gap));
+        }
+        return { point, distance: sum };
       };
-      const [asked, known] = [placeEntries(rows), placeEntries(points)];
-      const own = lab.input(Int32Array.from({ length: count }, (_, i) => (i % 2 === 0 ? -1 : i)));
-      const empty = new Int32Array(2 * count * k).fill(-1);
-      new Float32Array(empty.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = Infinity));
-      const [lists, wanted] = [lab.output(empty), lab.output(empty)];
-      for (const [first, last] of [[0, 11] as const, [11, n] as const]) {
-        const scratch = [
-          lab.output(candidateBytes(k)),
-          lab.output(sparseSearchWorkBytes(d, last - first, known.entries)),
-        ] as const;
-        const source = [1, count, asked.directory, d, 1, ones] as const;
-        lab.kernels.near_search_sparse(
-          ...source,
-          first,
-          last,
-          ...known.places,
-          own,
-          k,
-          lists,
-          ...scratch,
-        );
-      }
-      search(lab, { count, d, n, k, own, lists: wanted, rows: asked.at, points: known.at });
-      lab.check(`${n} points`);
-      assert.equal([...lab.i32(lists, 2 * count * k)], [...lab.i32(wanted, 2 * count * k)]);
+      const all = Array.from({ length: n }, (_, point) => measure(point));
+      const wanted = all
+        .filter(({ distance }) => distance < Infinity)
+        .sort((a, b) => a.distance - b.distance);
+      const found = lab
+        .i32(lists + i * k * 8, 2 * k)
+        .filter((point, cell) => cell % 2 === 1 && point >= 0);
+      assert.equal(
+        [...found],
+        wanted.slice(0, k).map(({ point }) => point),
+        `${name}, row ${i}`,
+      );
     }
-  },
-);
-
-onEveryBuild('neighbours: nearer votes weigh more, up to the next point', (lab) => {
-  // {squared distance, point} of two rows: the second has no next point, so that its votes are equal.
-  const list = [1, 0, 4, 1, 16, 2, 0, 1, 9, 0, Infinity, -1];
-  const cells = new Int32Array(list);
-  new Float32Array(cells.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = list[i]!));
-  const lists = lab.input(cells);
-  const scores = lab.output(2 * 4 * 4);
-  const classes = lab.input(Int32Array.of(2, 0, 1));
-  lab.kernels.near_shares(2, 3, 2, lists, classes, 0, 3, 0.3, scores);
-  lab.check('classes');
-  // Distances 1 and 2 of 4: weights 3/4 and 1/2, which are 1.2 and 0.8 of two votes.
-  const shares = [0.8, 0, 1.2, 1, 0, 1].map((share) => Math.log((share + 0.1) / 2.3));
-  const found = lab.f32(scores, 8);
-  [0, 1, 2, 4, 5, 6].forEach((cell, i) => close(found[cell]!, shares[i]!, 1e-6, `share ${i}`));
-  const numbers = lab.input(Float32Array.of(10, 20, 0));
-  lab.kernels.near_shares(2, 3, 2, lists, numbers, 0, 0, 0, scores);
-  lab.check('numbers');
-  [14, 1, 15, 1].forEach((wanted, i) => {
-    close(lab.f32(scores, 4)[i]!, wanted, 1e-6, `cell ${i}`);
-  });
-  // With 2 votes of point 0 its weight is 3/2 beside 1/2.
-  const weights = lab.input(Float32Array.of(2, 1, 1));
-  lab.kernels.near_shares(2, 3, 2, lists, numbers, weights, 0, 0, scores);
-  close(lab.f32(scores, 1)[0]!, 12.5, 1e-6, 'weighed mean');
-  lab.kernels.near_shares(2, 3, 2, lists, classes, weights, 3, 0, scores);
-  close(lab.f32(scores, 1)[0]!, Math.log(0.25), 1e-6, 'weighed share');
-  lab.kernels.near_votes(2, 3, 2, lists, numbers, weights, 0, scores);
-  [40, 3, 40, 3].forEach((wanted, i) => {
-    close(lab.f32(scores, 4)[i]!, wanted, 1e-6, `votes ${i}`);
-  });
+  }
 });
 
-onEveryBuild('neighbours: rows are scaled around their centres', (lab) => {
+onEveryBuild('neighbours: sparse search matches dense search', (lab) => {
+  const prng = createPrng(4);
+  // The index has dense and sparse columns. One point has no entries.
+  for (const [count, n, d, k] of [
+    [5, 60, 40, 7],
+    [21, 90, 33, 4],
+  ] as const) {
+    lab.reset();
+    const draw = (rows: number) =>
+      Float32Array.from({ length: rows * d }, () => (prng.below(6) > 0 ? 0 : prng.uniform() - 0.5));
+    const [rows, points] = [draw(count), draw(n)];
+    points.fill(0, 3 * d, 4 * d);
+    const ones = lab.input(new Float32Array(d).fill(1));
+    const placeEntries = (all: Float32Array) => {
+      const at = lab.input(all);
+      const length = all.length / d;
+      const directory = Int32Array.from({ length: 4 * length }, (_, i) =>
+        i % 4 === 0 ? at + i * d : 0,
+      );
+      const entries = all.filter((x) => x !== 0).length;
+      const places = [
+        lab.output(Int32Array.from({ length: length + 1 }, () => 0)),
+        lab.output(entries * 4),
+        lab.output(entries * 4),
+      ] as const;
+      const work = lab.output(8 * (d + 16));
+      // f32, and in two calls.
+      const [first, rest] = [length >> 1, length - (length >> 1)];
+      const own = lab.input(directory);
+      lab.kernels.near_entries(1, first, own, d, 1, ones, ...places, work);
+      const [starts, ...lists] = places;
+      const behind = [own + first * 16, d, 1, ones, starts + first * 4] as const;
+      lab.kernels.near_entries(1, rest, ...behind, ...lists, work);
+      assert.is(lab.i32(starts, length + 1)[length], entries);
+      return { at, places, entries, directory: own };
+    };
+    const [asked, known] = [placeEntries(rows), placeEntries(points)];
+    const own = lab.input(Int32Array.from({ length: count }, (_, i) => (i % 2 === 0 ? -1 : i)));
+    const empty = new Int32Array(2 * count * k).fill(-1);
+    new Float32Array(empty.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = Infinity));
+    const [lists, wanted] = [lab.output(empty), lab.output(empty)];
+    for (const [first, last] of [[0, 11] as const, [11, n] as const]) {
+      const scratch = [
+        lab.output(candidateBytes(k)),
+        lab.output(sparseSearchWorkBytes(d, last - first, known.entries)),
+      ] as const;
+      const source = [1, count, asked.directory, d, 1, ones] as const;
+      lab.kernels.near_search_sparse(
+        ...source,
+        first,
+        last,
+        ...known.places,
+        own,
+        k,
+        lists,
+        ...scratch,
+      );
+    }
+    search(lab, { count, d, n, k, own, lists: wanted, rows: asked.at, points: known.at });
+    lab.check(`${n} points`);
+    assert.equal([...lab.i32(lists, 2 * count * k)], [...lab.i32(wanted, 2 * count * k)]);
+  }
+});
+
+onEveryBuild(
+  'neighbours: votes are weighted by distance, relative to the next nearest point',
+  (lab) => {
+    // {squared distance, point} of two rows: the second has no next point, so that its votes are equal.
+    const list = [1, 0, 4, 1, 16, 2, 0, 1, 9, 0, Infinity, -1];
+    const cells = new Int32Array(list);
+    new Float32Array(cells.buffer).forEach((_, i, all) => i % 2 === 0 && (all[i] = list[i]!));
+    const lists = lab.input(cells);
+    const scores = lab.output(2 * 4 * 4);
+    const classes = lab.input(Int32Array.of(2, 0, 1));
+    lab.kernels.near_shares(2, 3, 2, lists, classes, 0, 3, 0.3, scores);
+    lab.check('classes');
+    // Distances 1 and 2 of 4: weights 3/4 and 1/2, which are 1.2 and 0.8 of two votes.
+    const shares = [0.8, 0, 1.2, 1, 0, 1].map((share) => Math.log((share + 0.1) / 2.3));
+    const found = lab.f32(scores, 8);
+    [0, 1, 2, 4, 5, 6].forEach((cell, i) => close(found[cell]!, shares[i]!, 1e-6, `share ${i}`));
+    const numbers = lab.input(Float32Array.of(10, 20, 0));
+    lab.kernels.near_shares(2, 3, 2, lists, numbers, 0, 0, 0, scores);
+    lab.check('numbers');
+    [14, 1, 15, 1].forEach((wanted, i) => {
+      close(lab.f32(scores, 4)[i]!, wanted, 1e-6, `cell ${i}`);
+    });
+    // With 2 votes of point 0 its weight is 3/2 beside 1/2.
+    const weights = lab.input(Float32Array.of(2, 1, 1));
+    lab.kernels.near_shares(2, 3, 2, lists, numbers, weights, 0, 0, scores);
+    close(lab.f32(scores, 1)[0]!, 12.5, 1e-6, 'weighed mean');
+    lab.kernels.near_shares(2, 3, 2, lists, classes, weights, 3, 0, scores);
+    close(lab.f32(scores, 1)[0]!, Math.log(0.25), 1e-6, 'weighed share');
+    lab.kernels.near_votes(2, 3, 2, lists, numbers, weights, 0, scores);
+    [40, 3, 40, 3].forEach((wanted, i) => {
+      close(lab.f32(scores, 4)[i]!, wanted, 1e-6, `votes ${i}`);
+    });
+  },
+);
+
+onEveryBuild('neighbours: near_scale centers and scales rows', (lab) => {
   const rows = lab.output(Float32Array.of(5, 2, 7, -2));
   const [centres, scales] = [Float32Array.of(3, -2), Float32Array.of(0.5, 4)].map((x) =>
     lab.input(x),

@@ -1,5 +1,5 @@
-// assembly/nets, and the way through a network and back (src/models/nets/network.ts): every gradient against finite
-// differences of the same formulas in float64.
+// assembly/nets and backpropagation (src/models/nets/network.ts):
+// every gradient against finite differences in float64.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { computeLoss, type Loss } from '../../src/models/nets/loss.ts';
@@ -23,7 +23,7 @@ import * as oracle from '../oracle/nets.ts';
 
 const kinds = Object.keys(activations) as readonly Activation[];
 
-onEveryBuild('net_activate: each bend and its slope, to 7 digits', (lab) => {
+onEveryBuild('net_activate: activations and their derivatives are accurate to 3e-6', (lab) => {
   const z = Float32Array.from({ length: 64 }, (_, i) => (i - 31.5) / 4);
   for (const kind of kinds) {
     const code = activations[kind];
@@ -44,7 +44,7 @@ onEveryBuild('net_activate: each bend and its slope, to 7 digits', (lab) => {
   }
 });
 
-onEveryBuild('net_activate: what is dropped depends on seed, row and unit alone', (lab) => {
+onEveryBuild('net_activate: the dropout mask depends only on seed, row and unit', (lab) => {
   const [count, keep] = [500, 0.75];
   const drop = (seed: number, first: number, rows: number) => {
     const z = lab.output(new Float32Array(rows * 8).fill(1));
@@ -59,7 +59,7 @@ onEveryBuild('net_activate: what is dropped depends on seed, row and unit alone'
   assert.not.equal(drop(6, 0, count), all);
 });
 
-onEveryBuild('net_rows: scaled columns, whatever the storage', (lab) => {
+onEveryBuild('net_rows standardizes columns in every storage format', (lab) => {
   const [count, columns] = [9, 21];
   const rows = randomRows({ count, columns, classes: 2, seed: 3 });
   const means = floats(columns + 16, createTestPrng(1));
@@ -80,7 +80,7 @@ onEveryBuild('net_rows: scaled columns, whatever the storage', (lab) => {
   }
 });
 
-onEveryBuild('net_sparse: products and gradients of sparse rows', (lab) => {
+onEveryBuild('net_sparse computes products and gradients of sparse rows', (lab) => {
   const [count, columns, units] = [7, 30, 8];
   const rows = randomRows({ count, columns, classes: 2, seed: 8 });
   const { directory } = placeRows(lab, rows, 'csr');
@@ -124,7 +124,7 @@ onEveryBuild('net_sparse: products and gradients of sparse rows', (lab) => {
   lab.check('sparse');
 });
 
-onEveryBuild('net_normalize: known moments are taken as they are', (lab) => {
+onEveryBuild('net_normalize uses the given mean and variance', (lab) => {
   const parameters = lab.input(Float32Array.of(1, 2, 3, 4, 2, 2, 2, 2));
   const moments = lab.input(Float32Array.of(1, 1, 1, 1, 4, 4, 4, 4));
   const [z, hat] = [lab.output(Float32Array.of(5, 5, 5, 5)), lab.output(16)];
@@ -157,7 +157,7 @@ function checkLoss(
   allClose(lab.f32(place, z.length), want, 1e-5, `gradient of ${label}`);
 }
 
-onEveryBuild('losses: their sums, and gradients times the share of a row', (lab) => {
+onEveryBuild('losses: totals and weighted gradients match the reference', (lab) => {
   const z = Float32Array.of(0.5, -1, 2.5, 0);
   const entry = (target: Int32Array | Float32Array) => {
     const bits = new Int32Array(target.buffer, target.byteOffset, 1)[0]!;
@@ -222,7 +222,7 @@ onEveryBuild('losses: their sums, and gradients times the share of a row', (lab)
   same(lab.f32(place, 4), [0, 0, 0, 0], 'a row of no class has no gradient');
 });
 
-onEveryBuild('optimizers: two steps of each, on chosen rows', (lab) => {
+onEveryBuild('optimizers: two steps on selected rows follow each update rule', (lab) => {
   const [w, g] = [floats(24, createTestPrng(1)), floats(8, createTestPrng(2))];
   const list = lab.input(Int32Array.of(2, 0));
   for (const apply of [0, 1] as const) {
@@ -255,25 +255,28 @@ onEveryBuild('optimizers: two steps of each, on chosen rows', (lab) => {
   assert.is(lab.kernels.net_momentum(1, 0, 16, 1, 0, 0, 1, weights, speed, broken), 0);
 });
 
-onEveryBuild('net_hold_out: a share of the rows by their numbers, in order', (lab) => {
-  const rows = (first: number, last: number) => {
-    const count = last - first;
-    const from = lab.input(Int32Array.from({ length: 4 * count }, (_, i) => first + (i >> 2)));
-    const to = lab.output(16 * count);
-    const training = lab.kernels.net_hold_out(count, first, 9, 0.25 * 2 ** 32, from, to);
-    const all = Array.from(lab.i32(to, 4 * count)).filter((_, i) => i % 4 === 0);
-    return { kept: all.slice(0, training), held: all.slice(training) };
-  };
-  const { kept, held } = rows(0, 1000);
-  close(held.length / 1000, 0.25, 4 * Math.sqrt(0.1875 / 1000), 'share');
-  assert.equal(
-    kept,
-    [...kept].sort((a, b) => a - b),
-  );
-  const part = rows(300, 500);
-  const inside = (x: number) => x >= 300 && x < 500;
-  assert.equal([...part.held].sort(), held.filter(inside).sort(), 'the same rows in a part');
-});
+onEveryBuild(
+  'net_hold_out holds out a fraction by row index and keeps the training order',
+  (lab) => {
+    const rows = (first: number, last: number) => {
+      const count = last - first;
+      const from = lab.input(Int32Array.from({ length: 4 * count }, (_, i) => first + (i >> 2)));
+      const to = lab.output(16 * count);
+      const training = lab.kernels.net_hold_out(count, first, 9, 0.25 * 2 ** 32, from, to);
+      const all = Array.from(lab.i32(to, 4 * count)).filter((_, i) => i % 4 === 0);
+      return { kept: all.slice(0, training), held: all.slice(training) };
+    };
+    const { kept, held } = rows(0, 1000);
+    close(held.length / 1000, 0.25, 4 * Math.sqrt(0.1875 / 1000), 'share');
+    assert.equal(
+      kept,
+      [...kept].sort((a, b) => a - b),
+    );
+    const part = rows(300, 500);
+    const inside = (x: number) => x >= 300 && x < 500;
+    assert.equal([...part.held].sort(), held.filter(inside).sort(), 'the same rows in a part');
+  },
+);
 
 const [features, count] = [5, 8];
 
@@ -292,9 +295,9 @@ const cases: readonly Case[] = [
     return { name: activation, activation, loss: softmax };
   }),
   { name: 'normalized', activation: 'tanh', normed: true, loss: softmax },
-  { name: 'dropped', activation: 'gelu', keep: 0.7, loss: softmax },
+  { name: 'dropout', activation: 'gelu', keep: 0.7, loss: softmax },
   {
-    name: 'normalized and dropped, of columns',
+    name: 'autoencoder with normalization and dropout',
     activation: 'sigmoid',
     normed: true,
     keep: 0.8,
@@ -303,7 +306,7 @@ const cases: readonly Case[] = [
 ];
 
 for (const { name, activation, normed = false, keep = 1, loss } of cases) {
-  onEveryBuild(`network: gradients of all weights, ${name}`, (lab) => {
+  onEveryBuild(`network: all gradients match finite differences, ${name}`, (lab) => {
     const outputs = loss.target === 'class' ? 3 : features;
     const how = { activation, normed, keep, sparse: false };
     const items = [11, 6].map((units) => ({ kind: 'dense' as const, units }));

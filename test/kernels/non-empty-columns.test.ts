@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
 
-onEveryBuild('occurring columns: marked, counted, listed and numbered', (lab) => {
+onEveryBuild('non-empty columns are marked, counted, listed and renumbered', (lab) => {
   const { kernels } = lab;
   for (const columns of [1, 31, 32, 33, 64, 1000]) {
     lab.reset();
@@ -24,7 +24,7 @@ onEveryBuild('occurring columns: marked, counted, listed and numbered', (lab) =>
   }
 });
 
-onEveryBuild('occurring columns: those with weights that are not 0', (lab) => {
+onEveryBuild('occurring_weighed marks the columns with nonzero weights', (lab) => {
   const weights = Float32Array.of(0, 0, 0, 3, 0, 0, -1, 0);
   const [marks, at] = [lab.output(new Int32Array(1)), lab.input(weights)];
   lab.kernels.occurring_weighed(4, 2, at, marks);

@@ -20,7 +20,7 @@ function drawn(columns: number, partitions: number) {
   return { all, used, words, marks, owned };
 }
 
-onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
+onEveryBuild('columns are counted and grouped by their owning partition', (lab) => {
   for (const [columns, partitions] of [
     [1, 1],
     [33, 2],
@@ -76,23 +76,26 @@ onEveryBuild('owners of columns: counted, and placed by owner', (lab) => {
   }
 });
 
-onEveryBuild('owners of columns: columns that all use are dealt out evenly', (lab) => {
+onEveryBuild('columns used by all partitions are assigned to owners evenly', (lab) => {
   const [marks, taken] = [lab.input(new Int32Array(4 * 8).fill(-1)), lab.output(new Int32Array(4))];
   lab.kernels.owners_count(0, 8, 8, 4, 2, marks, taken);
   assert.equal([...lab.i32(taken, 4)], [64, 64, 64, 64]);
 });
 
-onEveryBuild('the columns of scattered rows are copied to one run', (lab) => {
-  const rows = [[3, 1, 4, 1, 5], [], [9], [2, 6, 5, 3, 5, 8, 9, 7]];
-  const entries = rows.map((row, i) => [lab.input(Int32Array.from(row)), 7, row.length, i]);
-  const directory = lab.output(Int32Array.from(entries.flat()));
-  assert.is(lab.kernels.directory_entries(rows.length, directory), 14);
-  const out = lab.output(14 * 4);
-  lab.kernels.directory_gather(rows.length, directory, out);
-  same(lab.i32(out, 14), Int32Array.from(rows.flat()), 'columns');
-  const moved = [0, 5, 5, 6].flatMap((start, i) => [out + start * 4, 7, rows[i]!.length, i]);
-  same(lab.i32(directory, 16), Int32Array.from(moved), 'directory');
-  lab.check('gathered');
-});
+onEveryBuild(
+  'directory_gather copies column indices of scattered rows to one contiguous array',
+  (lab) => {
+    const rows = [[3, 1, 4, 1, 5], [], [9], [2, 6, 5, 3, 5, 8, 9, 7]];
+    const entries = rows.map((row, i) => [lab.input(Int32Array.from(row)), 7, row.length, i]);
+    const directory = lab.output(Int32Array.from(entries.flat()));
+    assert.is(lab.kernels.directory_entries(rows.length, directory), 14);
+    const out = lab.output(14 * 4);
+    lab.kernels.directory_gather(rows.length, directory, out);
+    same(lab.i32(out, 14), Int32Array.from(rows.flat()), 'columns');
+    const moved = [0, 5, 5, 6].flatMap((start, i) => [out + start * 4, 7, rows[i]!.length, i]);
+    same(lab.i32(directory, 16), Int32Array.from(moved), 'directory');
+    lab.check('gathered');
+  },
+);
 
 test.run();

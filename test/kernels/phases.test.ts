@@ -17,7 +17,7 @@ const signs = (n: number, seed: number) => doubles(n, seed).map((x) => (x > 0 ? 
 const total = (values: ArrayLike<number>) => sum(Array.from(values));
 const absolute = (values: ArrayLike<number>) => total(Array.from(values, Math.abs));
 
-onEveryBuild('phase_targets: classes as signs, numbers as they are', (lab) => {
+onEveryBuild('phase_targets maps classes to ±1 and leaves numeric targets unchanged', (lab) => {
   for (const count of lengths.slice(1)) {
     const rows = randomRows({ count, columns: 3, classes: 2, seed: count });
     for (const numbers of [0, 1]) {
@@ -34,7 +34,7 @@ onEveryBuild('phase_targets: classes as signs, numbers as they are', (lab) => {
   }
 });
 
-onEveryBuild('phase_residuals, phase_square_sums', (lab) => {
+onEveryBuild('phase_residuals and phase_square_sums match the float64 reference', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const targets = doubles(n, 5 + n);
@@ -71,49 +71,52 @@ onEveryBuild('phase_residuals, phase_square_sums', (lab) => {
 const binaryEntropy = (a: number) =>
   a > 0 && a < 1 ? -a * Math.log(a) - (1 - a) * Math.log1p(-a) : 0;
 
-onEveryBuild('phase_logistic_slopes, phase_logistic_entropy', (lab) => {
-  for (const n of lengths) {
-    lab.reset();
-    const [targets, scores] = [signs(n, n), doubles(n, 7 + n).map((x) => 12 * x)];
-    const [y, z, g] = [lab.input(targets), lab.output(scores), lab.output(n * 8)];
-    const sums = lab.output(new Float64Array(6));
-    const [t, s0, s1, c0, c1] = [0.5, 0.75, 0.5, 1.5, 0.25];
-    const c = targets.map((own) => (own > 0 ? c1 : c0));
-    lab.kernels.phase_logistic_slopes(n, t, c0, c1, s0, s1, y, z, g, sums);
-    lab.check(`${n}`);
-    const m = scores.map((x, i) => targets[i]! * (x + t));
-    const a = m.map((x) => 1 / (1 + Math.exp(x)));
-    const want = a.map((x, i) => c[i]! * (targets[i]! > 0 ? -s1 * x : s0 * x));
-    allClose(
-      lab.f64(g, n),
-      want,
-      want.map((x) => 1e-14 * Math.abs(x)),
-      `${n}: slopes`,
-    );
-    const of = (sign: number) => total(a.map((x, i) => (targets[i] === sign ? c[i]! * x : 0)));
-    const parts = [
-      total(m.map((x, i) => c[i]! * (Math.max(0, -x) + Math.log1p(Math.exp(-Math.abs(x)))))),
-      total(a.map((x, i) => -targets[i]! * c[i]! * x)),
-      total(a.map((x, i) => c[i]! * x * (1 - x))),
-      of(1),
-      of(-1),
-      total(a.map((x, i) => c[i]! * binaryEntropy(x))),
-    ];
-    // exp, log and the quotient are right to some units of 2^-53, of values up to 13.
-    allClose(lab.f64(sums, 6), parts, n * 13 * 30 * U64, `${n}: sums`);
-    const entropy = lab.kernels.phase_logistic_entropy(n, 0.9, c0, c1, y, g);
-    close(
-      entropy,
-      total(want.map((x, i) => c[i]! * binaryEntropy((0.9 * Math.abs(x)) / c[i]!))),
-      n * 2e-14,
-      `${n}: entropy`,
-    );
-    lab.kernels.phase_row_weights(n, c0, c1, y, z);
-    same(lab.f64(z, n), c, `${n}: weights`);
-  }
-});
+onEveryBuild(
+  'phase_logistic_slopes and phase_logistic_entropy match the float64 reference',
+  (lab) => {
+    for (const n of lengths) {
+      lab.reset();
+      const [targets, scores] = [signs(n, n), doubles(n, 7 + n).map((x) => 12 * x)];
+      const [y, z, g] = [lab.input(targets), lab.output(scores), lab.output(n * 8)];
+      const sums = lab.output(new Float64Array(6));
+      const [t, s0, s1, c0, c1] = [0.5, 0.75, 0.5, 1.5, 0.25];
+      const c = targets.map((own) => (own > 0 ? c1 : c0));
+      lab.kernels.phase_logistic_slopes(n, t, c0, c1, s0, s1, y, z, g, sums);
+      lab.check(`${n}`);
+      const m = scores.map((x, i) => targets[i]! * (x + t));
+      const a = m.map((x) => 1 / (1 + Math.exp(x)));
+      const want = a.map((x, i) => c[i]! * (targets[i]! > 0 ? -s1 * x : s0 * x));
+      allClose(
+        lab.f64(g, n),
+        want,
+        want.map((x) => 1e-14 * Math.abs(x)),
+        `${n}: slopes`,
+      );
+      const of = (sign: number) => total(a.map((x, i) => (targets[i] === sign ? c[i]! * x : 0)));
+      const parts = [
+        total(m.map((x, i) => c[i]! * (Math.max(0, -x) + Math.log1p(Math.exp(-Math.abs(x)))))),
+        total(a.map((x, i) => -targets[i]! * c[i]! * x)),
+        total(a.map((x, i) => c[i]! * x * (1 - x))),
+        of(1),
+        of(-1),
+        total(a.map((x, i) => c[i]! * binaryEntropy(x))),
+      ];
+      // exp, log and the quotient are right to some units of 2^-53, of values up to 13.
+      allClose(lab.f64(sums, 6), parts, n * 13 * 30 * U64, `${n}: sums`);
+      const entropy = lab.kernels.phase_logistic_entropy(n, 0.9, c0, c1, y, g);
+      close(
+        entropy,
+        total(want.map((x, i) => c[i]! * binaryEntropy((0.9 * Math.abs(x)) / c[i]!))),
+        n * 2e-14,
+        `${n}: entropy`,
+      );
+      lab.kernels.phase_row_weights(n, c0, c1, y, z);
+      same(lab.f64(z, n), c, `${n}: weights`);
+    }
+  },
+);
 
-onEveryBuild('phase_gradient: parts in order, centred and scaled', (lab) => {
+onEveryBuild('phase_gradient sums partitions in order, then centers and scales', (lab) => {
   for (const n of lengths) {
     for (const parts of [1, 3]) {
       lab.reset();
@@ -137,7 +140,7 @@ onEveryBuild('phase_gradient: parts in order, centred and scaled', (lab) => {
   }
 });
 
-onEveryBuild('phase_gradient: in place of the first part', (lab) => {
+onEveryBuild('phase_gradient can write its result over the first partition', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const x = doubles(n * 2, n);
@@ -153,7 +156,7 @@ onEveryBuild('phase_gradient: in place of the first part', (lab) => {
 });
 
 onEveryBuild(
-  'phase_mark, phase_products: one sparse column with marked ones, by its rows',
+  'phase_mark, phase_products: multiply a sparse column with the marked columns',
   (lab) => {
     for (const columns of lengths.slice(1)) {
       const rows = randomRows({ count: 2 + (columns % 19), columns, classes: 2, seed: columns });
@@ -194,7 +197,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('phase_excess, phase_penalty', (lab) => {
+onEveryBuild('phase_excess and phase_penalty match the float64 reference', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const values = doubles(n, 3 + n);

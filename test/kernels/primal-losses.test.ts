@@ -141,36 +141,39 @@ function checkCurvatureSums(sums: readonly number[], h: readonly number[], label
 }
 
 for (const [name, loss] of Object.entries(losses)) {
-  onEveryBuild(`loss_evaluate: value, gap, gradient and curvature (${name})`, (lab) => {
-    for (const shape of shapes) {
-      const { y, c, u0, evaluate } = placeProblem(lab, loss, shape);
-      const [z, label] = [noise(shape.count, 1, 2.5), JSON.stringify(shape)];
-      const { u, h, sums } = evaluate(z);
-      const [above, below] = [step, -step].map((by) => evaluate(z.map((score) => score + by)).u);
-      const row = (i: number, by = 0) => smooth(loss, [y[i]!, z[i]! + by, u0[i]!]);
-      const weigh = (of: (i: number) => number) => c.map((cost, i) => cost * of(i));
-      const totals = [
-        weigh((i) => row(i).value),
-        weigh((i) => loss.value(y[i]!, z[i]!)),
-        weigh((i) => row(i).gap),
-        u.map(Math.abs),
-      ];
-      allClose([...sums.slice(0, 3), sums[4]!], totals.map(sum), shape.count * valueError, label);
-      const slopes = weigh((i) => (row(i, step).value - row(i, -step).value) / (2 * step));
-      allClose(u, slopes, slopeError, `${label}: gradient`);
-      const curvatures = c.map((cost, i) => {
-        const error = Math.abs(y[i]! - z[i]!);
-        if (name === 'huber' && error > delta) return (cost * sigma * delta) / error;
-        const against = name === 'logistic' ? -y[i]! * z[i]! : 0;
-        const least = against > 0 ? (sigma * Math.abs(u[i]!)) / (2 + 2 * against) : 0;
-        return Math.max(least, (above![i]! - below![i]!) / (2 * step));
-      });
-      allClose(h, curvatures, curvatureError, `${label}: curvature`);
-      checkCurvatureSums(sums, h, label);
-      if (loss.code <= 2) assert.is(sums[3], y.filter((sign, i) => sign * z[i]! < 0).length);
-      lab.check(label);
-    }
-  });
+  onEveryBuild(
+    `loss_evaluate computes value, duality gap, gradient and curvature (${name})`,
+    (lab) => {
+      for (const shape of shapes) {
+        const { y, c, u0, evaluate } = placeProblem(lab, loss, shape);
+        const [z, label] = [noise(shape.count, 1, 2.5), JSON.stringify(shape)];
+        const { u, h, sums } = evaluate(z);
+        const [above, below] = [step, -step].map((by) => evaluate(z.map((score) => score + by)).u);
+        const row = (i: number, by = 0) => smooth(loss, [y[i]!, z[i]! + by, u0[i]!]);
+        const weigh = (of: (i: number) => number) => c.map((cost, i) => cost * of(i));
+        const totals = [
+          weigh((i) => row(i).value),
+          weigh((i) => loss.value(y[i]!, z[i]!)),
+          weigh((i) => row(i).gap),
+          u.map(Math.abs),
+        ];
+        allClose([...sums.slice(0, 3), sums[4]!], totals.map(sum), shape.count * valueError, label);
+        const slopes = weigh((i) => (row(i, step).value - row(i, -step).value) / (2 * step));
+        allClose(u, slopes, slopeError, `${label}: gradient`);
+        const curvatures = c.map((cost, i) => {
+          const error = Math.abs(y[i]! - z[i]!);
+          if (name === 'huber' && error > delta) return (cost * sigma * delta) / error;
+          const against = name === 'logistic' ? -y[i]! * z[i]! : 0;
+          const least = against > 0 ? (sigma * Math.abs(u[i]!)) / (2 + 2 * against) : 0;
+          return Math.max(least, (above![i]! - below![i]!) / (2 * step));
+        });
+        allClose(h, curvatures, curvatureError, `${label}: curvature`);
+        checkCurvatureSums(sums, h, label);
+        if (loss.code <= 2) assert.is(sums[3], y.filter((sign, i) => sign * z[i]! < 0).length);
+        lab.check(label);
+      }
+    },
+  );
 
   onEveryBuild(
     `loss_evaluate: rows of weight 0 add nothing, whatever their scores (${name})`,
@@ -185,7 +188,7 @@ for (const [name, loss] of Object.entries(losses)) {
   );
 }
 
-onEveryBuild('loss_evaluate: the logistic loss keeps its digits at large scores', (lab) => {
+onEveryBuild('loss_evaluate: the logistic loss stays accurate at large scores', (lab) => {
   const { evaluate } = placeProblem(lab, losses['logistic']!, { count: 1, isWeighted: false });
   for (const z of [-59, -20, 0, 20, 1e4]) {
     const { u, h, sums } = evaluate(Float64Array.of(z));
@@ -287,13 +290,16 @@ function checkClasses(
 }
 
 for (const [name, loss] of Object.entries({ softmax: 7, 'Crammer–Singer': 8 })) {
-  onEveryBuild(`loss_evaluate_classes: value, gap, gradient and curvature (${name})`, (lab) => {
-    for (const classes of [2, 3, 6])
-      for (const shape of shapes) checkClasses(lab, { loss, classes }, shape);
-  });
+  onEveryBuild(
+    `loss_evaluate_classes computes value, gap, gradient and curvature (${name})`,
+    (lab) => {
+      for (const classes of [2, 3, 6])
+        for (const shape of shapes) checkClasses(lab, { loss, classes }, shape);
+    },
+  );
 }
 
-onEveryBuild('labels_sum: weights of classes, or exposures and targets', (lab) => {
+onEveryBuild('labels_sum totals the class weights, or the exposures and targets', (lab) => {
   const [classes, numbers] = [Int32Array.of(1, 0, 1), Float32Array.of(0.5, 7, 2)];
   const [c, logs] = [lab.input(Float64Array.of(2, 0, 3)), lab.input(Float64Array.of(1, 5, 0))];
   for (const [labels, weights, offsets, want] of [

@@ -57,37 +57,41 @@ function readHessian(H: ArrayLike<number>, width: number, i: number): Cell {
   return (k, l) => (k === l ? h(k) : 0) - (width > 1 ? (h(k) * h(l)) / sumOver(width, h) : 0);
 }
 
-onEveryBuild('rows_multiply, rows_multiply_transposed: X V, Xᵀ U and (X ∘ X)ᵀ U', (lab) => {
-  for (const { rows, count, d, x, label } of listRows(lab)) {
-    for (const width of widths) {
-      const [V, U] = [noise((d + 1) * width, 1), noise(count * width, 2)];
-      const Z = lab.output((count + 3) * width * 8);
-      call(lab, 'rows_multiply', { ...rows, width, V: lab.input(V, 8), Z });
-      const scores = tabulate(count, width, (i, k) =>
-        sumOver(d + 1, (j) => x(i, j) * V[j * width + k]!),
-      );
-      allClose(lab.f64(Z, scores.length), scores, boundSum(d + 1), `${label} × ${width}`);
-      for (const squared of [0, 1]) {
-        const G = lab.output(V, 8);
-        call(lab, 'rows_multiply_transposed', { ...rows, width, squared, U: lab.input(U), G });
-        const want = tabulate(
-          d + 1,
-          width,
-          (j, k) =>
-            V[j * width + k]! + sumOver(count, (i) => x(i, j) ** (1 + squared) * U[i * width + k]!),
+onEveryBuild(
+  'rows_multiply and rows_multiply_transposed compute X V, Xᵀ U and (X ∘ X)ᵀ U',
+  (lab) => {
+    for (const { rows, count, d, x, label } of listRows(lab)) {
+      for (const width of widths) {
+        const [V, U] = [noise((d + 1) * width, 1), noise(count * width, 2)];
+        const Z = lab.output((count + 3) * width * 8);
+        call(lab, 'rows_multiply', { ...rows, width, V: lab.input(V, 8), Z });
+        const scores = tabulate(count, width, (i, k) =>
+          sumOver(d + 1, (j) => x(i, j) * V[j * width + k]!),
         );
-        allClose(
-          lab.f64(G, V.length),
-          want,
-          boundSum(count + 1),
-          `${label} × ${width}, ${squared}`,
-        );
+        allClose(lab.f64(Z, scores.length), scores, boundSum(d + 1), `${label} × ${width}`);
+        for (const squared of [0, 1]) {
+          const G = lab.output(V, 8);
+          call(lab, 'rows_multiply_transposed', { ...rows, width, squared, U: lab.input(U), G });
+          const want = tabulate(
+            d + 1,
+            width,
+            (j, k) =>
+              V[j * width + k]! +
+              sumOver(count, (i) => x(i, j) ** (1 + squared) * U[i * width + k]!),
+          );
+          allClose(
+            lab.f64(G, V.length),
+            want,
+            boundSum(count + 1),
+            `${label} × ${width}, ${squared}`,
+          );
+        }
       }
     }
-  }
-});
+  },
+);
 
-onEveryBuild('hessian_multiply_f32: Xᵀ H X V, and the padding stays 0', (lab) => {
+onEveryBuild('hessian_multiply_f32 computes Xᵀ H X V and keeps the padding 0', (lab) => {
   for (const { rows, kind, count, d, x, label } of listRows(lab)) {
     for (const width of kind === 'f32' ? [2, 4, 6, 10] : []) {
       const [stride, H] = [align(width, 4), positive(count * width, 1)];
@@ -122,7 +126,7 @@ onEveryBuild('hessian_multiply_f32: Xᵀ H X V, and the padding stays 0', (lab) 
   }
 });
 
-onEveryBuild('hessian_multiply_f32: Xᵀ H X v for one output', (lab) => {
+onEveryBuild('hessian_multiply_f32 computes Xᵀ H X v for one output', (lab) => {
   for (const { rows, kind, count, d, x, label } of listRows(lab)) {
     if (kind !== 'f32' || d === 0) continue;
     const [h, v] = [positive(count, 1), noise(d + 1, 2, 0.5 / (d + 1))];
@@ -168,7 +172,7 @@ onEveryBuild('rows_keep_nonzero: drops the rows of 0 and −0, and keeps the ord
   }
 });
 
-onEveryBuild("curvature_multiply, curvature_diagonal: the rows' Hessians", (lab) => {
+onEveryBuild('curvature_multiply and curvature_diagonal match the per-row Hessians', (lab) => {
   for (const { columns: count, width, cells, label } of listFeatureShapes(lab)) {
     const [h, z] = [positive(cells, 1), noise(align(cells, 2), 2)];
     const [H, Z] = [lab.output(h), lab.output(z)];
@@ -184,7 +188,7 @@ onEveryBuild("curvature_multiply, curvature_diagonal: the rows' Hessians", (lab)
 });
 
 onEveryBuild(
-  'curvature_sample: keeps heavy rows, and draws light ones by their running sum',
+  'curvature_sample keeps high-curvature rows and samples the rest systematically',
   (lab) => {
     for (const { columns: count, width, cells, label } of listFeatureShapes(lab)) {
       const h = Float32Array.from(positive(cells, 1)).fill(0, width, 2 * width);
@@ -223,7 +227,7 @@ onEveryBuild(
 );
 
 onEveryBuild(
-  'moments_centre: means and centred squares, which are 0 for a constant column',
+  'moments_centre computes means and centered squares, 0 for a constant column',
   (lab) => {
     for (const { columns, width, cells, label } of listFeatureShapes(lab)) {
       const [m, spread] = [noise(cells, 1), positive(cells, 2).fill(0, 0, width)];
@@ -246,65 +250,72 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('gradient_precondition: centres, divides, and adds to the sums', (lab) => {
-  for (const { columns, width, cells, label } of listFeatureShapes(lab)) {
-    const [r, m, b] = [noise(cells, 1, 0.5), noise(cells, 2), noise(width, 3, 0.5)];
-    const [h, ridge, floor] = [positive(cells, 4).fill(Infinity, 1, 2), 0.75, 1.125];
-    const inputs = {
-      columns,
-      width,
-      ridge,
-      floor,
-      r: lab.input(r),
-      means: lab.input(m),
-      bias: lab.input(b),
-    };
-    const centred = r.map((value, at) => value - m[at]! * b[at % width]!);
-    for (const diagonal of [0, lab.input(h)]) {
-      const [z, sums] = [lab.output(8 * cells), lab.output(new Float64Array(2 + width).fill(1))];
-      call(lab, 'gradient_precondition', { ...inputs, diagonal, z, sums });
-      const want = centred.map((y, at) => (diagonal ? y / Math.max(h[at]! + ridge, floor) : y));
-      allClose(lab.f64(z, cells), want, boundSum(1), label);
-      const totals = [
-        sumOver(cells, (at) => centred[at]! ** 2),
-        sumOver(cells, (at) => r[at]! * want[at]!),
-        ...upTo(width).map((k) =>
-          sumOver(columns, (j) => m[j * width + k]! * want[j * width + k]!),
-        ),
-      ].map((total) => total + 1);
-      allClose(lab.f64(sums, 2 + width), totals, boundSum(cells + 1), label);
+onEveryBuild(
+  'gradient_precondition centers and scales the gradient, and accumulates its sums',
+  (lab) => {
+    for (const { columns, width, cells, label } of listFeatureShapes(lab)) {
+      const [r, m, b] = [noise(cells, 1, 0.5), noise(cells, 2), noise(width, 3, 0.5)];
+      const [h, ridge, floor] = [positive(cells, 4).fill(Infinity, 1, 2), 0.75, 1.125];
+      const inputs = {
+        columns,
+        width,
+        ridge,
+        floor,
+        r: lab.input(r),
+        means: lab.input(m),
+        bias: lab.input(b),
+      };
+      const centred = r.map((value, at) => value - m[at]! * b[at % width]!);
+      for (const diagonal of [0, lab.input(h)]) {
+        const [z, sums] = [lab.output(8 * cells), lab.output(new Float64Array(2 + width).fill(1))];
+        call(lab, 'gradient_precondition', { ...inputs, diagonal, z, sums });
+        const want = centred.map((y, at) => (diagonal ? y / Math.max(h[at]! + ridge, floor) : y));
+        allClose(lab.f64(z, cells), want, boundSum(1), label);
+        const totals = [
+          sumOver(cells, (at) => centred[at]! ** 2),
+          sumOver(cells, (at) => r[at]! * want[at]!),
+          ...upTo(width).map((k) =>
+            sumOver(columns, (j) => m[j * width + k]! * want[j * width + k]!),
+          ),
+        ].map((total) => total + 1);
+        allClose(lab.f64(sums, 2 + width), totals, boundSum(cells + 1), label);
+      }
     }
-  }
-});
+  },
+);
 
-onEveryBuild('outputs_dot, outputs_subtract, classes_centre', (lab) => {
-  for (const { columns, width, cells, label } of listFeatureShapes(lab)) {
-    const [x, y, s] = [noise(cells, 1), noise(cells, 2), noise(width, 3)];
-    const X = lab.output(x);
-    for (const Y of [0, lab.input(y)]) {
-      const sums = lab.output(s);
-      lab.kernels.outputs_dot(columns, width, X, Y, sums);
-      const want = s.map(
-        (old, k) => old + sumOver(columns, (j) => x[j * width + k]! * (Y ? y[j * width + k]! : 1)),
-      );
-      allClose(lab.f64(sums, width), want, boundSum(columns + 1), label);
+onEveryBuild(
+  'outputs_dot, outputs_subtract and classes_centre match the float64 reference',
+  (lab) => {
+    for (const { columns, width, cells, label } of listFeatureShapes(lab)) {
+      const [x, y, s] = [noise(cells, 1), noise(cells, 2), noise(width, 3)];
+      const X = lab.output(x);
+      for (const Y of [0, lab.input(y)]) {
+        const sums = lab.output(s);
+        lab.kernels.outputs_dot(columns, width, X, Y, sums);
+        const want = s.map(
+          (old, k) =>
+            old + sumOver(columns, (j) => x[j * width + k]! * (Y ? y[j * width + k]! : 1)),
+        );
+        allClose(lab.f64(sums, width), want, boundSum(columns + 1), label);
+      }
+      lab.kernels.outputs_subtract(columns, width, lab.input(s), X);
+      const shifted = x.map((value, at) => value - s[at % width]!);
+      same(lab.f64(X, cells), shifted, label);
+      for (const classes of width > 1 ? [width - 1, width] : []) {
+        const cell: Cell = (j, k) => (k < classes ? x[j * width + k]! : 0);
+        const at = lab.output(tabulate(columns, width, cell));
+        lab.kernels.classes_centre(columns, classes, at);
+        const want = tabulate(columns, width, (j, k) =>
+          k < classes ? cell(j, k) - sumOver(classes, (l) => cell(j, l)) / classes : 0,
+        );
+        allClose(lab.f64(at, cells), want, boundSum(width), label);
+      }
     }
-    lab.kernels.outputs_subtract(columns, width, lab.input(s), X);
-    const shifted = x.map((value, at) => value - s[at % width]!);
-    same(lab.f64(X, cells), shifted, label);
-    for (const classes of width > 1 ? [width - 1, width] : []) {
-      const cell: Cell = (j, k) => (k < classes ? x[j * width + k]! : 0);
-      const at = lab.output(tabulate(columns, width, cell));
-      lab.kernels.classes_centre(columns, classes, at);
-      const want = tabulate(columns, width, (j, k) =>
-        k < classes ? cell(j, k) - sumOver(classes, (l) => cell(j, l)) / classes : 0,
-      );
-      allClose(lab.f64(at, cells), want, boundSum(width), label);
-    }
-  }
-});
+  },
+);
 
-onEveryBuild('weights_transfer: to the listed rows of a model, and back', (lab) => {
+onEveryBuild('weights_transfer round-trips weights through the listed rows of a model', (lab) => {
   for (const { columns, width, cells, label } of listFeatureShapes(lab)) {
     const [x, classes, stride] = [noise(cells, 1), Math.max(1, width - 1), width + 1];
     const cell: Cell = (j, k) => (k < classes ? Math.fround(x[j * width + k]!) : 7);
@@ -321,30 +332,33 @@ onEveryBuild('weights_transfer: to the listed rows of a model, and back', (lab) 
   }
 });
 
-onEveryBuild('the L1 penalty: steepest descent, and steps within an orthant', (lab) => {
-  const { kernels } = lab;
-  const place = (...values: number[]) => lab.output(Float64Array.from(values));
-  const [w, descent] = [place(2, -2, 2, -2, 0, 0, 0), lab.output(56)];
-  kernels.logistic_free(7, 1, 0.5, w, place(1, 1, -5, 0, 3, -4, 0.5), descent);
-  same(lab.f64(descent, 7), [-3, 1, 3, 2, -2, 3, 0], 'descent');
-  const [step, diagonal] = [place(-5, 1, 1, 3, 1, 2, 0), place(1, 2, 3, 4, 5, 6, 7)];
-  assert.is(kernels.l1_change(7, w, step), 11 - 8);
-  assert.is(kernels.l1_change(1, place(-1e20), place(1)), -1, 'no cancellation');
-  assert.is(kernels.orthant_clip(7, w, descent, step, diagonal), 3);
-  same(lab.f64(step, 7), [-2, 1, 1, 2, 0, 2, 0], 'step');
-  assert.equal([...lab.f64(diagonal, 7)], [Infinity, 2, 3, Infinity, Infinity, 6, Infinity]);
-  assert.is(kernels.f64_sum_capped(7, 4, diagonal), 25);
-  kernels.diagonal_axpy(7, 0.5, diagonal, step, w);
-  same(lab.f64(w, 7), [2, -1, 3.5, -2, 0, 6, 0], 'damped');
-  const [toZero, flat] = [place(0, 0), place(0, 0)];
-  kernels.orthant_clip(2, place(3, 0), place(-1, 1), toZero, flat);
-  same(lab.f64(toZero, 2), [-3, 0], 'constant features');
-  assert.equal([...lab.f64(flat, 2)], [Infinity, Infinity]);
-  lab.check('orthant');
-});
+onEveryBuild(
+  'L1 kernels find the steepest descent direction and clip steps to the orthant',
+  (lab) => {
+    const { kernels } = lab;
+    const place = (...values: number[]) => lab.output(Float64Array.from(values));
+    const [w, descent] = [place(2, -2, 2, -2, 0, 0, 0), lab.output(56)];
+    kernels.logistic_free(7, 1, 0.5, w, place(1, 1, -5, 0, 3, -4, 0.5), descent);
+    same(lab.f64(descent, 7), [-3, 1, 3, 2, -2, 3, 0], 'descent');
+    const [step, diagonal] = [place(-5, 1, 1, 3, 1, 2, 0), place(1, 2, 3, 4, 5, 6, 7)];
+    assert.is(kernels.l1_change(7, w, step), 11 - 8);
+    assert.is(kernels.l1_change(1, place(-1e20), place(1)), -1, 'no cancellation');
+    assert.is(kernels.orthant_clip(7, w, descent, step, diagonal), 3);
+    same(lab.f64(step, 7), [-2, 1, 1, 2, 0, 2, 0], 'step');
+    assert.equal([...lab.f64(diagonal, 7)], [Infinity, 2, 3, Infinity, Infinity, 6, Infinity]);
+    assert.is(kernels.f64_sum_capped(7, 4, diagonal), 25);
+    kernels.diagonal_axpy(7, 0.5, diagonal, step, w);
+    same(lab.f64(w, 7), [2, -1, 3.5, -2, 0, 6, 0], 'damped');
+    const [toZero, flat] = [place(0, 0), place(0, 0)];
+    kernels.orthant_clip(2, place(3, 0), place(-1, 1), toZero, flat);
+    same(lab.f64(toZero, 2), [-3, 0], 'constant features');
+    assert.equal([...lab.f64(flat, 2)], [Infinity, Infinity]);
+    lab.check('orthant');
+  },
+);
 
 onEveryBuild(
-  'fields_bound: bounds of columns, values and lengths, from both ends of the rows',
+  'fields_bound finds the ranges of columns, values and lengths from both row ends',
   (lab) => {
     const rows = [
       [1, 4, 6, 9, 12],
@@ -370,75 +384,72 @@ onEveryBuild(
   },
 );
 
-onEveryBuild(
-  'panel_append, panel_square, gram_add_sparse: bands of Σ u x xᵀ over listed features',
-  (lab) => {
-    const shapes = [
-      { count: 0, d: 3 },
-      { count: 1, d: 1 },
-      { count: 7, d: 87 },
-    ];
-    for (const size of [4, 8])
-      for (const { rows, kind, count, d, x, label } of listRows(lab, [
-        ...shapes,
-        { count: panelShape.valueBytes / size, d: 6 },
-      ])) {
-        const listed = upTo(d).filter((j) => j % 5 !== 1);
-        const [u, m] = [positive(count, 1), kind === 'csr' ? new Float64Array(d) : positive(d, 2)];
-        const [U, centre, features] = [
-          lab.input(u),
-          lab.input(m),
-          lab.input(Int32Array.from(listed)),
-        ];
-        const slots = lab.input(Int32Array.from(upTo(d), (j) => listed.indexOf(j)));
-        const centred: Cell = (i, a) => (a < listed.length ? x(i, listed[a]!) - m[a]! : 0);
-        const middle = (listed.length >> 3) << 2;
-        for (const [first, last] of [
-          [0, middle],
-          [middle, listed.length],
-        ] as const) {
-          const stride = align(last, 4);
-          const before = noise((stride - first) * stride, 3);
-          const [G, panel] = [lab.output(before), lab.output(stride * panelShape.rowBytes)];
-          if (kind === 'csr')
-            call(lab, 'gram_add_sparse', { ...rows, U, slots, first, last, stride, G });
-          else {
-            for (let filled = 0; filled < count; filled += 3) {
-              const part = {
-                count: Math.min(3, count - filled),
-                directory: rows.directory + 16 * filled,
-                U: U + 8 * filled,
-              };
-              call(lab, 'panel_append', {
-                ...rows,
-                ...part,
-                order: last,
-                features,
-                centre,
-                filled,
-                size,
-                panel,
-              });
-            }
-            lab.kernels.panel_square(first, last, count, size, panel, stride, G);
+onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of Σ u x xᵀ', (lab) => {
+  const shapes = [
+    { count: 0, d: 3 },
+    { count: 1, d: 1 },
+    { count: 7, d: 87 },
+  ];
+  for (const size of [4, 8])
+    for (const { rows, kind, count, d, x, label } of listRows(lab, [
+      ...shapes,
+      { count: panelShape.valueBytes / size, d: 6 },
+    ])) {
+      const listed = upTo(d).filter((j) => j % 5 !== 1);
+      const [u, m] = [positive(count, 1), kind === 'csr' ? new Float64Array(d) : positive(d, 2)];
+      const [U, centre, features] = [
+        lab.input(u),
+        lab.input(m),
+        lab.input(Int32Array.from(listed)),
+      ];
+      const slots = lab.input(Int32Array.from(upTo(d), (j) => listed.indexOf(j)));
+      const centred: Cell = (i, a) => (a < listed.length ? x(i, listed[a]!) - m[a]! : 0);
+      const middle = (listed.length >> 3) << 2;
+      for (const [first, last] of [
+        [0, middle],
+        [middle, listed.length],
+      ] as const) {
+        const stride = align(last, 4);
+        const before = noise((stride - first) * stride, 3);
+        const [G, panel] = [lab.output(before), lab.output(stride * panelShape.rowBytes)];
+        if (kind === 'csr')
+          call(lab, 'gram_add_sparse', { ...rows, U, slots, first, last, stride, G });
+        else {
+          for (let filled = 0; filled < count; filled += 3) {
+            const part = {
+              count: Math.min(3, count - filled),
+              directory: rows.directory + 16 * filled,
+              U: U + 8 * filled,
+            };
+            call(lab, 'panel_append', {
+              ...rows,
+              ...part,
+              order: last,
+              features,
+              centre,
+              filled,
+              size,
+              panel,
+            });
           }
-          lab.f64(G, before.length).forEach((got, at) => {
-            const [a, b] = [first + Math.floor(at / stride), at % stride];
-            const want = before[at]! + sumOver(count, (i) => u[i]! * centred(i, a) * centred(i, b));
-            if (b <= a)
-              close(
-                got,
-                want,
-                size === 4 ? boundSum(count + 3, U32) : boundSum(count + 1),
-                `${label} [${a}, ${b}]`,
-              );
-          });
+          lab.kernels.panel_square(first, last, count, size, panel, stride, G);
         }
+        lab.f64(G, before.length).forEach((got, at) => {
+          const [a, b] = [first + Math.floor(at / stride), at % stride];
+          const want = before[at]! + sumOver(count, (i) => u[i]! * centred(i, a) * centred(i, b));
+          if (b <= a)
+            close(
+              got,
+              want,
+              size === 4 ? boundSum(count + 3, U32) : boundSum(count + 1),
+              `${label} [${a}, ${b}]`,
+            );
+        });
       }
-  },
-);
+    }
+});
 
-onEveryBuild('rows_centre: √u (x − means), padded with zeros', (lab) => {
+onEveryBuild('rows_centre computes √u (x − means), padded with zeros', (lab) => {
   for (const { rows, count, d, x, label } of listRows(lab)) {
     const [u, m, stride] = [positive(count, 1), positive(d, 2), align(d, 4)];
     const out = lab.output(4 * count * stride);

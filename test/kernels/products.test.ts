@@ -30,7 +30,7 @@ function summed(terms: readonly number[]) {
 }
 
 for (const storage of ['u8', 'f32'] as const) {
-  onEveryBuild(`rows_floats: dense rows without their origin, ${storage}`, (lab) => {
+  onEveryBuild(`rows_floats converts rows to f32 and subtracts the origin, ${storage}`, (lab) => {
     const { code, directory, scale } = placeRows(lab, rows, storage);
     const origin = new Float32Array(24);
     origin.set(floats(columns, createTestPrng(2)));
@@ -44,7 +44,7 @@ for (const storage of ['u8', 'f32'] as const) {
   });
 }
 
-onEveryBuild('sparse_times, sparse_outer: X V, and G + Xᵀ Z', (lab) => {
+onEveryBuild('sparse_times computes X V, and sparse_outer computes G + Xᵀ Z', (lab) => {
   const { directory } = placeRows(lab, rows, 'csr');
   const V = floats(columns * width, createTestPrng(3));
   const Z = lab.output(count * width * 4);
@@ -67,7 +67,7 @@ onEveryBuild('sparse_times, sparse_outer: X V, and G + Xᵀ Z', (lab) => {
   lab.check('sparse');
 });
 
-onEveryBuild('rows_shift, f64_add_floats, factor_columns', (lab) => {
+onEveryBuild('rows_shift, f64_add_floats and factor_columns match plain loops', (lab) => {
   const [z, c] = [floats(3 * 8, createTestPrng(1)), floats(8, createTestPrng(2))];
   const [Z, totals] = [lab.output(z), lab.output(new Float64Array(8).fill(1))];
   lab.kernels.rows_shift(3, 8, lab.input(c), 0, Z, totals);
@@ -89,29 +89,32 @@ onEveryBuild('rows_shift, f64_add_floats, factor_columns', (lab) => {
   lab.check('vectors');
 });
 
-onEveryBuild('rows_extent, rows_complete: what rows have in them, and what they lack', (lab) => {
-  const x = Float32Array.of(1, NaN, 2, 0, -3, 4, NaN, 0);
-  const [at, target] = [lab.input(x), lab.input(new Int32Array(2))];
-  const [directory, sums] = [lab.output(32), lab.output(new Float64Array(5).fill(1))];
-  lab.kernels.directory_dense(2, 16, at, target, directory);
-  const work = lab.output(2 * 19 * 4);
-  lab.kernels.rows_extent(1, 2, directory, 3, 1, 0, sums, work);
-  same(lab.f64(sums, 5), [31, 5, 2, 3, 3], 'Σ x², Σ x, below 0, missing');
-  const weights = lab.input(Float64Array.of(3, 0.5));
-  lab.kernels.rows_extent(1, 2, directory, 3, 1, weights, sums, work);
-  same(lab.f64(sums, 5), [58.5, 14.5, 3, 5, 6.5], 'the same by the weights of rows');
-  const own = lab.output(x);
-  const [Z, V] = [new Float32Array(16), new Float32Array(24)];
-  Z.set([2, 1]);
-  Z.set([1, 3], 8);
-  V.set([1, 5], 8);
-  V.set([4, 2], 16);
-  lab.kernels.rows_complete(2, 3, own, 8, lab.input(Z), lab.input(V));
-  same(lab.f32(own, 8), [1, 7, 2, 0, -3, 4, 10, 0], 'completed');
-  lab.check('missing');
-});
+onEveryBuild(
+  'rows_extent summarizes observed values, and rows_complete imputes missing ones',
+  (lab) => {
+    const x = Float32Array.of(1, NaN, 2, 0, -3, 4, NaN, 0);
+    const [at, target] = [lab.input(x), lab.input(new Int32Array(2))];
+    const [directory, sums] = [lab.output(32), lab.output(new Float64Array(5).fill(1))];
+    lab.kernels.directory_dense(2, 16, at, target, directory);
+    const work = lab.output(2 * 19 * 4);
+    lab.kernels.rows_extent(1, 2, directory, 3, 1, 0, sums, work);
+    same(lab.f64(sums, 5), [31, 5, 2, 3, 3], 'Σ x², Σ x, below 0, missing');
+    const weights = lab.input(Float64Array.of(3, 0.5));
+    lab.kernels.rows_extent(1, 2, directory, 3, 1, weights, sums, work);
+    same(lab.f64(sums, 5), [58.5, 14.5, 3, 5, 6.5], 'the same by the weights of rows');
+    const own = lab.output(x);
+    const [Z, V] = [new Float32Array(16), new Float32Array(24)];
+    Z.set([2, 1]);
+    Z.set([1, 3], 8);
+    V.set([1, 5], 8);
+    V.set([4, 2], 16);
+    lab.kernels.rows_complete(2, 3, own, 8, lab.input(Z), lab.input(V));
+    same(lab.f32(own, 8), [1, 7, 2, 0, -3, 4, 10, 0], 'completed');
+    lab.check('missing');
+  },
+);
 
-onEveryBuild('basis: Aᵀ B, A U, rows scaled; any number of rows', (lab) => {
+onEveryBuild('basis kernels compute Aᵀ B, A U and row scaling for any number of rows', (lab) => {
   for (const [d, m, n] of [
     [1, 1, 2],
     [4, 3, 2],
@@ -158,66 +161,72 @@ onEveryBuild('basis: Aᵀ B, A U, rows scaled; any number of rows', (lab) => {
   }
 });
 
-onEveryBuild('basis_columns: as rows, the largest number positive', (lab) => {
-  const to = lab.output(24);
-  lab.kernels.basis_columns(3, 2, 16, lab.input(Float64Array.of(1, 2, -3, 1, 2, 0)), to);
-  same(lab.f32(to, 6), [-1, 3, -2, 2, 1, 0], 'rows');
-  lab.check('columns');
-});
+onEveryBuild(
+  'basis_columns transposes vectors and makes their largest component positive',
+  (lab) => {
+    const to = lab.output(24);
+    lab.kernels.basis_columns(3, 2, 16, lab.input(Float64Array.of(1, 2, -3, 1, 2, 0)), to);
+    same(lab.f32(to, 6), [-1, 3, -2, 2, 1, 0], 'rows');
+    lab.check('columns');
+  },
+);
 
-onEveryBuild('symmetric_eigen: values and vectors, also of equal ones and of none', (lab) => {
-  for (const [n, kind] of [
-    [1, 'random'],
-    [2, 'random'],
-    [5, 'random'],
-    [24, 'random'],
-    [6, 'equal'],
-    [7, 'zero'],
-    [9, 'low rank'],
-  ] as const) {
-    lab.reset();
-    const cells = noise(n * n, n);
-    const of = (i: number, j: number) => {
-      if (kind === 'random') return cells[i * n + j]! + cells[j * n + i]!;
-      if (kind === 'equal') return i === j ? 3 : 0;
-      return kind === 'zero' ? 0 : cells[i]! * cells[j]!;
-    };
-    const A = Array.from({ length: n }, (_, i) => Array.from({ length: n }, (_, j) => of(i, j)));
-    const [at, values] = [lab.output(Float64Array.from(A.flat())), lab.output(n * 8)];
-    lab.kernels.symmetric_eigen(n, at, values, lab.output(16 * n));
-    const [V, own] = [lab.f64(at, n * n), lab.f64(values, n)];
-    const want = eigenpairs(A).map(({ value }) => value);
-    allClose(
-      [...own].sort((a, b) => b - a),
-      want,
-      1e-12,
-      `${kind} ${n}`,
-    );
-    for (let t = 0; t < n; t++) {
-      const v = V.subarray(t * n, (t + 1) * n);
-      const image = A.map((row) => row.reduce((sum, x, j) => sum + x * v[j]!, 0));
+onEveryBuild(
+  'symmetric_eigen finds orthonormal eigenvectors, even for degenerate matrices',
+  (lab) => {
+    for (const [n, kind] of [
+      [1, 'random'],
+      [2, 'random'],
+      [5, 'random'],
+      [24, 'random'],
+      [6, 'equal'],
+      [7, 'zero'],
+      [9, 'low rank'],
+    ] as const) {
+      lab.reset();
+      const cells = noise(n * n, n);
+      const of = (i: number, j: number) => {
+        if (kind === 'random') return cells[i * n + j]! + cells[j * n + i]!;
+        if (kind === 'equal') return i === j ? 3 : 0;
+        return kind === 'zero' ? 0 : cells[i]! * cells[j]!;
+      };
+      const A = Array.from({ length: n }, (_, i) => Array.from({ length: n }, (_, j) => of(i, j)));
+      const [at, values] = [lab.output(Float64Array.from(A.flat())), lab.output(n * 8)];
+      lab.kernels.symmetric_eigen(n, at, values, lab.output(16 * n));
+      const [V, own] = [lab.f64(at, n * n), lab.f64(values, n)];
+      const want = eigenpairs(A).map(({ value }) => value);
       allClose(
-        image,
-        v.map((x) => own[t]! * x),
+        [...own].sort((a, b) => b - a),
+        want,
         1e-12,
-        `${kind} ${n}, vector ${t}`,
+        `${kind} ${n}`,
       );
-      for (let u = 0; u <= t; u++) {
-        const product = v.reduce((sum, x, j) => sum + x * V[u * n + j]!, 0);
-        close(product, u === t ? 1 : 0, 1e-13, `${kind} ${n}: vectors ${u}, ${t}`);
+      for (let t = 0; t < n; t++) {
+        const v = V.subarray(t * n, (t + 1) * n);
+        const image = A.map((row) => row.reduce((sum, x, j) => sum + x * v[j]!, 0));
+        allClose(
+          image,
+          v.map((x) => own[t]! * x),
+          1e-12,
+          `${kind} ${n}, vector ${t}`,
+        );
+        for (let u = 0; u <= t; u++) {
+          const product = v.reduce((sum, x, j) => sum + x * V[u * n + j]!, 0);
+          close(product, u === t ? 1 : 0, 1e-13, `${kind} ${n}: vectors ${u}, ${t}`);
+        }
       }
+      lab.check(`${kind} ${n}`);
     }
-    lab.check(`${kind} ${n}`);
-  }
-});
+  },
+);
 
-onEveryBuild('symmetric_eigen: ends with numbers that are none', (lab) => {
+onEveryBuild('symmetric_eigen terminates on NaN input', (lab) => {
   const at = lab.output(Float64Array.of(1, NaN, NaN, 2));
   lab.kernels.symmetric_eigen(2, at, lab.output(16), lab.output(32));
   assert.ok(lab.f64(at, 4).some(Number.isNaN));
 });
 
-onEveryBuild('f32_gemm_strided: the bits of gemm, also for a transposed A', (lab) => {
+onEveryBuild('f32_gemm_strided is bit-identical to gemm, including for a transposed A', (lab) => {
   for (const [m, n, k] of [
     [1, 4, 1],
     [6, 12, 7],
@@ -254,7 +263,7 @@ onEveryBuild('f32_gemm_strided: the bits of gemm, also for a transposed A', (lab
   }
 });
 
-onEveryBuild('basis_copy changes the stride in place; basis_transpose', (lab) => {
+onEveryBuild('basis_copy changes the stride in place, and basis_transpose transposes', (lab) => {
   const [d, n, values] = [3, 35, noise(3 * 40, 1)];
   const [A, C] = [lab.output(values), lab.output(d * n * 8)];
   lab.kernels.basis_copy(d, n, n * 8, A, 320, A);
@@ -271,7 +280,7 @@ onEveryBuild('basis_copy changes the stride in place; basis_transpose', (lab) =>
   lab.check('basis');
 });
 
-onEveryBuild('rows_stride, row_scale_twice, f32_mirror', (lab) => {
+onEveryBuild('rows_stride, row_scale_twice and f32_mirror match known results', (lab) => {
   const directory = lab.input(Int32Array.from([64, 96, 128, 192].flatMap((at) => [at, 0, 0, 0])));
   assert.equal(
     [1, 3, 4].map((length) => lab.kernels.rows_stride(length, directory)),

@@ -40,7 +40,7 @@ function open(lab: Lab) {
   };
 }
 
-onEveryBuild('rankings: each pair pulls by what NDCG would change by', (lab) => {
+onEveryBuild('ranking: pairwise gradients are weighted by the change in NDCG', (lab) => {
   for (const top of [1, 3, 20]) {
     lab.reset();
     const places = open(lab);
@@ -76,7 +76,7 @@ onEveryBuild('rankings: each pair pulls by what NDCG would change by', (lab) => 
   }
 });
 
-onEveryBuild('rankings: groups that are held out only judge', (lab) => {
+onEveryBuild('ranking: held-out groups count only toward the validation score', (lab) => {
   const places = open(lab);
   const [pairs, sums, work] = [
     lab.output(rows * 8),
@@ -97,7 +97,7 @@ onEveryBuild('rankings: groups that are held out only judge', (lab) => {
   assert.is(scored, scoredGroups);
 });
 
-onEveryBuild('rankings: slopes become cells in their place, of the rows that are drawn', (lab) => {
+onEveryBuild('ranking: gradients of sampled rows are quantized in place', (lab) => {
   const pairs = Float32Array.from(
     { length: 2 * rows },
     (_, i) => (i % 2 ? 1 : -2) * Math.abs(scores[i >> 1]!),

@@ -39,7 +39,7 @@ onEveryBuild("pairs_route groups other hosts' ratings by host, in their order", 
   block.expect(ratings);
 });
 
-onEveryBuild('pairs_update keeps what the other hosts have kept, with the merged values', (lab) => {
+onEveryBuild('pairs_update applies the drops and merges made by other hosts', (lab) => {
   lab.reset();
   const block = placeBlock(lab, ratings);
   // Host 0 has dropped (2, 7), and host 2 has merged the two ratings of (0, 5).

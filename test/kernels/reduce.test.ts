@@ -13,7 +13,7 @@ const cases: readonly (readonly [string, Reducer])[] = [
 ];
 
 for (const [name, reducer] of cases) {
-  onEveryBuild(`${name}: rows in the order of the list, one named twice too`, (lab) => {
+  onEveryBuild(`${name} applies deltas in list order, including duplicate rows`, (lab) => {
     for (const columns of [4, 8, 20]) {
       lab.reset();
       const rowBytes = columns * 4;
@@ -49,7 +49,7 @@ for (const [name, reducer] of cases) {
     }
   });
 
-  onEveryBuild(`${name}: names the row that would not be finite`, (lab) => {
+  onEveryBuild(`${name} reports the row that would become non-finite`, (lab) => {
     for (const value of [NaN, Infinity, -Infinity]) {
       lab.reset();
       const deltas = new Float32Array(24).fill(1);

@@ -74,7 +74,7 @@ test('released kernels: versions with the same number of arguments are told apar
   assert.is(call('table_profile', 12, x, y, z, 44, -1), 'table_profile_6108e216');
 });
 
-test('released kernels: custom programs get no others', () => {
+test('released kernels: custom programs see only the released signatures', () => {
   const expected: Record<string, number[]> = {};
   for (const { name, arity } of released)
     expected[name] = [...new Set([...(expected[name] ?? []), arity])];

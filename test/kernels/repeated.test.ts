@@ -89,7 +89,7 @@ function merge(
   return { repeated, found, sum };
 }
 
-onEveryBuild('pairs: one rating of each, in the place of the first, whatever the blocks', (lab) => {
+onEveryBuild('duplicate ratings merge into their first occurrence, for any block size', (lab) => {
   const prng = createTestPrng(3);
   const [users, items] = [9, 7];
   const entries = Array.from({ length: 120 }, (_, k) => ({

@@ -12,7 +12,7 @@ import {
 
 const rowFloats = [4, 8, 12, 20, 64];
 
-onEveryBuild('rows_oldest: the least clock of listed rows outside the own range', (lab) => {
+onEveryBuild('rows_oldest returns the minimum clock of the listed remote rows', (lab) => {
   const clocks = lab.input(Int32Array.of(9, -1, 4, 0x7fff_ffff, 2, 7));
   const oldest = (rows: number[], first: number, last: number) =>
     lab.kernels.rows_oldest(rows.length, lab.input(Int32Array.from(rows)), clocks, first, last);
@@ -69,7 +69,7 @@ onEveryBuild('f32_add_checked: adds, or names the first value that is not finite
   }
 });
 
-onEveryBuild('f32_rows_add, i32_rows_add: fold the rows of a range and no other', (lab) => {
+onEveryBuild('f32_rows_add and i32_rows_add update only rows in the given range', (lab) => {
   for (const columns of rowFloats) {
     for (const count of [0, 1, 5, 17]) {
       const prng = createTestPrng(columns + 7 * count);

@@ -3,38 +3,41 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { onEveryBuild } from '../helpers/lab.ts';
 
-onEveryBuild('scatter_count, scatter_plan: (a + b) + c of the owned elements', (lab) => {
-  // Source c has partitions 2 and 3. Element 2 is not owned, and no source has element 3.
-  const marks = lab.input(Int32Array.of(0b00101, 0, 0b10011, 0, 0b10000, 0, 0b00001, 1));
-  const owned = lab.input(Int32Array.of(0b11011, 1));
-  const listSources = () => lab.output(Int32Array.of(0, 1, 0, 10, 1, 2, 1, 20, 2, 4, 1, 30));
-  const counted = listSources();
-  assert.is(lab.kernels.scatter_count(0, 2, 2, 1, 3, marks, owned, counted), 4);
-  assert.equal(
-    [...lab.i32(counted, 12)].filter((_, i) => i % 4 === 3),
-    [11, 23, 33],
-  );
-  for (const [isCompact, positions] of [
-    [1, [5, 6, 7, 8]],
-    [0, [5, 6, 8, 9]],
-  ] as const) {
-    const [merges, results, sources] = [lab.output(3 * 8), lab.output(4 * 8), listSources()];
-    const initial = new Int32Array(4 + 2 * 33);
-    initial.set([merges, results, 5]);
-    const state = lab.output(initial);
-    for (const word of [0, 1])
-      lab.kernels.scatter_plan(word, word + 1, 2, 1, 3, isCompact, marks, owned, sources, state);
-    assert.equal([...lab.i32(merges, 6)], [10, 20, 10, 30, 22, 31]);
+onEveryBuild(
+  'scatter_count and scatter_plan plan tree-ordered sums of the owned elements',
+  (lab) => {
+    // Source c has partitions 2 and 3. Element 2 is not owned, and no source has element 3.
+    const marks = lab.input(Int32Array.of(0b00101, 0, 0b10011, 0, 0b10000, 0, 0b00001, 1));
+    const owned = lab.input(Int32Array.of(0b11011, 1));
+    const listSources = () => lab.output(Int32Array.of(0, 1, 0, 10, 1, 2, 1, 20, 2, 4, 1, 30));
+    const counted = listSources();
+    assert.is(lab.kernels.scatter_count(0, 2, 2, 1, 3, marks, owned, counted), 4);
     assert.equal(
-      [...lab.i32(results, 8)],
-      [10, 21, 22, 32].flatMap((slot, i) => [positions[i], slot]),
+      [...lab.i32(counted, 12)].filter((_, i) => i % 4 === 3),
+      [11, 23, 33],
     );
-  }
-  lab.check('planned');
-});
+    for (const [isCompact, positions] of [
+      [1, [5, 6, 7, 8]],
+      [0, [5, 6, 8, 9]],
+    ] as const) {
+      const [merges, results, sources] = [lab.output(3 * 8), lab.output(4 * 8), listSources()];
+      const initial = new Int32Array(4 + 2 * 33);
+      initial.set([merges, results, 5]);
+      const state = lab.output(initial);
+      for (const word of [0, 1])
+        lab.kernels.scatter_plan(word, word + 1, 2, 1, 3, isCompact, marks, owned, sources, state);
+      assert.equal([...lab.i32(merges, 6)], [10, 20, 10, 30, 22, 31]);
+      assert.equal(
+        [...lab.i32(results, 8)],
+        [10, 21, 22, 32].flatMap((slot, i) => [positions[i], slot]),
+      );
+    }
+    lab.check('planned');
+  },
+);
 
 onEveryBuild(
-  'scatter_add, scatter_collect, scatter_spread: a chain of steps, for any width',
+  'scatter_add, scatter_collect, scatter_spread: run chained steps at any width',
   (lab) => {
     for (const width of [1, 2, 5]) {
       for (const round of [(value: number) => value, Math.fround]) {

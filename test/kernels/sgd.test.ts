@@ -34,7 +34,7 @@ function stepped(
   return { value, size };
 }
 
-onEveryBuild('mlr_sgd_step: a step on centred and scaled columns, by list and in order', (lab) => {
+onEveryBuild('mlr_sgd_step updates standardized columns, with or without an index list', (lab) => {
   const [rate, share] = [Math.fround(0.3), Math.fround(0.05)];
   for (const lanes of [4, 8, 12, 16, 20, 68]) {
     for (const rows of [1, 2, 7]) {
@@ -117,7 +117,7 @@ function runBatchColumns(lab: Lab, rows: SampleRows) {
   };
 }
 
-onEveryBuild('batch_columns: distinct columns, positions in their list, marks restored', (lab) => {
+onEveryBuild('batch_columns lists distinct columns, remaps indices and resets its marks', (lab) => {
   for (const columns of [1, 3, 16, 67, 400]) {
     for (const count of [0, 1, 2, 9]) {
       const rows = randomRows({ count, columns, classes: 3, seed: columns + count });
@@ -134,7 +134,7 @@ onEveryBuild('batch_columns: distinct columns, positions in their list, marks re
 });
 
 onEveryBuild(
-  'batch_columns: the gradient over the list is the gradient over all columns',
+  'batch_columns: the gradient over the listed columns matches the full gradient',
   (lab) => {
     const rows = randomRows({ count: 7, columns: 40, classes: 5, seed: 3 });
     const weights = floats(40 * 8, createTestPrng(8)).map((value, at) => (at % 8 < 5 ? value : 0));

@@ -26,7 +26,7 @@ function storeTree(lab: Lab, tree: WeightedTree) {
   return { tree: lab.input(nodes), notes: lab.input(notes), words: 0 };
 }
 
-onEveryBuild('shap: the values are Shapley values', (lab) => {
+onEveryBuild('shap: tree SHAP matches brute-force Shapley values', (lab) => {
   const prng = createPrng(77);
   for (const [depth, count] of [3, 1, 32, 5, 2, 7, 32, 4].entries()) {
     const tree = drawTree(depth + 1, depth);

@@ -35,7 +35,7 @@ function everyShape(body: (classes: number, rows: SampleRows, intercept: boolean
 }
 
 onEveryBuild(
-  'mlr_gradient: loss and gradient within their bounds, K = 2…67, all storages',
+  'mlr_gradient matches the float64 reference for K = 2…67 in every storage format',
   (lab) => {
     everyShape((classes, rows, intercept) => {
       const problem = createMlrProblem(rows, classes, intercept, classes);
@@ -59,7 +59,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('mlr_gradient: dense rows are products of matrices, of any size', (lab) => {
+onEveryBuild('mlr_gradient: the dense matrix path matches the reference at any size', (lab) => {
   for (const [count, columns, classes] of [
     [16, 3, 2],
     [17, 19, 4],
@@ -88,7 +88,7 @@ onEveryBuild('mlr_gradient: dense rows are products of matrices, of any size', (
   }
 });
 
-onEveryBuild('mlr_gradient: rows count by their weights, as many or few as there are', (lab) => {
+onEveryBuild('mlr_gradient applies sample weights in small and large batches', (lab) => {
   for (const count of [5, 150]) {
     const rows = randomRows({ count, columns: 9, classes: 3, seed: count, ink: 0.95 });
     const problem = createMlrProblem(rows, 3, true, 4);
@@ -146,40 +146,40 @@ function checkDirection(lab: Lab, rows: SampleRows, classes: number, seed: numbe
   assert.ok(allowed < 0.01 * (1 + Math.abs(slope)), `the bound says something: ${allowed}`);
 }
 
+onEveryBuild('mlr_gradient matches finite differences of the mlr_evaluate loss', (lab) => {
+  for (const classes of [2, 3, 4, 10, 17, 33]) {
+    const rows = randomRows({ count: 8, columns: 13, classes, seed: classes });
+    for (let seed = 0; seed < 6; seed++) checkDirection(lab, rows, classes, 10 * classes + seed);
+  }
+});
+
 onEveryBuild(
-  'mlr_gradient: is the slope of mlr_evaluate’s f64 loss (finite differences)',
+  'mlr_evaluate computes loss, predictions, probabilities and counts for K = 2…67',
   (lab) => {
-    for (const classes of [2, 3, 4, 10, 17, 33]) {
-      const rows = randomRows({ count: 8, columns: 13, classes, seed: classes });
-      for (let seed = 0; seed < 6; seed++) checkDirection(lab, rows, classes, 10 * classes + seed);
-    }
+    everyShape((classes, rows, intercept) => {
+      const problem = createMlrProblem(rows, classes, intercept, classes);
+      const want = oracle.loss(problem);
+      const all = problem.rows.map((row) => oracle.scores(problem, row).z);
+      for (const storage of storages) {
+        const label = `K=${classes} d=${rows.columns} ${storage}`;
+        const options = { probabilities: classes % 2 === 0, sums: [1, 100, 50] as const };
+        const got = runEvaluate(lab, rows, problem, storage, options);
+        const best = all.map((z) => z.indexOf(Math.max(...z)));
+        assert.equal([...got.classes], best, label);
+        close(got.sums[0]! - 1, want.value, want.bound + 2 * U64 * (1 + want.value), label);
+        // A label the model does not know is wrong; its loss has no meaning and does not count.
+        const known = rows.targets.filter((y) => y >= 0).length;
+        const wrong = best.filter((k, i) => k !== rows.targets[i]).length;
+        assert.equal([...got.sums.subarray(1)], [100 + known, 50 + wrong], label);
+        if (!options.probabilities) continue;
+        const p = all.flatMap((z) => oracle.softmax(z).p);
+        // f64 errors are far below the one rounding to f32: half an ulp and a bit.
+        const bound = p.map((value) => 1.001 * U32 * value);
+        allClose(got.probabilities, p, bound, label);
+      }
+    });
   },
 );
-
-onEveryBuild('mlr_evaluate: loss, best class, probabilities, counts, K = 2…67', (lab) => {
-  everyShape((classes, rows, intercept) => {
-    const problem = createMlrProblem(rows, classes, intercept, classes);
-    const want = oracle.loss(problem);
-    const all = problem.rows.map((row) => oracle.scores(problem, row).z);
-    for (const storage of storages) {
-      const label = `K=${classes} d=${rows.columns} ${storage}`;
-      const options = { probabilities: classes % 2 === 0, sums: [1, 100, 50] as const };
-      const got = runEvaluate(lab, rows, problem, storage, options);
-      const best = all.map((z) => z.indexOf(Math.max(...z)));
-      assert.equal([...got.classes], best, label);
-      close(got.sums[0]! - 1, want.value, want.bound + 2 * U64 * (1 + want.value), label);
-      // A label the model does not know is wrong; its loss has no meaning and does not count.
-      const known = rows.targets.filter((y) => y >= 0).length;
-      const wrong = best.filter((k, i) => k !== rows.targets[i]).length;
-      assert.equal([...got.sums.subarray(1)], [100 + known, 50 + wrong], label);
-      if (!options.probabilities) continue;
-      const p = all.flatMap((z) => oracle.softmax(z).p);
-      // f64 errors are far below the one rounding to f32: half an ulp and a bit.
-      const bound = p.map((value) => 1.001 * U32 * value);
-      allClose(got.probabilities, p, bound, label);
-    }
-  });
-});
 
 const oneRow = (columns: number, target: number): SampleRows => ({
   pixels: [new Uint8Array(columns).fill(1)],
@@ -242,7 +242,7 @@ onEveryBuild('log64: relative error below 1e-15 at 2 … 4096 (equal scores)', (
   }
 });
 
-onEveryBuild('mlr: scores that differ by hundreds give certainty, not NaN', (lab) => {
+onEveryBuild('mlr: extreme logits saturate the probabilities without NaN', (lab) => {
   const rows = oneRow(1, 1);
   const problem = { ...createMlrProblem(rows, 5, false, 1), weights: [900, -900, 0, 899, -3e38] };
   const { loss, values } = runGradient(lab, rows, problem, 'f32', new Float32Array(5));

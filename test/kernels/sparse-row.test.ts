@@ -58,7 +58,7 @@ function merge(lab: Lab, isFloat: boolean, a: readonly Entry[], b: readonly Entr
   };
 }
 
-onEveryBuild('sparse_row_merge: sums of two rows, zeros left out (f32)', (lab) => {
+onEveryBuild('sparse_row_merge adds two rows and drops zeros (f32)', (lab) => {
   const property = fc.property(arbitraryRow(float), arbitraryRow(float), (a, b) => {
     // Two terms at most: the f32 sum is the correctly rounded one.
     const rounded = [...sumColumns([...a, ...b], true)].map(
@@ -79,7 +79,7 @@ onEveryBuild('sparse_row_merge: sums of two rows, zeros left out (f32)', (lab) =
   fc.assert(property, { seed, numRuns: 300 });
 });
 
-onEveryBuild('sparse_row_merge: sums of two rows, zeros left out (i32, wrapping)', (lab) => {
+onEveryBuild('sparse_row_merge adds two rows and drops zeros (i32, wrapping)', (lab) => {
   const property = fc.property(arbitraryRow(integer), arbitraryRow(integer), (a, b) => {
     const want = [...sumColumns([...a, ...b], false)].filter(([, sum]) => sum.value !== 0);
     const got = merge(lab, false, a, b);
@@ -96,7 +96,7 @@ onEveryBuild('sparse_row_merge: sums of two rows, zeros left out (i32, wrapping)
 });
 
 onEveryBuild(
-  'sparse_row_merge: every pair of lengths 0…12, disjoint, equal and interleaved',
+  'sparse_row_merge handles disjoint, equal and interleaved rows of length 0…12',
   (lab) => {
     for (let na = 0; na <= 12; na++) {
       for (let nb = 0; nb <= 12; nb++) {
@@ -146,7 +146,7 @@ function checkSorted(lab: Lab, isFloat: boolean, entries: readonly Entry[]) {
   );
 }
 
-onEveryBuild('entries_sort: ascending, equal columns added up (f32 and i32)', (lab) => {
+onEveryBuild('entries_sort sorts by column and sums duplicates (f32 and i32)', (lab) => {
   const reals = fc.property(arbitraryEntries(float), (entries) => checkSorted(lab, true, entries));
   fc.assert(reals, { seed, numRuns: 300 });
   const ints = fc.property(arbitraryEntries(integer), (entries) =>
@@ -155,7 +155,7 @@ onEveryBuild('entries_sort: ascending, equal columns added up (f32 and i32)', (l
   fc.assert(ints, { seed, numRuns: 300 });
 });
 
-onEveryBuild('entries_sort: every length 0…67 and 5000, with and without duplicates', (lab) => {
+onEveryBuild('entries_sort handles lengths 0…67 and 5000, with and without duplicates', (lab) => {
   for (const n of [...Array(68).keys(), 5000]) {
     for (const bound of [7, 1_000_000]) {
       const prng = createTestPrng(n * 10 + bound);
@@ -170,7 +170,7 @@ onEveryBuild('entries_sort: every length 0…67 and 5000, with and without dupli
   }
 });
 
-onEveryBuild('entries_rank: by value, the largest first, equal ones by column', (lab) => {
+onEveryBuild('entries_rank sorts by descending value and breaks ties by column', (lab) => {
   for (const isFloat of [true, false]) {
     for (const n of [...Array(68).keys(), 3000]) {
       lab.reset();

@@ -59,7 +59,7 @@ function both(lab: Lab, has?: (row: number, column: number) => boolean) {
   return { ...own, bytes, starts, entries, usual, rows: lab.input(own.some) };
 }
 
-onEveryBuild('trees on mostly zeros: histograms are those of all columns', (lab) => {
+onEveryBuild('sparse trees: histograms match the dense ones', (lab) => {
   for (const size of [8, 256]) {
     lab.reset();
     const { kernels } = lab;
@@ -88,7 +88,7 @@ onEveryBuild('trees on mostly zeros: histograms are those of all columns', (lab)
   }
 });
 
-onEveryBuild('trees on mostly zeros: a column has the bins that it has as bytes', (lab) => {
+onEveryBuild('sparse trees: the bins of a column match the dense ones', (lab) => {
   lab.reset();
   const { some, rows, bytes, starts, entries, usual } = both(lab);
   const codes = lab.output(n);
@@ -101,7 +101,7 @@ onEveryBuild('trees on mostly zeros: a column has the bins that it has as bytes'
   lab.check('bins of columns');
 });
 
-onEveryBuild('trees on mostly zeros: entries by column', (lab) => {
+onEveryBuild('sparse trees: entries are transposed to column order', (lab) => {
   lab.reset();
   const { valued, starts, entries, bytes } = both(lab);
   const { columnStarts, rows, bins } = turned(lab, {
@@ -207,7 +207,7 @@ function grow(
 }
 
 onEveryBuild(
-  'forests on mostly zeros: splits are as good as those of bytes, and part all rows',
+  'sparse forests: the root gain matches the dense one, and in-bag rows fit exactly',
   (lab) => {
     for (const K of [2, 0]) {
       lab.reset();
@@ -241,27 +241,24 @@ onEveryBuild(
   },
 );
 
-onEveryBuild(
-  'forests on mostly zeros: a node is a leaf where no drawn column has a split',
-  (lab) => {
-    // One column has values, in 24 rows. 5 columns are looked up one by one, 15 among those of the rows.
-    for (const tries of [5, 15]) {
-      const seeds = 600;
-      let leaves = 0;
-      for (let seed = 1; seed <= seeds; seed++) {
-        lab.reset();
-        const own = both(lab, (row, j) => j === 8 && row < 24);
-        const directory = lab.i32(own.directory, 4 * n).slice();
-        for (let row = 0; row < n; row++) directory[4 * row + 3] = row % 2;
-        const all = { ...own, directory: lab.input(directory) };
-        leaves += Number(grow(lab, { K: 2, isListed: true, tries, seed }, all).isLeaf);
-      }
-      const wanted = 1 - tries / d;
-      const error = Math.sqrt((wanted * (1 - wanted)) / seeds);
-      assert.ok(Math.abs(leaves / seeds - wanted) < 4 * error, `${tries}: ${leaves} of ${seeds}`);
+onEveryBuild('sparse forests: a node becomes a leaf if no sampled feature can split it', (lab) => {
+  // One column has values, in 24 rows. 5 columns are looked up one by one, 15 among those of the rows.
+  for (const tries of [5, 15]) {
+    const seeds = 600;
+    let leaves = 0;
+    for (let seed = 1; seed <= seeds; seed++) {
+      lab.reset();
+      const own = both(lab, (row, j) => j === 8 && row < 24);
+      const directory = lab.i32(own.directory, 4 * n).slice();
+      for (let row = 0; row < n; row++) directory[4 * row + 3] = row % 2;
+      const all = { ...own, directory: lab.input(directory) };
+      leaves += Number(grow(lab, { K: 2, isListed: true, tries, seed }, all).isLeaf);
     }
-  },
-);
+    const wanted = 1 - tries / d;
+    const error = Math.sqrt((wanted * (1 - wanted)) / seeds);
+    assert.ok(Math.abs(leaves / seeds - wanted) < 4 * error, `${tries}: ${leaves} of ${seeds}`);
+  }
+});
 
 onEveryBuild('sparse_column: finds every entry in rows of any length', (lab) => {
   // Row i has bin j + 1 in column 2j + 1, for each j below i.

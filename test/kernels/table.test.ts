@@ -1,4 +1,4 @@
-// Kernels of tables: the counts of a profile, and rows by a plan, on lines written by hand.
+// Tabular data kernels: column profiling and feature encoding, on small inline inputs.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { onEveryBuild } from '../helpers/lab.ts';
@@ -9,7 +9,7 @@ const zeros = (bytes: number) => new Uint8Array(bytes);
 const lines = (text: string) => Uint8Array.from(Buffer.from(text + '\0'.repeat(32)));
 
 onEveryBuild(
-  'table: lines become values where their text is not needed, and else entries',
+  'table: cells are stored as values, or as dictionary entries if their text is needed',
   (lab) => {
     const text = '1.5,2021-03-04 12:00:00,7\n\nx,2021-03-04 00:00:00,7\n1.250,5,8\n';
     const { rows, columns, lines: numbers } = splitTable(lab, text, 3, [7, 7, 7 | 8]);
@@ -128,36 +128,39 @@ onEveryBuild('table: a profile sketches distinct values, and skips columns', (la
   lab.check('sketch');
 });
 
-onEveryBuild('table: numbers of any length are numbers, whatever stands around them', (lab) => {
-  const digits = '98765432109876543210987';
-  const numbers = Array.from({ length: 22 }, (_, n) => digits.slice(0, n + 1)).flatMap((text) => [
-    text,
-    `-${text}`,
-    `+${text}`,
-    `.${text}`,
-    `0.${text}`,
-    `-0.${text}`,
-    `${text}.`,
-    `${text.slice(0, 3)}.${text}`,
-    `${text}e-5`,
-    `-0.${text}E+3`,
-  ]);
-  const text = numbers.map((number) => `x,${number},"${number}"\t,  ${number} \r\n`).join('');
-  const table = splitTable(lab, text, 4);
-  const { facts } = profileTable(lab, table);
-  const counts = [1, 2, 3].map((column) => lab.i32(facts + column * FACTS + 4, 1)[0]);
-  assert.equal(counts, [numbers.length, numbers.length, numbers.length]);
-  const skip = [0, -1, 0, -1, 0, 0, 0, 0];
-  const steps = [0, 1, 2].flatMap((column) => [1, column, 46, -1, 0, 0, 0, 0]);
-  const { x } = encodeTable(lab, table, [...skip, ...steps]);
-  const wanted = numbers.flatMap((number) => {
-    const value = Math.fround(Number(number));
-    return [value, value, value, 0];
-  });
-  assert.equal([...lab.f32(x, wanted.length)], wanted);
-});
+onEveryBuild(
+  'table: numbers of any length parse correctly, regardless of adjacent cells',
+  (lab) => {
+    const digits = '98765432109876543210987';
+    const numbers = Array.from({ length: 22 }, (_, n) => digits.slice(0, n + 1)).flatMap((text) => [
+      text,
+      `-${text}`,
+      `+${text}`,
+      `.${text}`,
+      `0.${text}`,
+      `-0.${text}`,
+      `${text}.`,
+      `${text.slice(0, 3)}.${text}`,
+      `${text}e-5`,
+      `-0.${text}E+3`,
+    ]);
+    const text = numbers.map((number) => `x,${number},"${number}"\t,  ${number} \r\n`).join('');
+    const table = splitTable(lab, text, 4);
+    const { facts } = profileTable(lab, table);
+    const counts = [1, 2, 3].map((column) => lab.i32(facts + column * FACTS + 4, 1)[0]);
+    assert.equal(counts, [numbers.length, numbers.length, numbers.length]);
+    const skip = [0, -1, 0, -1, 0, 0, 0, 0];
+    const steps = [0, 1, 2].flatMap((column) => [1, column, 46, -1, 0, 0, 0, 0]);
+    const { x } = encodeTable(lab, table, [...skip, ...steps]);
+    const wanted = numbers.flatMap((number) => {
+      const value = Math.fround(Number(number));
+      return [value, value, value, 0];
+    });
+    assert.equal([...lab.f32(x, wanted.length)], wanted);
+  },
+);
 
-onEveryBuild('table: rows by a plan, dense, with means in the place of missing cells', (lab) => {
+onEveryBuild('table: rows are encoded as dense features with mean imputation', (lab) => {
   const { kernels } = lab;
   const table = splitTable(lab, '1,red,u\n,blue,v\n9,blue,NA\n4,red,u\n', 3);
   const header = new Int32Array((64 + 16 * 4 + 2 * 32) / 4);
@@ -178,7 +181,7 @@ onEveryBuild('table: rows by a plan, dense, with means in the place of missing c
   assert.equal([...lab.f64(sums, 3)], [7.5, 1, 2]);
 });
 
-onEveryBuild('table: words by how rare they are, each text of length 1', (lab) => {
+onEveryBuild('table: words get L2-normalized TF-IDF weights', (lab) => {
   const rowStart = lab.input(Int32Array.of(0, 3, 4, 4));
   const index = lab.input(Int32Array.of(0, 2, 3, 0));
   const value = lab.output(Float32Array.of(9, 1, 4, 7));
@@ -191,7 +194,7 @@ onEveryBuild('table: words by how rare they are, each text of length 1', (lab) =
   lab.check('words');
 });
 
-onEveryBuild('table: means in the place of missing entries', (lab) => {
+onEveryBuild('table: missing sparse entries are imputed with the mean', (lab) => {
   const means = lab.input(Float32Array.of(5, 6));
   const index = lab.input(Int32Array.of(1, 0, 1));
   const value = lab.output(Float32Array.of(NaN, 3, NaN));
@@ -199,7 +202,7 @@ onEveryBuild('table: means in the place of missing entries', (lab) => {
   assert.equal([...lab.f32(value, 3)], [6, 3, 6]);
 });
 
-onEveryBuild('table: sums for weighted means of dense and sparse rows', (lab) => {
+onEveryBuild('table: weighted column sums agree for dense and sparse rows', (lab) => {
   // The last column has the weights: the third row has none.
   const cells = [2, NaN, 1, 0, 4, 3, 3, 0, 100, 100, NaN, 0];
   const x = lab.input(Float32Array.from(cells));

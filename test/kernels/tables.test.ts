@@ -15,7 +15,7 @@ import { optimize } from '../oracle/optimizers.ts';
 
 const i32 = (...values: number[]) => Int32Array.from(values);
 
-onEveryBuild('row lists: sequence, validation and removal of duplicates', (lab) => {
+onEveryBuild('row lists are generated, validated and deduplicated', (lab) => {
   const { kernels } = lab;
   for (const n of lengths) {
     const rows = integers(n, 40, createTestPrng(n)).map((row) => 1024 * row - 1);

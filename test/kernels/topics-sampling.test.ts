@@ -53,7 +53,7 @@ function fold(lab: Lab, plan: number, n: number, at: ReturnType<typeof placeFold
   );
 }
 
-onEveryBuild('topics_facts: Σα, the tail, the largest α, and facts by topic', (lab) => {
+onEveryBuild('topics_facts precomputes Σα, the smoothing mass and the largest α', (lab) => {
   const model = randomModel(23, 7);
   const plan = placePlan(lab, model);
   const [beta = 0, alpha = 0, tail = 0, most = 0] = lab.f64(plan + 24, 4);
@@ -76,7 +76,7 @@ onEveryBuild('topics_facts: Σα, the tail, the largest α, and facts by topic',
 });
 
 for (const particles of [1, 2, 7]) {
-  onEveryBuild(`topics_left_to_right: unbiased (${particles} particles)`, (lab) => {
+  onEveryBuild(`topics_left_to_right is unbiased (${particles} particles)`, (lab) => {
     const plan = placePlan(lab, tiny);
     const at = lab.input(Int32Array.from(words));
     const K = tiny.topics;
@@ -94,7 +94,7 @@ for (const particles of [1, 2, 7]) {
   });
 }
 
-onEveryBuild('topics_left_to_right: unbiased where most particles are given up', (lab) => {
+onEveryBuild('topics_left_to_right is unbiased even when most particles are discarded', (lab) => {
   // Word 0 is in all topics, word 2 in one: most particles turn out wrong, and cannot leave their
   // topic. The product of the particles' means is a third too small here.
   const sharp = toWordTopics(
@@ -118,7 +118,7 @@ onEveryBuild('topics_left_to_right: unbiased where most particles are given up',
   lab.check('left to right');
 });
 
-onEveryBuild('topics_left_to_right: many particles make one estimate sharp', (lab) => {
+onEveryBuild('topics_left_to_right approaches the exact likelihood with many particles', (lab) => {
   const model = randomModel(12, 4, 3);
   const plan = placePlan(lab, model);
   const list = [0, 5, 5, 11, 3, 7, 1];
@@ -131,7 +131,7 @@ onEveryBuild('topics_left_to_right: many particles make one estimate sharp', (la
   assert.is(lab.kernels.topics_left_to_right(plan, 0, particles, at, work, random), 0);
 });
 
-onEveryBuild('topics_fold: the posterior mean of θ', (lab) => {
+onEveryBuild('topics_fold estimates the posterior mean of θ', (lab) => {
   const plan = placePlan(lab, tiny);
   const at = placeFold(lab, 3, words);
   const samples = 40;
@@ -161,7 +161,7 @@ onEveryBuild('topics_fold: the posterior mean of θ', (lab) => {
   lab.check('fold');
 });
 
-onEveryBuild('topics_score: Σ ln Σ_k θ_k φ_kw', (lab) => {
+onEveryBuild('topics_score computes Σ ln Σ_k θ_k φ_kw', (lab) => {
   const model = randomModel(30, 9, 2);
   const plan = placePlan(lab, model);
   const seen = [...integers(17, 30, createTestPrng(4))];
@@ -186,7 +186,7 @@ onEveryBuild('topics_score: Σ ln Σ_k θ_k φ_kw', (lab) => {
 });
 
 for (const threshold of [0, 0.001, 0.05, 0.3]) {
-  onEveryBuild(`topics_mixture: topics with θ ≥ ${threshold}`, (lab) => {
+  onEveryBuild(`topics_mixture returns the topics with θ ≥ ${threshold}`, (lab) => {
     const model = {
       ...randomModel(30, 20, 5),
       alpha: Float64Array.from({ length: 20 }, () => 0.1),
@@ -219,7 +219,7 @@ for (const threshold of [0, 0.001, 0.05, 0.3]) {
   });
 }
 
-onEveryBuild('topics_shuffle: keeps the words, and every place is as likely', (lab) => {
+onEveryBuild('topics_shuffle draws uniformly from all permutations', (lab) => {
   const random = lab.output(Int32Array.of(3, 0));
   const at = lab.output(Int32Array.of(0, 1, 2, 3));
   const seen = new Map<string, number>();

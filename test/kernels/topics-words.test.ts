@@ -30,7 +30,7 @@ const inverse = Float64Array.from(model.totals, (total) => 1 / (total + words * 
 const occurs = (w: number, k: number) =>
   model.topic.subarray(model.starts[w], model.starts[w + 1]).includes(k);
 
-onEveryBuild('topics_word_totals: occurrences of each word', (lab) => {
+onEveryBuild('topics_word_totals counts the occurrences of each word', (lab) => {
   const [starts, count] = [lab.input(model.starts), lab.input(model.count)];
   const out = lab.output(words * 8);
   lab.kernels.topics_word_totals(words, starts, count, out);
@@ -40,36 +40,39 @@ onEveryBuild('topics_word_totals: occurrences of each word', (lab) => {
 
 for (const lambda of [1, 0.6, 0]) {
   for (const least of [1, 12]) {
-    onEveryBuild(`topics_top: best words (λ = ${lambda}, at least ${least} times)`, (lab) => {
-      for (const top of [1, 5, 50]) {
-        lab.reset();
-        const lists = listsFor(lab, topics, top);
-        const slot = lab.input(Int32Array.from({ length: topics }, (_, k) => (k === 0 ? -1 : k)));
-        const [plan, totals] = [placePlan(lab, model), lab.input(Float64Array.from(wordTotals))];
-        lab.kernels.topics_top(plan, words, top, least, lambda, tokens, slot, totals, lists);
-        assert.is(readList(lab, lists, top, 0).items.length, 0, 'no list');
-        for (let k = 1; k < topics; k++) {
-          const relevance = (w: number) =>
-            lambda * Math.log(phi[k]![w]!) +
-            (1 - lambda) * Math.log((phi[k]![w]! * tokens) / wordTotals[w]!);
-          const all = [...phi[k]!.keys()]
-            .filter((w) => occurs(w, k) && wordTotals[w]! >= least)
-            .sort((a, b) => relevance(b) - relevance(a) || a - b)
-            .slice(0, top);
-          const { items: got, scores } = readList(lab, lists, top, k);
-          assert.is(got.length, all.length);
-          allClose(scores, all.map(relevance), 1e-12, `topic ${k}`);
-          // Equal to the last bits: either may come first.
-          allClose(got.map(relevance), all.map(relevance), 1e-12, `words of topic ${k}`);
-          assert.is(new Set(got).size, all.length);
+    onEveryBuild(
+      `topics_top ranks words by relevance (λ = ${lambda}, minimum count ${least})`,
+      (lab) => {
+        for (const top of [1, 5, 50]) {
+          lab.reset();
+          const lists = listsFor(lab, topics, top);
+          const slot = lab.input(Int32Array.from({ length: topics }, (_, k) => (k === 0 ? -1 : k)));
+          const [plan, totals] = [placePlan(lab, model), lab.input(Float64Array.from(wordTotals))];
+          lab.kernels.topics_top(plan, words, top, least, lambda, tokens, slot, totals, lists);
+          assert.is(readList(lab, lists, top, 0).items.length, 0, 'no list');
+          for (let k = 1; k < topics; k++) {
+            const relevance = (w: number) =>
+              lambda * Math.log(phi[k]![w]!) +
+              (1 - lambda) * Math.log((phi[k]![w]! * tokens) / wordTotals[w]!);
+            const all = [...phi[k]!.keys()]
+              .filter((w) => occurs(w, k) && wordTotals[w]! >= least)
+              .sort((a, b) => relevance(b) - relevance(a) || a - b)
+              .slice(0, top);
+            const { items: got, scores } = readList(lab, lists, top, k);
+            assert.is(got.length, all.length);
+            allClose(scores, all.map(relevance), 1e-12, `topic ${k}`);
+            // Equal to the last bits: either may come first.
+            allClose(got.map(relevance), all.map(relevance), 1e-12, `words of topic ${k}`);
+            assert.is(new Set(got).size, all.length);
+          }
+          lab.check(`top ${top}`);
         }
-        lab.check(`top ${top}`);
-      }
-    });
+      },
+    );
   }
 }
 
-onEveryBuild('topics_overlap: Σ d and Σ d d of the chosen topics', (lab) => {
+onEveryBuild('topics_overlap computes sums and inner products of the selected topics', (lab) => {
   const chosen = [4, 0, 5];
   const slot = Int32Array.from({ length: topics }, (_, k) => chosen.indexOf(k));
   const d = (k: number, w: number) => {
@@ -101,7 +104,7 @@ const bags = Array.from({ length: 50 }, () => {
 });
 const corpus = toDocTopics(bags);
 
-onEveryBuild('topics_cooccur: documents with both words of a pair', (lab) => {
+onEveryBuild('topics_cooccur counts the documents that contain both words of a pair', (lab) => {
   for (const top of [2, 5, 32]) {
     lab.reset();
     // Words in the lists of several topics too.
@@ -141,7 +144,7 @@ onEveryBuild('topics_cooccur: documents with both words of a pair', (lab) => {
   }
 });
 
-onEveryBuild('topics_tokens: each word as often as its count, −1 beyond the room', (lab) => {
+onEveryBuild('topics_tokens expands counts to tokens, and returns −1 if they do not fit', (lab) => {
   bags.forEach((bag, d) => {
     lab.reset();
     const first = corpus.starts[d]!;
@@ -166,14 +169,14 @@ const documentTokens = bags.map((bag) =>
   bag.filter(([w]) => w < topics).reduce((sum, [, n]) => sum + n, 0),
 );
 
-onEveryBuild('topics_longest: the most tokens', (lab) => {
+onEveryBuild('topics_longest returns the length of the longest document', (lab) => {
   const [starts, count] = [lab.input(theta.starts), lab.input(theta.count)];
   assert.is(lab.kernels.topics_longest(50, starts, count), Math.max(...documentTokens));
   assert.is(lab.kernels.topics_longest(0, starts, count), 0);
   lab.check('longest');
 });
 
-onEveryBuild('topics_periods: Σ n / (N + A) and Σ 1 / (N + A) by period', (lab) => {
+onEveryBuild('topics_periods computes Σ n / (N + A) and Σ 1 / (N + A) per period', (lab) => {
   const period = Int32Array.from(bags, (_, d) => (d % 4) - 1);
   const sums = lab.output(new Float64Array(3 * topics));
   const norms = lab.output(new Float64Array(3));
@@ -206,7 +209,7 @@ onEveryBuild('topics_periods: Σ n / (N + A) and Σ 1 / (N + A) by period', (lab
   lab.check('periods');
 });
 
-onEveryBuild('topics_typical: documents with the largest θ', (lab) => {
+onEveryBuild('topics_typical returns the documents with the largest θ for each topic', (lab) => {
   for (const [top, least] of [
     [1, 1],
     [4, 3],

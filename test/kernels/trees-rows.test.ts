@@ -34,7 +34,7 @@ function directory(lab: Lab, storage: number, numbers?: readonly number[]): numb
 }
 
 for (const [name, storage] of Object.entries(storages)) {
-  onEveryBuild(`trees: values, bins and weights of ${name} rows`, (lab) => {
+  onEveryBuild(`trees: values, bins and weights are extracted from ${name} rows`, (lab) => {
     const rows = directory(lab, storage);
     const own = [0, 1, 2].map((j) => cells.map((row) => row[j]!).filter((x) => x !== 0));
     const ends = lab.output(Int32Array.of(0, own[0]!.length, own[0]!.length + own[1]!.length));
@@ -66,7 +66,7 @@ for (const [name, storage] of Object.entries(storages)) {
 
   // compiled-trees.test.ts scores sparse rows.
   if (storage === storages.sparse) continue;
-  onEveryBuild(`trees: what a tree says of ${name} rows`, (lab) => {
+  onEveryBuild(`trees_score returns the leaf values for ${name} rows`, (lab) => {
     const rows = directory(lab, storage);
     const nodes = new Int32Array(12);
     const floats = new Float32Array(nodes.buffer);
@@ -134,7 +134,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('trees: votes become classes, and scores numbers', (lab) => {
+onEveryBuild('trees: votes convert to classes, and scores to regression predictions', (lab) => {
   const rows = directory(lab, storages.dense);
   const votes = [3, 1, 4, 1, 3, 4, 4, 0, 4, 2, 0, 2, 0, 0, 0];
   const [shares, best, sums] = [
@@ -168,7 +168,7 @@ onEveryBuild('trees: votes become classes, and scores numbers', (lab) => {
   assert.equal([...lab.f64(errors, 4)], [squares, 15, 55, 5]);
 });
 
-onEveryBuild('boosting: where scores begin, and what leaves add', (lab) => {
+onEveryBuild('boosting: scores are initialized, then updated with leaf values', (lab) => {
   const ys = [1, 2, 3, 4, 5];
   const weights = lab.input(Float32Array.of(1, 2, 3, 4, 5));
   const [byClass, moments] = [lab.output(new Float64Array(2)), lab.output(new Float64Array(3))];
@@ -201,7 +201,7 @@ onEveryBuild('boosting: where scores begin, and what leaves add', (lab) => {
   assert.equal([...lab.i32(spread, 12)], [10, 0, 12, 0, 14, 0, 16, 0, 18, 0, 0, 0]);
 });
 
-onEveryBuild('boosting: a split parts the rows, each side in its order', (lab) => {
+onEveryBuild('boosting: a split partitions the rows stably', (lab) => {
   const bins = lab.input(Uint8Array.of(3, 0, 255, 7, 2, 255, 1, 9));
   const order = Int32Array.of(7, 6, 5, 4, 3, 2, 1, 0);
   const set = new Int32Array(8);
@@ -219,7 +219,7 @@ onEveryBuild('boosting: a split parts the rows, each side in its order', (lab) =
   lab.check('rows');
 });
 
-onEveryBuild('boosting: a split parts any number of rows as a filter does', (lab) => {
+onEveryBuild('boosting: partitioning matches Array.filter for any number of rows', (lab) => {
   const codes = Uint8Array.from({ length: 80 }, (_, i) => (i % 7 === 3 ? 255 : (i * 101) % 255));
   const bins = lab.input(codes);
   for (let count = 1; count <= 40; count++) {
@@ -235,7 +235,7 @@ onEveryBuild('boosting: a split parts any number of rows as a filter does', (lab
   lab.check('rows');
 });
 
-onEveryBuild('boosting: a set parts rows by every one of its bits', (lab) => {
+onEveryBuild('boosting: a categorical split respects every bit of its category set', (lab) => {
   const order = Int32Array.from({ length: 259 }, (_, i) => i);
   const bins = lab.input(Uint8Array.from(order));
   for (const [missingLeft, factor] of [

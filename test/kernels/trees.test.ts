@@ -1,4 +1,4 @@
-// assembly/trees: bins against their definition, the first split of a tree against all that there are.
+// assembly/trees: bins against their definition, and the root split against an exhaustive search.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
@@ -7,7 +7,7 @@ import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 const missing = 255;
 
 onEveryBuild(
-  'trees: a column has a bin for each of few values, and of many about equal ones',
+  'trees: binning gives few distinct values a bin each, and otherwise uses quantiles',
   (lab) => {
     const prng = createPrng(5);
     const few = Array.from({ length: 400 }, () => prng.below(9) - 4);
@@ -231,7 +231,7 @@ const cases: readonly Case[] = [
   { n: 300, K: 0, bins: 30, seed: 8, low: true },
 ];
 
-onEveryBuild('trees: a row of weight 3 is drawn as three rows are', (lab) => {
+onEveryBuild('trees: the bootstrap treats a row of weight 3 as three rows', (lab) => {
   const weights = [2, 0, 1, 3, 0, 1, 2];
   const copies = weights.flatMap((weight, row) => new Array<number>(weight).fill(row));
   const countDraws = (n: number, ends: number) => {
@@ -249,7 +249,7 @@ onEveryBuild('trees: a row of weight 3 is drawn as three rows are', (lab) => {
 });
 
 onEveryBuild(
-  'trees: the first split is the best of all, of few rows and many, classes and numbers',
+  'trees: the root split matches exhaustive search for classification and regression',
   (lab) => {
     for (const one of cases) {
       const { n, K, bins } = one;
@@ -326,57 +326,54 @@ const known = {
   },
 } as const;
 
-onEveryBuild(
-  'trees: of several targets one tree grows for all, as DecisionTreeRegressor and -Classifier of scikit-learn do',
-  (lab) => {
-    for (const kind of ['numbers', 'classes'] as const) {
-      lab.reset();
-      const n = 60;
-      const prng = createPrng(21);
-      const data = Array.from({ length: n }, () => {
-        const codes = [prng.below(40), prng.below(30), 0];
-        const [a, b] = [codes[0]! / 10 + prng.uniform(), (codes[1]! * codes[0]!) / 200];
-        const numbers = [Math.fround(a), Math.fround(b + prng.uniform())] as const;
-        const classes = [Math.min(2, Math.floor(a / 1.7)), 3 + Number(b > 2)] as const;
-        return { codes, y: 0, own: kind === 'numbers' ? numbers : classes };
-      });
-      const K = kind === 'numbers' ? 0 : 5;
-      const cells = data.flatMap(({ own }) => own);
-      const table = lab.input(K > 0 ? Int32Array.from(cells) : Float32Array.from(cells));
-      const job = placeJob(lab, { n, K, bins: 40, seed: 1 }, data, createPrng(3, 1), (fields) => {
-        // Two columns, both tried at each split, and three levels.
-        fields.set([2, K, 2, 3], 1);
-        fields.set([table, 2], 42);
-      });
-      lab.kernels.forest_begin(job.at, job.counts, job.bag, 0, 0, 0);
-      const times = [...lab.i32(job.counts, n)];
-      assert.is(lab.kernels.forest_grow(job.at, 1 << 30), 0);
-      lab.check(kind);
-      const [nodes, values] = [lab.i32(job.tree.nodes, 400), lab.f32(job.tree.nodes, 400)];
-      const [words, shares] = [lab.i32(job.tree.words, 800), lab.f32(job.tree.words, 800)];
-      const found = data.flatMap(({ codes }, row) => {
-        if (times[row] === 0) return [];
-        let node = 0;
-        while (nodes[4 * node]! >= 0) {
-          const isRight = codes[nodes[4 * node]!]! > values[4 * node + 1]!;
-          node = nodes[4 * node + 2]! + Number(isRight);
-        }
-        const list = nodes[4 * node + 1]!;
-        const said = new Array<number>(K || 2).fill(0);
-        for (let i = 0; i < words[list]!; i++) {
-          said[words[list + 1 + 2 * i]!] = shares[list + 2 + 2 * i]!;
-        }
-        return [said];
-      });
-      const { leaves, rows } = known[kind];
-      assert.is(found.length, rows.length);
-      found.forEach((said, row) => {
-        const wanted: readonly number[] = leaves[Number(rows[row])]!;
-        said.forEach((x, i) => close(x, wanted[i]!, 2e-6, `${kind}: row ${row}, output ${i}`));
-      });
-    }
-  },
-);
+onEveryBuild('trees: multi-output classification and regression match scikit-learn', (lab) => {
+  for (const kind of ['numbers', 'classes'] as const) {
+    lab.reset();
+    const n = 60;
+    const prng = createPrng(21);
+    const data = Array.from({ length: n }, () => {
+      const codes = [prng.below(40), prng.below(30), 0];
+      const [a, b] = [codes[0]! / 10 + prng.uniform(), (codes[1]! * codes[0]!) / 200];
+      const numbers = [Math.fround(a), Math.fround(b + prng.uniform())] as const;
+      const classes = [Math.min(2, Math.floor(a / 1.7)), 3 + Number(b > 2)] as const;
+      return { codes, y: 0, own: kind === 'numbers' ? numbers : classes };
+    });
+    const K = kind === 'numbers' ? 0 : 5;
+    const cells = data.flatMap(({ own }) => own);
+    const table = lab.input(K > 0 ? Int32Array.from(cells) : Float32Array.from(cells));
+    const job = placeJob(lab, { n, K, bins: 40, seed: 1 }, data, createPrng(3, 1), (fields) => {
+      // Two columns, both tried at each split, and three levels.
+      fields.set([2, K, 2, 3], 1);
+      fields.set([table, 2], 42);
+    });
+    lab.kernels.forest_begin(job.at, job.counts, job.bag, 0, 0, 0);
+    const times = [...lab.i32(job.counts, n)];
+    assert.is(lab.kernels.forest_grow(job.at, 1 << 30), 0);
+    lab.check(kind);
+    const [nodes, values] = [lab.i32(job.tree.nodes, 400), lab.f32(job.tree.nodes, 400)];
+    const [words, shares] = [lab.i32(job.tree.words, 800), lab.f32(job.tree.words, 800)];
+    const found = data.flatMap(({ codes }, row) => {
+      if (times[row] === 0) return [];
+      let node = 0;
+      while (nodes[4 * node]! >= 0) {
+        const isRight = codes[nodes[4 * node]!]! > values[4 * node + 1]!;
+        node = nodes[4 * node + 2]! + Number(isRight);
+      }
+      const list = nodes[4 * node + 1]!;
+      const said = new Array<number>(K || 2).fill(0);
+      for (let i = 0; i < words[list]!; i++) {
+        said[words[list + 1 + 2 * i]!] = shares[list + 2 + 2 * i]!;
+      }
+      return [said];
+    });
+    const { leaves, rows } = known[kind];
+    assert.is(found.length, rows.length);
+    found.forEach((said, row) => {
+      const wanted: readonly number[] = leaves[Number(rows[row])]!;
+      said.forEach((x, i) => close(x, wanted[i]!, 2e-6, `${kind}: row ${row}, output ${i}`));
+    });
+  }
+});
 
 function parentScore(rows: readonly Row[], K: number): number {
   const weight = rows.reduce((sum, row) => sum + row.weight, 0);

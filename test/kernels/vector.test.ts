@@ -30,7 +30,7 @@ function sweep(
   }
 }
 
-onEveryBuild('f32_dot: within n roundings of the exact sum', (lab) => {
+onEveryBuild('f32_dot is within n roundings of the exact sum', (lab) => {
   sweep(lab, ({ n, x, y, xShift, yShift }) => {
     const got = lab.kernels.f32_dot(n, lab.input(x, xShift), lab.input(y, yShift));
     const bound = gamma(n) * dot(magnitudes(x), magnitudes(y));
@@ -38,7 +38,7 @@ onEveryBuild('f32_dot: within n roundings of the exact sum', (lab) => {
   });
 });
 
-onEveryBuild('f32_dot: its bits depend on n and the values, not on alignment', (lab) => {
+onEveryBuild('f32_dot is bit-identical at any alignment', (lab) => {
   for (const n of lengths) {
     lab.reset();
     const prng = createTestPrng(n);
@@ -49,7 +49,7 @@ onEveryBuild('f32_dot: its bits depend on n and the values, not on alignment', (
   }
 });
 
-onEveryBuild('f32_dot_wide, f32_sum_squares: within n f64 roundings', (lab) => {
+onEveryBuild('f32_dot_wide and f32_sum_squares are accurate to n f64 roundings', (lab) => {
   sweep(lab, ({ n, x, y, xShift, yShift }) => {
     const [xAt, yAt] = [lab.input(x, xShift), lab.input(y, yShift)];
     const bound = gamma(n + 1, U64) * dot(magnitudes(x), magnitudes(y));
@@ -58,7 +58,7 @@ onEveryBuild('f32_dot_wide, f32_sum_squares: within n f64 roundings', (lab) => {
   });
 });
 
-onEveryBuild('f32_axpy: one product and one sum, each rounded', (lab) => {
+onEveryBuild('f32_axpy is accurate to two roundings', (lab) => {
   sweep(lab, ({ n, x, y, xShift, yShift }) => {
     const a = Math.fround(-0.7);
     const yAt = lab.output(y, yShift);
@@ -69,7 +69,7 @@ onEveryBuild('f32_axpy: one product and one sum, each rounded', (lab) => {
   });
 });
 
-onEveryBuild('f32_add, f32_scale: correctly rounded', (lab) => {
+onEveryBuild('f32_add and f32_scale are correctly rounded', (lab) => {
   sweep(lab, ({ n, x, y, xShift, yShift }) => {
     const yAt = lab.output(y, yShift);
     lab.kernels.f32_add(n, lab.input(x, xShift), yAt);

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, noise, onEveryBuild, same } from '../helpers/lab.ts';
 
-onEveryBuild('f64 vectors: every length', (lab) => {
+onEveryBuild('f64 vector kernels match plain loops at lengths 0…19', (lab) => {
   for (let n = 0; n < 20; n++) {
     lab.reset();
     const [x, y] = [noise(n, n + 1), noise(n, n + 2)];
@@ -64,7 +64,7 @@ onEveryBuild('f64 vectors: every length', (lab) => {
   }
 });
 
-onEveryBuild('f64_sum_parts, f32_widen', (lab) => {
+onEveryBuild('f64_sum_parts sums partitions in order, and f32_widen converts exactly', (lab) => {
   for (const n of [1, 5]) {
     lab.reset();
     const parts = noise(3 * n, n);
@@ -80,7 +80,7 @@ onEveryBuild('f64_sum_parts, f32_widen', (lab) => {
   }
 });
 
-onEveryBuild('cholesky_solve_vector: the solution of a system', (lab) => {
+onEveryBuild('cholesky_solve_vector solves a positive definite system', (lab) => {
   for (const n of [1, 2, 3, 8]) {
     lab.reset();
     const B = noise(n * n, n);
@@ -101,7 +101,7 @@ onEveryBuild('cholesky_solve_vector: the solution of a system', (lab) => {
   }
 });
 
-onEveryBuild('weights_round, weights_narrow, weights_map', (lab) => {
+onEveryBuild('weights_round, weights_narrow and weights_map round and transform weights', (lab) => {
   const x = noise(12, 2);
   const out = lab.output(12 * 8);
   lab.kernels.weights_round(12, lab.input(x), out);

@@ -4,41 +4,44 @@ import * as assert from 'uvu/assert';
 import { floats, onEveryBuild, permutation, createTestPrng, type Lab } from '../helpers/lab.ts';
 import { createSupervised } from '../helpers/medlda.ts';
 
-onEveryBuild('mf_begin: rows that the model has, in their lanes and units; others stay', (lab) => {
-  const prng = createTestPrng(5);
-  const [n, rank, skip, known] = [7, 5, 2, [3, -1, 0, 4, -1, 1, 2]];
-  const [factors, biases] = [floats(5 * rank, prng), floats(5, prng)];
-  const lanes = 8;
-  const ids = permutation(n, prng);
-  const before = floats(n * lanes, prng);
-  lab.reset();
-  const rows = lab.output(before);
-  lab.kernels.mf_begin(
-    n - 1,
-    lanes,
-    skip,
-    rank,
-    1,
-    0.5,
-    3,
-    lab.input(Int32Array.from(ids)),
-    lab.input(Int32Array.from(known)),
-    lab.input(factors),
-    lab.input(biases),
-    rows,
-  );
-  const want = before.slice();
-  for (let row = 0; row < n - 1; row++) {
-    const from = known[ids[row]!]!;
-    if (from < 0) continue;
-    for (let i = 0; i < rank; i++) {
-      want[row * lanes + skip + i] = 0.5 * factors[from * rank + i]!;
+onEveryBuild(
+  'mf_begin copies rescaled factors for known IDs and leaves other rows unchanged',
+  (lab) => {
+    const prng = createTestPrng(5);
+    const [n, rank, skip, known] = [7, 5, 2, [3, -1, 0, 4, -1, 1, 2]];
+    const [factors, biases] = [floats(5 * rank, prng), floats(5, prng)];
+    const lanes = 8;
+    const ids = permutation(n, prng);
+    const before = floats(n * lanes, prng);
+    lab.reset();
+    const rows = lab.output(before);
+    lab.kernels.mf_begin(
+      n - 1,
+      lanes,
+      skip,
+      rank,
+      1,
+      0.5,
+      3,
+      lab.input(Int32Array.from(ids)),
+      lab.input(Int32Array.from(known)),
+      lab.input(factors),
+      lab.input(biases),
+      rows,
+    );
+    const want = before.slice();
+    for (let row = 0; row < n - 1; row++) {
+      const from = known[ids[row]!]!;
+      if (from < 0) continue;
+      for (let i = 0; i < rank; i++) {
+        want[row * lanes + skip + i] = 0.5 * factors[from * rank + i]!;
+      }
+      want[row * lanes + 1] = 0.25 * (biases[from]! + 3);
     }
-    want[row * lanes + 1] = 0.25 * (biases[from]! + 3);
-  }
-  assert.equal(lab.f32(rows, n * lanes), want);
-  lab.check('mf_begin');
-});
+    assert.equal(lab.f32(rows, n * lanes), want);
+    lab.check('mf_begin');
+  },
+);
 
 type Row = readonly (readonly [topic: number, count: number])[];
 
@@ -69,7 +72,7 @@ function readRows(lab: Lab, at: { rows: number; lengths: number; entries: number
 }
 
 onEveryBuild(
-  'lda_lend, lda_take_back: rows with a model’s counts, and without them again',
+  'lda_lend adds the counts of a warm-start model, and lda_take_back removes them',
   (lab) => {
     const own: Row[] = [
       [[2, 3]],
@@ -138,7 +141,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('medlda_begin: tokens get topics that the model has for their words', (lab) => {
+onEveryBuild('medlda_begin draws initial topics from the warm-start model', (lab) => {
   const documents = Array.from({ length: 40 }, () => [0, 0, 1, 1, 2]);
   const opened = createSupervised(lab, documents, {
     words: 3,

@@ -63,56 +63,69 @@ const cases: readonly Sizes[] = [
 for (const sizes of cases) {
   const [count, width, height, channels, units] = sizes;
   const want = createCase(sizes);
-  onEveryBuild(`net_winograd: outputs and gradients for ${sizes.join(' × ')}`, (lab) => {
-    const [x, W, D] = [lab.input(want.x), lab.input(want.W), lab.input(want.D)];
-    const workBytes = winogradWorkBytes(
-      createNet(`conv ${units}`, width, height, channels).layers[0]!,
-    );
-    const work = lab.output(new Float32Array(workBytes / 4).fill(NaN));
-    const images = [count, width, height] as const;
-    const check = (name: 'z' | 'dx' | 'dW', run: (add: number, to: number) => void) => {
-      const { length } = want[name];
-      const to = lab.output(new Float32Array(length).fill(NaN));
-      const bound = 2e-5 * want[name].reduce((max, value) => Math.max(max, value));
-      run(0, to);
-      const written = lab.f32(to, length);
-      allClose(written, want[name], bound, name);
-      run(1, to);
-      same(
-        lab.f32(to, length),
-        written.map((value) => 2 * value),
-        `${name}, added`,
+  onEveryBuild(
+    `net_winograd matches direct convolution and its gradients for ${sizes.join(' × ')}`,
+    (lab) => {
+      const [x, W, D] = [lab.input(want.x), lab.input(want.W), lab.input(want.D)];
+      const workBytes = winogradWorkBytes(
+        createNet(`conv ${units}`, width, height, channels).layers[0]!,
       );
-      return written;
-    };
-    check('z', (add, to) =>
-      lab.kernels.net_winograd(0, add, ...images, channels, units, x, W, to, work),
-    );
-    check('dx', (add, to) =>
-      lab.kernels.net_winograd(1, add, ...images, units, channels, D, W, to, work),
-    );
-    const whole = check('dW', (add, to) =>
-      lab.kernels.net_winograd_gradient(add, ...images, channels, channels, units, x, D, to, work),
-    );
-    const share = whole.filter((_, i) => Math.floor(i / units) % channels >= 12);
-    const to = lab.output(4 * share.length);
-    lab.kernels.net_winograd_gradient(
-      0,
-      ...images,
-      channels,
-      channels - 12,
-      units,
-      x + 48,
-      D,
-      to,
-      work,
-    );
-    same(lab.f32(to, share.length), share, 'a share of the channels');
-    lab.check('winograd');
-  });
+      const work = lab.output(new Float32Array(workBytes / 4).fill(NaN));
+      const images = [count, width, height] as const;
+      const check = (name: 'z' | 'dx' | 'dW', run: (add: number, to: number) => void) => {
+        const { length } = want[name];
+        const to = lab.output(new Float32Array(length).fill(NaN));
+        const bound = 2e-5 * want[name].reduce((max, value) => Math.max(max, value));
+        run(0, to);
+        const written = lab.f32(to, length);
+        allClose(written, want[name], bound, name);
+        run(1, to);
+        same(
+          lab.f32(to, length),
+          written.map((value) => 2 * value),
+          `${name}, added`,
+        );
+        return written;
+      };
+      check('z', (add, to) =>
+        lab.kernels.net_winograd(0, add, ...images, channels, units, x, W, to, work),
+      );
+      check('dx', (add, to) =>
+        lab.kernels.net_winograd(1, add, ...images, units, channels, D, W, to, work),
+      );
+      const whole = check('dW', (add, to) =>
+        lab.kernels.net_winograd_gradient(
+          add,
+          ...images,
+          channels,
+          channels,
+          units,
+          x,
+          D,
+          to,
+          work,
+        ),
+      );
+      const share = whole.filter((_, i) => Math.floor(i / units) % channels >= 12);
+      const to = lab.output(4 * share.length);
+      lab.kernels.net_winograd_gradient(
+        0,
+        ...images,
+        channels,
+        channels - 12,
+        units,
+        x + 48,
+        D,
+        to,
+        work,
+      );
+      same(lab.f32(to, share.length), share, 'a share of the channels');
+      lab.check('winograd');
+    },
+  );
 }
 
-test('winograd: only for wide convolutions of 3 × 3 that keep the size of the image', () => {
+test('winograd: is chosen only for wide 3 × 3 convolutions that preserve the image size', () => {
   const chooseKind = (layers: string, side = 8, channels = 16) =>
     withWinograd(createNet(layers, side, side, channels)).layers[0]!.kind;
   assert.is(chooseKind('conv 16'), 'winograd');

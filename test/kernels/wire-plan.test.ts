@@ -88,62 +88,65 @@ function randomRequest(prng: Prng): Request {
 /** Largest size of a section with these bodies, with padding. */
 const sectionBytes = (body: number): number => (body === 0 ? 0 : 16 + ((body + 15) & ~15));
 
-onEveryBuild('rows_plan: every row once, the cheapest way, as long as there is room', (lab) => {
-  const prng = createTestPrng(4);
-  let full = 0;
-  for (let n = 0; n < 3000; n++) {
-    const request = randomRequest(prng);
-    const { columns, width, counts, skip, asEntries, room } = request;
-    const rowIndex = (i: number) => request.rows?.[i] ?? request.first + i;
-    const plan = runPlan(lab, request);
-    const entryBytes = (count: number) => 8 + count * (4 + width);
-    const isEntries = (count: number) => asEntries || entryBytes(count) < columns * width;
-    const seen = [...counts.subarray(0, plan.looked)].map((count, i) => ({
-      count,
-      row: rowIndex(i),
-    }));
-    const sent = seen.filter(({ count }) => count > 0 || !skip);
-    const entries = sent.filter(({ count }) => isEntries(count));
-    assert.equal(
-      plan.entryRows,
-      entries.map(({ row }) => row),
-    );
-    assert.equal(
-      plan.entryCounts,
-      entries.map(({ count }) => count),
-    );
-    assert.is(
-      plan.entries,
-      entries.reduce((sum, { count }) => sum + count, 0),
-    );
-    const inRuns = plan.runs.flatMap(({ first, count }) =>
-      Array.from({ length: count }, (_, i) => first + i),
-    );
-    const dense = sent.filter(({ count }) => !isEntries(count)).map(({ row }) => row);
-    assert.equal(
-      [...inRuns, ...plan.listed].sort((a, b) => a - b),
-      dense,
-    );
-    const bytes =
-      plan.runs.reduce((sum, { count }) => sum + sectionBytes(count * columns * width), 0) +
-      sectionBytes(plan.listed.length * (4 + columns * width)) +
-      sectionBytes(plan.entryCounts.reduce((sum, count) => sum + entryBytes(count), 0));
-    assert.ok(bytes <= room, `${bytes} bytes in ${room}`);
-    if (plan.looked === counts.length) {
-      full++;
-      // Rows that follow each other are listed only where they are few.
-      plan.listed.forEach((row, i) => {
-        if (i >= 7) assert.ok(row - plan.listed[i - 7]! > 7, 'eight in a row are a run');
-      });
-      assert.ok(plan.runs.every(({ count }) => count >= 8));
-    } else {
-      const next = counts[plan.looked]!;
-      const need = isEntries(next) ? entryBytes(next) : columns * width + 4;
-      const slack = 32 * (plan.runs.length + 3); // what headers and padding might have needed
-      assert.ok(bytes + need + slack > room, 'it stops only when the room is used');
+onEveryBuild(
+  'rows_plan encodes each row once, in its smallest form, until the payload is full',
+  (lab) => {
+    const prng = createTestPrng(4);
+    let full = 0;
+    for (let n = 0; n < 3000; n++) {
+      const request = randomRequest(prng);
+      const { columns, width, counts, skip, asEntries, room } = request;
+      const rowIndex = (i: number) => request.rows?.[i] ?? request.first + i;
+      const plan = runPlan(lab, request);
+      const entryBytes = (count: number) => 8 + count * (4 + width);
+      const isEntries = (count: number) => asEntries || entryBytes(count) < columns * width;
+      const seen = [...counts.subarray(0, plan.looked)].map((count, i) => ({
+        count,
+        row: rowIndex(i),
+      }));
+      const sent = seen.filter(({ count }) => count > 0 || !skip);
+      const entries = sent.filter(({ count }) => isEntries(count));
+      assert.equal(
+        plan.entryRows,
+        entries.map(({ row }) => row),
+      );
+      assert.equal(
+        plan.entryCounts,
+        entries.map(({ count }) => count),
+      );
+      assert.is(
+        plan.entries,
+        entries.reduce((sum, { count }) => sum + count, 0),
+      );
+      const inRuns = plan.runs.flatMap(({ first, count }) =>
+        Array.from({ length: count }, (_, i) => first + i),
+      );
+      const dense = sent.filter(({ count }) => !isEntries(count)).map(({ row }) => row);
+      assert.equal(
+        [...inRuns, ...plan.listed].sort((a, b) => a - b),
+        dense,
+      );
+      const bytes =
+        plan.runs.reduce((sum, { count }) => sum + sectionBytes(count * columns * width), 0) +
+        sectionBytes(plan.listed.length * (4 + columns * width)) +
+        sectionBytes(plan.entryCounts.reduce((sum, count) => sum + entryBytes(count), 0));
+      assert.ok(bytes <= room, `${bytes} bytes in ${room}`);
+      if (plan.looked === counts.length) {
+        full++;
+        // Rows that follow each other are listed only where they are few.
+        plan.listed.forEach((row, i) => {
+          if (i >= 7) assert.ok(row - plan.listed[i - 7]! > 7, 'eight in a row are a run');
+        });
+        assert.ok(plan.runs.every(({ count }) => count >= 8));
+      } else {
+        const next = counts[plan.looked]!;
+        const need = isEntries(next) ? entryBytes(next) : columns * width + 4;
+        const slack = 32 * (plan.runs.length + 3); // what headers and padding might have needed
+        assert.ok(bytes + need + slack > room, 'it stops only when the room is used');
+      }
     }
-  }
-  assert.ok(full > 1000 && full < 2900, `${full} of 3000 fit`);
-});
+    assert.ok(full > 1000 && full < 2900, `${full} of 3000 fit`);
+  },
+);
 
 test.run();

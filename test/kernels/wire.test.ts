@@ -68,7 +68,7 @@ onEveryBuild('rows_nonzeros: counts the values of a row that are not 0', (lab) =
   });
 });
 
-onEveryBuild('rows_pack: rows without padding; taken rows become 0', (lab) => {
+onEveryBuild('rows_pack strips the padding and optionally zeroes the source rows', (lab) => {
   forRows(lab, (columns, list, prng) => {
     for (const take of [0, 1]) {
       const { table, rows, stride, rowBytes } = drawTable(columns, prng, 0.8);
@@ -85,7 +85,7 @@ onEveryBuild('rows_pack: rows without padding; taken rows become 0', (lab) => {
   });
 });
 
-onEveryBuild('rows_set: values to their rows, padding untouched', (lab) => {
+onEveryBuild('rows_set writes values to their rows and leaves the padding untouched', (lab) => {
   forRows(lab, (columns, list, prng) => {
     const { table, stride, rowBytes } = drawTable(columns, prng, 1);
     const names = listRowIndices(list);
@@ -100,7 +100,7 @@ onEveryBuild('rows_set: values to their rows, padding untouched', (lab) => {
   });
 });
 
-onEveryBuild('rows_add: picked rows of the values, f32 and i32, packed and padded', (lab) => {
+onEveryBuild('rows_add adds selected f32 or i32 rows, packed or padded', (lab) => {
   forRows(lab, (columns, list, prng) => {
     for (const valueStride of [columns, paddedStride(columns)]) {
       const { stride, rowBytes } = drawTable(columns, prng, 1);
@@ -137,7 +137,7 @@ onEveryBuild('rows_add: picked rows of the values, f32 and i32, packed and padde
   });
 });
 
-onEveryBuild('rows_add, entries_add: name the place of a row that is not finite', (lab) => {
+onEveryBuild('rows_add and entries_add return the position of a non-finite row', (lab) => {
   for (const columns of widths) {
     for (let bad = 0; bad < columns; bad++) {
       for (const value of [NaN, Infinity, -Infinity]) {
@@ -170,7 +170,7 @@ onEveryBuild('rows_add, entries_add: name the place of a row that is not finite'
   }
 });
 
-onEveryBuild('entries_pack: columns and values that are not 0; taken rows become 0', (lab) => {
+onEveryBuild('entries_pack packs the nonzeros and optionally zeroes the source rows', (lab) => {
   forRows(lab, (columns, list, prng) => {
     for (const [take, fill] of [
       [0, 0.3],
@@ -255,57 +255,60 @@ onEveryBuild('entries_add: adds to rows, or sets them', (lab) => {
   });
 });
 
-onEveryBuild('sparse_counts, sparse_pack: entries of sparse rows, which taking empties', (lab) => {
-  for (const take of [0, 1]) {
-    for (const list of [undefined, Int32Array.of(3, 0, 4), Int32Array.of()]) {
-      lab.reset();
-      const prng = createTestPrng(take);
-      const counts = [5, 0, 1, 9, 4];
-      const words: number[] = [];
-      const rows = counts.map((count) => {
-        const capacity = count + prng.below(5);
-        const cells = { columns: integers(count, 1000, prng), values: floats(count, prng) };
-        const bytes = new Int32Array(2 * capacity);
-        bytes.set(cells.columns);
-        bytes.set(new Int32Array(cells.values.buffer), capacity);
-        words.push(lab.input(bytes) / 16, count, capacity, 0);
-        return cells;
-      });
-      const before = Int32Array.from(words);
-      const names = list ? [...list] : range(5);
-      const n = names.reduce((sum, row) => sum + counts[row]!, 0);
-      const directoryAt = lab.output(before);
-      const rowsAt = list ? lab.input(list) : 0;
-      const [countsAt, columns, values] = [
-        lab.output(names.length * 4),
-        lab.output(n * 4),
-        lab.output(n * 4),
-      ];
-      lab.kernels.sparse_counts(names.length, rowsAt, directoryAt, countsAt);
-      lab.kernels.sparse_pack(take, names.length, rowsAt, directoryAt, columns, values);
-      same(
-        lab.i32(countsAt, names.length),
-        names.map((row) => counts[row]!),
-        'counts',
-      );
-      same(
-        lab.i32(columns, n),
-        names.flatMap((row) => [...rows[row]!.columns]),
-        'columns',
-      );
-      same(
-        lab.f32(values, n),
-        names.flatMap((row) => [...rows[row]!.values]),
-        'values',
-      );
-      if (take) names.forEach((row) => (before[row * 4 + 1] = 0));
-      same(lab.i32(directoryAt, before.length), before, 'the directory');
-      lab.check(`take ${take}`);
+onEveryBuild(
+  'sparse_counts and sparse_pack serialize sparse rows and optionally clear them',
+  (lab) => {
+    for (const take of [0, 1]) {
+      for (const list of [undefined, Int32Array.of(3, 0, 4), Int32Array.of()]) {
+        lab.reset();
+        const prng = createTestPrng(take);
+        const counts = [5, 0, 1, 9, 4];
+        const words: number[] = [];
+        const rows = counts.map((count) => {
+          const capacity = count + prng.below(5);
+          const cells = { columns: integers(count, 1000, prng), values: floats(count, prng) };
+          const bytes = new Int32Array(2 * capacity);
+          bytes.set(cells.columns);
+          bytes.set(new Int32Array(cells.values.buffer), capacity);
+          words.push(lab.input(bytes) / 16, count, capacity, 0);
+          return cells;
+        });
+        const before = Int32Array.from(words);
+        const names = list ? [...list] : range(5);
+        const n = names.reduce((sum, row) => sum + counts[row]!, 0);
+        const directoryAt = lab.output(before);
+        const rowsAt = list ? lab.input(list) : 0;
+        const [countsAt, columns, values] = [
+          lab.output(names.length * 4),
+          lab.output(n * 4),
+          lab.output(n * 4),
+        ];
+        lab.kernels.sparse_counts(names.length, rowsAt, directoryAt, countsAt);
+        lab.kernels.sparse_pack(take, names.length, rowsAt, directoryAt, columns, values);
+        same(
+          lab.i32(countsAt, names.length),
+          names.map((row) => counts[row]!),
+          'counts',
+        );
+        same(
+          lab.i32(columns, n),
+          names.flatMap((row) => [...rows[row]!.columns]),
+          'columns',
+        );
+        same(
+          lab.f32(values, n),
+          names.flatMap((row) => [...rows[row]!.values]),
+          'values',
+        );
+        if (take) names.forEach((row) => (before[row * 4 + 1] = 0));
+        same(lab.i32(directoryAt, before.length), before, 'the directory');
+        lab.check(`take ${take}`);
+      }
     }
-  }
-});
+  },
+);
 
-onEveryBuild('rows_importance: the sum of relative changes', (lab) => {
+onEveryBuild('rows_importance sums the relative changes of each row', (lab) => {
   forRows(lab, (columns, list, prng) => {
     if (!list) return;
     for (const isFloat of [0, 1]) {
@@ -339,7 +342,7 @@ onEveryBuild('rows_importance: the sum of relative changes', (lab) => {
   });
 });
 
-onEveryBuild('marks_list: numbers of marks, cleared or not', (lab) => {
+onEveryBuild('marks_list returns the marked indices and optionally clears them', (lab) => {
   for (const n of lengths) {
     for (const wanted of [0, 1, 2]) {
       for (const [clear, share] of [
@@ -366,7 +369,7 @@ onEveryBuild('marks_list: numbers of marks, cleared or not', (lab) => {
   }
 });
 
-onEveryBuild('marks_set, marks_of_rows, rows_within', (lab) => {
+onEveryBuild('marks_set, marks_of_rows and rows_within match plain loops', (lab) => {
   for (const count of [0, 1, 5, 17]) {
     lab.reset();
     const prng = createTestPrng(count);

@@ -80,7 +80,7 @@ function readBag(
   return { bag, entries, index, found: [...lab.i32(found, 2)] };
 }
 
-onEveryBuild('text_bag: words in order of appearance, counted', (lab) => {
+onEveryBuild('text_bag counts words in order of first appearance', (lab) => {
   const table = makeTable(lab);
   assert.is(
     readBag(lab, table, "It's a DOG, a dog-cat -dog' 12 1é").bag,
@@ -92,7 +92,7 @@ onEveryBuild('text_bag: words in order of appearance, counted', (lab) => {
   assert.is(readBag(lab, table, 'dog a cat', 2).n, -1, 'no room for the third word');
 });
 
-onEveryBuild('text_bag: words side by side are entries, too, stop words among them', (lab) => {
+onEveryBuild('text_bag counts bigrams, including those with stop words', (lab) => {
   const table = makeTable(lab, { stop: 'not\n', shortest: 2, pairs: true });
   assert.is(
     readBag(lab, table, 'not a good, bad not').bag,
@@ -104,7 +104,7 @@ onEveryBuild('text_bag: words side by side are entries, too, stop words among th
   );
 });
 
-onEveryBuild('text_bag: bytes that are not UTF-8, a word cut by the end', (lab) => {
+onEveryBuild('text_bag handles invalid and truncated UTF-8', (lab) => {
   const table = makeTable(lab);
   const broken = Uint8Array.of(100, 0xff, 100, 0xc3, 32, 0xe2, 0x82);
   const at = lab.input(broken);
@@ -116,17 +116,14 @@ onEveryBuild('text_bag: bytes that are not UTF-8, a word cut by the end', (lab) 
   assert.equal([n, ...lab.i32(count, 1), ...lab.i32(found, 2)], [1, 2, 0, 4]);
 });
 
-onEveryBuild(
-  'text_bag: stop words are left out, unknown words of a complete table counted',
-  (lab) => {
-    const table = makeTable(lab, { stop: 'the\nof\n', keep: 'dog\nnew_york\ncat\n', shortest: 2 });
-    const { bag, entries, found } = readBag(lab, table, 'The cat of the x dog, the cow; of cows');
-    assert.equal([bag, entries, found], ['cat:1 dog:1', [4, 2], [2, 0]]);
-    assert.is(table.wordOf(3), 'new_york');
-  },
-);
+onEveryBuild('text_bag drops stop words and counts out-of-vocabulary words', (lab) => {
+  const table = makeTable(lab, { stop: 'the\nof\n', keep: 'dog\nnew_york\ncat\n', shortest: 2 });
+  const { bag, entries, found } = readBag(lab, table, 'The cat of the x dog, the cow; of cows');
+  assert.equal([bag, entries, found], ['cat:1 dog:1', [4, 2], [2, 0]]);
+  assert.is(table.wordOf(3), 'new_york');
+});
 
-onEveryBuild('text_bag: a table that is full says so', (lab) => {
+onEveryBuild('text_bag reports a full vocabulary', (lab) => {
   const table = makeTable(lab);
   const words = Array.from({ length: WORDS_MAX + 3 }, (_, i) => `w${i}`);
   const { entries = [], found } = readBag(lab, table, words.join(' '));
@@ -142,21 +139,24 @@ onEveryBuild('text_bag: a table that is full says so', (lab) => {
   assert.is(lab.i32(long.table + 8, 1)[0], 1);
 });
 
-onEveryBuild('word_documents, word_select: in how many documents a word is', (lab) => {
-  const table = makeTable(lab, { stop: 'the\n' });
-  for (const document of ['the a b c', 'b c c', 'the c']) {
-    const { entries = [], index = 0 } = readBag(lab, table, document);
-    lab.kernels.word_documents(entries.length, table.table, index);
-  }
-  assert.equal([0, 1, 2, 3].map(table.documentsOf), [0, 1, 2, 3]);
-  const to = lab.output(WORDS_MAX * 4);
-  const select = (least: number, most: number) => {
-    const n = lab.kernels.word_select(table.table, least, most, to);
-    return [...lab.i32(to, n)].map(table.wordOf).join('');
-  };
-  assert.equal([select(1, 9), select(2, 9), select(1, 2), select(0, 0)], ['abc', 'bc', 'ab', '']);
-  lab.check('select');
-});
+onEveryBuild(
+  'word_documents counts document frequencies, and word_select filters by them',
+  (lab) => {
+    const table = makeTable(lab, { stop: 'the\n' });
+    for (const document of ['the a b c', 'b c c', 'the c']) {
+      const { entries = [], index = 0 } = readBag(lab, table, document);
+      lab.kernels.word_documents(entries.length, table.table, index);
+    }
+    assert.equal([0, 1, 2, 3].map(table.documentsOf), [0, 1, 2, 3]);
+    const to = lab.output(WORDS_MAX * 4);
+    const select = (least: number, most: number) => {
+      const n = lab.kernels.word_select(table.table, least, most, to);
+      return [...lab.i32(to, n)].map(table.wordOf).join('');
+    };
+    assert.equal([select(1, 9), select(2, 9), select(1, 2), select(0, 0)], ['abc', 'bc', 'ab', '']);
+    lab.check('select');
+  },
+);
 
 type Columns = readonly [text: number, label: number, date: number, forms: number, name: number];
 
@@ -210,7 +210,7 @@ function parse(lab: Lab, content: string, columns?: { n: number; of: Columns }, 
   };
 }
 
-onEveryBuild('parse_text: a line a document', (lab) => {
+onEveryBuild('parse_text reads one document per line', (lab) => {
   const { rows, targets } = parse(lab, 'a dog\r\n\n  \nthe a\n');
   assert.equal(
     [rows, targets],
@@ -227,7 +227,7 @@ onEveryBuild('parse_text: a line a document', (lab) => {
   });
 });
 
-onEveryBuild('parse_documents: a field a document, others for label, date and name', (lab) => {
+onEveryBuild('parse_documents reads text, label, date and name from delimited fields', (lab) => {
   const columns = { n: 4, of: [1, 3, 0, 1023, 2] as const };
   const content = '1801-07,"a ""b"", c",x y,L\r\n\n-5.5,d,"z",M\n,,,L\n';
   const got = parse(lab, content, columns);
@@ -250,7 +250,7 @@ onEveryBuild('parse_documents: a field a document, others for label, date and na
   assert.equal(lab.i32(lenient.state! + 80, 1)[0]! >> 11, 3, 'notes on both');
 });
 
-onEveryBuild('table_words: the words of one column, and the cells that have each', (lab) => {
+onEveryBuild('table_words builds the vocabulary and document frequencies of one column', (lab) => {
   const { table, where, wordOf: readWord, documentsOf: countDocuments } = makeTable(lab);
   lab.kernels.i32_fill(1, where, table + 52);
   const text = '1,"red, wheel wheel",x\n\n2,red,wheel\n3,,red\n';

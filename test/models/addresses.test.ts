@@ -162,7 +162,7 @@ async function lifeOn(
   return { modelHash, objective, metrics, scored, said };
 }
 
-test('addresses: every model is among the runs', () => {
+test('addresses: every model has a test case', () => {
   const left = models.filter(({ name }) => !runs.some(([model]) => model === name));
   assert.equal(left, []);
 });

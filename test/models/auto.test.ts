@@ -1,4 +1,4 @@
-// auto: the model that data was made for wins and is saved, and the time limit is kept.
+// auto selects and saves the model that suits the data, within its time budget.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -25,7 +25,7 @@ test.after(() => rmSync(folder, { recursive: true }));
 const prng = createTestPrng(2);
 const draw = (count: number) => Array.from({ length: count }, () => prng.uniform());
 
-test('auto: rows of samples are the rows that were asked for, in every storage', async () => {
+test('auto: subsampling returns the requested rows in every storage format', async () => {
   await withHost(1, (host) => {
     for (const storage of ['u8', 'f32', 'csr'] as const) {
       const values = Array.from({ length: 11 }, (_, i) => [i, 0, i % 3, 5]);
@@ -58,7 +58,7 @@ test('auto: rows of samples are the rows that were asked for, in every storage',
   });
 });
 
-longTest('auto: a table of squares goes to trees, and is saved as their model', async () => {
+longTest('auto: selects and saves a tree model for XOR data', async () => {
   const lines = Array.from({ length: 300 }, () => {
     const [x = 0, z = 0] = draw(2);
     return `${x},${z},${x > 0.5 === z > 0.5 ? 'same' : 'other'}`;
@@ -84,7 +84,7 @@ longTest('auto: a table of squares goes to trees, and is saved as their model', 
   assert.is(model.predictOne({ x: 0.9, z: 0.1 }), 'other');
 });
 
-test('auto: without time a model learns from as many rows as there is time for', async () => {
+test('auto: trains on a subsample if the time budget is too short', async () => {
   const rows = Array.from({ length: 10_000 }, () => draw(2));
   const kinds = rows.map(([x = 0, z = 0]) => (x + z > 1 ? 'up' : 'down'));
   const messages: string[] = [];
@@ -94,7 +94,7 @@ test('auto: without time a model learns from as many rows as there is time for',
   assert.ok(((await model.score(rows, kinds)).accuracy ?? 0) > 0.95);
 });
 
-test('auto: the time of a training on all rows is that of rows, and what is the same for any', () => {
+test('auto: extrapolates training time as a fixed cost plus a cost per row', () => {
   const few = { rows: 1000, seconds: 1.25 };
   assert.is(extrapolateSeconds(33_000, few, { rows: 5000, seconds: 2.25 }), 9.25);
   assert.is(
@@ -110,7 +110,7 @@ test('auto: the time of a training on all rows is that of rows, and what is the 
   );
 });
 
-test('auto: the best is that on the folds that two have, not the one with more of them', () => {
+test('auto: compares candidates only on the folds that both completed', () => {
   const scored = (...accuracies: number[]) => ({
     scores: accuracies.map((accuracy) => ({ accuracy })),
     testRowCounts: accuracies.map((_, i) => 10 - (i % 2)),
@@ -148,7 +148,7 @@ test('auto: trees are tried on tables of many columns, but not on texts', async 
   });
 });
 
-test('auto: the best candidate of the trial comes first, if there is time for it', () => {
+test('auto: runs the best trial candidate first if it fits the budget', () => {
   const entries = [
     { name: 'linear', trialScore: 0.85, seconds: 1 },
     { name: 'slow', trialScore: 0.9, seconds: 50 },
@@ -161,7 +161,7 @@ test('auto: the best candidate of the trial comes first, if there is time for it
   assert.equal(order(1), ['linear', 'trees', 'slow', 'untried']);
 });
 
-test('auto: a line goes to a linear model, of classes and of numbers', async () => {
+test('auto: selects a linear model for linear classification and regression data', async () => {
   const rows = Array.from({ length: 200 }, () => draw(8));
   const score = (row: readonly number[]) => row.reduce((sum, x, j) => sum + (j % 2 ? x : -x), 0);
   const messages: string[] = [];
@@ -184,7 +184,7 @@ async function run(line: string) {
   return { done, card: JSON.parse(readFileSync(join(out, 'model.json'), 'utf8')) as object };
 }
 
-test('auto: the model is that of `train` with its options, also with categories and missing cells', async () => {
+test('auto: matches `train` with the selected options, given categories and missing values', async () => {
   // The price goes up and down with the size, which trees know.
   const rows = Array.from({ length: 300 }, (_, i) => {
     const [city, size, ...noise] = [12, 40, 99, 99, 99].map((limit) => prng.below(limit));
@@ -208,7 +208,7 @@ test('auto: the model is that of `train` with its options, also with categories 
   }
 });
 
-longTest('auto: days of a month are classes to all kinds of models', async () => {
+longTest('auto: handles a day-of-month target with 31 classes', async () => {
   const data = join(folder, 'days.csv');
   const lines = Array.from({ length: 155 }, (_, i) => `${i % 7},${1 + (i % 31)}`);
   writeFileSync(data, `wind,day\n${lines.join('\n')}\n`);
@@ -216,7 +216,7 @@ longTest('auto: days of a month are classes to all kinds of models', async () =>
   assert.ok(bestModel !== undefined);
 });
 
-test('auto: the best probabilities win where few rows are of one class; --by names another metric', async () => {
+test('auto: ranks by predicted probabilities on imbalanced data, unless --scoring is set', async () => {
   // Nobody is likelier than not to leave, but some are much likelier than others.
   const lines = Array.from({ length: 600 }, (_, i) => {
     const risk = i % 10;
@@ -243,7 +243,7 @@ test('auto: the best probabilities win where few rows are of one class; --by nam
   assert.match(wrong, /--scoring must be one of accuracy, auc, .*, got rmse/);
 });
 
-longTest('auto: a few rows are enough, of few and of very many columns', async () => {
+longTest('auto: works with few rows, on narrow and very wide tables', async () => {
   const kinds = ['well', 'ill', 'well'];
   const few = [draw(2), draw(2), draw(2)];
   assert.ok(kinds.includes(String((await new Auto().fit(few, kinds)).predictOne(few[0]!))));
@@ -256,7 +256,7 @@ longTest('auto: a few rows are enough, of few and of very many columns', async (
   assert.ok(kinds.includes(String(model.predictOne(genes[0]!))));
 });
 
-test('auto: a budget that is over at once still gives a model; a wrong one is reported', async () => {
+test('auto: an exhausted budget still gives a model, and an invalid one is rejected', async () => {
   const rows = Array.from({ length: 40 }, () => draw(2));
   const labels = rows.map(([x = 0]) => x > 0.5);
   const messages: string[] = [];

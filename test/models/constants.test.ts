@@ -25,7 +25,7 @@ const chooseData = (name: string, input: string): string => {
 
 for (const { name, input } of models.filter((model) => model.name !== 'cnn')) {
   for (const way of ways[name] ?? ['']) {
-    test(`constants: ${name} ${way}`, async () => {
+    test(`training leaves the kernel constants intact: ${name} ${way}`, async () => {
       const line = ['train', name, chooseData(name, input), '--passes', '3', ...way.split(' ')];
       const request = parseCommandLine(
         line.filter((word) => word !== ''),

@@ -130,7 +130,7 @@ for (const model of models) {
     assert.is(new Set(hashes).size, 1, hashes.join(' '));
   });
 
-  test(`${model.name}: two hosts between which connections break find the same model`, async () => {
+  test(`${model.name}: two hosts train the same model despite connection resets`, async () => {
     const lockStep = { consistency: 'bsp', staleness: 0 } as const;
     const asked = { ...a9aJob({ model: model.name, options }), ...lockStep };
     const own = { ...asked, data: [data], partitions: 8, passes };
@@ -145,7 +145,7 @@ for (const model of models) {
     assert.is(hashes[1], hashes[0]);
   });
 
-  test(`${model.name}: a saved model scores what it was trained on, a prediction a row`, async () => {
+  test(`${model.name}: a saved model scores its training data, with one prediction per row`, async () => {
     const out = join(folder, model.name);
     await trainOn(model.name, { ...job, out });
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
@@ -160,7 +160,7 @@ for (const model of models) {
     assert.is(readFileSync(to, 'utf8').trimEnd().split('\n').length, 60);
   });
 
-  test(`${model.name}: odd data ends with a result, or with what is wrong with it`, async () => {
+  test(`${model.name}: degenerate data gives a result or a clear error`, async () => {
     for (const [name, text] of some(odd[kind], 3)) {
       try {
         const done = await trainOn(model.name, { passes: 60, ...job, data: put(text) });
@@ -173,7 +173,7 @@ for (const model of models) {
     }
   });
 
-  test(`${model.name}: continues from a trained model, unless that is of other data`, async () => {
+  test(`${model.name}: warm-starts from a trained model, unless the data is incompatible`, async () => {
     // The test before has saved it.
     const warmStart = join(folder, model.name);
     const card = JSON.parse(readFileSync(join(warmStart, 'model.json'), 'utf8')) as Card;

@@ -1,5 +1,5 @@
-// Defaults in help that are no values in a table of options: a training with the stated value finds the same model,
-// and one with another value does not.
+// Computed defaults that the help describes: passing the stated value gives the default model, and
+// another value does not.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -326,7 +326,7 @@ const apart = [
   'mf implicit',
 ];
 
-test('each default that help puts into words is held by a test', () => {
+test('every computed default that the help describes has a test', () => {
   const inWords = trainable.flatMap(({ name, options }) =>
     options
       .filter((option) => option.defaultText !== undefined && option.name !== 'standardize')
@@ -373,7 +373,7 @@ async function trainForMetadata(
   return card.facts;
 }
 
-test('defaults that a saved model knows: λ, neighbours, nonzeros of a code', async () => {
+test('a saved model records the default penalty, neighbor count and code sparsity', async () => {
   for (const model of ['lasso', 'elastic-net']) {
     const computeRatio = async (file: 'chance' | 'line') => {
       const { lambda } = await trainForMetadata(model, file);
@@ -392,13 +392,13 @@ test('defaults that a saved model knows: λ, neighbours, nonzeros of a code', as
   );
 });
 
-test('pairs without ratings are implicit, and als learns from them', async () => {
+test('pairs without ratings default to implicit feedback with ALS', async () => {
   const objective = async (options: ModelOptions) =>
     (await trainOn('mf', { data: files.pairs, options, audit: false, threads: 1 })).objective;
   assert.is(await objective({}), await objective({ implicit: true, solver: 'als' }));
 });
 
-test('the title of a page of topics, without one', () => {
+test('the topics page is titled "Topics" by default', () => {
   assert.is(toPageRequest({ page: 'a.html', title: undefined })?.title, 'Topics');
 });
 

@@ -9,7 +9,7 @@ const createRows = (keys: readonly number[], labels = keys.map(() => 0)) => ({
   rows: keys.length,
 });
 
-test('a row is compared with the first training row of its key, also when keys share a slot', () => {
+test('duplicate detection finds the first matching training row despite hash collisions', () => {
   const [a, b, c, absent] = [15, 31, 47, 63];
   const train = createRows([a, b, a, c, a, 0], [1, 0, 0, 1, 0, 1]);
   const overlap = countOverlap(createRows([a, b, c, absent], [1, 1, 1, 1]), train);

@@ -1,5 +1,5 @@
-// Explanations come true: if a column of a row is changed as an explanation says, the row gets the stated prediction,
-// by every model and for every class.
+// Changing a feature as an explanation describes yields the stated prediction, for every model and
+// class.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -147,7 +147,7 @@ const alone: Readonly<Record<string, number>> = {
 for (const [name, make] of Object.entries(classifiers)) {
   for (const [kind, rows] of Object.entries(labelled)) {
     if (name === 'logistic' && kind !== 'two') continue;
-    test(`explain: ${name} of ${kind} classes predicts what its explanation says`, async () => {
+    test(`explain: stated effects match the predictions of ${name} (${kind} classes)`, async () => {
       const model = await make().fit(rows, 'y');
       const sums = { mean: 0, row: 0, start: 0 };
       for (const [k, label] of model.classes.entries()) {
@@ -201,7 +201,7 @@ const regressors = {
 };
 
 for (const [what, { make, rows, most, alone: loose }] of Object.entries(regressors)) {
-  test(`explain: ${what} predicts the numbers that its explanation says`, async () => {
+  test(`explain: stated effects match the regression predictions of ${what}`, async () => {
     const model = await make().fit(rows, 'y');
     const predict: Predicts = (row) => model.predictOne(row);
     const byRows = await model.explain(table);

@@ -55,7 +55,7 @@ async function explainFile(modelDirectory: string, path: string) {
   return done;
 }
 
-test('explain: totals below a table count for nothing', async () => {
+test('explain: ignores a totals row at the end of a table', async () => {
   const lines = flats.map((flat) => [flat.area, flat.place, flat.noise, flat.price].join());
   const put = (name: string, last: readonly string[]) => {
     const path = join(folder, name);
@@ -89,7 +89,7 @@ test('explain: rows without a label are not counted as wrong', async () => {
   assert.equal(await qualityOn(put('unknown.csv', unknown)), [undefined, undefined]);
 });
 
-test('explain: coefficients are those of the columns as they are, also of scaled ones', async () => {
+test('explain: coefficients are in original units, even for standardized columns', async () => {
   const fitted = { ...options, lambda: 1e-4, standardize: true };
   const { columns, intercept, score, baseValue } = await (
     await new Lasso(fitted).fit(flats, 'price')
@@ -111,7 +111,7 @@ test('explain: coefficients are those of the columns as they are, also of scaled
   near(intercept! + village, 50, 0.5, 'intercept');
 });
 
-test('explain: odds of one class, the same by logistic, mlr and svm', async () => {
+test('explain: logistic, mlr and svm agree on the odds of a class', async () => {
   const rows = flats.map(({ area, place, noise }) => {
     return { area, place, noise, dear: 3 * area + places[place] + prng.below(100) > 320 };
   });
@@ -132,7 +132,7 @@ test('explain: odds of one class, the same by logistic, mlr and svm', async () =
   assert.is(margin.columns[0]!.name, 'area');
 });
 
-test('explain: shuffling finds the only column that decides, and a row adds up', async () => {
+test('explain: permutation importance finds the informative feature; contributions add up', async () => {
   const rows = Array.from({ length: 240 }, () => {
     const x = prng.below(100);
     return { noise: prng.below(100), x, colour: ['red', 'blue'][prng.below(2)]!, late: x > 50 };
@@ -162,7 +162,7 @@ test('explain: shuffling finds the only column that decides, and a row adds up',
   assert.is((await numbers.explain(flats)).columns[0]!.name, 'area');
 });
 
-test('explain: a network looks at texts', async () => {
+test('explain: ranks an informative text column first for a neural network', async () => {
   const words = ['chair', 'lamp', 'table', 'tea', 'urgent'];
   const notes = Array.from({ length: 300 }, () => {
     const note = Array.from({ length: 3 }, () => words[prng.below(5)]!);
@@ -181,7 +181,7 @@ const rare = Array.from({ length: 1000 }, () => {
   return { night, size, noise, bad: prng.below(1000) < (night ? 300 : 10) };
 });
 
-test('explain: columns count that say where a class is rare', async () => {
+test('explain: finds features that predict a rare class without changing accuracy', async () => {
   for (const model of [
     await new Logistic(options).fit(rare, 'bad'),
     await new RandomForest({ ...options, trees: 30, minLeaf: 20 }).fit(rare, 'bad'),
@@ -198,7 +198,7 @@ test('explain: columns count that say where a class is rare', async () => {
   }
 });
 
-test('explain: what few rows have matters if it changes much', async () => {
+test('explain: a rare feature with a large effect is not marked as minor', async () => {
   const rows = flats.map(({ area }, i) => {
     const pool = i % 50 === 0;
     return { area, pool, price: 20 * area + (pool ? 200 : 0) };
@@ -209,7 +209,7 @@ test('explain: what few rows have matters if it changes much', async () => {
   assert.is(pool.minor, undefined);
 });
 
-test('explain: clusters have their rows and their centres, in the units of the file', async () => {
+test('explain: reports cluster sizes, and centers in original units', async () => {
   const rows = Array.from({ length: 90 }, (_, i) => ({
     age: (i % 3 === 0 ? 20 : 60) + prng.below(5),
     visits: (i % 3 === 1 ? 30 : 4) + prng.below(3),
@@ -234,7 +234,7 @@ test('explain: clusters have their rows and their centres, in the units of the f
   );
 });
 
-test('explain: a table has what each cell of every row adds', async () => {
+test('explain: outputs a table of feature contributions for every row', async () => {
   const line = await new Lasso(options).fit(flats, 'price');
   const trees = await new RandomForest({ ...options, trees: 10 }).fit(flats, 'place');
   for (const model of [line, trees]) {
@@ -258,7 +258,7 @@ test('explain: a table has what each cell of every row adds', async () => {
   }
 });
 
-test('explain: what cannot be explained says why, and what to do', async () => {
+test('explain: unsupported requests fail with a reason and a remedy', async () => {
   const model = await new Neighbours(options).fit(flats, 'place');
   const wrong: readonly (readonly [() => Promise<unknown>, RegExp])[] = [
     [() => model.explain(), /neighbours needs data: pass a data file/],

@@ -60,7 +60,7 @@ async function checkRepeatable(line: string) {
 }
 
 for (const [name, line] of [...jobs].filter(([model]) => model !== 'mf')) {
-  test(`fewer threads: ${name} gives the same model after any of its programs has filled the memory`, async () => {
+  test(`fewer threads: ${name} gives the same model after running out of memory at any stage`, async () => {
     await checkRepeatable(line);
     if (!all) return;
     await train(`${line} --out ${join(folder, name)}`, { threads: [1] });

@@ -53,7 +53,7 @@ const logLink = {
 };
 
 for (const [name, estimator] of Object.entries({ ...shiftable, ...logLink })) {
-  test(`label scaling: ${name} is the same model in another unit`, async () => {
+  test(`label scaling: ${name} is invariant to the unit of the target`, async () => {
     const expected = await (await estimator.fit(X, y)).predict(X);
     const units = [[1e-7, 0], [1e7, 0], ...(name in shiftable ? [[1, FAR]] : [])];
     for (const [factor = 1, offset = 0] of units) {
@@ -70,7 +70,7 @@ for (const [name, estimator] of Object.entries({ ...shiftable, ...logLink })) {
 }
 
 for (const [name, estimator] of Object.entries(robust)) {
-  test(`label scaling: one wild label hardly moves ${name}`, async () => {
+  test(`label scaling: ${name} is robust to one outlier label`, async () => {
     const expected = await (await estimator.fit(X, y)).predict(X);
     const predicted = await (await estimator.fit(X, y.with(5, FAR))).predict(X);
     // A tenth of the labels' standard deviation.
@@ -78,7 +78,7 @@ for (const [name, estimator] of Object.entries(robust)) {
   });
 }
 
-test('label scaling: the unit of one target does not decide the splits of a forest of several', async () => {
+test('label scaling: no target dominates a multi-output forest because of its unit', async () => {
   const z = X.map(([, b]) => Math.sin(9 * b));
   const predictZ = async (factor: number) => {
     const targets = { y: y.map((label) => factor * label), z };
@@ -87,7 +87,7 @@ test('label scaling: the unit of one target does not decide the splits of a fore
   assertNear(measureRmse(await predictZ(2 ** 23), await predictZ(2 ** -23)), 0, 1e-6);
 });
 
-test('label scaling: a weight counts as rows, tied labels have a scale, and ordinary ones no offset', () => {
+test('label scaling: respects weights, handles ties, and gives ordinary labels no offset', () => {
   const fit = (labels: number[], weights?: number[]) =>
     fitLabelScaling({
       labels: Float64Array.from(labels),
@@ -125,7 +125,7 @@ async function evaluateRmse(files: string): Promise<number> {
 const readCard = () =>
   JSON.parse(readFileSync(join(folder, 'model', 'model.json'), 'utf8')) as { format: number };
 
-test('label scaling: labels far from 0 keep their digits in every format, and as several targets', async () => {
+test('label scaling: large labels keep their precision in every format, also multi-output', async () => {
   for (const [model, files] of [
     ['lasso', '@plain.csv'],
     ['lasso', '@mixed.csv'],
@@ -156,7 +156,7 @@ test('label scaling: a model without an offset is scored with the labels as give
   assertNear(rmse, 5, 1e-4);
 });
 
-test('label scaling: several hosts fit the scaling of one, and score test rows with it', async () => {
+test('label scaling: is the same on several hosts as on one, and applies to test rows', async () => {
   const file = join(folder, 'plain.csv');
   const job = parseTrainJob(`svr ${file} --loss hinge --test ${file} --partitions 4`);
   const alone = await trainOnSite(job, { threads: [1] }, () => ({}));
@@ -218,7 +218,7 @@ test('label scaling: skewed labels far from 0 get no log link, which would apply
   assertNear(row!.score, model.predictOne(X[0]!), 1e-3);
 });
 
-test('label scaling: a log link, which allows no offset, warns of the digits that it loses', async () => {
+test('label scaling: a log link, which allows no offset, warns of lost precision', async () => {
   const { said } = await runLine(folder, 'train boosting @plain.csv --loss gamma --trees 1');
   assert.match(said, '32-bit');
 });

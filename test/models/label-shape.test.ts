@@ -1,4 +1,4 @@
-// Decides which numeric labels are classes: common kinds of values, with the number of rows for each.
+// Infers classification or regression from the values and frequencies of numeric labels.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
@@ -44,7 +44,7 @@ const classes: Readonly<Record<string, Rows>> = {
   'two numbers': { '-1': 30, 1: 40 },
   'codes 10, 20, 30': { 10: 30, 20: 40, 30: 10 },
   'codes 1, 2, 4 in few rows': { 1: 4, 2: 3, 4: 3 },
-  'a class that is missing between others': { 1: 70, 2: 76, 3: 17, 5: 13, 6: 9, 7: 29 },
+  'class numbers with a gap': { 1: 70, 2: 76, 3: 17, 5: 13, 6: 9, 7: 29 },
   'rare classes among common ones': { 1: 45586, 2: 50, 3: 171, 4: 8903, 5: 3267, 6: 10, 7: 13 },
   'grades 3 to 8': { 3: 10, 4: 53, 5: 681, 6: 638, 7: 199, 8: 18 },
   'forty classes of very different sizes': drawn(4000, () => (upTo(40) * upTo(40) * 7) % 40),
@@ -52,7 +52,7 @@ const classes: Readonly<Record<string, Rows>> = {
   'three classes in six rows': { 1: 2, 2: 2, 3: 2 },
 };
 for (const [what, rows] of Object.entries(classes)) {
-  test(`labels are classes: ${what}`, () => assert.is(inferKind(rows), 'class'));
+  test(`infers classification for ${what}`, () => assert.is(inferKind(rows), 'class'));
 }
 
 /** Rows of people by their years of school, of which 12 and 16 are usual. */
@@ -72,7 +72,7 @@ const school = {
   16: 590,
 };
 
-test('labels are numbers by the name of their column: education', () => {
+test('infers regression from a column name such as "education"', () => {
   const values = expandValues({ 8: 53, 12: 190, 14: 6, 15: 116, 16: 59, 17: 11, 18: 9, 19: 27 });
   assert.is(inferLabelKind(values).kind, 'class');
   assert.is(inferLabelKind(values, 'YearsOfEducation').kind, 'number');
@@ -87,17 +87,17 @@ const numbers: Readonly<Record<string, Rows>> = {
   'half stars': { 0.5: 10, 1: 20, 1.5: 40, 2: 30 },
   'counts with a gap': { 0: 40, 1: 22, 2: 9, 3: 3, 7: 1 },
   'claims, nearly all 0': { 0: 246, 1: 41, 2: 12, 3: 1 },
-  'events, one usual': drawn(400, () => counted(1)),
-  'events, 20 usual': drawn(5000, () => counted(20)),
+  'event counts around 1': drawn(400, () => counted(1)),
+  'event counts around 20': drawn(5000, () => counted(20)),
   ages: drawn(3000, () => Math.max(17, around(40, 12))),
   'ages in few rows': drawn(60, () => 20 + upTo(40)),
   years: drawn(300, () => 2010 + upTo(12)),
   'hundreds of whole numbers': drawn(5000, () => around(300, 40)),
   'round prices': drawn(3000, () => 100 + 50 * upTo(30)),
-  'a number for each row': { 3: 1, 4: 1, 8: 1, 11: 1 },
+  'a distinct value in every row': { 3: 1, 4: 1, 8: 1, 11: 1 },
 };
 for (const [what, rows] of Object.entries(numbers)) {
-  test(`labels are numbers: ${what}`, () => assert.is(inferKind(rows), 'number'));
+  test(`infers regression for ${what}`, () => assert.is(inferKind(rows), 'number'));
 }
 
 /** The kind of a column of 40 texts, each of which `often` rows have. */
@@ -107,7 +107,7 @@ const kindOfTexts = (write: (i: number) => string, often = 1) => {
   return values && inferLabelKind(values).kind;
 };
 
-test('labels are numbers or classes in any writing: prices, weights, times', () => {
+test('infers the task from formatted labels: prices, weights and times', () => {
   for (const write of [
     (i: number) => `${i}.5 kg`,
     (i: number) => `${1 + (i % 9)}:${10 + i}:07`,

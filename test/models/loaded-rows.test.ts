@@ -56,7 +56,7 @@ const ways: Readonly<Record<string, readonly ModelOptions[]>> = {
 for (const model of models.filter(
   ({ input }) => input === 'samples',
 ) as readonly Model<Samples>[]) {
-  test(`loaded rows: ${model.name} leaves them as they were`, () =>
+  test(`${model.name} does not modify the loaded rows`, () =>
     withHost(1, async (host) => {
       const { arena } = host;
       const scales = model.options.some(({ name }) => name === 'standardize');
@@ -83,7 +83,7 @@ for (const model of models.filter(
 }
 
 for (const model of models.filter(({ input }) => input === 'corpus') as readonly Model<Corpus>[]) {
-  test(`loaded documents: ${model.name} leaves them as they were`, () =>
+  test(`${model.name} does not modify the loaded documents`, () =>
     withHost(1, async (host) => {
       const { arena } = host;
       const from = arena.mark();
@@ -112,7 +112,7 @@ for (const model of models.filter(({ input }) => input === 'corpus') as readonly
     }));
 }
 
-test('loaded ratings: only mf has them, and sorts them in place because a copy would double its memory', () => {
+test('only mf loads ratings, which it sorts in place to save memory', () => {
   const names = models.filter(({ input }) => input === 'ratings').map(({ name }) => name);
   assert.equal(names, ['mf']);
 });

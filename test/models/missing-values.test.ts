@@ -1,5 +1,5 @@
-// A column with one value and missing cells has information in these: all models learn it, from files and for single
-// rows.
+// Missingness in an otherwise constant column is informative: all models learn it, and use it for
+// files and single rows.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Boosting, close, crossValidate, Logistic, Mlr, RandomForest } from '../../src/index.ts';

@@ -20,7 +20,7 @@ const points = (count: number) =>
   });
 const [known, fresh] = [points(600), points(200)];
 
-test('neighbours: a ring is separated from a spot, and one row is predicted as many are', async () => {
+test('neighbours: separates a ring from a blob, and predictOne matches predict', async () => {
   const model = await new Neighbours({ threads: 2 }).fit(known, 'kind');
   assert.ok(model.summary.objective < 0.02, `error ${model.summary.objective}`);
   const { accuracy = 0 } = await model.score(fresh);
@@ -31,7 +31,7 @@ test('neighbours: a ring is separated from a spot, and one row is predicted as m
   });
 });
 
-test('neighbours: noise asks more of them than a clear rule', async () => {
+test('neighbours: selects a larger k for noisy data', async () => {
   const rows = (noise: number) =>
     Array.from({ length: 800 }, () => {
       const [x, z] = [prng.uniform(), prng.uniform()];
@@ -51,7 +51,7 @@ test('neighbours: noise asks more of them than a clear rule', async () => {
   assert.ok(noisy.error > 0.5 && noisy.error < 0.75, `${noisy.error}`);
 });
 
-test('neighbours: of points at equal distances one row and many take the same', async () => {
+test('neighbours: predictOne and predict break distance ties the same way', async () => {
   const rows = Array.from({ length: 300 }, (_, i) => {
     return { x: prng.below(9) / 10, z: prng.below(9) / 7, w: prng.below(5) / 3, y: i * 10 };
   });
@@ -64,7 +64,7 @@ test('neighbours: of points at equal distances one row and many take the same', 
   );
 });
 
-test('neighbours: each of many rows is its own nearest point, copied or in place', async () => {
+test('neighbours: each training row is its own nearest neighbor, copied or in place', async () => {
   const random = createPrng(12);
   const X = Array.from({ length: 20_000 }, () => [1, 2, 3, 4].map((j) => j * random.uniform()));
   const y = X.map(() => random.below(1000));
@@ -75,7 +75,7 @@ test('neighbours: each of many rows is its own nearest point, copied or in place
   }
 });
 
-test('neighbours: a category counts as much as it differs', async () => {
+test('neighbours: categorical features contribute to the distance', async () => {
   const rows = Array.from({ length: 400 }, () => {
     const [city, size] = [['Oslo', 'Rome', 'Bonn'][prng.below(3)]!, prng.uniform()];
     return { city, size, y: city === 'Rome' ? 5 : 0 };
@@ -108,7 +108,7 @@ test('neighbours: columns are scaled where that predicts better', async () => {
   }
 });
 
-test('neighbours: a class without votes is unlikely, but possible', async () => {
+test('neighbours: a class without votes gets a small, nonzero probability', async () => {
   const rows = known.map((row, i) => (i % 10 === 0 ? { ...row, kind: 'spot' } : row));
   for (const neighbours of [1, 8]) {
     const model = await new Neighbours({ threads: 1, neighbours }).fit(rows, 'kind');
@@ -127,7 +127,7 @@ test('neighbours: a class without votes is unlikely, but possible', async () => 
   }
 });
 
-test('neighbours: a row of weight 2 is two neighbours, and one of weight 0 none', async () => {
+test('neighbours: a row of weight 2 counts twice, and a row of weight 0 is ignored', async () => {
   const rows = Array.from({ length: 40 }, (_, i) => {
     return { x: prng.uniform(), w: i % 3, y: prng.uniform() };
   });
@@ -204,7 +204,7 @@ test('neighbours: rows of mostly zeros are stored sparse, with the same neighbou
   rmSync(folder, { recursive: true });
 });
 
-test('neighbours: yes and no count as much as two other words', async () => {
+test('neighbours: a yes/no column weighs the same as any other binary category', async () => {
   const rows = Array.from({ length: 200 }, () => {
     const [size, smokes] = [prng.uniform(), prng.below(2) === 0];
     return { size, smokes, y: size + (smokes ? 0.2 : 0) + prng.uniform() };

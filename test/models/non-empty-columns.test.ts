@@ -1,4 +1,4 @@
-// Sparse data with many columns that no row has: its models are those of the other columns alone, with zeros between them.
+// Empty columns of sparse data get zero weights, and do not otherwise change the model.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -53,7 +53,7 @@ function spaceOutColumns(host: Parameters<typeof createTestSession>[0], data: Sa
 
 for (const [name, options] of models) {
   const model = findModel(name) as unknown as Model<Samples>;
-  test(`columns that no row has: ${name} ${JSON.stringify(options)}`, async () => {
+  test(`empty columns do not change the model: ${name} ${JSON.stringify(options)}`, async () => {
     await withHost(2, async (host) => {
       const place = () => {
         const data = placeSamples(host.arena, samples);
@@ -96,7 +96,7 @@ for (const [name, options] of models) {
   });
 }
 
-test('columns that no row has: sgd continues from their weights', async () => {
+test('empty columns: an SGD warm start continues from their weights', async () => {
   const model = findModel('mlr') as unknown as Model<Samples>;
   await withHost(2, async (host) => {
     const data = spaceOutColumns(host, placeSamples(host.arena, samples));
@@ -117,7 +117,7 @@ test('columns that no row has: sgd continues from their weights', async () => {
   });
 });
 
-test('columns that no row has: the same model on several hosts, and with rows in a file', async () => {
+test('empty columns: the model is the same on several hosts and with rows on disk', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-occurring-'));
   try {
     const data = join(folder, 'wide.svm');

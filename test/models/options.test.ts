@@ -51,7 +51,7 @@ function listRangeEnds({ name, minimum, maximum, exclusive, type }: OptionSpec):
 const slow = new Set(['dml --pairs', 'kmeans --n-init']);
 
 for (const model of models) {
-  test(`${model.name}: numbers at the ends of their range`, async () => {
+  test(`${model.name}: boundary values of numeric options work or are rejected clearly`, async () => {
     const data = join(folder, `${model.name}.txt`);
     writeFileSync(data, files[model.input]);
     const quick = model.options.filter(({ name }) => !slow.has(`${model.name} --${name}`));

@@ -1,4 +1,4 @@
-// Defaults of losses for numbers that follow from the labels of all hosts.
+// Default parameters of regression losses, computed from the labels of all hosts.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -53,7 +53,7 @@ test("Huber's δ of many rows is the same on any number of hosts", async () => {
   assert.equal(others, new Array<number>(5).fill(alone));
 });
 
-test("Huber's δ is that of the rows with a weight", async () => {
+test("Huber's δ ignores rows of weight 0", async () => {
   const rows = Array.from({ length: 200 }, (_, i) => {
     return { x: (i * 37) % 101, w: i % 2, y: i % 2 === 0 ? 1e6 * i : ((i * 7) % 83) + 0.5 };
   });

@@ -1,4 +1,4 @@
-// A loaded model stays one model, whatever happens to its files.
+// A loaded model stays consistent when its files change.
 import { readdirSync, readFileSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -44,7 +44,7 @@ const withModel = (changed: object, body: (folder: string) => Promise<void>) =>
   );
 
 for (const [name, changed] of Object.entries(layouts)) {
-  test(`loaded model, ${name}: a write into its files is an error, even in rows that were read before`, () =>
+  test(`loaded model, ${name}: modifying its files causes an error, even for rows already read`, () =>
     withModel(changed, async (folder) => {
       const read = await openRows(folder, false);
       assert.equal(read(), [1, 1, 1]);
@@ -71,7 +71,7 @@ test('loaded model: a service keeps its model when files are copied over it', ()
     assert.equal(read(), [1, 1, 1]);
   }));
 
-test('saved model: a part that is there is not replaced, which Windows refuses while it is open', () =>
+test('saved model: an unchanged part file is not replaced, as Windows locks open files', () =>
   withModel(layouts.parts, async (folder) => {
     const listInodes = () => listWeights(folder).map((path) => statSync(path).ino);
     const before = listInodes();

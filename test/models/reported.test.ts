@@ -23,7 +23,7 @@ for (const line of [
   `svr ${numbers} --passes 2`,
 ]) {
   const [model, , ...rest] = line.split(' ');
-  test(`reported: ${[basename(model!), ...rest].join(' ')}`, async () => {
+  test(`the last reported objective matches the result: ${[basename(model!), ...rest].join(' ')}`, async () => {
     const seen: number[] = [];
     const { objective } = await trainOnSite(parseTrainJob(line), { threads: [1] }, () => ({
       onEvent(event) {

@@ -55,7 +55,7 @@ const lines: readonly (readonly [least: number, line: string])[] = [
 for (const [least, asked] of some(lines, 6)) {
   const [model, , ...rest] = asked.split(' ');
   const line = `${asked} --consistency bsp`;
-  test(`resumed on hosts: ${[basename(model!), ...rest].join(' ')}`, async () => {
+  test(`a multi-host run resumes to the same model: ${[basename(model!), ...rest].join(' ')}`, async () => {
     const { done, states } = await takeAllCheckpoints(line, { threads: [2, 1] });
     assert.ok(states.length >= least, `${states.length} states`);
     const casts = [[1, 1, 2], others.test(line) ? [3, 1] : [2], [1, 2]];
@@ -81,7 +81,7 @@ const resting = [
 for (const asked of resting) {
   const [model, , ...rest] = asked.split(' ');
   const line = `${asked} --consistency bsp`;
-  test(`resumed on hosts, from a part of each: ${[model, ...rest].join(' ')}`, async () => {
+  test(`a multi-host run resumes from per-host checkpoint files: ${[model, ...rest].join(' ')}`, async () => {
     const { done, states } = await takeAllCheckpoints(line, { threads: [2, 1] });
     assert.ok(states.length >= 3, `${states.length} states`);
     const same = await resumeTraining(line, { threads: [2, 1] }, states[1]!);
@@ -94,7 +94,7 @@ for (const asked of resting) {
   });
 }
 
-test('resumed on hosts: with staleness, nearly the same model', async () => {
+test('a multi-host run with staleness resumes to nearly the same model', async () => {
   const line = `mlr ${classes} --solver sgd --passes 60 --consistency essp --staleness 2`;
   const { done, states } = await takeAllCheckpoints(line, { threads: [2, 1] });
   assert.ok(states.length >= 3, `${states.length} states`);

@@ -1,5 +1,5 @@
-// A run is data: after any pass its state goes through bytes into another host with another number of threads, and the
-// model has the same bits as without a stop.
+// A checkpoint from any pass resumes on another host, with another number of threads, to a
+// bit-identical model.
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
@@ -60,7 +60,7 @@ const lines: readonly (readonly [least: number, line: string])[] = [
 
 for (const [least, line] of lines) {
   const [model, , ...rest] = line.split(' ');
-  test(`resumed: ${[basename(model!), ...rest].join(' ')}`, async () => {
+  test(`a resumed run gives a bit-identical model: ${[basename(model!), ...rest].join(' ')}`, async () => {
     const { done, states } = await takeAllCheckpoints(line, { threads: [2] });
     assert.ok(states.length >= least, `${states.length} states`);
     const some = [0, Math.floor(states.length / 2), states.length - 1];
@@ -75,14 +75,14 @@ for (const [least, line] of lines) {
   });
 }
 
-test('resumed: lda in files keeps no state', async () => {
+test('out-of-core lda writes no checkpoint', async () => {
   const folder = join(dirname(texts), 'spill');
   const line = `lda ${texts} --topics 8 --passes 3 --spill ${folder}`;
   const { states } = await takeAllCheckpoints(line, { threads: [2] });
   assert.is(states.length, 0);
 });
 
-test('resumed: on threads', async () => {
+test('a run resumes on real threads', async () => {
   const line = `kmeans ${classes} --clusters 5 --tolerance 0`;
   const makeHost: TrainingSite['makeHost'] = (options) => new Host(options);
   const { done, states } = await takeAllCheckpoints(line, { threads: [2], makeHost });

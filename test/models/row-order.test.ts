@@ -74,7 +74,7 @@ const divided = [
 ] as const;
 
 for (const [line, file, options, threads] of divided) {
-  test(`row order: sorted rows are learned as well (${line}, ${file}, ${options}, threads ${threads.join()})`, async () => {
+  test(`row order: sorting does not hurt quality (${line}, ${file}, ${options}, threads ${threads.join()})`, async () => {
     const plain = await train(line.replace('FILE', `mixed-${file}`));
     const sorted = await train(`${line.replace('FILE', file)} ${options}`, [...threads]);
     const [expected, actual] = [plain, sorted].map(({ metrics }) => metrics['trainAccuracy']!);
@@ -98,7 +98,7 @@ for (const line of [
   });
 }
 
-test('row order: crews that take turns visit each row once, and as many work in each step', () => {
+test('row order: alternating worker groups visit each row once, with equal work per step', () => {
   const turns = planDutyCycle({ layers: [{ normed: true }] } as unknown as Net, 16, 8);
   const batches = repeat(8, (workerGroup) =>
     repeat(12, (step) => sliceBatch(turns, { workerGroup, rows: 24, steps: 12, step })),

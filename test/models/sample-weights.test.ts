@@ -1,4 +1,4 @@
-// Sample weights: the column is no feature, a weight of 0 is no row, a weight of 2 is two rows, and their scale is free.
+// Sample weights are not features. A weight of 0 drops a row, a weight of 2 repeats it, and their scale is irrelevant.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -75,7 +75,7 @@ const lines = [
   'kmeans --drop y,kind --clusters 3',
 ];
 for (const line of lines) {
-  test(`sample weights: rows of weight 0 and the unit of the weights change nothing (${line})`, async () => {
+  test(`sample weights: zero-weight rows and rescaling have no effect (${line})`, async () => {
     const large = rows.map((row) => ({ ...row, w: row.w * 2 ** 20 }));
     const [plain, zeros, scaled] = await train(line, rows, withCancelled, large);
     const fittedParts = ({ modelHash, facts: { names: _, sizes: __, ...facts } }: Card) => [
@@ -87,7 +87,7 @@ for (const line of lines) {
   });
 }
 
-test('sample weights: weights of 1 give the model of a table without the column', async () => {
+test('sample weights: all ones give the unweighted model', async () => {
   const ones = rows.map((row) => ({ ...row, w: 1 }));
   for (const line of ['pca --drop y,kind', 'boosting --label y --drop kind --trees 3']) {
     const [weighted, plain] = await train(line, ones, omit(ones, 'w'));
@@ -95,7 +95,7 @@ test('sample weights: weights of 1 give the model of a table without the column'
   }
 });
 
-test('sample weights: a weight of 2 is two rows in bins, quantiles, neighbours and default penalties', async () => {
+test('sample weights: act as repeated rows in bins, quantiles, neighbors and default penalties', async () => {
   const table = omit(rows, 'kind');
   const trees = { trees: 5, earlyStopping: 'no' } as const;
   const makers = [
@@ -112,7 +112,7 @@ test('sample weights: a weight of 2 is two rows in bins, quantiles, neighbours a
   }
 });
 
-test('sample weights: a weight of 2 is two rows in statistics, standard errors and variances', async () => {
+test('sample weights: act as repeated rows in statistics, standard errors and variances', async () => {
   const listNumbers = (fact: unknown) =>
     JSON.stringify(fact)
       .match(/-?[\d.]+(e-?\d+)?/g)!
@@ -130,7 +130,7 @@ test('sample weights: a weight of 2 is two rows in statistics, standard errors a
   }
 });
 
-test('sample weights: intervals and out-of-bag errors are those of the heavy rows', async () => {
+test('sample weights: apply to prediction intervals and out-of-bag errors', async () => {
   // Errors are within ±1 in 95 % of the weight, and within ±30 in half of the rows.
   const table = rows.map(({ a }, i) => {
     const error = 2 * prng.uniform() - 1;
@@ -150,7 +150,7 @@ test('sample weights: intervals and out-of-bag errors are those of the heavy row
   assert.ok(error < 40, `${error}; about 15 by the weights, and 150 if all rows count once`);
 });
 
-test('sample weights: rows of numbers keep their width, and their weight column counts in no score', async () => {
+test('sample weights: matrix rows keep their width, and the weight column affects no score', async () => {
   const X = rows.map(({ a, w, y }) => [a, 100 * w, y]);
   const model = await new P.Kmeans({ threads: 1, clusters: 3, weights: '1' }).fit(X);
   assert.equal(await model.score(X), await model.score(X.map((row) => row.with(1, 0))));
@@ -206,7 +206,7 @@ test('sample weights: auto trains and compares its candidates by the weights', a
   assertNear([model.predictOne({ a: 0.7 })], [0.7], 0.15);
 });
 
-test('sample weights: counts stay, and other scales become that of rows', async () => {
+test('sample weights: counts are kept, and very large or small weights are normalized', async () => {
   const rescale = async (...given: number[]) => {
     const gatherSingleHost = <T>(local: T) => Promise.resolve([local]);
     return (await rescaleWeights(Float64Array.from(given, Math.fround), gatherSingleHost)).weights;

@@ -73,7 +73,7 @@ const readTensorBytes = (arena: Arena, { tensors }: TrainedModel) =>
     return [name, type, shape, Buffer.from(arena.u8.slice(at, at + 4 * count)).toString('base64')];
   });
 
-test('a saved model comes back bit for bit', async () => {
+test('a model survives save and load bit for bit', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const model = placeModel(arena);
@@ -93,7 +93,7 @@ test('a saved model comes back bit for bit', async () => {
   });
 });
 
-test('texts come back as they are, whatever their length', async () => {
+test('strings of any length survive save and load', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const text = Buffer.from('Ärzte\nalice@example.org\n7\n');
@@ -114,7 +114,7 @@ test('texts come back as they are, whatever their length', async () => {
   });
 });
 
-test('weights that another program wrote are read, if the card has their hash', async () => {
+test('externally written weights load if model.json has their hash', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const directory = join(folder, 'm');
@@ -148,7 +148,7 @@ test('weights that another program wrote are read, if the card has their hash', 
   });
 });
 
-test('weights.safetensors is what the format says, and its SHA-256 is the model hash', async () => {
+test('weights.safetensors follows the format, and its SHA-256 is the model hash', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const hash = await saveModel(join(folder, 'm'), arena, placeModel(arena), card);
@@ -169,7 +169,7 @@ test('weights.safetensors is what the format says, and its SHA-256 is the model 
   });
 });
 
-test('a model is saved over an older one; files of the user beside it stay', async () => {
+test('saving replaces an older model, and keeps unrelated files', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const directory = join(folder, 'm');
@@ -185,7 +185,7 @@ test('a model is saved over an older one; files of the user beside it stay', asy
   });
 });
 
-test('a save that is cut off leaves the old model or the new one, whole', async () => {
+test('an interrupted save leaves either the old or the new model intact', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const [old, fresh, at] = ['old', 'new', 'model'].map((name) => join(folder, name));
@@ -231,7 +231,7 @@ test('readers during a save find the old model or the new one', async () => {
   });
 });
 
-test('a place belongs to one run, and is gone with it when no model came', async () => {
+test('an output folder is locked by one run, and removed if no model is saved', async () => {
   await withFolder(async (folder) => {
     const directory = join(folder, 'a', 'm');
     const place = await reserveFolder(directory);
@@ -248,7 +248,7 @@ test('a place belongs to one run, and is gone with it when no model came', async
   });
 });
 
-test("another program's model.json is not replaced, a damaged one of ours is", async () => {
+test("saving replaces a corrupt model.json, but not another program's", async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const path = join(folder, 'model.json');
@@ -275,7 +275,7 @@ function* leaves(value: unknown, path: readonly string[] = []): Generator<readon
   for (const [key, child] of Object.entries(value)) yield* leaves(child, [...path, key]);
 }
 
-test('a card that was changed anywhere is refused; its line ends do not count', async () => {
+test('any change to model.json is rejected, except for line endings', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     await saveModel(folder, arena, placeModel(arena), card);
@@ -297,7 +297,7 @@ test('a card that was changed anywhere is refused; its line ends do not count', 
   });
 });
 
-test('--out on a folder of other files, a file, or a missing parent: nothing is lost', async () => {
+test('--out loses no data given a non-empty folder, a file or a missing parent', async () => {
   await withFolder(async (folder) => {
     const arena = newArena();
     const save = (directory: string) => saveModel(directory, arena, placeModel(arena), card);
@@ -359,44 +359,52 @@ const tensor = (entry: object) =>
 
 /** Name of a damage, the damage, and the message besides the path. */
 const damages: readonly (readonly [string, Damage, RegExp])[] = [
-  ['no folder', (at) => rmSync(at, { recursive: true }), /perpetuum train .* --out DIR/],
-  ['no card', (at) => rmSync(join(at, 'model.json')), /perpetuum train .* --out DIR/],
-  ['an empty card', cardIs(''), /not JSON: train and save/],
-  ['half a card', cardIs('{"format": 1, "mod'), /not JSON: train and save/],
+  ['a missing folder', (at) => rmSync(at, { recursive: true }), /perpetuum train .* --out DIR/],
+  ['a missing model.json', (at) => rmSync(join(at, 'model.json')), /perpetuum train .* --out DIR/],
+  ['an empty model.json', cardIs(''), /not JSON: train and save/],
+  ['a truncated model.json', cardIs('{"format": 1, "mod'), /not JSON: train and save/],
   [
-    'a foreign card',
+    "another program's model.json",
     cardIs('{"name": "package", "version": "1"}'),
     /must have format 1, 2, 3, 4, 5 or 6, found und/,
   ],
-  ['a card of null', cardIs('null'), /model\.json/],
-  ['a card of a number', cardIs('17'), /model\.json/],
+  ['a model.json that is null', cardIs('null'), /model\.json/],
+  ['a model.json that is a number', cardIs('17'), /model\.json/],
   [
-    'a card of another version',
+    'a model.json of another version',
     cardIs('{"format": 7}'),
     /must have format 1, 2, 3, 4, 5 or 6, found 7: it was saved by anoth/,
   ],
-  ['a card without a model', cardIs('{"format": 1, "facts": {}}'), /lacks "model", "facts" or/],
-  ['a card of null facts', cardIs('{"format": 1, "model": "mlr", "facts": null}'), /lacks "model"/],
-  ['no weights', (at) => rmSync(join(at, 'weights.safetensors')), /cannot be read/],
+  [
+    'a model.json without a model',
+    cardIs('{"format": 1, "facts": {}}'),
+    /lacks "model", "facts" or/,
+  ],
+  [
+    'a model.json with null metadata',
+    cardIs('{"format": 1, "model": "mlr", "facts": null}'),
+    /lacks "model"/,
+  ],
+  ['missing weights', (at) => rmSync(join(at, 'weights.safetensors')), /cannot be read/],
   ['empty weights', weights(() => Buffer.alloc(0)), /shorter than its length field/],
   ['5 bytes of weights', weights((file) => file.subarray(0, 5)), /shorter than its length field/],
-  ['a cut header', weights((file) => file.subarray(0, 40)), /header longer than file/],
+  ['a truncated header', weights((file) => file.subarray(0, 40)), /header longer than file/],
   ['one byte missing', weights((file) => file.subarray(0, -1)), /"more" must be/],
   ['a text file', weights(() => Buffer.from('hello world, hello')), /header longer than file/],
   ['a zip file', weights(() => Buffer.from('PK\x03\x04' + '\0'.repeat(400))), /header/],
-  ['a header of noise', headerIs('}{'), /the header is not a JSON object/],
-  ['a header of null', headerIs('null'), /header/],
+  ['a garbage header', headerIs('}{'), /the header is not a JSON object/],
+  ['a null header', headerIs('null'), /header/],
   ['a header with a number', headerIs('{"weights": 3}'), /"weights"/],
-  ['an entry of null', headerIs('{"weights": null}'), /"weights"/],
+  ['a null entry', headerIs('{"weights": null}'), /"weights"/],
   ['f16 weights', headerIs(tensor({ dtype: 'F16' })), /must be F32, I32 or U8, .*, found .*"F16"/],
-  ['no shape', headerIs(tensor({ shape: 8 })), /found .*"shape":8/],
+  ['a missing shape', headerIs(tensor({ shape: 8 })), /found .*"shape":8/],
   [
-    'offsets before 0',
+    'negative offsets',
     headerIs(tensor({ data_offsets: [-8, 24] })),
     /found .*"data_offsets":\[-8,24\]/,
   ],
-  ['offsets beyond', headerIs(tensor({ data_offsets: [8, 40] })), /found .*\[8,40\]/],
-  ['a shape that lies', headerIs(tensor({ shape: [4, 3] })), /found .*\[4,3\]/],
+  ['offsets past the end', headerIs(tensor({ data_offsets: [8, 40] })), /found .*\[8,40\]/],
+  ['a mismatched shape', headerIs(tensor({ shape: [4, 3] })), /found .*\[4,3\]/],
   ['a negative shape', headerIs(tensor({ shape: [-4, -2] })), /"weights"/],
   ['half a float', headerIs(tensor({ shape: [0.5], data_offsets: [0, 2] })), /"weights"/],
   [
@@ -411,7 +419,7 @@ const damages: readonly (readonly [string, Damage, RegExp])[] = [
   ['odd offsets', headerIs(tensor({ data_offsets: ['0', '32'] })), /"weights"/],
 ];
 
-test('weights that are refused leave no file open, also not for rows that stay there', async () => {
+test('rejecting corrupt weights leaks no file descriptor, even with lazy loading', async () => {
   const { residentBytes } = limits;
   await withFolder(async (folder) => {
     const arena = newArena();
@@ -431,7 +439,7 @@ test('weights that are refused leave no file open, also not for rows that stay t
   }).finally(() => Object.assign(limits, { residentBytes }));
 });
 
-test('a first model that finds no space is refused with advice', () =>
+test('a first save on a full disk fails with advice', () =>
   withFolder(async (folder) => {
     const arena = newArena();
     await saveModel(folder, arena, placeModel(arena), card);
@@ -451,7 +459,7 @@ test('a first model that finds no space is refused with advice', () =>
   }));
 
 for (const [name, damage, words] of damages) {
-  test(`damaged: ${name} is ERR_CHECKPOINT`, async () => {
+  test(`loading throws ERR_CHECKPOINT for ${name}`, async () => {
     await withFolder(async (folder) => {
       const arena = newArena();
       const directory = join(folder, 'm');

@@ -52,7 +52,7 @@ function areGroups(found: ArrayLike<unknown>): boolean {
   return pairs.size === 3 && new Set(Array.from(found)).size === 3;
 }
 
-test('kmeans: clusters are those that numbers show, with categories beside them or not', async () => {
+test('kmeans: categorical columns do not mask numeric clusters', async () => {
   for (const rows of [numbers, mixed]) {
     const options = { threads: 1, clusters: 3, restarts: 10, standardize: true };
     const model = await new Kmeans(options).fit(rows);
@@ -66,7 +66,7 @@ async function sumVariances(rows: readonly Row[]): Promise<number> {
   return summary.objective / (1 - summary.metrics['explained']!);
 }
 
-test('pca: a number has a variance of 1, a truth value that of 0 and 1', async () => {
+test('pca: numeric columns get unit variance, and booleans stay 0 or 1', async () => {
   const rows = people.map(({ age, visits, member }) => ({ age, visits, member }));
   const share = rows.filter(({ member }) => member === 'yes').length / rows.length;
   const near = (found: number, expected: number) =>
@@ -76,14 +76,14 @@ test('pca: a number has a variance of 1, a truth value that of 0 and 1', async (
   near(await sumVariances(counted), 3);
 });
 
-test('dml, neighbours: a row is near those of its group, not of its town', async () => {
+test('dml, neighbours: an irrelevant category does not dominate the distance', async () => {
   const near = await new Neighbours({ threads: 1, neighbours: 1 }).fit(people, 'group');
   assert.ok(near.summary.objective < 0.01, `${near.summary.objective} of the rows are wrong`);
   const map = await new Dml({ threads: 1, rank: 2, standardize: true }).fit(people, 'group');
   assert.ok((map.summary.metrics['accuracy'] ?? 0) > 0.99, JSON.stringify(map.summary.metrics));
 });
 
-test('neighbours, dnn: numbers count beside so many categories that a table is stored sparse', async () => {
+test('neighbours, dnn: numeric columns still count in a sparse, mostly one-hot table', async () => {
   const prng = createPrng(8);
   const rows = Array.from({ length: 400 }, () => {
     const [built, income] = [1950 + prng.below(70), 30_000 + 60_000 * prng.uniform()];
@@ -103,7 +103,7 @@ test('neighbours, dnn: numbers count beside so many categories that a table is s
 });
 
 for (const model of ['pca', 'sparse-coding']) {
-  test(`${model}: columns of other units are reported, unless they are standardized`, async () => {
+  test(`${model}: warns of mismatched column scales unless standardizing`, async () => {
     const collectWarnings = async (unit: number, options: ModelOptions) => {
       const rows = people.map(({ age, visits }) => `${age},${unit * visits}`);
       const data = join(folder, `${unit}.csv`);

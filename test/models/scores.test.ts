@@ -73,16 +73,19 @@ const tables: Readonly<Record<string, Table>> = {
 };
 
 for (const [name, { files, label, metric = 'accuracy', least }] of Object.entries(tables)) {
-  (name === 'digits' ? test : longTest)(`scores: ${name}, rows that were held out`, async () => {
-    const options = { task: metric === 'r2' ? 'regression' : 'classification' };
-    const given = { ...files(), ...(label !== undefined && { label }) };
-    for (const [model, wanted] of Object.entries(least)) {
-      const isTree = model === 'boosting' || model === 'random-forest';
-      const job = { ...given, model, threads: 2, consistency: 'bsp' as const };
-      const { metrics } = await train({ ...job, ...(isTree && { options }) });
-      assert.ok((metrics[metric] ?? 0) >= wanted, `${model}: ${metrics[metric]}`);
-    }
-  });
+  (name === 'digits' ? test : longTest)(
+    `default options reach the expected test score: ${name}`,
+    async () => {
+      const options = { task: metric === 'r2' ? 'regression' : 'classification' };
+      const given = { ...files(), ...(label !== undefined && { label }) };
+      for (const [model, wanted] of Object.entries(least)) {
+        const isTree = model === 'boosting' || model === 'random-forest';
+        const job = { ...given, model, threads: 2, consistency: 'bsp' as const };
+        const { metrics } = await train({ ...job, ...(isTree && { options }) });
+        assert.ok((metrics[metric] ?? 0) >= wanted, `${model}: ${metrics[metric]}`);
+      }
+    },
+  );
 }
 
 test.run();

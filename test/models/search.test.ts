@@ -44,7 +44,7 @@ const tuning = { space: { size: sizes }, byOption: 'by', folds: 4 };
 const search = (changes: Partial<Tuning<number>> & Pick<Tuning<number>, 'runTrial'>) =>
   tune(sizes, { ...tuning, method: 'grid', lanes: 1, ...changes });
 
-test('search: halving gives the next fold to the better half, on any number of lanes', async () => {
+test('search: successive halving advances the better half, at any concurrency', async () => {
   for (const lanes of [1, 3]) {
     let [running, most] = [0, 0];
     const { bestParams, cvResults, bestScore } = await search({

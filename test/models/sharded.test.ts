@@ -1,4 +1,4 @@
-// Models whose rows lie on several hosts are saved as if one had all of them.
+// A model sharded across hosts is saved exactly as a single host would save it.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -84,7 +84,7 @@ async function checkValues(directory: string): Promise<ModelCard> {
   return found;
 }
 
-test('sharded models: three hosts write the file that one writes', () =>
+test('sharded models: three hosts write the same file as one', () =>
   withFolder(async (folder) => {
     const hashes = [
       await saveFromHosts(1, join(folder, '1')),
@@ -106,7 +106,7 @@ const inParts = (body: () => Promise<void>) => async () => {
 for (const sees of [true, false]) {
   const who = sees ? 'each host writes its rows' : 'rank 0 writes for hosts without its folder';
   test(
-    `models in parts: ${who}, and the hash is that of one host`,
+    `multipart models: ${who}, and the hash matches a single host's`,
     inParts(() =>
       withFolder(async (folder) => {
         const [alone, directory] = [join(folder, 'alone'), join(folder, 'm')];
@@ -133,7 +133,7 @@ for (const sees of [true, false]) {
 }
 
 test(
-  'models in parts: each host sends its rows to a bucket, and older parts go',
+  'multipart models: each host uploads its shard, and old parts are deleted',
   inParts(async () => {
     const server = await serveFiles();
     const own = {
@@ -163,7 +163,7 @@ test(
 );
 
 test(
-  'models in parts: rows are read from their files, and refused where a bit has changed',
+  'multipart models: rows are read from disk, and corruption is detected',
   inParts(() =>
     withFolder(async (folder) => {
       const { arena, trained } = createShard(singleHostWorld(1));
@@ -199,7 +199,7 @@ test(
   ),
 );
 
-test('sharded models: a host that fails fails the save on all, and the older model stays', () =>
+test('sharded models: a failure on one host aborts the save on all, and keeps the old model', () =>
   withFolder(async (folder) => {
     const alone = createShard(singleHostWorld(1));
     await saveModel(folder, alone.arena, alone.trained, card);
@@ -225,7 +225,7 @@ const scattered = (world: World) => {
 };
 
 test(
-  'models in parts: hosts that can write share the rows that are scattered over all',
+  'multipart models: scattered rows are divided among the hosts that can write',
   inParts(async () => {
     const written = [0, 0, 0];
     const hashes = new Set<string>();
@@ -252,7 +252,7 @@ test(
 );
 
 test(
-  'models in parts: a host that cannot write its share fails the save on all',
+  'multipart models: a write failure on one host aborts the save on all',
   inParts(async () => {
     const done = await onAll(fakeWorlds(3), (world) => {
       const { arena, tensors } = scattered(world);

@@ -1,4 +1,4 @@
-// Test rows are never training rows, nor of their groups, nor older.
+// Test rows share no row or group with the training set, and never precede it in time.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createTestPrng } from '../helpers/lab.ts';
@@ -54,7 +54,7 @@ function check({ rows, groups, times, seed }: GeneratedRows, { train, holdout }:
   }
 }
 
-test('splits: sides have no row in common, no group, and no time after', () => {
+test('splits: training and test sets do not overlap in rows, groups or time', () => {
   for (const made of tables()) {
     const { seed } = made;
     check(made, createHoldoutSplit(made, { share: 0.2, seed }));
@@ -70,13 +70,13 @@ test('splits: sides have no row in common, no group, and no time after', () => {
   }
 });
 
-test('splits: every part has as much of each class', () => {
+test('splits: every fold is stratified by class', () => {
   const labels = Int32Array.from({ length: 1000 }, (_, row) => (row < 100 ? 1 : 0));
   const { holdout } = createHoldoutSplit({ rows: 1000, labels }, { share: 0.2, seed: 1 });
   assert.equal([holdout.length, holdout.filter((row) => row < 100).length], [200, 20]);
 });
 
-test('splits: any share of the rows is held out, to a row, and to a group where rows have groups', () => {
+test('splits: the test fraction is accurate to one row, or to one group', () => {
   const prng = createTestPrng(1);
   const rows = 997;
   const groups = Int32Array.from({ length: rows }, () => prng.below(rows / 5));
@@ -94,7 +94,7 @@ test('splits: any share of the rows is held out, to a row, and to a group where 
   }
 });
 
-test('splits: for independent rows, a share that is one whole part is the first part of a cross-validation', () => {
+test('splits: a holdout of 1/k of independent rows equals the first of k folds', () => {
   for (const made of tables()) {
     if ((made.times ?? made.groups) !== undefined) continue;
     for (const folds of [2, 4, 5, 10]) {
@@ -104,13 +104,13 @@ test('splits: for independent rows, a share that is one whole part is the first 
   }
 });
 
-test('splits: a small share of few groups is one of them', () => {
+test('splits: a small test fraction of few groups holds out one group', () => {
   const groups = Int32Array.from({ length: 40 }, (_, row) => row % 4);
   const { holdout } = createHoldoutSplit({ rows: 40, groups }, { share: 0.1, seed: 1 });
   assert.is(new Set(Array.from(holdout, (row) => groups[row])).size, 1);
 });
 
-test('splits: all groups that begin after the time are tested, and those that end before it are trained on', () => {
+test('splits: groups after the cutoff are test data, and those before it training data', () => {
   const rows = 100;
   const times = Float64Array.from({ length: rows }, (_, row) => row);
   const groups = Int32Array.from(times, (time) => Math.floor(time / 5));
@@ -135,7 +135,7 @@ test('splits: impossible splits are refused', () => {
 const repeatIds = (sizes: readonly number[]) =>
   Int32Array.from(sizes.flatMap((size, id) => Array<number>(size).fill(id)));
 
-test('splits: the seed draws the groups, whatever their sizes; one that exceeds the test set is trained on', () => {
+test('splits: groups of any size are drawn by seed, but oversized ones stay in training', () => {
   const groups = repeatIds([2000, ...upTo(40).map((i) => 5 + i)]);
   const attributes = { rows: groups.length, groups };
   const tested = new Set<number>();
@@ -151,7 +151,7 @@ test('splits: the seed draws the groups, whatever their sizes; one that exceeds 
   );
 });
 
-test('splits: group folds and holdouts share out the groups of a rare class', () => {
+test('splits: group folds and holdouts stratify the groups of a rare class', () => {
   const groups = repeatIds(upTo(100).map(() => 4));
   const attributes = { rows: 400, groups, labels: groups.map((id) => Number(id < 5)) };
   for (let seed = 1; seed <= 30; seed++) {
@@ -164,7 +164,7 @@ test('splits: group folds and holdouts share out the groups of a rare class', ()
   }
 });
 
-test('splits: the side of a group or a time does not depend on the order of the rows', () => {
+test('splits: group and time splits do not depend on row order', () => {
   for (const made of tables()) {
     if ((made.times ?? made.groups) === undefined) continue;
     const reversed = selectAttributes(made, Int32Array.from(upTo(made.rows)).reverse());
@@ -214,7 +214,7 @@ test('splits: without a shuffle, a fold is consecutive rows of each class', () =
   );
 });
 
-test('splits: a comparison of models adapts to few groups and times', () => {
+test('splits: model selection adapts to few groups or distinct times', () => {
   const [single, three] = [new Int32Array(30), repeatIds([10, 10, 10])];
   const countFolds = (rules: object) =>
     createFeasibleSplits({ rows: 30, ...rules }, { folds: 5, seed: 1 }).length;

@@ -59,7 +59,7 @@ const numbers = without(rows, 'grade', 'old');
 const classes = without(rows, 'price', 'rent');
 const options = { threads: 2, seed: 3 };
 
-test('targets: a model of one target learns each as if it was alone', async () => {
+test('targets: a single-output model fits each target independently', async () => {
   const whole = numbers.filter((row) => row['price'] !== null);
   for (const make of [
     () => new BoostingRegressor({ ...options, trees: 20 }),
@@ -81,14 +81,14 @@ test('targets: a model of one target learns each as if it was alone', async () =
   );
 });
 
-test('targets: those in a record of the row keep their types', async () => {
+test('targets: nested target fields keep their types', async () => {
   const nested = rows.map(({ size, age, grade, old }) => ({ size, age, is: { grade, old } }));
   const both = await new Mlr(options).fitTargets(nested, ['is.grade', 'is.old']);
   assert.equal(both.of('is.grade').classes, [1, 2, 3]);
   assert.equal(both.of('is.old').classes, [false, true]);
 });
 
-test('targets: all are predicted from the rows as they are at the call', async () => {
+test('targets: all are predicted from a snapshot of the rows at call time', async () => {
   const both = await new Mlr(options).fitTargets(classes, ['grade', 'old']);
   const few = fresh.slice(0, 30).map((row) => ({ ...row }));
   const before = [await both.predict(few), await both.score(few)];
@@ -97,7 +97,7 @@ test('targets: all are predicted from the rows as they are at the call', async (
   assert.equal(await asked, before);
 });
 
-test('targets: forests and networks learn numbers together, and predict the same everywhere', async () => {
+test('targets: forests and networks regress jointly, and all prediction paths agree', async () => {
   for (const [name, least, model] of [
     ['forest', 0.9, new RandomForestRegressor({ ...options, trees: 40 })],
     ['net', 0.95, new DnnRegressor({ ...options, layers: '32', passes: 40 })],
@@ -126,7 +126,7 @@ test('targets: forests and networks learn numbers together, and predict the same
   }
 });
 
-test('targets: classes keep their types, and a class has its probability', async () => {
+test('targets: class labels keep their types, and have probabilities', async () => {
   for (const model of [
     new RandomForest({ ...options, trees: 40 }),
     new Dnn({ ...options, layers: '32', passes: 40 }),
@@ -148,7 +148,7 @@ test('targets: classes keep their types, and a class has its probability', async
   }
 });
 
-test('targets: lists beside rows of numbers, and a row of weight 2 counts like two', async () => {
+test('targets: a matrix accepts a 2-D y, and a weight of 2 equals two rows', async () => {
   const X = rows.map(({ size }, i) => [size, i % 7, i % 3]);
   const [a, b] = [rows.map((row) => row.rent), rows.map((row) => row.price)];
   const both = await new RandomForestRegressor(options).fitTargets(X, { a, b });

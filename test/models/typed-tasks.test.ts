@@ -49,7 +49,7 @@ for (const threads of [
   [2, 1],
   [1, 1, 1],
 ]) {
-  test(`typed tasks: ${threads.length} hosts have the sums and clocks of one, and get only what has changed`, async () => {
+  test(`typed tasks: ${threads.length} hosts match one host's sums and clocks, and receive only changes`, async () => {
     const alone = await withHost(1, sumOn);
     const hosts = await withCluster(threads, (cluster) =>
       Promise.all(cluster.map((host) => measureTraffic(host, () => sumOn(host)))),

@@ -82,7 +82,7 @@ for (const model of models) {
   const passes = model.input === 'corpus' || /nn$/.test(model.name) ? 3 : undefined;
   for (const options of variants[model.name] ?? [{}]) {
     const beside = Object.entries(options).map(([name, value]) => ` --${name} ${value}`);
-    test(`${model.name}${beside.join('')}: what it ignores changes nothing, and is reported`, async () => {
+    test(`${model.name}${beside.join('')}: ignored options have no effect, and are reported`, async () => {
       const defaults = Object.fromEntries(
         model.options.flatMap((spec) =>
           spec.default === undefined ? [] : [[spec.name, spec.default]],
@@ -124,7 +124,7 @@ for (const model of models) {
   }
 }
 
-test('boosting: a line for each reason, for what was given alone', async () => {
+test('boosting: warns once per reason, and only about options that were passed', async () => {
   const told: string[] = [];
   const onEvent = (event: JobEvent) => event.kind === 'warning' && told.push(event.text);
   const typed = ['consistency', 'staleness', 'tol', 'n-estimators', 'drop', 'user', 'vocabulary'];
@@ -141,7 +141,7 @@ test('boosting: a line for each reason, for what was given alone', async () => {
   );
 });
 
-test('options that count on some data only are reported where they have no effect', async () => {
+test('data-dependent options are reported when they have no effect', async () => {
   const collectWarnings = async (
     model: string,
     lines: readonly string[],

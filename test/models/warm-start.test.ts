@@ -58,7 +58,7 @@ const cases: readonly Case[] = [
 for (const [model, data, options, passes, slack] of some(cases, 4)) {
   const named = Object.entries(options).map(([name, value]) => `${name} ${value}`);
   const title = `warm start: ${[model, ...named].join(', ')}`;
-  test(`${title}: begins at the model, and ends where one long run does`, async () => {
+  test(`${title}: a warm start continues from the model, and matches one long run`, async () => {
     const [cut, solved] = [join(folder, 'cut-off'), join(folder, 'solved')];
     await trainOn(model, { data, options, passes, out: cut });
     const { objective } = await trainOn(model, { data, options, out: solved });
@@ -70,7 +70,7 @@ for (const [model, data, options, passes, slack] of some(cases, 4)) {
   });
 }
 
-test('warm start: users and items are known by their ids; new ones begin as ever', async () => {
+test('warm start: matches users and items by ID, and initializes new ones as usual', async () => {
   const warmStart = join(folder, 'factors');
   const rated = (users: number) => (i: number) => {
     const [user, item] = [(i * 7) % users, prng.below(12)];
@@ -92,7 +92,7 @@ const readMetadata = (model: string) =>
     }
   ).facts;
 
-test('warm start: a weighted batch of one month, with its columns in another order, extends the columns', async () => {
+test('warm start: a weighted one-month batch with reordered columns extends the features', async () => {
   const [warmStart, out] = [join(folder, 'year'), join(folder, 'march')];
   const cells = (i: number, cities: readonly string[], month: number) => {
     return [
@@ -143,7 +143,7 @@ async function refused(model: string, job: Parameters<typeof trainOn>[1]): Promi
   return `${error.code} ${error.message}`;
 }
 
-test('warm start: models that do not fit are refused with advice', async () => {
+test('warm start: incompatible models are rejected with advice', async () => {
   const warmStart = join(folder, 'odd');
   await trainOn('kmeans', { data: classes, options: { 'n-clusters': 3 }, out: warmStart });
   const kind = await refused('mlr', { data: 'not-read.csv', warmStart });
@@ -178,7 +178,7 @@ test('warm start: models that do not fit are refused with advice', async () => {
   assert.match(label, /^ERR_CONFIG .*the new class "maybe"\n/);
 });
 
-longTest('warm start: two hosts, of which one has the folder, continue as one does', async () => {
+longTest('warm start: two hosts match one, even if only one has the model folder', async () => {
   const warmStart = join(folder, 'first');
   const data = exampleData('a9a.gz');
   const line = ['train', 'logistic', data, '--json', '--warm-start', warmStart];

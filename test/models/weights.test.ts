@@ -223,7 +223,7 @@ async function trainForObjective(
 for (const given of cases) {
   const { model, options, without, share = 1e-6 } = given;
   const beside = `${JSON.stringify(options)}${without === undefined ? '' : ', a class weighs 0'}`;
-  test(`weights: ${model} takes them as repeated rows ${beside}`, async () => {
+  test(`weights: ${model} treats them as repeated rows ${beside}`, async () => {
     for (const storage of ['f32', 'csr'] as const) {
       await withHost(2, async (host) => {
         const samples = randomRows(storage, given, 3);

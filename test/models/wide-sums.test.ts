@@ -1,5 +1,5 @@
-// Solvers on wide data, whose sums and parameters take megabytes: hosts find the bits of one host, and
-// none of them sends much more than the others.
+// Solvers on wide data, with megabytes of sums and parameters: results are bit-identical to one
+// host's, and traffic is balanced.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -46,7 +46,7 @@ const runOnHosts = <T>(size: number, body: (session: Session, data: Samples) => 
 
 const momentBytes = columns * 4 * 8;
 
-test('moments: each of 4 hosts sends them less than twice, and has those of all rows', async () => {
+test('moments: each of 4 hosts gets the global moments, and sends under twice their size', async () => {
   const hosts = await runOnHosts(4, async (session, data) => {
     const { count, sum, squares } = await computeMoments(session, data);
     return [count(columns - 1), sum(columns - 1), squares(columns - 1)];
@@ -59,7 +59,7 @@ test('moments: each of 4 hosts sends them less than twice, and has those of all 
   }
 });
 
-test('kmeans: each of 4 hosts sends sums and centres less than twice a pass, and finds the bits of one', async () => {
+test('kmeans: 4 hosts match one, each sending under twice the sums and centers per pass', async () => {
   const [clusters, passes] = [16, 3];
   const train = async (session: Session, data: Samples) => {
     const start = createTrainRequest(

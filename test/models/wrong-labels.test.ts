@@ -22,7 +22,7 @@ async function refusal(data: string): Promise<{ code?: string; message: string }
   );
 }
 
-test('a wrong label: the message says why it was taken, and names columns with two values', async () => {
+test("an unusable target's error explains its selection, and suggests binary columns", async () => {
   const data = writeCsv('left,vip,days', (i) => `${i % 3 === 0 ? 'yes' : 'no'},${i % 2},${i}.5`);
   const { code, message } = await refusal(data);
   assert.is(code, 'ERR_DATA');
@@ -33,7 +33,7 @@ test('a wrong label: the message says why it was taken, and names columns with t
   assert.match(message, 'columns with two values: --label left, --label vip');
 });
 
-test('labels in capitals and not: the message names the option that joins them', async () => {
+test('the error for labels that differ only in case suggests --ignore-case', async () => {
   const { message } = await refusal(
     writeCsv('days,left', (i) => `${i % 7},${['No', 'no', 'YES', 'yes'][i % 4]}`),
   );
@@ -56,7 +56,7 @@ async function decided(data: string): Promise<string> {
   );
 }
 
-test('forests: one line says what is predicted, as what, and what changes it', async () => {
+test('forests: one line states the target, the task, and how to override them', async () => {
   const prices = await decided(writeCsv('size,price', (i) => `${i},${i * 3}.45`));
   assert.match(prices, 'predicts "price", the last column, for regression');
   assert.match(prices, 'override with --label, switch with --task classification');
@@ -70,7 +70,7 @@ test('forests: one line says what is predicted, as what, and what changes it', a
   );
 });
 
-test('a label that is different in every row is questioned', async () => {
+test('a target that is unique in every row is flagged', async () => {
   const warnings: string[] = [];
   await trainOn('random-forest', {
     data: writeCsv('size,customer', (i) => `${i % 4},C${100 + i}`),

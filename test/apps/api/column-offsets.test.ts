@@ -75,7 +75,7 @@ test('rows, flat, sparse and named data give one model, which predicts single ro
   }
 });
 
-test('outliers and absent entries do not cost a column its offset', async () => {
+test('a column keeps its offset despite outliers and absent entries', async () => {
   const rows = [[0.5, 0], ...X, [0.5, 0]];
   const labels = [false, ...y, false];
   const objects = rows.map(([noise, level]) => ({ noise, level }));
@@ -178,7 +178,7 @@ test('a warm start keeps the offsets of its model', async () => {
   }
 });
 
-test('models that depend on zero get no offset, but a warning', async () => {
+test('models that are not shift-invariant get a warning instead of an offset', async () => {
   const models = [
     await new Logistic({ ...oneThread, intercept: false, passes: 2 }).fit(X, y),
     await new Nmf({ ...oneThread, rank: 1, passes: 2 }).fit(

@@ -86,7 +86,7 @@ longTest('databases: ten million rows from a cursor need less than 200 MB of hea
   }),
 );
 
-longTest('databases: pg, pg-cursor and pg-query-stream on PostgreSQL', () =>
+longTest('databases: PostgreSQL rows are read through pg, pg-cursor and pg-query-stream', () =>
   withClient(async (client) => {
     const query = selectCustomers(`generate_series(0, ${count - 1}) AS i`);
     await checkSameModel(async () => (await client.query(query)).rows);
@@ -114,7 +114,7 @@ type DuckConnection = {
   closeSync(): void;
 };
 
-longTest('databases: results of DuckDB as a stream, as rows and as columns', async () => {
+longTest('databases: DuckDB results are read as a stream, as rows and as columns', async () => {
   const { DuckDBConnection } = requireDriver('@duckdb/node-api') as {
     DuckDBConnection: { create(): Promise<DuckConnection> };
   };
@@ -174,30 +174,25 @@ function createArrowCustomers(arrow: Arrow): Table {
   });
 }
 
-longTest(
-  'databases: an Arrow table, its slices, vectors and rows, and a reader of record batches',
-  async () => {
-    const arrow = requireDriver('apache-arrow') as Arrow;
-    const whole = createArrowCustomers(arrow);
-    // Slices share their buffers, and begin in the middle of a byte of the validity bitmap.
-    const table = whole.slice(0, 1003).concat(whole.slice(1003));
-    await checkSameModel(() => whole);
-    await checkSameModel(() => table);
-    await checkSameModel(() => arrow.RecordBatchReader.from(arrow.tableToIPC(table)));
-    const names = Object.keys(customers[0]!);
-    await checkSameModel(() =>
-      Object.fromEntries(names.map((name) => [name, table.getChild(name)])),
-    );
-    const model = await logistic.fit(customers, 'churned');
-    assert.equal(await model.score(table, table.getChild('churned')), await model.score(customers));
-    assert.equal(
-      await model.predict(table.slice(5, 50), { strict: true }),
-      await model.predict(customers.slice(5, 50)),
-    );
-  },
-);
+longTest('databases: Arrow tables, slices, vectors, rows and record batches are read', async () => {
+  const arrow = requireDriver('apache-arrow') as Arrow;
+  const whole = createArrowCustomers(arrow);
+  // Slices share their buffers, and begin in the middle of a byte of the validity bitmap.
+  const table = whole.slice(0, 1003).concat(whole.slice(1003));
+  await checkSameModel(() => whole);
+  await checkSameModel(() => table);
+  await checkSameModel(() => arrow.RecordBatchReader.from(arrow.tableToIPC(table)));
+  const names = Object.keys(customers[0]!);
+  await checkSameModel(() => Object.fromEntries(names.map((name) => [name, table.getChild(name)])));
+  const model = await logistic.fit(customers, 'churned');
+  assert.equal(await model.score(table, table.getChild('churned')), await model.score(customers));
+  assert.equal(
+    await model.predict(table.slice(5, 50), { strict: true }),
+    await model.predict(customers.slice(5, 50)),
+  );
+});
 
-longTest('databases: the other types of Arrow', async () => {
+longTest('databases: the less common Arrow types are read', async () => {
   const arrow = requireDriver('apache-arrow') as Arrow;
   const item = new arrow.Field('item', new arrow.Float64(), true);
   const toDecimal = (cents: number) =>

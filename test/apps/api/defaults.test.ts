@@ -103,14 +103,14 @@ for (const [name, Class] of Object.entries(estimators)) {
   );
 }
 
-test('defaults: texts get tf-idf weights and their penalty if a trial is better', async () => {
+test('defaults: text gets TF-IDF and a matching penalty if a trial scores better', async () => {
   const options = await compareSources(Logistic as Estimator, posts);
   assert.is(options['lambda'], 0.01 / posts.length);
   const { summary } = await new Logistic(run).fit(posts, 'y');
   assert.match(summary.notes.join('\n'), /TF-IDF.*table\.tfIdf: false disables it/);
 });
 
-test('defaults: options that a program names keep their meaning', async () => {
+test('defaults: explicit options keep their meaning', async () => {
   const fit = (options: object) => new Lasso({ ...run, ...options }).fit(tables.numbers, 'y');
   const [byDefault, scaled, unscaled] = await Promise.all(
     [{}, { standardize: true }, { standardize: false }].map(fit),

@@ -27,7 +27,7 @@ for (const [name, given, expected = given] of [
   ['Buffers', [Buffer.of(0), Buffer.of(1)], [0, 1]],
   ['decimals', [new Decimal('1.50'), new Decimal('2')], [1.5, 2]],
 ] as const) {
-  test(`labels come back as they went in, also after saving: ${name}`, async () => {
+  test(`labels keep their type and value, also after saving: ${name}`, async () => {
     const y = xs.map((_, i) => given[i % 2]!);
     const rows = xs.map((x, i) => ({ x, y: y[i] }));
     const estimator = new Logistic(options);
@@ -56,7 +56,7 @@ test('1, 1n, "1", "1.0" and true are one class', async () => {
   }
 });
 
-test('numbers to predict may be decimals and BigInts', async () => {
+test('regression targets may be decimals and BigInts', async () => {
   const y = xs.map((_, i) => (i % 2 === 0 ? new Decimal(2.5) : 7n));
   const plain = xs.map((_, i) => (i % 2 === 0 ? 2.5 : 7));
   const estimator = new Lasso(options);
@@ -71,7 +71,7 @@ const ratings = Array.from({ length: 200 }, (_, k) => {
   return { user, item, rating: user % 2 === item % 2 ? 4.5 : 1.5 };
 });
 
-test('ratings: long ids do not collide and come back as they went in; fields are found by name', async () => {
+test('ratings: long IDs round-trip without collisions, and fields are found by name', async () => {
   const estimator = new Mf({ ...options, rank: 2 });
   const plain = await estimator.fit(ratings);
   const expected = await plain.predict(ratings);
@@ -94,7 +94,7 @@ test('ratings: long ids do not collide and come back as they went in; fields are
   assert.equal(await (await estimator.fit(named)).predict(named), expected);
 });
 
-test('ratings: a quantity that is not used is reported, and a rating that is none is refused', async () => {
+test('ratings: an unused quantity field is reported, and an invalid rating is rejected', async () => {
   const purchases = ratings.map(({ user, item }) => ({ user, item, quantity: 2 }));
   const { summary } = await new Mf({ ...options, rank: 2 }).fit(purchases);
   assert.match(summary.notes.join(), /"quantity" is not used/);

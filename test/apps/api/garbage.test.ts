@@ -1,4 +1,4 @@
-// A service answers for hours: what a request allocates must die young, or the process grows between collections.
+// Per-request allocations must be short-lived, or a long-running service grows between full garbage collections.
 import { getHeapSpaceStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import { test } from 'uvu';
@@ -11,7 +11,7 @@ const collect = runInNewContext('gc') as (options?: { type: 'minor' }) => void;
 const oldBytes = () =>
   getHeapSpaceStatistics().find(({ space_name: name }) => name === 'old_space')!.space_used_size;
 
-test('a recommendation leaves less than 3 KB to a full collection', async () => {
+test('a recommendation promotes less than 3 KB to the old generation', async () => {
   const ratings = Array.from({ length: 600 }, (_, k) => {
     return { user: k % 30, item: Math.floor(k / 30), rating: 1 + ((k * k) % 5) };
   });

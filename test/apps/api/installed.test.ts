@@ -1,4 +1,4 @@
-// The library as programs use it: installed, and inside a file that a bundler made; each in an empty folder.
+// The library works when installed and when bundled into an application. Each test starts in an empty folder.
 import { spawnSync } from 'node:child_process';
 import {
   cpSync,
@@ -34,7 +34,7 @@ main();
 `;
 
 for (const format of ['esm', 'cjs'] as const) {
-  test(`bundled as ${format}: finds kernels and threads in itself`, async () => {
+  test(`a bundle uses its embedded kernels and worker code (${format})`, async () => {
     await withFolder(async (folder) => {
       const outfile = join(folder, format === 'esm' ? 'program.mjs' : 'program.cjs');
       const stdin = { contents: program, resolveDir: folder };
@@ -63,7 +63,7 @@ for (const format of ['esm', 'cjs'] as const) {
   });
 }
 
-test('bundled without the copies: says how to leave the package out', async () => {
+test('a bundle without the embedded files suggests marking the package external', async () => {
   await withFolder(async (folder) => {
     const outfile = join(folder, 'program.mjs');
     const stdin = { contents: program, resolveDir: folder };
@@ -172,7 +172,7 @@ function testInstalled(): Promise<void> {
 if (all) {
   test('every example runs against an installed copy', () => withFolder(testExamples));
   test(
-    'installed from an archive: the command, modules of both kinds, tsx, Deno, Bun, Vite',
+    'the installed tarball works with the CLI, ESM, CommonJS, tsx, Deno, Bun and Vite',
     testInstalled,
   );
 }

@@ -33,7 +33,7 @@ for (const [name, create] of Object.entries(forms)) {
   });
 }
 
-test('an option that names an item keeps the positions', async () => {
+test('a list stays a vector if an option names one of its elements', async () => {
   const model = await new Logistic({ threads: 1, table: { numeric: ['ids.0'] } }).fit(rows, 'y');
   assert.ok(model.columns.includes('ids.1'));
 });

@@ -28,7 +28,7 @@ function rowsWith(gap: Cell) {
 }
 
 for (const [name, gap] of Object.entries(missingValues)) {
-  test(`without a label: ${name}, in rows and beside them`, async () => {
+  test(`unlabeled rows are skipped, with a label column or a separate y: ${name}`, async () => {
     const all = rowsWith(gap);
     const rows = all.map(({ a, b, kind }) => ({ a, b, kind }));
     const known = rows.filter((_, i) => i % 5 !== 0);
@@ -68,7 +68,7 @@ for (const [name, gap] of Object.entries(missingValues)) {
   });
 }
 
-test('without a label: folds and grids of every kind of model have finite scores', async () => {
+test('cross-validation and grid search give finite scores despite unlabeled rows', async () => {
   const rows = rowsWith(null);
   const folds = { folds: 3 };
   const models = [
@@ -83,7 +83,7 @@ test('without a label: folds and grids of every kind of model have finite scores
   assert.is(found.bestParams.lambda, 0.01);
 });
 
-test('a wrong value is reported with its place among all rows', async () => {
+test('the row number in an error counts unlabeled rows too', async () => {
   const refused = (fit: Promise<unknown>) => fit.then(() => 'nothing', String);
   const X = [[1], [2], [Infinity]];
   assert.match(await refused(new Lasso().fit(X, [null, 1, 2])), /X\[2\]\[0\] must be a finite/);

@@ -24,7 +24,7 @@ test('a large matrix: rows without a label are left out, and predictions keep th
   assert.ok(predictions.every((value, row) => Math.abs(value - predict(row % rows)) < 0.01));
 });
 
-test('a large matrix is read between turns of the event loop, and an abort stops that', async () => {
+test('reading a large matrix yields to the event loop and can be aborted', async () => {
   let reads = 0;
   const stop = new AbortController();
   const y = new Proxy(new Array<number>(20 * rows), {

@@ -26,7 +26,7 @@ const sparse = {
 };
 const options = { tolerance: 1e-10, threads: 2 };
 
-test('Lasso: dense and sparse arrays have one solution; predictions are those of the oracle', async () => {
+test('Lasso: dense and sparse input both match the reference solution', async () => {
   const dense = await new Lasso({ ...options, lambda: 0.05 }).fit(X, data.y);
   const other = await new Lasso({ ...options, lambda: 0.05 }).fit(sparse, data.y);
   const problem = createLassoProblem(data, { lambda: 0.05 });
@@ -45,7 +45,7 @@ test('Lasso: dense and sparse arrays have one solution; predictions are those of
   });
 });
 
-test('ElasticNet: a path, and folds that choose from it', async () => {
+test('ElasticNet: cross-validation selects the best alpha of the regularization path', async () => {
   const model = await new ElasticNet({ ...options, l1Ratio: 0.3, path: 5 }).fit(X, data.y);
   assert.is(model.path.length, 5);
   assert.is(model.lambda, model.path[4]!.lambda);
@@ -55,7 +55,7 @@ test('ElasticNet: a path, and folds that choose from it', async () => {
   assert.is(chosen.lambda, chosen.path[errors.indexOf(Math.min(...errors))]!.lambda);
 });
 
-test('Lasso: wrong options and data are refused by name', async () => {
+test('Lasso: errors name the invalid option or data', async () => {
   const plain = new Lasso(options);
   for (const [body, words] of [
     [() => plain.fit([], []), 'ERR_CONFIG X must have rows'],
@@ -82,7 +82,7 @@ test('Lasso: wrong options and data are refused by name', async () => {
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-library-lasso-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
-test('train: a label by its name or number; rows of columns without names are lists', async () => {
+test('train: selects the label by name or index; a headerless model takes array rows', async () => {
   const [named, plain, out] = ['named.csv', 'plain.csv', 'labelled'].map((name) =>
     join(folder, name),
   );
@@ -101,7 +101,7 @@ test('train: a label by its name or number; rows of columns without names are li
   assert.throws(() => model.predictOne(row), /the row must be a list of 3 numbers/);
 });
 
-test('lasso: trained from a file, saved, evaluated and used', async () => {
+test('lasso: a model trained from a file can be saved, evaluated and used to predict', async () => {
   const path = join(folder, 'data.csv');
   writeFileSync(path, X.map((row, i) => [data.y[i], ...row].join(',') + '\n').join(''));
   const out = join(folder, 'model');
@@ -140,7 +140,7 @@ test('lasso: trained from a file, saved, evaluated and used', async () => {
   assert.type(train, 'function');
 });
 
-test('Lasso: a warm start takes no step from the solution, and on correlated columns no more than a cold one', async () => {
+test('Lasso: a warm start takes no step at the optimum, and no more than a cold start elsewhere', async () => {
   const prng = createTestPrng(1);
   const rows = Array.from({ length: 200 }, () => {
     let walk = 30 * prng.uniform();

@@ -1,4 +1,4 @@
-// Topics of texts in a program: found, named by their words, and seen in new texts.
+// The LDA estimator finds topics, lists their top words, and infers the topics of new texts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, Lda } from '../../../src/index.ts';
@@ -17,7 +17,7 @@ function texts(count: number): string[] {
   });
 }
 
-test('Lda: two subjects are two topics, in the training texts and in others', async () => {
+test('Lda: separates two subjects in both training and new texts', async () => {
   const model = await new Lda({ topics: 2, alpha: 0.1, passes: 50, threads: 2 }).fit(texts(60));
   assert.is(model.topics.length, 2);
   const found = model.topics.map(({ words }) => [...words].sort().join());
@@ -38,7 +38,7 @@ test('Lda: two subjects are two topics, in the training texts and in others', as
   }
 });
 
-test('Lda: auto takes a number of topics whose words meet most often', async () => {
+test('Lda: auto selects a number of topics with high coherence', async () => {
   const prng = createPrng(3);
   const texts = Array.from({ length: 300 }, (_, i) =>
     Array.from({ length: 15 }, () => `word${i % 10}x${prng.below(10)}`).join(' '),
@@ -53,12 +53,12 @@ test('Lda: auto takes a number of topics whose words meet most often', async () 
   assert.ok(perplexity > 8 && perplexity < 15, `ten words a topic: ${perplexity}`);
 });
 
-test('Lda: a text without a known word has the shares of all topics before any word is seen', async () => {
+test('Lda: a text with no known words gets the prior topic distribution', async () => {
   const model = await new Lda({ topics: 2, passes: 5, threads: 1 }).fit(texts(20));
   assert.equal(await model.transform(['unheard-of']), [[0.5, 0.5]]);
 });
 
-test('Lda: values other than texts, and texts without words, are refused', async () => {
+test('Lda: rejects non-strings and texts without words', async () => {
   const refused = async (given: unknown) => {
     try {
       await new Lda({ topics: 2 }).fit(given as string[]);

@@ -46,7 +46,7 @@ test('matrix on disk: unlabelled rows are left out, and the arrays may change af
   assert.ok(Math.abs(model.summary.objective - expected.summary.objective) < 2e-6);
 });
 
-test('matrix on disk: a matrix that was captured in the host spills if its training does not fit', async () => {
+test('matrix on disk: a matrix already copied to the host spills if training needs the memory', async () => {
   const narrow = { data, shape: [data.length / 8, 8] } as const;
   const model = await new Kmeans({ ...options, copy: true, memory: 15e6 }).fit(narrow);
   assert.match(model.summary.notes.join(), spillNote);

@@ -1,5 +1,5 @@
-// Rows of a program go to the readers through memory: nothing on a disk, an event loop that stays free, and memory
-// that levels off.
+// In-memory rows are loaded without temporary files, without blocking the event loop, and without
+// leaks.
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -51,7 +51,7 @@ async function measureLongestBlock(act: () => Promise<unknown>): Promise<number>
   return longest;
 }
 
-test('the event loop turns while many rows are written and read', async () => {
+test('loading many rows does not block the event loop', async () => {
   const rows = createRows(100_000);
   await new Logistic({ threads: 1 }).fit(rows.slice(0, 100), 'old');
   const work = async () => {
@@ -66,7 +66,7 @@ test('the event loop turns while many rows are written and read', async () => {
   assert.ok(longest < 60, `${longest} ms`);
 });
 
-test('changes to rows after the call do not count, even if the call has to wait', async () => {
+test('mutating rows after a call has no effect, even if the call is queued', async () => {
   const rows = createRows(200).map((row, i) => ({ ...row, z: i }));
   const fit = () => new Lasso({ threads: 1 }).fit(rows, 'z');
   const expected = await fit();

@@ -86,7 +86,7 @@ test('split: takes the options of scikit-learn', () => {
   });
 });
 
-test('metrics: of predicted classes', () => {
+test('metrics: classification metrics have the expected values', () => {
   const actual = ['yes', 'yes', 'yes', 'no', 'no', null];
   const predicted = ['yes', 'no', 'no', 'no', 'no', 'yes'];
   assert.equal(library.confusionMatrix(actual, predicted), [
@@ -105,7 +105,7 @@ test('metrics: of predicted classes', () => {
   assert.throws(() => library.accuracyScore([1, 0], [1]), /must be 2 predictions/);
 });
 
-test('metrics: of scores and probabilities', () => {
+test('metrics: ranking and probability metrics have the expected values', () => {
   const [actual, p] = [
     [0, 0, 1, 1],
     [0.1, 0.4, 0.35, 0.8],
@@ -127,7 +127,7 @@ test('metrics: of scores and probabilities', () => {
   assert.ok(Number.isNaN(library.rocAucScore([1, 1], [0.1, 0.2], { classes: [0, 1] })));
 });
 
-test('metrics: of predicted numbers', () => {
+test('metrics: regression metrics have the expected values', () => {
   const [actual, predicted] = [
     [1, 2, 3, 6],
     [1, 3, 5, 1],
@@ -144,7 +144,7 @@ const rows = Array.from({ length: 100 }, (_, id) => {
   return { id, sick: id % 10 === 0, patient: `p${id % 20}`, day: (id * 37) % 100 };
 });
 
-test('split: seeded and stratified; every row is on one side', () => {
+test('split: is seeded and stratified, and puts each row in exactly one set', () => {
   const split = (seed: number) => trainTestSplit(rows, { stratify: 'sick', seed });
   for (const seed of [1, 2, 3, 4]) {
     const { train, test } = split(seed);
@@ -170,7 +170,7 @@ test('split: seeded and stratified; every row is on one side', () => {
   assert.throws(() => trainTestSplit(rows, { testSize: rows.length }), /between 0 and 1/);
 });
 
-test('split: groups stay together, and the test set is the future', () => {
+test('split: keeps groups together, and tests on the latest rows', () => {
   const { train, test } = trainTestSplit(rows, { group: 'patient' });
   const known = new Set(train.map(({ patient }) => patient));
   assert.equal([test.length, test.some(({ patient }) => known.has(patient))], [20, false]);

@@ -28,7 +28,7 @@ const clipped = -Math.log(Number.EPSILON);
 const near = (value: number | undefined, expected: number, what: string, tolerance = 1e-9) =>
   assert.ok(Math.abs((value ?? NaN) - expected) < tolerance, `${what}: ${value}, not ${expected}`);
 
-test('log loss: that of the probabilities that the model gives, also where they are 0', async () => {
+test('log loss matches the predicted probabilities, including zeros', async () => {
   const [rows, labels] = [X.slice(60), y.slice(60)];
   for (const estimator of [
     new RandomForest({ ...options, trees: 3 }),
@@ -43,14 +43,14 @@ test('log loss: that of the probabilities that the model gives, also where they 
   }
 });
 
-test('log loss: out of bag, the one tree of a forest is right or gives probability 0', async () => {
+test('out-of-bag log loss clips the zero probabilities of a single tree', async () => {
   const { summary } = await new RandomForest({ ...options, trees: 1 }).fit(X, y);
   const { outOfBagAccuracy = NaN, outOfBagLogLoss } = summary.metrics;
   // Out-of-bag metrics are rounded to f32, so that they do not depend on the number of hosts.
   near(outOfBagLogLoss, (1 - outOfBagAccuracy) * clipped, 'log loss', 1e-6);
 });
 
-test('scores of a training: kernels compute those of `score` on the same rows', async () => {
+test('training metrics match `score` on the training set', async () => {
   for (const estimator of [
     new Dnn({ ...options, passes: 3 }),
     new Logistic(options),
@@ -65,7 +65,7 @@ test('scores of a training: kernels compute those of `score` on the same rows', 
   }
 });
 
-test('unknown classes: each counts, for arrays and for tables', async () => {
+test('metrics count each unseen class, for arrays and tables', async () => {
   const labels = ['a', 'a', 'b', 'b', 'd', 'c', 'c'];
   const numbers = [0, 0, 1, 1, 0, 0, 1].map((x) => [x]);
   const table = labels.map((kind, i) => ({ x: numbers[i]![0]!, kind }));
@@ -85,7 +85,7 @@ test('unknown classes: each counts, for arrays and for tables', async () => {
   }
 });
 
-test('a class that a fold lacks: it counts in macro F1 if it is predicted, and not in balanced accuracy', () => {
+test('a predicted class absent from a fold counts in macro F1, not in balanced accuracy', () => {
   const [truth, best] = [Int32Array.of(0, 0, 1, 1), Int32Array.of(0, 2, 1, 1)];
   const report = evaluateAllClasses({ classes: ['a', 'b', 'c', 'd'], truth, best });
   near(report?.macroF1, (2 / 3 + 1 + 0) / 3, 'macro F1');
@@ -98,7 +98,7 @@ test('folds: the error names the class whose only row is held out', async () => 
   assert.match(refusal, /^ERR_DATA fold 1 .*1 row of "bad"/);
 });
 
-test('a grid over losses: r2 decides, and a loss that not all share is refused', async () => {
+test('grid search over losses ranks by R², and rejects loss-specific scoring', async () => {
   const sizes = X.map(([a, b]) => 1 + 9 * a! + b! / 10);
   const search = (by: { readonly by?: string }) =>
     gridSearch(new ElasticNet(options), { loss: ['gamma', 'squared'] }, X, sizes, {
@@ -124,7 +124,7 @@ const fakeModel = (
   fit: () => Promise.resolve({ score: (_, labels) => Promise.resolve(score(params, labels[0]!)) }),
 });
 
-test('a grid: a loss decides only if it is the same for all, and NaN never wins', async () => {
+test('grid search ranks by loss only if all candidates share it, and NaN never wins', async () => {
   const huber = fakeModel(({ delta = 1, depth = 1 }) => ({
     huberLoss: delta * depth,
     r2: delta * depth,
@@ -133,7 +133,7 @@ test('a grid: a loss decides only if it is the same for all, and NaN never wins'
   assert.equal((await gridSearch(huber, { depth: [NaN, 2, 1] }, X, y)).bestParams, { depth: 1 });
 });
 
-test('a grid: a metric that some folds lack is averaged over the others', async () => {
+test('grid search averages a metric over the folds that define it', async () => {
   const model = fakeModel(({ depth = 0 }, label) => (label === 'yes' ? { auc: depth } : {}));
   const found = await gridSearch(model, { depth: [1, 2] }, X, y, { by: 'auc', folds: 120 });
   assert.equal(

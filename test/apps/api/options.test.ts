@@ -19,7 +19,7 @@ const X = Array.from({ length: 30 }, (_, i) => [i % 7, i % 4]);
 const y = X.map(([a = 0]) => (a > 3 ? 'high' : 'low'));
 const odd = (options: object) => options as { readonly threads?: number };
 
-test('unknown options are named once, with the nearest known one; the program goes on', async () => {
+test('an unknown option warns once and suggests the closest name', async () => {
   const warnings = await captureWarnings(async () => {
     const forest = new RandomForest(odd({ n_estimators: 3, n_jobs: 1, min_leaf: 2 }));
     await new RandomForest(odd({ n_estimators: 3, threads: 1, trees: 2 })).fit(X, y);
@@ -63,7 +63,7 @@ test('known options raise no warning', async () => {
   assert.equal(warnings, []);
 });
 
-test('messages spell options as the program does', () => {
+test('messages use the API spelling of option names', () => {
   const pairs = {
     'which --calibration-folds 5 does in training': 'which calibrationFolds: 5 does in training',
     'use --solver als, or a --depth or a larger --min-leaf':
@@ -82,7 +82,7 @@ test('messages spell options as the program does', () => {
   }
 });
 
-test('errors and notes reach a program in its spelling', async () => {
+test('errors and notes reach the caller with API option names', async () => {
   const message = (body: () => Promise<unknown>) => body().then(() => 'nothing', String);
   const svm = await new Svm({ threads: 1 }).fit(X, y);
   assert.match(

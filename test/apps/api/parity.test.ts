@@ -224,7 +224,7 @@ const createJob = async (options: Options) =>
 /** `typed` only selects warnings. The library takes `threads` as exact, and the command line as a maximum. */
 const omitHints = ({ typed: _, byWork: __, ...job }: Record<string, unknown>) => job;
 
-test('parity: each counterpart in train() makes the job of its command-line option', async () => {
+test('parity: each train() option builds the same job as its CLI flag', async () => {
   const plain = omitHints(parseJob(''));
   for (const [name, [rest, options]] of Object.entries(trainCounterparts)) {
     const expected = omitHints(parseJob(`--${name} ${rest}`));

@@ -95,7 +95,7 @@ async function createCalls(): Promise<
   };
 }
 
-test('arrays are read as they were at the call', async () => {
+test('input arrays are snapshotted at call time', async () => {
   for (const [name, [length, call]] of Object.entries(await createCalls())) {
     const values = createValues(length);
     const expected = await call(values);

@@ -29,7 +29,7 @@ const people = Array.from({ length: 300 }, (_, i) => {
 });
 const columns = people.map(({ idle, left }) => ({ idle, left }));
 
-test('report: class by class, beside a baseline', async () => {
+test('report: has per-class metrics and a baseline', async () => {
   const model = await new Logistic().fit(columns, 'left');
   const report = await model.report(columns);
   const yes = people.filter(({ left }) => left === 'yes').length;
@@ -54,7 +54,7 @@ test('report: class by class, beside a baseline', async () => {
   assert.ok(rmse < baseline.rmse / 10);
 });
 
-test('report: an operating point is saved with the model, and decides everywhere', async () => {
+test('report: the decision threshold is saved and applies to all predictions', async () => {
   const file = join(folder, 'people.csv');
   writeFileSync(
     file,
@@ -81,7 +81,7 @@ test('report: an operating point is saved with the model, and decides everywhere
   assert.is((await model.score(columns))['accuracy'], right / 300);
 });
 
-test('cross-validation: groups stay together, the past comes first', async () => {
+test('cross-validation: keeps groups together, and trains on earlier rows', async () => {
   const seen: {
     train: readonly (typeof people)[number][];
     held: readonly (typeof people)[number][];

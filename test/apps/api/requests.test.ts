@@ -38,7 +38,7 @@ const anything: readonly (readonly [unknown, RegExp])[] = [
 ];
 
 for (const [row, words] of anything) {
-  test(`refused in one row and in many: ${typeof row} ${/^\S+ (.{30})/.exec(words.source)?.[1]}`, async () => {
+  test(`single-row and batch prediction both reject: ${typeof row} ${/^\S+ (.{30})/.exec(words.source)?.[1]}`, async () => {
     assert.match(await captureRefusal(() => model.predictOne(row as object)), words);
     assert.match(await captureRefusal(() => model.probabilitiesOf(row as object)), words);
     assert.match(
@@ -98,7 +98,7 @@ test('strict: unknown columns, unknown categories and texts in place of numbers 
   assert.equal(await model.predict([fine], strict), [model.predictOne(fine)]);
 });
 
-test('a date that cannot be read is unusual, and strict refuses it', async () => {
+test('an unparsable date is flagged, and strict mode rejects it', async () => {
   const dated = rows.map(({ old }, i) => ({ since: `2021-03-${10 + (i % 19)}`, old }));
   const found = await new Logistic(options).fit(dated, 'old');
   const wrong = { since: 'garbage' };
@@ -113,7 +113,7 @@ test('a date that cannot be read is unusual, and strict refuses it', async () =>
   }
 });
 
-test('records within rows are columns, as in a file of JSON', async () => {
+test('nested objects are flattened into columns, as in a JSON file', async () => {
   const nested = rows.map(({ age, city, old }) => ({ home: { city, at: { age } }, old }));
   const found = await new Logistic(options).fit(nested, 'old');
   const [flat, row] = [{ 'home.city': 'Oslo', 'home.at.age': 30 }, nested[10]!];

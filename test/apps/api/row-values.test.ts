@@ -47,7 +47,7 @@ const visits = upTo(120).flatMap((patient) => {
 const patients = visits.map(({ patient }) => patient);
 const anonymous = visits.map(({ patient: _, ...row }) => row);
 
-test('score: a weight counts like repeated rows, for classes and for numbers', async () => {
+test('score: a weight equals repeated rows, in classification and regression', async () => {
   const repeated = counted.flatMap((row) => upTo(row.count).map(() => row));
   for (const estimator of [new Logistic(one), new library.ElasticNet({ ...one, loss: 'huber' })]) {
     const model = await (estimator as InstanceType<typeof Logistic>).fit(counted, 'y', {
@@ -99,7 +99,7 @@ test('search: fits and scores are weighted, wherever the weights come from', asy
   for (const { bestParams } of searches) assert.equal(Object.values(bestParams), [1e-3]);
 });
 
-test('pipeline: the weights reach the final model, and are no input of the transformer', async () => {
+test('pipeline: sample weights reach the final estimator, and are not transformer features', async () => {
   const createPca = () => new Pca({ ...one, components: 2 });
   const fitted = await pipeline(
     createPca(),
@@ -150,7 +150,7 @@ test('groups and times reach the inner splits of each fold and of the refit', as
   assert.is((await estimator.fit(anonymous, 'y')).summary.objective, 0);
 });
 
-test('fit: a group column gives the model of the same groups as a list', async () => {
+test('fit: a group column and a group array give the same model', async () => {
   const options = { ...one, heldOut: 0.3, trees: 30 };
   const { history } = await new Boosting(options).fit(anonymous, 'y', { groups: patients });
   assert.equal(
@@ -178,7 +178,7 @@ test('cross-validation: the queries of a ranker stay whole, also in a pipeline',
   }
 });
 
-test('out-of-fold predictions: give the scores of the folds, in the order of the rows', async () => {
+test('out-of-fold predictions are in row order and reproduce the fold scores', async () => {
   const [estimator, y] = [new Logistic(one), visits.map((row) => row.y)];
   const [first, second] = await crossValidate(estimator, anonymous, 'y', {
     cv: 2,

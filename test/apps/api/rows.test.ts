@@ -26,7 +26,7 @@ function people(count: number): (Row & { readonly age: number | null; readonly r
 const rows = people(300);
 const options = { threads: 2, seed: 3 };
 
-test('rows: texts, dates and missing cells are trained on; labels come back as they went in', async () => {
+test('rows: fit accepts strings, dates and missing values, and preserves label types', async () => {
   const model = await new Logistic({ ...options, table: { drop: ['income'] } }).fit(rows, 'rich');
   assert.equal([...model.classes].sort(), [false, true]);
   const names = [...model.columns];
@@ -56,7 +56,7 @@ test('rows: null is missing, not 0', async () => {
   assert.ok(Math.abs(zero) < 2, `${zero}`);
 });
 
-test('rows with labels beside them, and numbers as labels', async () => {
+test('fit accepts a separate label array and numeric labels', async () => {
   const known = rows.map(({ age, city }) => ({ age, city }));
   const labels = rows.map(({ rich }) => (rich ? 7 : -1));
   const model = await new Mlr(options).fit(known, labels);
@@ -64,7 +64,7 @@ test('rows with labels beside them, and numbers as labels', async () => {
   assert.ok((await model.predict(known)).every((label) => label === 7 || label === -1));
 });
 
-test('a typed array with a shape is rows of numbers; any label', async () => {
+test('fit accepts a typed array with a shape, and labels of any type', async () => {
   const X = Array.from({ length: 40 }, (_, i) => [i % 7, i % 3, i]);
   const y = X.map(([, , i = 0]) => i > 20);
   const flat = { data: Float64Array.from(X.flat()), shape: [40, 3] as const };
@@ -98,27 +98,27 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
     /must be a number; .* got 7n$/,
   ],
   [
-    'a label that is none',
+    'an invalid label',
     () => new Mlr().fit(X, ['a', {} as string]),
     /^ERR_CONFIG y\[1\] must be a string, number or boolean, got {}$/,
   ],
   [
-    'a shape that does not fit',
+    'a mismatched shape',
     () => new Mlr().fit({ data: new Float32Array(5), shape: [2, 3] }, ['a', 'b']),
     /^ERR_CONFIG data must have 2 × 3 numbers, its shape, got 5$/,
   ],
   [
-    'no such column',
+    'an unknown column',
     () => new Mlr().fit([{ a: 1 }, { a: 2 }], misspelt),
     /^ERR_CONFIG target must be a column of the rows: a, got b$/,
   ],
   [
-    'a cell that is none',
+    'an invalid cell value',
     () => new Mlr().fit([{ a: Symbol('x') as unknown as number, b: 1 }], 'b'),
     /^ERR_CONFIG rows\[0\]\.a must be a string, number, boolean, Date or null, got Symbol\(x\)$/,
   ],
   [
-    'a number to predict that is none',
+    'an invalid regression target',
     () =>
       new Lasso().fit(
         [1, 2, 3, 'x'].map((y, x) => ({ x, y })),
@@ -132,17 +132,17 @@ const refusals: readonly (readonly [string, () => Promise<unknown>, RegExp])[] =
     /^ERR_CONFIG learningRate must be a number above 0, at most 1e38, got -1$/,
   ],
   [
-    'passes that cannot be',
+    'an invalid iteration count',
     () => new Mlr({ passes: 1.5 }).fit(X, ['a', 'b']),
     /^ERR_CONFIG maxIter must be an integer >= 1, got 1.5$/,
   ],
 ];
 
 for (const [name, body, words] of refusals) {
-  test(`refused: ${name}`, async () => assert.match(await captureRefusal(body), words));
+  test(`rejects ${name}`, async () => assert.match(await captureRefusal(body), words));
 }
 
-test('a model asked for what it was not trained on says what it needs', async () => {
+test('a model given the wrong kind of input reports the kind it expects', async () => {
   const ofNumbers = await new Mlr(options).fit(X, ['a', 'b']);
   assert.match(
     await captureRefusal(() => ofNumbers.predict([{ a: 1, b: 2 }])),

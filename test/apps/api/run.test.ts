@@ -1,4 +1,4 @@
-// `run`: a program of the caller's own on its data, in its thread or on all cores.
+// `run` trains a custom algorithm on in-memory data, on the calling thread or on all cores.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
@@ -33,7 +33,7 @@ const line = defineSamples({
   predict: ({ w }, row) => row.dot(w![0]!),
 });
 
-test('run: a program object learns from numbers and rows, and predicts', async () => {
+test('run: a program object trains on matrices and row objects, and predicts', async () => {
   const model = await run(line, { data: X, target: y, options: { rate: 0.7 } });
   const [weights = []] = model.tables['w'] ?? [];
   assert.ok(Math.abs(weights[0]! - 2) < 0.1 && Math.abs(weights[1]! + 1) < 0.1, String(weights));
@@ -47,14 +47,14 @@ test('run: a program object learns from numbers and rows, and predicts', async (
   assert.ok(next.summary.objective < 1.1 * model.summary.objective, 'it goes on');
 });
 
-test('run: data without labels is refused, unless the program wants none', async () => {
+test('run: rejects unlabeled data unless the program is unsupervised', async () => {
   for (const data of [X, table]) {
     const error = await run(line, { data }).then(() => 'none', String);
     assert.match(error, /target must be the labels, or the name of the label column, got none/);
   }
 });
 
-test('run: a training whose loss grows has not converged', async () => {
+test('run: an increasing loss is not reported as convergence', async () => {
   const doubling = defineSamples({
     labels: 'none',
     tables: () => [{ name: 'w', rows: 1, columns: 1, initial: () => [1] }],
@@ -69,7 +69,7 @@ test('run: a training whose loss grows has not converged', async () => {
   assert.equal([summary.converged, summary.passes], [false, 2]);
 });
 
-test('run: labels come back as they went in', async () => {
+test('run: predicted labels keep their original type', async () => {
   const nearest = defineSamples({
     passes: 1,
     tables: ({ data }) => [{ name: 'sums', rows: data.classes.length, columns: data.columns + 1 }],
@@ -87,7 +87,7 @@ test('run: labels come back as they went in', async () => {
   assert.equal(await model.predict([[5.5], [0.2]]), [true, false]);
 });
 
-test('run: a program without labels predicts numbers, and has nothing to be compared with', async () => {
+test('run: an unsupervised program predicts numbers and has no metrics', async () => {
   const halves = defineSamples({
     labels: 'none',
     passes: 1,
@@ -100,7 +100,7 @@ test('run: a program without labels predicts numbers, and has nothing to be comp
   assert.equal(await model.score([[1], [5]]), {});
 });
 
-test('run: a score that is no number is refused, and not taken for the first class', async () => {
+test('run: rejects a non-numeric score instead of predicting the first class', async () => {
   const roots = defineSamples({
     passes: 1,
     tables: () => [{ name: 'unused', rows: 1, columns: 1 }],
@@ -114,7 +114,7 @@ test('run: a score that is no number is refused, and not taken for the first cla
   assert.match(refused, /a score for each class, got NaN for row 0/);
 });
 
-test('run: ratings of texts, and pairs that are asked about', async () => {
+test('run: trains on ratings with string IDs, and predicts user-item pairs', async () => {
   const means = defineRatings({
     passes: 1,
     tables: ({ data }) => [{ name: 'items', rows: data.items, columns: 2 }],
@@ -132,7 +132,7 @@ test('run: ratings of texts, and pairs that are asked about', async () => {
   assert.equal(await model.predict(asked), [4, 1, 3]);
 });
 
-test('run: pairs without ratings, such as purchases, count as 1 each, and a missing rating is refused', async () => {
+test('run: implicit feedback counts 1 per pair, and a missing rating is rejected', async () => {
   const sums = defineRatings({
     tables: () => [],
     passes: 1,
@@ -152,7 +152,7 @@ test('run: pairs without ratings, such as purchases, count as 1 each, and a miss
   assert.match(error, /ratings\[0\] must be a finite number/);
 });
 
-test('run: a push may increment for each of its rows', async () => {
+test('run: a push may call inc once per row', async () => {
   const ones = new Float32Array(1000).fill(1);
   const counts = defineSamples({
     labels: 'none',

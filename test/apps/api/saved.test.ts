@@ -1,4 +1,4 @@
-// Models of programs in folders, folders of the command line in programs, and rows one at a time.
+// Saving and loading models between the API and the CLI, and single-row prediction.
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,7 +44,7 @@ const rows = Array.from({ length: 200 }, (_, i) => {
 
 const sizes = rows.map(({ size, kind, day }) => ({ size: size ?? 0, kind, day }));
 
-test('a save waits for another run that has the folder', async () => {
+test('save waits while another run holds the folder lock', async () => {
   const model = await new Logistic(options).fit(sizes, 'kind');
   const other = await reserveFolder(inFolder('shared'));
   let isSaved = false;
@@ -56,7 +56,7 @@ test('a save waits for another run that has the folder', async () => {
   assert.equal((await load(inFolder('shared'), Logistic)).weights, model.weights);
 });
 
-test('models that are not linear have no weights of columns', async () => {
+test('nonlinear models have no coefficients', async () => {
   for (const model of [
     new RandomForest({ ...options, trees: 3 }),
     new Svm({ ...options, kernel: 'rbf' }),
@@ -75,7 +75,7 @@ test('a date is predicted as a number of days, for one row as for many', async (
   assert.ok(Math.abs(model.predictOne(sizes[0]!) - first) < 0.01, `${first}`);
 });
 
-test('a saved model answers as before, for many rows and for one', async () => {
+test('a reloaded model gives the same batch and single-row predictions', async () => {
   const learnt = await new Logistic({ ...options, table: { drop: ['price'] } }).fit(rows, 'kind');
   await learnt.save(inFolder('kinds'));
   const model = await load(inFolder('kinds'), Logistic);
@@ -108,7 +108,7 @@ test('a saved model answers as before, for many rows and for one', async () => {
   );
 });
 
-test('numbers: rows have the same predictions one at a time as all at once; r2 of known rows', async () => {
+test('a loaded regressor has coefficients, R², and matching single-row predictions', async () => {
   const learnt = await new Lasso({ ...options, lambda: 1e-3 }).fit(rows, 'price');
   await learnt.save(inFolder('prices'));
   const model = await load(inFolder('prices'), Lasso);
@@ -131,7 +131,7 @@ test('numbers: rows have the same predictions one at a time as all at once; r2 o
   );
 });
 
-test('arrays of numbers one at a time', async () => {
+test('predictOne accepts a numeric array and rejects malformed rows', async () => {
   const X = [0, 1, 2, 7, 8, 9].map((x) => [x, 1]);
   const model = await new Mlr(options).fit(X, ['a', 'a', 'b', 'b', 'c', 'c']);
   assert.equal(
@@ -153,7 +153,7 @@ test('arrays of numbers one at a time', async () => {
   );
 });
 
-test('what the command line trained is read, decimal commas too; and the other way round', async () => {
+test("the API and the CLI load each other's models, including decimal-comma settings", async () => {
   const data = inFolder('flats.csv');
   const line = (i: number) => `${i},5;${i % 3};${i > 30 ? 'old' : 'new'}`;
   writeFileSync(
@@ -190,7 +190,7 @@ test('what the command line trained is read, decimal commas too; and the other w
   assert.ok(Math.abs(Number(readFileSync(out, 'utf8')) - one) < 1e-3, `${one}`);
 });
 
-test('ratings with texts as ids, and topics', async () => {
+test('recommenders with string IDs and topic models survive save and load', async () => {
   const ratings = ['ann', 'bob', 'eve'].flatMap((user, u) =>
     ['Dune', 'Emma', 'Ulysses'].map((item, i) => ({ user, item, rating: 1 + ((u + i) % 5) })),
   );

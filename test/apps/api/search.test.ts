@@ -29,7 +29,7 @@ const rows = Array.from({ length: 120 }, () => {
 });
 const threads = { threads: 1 };
 
-test('random search: the folds of crossValidate, whatever the threads; integer options get integers', async () => {
+test('random search uses the folds of crossValidate on any threads, and keeps integers whole', async () => {
   const trees = new Boosting({ trees: 5, earlyStopping: 'no' });
   const space = { depth: { min: 1, max: 4 }, learningRate: { min: 0.01, max: 1, log: true } };
   const options = { trials: 3, folds: 3, by: 'logLoss' };
@@ -61,7 +61,7 @@ test('search: more candidates do not read the rows more often', async () => {
   assert.is(await countReads([1, 0.1, 0.01, 0.001]), await countReads([1]));
 });
 
-test('search: a scoring function decides, and gets the labels of its rows', async () => {
+test('search: a custom scorer receives the labels and selects the winner', async () => {
   const model = new Logistic({ ...threads, standardize: true, lambda: 0.1 });
   const found = await halvingSearch(model, { threshold: [0.9, 0.5, 0.01] }, rows, 'sick', {
     folds: 3,
@@ -98,7 +98,7 @@ test('pipeline: a search varies both parts, and the step never sees the label co
   );
 });
 
-test('search and pipeline: a stream is read once, and gives the results of its list', async () => {
+test('search and pipeline read a stream once, with the same results as for an array', async () => {
   const stream = () => rows.values();
   const grid = { 'step.components': [3] };
   const expected = await gridSearch(reduced(), grid, rows, 'sick', { folds: 2 });
@@ -121,7 +121,7 @@ test('pipeline: validation rows are transformed for the final model', async () =
   assert.ok(Math.abs(best - (await fitted.score(validation))['logLoss']!) < 1e-5);
 });
 
-test('pipeline: a saved one predicts the same, also if it is nested or replaces another', async () => {
+test('pipeline: predicts the same after saving, even if nested or overwriting another', async () => {
   const nested = pipeline(new Pca({ ...threads, components: 3 }), reduced());
   await withFolder(async (folder) => {
     const to = join(folder, 'saved');

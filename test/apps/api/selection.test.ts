@@ -1,4 +1,4 @@
-// Cross-validation, grids of options, and steps before a model.
+// Cross-validation, grid search and pipelines.
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -29,7 +29,7 @@ const rows = Array.from({ length: 120 }, () => {
   return { x, z, y: 3 * x + prng.uniform() / 10, kind: x > 0.3 ? 'many' : 'few' };
 });
 
-test('folds: every row is scored once, by a model that has not seen it; classes are shared out', async () => {
+test('cross-validation is stratified, and scores each row once, out of fold', async () => {
   const seen: number[] = [];
   const spy = {
     params: {},
@@ -63,7 +63,7 @@ test('folds: every row is scored once, by a model that has not seen it; classes 
   );
 });
 
-test('folds: labels, groups and times may be in a record of the row', async () => {
+test('cross-validation reads labels, groups and times from nested fields', async () => {
   const flat = rows.map((row, i) => ({ x: row.x, kind: row.kind, from: i % 12, at: i }));
   const nested = flat.map(({ x, kind, from, at }) => ({ x, is: { kind, from, at } }));
   const model = new Logistic(options);
@@ -75,7 +75,7 @@ test('folds: labels, groups and times may be in a record of the row', async () =
   }
 });
 
-test('a grid: the best options by the metric, and a model of all rows', async () => {
+test('grid search selects the best parameters and refits on all rows', async () => {
   const grid = { lambda: [10, 1e-4], intercept: [true] };
   const found = await gridSearch(new Logistic(options), grid, rows, 'kind', { folds: 3 });
   assert.equal(found.bestParams, { lambda: 1e-4, intercept: true });
@@ -111,7 +111,7 @@ const measuredBy = (
   fit: () => Promise.resolve({ score: () => Promise.resolve({ [metric]: params.size ?? 0 }) }),
 });
 
-test('a grid: the smallest loss, error or distance is the best', async () => {
+test('grid search minimizes losses, errors and distances', async () => {
   const metrics = ['error', 'divergence', 'distance', 'objective', 'meanObjective'];
   for (const metric of ['loss', ...metrics]) {
     const by = metrics.includes(metric) ? { by: metric } : {};
@@ -121,7 +121,7 @@ test('a grid: the smallest loss, error or distance is the best', async () => {
   }
 });
 
-test('folds: a model that ranks within groups has their column', async () => {
+test('cross-validation passes the group column on to a ranker', async () => {
   const found = rows.map(({ x, z }, i) => ({ x, z, query: `q${i % 12}`, grade: x > 0.5 ? 1 : 0 }));
   const ranker = new BoostingRanker({ ...options, group: 'query', trees: 5 });
   const scores = await crossValidate(ranker, found, 'grade', { group: 'query', folds: 2 });
@@ -166,7 +166,7 @@ longTest(
   },
 );
 
-test('a step before a model: topics of texts predict their classes', async () => {
+test('a pipeline classifies texts by their topics', async () => {
   const words = [
     ['river', 'boat', 'fish'],
     ['engine', 'road', 'brake'],
@@ -209,7 +209,7 @@ test('a fitted or loaded model has its options, and clones an unfitted estimator
   });
 });
 
-test('folds by time read day and month in the order in which fit does', async () => {
+test('time-based folds parse day and month in the same order as fit', async () => {
   const scoreBy = (days: number, format: (day: number, month: number) => string, table = {}) => {
     const rows = Array.from({ length: 72 }, (_, i) => {
       const [day, month] = [1 + ((i % 12) * days) / 12, 1 + Math.floor(i / 12)];

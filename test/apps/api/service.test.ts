@@ -37,7 +37,7 @@ const people = Array.from({ length: 40 }, (_, i) => ({
 const leaves = people.map(({ age }) => (age > 40 ? 'yes' : 'no'));
 const person = people[4]!;
 
-test('rows: a schema has the type of each column, and allows missing cells', async () => {
+test('the row schema types each column and allows missing values', async () => {
   const model = await new Logistic({ threads: 1 }).fit(people, leaves);
   const { type, required, properties = {} } = jsonSchemaOf(model);
   assert.equal([type, required], ['object', ['age', 'city', 'weight', 'since', 'member']]);
@@ -47,7 +47,7 @@ test('rows: a schema has the type of each column, and allows missing cells', asy
   assert.equal(properties['member']?.type, ['boolean', 'string', 'null']);
 });
 
-test('rows: a column with a dot is needed, in the row or in a record of it', async () => {
+test('the row schema requires a dotted column as either a flat or a nested key', async () => {
   const rows = people.map(({ age }) => ({
     'size.box': age % 5 === 0 ? null : { width: age },
     old: age > 40,
@@ -59,7 +59,7 @@ test('rows: a column with a dot is needed, in the row or in a record of it', asy
   assert.equal([required, allOf], [[], [{ type: 'object', anyOf: either }]]);
 });
 
-test('rows: a model of lists has a schema of lists', async () => {
+test('a model trained on arrays has an array schema', async () => {
   const rows = people.map(({ age }) => [age, age % 7]);
   const model = await new Lasso({ threads: 1, lambda: 0.1 }).fit(
     rows,
@@ -78,7 +78,7 @@ for (const [name, fit] of Object.entries({
   logistic: () => new Logistic({ threads: 1 }).fit(people, leaves),
   'random-forest': () => new RandomForest({ threads: 1, trees: 5 }).fit(people, leaves),
 })) {
-  test(`rows: cells that the training data of ${name} did not have`, async () => {
+  test(`outOfRangeFeatures flags values outside the training data (${name})`, async () => {
     const model = await fit();
     for (const [i, row] of people.entries())
       assert.equal(outOfRangeFeatures(model, row), [], `row ${i}`);
@@ -88,7 +88,7 @@ for (const [name, fit] of Object.entries({
   });
 }
 
-test('rows: the weight of a row is no unusual cell', async () => {
+test('outOfRangeFeatures ignores the sample weight column', async () => {
   const weighed = people.map((row, i) => ({ ...row, times: 1 + (i % 3) }));
   const model = await new Logistic({ threads: 1, weights: 'times' }).fit(weighed, leaves);
   assert.equal(outOfRangeFeatures(model, weighed[4]!), []);
@@ -116,7 +116,7 @@ test.before(() => {
 
 const train = 'perpetuum train logistic examples/data/customers.csv --label churned --out churn';
 
-test('docs/guide/deployment.md: requests have the answers that the page shows', async () => {
+test('docs/guide/deployment.md: requests get the documented responses', async () => {
   const { text } = readPages().find(({ path }) => path === 'docs/guide/deployment.md')!;
   assert.match(text, `\n${train}\n`);
   assert.match(text, '\nnode examples/service.js churn\n');
@@ -137,7 +137,7 @@ test('docs/guide/deployment.md: requests have the answers that the page shows', 
   assert.is((await ended).code, process.platform === 'win32' ? null : 0);
 });
 
-test('examples/service.js: predictions, reasons, metrics, and a new model', async () => {
+test('examples/service.js serves predictions, explanations and metrics, and reloads its model', async () => {
   await answerTo(`$ ${train}`);
   const service = pathToFileURL(join(folder, 'examples/service.js')).href;
   const { openService } = (await import(service)) as {

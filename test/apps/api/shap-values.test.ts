@@ -42,7 +42,7 @@ for (const [name, estimator, link] of [
   ['forest', new RandomForest({ trees: 3, minLeaf: 4, threads: 2 }), Number],
   ['mlr', new Mlr({ lambda: 0.1, threads: 2 }), logOdds],
 ] as const) {
-  test(`shapValues: ${name} on a table`, async () => {
+  test(`shapValues: are additive for ${name} on a table`, async () => {
     const [model, some, options] = [
       await estimator.fit(rows, labels),
       rows.slice(0, 70),
@@ -64,7 +64,7 @@ for (const [name, estimator, link] of [
   });
 }
 
-test('shapValues: deep trees on sparse rows, with a target far from zero', async () => {
+test('shapValues: handles deep trees on sparse rows with a large target offset', async () => {
   const index = upTo(600).map((i) => 2 * (i % 150));
   const X = { columns: 300, rowStart: upTo(601), index, value: index.map(() => 1) };
   const model = await new RandomForestRegressor({ trees: 1, minLeaf: 1 }).fit(
@@ -76,7 +76,7 @@ test('shapValues: deep trees on sparse rows, with a target far from zero', async
   assertAdditive(result, await model.predict(X));
 });
 
-test('shapValues: trees without splits, and invalid calls', async () => {
+test('shapValues: handles trees without splits, and rejects invalid calls', async () => {
   const [X, y] = [upTo(20).map((i) => [i]), upTo(20).map((i) => i % 2)];
   const stumps = await new BoostingRegressor({ trees: 2, minLeaf: 50, earlyStopping: 'no' }).fit(
     X,

@@ -48,7 +48,7 @@ async function sharing(cores: number, body: (hosts: HostPool) => Promise<void>):
   }
 }
 
-test('hosts: as many jobs as there are cores for, in the order in which they came', async () => {
+test('hosts: jobs run in FIFO order, as many at once as the cores allow', async () => {
   await sharing(2, async (hosts) => {
     const order: string[] = [];
     const job = (name: string, threads: number) =>
@@ -75,7 +75,7 @@ test('hosts: predictions do not wait for a fit', async () => {
   });
 });
 
-test('Mf: a fit that waits for its turn learns the ratings of the call', async () => {
+test('Mf: a queued fit uses the ratings as they were at call time', async () => {
   const rated = Array.from({ length: 200 }, (_, i) => {
     return { user: i % 20, item: (7 * i) % 15, rating: 1 + (i % 5) };
   });
@@ -87,7 +87,7 @@ test('Mf: a fit that waits for its turn learns the ratings of the call', async (
   assert.is(second!.summary.objective, first!.summary.objective);
 });
 
-test('hosts: a job that was stopped while it waited never runs; the next one does', async () => {
+test('hosts: a job aborted in the queue never runs, and the next one does', async () => {
   await sharing(1, async (hosts) => {
     const abort = new AbortController();
     const ran: string[] = [];
@@ -106,7 +106,7 @@ test('hosts: a job that was stopped while it waited never runs; the next one doe
   });
 });
 
-test('hosts: kept for the next job of the kind, not after an error in a run', async () => {
+test('hosts: a host is reused for a compatible job, even after a caller error', async () => {
   await sharing(2, async (hosts) => {
     const arena = (more = {}) =>
       hosts.use({ ...hostSpec, ...more }, never, (host) => Promise.resolve(host.arena));
@@ -143,7 +143,7 @@ function dataFor({ input, labels }: AnyModel): string {
   return path;
 }
 
-test('every model gives in used memory what it gives in new memory', async () => {
+test('every model gives the same result in reused and in fresh memory', async () => {
   await sharing(2, async (hosts) => {
     for (const model of some(models, 6)) {
       const format = { samples: 'csv', ratings: 'ratings', corpus: 'libsvm' } as const;
@@ -161,7 +161,7 @@ test('every model gives in used memory what it gives in new memory', async () =>
   });
 });
 
-test('a signal that fires after a fit does not concern its model', async () => {
+test('aborting after a fit has finished does not affect the model', async () => {
   const abort = new AbortController();
   const options = { threads: 1, signal: abort.signal };
   const linear = await new Lasso({ ...options, lambda: 0.01 }).fit(X, y);
@@ -198,7 +198,7 @@ longTest('a fit is rejected with the error that a callback, or its promise, thro
   assert.is(await warned, own, 'one that fails after the fit warns');
 });
 
-longTest('fits leave nothing behind, however many', async () => {
+longTest('repeated fits leak neither memory nor handles', async () => {
   const fit = () => new Lasso({ lambda: 0.01, threads: 1, passes: 5 }).fit(X, y);
   const usedBytes = () => process.memoryUsage().rss;
   const handles = () => process.getActiveResourcesInfo().length;
@@ -211,7 +211,7 @@ longTest('fits leave nothing behind, however many', async () => {
   assert.ok(handles() <= before.handles, 'no more timers, threads or files than before');
 });
 
-test('many predictions at once take the threads of a single one, and have the same answers', async () => {
+test('concurrent predictions share one set of threads and give the same results', async () => {
   const model = await new Logistic({ threads: 2, lambda: 0.01 }).fit(X, classes);
   const alone = await model.predict(X);
   const tasks = '/proc/self/task';
@@ -234,7 +234,7 @@ test('a job sees its data as it was at the call, whenever the job runs', async (
   for (const said of await Promise.all(all)) assert.equal(said, alone);
 });
 
-test('a program ends when its work does, with threads that nobody has closed', async () => {
+test('idle worker threads do not keep the process alive', async () => {
   const script = join(folder, 'program.mjs');
   const lines = [
     `import { Lasso } from ${JSON.stringify(`file://${built('index.js')}`)};`,

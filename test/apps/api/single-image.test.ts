@@ -1,4 +1,4 @@
-// predictOne of a model of images: a file as a service gets it.
+// predictOne on an encoded image file, as a service would receive it.
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -28,7 +28,7 @@ function photos(names: readonly [string, string]): string {
   return root;
 }
 
-test('one image: its class, from bytes, a path or a URL', async () => {
+test('predictOne classifies an image given as bytes, a path or a URL', async () => {
   const root = photos(['dark', 'light']);
   const out = join(folder, 'classes');
   await train({ model: 'mlr', data: root, out });
@@ -65,7 +65,7 @@ test('one image: its class, from bytes, a path or a URL', async () => {
   }
 });
 
-test('one image: its number', async () => {
+test('predictOne predicts a numeric target for an image', async () => {
   const root = photos(['17', '60.5']);
   const out = join(folder, 'numbers');
   await train({ model: 'lasso', data: root, out, options: { lambda: 1e-4 } });

@@ -62,7 +62,7 @@ const forms = {
   'an async generator': (rows: readonly Customer[]) => stream(rows),
   'batches, some of them empty': (rows: readonly Customer[]) =>
     stream([[], ...inBatches(rows, 70), []]),
-  'a stream of Node': (rows: readonly Customer[]): AsyncIterable<Customer> => Readable.from(rows),
+  'a Node stream': (rows: readonly Customer[]): AsyncIterable<Customer> => Readable.from(rows),
   'an object of arrays': toColumns,
 };
 
@@ -81,7 +81,7 @@ for (const [name, create] of Object.entries(forms)) {
   });
 }
 
-test('sources: several batches, with labels beside them and a field that appears late', async () => {
+test('sources: batches may have separate labels and a field that appears late', async () => {
   const rows = createCustomers(limits.batchCells / 3);
   const y = rows.map(({ left }) => left);
   const X = rows.map(({ age, plan }, i) => ({
@@ -107,7 +107,7 @@ test('sources: several batches, with labels beside them and a field that appears
   );
 });
 
-test('sources: the siblings of fit and predict read a stream once', async () => {
+test('sources: methods other than fit and predict also read a stream once', async () => {
   const points = customers.map(({ age, spend }) => ({ age, spend }));
   const [kmeans, pca] = [
     new Kmeans({ ...options, clusters: 3 }),
@@ -144,7 +144,7 @@ test('sources: the siblings of fit and predict read a stream once', async () => 
   );
 });
 
-test('sources: ratings and texts', async () => {
+test('sources: ratings and texts can be streamed', async () => {
   const ratings = Array.from({ length: 200 }, (_, i) => ({
     userId: `u${i % 20}`,
     itemId: prng.below(30),
@@ -216,7 +216,7 @@ test('sources: an abort closes a stream that waits, and one that never yields to
   assert.ok(unread.destroyed);
 });
 
-test('sources: the error of a stream is passed on, and a second reading is refused', async () => {
+test('sources: stream errors propagate, and a consumed stream is rejected', async () => {
   const lost = new Error('connection lost');
   const { cursor } = openCursor((i) => (i < 9 ? customers[i]! : Promise.reject(lost)));
   assert.is(await new Logistic().fit(cursor, 'left').catch((error: unknown) => error), lost);
@@ -329,7 +329,7 @@ test('cells of one column may have any mix of types', async () => {
   );
 });
 
-test('sources: a collected table lets go of its batches when it is closed', async () => {
+test('sources: closing a collected table releases its batches', async () => {
   const collected = await collectTable(customers, {
     selection: allFields,
     rules: createFieldRules({}, []),

@@ -33,7 +33,7 @@ for (const release of readdirSync(releases)) {
   for (const [name, fit] of Object.entries(fits)) {
     const directory = join(releases, release, 'pipelines', name);
     if (!isStoring && !existsSync(directory)) continue;
-    test(`stored pipelines: ${release}/${name}`, async () => {
+    test(`a stored pipeline loads and predicts as before: ${release}/${name}`, async () => {
       if (isStoring) await (await fit()).save(directory);
       const found = await describePredictions(directory);
       if (isStoring) writeFileSync(`${directory}.json`, found);

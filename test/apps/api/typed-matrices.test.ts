@@ -43,7 +43,7 @@ for (const [name, listForms] of Object.entries({
     for (const X of typed) assert.equal(await use(X), expected);
   };
 
-  test(`typed matrices: the same model, also with offsets and missing labels (${name})`, async () => {
+  test(`typed and plain arrays give the same model, with offsets and missing labels (${name})`, async () => {
     const fit = (labels: ArrayLike<number> & object) => async (X: Form) =>
       (await lasso.fit(X, labels)).coefficients;
     await compare(createCells(4), fit(y));
@@ -59,13 +59,13 @@ for (const [name, listForms] of Object.entries({
     await compare(cells, (X) => captureRefusal(() => lasso.fit(X, y)));
   });
 
-  test(`typed matrices: the same cross-validation (${name})`, async () => {
+  test(`typed and plain arrays give the same cross-validation scores (${name})`, async () => {
     const options = { folds: 2, sampleWeight: y.map((label) => 1 + (label % 3)) };
     await compare(createCells(5), (X) => crossValidate(lasso, X, Int32Array.from(y), options));
   });
 }
 
-test('typed matrices: a caller may overwrite one at once, whether its job starts or waits', async () => {
+test('a typed matrix may be overwritten right after the call, even if the job is queued', async () => {
   const [plain, X] = listDenseForms(createCells(5));
   const onAllCores = new Lasso({ lambda: 1e-3 });
   const fits = [X!, X!, plain!].map((matrix) => onAllCores.fit(matrix, y));
@@ -74,7 +74,7 @@ test('typed matrices: a caller may overwrite one at once, whether its job starts
   assert.equal([started, queued], [expected, expected]);
 });
 
-test('typed matrices: the same cross-validation of long rows', async () => {
+test('typed and plain arrays give the same cross-validation scores on wide rows', async () => {
   const [cells, labels] = [y.slice(0, 7000), y.slice(0, 70)];
   const score = (data: ArrayLike<number>) =>
     crossValidate(lasso.clone({ lambda: 10 }), { data, shape: [70, 100] }, labels, { folds: 2 });

@@ -42,7 +42,7 @@ const customers: Customer[] = Array.from({ length: 40 }, (_, i) => ({
 }));
 const options = { threads: 1 };
 
-test('an interface is a row, with optional and nullable fields', async () => {
+test('a row type may be an interface with optional and nullable fields', async () => {
   const model = await new Logistic(options).fit(customers, 'churned');
   // The type of the column.
   const one: boolean = model.predictOne(customers[1]!);
@@ -58,7 +58,7 @@ test('an interface is a row, with optional and nullable fields', async () => {
   await new Logistic(options).fit(customers as unknown as Row[], 'churned');
 });
 
-test('a column that the rows lack is refused by the compiler and by the program', async () => {
+test('an unknown column name fails at compile time and at run time', async () => {
   const known: ColumnOf<Customer, 'churned'> = 'churned';
   const isNone: [ColumnOf<Customer, 'churnd'>] extends [never] ? true : false = true;
   assert.equal([known, isNone], ['churned', true]);
@@ -67,7 +67,7 @@ test('a column that the rows lack is refused by the compiler and by the program'
   assert.match(said, /target must be a column of the rows: .*churned.*, got churnd/);
 });
 
-test('one call fits classifiers and regressors, of a union or in a loop', async () => {
+test('fit is callable on a union of classifiers and regressors', async () => {
   const rows: Row[] = Array.from({ length: 20 }, (_, i) => ({ age: i, churned: Number(i > 9) }));
   const column: string = 'churned';
   for (const model of [new Logistic(options), new Lasso(options)]) {
@@ -80,7 +80,7 @@ test('one call fits classifiers and regressors, of a union or in a loop', async 
   for (const model of models) assert.ok((await model.fit(customers, 'age')).summary);
 });
 
-test('a loaded model has the type that its class fits', async () => {
+test('load returns the fitted model type of the given class', async () => {
   const rows = customers.map(({ age, churned }) => ({ age, square: age ** 2, churned }));
   await withFolder(async (folder) => {
     const saved = async <Model extends { save(to: string): Promise<void> }>(model: Model) => {

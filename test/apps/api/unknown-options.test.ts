@@ -41,7 +41,7 @@ const withFile = (use: (data: string, folder: string) => Promise<void>) =>
 test.before(() => void process.removeAllListeners('warning'));
 test.after(library.close);
 
-test('unknown options: the constructor of every estimator, and its nested options', async () => {
+test('every estimator constructor reports unknown options, including nested ones', async () => {
   const classes = Object.entries(library).filter(([, value]) => findLoadSpec(value));
   assert.ok(classes.length > 20);
   for (const [name, Estimator] of classes as [string, typeof Pca][]) {
@@ -76,7 +76,7 @@ const coin = library.defineSamples({
 /** Methods that only look something up. */
 const lookups = ['constructor', 'weightOf', 'rowOf', 'tensor', 'of'];
 
-test('unknown options: fit, and every method of every kind of fitted model', () =>
+test('fit and all fitted-model methods report unknown options', () =>
   withFolder(async (folder) => {
     const lasso = new Lasso({ ...one, lambda: 0.01 });
     const fits: readonly (readonly [owner: object, method: string, ...data: unknown[]])[] = [
@@ -131,7 +131,7 @@ test('unknown options: fit, and every method of every kind of fitted model', () 
     }
   }));
 
-test('unknown options: train with its nested options, load, convert, explain and pipeline', () =>
+test('train, load, convert, explain and pipeline report unknown options', () =>
   withFile(async (data, folder) => {
     const out = join(folder, 'model');
     const request = { ...one, model: 'logistic', data, label: 'y', out };
@@ -165,7 +165,7 @@ test('unknown options: train with its nested options, load, convert, explain and
     await assertWarns('page', explain, 'page.');
   }));
 
-test("train: scikit-learn's names give the results of ours", () =>
+test("train: scikit-learn's option names give the same results as their aliases", () =>
   withFile(async (data) => {
     const request = { ...one, model: 'random-forest', data };
     const summarize = async (options: Partial<library.TrainFilesOptions>) => {
@@ -234,7 +234,7 @@ test('sampleWeight: unsupervised and multi-output fits use it', async () => {
   for (const found of means) assert.ok(Math.abs(found - mean) < 1e-5, `${found}, not ${mean}`);
 });
 
-test('unknown options: splits, searches and metrics; no exported function is left out', async () => {
+test('splits, searches and metrics report unknown options; every export is covered', async () => {
   const [model, space] = [new Logistic(one), { lambda: [1] }];
   const elsewhere = /^(train|readTable|load|convert|run|pipeline|makePipeline|crossValScore)$/;
   // Parts of custom algorithms, whose arguments are definitions, and lookups.
@@ -253,7 +253,7 @@ test('unknown options: splits, searches and metrics; no exported function is lef
   }
 });
 
-test('run: table selects the columns', async () => {
+test('run: the table option selects the columns', async () => {
   const data = X.map(([a, b], i) => ({ a, b, y: y[i] }));
   const { tables } = await library.run(program, { data, target: 'y', table: { drop: ['b'] } });
   assert.is(tables['w']![0]!.length, 1);

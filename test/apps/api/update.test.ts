@@ -49,7 +49,7 @@ test('linear models: absent categories and constant columns keep their effect, n
   }
 });
 
-test('a warm start warns of omitted weights, and of a far column that the model has no offset for', async () => {
+test('a warm start warns of omitted weights, and of a column that needs a new offset', async () => {
   const rows = first.map((row, i) => ({ ...row, share: 1 + (i % 3) }));
   const warmStart = await new P.Lasso({ ...oneThread, weights: 'share' }).fit(rows, 'price');
   const update = async (batch: typeof rows, options: { weights?: string }) => {
@@ -115,7 +115,7 @@ test('classifiers keep absent classes, append new ones, and are not changed by a
   }
 });
 
-test('rows of numbers: labels keep their types, and sparse rows may add columns', async () => {
+test('a warm start on a matrix keeps label types, and sparse rows may add columns', async () => {
   const sparse = (columns: number, index: readonly number[]) => {
     return {
       columns,
@@ -135,7 +135,7 @@ test('rows of numbers: labels keep their types, and sparse rows may add columns'
   assert.equal(await model.predict(sparse(4, [0, 1, 2, 3])), [7, 8, 9, 5]);
 });
 
-test('texts in a table: absent words keep their weights and rarity, and later columns follow', async () => {
+test('text features keep the weights and IDF of absent words; later columns stay aligned', async () => {
   const reviews = (good: string, bad: string) =>
     times(40, (i) => ({
       text: `${i % 2 ? good : bad} film`,
@@ -157,7 +157,7 @@ test('texts in a table: absent words keep their weights and rarity, and later co
     assert.is(tensor(model, 'weights')[word], tensor(warmStart, 'weights')[word]);
 });
 
-test('models of patterns keep their scales, and the parameters of absent categories', async () => {
+test('unsupervised models keep their scaling and the parameters of absent categories', async () => {
   const batch = flats(40, ['west', 'east']).map((row) => ({ ...row, size: 3 * row.size }));
   const kmeans = new P.Kmeans({ ...oneThread, clusters: 3, standardize: true });
   const pca = new P.Pca({ ...oneThread, components: 2, standardize: true });
@@ -207,7 +207,7 @@ test('mf keeps absent users and items, and its mean; new ones are learned', asyn
   }
 });
 
-test('sparse coding: atoms keep absent categories, and a length of at most 1', async () => {
+test('sparse coding: atoms keep absent categories and a norm of at most 1', async () => {
   const rows = (some: readonly string[]) =>
     flats(40, some).map(({ region, age }) => ({ region, age: age / 9 }));
   const estimator = new P.SparseCoding({ ...oneThread, atoms: 2, lambda: 0.1, passes: 5 });

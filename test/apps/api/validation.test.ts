@@ -50,7 +50,7 @@ test('validation: boosting keeps its best round, as with a file; the history has
   });
 });
 
-test('validation: matrices with their labels, and networks', async () => {
+test('validation: works with matrices and separate labels, and with neural networks', async () => {
   const [X, XTest] = [rows, validation].map((all) => all.map(({ x, noise }) => [x, noise]));
   const [y, yTest] = [rows, validation].map((all) =>
     all.map(({ x, sick }) => x + 300 * sick.length),
@@ -70,7 +70,7 @@ test('validation: matrices with their labels, and networks', async () => {
   assert.equal([plain.history.rounds, plain.history.validation], [[0, 1, 2, 3], []]);
 });
 
-test('validation: y may name another column than that of the training', async () => {
+test('validation: y may name a different column than in training', async () => {
   const estimator = new Boosting({ ...threads, trees: 5 });
   const expected = await estimator.fit(rows, 'sick', { validation });
   const X = validation.map((row) => ({ ...row, sick: 'no', confirmed: row.sick }));
@@ -78,12 +78,12 @@ test('validation: y may name another column than that of the training', async ()
   assert.equal(model.history, expected.history);
 });
 
-test('validation: what cannot be used is refused', async () => {
+test('validation: an unusable validation set is rejected', async () => {
   const trees = new Boosting(threads);
   assert.match(await refusal(trees.fit(rows, 'sick', { validation: [{ x: 1 }] })), /validation: /);
 });
 
-test('threshold: it decides every kind of prediction, and is saved', async () => {
+test('threshold: applies to every prediction method, and is saved', async () => {
   const model = await new Logistic({ ...threads, threshold: 0.8, positive: 'no' }).fit(
     rows,
     'sick',
@@ -111,7 +111,7 @@ test('threshold: it decides every kind of prediction, and is saved', async () =>
   );
 });
 
-test('threshold: costs choose the one that they choose for the same table as a file', async () => {
+test('threshold: costs select the same threshold in memory as from a file', async () => {
   const costs = { falseNegative: 4, falsePositive: 1 };
   const { threshold } = await new Logistic({ ...threads, costs }).fit(rows, 'sick');
   assert.ok(threshold! < 0.4 && threshold !== 0.2, 'it is tuned, not computed from the costs');

@@ -119,7 +119,7 @@ test.before(async () => {
 });
 
 for (const [seed, zone] of ZONES.entries()) {
-  test(`a model of a file predicts its records in any form (TZ = ${zone})`, async () => {
+  test(`a model trained on a file accepts any representation of a value (TZ = ${zone})`, async () => {
     process.env['TZ'] = zone;
     const prng = createPrng(seed);
     const card = JSON.parse(readFileSync(join(path, 'model.json'), 'utf8')) as object;
@@ -144,7 +144,7 @@ for (const [seed, zone] of ZONES.entries()) {
     }
   });
 
-  test(`objects of a driver train the model of the file (TZ = ${zone})`, async () => {
+  test(`database driver objects train the same model as the file (TZ = ${zone})`, async () => {
     process.env['TZ'] = zone;
     const chosen: Readonly<Record<string, number>> = { day: 2, at: 2, tags: seed % 2 };
     const rows = records.map((record) =>
@@ -160,7 +160,7 @@ for (const [seed, zone] of ZONES.entries()) {
   });
 }
 
-test('strict checks and explanations take lists', async () => {
+test('strict mode and explanations accept list values', async () => {
   const [plain, other] = [0, 1].map((form) =>
     toRow(records[0]!, (name) => (name === 'embedding' ? 2 * form : 0)),
   );

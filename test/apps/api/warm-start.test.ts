@@ -22,7 +22,7 @@ const rows = Array.from({ length: 300 }, () => {
 });
 const options = { threads: 2 };
 
-test('every class continues from a model of its own kind', async () => {
+test('every estimator can warm-start from a model of its own type', async () => {
   type First = ClassificationModel<AnyLabel> | LassoModel;
   const fits = {
     old: (from: object) => new Logistic({ ...options, ...from }).fit(rows, 'old'),
@@ -52,7 +52,7 @@ test('every class continues from a model of its own kind', async () => {
   assert.ok((await warm.fit(ratings)).summary.passes <= factors.summary.passes);
 });
 
-test('a loaded model can be trained further; a model of another kind, other objects and other columns are refused', async () => {
+test('warm start accepts a loaded model, and rejects mismatched models and columns', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-api-warm-'));
   try {
     await (await new Logistic(options).fit(rows, 'old')).save(folder);

@@ -1,4 +1,4 @@
-// The command line as a table: lines with the resulting requests. Lines that are refused: refused.test.ts.
+// Table-driven tests of command-line parsing. Invalid command lines are in refused.test.ts.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -190,7 +190,7 @@ for (const [line, expected] of valid) {
   });
 }
 
-test('a train job knows what was typed, defaults or not', () => {
+test('a train job records explicit options, even if they equal the defaults', () => {
   const parseTyped = (line: string) => (job(line).job as TrainJob).typed;
   const line = 'train mlr a --solver sgd --consistency essp --tol 0.1 --random-state 1 --threads 2';
   assert.equal(parseTyped(line), ['consistency', 'tol', 'solver']);
@@ -198,7 +198,7 @@ test('a train job knows what was typed, defaults or not', () => {
   assert.equal(parseTyped('train mf a --user u --text-column t'), ['user', 'text-column']);
 });
 
-test('options of one kind of data are known, so that models of others can say that they ignore them', () => {
+test('every data-specific input option is listed under its kind of data', () => {
   const shared = ['label', 'missing-values'];
   const found = inputGroups
     .filter(({ title }) => title !== 'Files')
@@ -207,7 +207,7 @@ test('options of one kind of data are known, so that models of others can say th
   assert.equal(found.sort(), [...new Set(Object.values(readingOptions).flat())].sort());
 });
 
-test('a job: deadline and view', () => {
+test('--deadline and the output flags are parsed into the job', () => {
   const line = 'train mlr a --deadline 2.5 --json --quiet --verbose --no-color';
   const { deadlineMs, view } = job(line);
   assert.is(deadlineMs, 2500);
@@ -215,7 +215,7 @@ test('a job: deadline and view', () => {
   assert.is(job('predict m a').deadlineMs, undefined);
 });
 
-test('recommend: users may be repeated, and need not be unlike options', () => {
+test('recommend: --user is repeatable, and its value may start with a dash', () => {
   const found = request('recommend m --user alice --user=-7 --user alice --exclude-known a.csv');
   const job = found.kind === 'job' ? found.job : undefined;
   const { threads: _, input, ...rest } = job?.command === 'recommend' ? job : ({} as never);
@@ -236,7 +236,7 @@ test('recommend: users may be repeated, and need not be unlike options', () => {
   assert.throws(() => request('recomend m --user a'), /did you mean recommend\?/);
 });
 
-test('columns of ratings are named where the data is read', () => {
+test('--user and --rating select the input columns', () => {
   const found = request('train mf r.csv --user who --rating 2');
   const job = found.kind === 'job' && found.job.command === 'train' ? found.job : undefined;
   assert.equal(job?.input.columns, { user: 'who', rating: '2' });
@@ -258,7 +258,7 @@ test('programs: new takes one folder, kernel build takes sources', () => {
   assert.throws(() => request('kernel build a.wasm'), /files that end in \.ts, got "a\.wasm"/);
 });
 
-test('profile kernel: another version is a file or a commit, and a percentage may fail', () => {
+test('profile kernel: parses --against and --fail-above, and rejects invalid uses', () => {
   const line = 'profile kernel a.ts --against HEAD~1';
   const common = { file: 'a.ts', names: [], annotations: new Map() };
   const told = { watch: false, json: false, noColor: false, failAbove: undefined };
@@ -270,7 +270,7 @@ test('profile kernel: another version is a file or a commit, and a percentage ma
   assert.throws(() => request(`${line} --watch`), /are mutually exclusive/);
 });
 
-test('the demo: hands its options on to train', () => {
+test('demo forwards its options to train', () => {
   assert.equal(parseStandalone('demo'), { extraArgs: [], out: './model' });
   assert.equal(parseStandalone('demo --out x --max-iter 3 --json'), {
     extraArgs: ['--max-iter', '3', '--json'],
@@ -278,7 +278,7 @@ test('the demo: hands its options on to train', () => {
   });
 });
 
-test('--version and --help win over the rest of the line', () => {
+test('--version and --help take precedence over other arguments', () => {
   assert.is(request('--version').kind, 'version');
   assert.is(request('train --version').kind, 'version');
   assert.is(request('train mlr --threads none --help').kind, 'help');
@@ -306,14 +306,14 @@ for (const [line, ...warnings] of idle) {
   });
 }
 
-test('did you mean: the nearest word, and none when nothing is near', () => {
+test('typo suggestions offer the closest word, or none if nothing is close', () => {
   assert.is(findNearestWord('tarin', ['train', 'models']), 'train');
   assert.is(findNearestWord('pred', ['predict', 'models']), 'predict');
   assert.is(findNearestWord('zzz', ['train', 'models']), undefined);
   assert.is(findNearestWord('d', ['a', 'b']), undefined);
 });
 
-test('arguments: a file called like a program is loaded only where it is the model', async () => {
+test('arguments: a script path is loaded only in the model position', async () => {
   const lines = [
     'train mlr data.js --fast',
     'predict model data.js --help',
@@ -328,7 +328,7 @@ test('arguments: a file called like a program is loaded only where it is the mod
   assert.match(wrong, /none\.mjs does not exist/);
 });
 
-test('an option of a program that train has, too, is refused when it is loaded', () =>
+test('a custom option that clashes with a train option is rejected on load', () =>
   withFolder(async (folder) => {
     const path = join(folder, 'clash.mjs');
     const write = (name: string) => {
@@ -346,7 +346,7 @@ test('an option of a program that train has, too, is refused when it is loaded',
     assert.match(refused, '--label is an option of perpetuum train');
   }));
 
-test('a custom algorithm keeps its options that train gained later', () =>
+test('custom options take precedence over train options added in later releases', () =>
   withFolder(async (folder) => {
     const path = join(folder, 'older.mjs');
     const options = "{ rebalance: { default: 1, help: '' }, timeGap: { default: 1, help: '' } }";
@@ -364,7 +364,7 @@ test('a custom algorithm keeps its options that train gained later', () =>
     );
   }));
 
-test('--threads stays an upper limit for dnn with --max-iter, but not with --hidden-layer-sizes', () => {
+test('--threads stays an upper limit for dnn with --max-iter, not --hidden-layer-sizes', () => {
   const isLimit = (options: string) => parseTrainJob(`dnn a --threads 2 ${options}`).byWork;
   assert.equal(['--max-iter 20', '--hidden-layer-sizes 512'].map(isLimit), [true, false]);
 });

@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { perpetuum, withFolder } from '../../helpers/command.ts';
 
-test('evaluate --page has the scores of the terminal, and refuses models without labels', () =>
+test('evaluate --page matches the terminal scores, and rejects unsupervised models', () =>
   withFolder(async (folder) => {
     const inFolder = (name: string) => join(folder, name);
     const rows = Array.from(

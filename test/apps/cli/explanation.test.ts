@@ -43,7 +43,7 @@ const churn: Explanation = {
   columns,
 };
 
-test('explain: a linear model says what a change of a column does', () => {
+test('explain: shows the effect of each feature of a linear model', () => {
   assert.is(
     formatExplanation(churn, usual),
     `Feature effects on the odds of churned = yes
@@ -62,7 +62,7 @@ Intercept -2.31; mean prediction 31.0%.
   assert.not.match(all, 'Negligible');
 });
 
-test('explain: a linear model says how sure it is', () => {
+test('explain: shows confidence intervals for a linear model', () => {
   const sure = columns.map((column) => {
     return { ...column, effect: { ...column.effect!, margin: 0.2 } };
   });
@@ -119,7 +119,7 @@ const forest: Explanation = {
   },
 };
 
-test('explain: curves have one scale, and columns an importance with its margin', () => {
+test('explain: curves share one scale, and importances have a margin of error', () => {
   assert.is(
     formatExplanation(forest, usual),
     `Feature importance, and partial dependence of the probability of churned = yes
@@ -153,7 +153,7 @@ const segments: Explanation = {
   ],
 };
 
-test('explain: clusters stand side by side, with their rows and centres', () => {
+test('explain: lists clusters side by side, with their sizes and centers', () => {
   assert.is(
     formatExplanation(segments, usual),
     `  cluster         0         1        all
@@ -173,7 +173,7 @@ test('explain: clusters stand side by side, with their rows and centres', () => 
   );
 });
 
-test('explain: texts fit 60 columns', () => {
+test('explain: output fits in 60 columns', () => {
   const long = columns.map((column) => ({
     ...column,
     name: `${column.name} ${'long '.repeat(9)}`,
@@ -184,7 +184,7 @@ test('explain: texts fit 60 columns', () => {
   for (const line of texts.join('').split('\n')) assert.ok([...line].length <= 60, line);
 });
 
-test('explain: curves between numbers that are close together say which', () => {
+test('explain: prints enough digits to distinguish the ends of a narrow range', () => {
   const near = { ...forest.columns[0]!, partialDependence: curve([42.013, 42.041], '0', '9') };
   const text = formatExplanation(
     { ...forest, unit: 'number', baseValue: 42, columns: [near] },
@@ -193,7 +193,7 @@ test('explain: curves between numbers that are close together say which', () => 
   assert.match(text.replaceAll('\n', ' '), 'from 42.013 (▁) to 42.041 (█)');
 });
 
-test('explain: a linear model without any weight has no empty table', () => {
+test('explain: omits the table if all coefficients are zero', () => {
   const minor = columns.map((column) => ({ ...column, minor: true as const }));
   assert.is(
     formatExplanation({ ...churn, columns: minor }, usual),

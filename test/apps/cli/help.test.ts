@@ -43,14 +43,14 @@ function renderHelp(line: string, models: readonly ModelInfo[]): string {
 }
 
 for (const [line, words] of helps) {
-  test(`perpetuum ${line}: help`, () => {
+  test(`perpetuum ${line} prints help`, () => {
     const text = renderHelp(line, fakeModels);
     const flowing = text.replaceAll(/\s+/g, ' ');
     for (const word of words) assert.ok(flowing.includes(word), `"${word}" in:\n${text}`);
   });
 }
 
-test('the help of every day fits on a screen', () => {
+test('the basic help fits on one screen', () => {
   for (const line of ['--help', 'train --help']) {
     const rows = renderHelp(line, trainable).split('\n').length;
     assert.ok(rows <= 40, `${line}: ${rows} lines`);

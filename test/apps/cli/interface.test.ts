@@ -99,7 +99,8 @@ function holdOptions(subject: string, scope: AliasScope): void {
   });
 }
 
-test('interface: exports and their members', () => hold('exports', declaredLines('src/index.ts')));
+test('interface: released exports and their members still exist', () =>
+  hold('exports', declaredLines('src/index.ts')));
 
 const entryPoints = {
   anywhere: 'src/models/anywhere/index.ts',
@@ -108,7 +109,7 @@ const entryPoints = {
   tab: 'src/apps/tab/index.ts',
 };
 for (const [name, path] of Object.entries(entryPoints)) {
-  test(`interface: exports of perpetuum/${name}`, () => {
+  test(`interface: perpetuum/${name} keeps its released exports`, () => {
     const lines = declaredLines(path);
     // The members of classes in a browser are those of Node.
     const own = name === 'tab' ? lines.filter((line) => !line.includes('.')) : lines;
@@ -117,25 +118,25 @@ for (const [name, path] of Object.entries(entryPoints)) {
 }
 
 for (const command of commandNames) {
-  test(`interface: options of ${command}`, () => {
+  test(`interface: ${command} keeps its released options`, () => {
     const options = [...listCommandOptions(command), ...commonOptions];
     holdOptions(`perpetuum ${command}`, { options });
   });
 }
 
 for (const { name, options } of trainable) {
-  test(`interface: options of train ${name}`, () => {
+  test(`interface: train ${name} keeps its released options`, () => {
     holdOptions(`perpetuum train ${name}`, { options, model: name });
   });
 }
 
-test('interface: exit codes of errors', () => {
+test('interface: errors keep their exit codes', () => {
   const names = readRoot('src/base/errors.ts')?.match(/ERR_\w+/g) ?? [];
   const codes = [...new Set(names)].map((name) => `${name} ${exitCodeOf(name as ErrorCode)}`);
   hold('exit codes', codes);
 });
 
-test('interface: no command and no model is gone', () => {
+test('interface: no released command or model has been removed', () => {
   const missing = [...released.keys()].filter((subject) => !today.has(subject));
   assert.equal(
     missing.filter((subject) => !subject.startsWith('$ ')),
@@ -167,7 +168,7 @@ writeFileSync(
 
 // Commands that print events of their own; those about saved models are in test/testdata/releases.
 for (const subject of [...released.keys()].filter((each) => each.startsWith('$ '))) {
-  test(`interface: fields of ${subject}`, async () => {
+  test(`interface: ${subject} keeps its released fields`, async () => {
     const { out } = await perpetuum(subject.split(' ').slice(2), folder);
     const events = out.trimEnd().split('\n');
     const fields = events.flatMap((line) => {

@@ -42,13 +42,13 @@ for (const [line, expected] of valid) {
   });
 }
 
-test('launch: the dashes may be missing, as PowerShell leaves them out', () => {
+test('launch: the -- separator is optional, because PowerShell strips it', () => {
   const { launch, wrapped } = launched('launch --quiet --local 2 train mlr a --threads 3');
   assert.equal([launch.hosts, launch.line[0]], [{ kind: 'local', size: 2 }, 'train']);
   assert.equal([wrapped.job.command, wrapped.threads], ['train', 3]);
 });
 
-test('launch: the view is of both sides, the deadline of the job', () => {
+test('launch: merges output flags from both sides of --, and keeps the job deadline', () => {
   const { wrapped } = launched('--quiet launch --local 2 -- train mlr a --json --deadline 2');
   assert.equal(wrapped.view, {
     json: true,
@@ -60,14 +60,14 @@ test('launch: the view is of both sides, the deadline of the job', () => {
   assert.is(wrapped.deadlineMs, 2000);
 });
 
-test('how long hosts wait for each other, in seconds', () => {
+test('--join-timeout is parsed as seconds', () => {
   const { wrapped } = launched('launch --local 2 --join-timeout 90 -- train mlr a');
   assert.is(wrapped.join?.joinTimeoutMs, 90_000);
   const found = request('train mlr a --join-timeout 0.5');
   assert.is(found.kind === 'job' && found.join?.joinTimeoutMs, 500);
 });
 
-test('train: options about other hosts', () => {
+test('train: parses the options for joining a cluster', () => {
   const line = 'train mlr a --host-rank 1 --world-size 2 --master h:9 --secret f --insecure';
   const found = request(line);
   assert.equal(jsonRoundTrip(found.kind === 'job' && found.join), {
@@ -163,7 +163,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
   ],
 ];
 for (const [line, wrong, next] of invalid) {
-  test(`perpetuum ${line}: refused`, () => {
+  test(`perpetuum ${line} is rejected`, () => {
     try {
       request(line);
     } catch (thrown) {

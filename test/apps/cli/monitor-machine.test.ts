@@ -110,27 +110,27 @@ type Path = readonly [
 
 const paths: readonly Path[] = [
   [
-    'done: the result at once, the exit when the host is gone',
+    'prints the result immediately, and exits after the host does',
     [ready, progress, done, gone(0)],
     ['sendJob', 'show progress', 'result', 'startGrace', 'exit 0'],
   ],
   [
-    'done, and the host fails at its end: the work was complete',
+    'succeeds if the host fails after delivering its result',
     [ready, done, gone(1)],
     ['sendJob', 'result', 'startGrace', 'exit 0'],
   ],
   [
-    'done, but the host stays: killed after the grace',
+    'kills a finished host that outlives the grace period',
     [ready, done, graceOver, gone(null, 'SIGKILL')],
     ['sendJob', 'result', 'startGrace', 'kill', 'startGrace', 'exit 0'],
   ],
   [
-    'fault: its code is the exit code',
+    'maps a fault to its exit code',
     [ready, dataFault, gone(1)],
     ['sendJob', 'startGrace', 'failure 3 ERR_DATA a:1:1: bad', 'exit 3'],
   ],
   [
-    'Ctrl-C while training',
+    'Ctrl-C during training exits with 130',
     [ready, progress, signal('SIGINT'), aborted, gone(1)],
     [
       'sendJob',
@@ -142,7 +142,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM while loading',
+    'SIGTERM during loading exits with 143',
     [ready, loading, signal('SIGTERM'), gone(1)],
     [
       'sendJob',
@@ -153,7 +153,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGHUP before the host is ready: no job is sent any more',
+    'sends no job after a SIGHUP during startup',
     [signal('SIGHUP'), ready, gone(0)],
     [
       ...stoppingAfter('SIGHUP'),
@@ -162,7 +162,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'Ctrl-C twice: kills at once',
+    'a second Ctrl-C kills the host immediately',
     [ready, loaded, signal('SIGINT'), signal('SIGINT'), gone(null, 'SIGKILL')],
     [
       'sendJob',
@@ -175,7 +175,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'Ctrl-C, and the host does not stop: killed after the grace',
+    'kills a host that ignores Ctrl-C after the grace period',
     [ready, signal('SIGINT'), graceOver, gone(null, 'SIGKILL')],
     [
       'sendJob',
@@ -187,7 +187,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'not even SIGKILL ends the host: the guardian ends all the same',
+    'exits even if the host survives SIGKILL',
     [ready, signal('SIGINT'), graceOver, graceOver],
     [
       'sendJob',
@@ -199,12 +199,12 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'Ctrl-C, but the result was under way: it counts',
+    'accepts a result that was in flight at Ctrl-C',
     [ready, signal('SIGINT'), done, gone(0)],
     ['sendJob', ...stopping, 'result', 'startGrace', 'exit 0'],
   ],
   [
-    'Ctrl-C, and then another fault: the stop was first',
+    'Ctrl-C takes precedence over a later fault',
     [ready, signal('SIGINT'), dataFault, gone(1)],
     [
       'sendJob',
@@ -215,12 +215,12 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'Ctrl-C reached the host before it could ignore it',
+    'exits with 130 if Ctrl-C kills the host during startup',
     [gone(null, 'SIGINT')],
     [`failure 130 ERR_ABORTED stopped by SIGINT while starting${unsaved}`, 'exit 130'],
   ],
   [
-    'the deadline: says how far training was',
+    'a deadline error reports the training progress',
     [ready, progress, deadline, aborted, gone(1)],
     [
       'sendJob',
@@ -233,7 +233,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the deadline of an evaluation: nothing is said of saving',
+    'a deadline error during evaluation does not mention saving',
     [ready, loaded, deadline, gone(1)],
     [
       'sendJob',
@@ -246,7 +246,7 @@ const paths: readonly Path[] = [
     { activity: 'evaluating' },
   ],
   [
-    'the deadline after a Ctrl-C: the first reason stays',
+    'Ctrl-C takes precedence over a later deadline',
     [ready, signal('SIGINT'), deadline, gone(1)],
     [
       'sendJob',
@@ -256,7 +256,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM, and the host has a result by the end of its pass',
+    'SIGTERM lets the pass finish, and keeps its result',
     [ready, progress, signal('SIGTERM'), ending, progress, doneEarly('SIGTERM'), gone(0)],
     [
       'sendJob',
@@ -272,7 +272,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM, and the job was done before it could be cut short',
+    'succeeds if the job completes despite SIGTERM',
     [ready, signal('SIGTERM'), ending, done, gone(0)],
     [
       'sendJob',
@@ -285,7 +285,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM twice: the second one does not wait for the pass',
+    'a second SIGTERM does not wait for the pass',
     [ready, progress, signal('SIGTERM'), ending, signal('SIGTERM'), aborted, gone(1)],
     [
       'sendJob',
@@ -300,7 +300,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM, the host ends its pass, and dies of it: that is the news',
+    'reports a fault in the last pass instead of the earlier SIGTERM',
     [ready, signal('SIGTERM'), ending, dataFault, gone(1)],
     [
       'sendJob',
@@ -313,7 +313,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the deadline: a pass that ends in time',
+    'keeps the result of a pass that ends soon after the deadline',
     [ready, progress, deadline, ending, doneEarly('deadline'), gone(0)],
     [
       'sendJob',
@@ -328,7 +328,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the deadline: a pass that takes too long',
+    'aborts a pass that runs too long after the deadline',
     [ready, progress, deadline, ending, graceOver, aborted, gone(1)],
     [
       'sendJob',
@@ -344,7 +344,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM, and scores that take too long: the model is saved',
+    'keeps the saved model if scoring takes too long after SIGTERM',
     [ready, progress, signal('SIGTERM'), ending, saved, graceOver, aborted, gone(1)],
     [
       'sendJob',
@@ -360,7 +360,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the deadline while a pass ends for SIGTERM: no more than its time',
+    'the deadline limits the last pass after SIGTERM',
     [ready, signal('SIGTERM'), ending, deadline, doneEarly('SIGTERM'), gone(0)],
     [
       'sendJob',
@@ -375,7 +375,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGUSR1, with checkpoints: the host saves its state',
+    'SIGUSR1 triggers a checkpoint if checkpoints are enabled',
     [ready, { kind: 'warned', name: 'SIGUSR1' }, { kind: 'warned', name: 'SIGUSR2' }],
     [
       'sendJob',
@@ -386,7 +386,7 @@ const paths: readonly Path[] = [
     { hasCheckpoints: true },
   ],
   [
-    'a scheduler warns: the run goes on',
+    "continues after a job scheduler's warning signal",
     [ready, { kind: 'warned', name: 'SIGUSR1' }, done, gone(0)],
     [
       'sendJob',
@@ -397,7 +397,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the launcher of a rank is gone: so is the rank',
+    'a rank exits when its launcher dies',
     [ready, progress, { kind: 'orphaned', launcher: 'Open MPI' }, aborted, gone(1)],
     [
       'sendJob',
@@ -409,22 +409,22 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'rank 0 of its run is not found: there is no job to begin',
+    'fails with ERR_PEER_LOST if rank 0 is not found',
     [ready, { kind: 'refused', fault: { code: 'ERR_PEER_LOST', message: 'm' } }, aborted, gone(1)],
     ['sendJob', ...stopping, 'startGrace', 'failure 4 ERR_PEER_LOST m', 'exit 4'],
   ],
   [
-    'nobody reads the output: ends without a word, as by SIGPIPE',
+    'exits silently with 141 when stdout is closed',
     [ready, outputClosed, aborted, gone(1)],
     ['sendJob', ...stopping, 'startGrace', 'exit 141'],
   ],
   [
-    'nobody reads the result of a finished job: it is done',
+    'succeeds if stdout is closed after the job has finished',
     [ready, done, outputClosed, gone(0)],
     ['sendJob', 'result', 'startGrace', 'exit 0'],
   ],
   [
-    'while it stops: warnings and logs are shown, progress is not',
+    'shows warnings and logs, but no progress, while stopping',
     [
       ready,
       outputClosed,
@@ -436,7 +436,7 @@ const paths: readonly Path[] = [
     ['sendJob', ...stopping, 'show warning', 'show log', 'exit 141'],
   ],
   [
-    'the host is killed from outside',
+    'reports a host that was killed externally',
     [ready, progress, gone(null, 'SIGKILL')],
     [
       'sendJob',
@@ -447,7 +447,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the host runs out of heap',
+    'reports a host that ran out of heap',
     [ready, gone(null, 'SIGABRT', 'FATAL ERROR: JavaScript heap out of memory')],
     [
       'sendJob',
@@ -458,7 +458,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the system ends the host for its memory',
+    'reports an out-of-memory kill as ERR_LIMIT',
     [ready, { ...gone(null, 'SIGKILL'), outOfMemory: true } as MonitorInput],
     [
       'sendJob',
@@ -469,7 +469,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the host finds no addresses for a thread',
+    'reports exhausted address space as ERR_LIMIT',
     [ready, gone(null, 'SIGTRAP', '# Fatal process OOM in Failed to reserve memory')],
     [
       'sendJob',
@@ -480,7 +480,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the system refuses the first thread of the host',
+    'reports a thread limit at startup as ERR_LIMIT',
     [gone(1, null, 'Error: EAGAIN')],
     [
       'failure 2 ERR_LIMIT the host process exited with code 1 while starting; last output: ' +
@@ -490,7 +490,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the host exits before it is ready: its last words are in the message',
+    'includes the last output of a host that exits during startup',
     [gone(7, null, 'one', 'two')],
     [
       'failure 1 ERR_INTERNAL the host process exited with code 7 while starting; last ' +
@@ -499,7 +499,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a program calls process.exit(0): not a success',
+    'treats process.exit(0) in a custom algorithm as a failure',
     [ready, gone(0)],
     [
       'sendJob',
@@ -510,12 +510,12 @@ const paths: readonly Path[] = [
     { isCustomProgram: true },
   ],
   [
-    'the host cannot be started',
+    'reports a host that cannot be started',
     [notStarted],
     ['failure 2 ERR_LIMIT the host process could not be started', 'exit 2'],
   ],
   [
-    'silence: killed after so many ticks without a message',
+    'kills a host after the heartbeat timeout',
     [ready, tick, tick, alive, tick, tick, tick, gone(null, 'SIGKILL')],
     [
       'sendJob',
@@ -526,7 +526,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'silence before the host is ready',
+    'handles a host that is silent during startup',
     [tick, tick, tick, gone(null, 'SIGKILL')],
     [
       'kill',
@@ -537,7 +537,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'after the end nothing happens',
+    'ignores inputs after exiting',
     [ready, done, gone(0), signal('SIGINT'), graceOver, deadline, gone(1), tick],
     ['sendJob', 'result', 'startGrace', 'exit 0'],
   ],
@@ -547,7 +547,7 @@ for (const [name, inputs, outputs, changes] of paths) {
   test(`monitor: ${name}`, () => assert.equal(run(inputs, changes), [...outputs]));
 }
 
-test('monitor: a rank that reports no clocks is not said to be before its first', () => {
+test('monitor: a rank that never reports progress omits "before its first progress"', () => {
   const describeExit = (follows: boolean) =>
     run([ready, loaded, gone(null, 'SIGKILL')], { follows }).join();
   assert.match(describeExit(false), 'while training, before its first progress');
@@ -556,7 +556,7 @@ test('monitor: a rank that reports no clocks is not said to be before its first'
 });
 
 // Counts the machine's outputs, independent of its own state.
-test('monitor: in every order of inputs it exits at most once, and last', () => {
+test('monitor: exit is emitted at most once, and last, for any order of inputs', () => {
   const inputs = [ready, progress, done, dataFault, signal('SIGINT'), deadline, outputClosed];
   const early = [signal('SIGTERM'), ending, doneEarly('SIGTERM')];
   const all = [...inputs, ...early, graceOver, tick, gone(0), gone(null, 'SIGKILL')];

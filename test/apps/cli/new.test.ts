@@ -90,7 +90,7 @@ longTest('new --kernel: the kernel is compiled, checked and trained', () => {
   assert.match(refused, 'has a mutable global: pass state as an argument');
 });
 
-test('new --typescript: the program is TypeScript, and so are the names of its files', () => {
+test('new --typescript: generates a TypeScript program and file names', () => {
   assert.is(perpetuum('new', 'typed', '--typescript').code, 0);
   const files = readdirSync(join(home, 'typed'));
   assert.ok(files.includes('program.ts') && !files.includes('program.js'), files.join(' '));
@@ -99,7 +99,7 @@ test('new --typescript: the program is TypeScript, and so are the names of its f
   assert.match(about, /"typescript": "\d/);
 });
 
-test('new: writes nothing over what is there', () => {
+test('new: never overwrites existing files', () => {
   mkdirSync(join(home, 'mine'));
   writeFileSync(join(home, 'mine/notes.txt'), 'mine');
   const { code, said } = perpetuum('new', 'mine');

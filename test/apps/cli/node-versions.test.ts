@@ -69,14 +69,14 @@ function mainJobs(node: string): readonly string[] {
   return [alone['modelHash']!, metrics, readFileSync(predictions, 'utf8'), run(node, program)];
 }
 
-test(`this Node, ${process.version}, does`, () => {
+test(`doctor accepts the current Node version, ${process.version}`, () => {
   assert.match(run(process.execPath, built('cli.js'), 'doctor'), /^ok +Node/m);
 });
 
 if (all) {
   const expected = mainJobs(process.execPath);
   for (const major of [20, 22, 24, 26]) {
-    test(`the main jobs on Node ${major}: the same models and predictions`, () => {
+    test(`Node ${major} gives the same models and predictions for the main jobs`, () => {
       const node = installNode(major);
       assert.match(run(node, '--version'), `v${major}.`);
       assert.equal(mainJobs(node), expected);

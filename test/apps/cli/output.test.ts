@@ -1,5 +1,5 @@
-// Standard output that does not take everything, and predictions that do not fit on the disk: no
-// run ends with exit code 0 and less than its result.
+// Closed pipes and full disks: a run whose output could not be written must not report
+// success.
 import { spawn, spawnSync } from 'node:child_process';
 import {
   closeSync,
@@ -45,38 +45,35 @@ test('standard output on a full disk is an error, whatever the command', async (
   }
 });
 
-test('a reader that closes the pipe early is no error', async () => {
+test('a reader closing the pipe early is not an error', async () => {
   if (process.platform === 'win32') return void process.stdout.write('SKIPPED: there is no sh\n');
   const { code, err } = await shell('"$@" | head -1', predict);
   assert.equal([code, err], [0, '']);
 });
 
-longTest(
-  'a file that takes a part only is an error: --out leaves nothing, or the old file',
-  async () => {
-    if (process.platform === 'win32') return void process.stdout.write('SKIPPED: no ulimit here\n');
-    await withFolder(async (folder) => {
-      const data = join(folder, 'rows.csv');
-      const lines = ['length,width,petal', ...new Array<string>(20_000).fill('5,3,1')];
-      writeFileSync(data, lines.join('\n'));
-      cpSync(join(stored, 'model'), join(folder, 'm'), { recursive: true });
-      const args = ['predict', join(folder, 'm'), data, '--quiet', '--as', 'csv'];
-      const before = readdirSync(folder);
-      const limited = 'ulimit -f 20 && exec "$@"';
-      const toFile = await shell(limited, [...args, '--out', join(folder, 'p')]);
-      assert.equal([toFile.code, readdirSync(folder)], [2, before], toFile.err);
-      assert.match(toFile.err, /ERR_LIMIT --out .* would be larger than this system allows/);
-      const out = openSync(join(folder, 'p'), 'w');
-      const toOutput = await shell(limited, args, out);
-      closeSync(out);
-      assert.is(toOutput.code, 2);
-      assert.match(toOutput.err, /ERR_LIMIT standard output cannot be written/);
-      assert.ok(statSync(join(folder, 'p')).size <= 20 * 1024);
-    });
-  },
-);
+longTest('a partial write to --out fails, and leaves the old file or none', async () => {
+  if (process.platform === 'win32') return void process.stdout.write('SKIPPED: no ulimit here\n');
+  await withFolder(async (folder) => {
+    const data = join(folder, 'rows.csv');
+    const lines = ['length,width,petal', ...new Array<string>(20_000).fill('5,3,1')];
+    writeFileSync(data, lines.join('\n'));
+    cpSync(join(stored, 'model'), join(folder, 'm'), { recursive: true });
+    const args = ['predict', join(folder, 'm'), data, '--quiet', '--as', 'csv'];
+    const before = readdirSync(folder);
+    const limited = 'ulimit -f 20 && exec "$@"';
+    const toFile = await shell(limited, [...args, '--out', join(folder, 'p')]);
+    assert.equal([toFile.code, readdirSync(folder)], [2, before], toFile.err);
+    assert.match(toFile.err, /ERR_LIMIT --out .* would be larger than this system allows/);
+    const out = openSync(join(folder, 'p'), 'w');
+    const toOutput = await shell(limited, args, out);
+    closeSync(out);
+    assert.is(toOutput.code, 2);
+    assert.match(toOutput.err, /ERR_LIMIT standard output cannot be written/);
+    assert.ok(statSync(join(folder, 'p')).size <= 20 * 1024);
+  });
+});
 
-longTest('files that a job needs while it works: why they cannot be written', async () => {
+longTest('an unwritable temporary file is reported with the cause', async () => {
   if (process.platform === 'win32') return void process.stdout.write('SKIPPED: no ulimit here\n');
   await withFolder(async (folder) => {
     const data = join(folder, 'data');
@@ -101,7 +98,7 @@ longTest('files that a job needs while it works: why they cannot be written', as
   });
 });
 
-test('the demo replaces no model and no page of the user', async () => {
+test("demo never overwrites the user's model or page", async () => {
   await withFolder(async (folder) => {
     cpSync(join(stored, 'model'), join(folder, 'model'), { recursive: true });
     const before = readFileSync(join(folder, 'model/model.json'), 'utf8');
@@ -115,7 +112,7 @@ test('the demo replaces no model and no page of the user', async () => {
   });
 });
 
-test('parts of tables are called shares of columns, not of words', async () => {
+test('nmf output for a table refers to columns, not words', async () => {
   await withFolder(async (folder) => {
     const flowers = join(folder, 'flowers.csv');
     const rows = Array.from({ length: 30 }, (_, i) => `${1 + (i % 5)}.5,${2 + (i % 3)}.25`);
@@ -152,7 +149,7 @@ test('--out is checked before anything is read', async () => {
   });
 });
 
-test('output: suggested commands are written in the way the command was typed', () =>
+test('output: suggested commands match how the CLI was invoked', () =>
   withFolder((folder) => {
     const data = join(packageFolder, 'examples/data/customers.csv');
     const words = [built('cli.js'), 'train', 'logistic', data, '--out', 'm'];

@@ -40,14 +40,14 @@ function run(program: string, args: readonly string[], cwd: string) {
   return { code: done.status, out: done.stdout, err: done.stderr };
 }
 
-test('package: the command is a committed program that can be executed', () => {
+test('package: the bin script is committed and executable', () => {
   assert.ok(existsSync(join(packageFolder, command)), command);
   accessSync(join(packageFolder, command), constants.X_OK);
   const { code, out } = run(join(packageFolder, command), ['--version'], folder);
   assert.equal([code, out], [0, `perpetuum ${about.version}\n`]);
 });
 
-test('package: before the build the command says what to do, then it works', () => {
+test('package: the CLI asks for a build if there is none, and works afterwards', () => {
   const root = clone('plain');
   const before = run(process.execPath, [join(root, command), 'models'], folder);
   assert.is(before.code, 2);
@@ -58,7 +58,7 @@ test('package: before the build the command says what to do, then it works', () 
   assert.equal([after.code, after.out], [0, 'built models\n']);
 });
 
-longTest('package: npx in a clone works after the build, tried before it or not', () => {
+longTest('package: npx works in a built clone, even if it was first run before the build', () => {
   const root = clone('npx');
   const npx = () => run('npx', ['--yes', 'perpetuum', 'models'], root);
   const before = npx();
@@ -69,38 +69,35 @@ longTest('package: npx in a clone works after the build, tried before it or not'
   assert.equal([after.code, after.out], [0, 'built models\n'], after.err);
 });
 
-longTest(
-  'package: what is packed has the command, the program, the kernels and the demo’s data',
-  () => {
-    const { code, out, err } = run(
-      'npm',
-      ['pack', '--dry-run', '--json', '--ignore-scripts'],
-      packageFolder,
-    );
-    assert.is(code, 0, err);
-    const [packed] = JSON.parse(out) as {
-      files: { path: string; mode: number }[];
-      unpackedSize: number;
-    }[];
-    const paths = packed?.files.map(({ path }) => path) ?? [];
-    const needed = ['build/dist/cli.js', 'build/dist/host-actor.cjs'];
-    needed.push(
-      command,
-      'build/dist/worker-actor.cjs',
-      'build/wasm/kernels.release.wasm',
-      'examples/data/sotu.tsv.gz',
-      'examples/data/a9a.gz',
-      'LICENSE',
-    );
-    for (const path of needed) assert.ok(paths.includes(path), path);
-    const foreign = paths.filter((path) =>
-      /^(test|bench\/(?!results\/.*\.md$)|src\/(?!toolchain\/perpetuum))/.test(path),
-    );
-    assert.equal(foreign, []);
-    // Functions in the cloud are deployed with it.
-    const mebibytes = (packed?.unpackedSize ?? Infinity) / 2 ** 20;
-    assert.ok(mebibytes <= 11.33, `${mebibytes.toFixed(1)} MiB`);
-  },
-);
+longTest('package: the tarball contains the CLI, library, kernels and demo data', () => {
+  const { code, out, err } = run(
+    'npm',
+    ['pack', '--dry-run', '--json', '--ignore-scripts'],
+    packageFolder,
+  );
+  assert.is(code, 0, err);
+  const [packed] = JSON.parse(out) as {
+    files: { path: string; mode: number }[];
+    unpackedSize: number;
+  }[];
+  const paths = packed?.files.map(({ path }) => path) ?? [];
+  const needed = ['build/dist/cli.js', 'build/dist/host-actor.cjs'];
+  needed.push(
+    command,
+    'build/dist/worker-actor.cjs',
+    'build/wasm/kernels.release.wasm',
+    'examples/data/sotu.tsv.gz',
+    'examples/data/a9a.gz',
+    'LICENSE',
+  );
+  for (const path of needed) assert.ok(paths.includes(path), path);
+  const foreign = paths.filter((path) =>
+    /^(test|bench\/(?!results\/.*\.md$)|src\/(?!toolchain\/perpetuum))/.test(path),
+  );
+  assert.equal(foreign, []);
+  // Functions in the cloud are deployed with it.
+  const mebibytes = (packed?.unpackedSize ?? Infinity) / 2 ** 20;
+  assert.ok(mebibytes <= 11.33, `${mebibytes.toFixed(1)} MiB`);
+});
 
 test.run();

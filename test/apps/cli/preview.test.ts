@@ -13,7 +13,7 @@ async function onTerminal(args: readonly string[]): Promise<string> {
   return (await startScript('--import', [terminal, built('cli.js'), ...args]).ended).out;
 }
 
-test('glance: a terminal gets ten rows, a pipe a line for each', () =>
+test('preview: a terminal shows ten rows, and a pipe gets all of them', () =>
   withFolder(async (folder) => {
     const [table, model] = [join(folder, 'table.csv'), join(folder, 'model')];
     const rows = Array.from(
@@ -41,7 +41,7 @@ test('glance: a terminal gets ten rows, a pipe a line for each', () =>
     assert.match(await onTerminal(['predict', model, table]), /probability of ja\n +K-100 /);
   }));
 
-test('glance: the likeliest rows of all parts, by number where they have no names', () => {
+test('preview: shows the most probable rows across batches, numbering unnamed rows', () => {
   const chances = Float32Array.from({ length: 40 }, (_, i) => ((i * 7) % 40) / 40);
   const probabilities = Float32Array.from({ length: 80 }, (_, i) => {
     return i % 2 === 0 ? chances[i / 2]! : 1 - chances[(i - 1) / 2]!;
@@ -67,7 +67,7 @@ test('glance: the likeliest rows of all parts, by number where they have no name
   });
 });
 
-test('glance: numbers stay in the order of the file', () => {
+test('preview: regression predictions stay in file order', () => {
   const glance = createPreviewCollector(2, { facts: { schema: { label: { name: 'price' } } } });
   const values = Float64Array.of(1234.5678, 3, 99);
   glance.add({ kind: 'numbers', values }, undefined, 0);

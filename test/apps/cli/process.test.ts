@@ -90,7 +90,7 @@ async function noOrphan(pid: number): Promise<void> {
   assert.unreachable(`process ${pid} was left behind`);
 }
 
-test('a job that succeeds: result on stdout, everything else on stderr', async () => {
+test('a successful job writes its result to stdout and everything else to stderr', async () => {
   const run = fake('train mlr good --out model --threads 2 --details');
   const { code, out, err } = await run.ended;
   assert.is(code, 0, err);
@@ -104,7 +104,7 @@ test('a job that succeeds: result on stdout, everything else on stderr', async (
   await noOrphan(run.hostPid());
 });
 
-test('--json: stdout is JSON lines, the last is done', async () => {
+test('--json writes JSON lines to stdout, ending with a done event', async () => {
   const { code, out } = await fake('train mlr good --json --threads 1').ended;
   assert.is(code, 0);
   const events = out
@@ -118,7 +118,7 @@ test('--json: stdout is JSON lines, the last is done', async () => {
   assert.is(events.at(-1)?.threads, 1);
 });
 
-test('predictions without --out are the output', async () => {
+test('predictions go to stdout without --out', async () => {
   const { code, out } = await fake('predict m predict10').ended;
   assert.is(code, 0);
   assert.is(out, '0\n1\n2\n3\n4\n5\n6\n7\n8\n9\n');
@@ -161,7 +161,7 @@ for (const [line, exitCode, words] of some(ends, 5)) {
   });
 }
 
-longTest('a host that dies before it is ready', async () => {
+longTest('a host that dies during startup fails the run', async () => {
   const { code, err } = await fake('train mlr good', { FAKE_HOST: 'dies' }).ended;
   assert.is(code, 1);
   const words = 'exited with code 7 while starting; last output: cannot load a library';
@@ -188,7 +188,7 @@ for (const [name, exitCode] of [
   }
 }
 
-test('a second Ctrl-C kills a host that does not listen', async () => {
+test('a second Ctrl-C kills an unresponsive host', async () => {
   const run = fake('train mlr blocked');
   await run.seen('10 rows');
   run.child.kill('SIGINT');
@@ -199,7 +199,7 @@ test('a second Ctrl-C kills a host that does not listen', async () => {
   await noOrphan(run.hostPid());
 });
 
-longTest('a host that says nothing is killed, too', async () => {
+longTest('SIGTERM also ends a host that never responds', async () => {
   const run = fake('train mlr good', { FAKE_HOST: 'mute' });
   await run.seen('pid ');
   run.child.kill('SIGTERM');
@@ -209,7 +209,7 @@ longTest('a host that says nothing is killed, too', async () => {
 });
 
 for (const job of ['endless', 'deaf', 'flood']) {
-  test(`the monitor is killed by SIGKILL (${job}): the host goes, too`, async () => {
+  test(`the host exits when the monitor is killed by SIGKILL (${job})`, async () => {
     const run = fake(`train mlr ${job}`);
     // Two ways to standard error: either may come first.
     await run.seen('pid ');
@@ -220,7 +220,7 @@ for (const job of ['endless', 'deaf', 'flood']) {
   });
 }
 
-test('Ctrl-C to the whole group: the monitor decides', async () => {
+test('the monitor handles a Ctrl-C sent to the whole process group', async () => {
   const run = fake('train mlr endless');
   await run.seen('pid ');
   await run.seen('10 rows');
@@ -232,7 +232,7 @@ test('Ctrl-C to the whole group: the monitor decides', async () => {
   await noOrphan(run.hostPid());
 });
 
-test('| head: a reader that goes away ends the run without a word', async () => {
+test('a closed pipe, as with | head, ends the run silently', async () => {
   const run = fake('predict m predictions --quiet');
   run.child.stdout?.once('data', () => run.child.stdout?.destroy());
   const { code, err } = await run.ended;
@@ -241,13 +241,13 @@ test('| head: a reader that goes away ends the run without a word', async () => 
   await noOrphan(run.hostPid());
 });
 
-test('predictions of several times the pieces that standard output may hold all arrive', async () => {
+test('predictions larger than the stdout buffer arrive in full', async () => {
   const { code, out, err } = await fake('predict m rows --quiet').ended;
   assert.is(code, 0, err);
   assert.is(out.length, 3 * limits.outputChunksMax * 80_000);
 });
 
-test('usage errors: exit 2, on stderr; with --json on stdout, too', async () => {
+test('usage errors exit with 2 and go to stderr, and with --json also to stdout', async () => {
   const wrong = 'unknown model "mrl": did you mean mlr?';
   const { code, out, err } = await fake('train mrl a').ended;
   assert.is(code, 2);
@@ -258,7 +258,7 @@ test('usage errors: exit 2, on stderr; with --json on stdout, too', async () => 
   assert.equal([event.event, event.code, event.exitCode], ['error', 'ERR_CONFIG', 2]);
 });
 
-test('help, version and models: stdout, exit 0, no process', async () => {
+test('help, version and models print to stdout and exit with 0 without a host', async () => {
   for (const [line, word] of [
     ['--help', 'Usage: perpetuum COMMAND'],
     ['train mlr --help', '--C X'],
@@ -273,7 +273,7 @@ test('help, version and models: stdout, exit 0, no process', async () => {
   }
 });
 
-longTest('a limit on address space: named, with what to do', async () => {
+longTest('an address space limit is reported with a remedy', async () => {
   if (process.platform !== 'linux') {
     process.stdout.write('SKIPPED a limit on address space: this system sets none\n');
     return;
@@ -285,7 +285,7 @@ longTest('a limit on address space: named, with what to do', async () => {
   assert.match(err, /^perpetuum: ERR_LIMIT .*\n {2}raise the limit on address space: ulimit -v/m);
 });
 
-test('demo: prints the train line first and what to try next', async () => {
+test('demo prints its train command first, and suggests next steps', async () => {
   const { code, out, err } = await fake('demo --out m --threads 2').ended;
   if (!existsSync(new URL('../../examples/data/sotu.tsv.gz', import.meta.url))) {
     assert.is(code, 3);
@@ -301,7 +301,7 @@ test('demo: prints the train line first and what to try next', async () => {
   assert.match(out, /^Trained in .* Saved to m\.$/m);
 });
 
-test('the command itself: its host answers with an error of the world, not a crash', async () => {
+test('the real CLI reports a missing model as an error instead of crashing', async () => {
   const { code, out, err } = await start('cli.js', 'predict no-such-model no-such-data --json')
     .ended;
   assert.ok(code !== null && code > 0 && code < 124, `exit ${code}`);

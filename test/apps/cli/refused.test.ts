@@ -253,7 +253,7 @@ const invalid: readonly (readonly [string, string, string])[] = [
 ];
 
 for (const [line, wrong, next] of invalid) {
-  test(`perpetuum ${line || '(nothing)'}: refused`, () => {
+  test(`perpetuum ${line || '(nothing)'} is rejected`, () => {
     try {
       request(line);
     } catch (error) {

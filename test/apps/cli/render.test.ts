@@ -86,13 +86,13 @@ const result: TrainDone = {
   out: 'my model',
 };
 
-test('output: --quiet shows what was asked for beside the result, such as a profile', () => {
+test('output: --quiet still shows requested output, such as a profile', () => {
   const { renderer, now } = screen({ quiet: true });
   renderer.print('profile of 3 s\n', { event: 'profile' });
   assert.is(now.out, '\nprofile of 3 s\n');
 });
 
-test('json: phases of schedules are lines of their own, and shown nowhere else', () => {
+test('json: scheduler phases are separate events, shown only in JSON', () => {
   const phase = {
     clock: 7,
     phase: 6,
@@ -111,7 +111,7 @@ test('json: phases of schedules are lines of their own, and shown nowhere else',
   assert.is(text.now.out + text.now.err, '');
 });
 
-test('pipe: at most one line a second, and the last', () => {
+test('pipe: prints at most one progress line per second, plus the last one', () => {
   const { renderer, now, clock } = screen();
   for (let n = 1; n <= 5; n++) {
     clock(n);
@@ -128,7 +128,7 @@ test('pipe: at most one line a second, and the last', () => {
   ]);
 });
 
-test('terminal: one line in its place, cut to the width, below all text', () => {
+test('terminal: progress is one line at the bottom, updated in place and truncated', () => {
   const { renderer, now, clock } = screen({}, { terminal: true });
   const renderScreen = () => {
     const terminal = new TerminalScreen(40);
@@ -151,7 +151,7 @@ test('terminal: one line in its place, cut to the width, below all text', () => 
   assert.equal(renderScreen().slice(1), ['half a line', 'perpetuum: ERR_DATA bad']);
 });
 
-test('quiet: no progress, no facts; warnings stay', () => {
+test('--quiet hides progress and information, but keeps warnings', () => {
   const { renderer, now, clock } = screen({ quiet: true }, { terminal: true });
   clock(1);
   renderer.tick();
@@ -160,7 +160,7 @@ test('quiet: no progress, no facts; warnings stay', () => {
   assert.is(now.err, 'perpetuum: warning: careful\n');
 });
 
-test("users' texts do not act on the terminal, wherever they are shown", () => {
+test('user data cannot inject terminal control sequences', () => {
   const evil = 'a\x1b[31m\tb\x9b2J';
   const { renderer, now } = screen();
   renderer.show({ kind: 'facts', text: evil });
@@ -176,7 +176,7 @@ test("users' texts do not act on the terminal, wherever they are shown", () => {
   assert.is((JSON.parse(json.now.out) as { model: string }).model, evil);
 });
 
-test('json: clock lines and one done line, nothing else on stdout', () => {
+test('json: stdout has only clock events and one done event', () => {
   const { renderer, now, clock } = screen({ json: true });
   renderer.show({ kind: 'facts', text: '10 rows' });
   clock(1);
@@ -199,7 +199,7 @@ test('json: an error is an event, too', () => {
   assert.equal(JSON.parse(now.out), event);
 });
 
-test('errors: hint on a line of its own; stack with --verbose and for bugs alone', () => {
+test('errors: the hint has its own line; stack traces are only for --verbose and bugs', () => {
   const stack = 'Error: no\n    at there (file.js:1:2)';
   const text = (code: 'ERR_DATA' | 'ERR_INTERNAL', verbose: boolean) =>
     formatFailure({ code, message: 'no\ntry this', stack }, { verbose, color: false });
@@ -209,7 +209,7 @@ test('errors: hint on a line of its own; stack with --verbose and for bugs alone
   assert.is(text('ERR_INTERNAL', false), `perpetuum: ERR_INTERNAL ${full}`);
 });
 
-test('colours: only when the screen has them', () => {
+test('colors are used only if the terminal supports them', () => {
   const fault = { code: 'ERR_DATA', message: 'no' } as const;
   assert.ok(formatFailure(fault, { verbose: false, color: true }).includes('\x1b['));
   for (const color of [true, false]) {
@@ -221,7 +221,7 @@ test('colours: only when the screen has them', () => {
 
 const detailed = { width: 80, details: true };
 
-test('result of train: readable, with the next command', () => {
+test('the training summary is readable and suggests the next command', () => {
   const job = trainJob('train mlr a --test t.csv --format csv --no-header --delimiter tab');
   assert.equal(formatResult({ command: 'train', result }, job, detailed).split('\n'), [
     'Trained in 12.8 s. Saved to my model.',
@@ -245,12 +245,12 @@ test('result of train: readable, with the next command', () => {
   ]);
 });
 
-test('result of train: the bytes sent are attributed to host 0', () => {
+test('the training summary attributes the bytes sent to host 0', () => {
   const done = { command: 'train', result: { ...result, bytesSent: 2e6 } } as const;
   assert.match(formatResult(done, trainJob('train mlr a'), detailed), /sent +2.0 MB by host 0/);
 });
 
-test('result of train: a relative tolerance says of what; a path shows what was chosen', () => {
+test('the training summary explains a relative tolerance, and marks the selected λ', () => {
   const values = Array.from({ length: 50 }, (_, i) => ({
     lambda: 100 - i,
     objective: 7 + i,
@@ -279,7 +279,7 @@ test('result of train: a relative tolerance says of what; a path shows what was 
   assert.not.match(read({ path: { values: values.slice(0, 2), bestIndex: 1 } }), ' shown');
 });
 
-test('result of train: not converged names the remedy; nothing saved says how', () => {
+test('the training summary gives advice if the model did not converge or was not saved', () => {
   const none = { converged: false, stalenessHistogram: [], out: null } as const;
   const read = (changes: Partial<TrainDone>) =>
     formatResult(
@@ -301,7 +301,7 @@ test('result of train: not converged names the remedy; nothing saved says how', 
   assert.ok(rare.includes('4: 10.00%, 5 or more: 20.00% of reads'), rare);
 });
 
-test('numbers as people read them', () => {
+test('numbers are formatted for readability', () => {
   assert.equal(
     [formatNumber(1 / 3), formatNumber(1e-9), formatNumber(NaN)],
     ['0.333333', '1e-9', 'NaN'],
@@ -314,7 +314,7 @@ test('numbers as people read them', () => {
   assert.is(quoteArgument('C:\\data\\a.csv', true), 'C:\\data\\a.csv');
 });
 
-test('doctor: a model that could not be trained is a failed check, with its remedy', async () => {
+test('doctor: a failed trial training is reported with a remedy', async () => {
   const good = await checkTraining(() => Promise.resolve('mlr on 2 threads in 0.3 s'));
   assert.equal(good, { state: 'ok', what: 'training', found: 'mlr on 2 threads in 0.3 s' });
   const bad = await checkTraining(() => Promise.reject(new Error('ERR_LIMIT no room\nmake room')));
@@ -323,7 +323,7 @@ test('doctor: a model that could not be trained is a failed check, with its reme
   assert.ok(formatChecks([good, bad]).includes(' make room\n'), formatChecks([bad]));
 });
 
-test('doctor: memory of a Mac is what its caches give back, too', () => {
+test('doctor: available memory on macOS includes reclaimable pages', () => {
   const text = [
     'Mach Virtual Memory Statistics: (page size of 16384 bytes)',
     'Pages free:                               61996.',
@@ -337,7 +337,7 @@ test('doctor: memory of a Mac is what its caches give back, too', () => {
   assert.is(parseReclaimableBytes('no such command'), undefined);
 });
 
-test('doctor: verdict and advice', () => {
+test('doctor: prints a verdict and advice', () => {
   assert.is(checkNode('20.18.3').state, 'bad');
   assert.is(checkNode('20.19.0').state, 'ok');
   assert.is(checkNode('22.1.0').state, 'ok');
@@ -352,7 +352,7 @@ test('doctor: verdict and advice', () => {
   }
 });
 
-test('progress: steps are counted in the unit of the model, and clocks are for --verbose', () => {
+test("progress: counts steps in the model's unit, and shows clocks only with --verbose", () => {
   const step = { clock: 27, values: { pass: 37, passes: 200, trainLoss: 0.25 } };
   assert.is(formatProgress(step, { model: 'boosting' }), 'round 37/200, training loss 0.25');
   assert.is(

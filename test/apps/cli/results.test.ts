@@ -1,4 +1,4 @@
-// Results as people read them: whole texts at 80 columns.
+// Human-readable results, compared in full at 80 columns.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
@@ -69,7 +69,7 @@ const churned = createReport(
   ],
 );
 
-test('train: with --cost, what its mistakes cost beside the cheaper baseline', () => {
+test('train: --cost compares the misclassification cost with the cheaper baseline', () => {
   const holdout = createHoldout({ ...churned, positiveClass: 'yes' } as typeof churned);
   // 157 are missed, and 58 are false alarms; 541 are "no".
   assert.match(
@@ -79,7 +79,7 @@ test('train: with --cost, what its mistakes cost beside the cheaper baseline', (
   assert.not.match(train({ test: holdout }), 'cost');
 });
 
-test('train: two classes beside a baseline, and what comes next', () => {
+test('train: a binary classifier is reported with a baseline and next steps', () => {
   const text = train({ training: { rows: 4000, columns: 7, label }, test: createHoldout(churned) });
   assert.is(
     text,
@@ -100,7 +100,7 @@ Accuracy 73.1% ± 3.2 (baseline 67.6%)
   );
 });
 
-test('train: the next command has rows where explain needs them', () => {
+test('train: the suggested explain command includes FILE if the model needs data', () => {
   const request = parseCommandLine(['train', 'mlr', 'a'], fakeModels);
   if (request.kind !== 'job' || request.job.command !== 'train') throw new Error('not a training');
   const { job } = request;
@@ -135,7 +135,7 @@ test('train: a model that is no better than the baseline is flagged', () => {
   assert.not.match(good, 'does not beat');
 });
 
-test('train: a rare class is described by its rows and its ranking, not by the share that is right', () => {
+test('train: advice on a rare class uses its row count and ROC AUC, not accuracy', () => {
   const renderResult = (rare: number, shift: number, folds = 1) => {
     const truth = Int32Array.from({ length: 2000 }, (_, i) => (i < rare ? 1 : 0));
     const chances = [...truth].map((y, i) => 0.01 + 0.2 * ((i % 7) / 7) + shift * y);
@@ -158,7 +158,7 @@ test('train: a rare class is described by its rows and its ranking, not by the s
   assert.match(renderResult(60, 0), 'may carry no information');
 });
 
-test('train: numbers of which a few large ones decide alone have another loss', () => {
+test('train: suggests the Tweedie loss for a heavy-tailed target', () => {
   const renderResult = (power: number) => {
     const truth = Float64Array.from({ length: 200 }, (_, i) => Math.exp((power * i) / 200));
     const report = evaluateNumbers(
@@ -175,7 +175,7 @@ test('train: numbers of which a few large ones decide alone have another loss', 
   assert.not.match(renderResult(4), '--loss tweedie');
 });
 
-test('train: a model that is hardly ever wrong is questioned', () => {
+test('train: warns about suspiciously high accuracy', () => {
   const renderResult = (wrong: number) => {
     const report = createReport(
       ['no', 'yes'],
@@ -190,7 +190,7 @@ test('train: a model that is hardly ever wrong is questioned', () => {
   assert.not.match(renderResult(9), 'almost perfect');
 });
 
-test('train: what holds for rows drawn at random is not said of others', () => {
+test("train: warns if time order, groups or duplicates inflate a random split's score", () => {
   const renderSplit = (by: 'time' | 'group' | 'copies') => {
     const report = churned;
     const harderSplit =
@@ -207,13 +207,13 @@ test('train: what holds for rows drawn at random is not said of others', () => {
   assert.match(renderSplit('group'), "new groups. Use --group 'sold on' to split this way.");
 });
 
-test('train: a test on training rows says so', () => {
+test('train: warns if the test set contains training rows', () => {
   const holdout = { ...createHoldout(churned), from: 'files' as const, overlapRows: 700 };
   const text = train({ training: { rows: 4000, columns: 7, label }, test: holdout });
   assert.match(text, '700 test rows are also in the training set');
 });
 
-test('--quiet: the scores of a training, without advice; no files that were written', () => {
+test('--quiet prints the scores, but no advice or output paths', () => {
   const request = parseCommandLine('train mlr a --quiet'.split(' '), fakeModels);
   if (request.kind !== 'job') throw new Error('not a job');
   const look = { width: 80, details: false };
@@ -240,7 +240,7 @@ test('--quiet: the scores of a training, without advice; no files that were writ
   }
 });
 
-test('evaluate: the mean of squared distances is named so', () => {
+test('evaluate: labels the mean squared distance as such', () => {
   const metrics = { inertia: 12, meanDistance: 3 };
   const request = parseCommandLine(['evaluate', 'm', 'a'], fakeModels);
   if (request.kind !== 'job') throw new Error('not a job');
@@ -252,7 +252,7 @@ test('evaluate: the mean of squared distances is named so', () => {
   assert.is(metricName('meanDistance'), 'mean squared distance');
 });
 
-test('train: without other rows, a hint names --test', () => {
+test('train: suggests --test if there is no test set', () => {
   const text = train({ training: { rows: 4000, columns: 7, label }, out: null });
   assert.is(
     text,
@@ -265,7 +265,7 @@ Target: churned (no, yes); 7 features.
   );
 });
 
-test('train: rows of a file, parts that differ, an end that came early', () => {
+test('train: reports per-fold scores, test files, interruption and non-convergence', () => {
   const folds = {
     ...createHoldout(churned),
     folds: 5,
@@ -281,7 +281,7 @@ test('train: rows of a file, parts that differ, an end that came early', () => {
   assert.match(open, 'Did not converge in 9 iterations: increase --max-iter or --tol.');
 });
 
-test('evaluate: many classes, the largest first', () => {
+test('evaluate: lists many classes in descending order of size', () => {
   const classes = Array.from({ length: 12 }, (_, k) => `class ${k}`);
   const counts = classes.map((_, i) =>
     classes.map((__, j) => (i === j ? 10 + i : i === 11 && j === 0 ? 4 : 0)),
@@ -306,7 +306,7 @@ test('evaluate: many classes, the largest first', () => {
   assert.is(text.slice(0, start.length), start);
 });
 
-test('train: numbers, beside their mean', () => {
+test('train: a regressor is compared with the mean baseline', () => {
   const truth = Array.from({ length: 100 }, (_, i) => i);
   const report = evaluateNumbers(
     truth,
@@ -328,7 +328,7 @@ MAE 1.5 ± 0.098 (baseline 25)
   );
 });
 
-test('evaluate: true numbers that are close together look different', () => {
+test('evaluate: prints enough digits to distinguish close target values', () => {
   const truth = Array.from({ length: 100 }, (_, i) => 42 + i / 10_000);
   const report = evaluateNumbers(
     truth,

@@ -44,7 +44,7 @@ function perpetuum(...args: string[]) {
   };
 }
 
-test('small: a file is small by its bytes, and a compressed one may be large', () => {
+test('small: file size determines a small job, and a compressed file may count as large', () => {
   const most = 4096;
   assert.ok(isInputSmall([table], most));
   assert.ok(isInputSmall([table, folder], most), 'a folder is its files');
@@ -60,7 +60,7 @@ test('small: a file is small by its bytes, and a compressed one may be large', (
     rmSync(join(folder, name));
 });
 
-test('small: models of a few passes do without threads on larger files, unless they have more to do', () => {
+test('small: fast models run in-process on larger files, unless options add work', () => {
   const large = file('large.csv', `a,b,y\n${'1,2,3\n2,1,4\n'.repeat(limits.smallJobBytes / 8)}`);
   const isSmall = (...args: string[]) => {
     const request = parseCommandLine(['train', ...args], models);
@@ -91,7 +91,7 @@ const lines = [
   ['dml', '--passes', '20'],
 ];
 for (const line of some(lines, 2)) {
-  test(`small: ${line[0]} has the model that threads find`, () => {
+  test(`small: ${line[0]} gives the same model in-process as on threads`, () => {
     const [model = '', ...options] = line;
     const args = ['train', model, table, ...options, '--json', '--quiet'];
     const small = perpetuum(...args);
@@ -102,7 +102,7 @@ for (const line of some(lines, 2)) {
   });
 }
 
-test('small: deadlines, mistakes and faults end a run as elsewhere', () => {
+test('small: deadlines, usage errors and failures end the run as in other jobs', () => {
   const endless = ['mlr', table, '--solver', 'sgd', '--passes', '100000000', '--quiet'];
   // A busy machine takes more than a second to begin.
   const late = perpetuum('train', ...endless, '--deadline', '3', '--json');
@@ -133,7 +133,7 @@ process.on('exit', () => fs.writeFileSync(${JSON.stringify(list)}, read.join('\\
   );
 }
 
-test('small: a command loads the code of its own model alone', () => {
+test('small: a command loads only the code of its model', () => {
   const files = listLoadedModelFiles('train', 'lasso', table);
   assert.ok(
     files.includes('linear/solvers/working-set/solver.ts'),
@@ -154,7 +154,7 @@ test('small: a command loads the code of its own model alone', () => {
   assert.ok(listLoadedModelFiles('train', '--help').length <= 15, 'help trains nothing');
 });
 
-test('small: the code cache of V8 is kept, and is used for the same source only', () => {
+test('small: the V8 code cache is saved, and reused only for identical source', () => {
   const own = mkdtempSync(join(tmpdir(), 'perpetuum-compiled-'));
   const path = join(own, 'program.cjs');
   const url = pathToFileURL(path);
@@ -180,7 +180,7 @@ test('small: the code cache of V8 is kept, and is used for the same source only'
   rmSync(own, { recursive: true });
 });
 
-test('small: a part that a build has removed meanwhile is named, with what to do', async () => {
+test('small: a chunk removed by a concurrent build is reported with a remedy', async () => {
   const own = mkdtempSync(join(tmpdir(), 'perpetuum-rebuilt-'));
   const path = join(own, 'program.cjs');
   const later =
@@ -199,7 +199,7 @@ test('small: a part that a build has removed meanwhile is named, with what to do
   rmSync(own, { recursive: true });
 });
 
-test('small: nothing is kept in a folder that a host got for one run', () => {
+test('small: no code cache is written to a temporary host folder', () => {
   const own = mkdtempSync(join(tmpdir(), 'perpetuum-host-'));
   const dist = join(own, 'build/dist');
   mkdirSync(dist, { recursive: true });
@@ -210,7 +210,7 @@ test('small: nothing is kept in a folder that a host got for one run', () => {
   rmSync(own, { recursive: true });
 });
 
-test('threads: what V8 compiled of their code is kept when a run is over', () => {
+test('threads: worker and scheduler code caches are saved after a run', () => {
   // A schedule that is ahead of its workers has a thread of its own.
   const ahead = ['--updates', 'independent', '--pipeline', '1'];
   const trained = perpetuum('train', 'lasso', table, ...ahead, '--threads', '2', '--quiet');

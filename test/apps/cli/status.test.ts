@@ -12,7 +12,7 @@ type Listed = { readonly pid: number; readonly state: string; readonly model: st
 
 const endless = ['--solver', 'sgd', '--threads', '2', '--passes', '1000000', '--quiet'];
 
-test('status, why: a run that goes on, and one that was killed', () =>
+test('status and why report a running job and a killed one', () =>
   withFolder(async (folder) => {
     if (process.platform === 'win32') return;
     const startCommand = (...words: readonly string[]) =>

@@ -104,7 +104,7 @@ const shown = [
 ];
 
 for (const columns of [60, 80, 120]) {
-  test(`terminal: ${columns} columns`, () => {
+  test(`terminal: output matches the golden file at ${columns} columns`, () => {
     const texts = shown.map((line) => `$ perpetuum ${line}\n${renderOutput(line, columns)}`);
     assertGolden(`terminal/${columns}.txt`, texts.join('\n'));
   });
@@ -115,7 +115,7 @@ const lines = subjects.flatMap((subject) => {
   return ['--help', '--help all'].map((asked) => `${subject} ${asked}`.trim());
 });
 
-test('terminal: no line is wider than the terminal, from 60 columns on', () => {
+test('terminal: no line overflows at widths of 60 columns or more', () => {
   for (const line of [...shown, ...lines]) {
     for (let columns = 60; columns <= 104; columns += 4) {
       const wide = renderOutput(line, columns)
@@ -126,14 +126,14 @@ test('terminal: no line is wider than the terminal, from 60 columns on', () => {
   }
 });
 
-test('terminal: help of any width has the same words', () => {
+test('terminal: help has the same words at any width', () => {
   for (const line of ['models', ...lines]) {
     const words = (columns: number) => renderOutput(line, columns).replaceAll(/( \\)?\s+/g, ' ');
     for (const columns of [60, 73, 100]) assert.is(words(columns), words(80), line);
   }
 });
 
-test('terminal: help leads to every option', () => {
+test('terminal: every option is reachable from the help', () => {
   for (const name of commandNames) assert.match(renderOutput('--help', 80), name);
   for (const { name, purpose, everyday = [], options } of trainable) {
     assert.ok(purpose, `${name}: what is it for?`);
@@ -149,7 +149,7 @@ test('terminal: help leads to every option', () => {
   }
 });
 
-test('terminal: research options stand in --help all alone', () => {
+test('terminal: research options appear only in --help all', () => {
   for (const { name } of trainable) {
     const text = renderOutput(`train ${name} --help`, 80);
     assert.not.match(text, /independent:|--consistency|--schedule|clocks|chosen from the data/);

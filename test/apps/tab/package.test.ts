@@ -1,4 +1,4 @@
-// perpetuum/tab: the library without anything of Node. Its models are those of Node, to the bit.
+// perpetuum/tab, the browser build, uses no Node APIs and trains models that are bit-identical to Node's.
 import { createHash } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -58,7 +58,7 @@ test('tab: a pipeline with Pca is searched as in Node', async () => {
 
 type Name = 'Boosting' | 'Logistic' | 'RandomForest';
 for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
-  test(`tab: ${name} is the model of Node, and Node opens its files`, async () => {
+  test(`tab: ${name} trains the same model as in Node, and Node loads it`, async () => {
     const options = { consistency: 'bsp' } as const;
     const asked = `new tab.${name}(${JSON.stringify(options)}).fit(${JSON.stringify(rows)}, 'left')`;
     const files = await evaluate<tab.ModelFiles>(`tab.filesOf(await ${asked})`);
@@ -77,7 +77,7 @@ for (const name of ['Logistic', 'RandomForest', 'Boosting'] satisfies Name[]) {
   });
 }
 
-test('tab: Mf recommends what it does in Node', async () => {
+test('tab: Mf gives the same recommendations as in Node', async () => {
   const ratings = rows
     .slice(0, 90)
     .map((_, i) => ({ customer_id: `u${i % 11}`, movie: `m${i % 13}`, stars: 1 + (i % 5) }));
@@ -94,7 +94,7 @@ test('tab: Mf recommends what it does in Node', async () => {
 const refused = (call: string) =>
   evaluate<string>(`${call}.then(() => 'nothing', ({ code, message }) => code + ': ' + message)`);
 
-test('tab: tables that are too large, files, and what is no model are refused', async () => {
+test('tab: rejects oversized tables, files and invalid models', async () => {
   const many = "Array.from({ length: 50_001 }, () => ({ a: 1, b: 'x' }))";
   const large = await refused(`new tab.Boosting().fit(${many}, 'b')`);
   assert.match(large, /^ERR_LIMIT: training in a browser supports up to 50000 rows, got 50001;/);
@@ -104,7 +104,7 @@ test('tab: tables that are too large, files, and what is no model are refused', 
   assert.match(await refused('tab.filesOf({})'), /^ERR_CONFIG: filesOf takes a model/);
 });
 
-test('tab: after a failed fit the next one is as good as the first', async () => {
+test('tab: a failed fit does not affect the next one', async () => {
   const few = JSON.stringify(rows.slice(0, 100));
   const files = `await tab.filesOf(await new tab.Logistic().fit(${few}, 'left'))`;
   const hash = `JSON.parse((${files})['model.json']).modelHash`;
@@ -116,7 +116,7 @@ test('tab: after a failed fit the next one is as good as the first', async () =>
   assert.is(await evaluate(hash), first);
 });
 
-test('tab: every class that fits models is there', () => {
+test('tab: exports every estimator class', () => {
   const models = Object.entries(library).filter(
     ([name, value]) => /^[A-Z]/.test(name) && name !== 'MlrModel' && typeof value === 'function',
   );
@@ -126,7 +126,7 @@ test('tab: every class that fits models is there', () => {
 
 const browser = all ? findBrowser() : undefined;
 if (browser !== undefined) {
-  test('tab: a browser trains the models of Node', () =>
+  test('tab: a real browser trains the same models as Node', () =>
     withBrowser(browser, async ({ open: show, evaluate }) => {
       const server = createServer(({ url }, answer) => {
         const type = url === '/tab.js' ? 'text/javascript' : 'text/html';
@@ -157,7 +157,7 @@ if (browser !== undefined) {
     }));
 }
 
-test('tab: SHA-256 of pieces is that of Node', () => {
+test("tab: incremental SHA-256 matches Node's", () => {
   for (let length = 0; length < 200; length += 7) {
     const bytes = Uint8Array.from({ length }, (_, i) => i * 31);
     const hash = createBrowserHash('sha256');

@@ -53,13 +53,13 @@ function learn(name: string, table: string | Uint8Array, without: readonly strin
 
 const few = `${sample.split('\n').slice(0, 161).join('\n')}\n`;
 
-test('table page: it may load and send nothing, and names its only script by its hash', () => {
+test('table page: the CSP blocks all requests, and allows one script by hash', () => {
   const [, policy = ''] = /Content-Security-Policy" content="([^"]*)"/.exec(page) ?? [];
   assert.match(policy, /^default-src 'none'; .*connect-src 'none'; base-uri 'none'$/);
   assert.match(policy, /script-src 'sha256-[^']+' 'wasm-unsafe-eval'; worker-src blob:;/);
 });
 
-test('table page: the worker finds the model of `perpetuum train auto`, and describes it', async () => {
+test('table page: the worker trains and describes the same model as `perpetuum train auto`', async () => {
   const { last, before } = await learn('customers.csv', few);
   assert.ok(last.kind === 'done', JSON.stringify(last));
   const { found, guess, about, cardsHtml, files } = last.outcome;
@@ -81,7 +81,7 @@ test('table page: the worker finds the model of `perpetuum train auto`, and desc
   assert.match(cardsHtml, 'class="steps importance"');
 });
 
-longTest('table page: it warns about a model as the terminal does, without options', async () => {
+longTest('table page: shows the same warnings as the CLI, without mentioning flags', async () => {
   const prng = createTestPrng(5);
   let stock = 500;
   const days = Array.from({ length: 300 }, (_, i) => {
@@ -119,7 +119,7 @@ longTest('table page: a column that leaks the label can be left out', async () =
   assert.is(await warningsWithout(['1']), '');
 });
 
-test('table page: unusable data is reported in the words of the command', async () => {
+test('table page: reports unusable data with the same messages as the CLI', async () => {
   const cases: readonly (readonly [string | Uint8Array, RegExp])[] = [
     ['a,b\n1,"x\n', /^bad:2:3: a quoted field begins here and is not closed/],
     ['a,b\n', /^bad:1:1: the file has no rows/],
@@ -186,7 +186,7 @@ if (browser !== undefined) {
   const done =
     "document.querySelector('.quality') && document.getElementById('said').textContent === ''";
 
-  test('table page: a browser learns from the sample, and saves the model that Node trains', () =>
+  test('table page: a browser trains on the sample, and saves the same model as Node', () =>
     withBrowser(
       browser,
       async ({ open, evaluate, until, press, barriers, requests, complaints }) => {
@@ -231,7 +231,7 @@ if (browser !== undefined) {
       },
     ));
 
-  test('table page: a wrong table, another column, and numbers in place of classes', () =>
+  test('table page: handles an invalid table, a change of target, and a switch to regression', () =>
     withBrowser(browser, async ({ open, evaluate, until, barriers, complaints }) => {
       await open(pathToFileURL(path).href, { width: 1200, height: 800, dark: true });
       const paste = (text: string) =>

@@ -34,7 +34,7 @@ function readLines(name: string, bytes: Uint8Array = readFixture(name)): Promise
   });
 }
 
-test('arrow: files and streams have the cells of Parquet, for each writer and compression', async () => {
+test('arrow: files and streams match Parquet for every writer and compression', async () => {
   const expected = await readLines('pyarrow.parquet');
   const others = [
     'lz4.feather',
@@ -51,7 +51,7 @@ test('arrow: files and streams have the cells of Parquet, for each writer and co
   }
 });
 
-test('arrow: unions, runs, views, intervals and dictionaries that change', async () => {
+test('arrow: reads unions, run-end encoding, views, intervals and changing dictionaries', async () => {
   const rows = [...'abacde'].map((word, i) =>
     i % 2 === 0
       ? `,1.5,01:00:00.500,1.5,2.5,768:00:01,100,${word}`

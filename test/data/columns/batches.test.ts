@@ -55,20 +55,20 @@ async function assertSameAsCsv(options: SamplesOptions, memoryBytesMax?: number)
   return { typed, table };
 }
 
-test('batches: every type of column means what its text means', async () => {
+test('batches: every column type loads like its text form', async () => {
   const { typed } = await assertSameAsCsv({});
   const kinds = typed.schema!.features.filter(({ part }) => !part).map(({ kind }) => kind);
   assert.equal(kinds, ['number', 'number', 'truth', 'date', 'category']);
   assert.equal([typed.rows, typed.classes], [ROWS, ['0', '1']]);
 });
 
-test('batches: those beyond the memory limit are read from a file', async () => {
+test('batches: batches over the memory limit are read from disk', async () => {
   const { table } = await assertSameAsCsv({}, 1);
   const inFile = table.batches.map(({ location }) => 'path' in location);
   assert.equal(inFile, [false, true, true]);
 });
 
-test('batches: one whose texts exceed a chunk is encoded in parts', async () => {
+test('batches: a batch whose strings exceed a chunk is encoded in parts', async () => {
   const dictionary = ['red ', 'blue '].map((word) => word.repeat(20_000));
   const codes = Int32Array.from(upTo(30), (row) => row % 2);
   const columns: Column[] = [
@@ -90,7 +90,7 @@ test('batches: one whose texts exceed a chunk is encoded in parts', async () => 
   assert.equal(blockRows, [8, 8, 8, 6]);
 });
 
-test('batches: the language of the texts decides their stop words', async () => {
+test('batches: stop words follow the detected language', async () => {
   const dictionary = ['der Hund und die Katze', 'das Haus und der Garten'];
   const codes = Int32Array.from(upTo(30), (row) => row % 2);
   const store = createBatchStore();

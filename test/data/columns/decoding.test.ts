@@ -21,7 +21,7 @@ function packRun(values: readonly number[], width: number): Uint8Array {
   return Uint8Array.of(2 * groups + 1, ...bytes);
 }
 
-test('packed runs of every width and length must be complete, and below their limit', () => {
+test('bit-packed runs of any width must be complete and within range', () => {
   for (let width = 1; width <= 32; width++) {
     for (const count of [1, 2, 7, 8, 9, 33, 64]) {
       const values = upTo(count).map((i) => ((i + 1) * 2_654_435_761) % 2 ** width);
@@ -39,7 +39,7 @@ test('packed runs of every width and length must be complete, and below their li
   }
 });
 
-test('only a long enough repetition of 1 means that a page has no nulls', () => {
+test('a page is null-free only if a run of 1s covers all its definition levels', () => {
   const runs = [
     [20, 1],
     [18, 1, 2, 0],
@@ -54,8 +54,8 @@ test('nulls become NaN, also when the reusable memory is full', () => {
   const full = new PageDecoder();
   full.allocate(Uint8Array, limits.decodingBufferBytes - 32);
   for (const one of [decoder, full]) {
-    const { count, places } = one.locateValues(Uint8Array.of(4, 1, 3, 0b010), 6, 1);
-    const values = one.gatherNumbers(Float64Array.of(7, 8, 9), places!)!;
+    const { count, positions } = one.locateValues(Uint8Array.of(4, 1, 3, 0b010), 6, 1);
+    const values = one.gatherNumbers(Float64Array.of(7, 8, 9), positions!)!;
     assert.equal([count, ...values], [3, 7, 8, NaN, 9, NaN, NaN]);
   }
 });
@@ -91,7 +91,7 @@ function readZstdFrames() {
 for (const codec of ['SNAPPY', 'ZSTD'] as const) {
   const { packed, page } = codec === 'SNAPPY' ? createSnappyBlock() : readZstdFrames();
 
-  test(`${codec}: a page is restored, and must have its stated size`, () => {
+  test(`${codec}: a page decompresses, and must have its declared size`, () => {
     const unpack = (bytes: Uint8Array, size: number) =>
       decoder.unpack(codec, bytes, new Uint8Array(size));
     assert.is(Buffer.compare(unpack(packed, page.length), page), 0);
@@ -103,7 +103,7 @@ for (const codec of ['SNAPPY', 'ZSTD'] as const) {
     );
   });
 
-  test(`${codec}: a damaged page harms neither other arrays nor later pages`, () => {
+  test(`${codec}: a corrupt page does not affect other arrays or later pages`, () => {
     const [before, output, after] = [64, page.length, 64].map((size) =>
       decoder.allocate(Uint8Array, size).fill(9),
     );

@@ -71,7 +71,7 @@ const optionSets: readonly SamplesOptions[] = [
   { several: ['amount', 'member'], group: 'y' },
 ];
 
-test('parquet: every encoding gives what the CSV file gives, without a conversion', async () => {
+test('parquet: every encoding loads directly and matches CSV', async () => {
   for (const options of optionSets) {
     const wanted = await load([csv], options);
     assert.equal(await load([readParquet('dictionary')], options), wanted);
@@ -79,7 +79,7 @@ test('parquet: every encoding gives what the CSV file gives, without a conversio
   }
 });
 
-test('parquet: a model of the CSV file reads it, alone and as parts in another column order', async () => {
+test('parquet: a CSV-trained model reads one file, or parts with reordered columns', async () => {
   const like = { ...(await loadFiles([csv])).samples, blocks: [] };
   const options = { like, compared: true };
   assert.equal(await load([readParquet('rare')], options), await load([csv], options));
@@ -139,7 +139,7 @@ test('parquet: a damaged byte gives a data error, or a table', async () => {
   assert.equal([...codes].sort(), ['ERR_DATA', 'none']);
 });
 
-test('npy: a lone array in either order gives what its CSV file gives, without a conversion', async () => {
+test('npy: C-order and Fortran-order arrays load directly and match CSV', async () => {
   const rows = upTo(40).map((i) => [((i * 7) % 13) / 4, i === 30 ? NaN : (i * 5) % 17, i % 2]);
   const text = rows.map((row) => row.join().replace('NaN', '')).join('\n');
   for (const [count, order] of [

@@ -36,7 +36,7 @@ const records = upTo(40).map((i) => ({
 }));
 
 for (const name of ['nested-v1', 'nested-v2']) {
-  test(`${name}: the columns are those of the same records as JSON`, async () => {
+  test(`${name}: columns match the same records in JSON`, async () => {
     const json = records.map((record) => JSON.stringify(record)).join('\n');
     const { lines } = await openAsText(json, { ...asParquet, wrapping: 'json' });
     assert.equal(await readLines(name), lines);
@@ -81,7 +81,7 @@ for (const name of ['nested-v1', 'nested-v2']) {
   });
 }
 
-test('a column with an unsupported codec is named, and matters only if it is used', async () => {
+test('an unsupported codec is reported only if its column is used', async () => {
   const file = readFileSync(locate('nested-v2'));
   // In the footer, the codec follows the path. 6 is the zigzag code of LZO.
   file[file.lastIndexOf('width\x15') + 6] = 6;
@@ -177,7 +177,7 @@ test('a list may continue on later pages, as older writers allow', () => {
   });
 });
 
-test('duplicate names lose no column', async () => {
+test('columns with duplicate names are all kept', async () => {
   const samples = await loadPlainSamples(host, [locate('duplicates')]);
   assert.equal(samples.columnNames, ['a', 'a.1', 's.b', 's.b.1']);
   assert.equal(toDenseRows(samples).map(String), ['1,3,5,7', '2,4,6,8']);

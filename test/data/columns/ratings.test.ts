@@ -67,7 +67,7 @@ const cases: Readonly<Record<string, readonly [Table, RatingsOptions?]>> = {
   'integer ids': [plain],
   'another column order': [{ remark: cycle('a, b', '#'), rating: plain.rating, ...pairs }],
   'integers as strings': [{ ...plain, user: cycle('7', '9', '12') }],
-  'a late id that is no index': [{ ...plain, user: (i) => (i === 350 ? -1.5 : i % 9) }],
+  'a late id that is not an index': [{ ...plain, user: (i) => (i === 350 ? -1.5 : i % 9) }],
   'a late id with a leading zero': [{ ...plain, user: (i) => (i === 350 ? '07' : `${i % 9}`) }],
   '64-bit ids': [{ ...plain, item: (i) => 2n ** 62n + BigInt(i % 11) }],
   'spellings of ids': [
@@ -111,7 +111,7 @@ const cases: Readonly<Record<string, readonly [Table, RatingsOptions?]>> = {
 };
 
 for (const [name, [table, options]] of Object.entries(cases)) {
-  test(`parquet ratings: as from CSV, without a conversion (${name})`, async () => {
+  test(`parquet ratings: load directly and match CSV (${name})`, async () => {
     assert.equal(await load(toParquet(table), options), await load(toCsv(table), options));
   });
 }
@@ -124,7 +124,7 @@ test('parquet ratings: a test set gets the ids of the training set', async () =>
   }
 });
 
-test('parquet ratings: spilled ratings are the same', async () => {
+test('parquet ratings: spilling to disk does not change the data', async () => {
   const spillPolicy = spillAlways(getTestHost().folder);
   assert.equal(await load(toParquet(named), { spillPolicy }), await load(toCsv(named)));
 });
@@ -171,7 +171,7 @@ test('parquet ratings: each of four hosts has its own row group', async () => {
     );
 });
 
-test('npy ratings: as from CSV, without a conversion', async () => {
+test('npy ratings: load directly and match CSV', async () => {
   for (const scale of [1, 1e9]) {
     const triples = rows.map((i) => [scale * plain.user(i), i % 11, plain.rating(i)]);
     const file = createNpy("'<f8'", [rows.length, 3], Float64Array.from(triples.flat()));

@@ -21,7 +21,7 @@ const head = [
 ];
 const names = ['', '', '', '', '', '', '', "wind speed,it's,note,play"];
 
-test('arff: names, quoted values, missing ones, comments', async () => {
+test('arff: parses attribute names, quoted values, missing values and comments', async () => {
   const rows = [
     "3.5, 'very, dry','a \\'b\\'', yes",
     '% between',
@@ -33,13 +33,13 @@ test('arff: names, quoted values, missing ones, comments', async () => {
   assert.equal(lines, [...names, ...wanted]);
 });
 
-test('arff: sparse rows have 0 and the first value where nothing stands', async () => {
+test('arff: omitted sparse values default to 0 or the first nominal value', async () => {
   const rows = ['{0 4, 3 no}', "{ 1 'wet' , 2 'x, 1 y' }", '{}'];
   const { lines } = await openAsText([...head, ...rows].join('\n'), arff);
   assert.equal(lines.slice(8), ['4,"very, dry",,no', '0,wet,"x, 1 y",yes', '0,"very, dry",,yes']);
 });
 
-test('arff: errors have their place', async () => {
+test('arff: errors report line and column', async () => {
   const failure = (...lines: readonly string[]) =>
     openFailure([...head, ...lines].join('\n'), arff);
   for (const row of ['1,wet,a', "1,wet,'a,yes", '{9 1}', '1,wet,a,yes,1']) {
@@ -56,7 +56,7 @@ test('arff: errors have their place', async () => {
   assert.match(await openFailure('@relation a\n@attribute b real\n', arff), /follow a line @data/);
 });
 
-test('arff: a file is known by its first lines', async () => {
+test('arff: the format is detected from the first lines', async () => {
   const text = [...head, ...Array<string>(4).fill('1,wet,a,yes\n2,wet,b,no')].join('\n');
   for (const content of [text, gzipSync(text), Buffer.from(`\ufeff${text}`, 'utf16le')]) {
     const { classes, columnNames } = await loadPlainSamples(host(), [put(host(), content)]);

@@ -1,4 +1,4 @@
-// Structures of NumPy: aligned ones with gaps, fields within fields, both orders of bytes, times and texts.
+// NumPy structured arrays: padding, nested fields, both byte orders, times and strings.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createNpy, createZip } from '../../helpers/archives.ts';
@@ -19,7 +19,7 @@ function element(
   );
 }
 
-test('arrays: an aligned structure has gaps between its fields', async () => {
+test('arrays: padding in an aligned structured dtype is skipped', async () => {
   const type = "[('a', '|i1'), ('', '|V7'), ('b', '<f8'), ('y', '<U2'), ('', '|V4')]";
   const row = (a: number, b: number, y: string) =>
     element(
@@ -32,7 +32,7 @@ test('arrays: an aligned structure has gaps between its fields', async () => {
   assert.equal(lines, ['a,b,y', '-1,0.5,é', '2,1e-7,no']);
 });
 
-test('arrays: fields of all kinds', async () => {
+test('arrays: structured dtypes support subarray, time, string and nested fields', async () => {
   const long = (value: number) =>
     [8, (view: DataView) => view.setBigInt64(0, BigInt(value), true)] as const;
   const fields = {
@@ -62,7 +62,7 @@ test('arrays: fields of all kinds', async () => {
   ]);
 });
 
-test('arrays: numbers of the other order of bytes, and what only Python reads', async () => {
+test('arrays: big-endian numbers load, and unsupported dtypes are rejected', async () => {
   const cells = element([4, (view) => view.setInt16(2, -2)]);
   const archive = createZip({
     'X.npy': createNpy("'>i2'", [1, 2], cells),

@@ -1,4 +1,4 @@
-// Limits of unpacked files: real data of any kind fits, but not gigabytes from a few kilobytes.
+// Decompression limits admit real data and reject decompression bombs.
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -17,7 +17,7 @@ function declaring(zip: Buffer, bytes: number): Buffer {
   return zip;
 }
 
-test('bounds: an archive that declares too much is refused at once', async () => {
+test('an archive whose declared size exceeds the limit is rejected up front', async () => {
   const most = limits.unpackedBytes;
   const archives = [
     createZip({ 'a.csv': '1,2\n' }),
@@ -33,7 +33,7 @@ test('bounds: an archive that declares too much is refused at once', async () =>
   assert.match(less, /a\.csv is corrupt/);
 });
 
-test('bounds: an archive that declares too little ends there', async () => {
+test('an archive that exceeds its declared size is rejected', async () => {
   const archive = declaring(createZip({ 'a.csv': '1,2\n'.repeat(MiB) }), 100);
   assert.match(
     await openFailure(archive, { wrapping: 'zip' }),
@@ -41,13 +41,13 @@ test('bounds: an archive that declares too little ends there', async () => {
   );
 });
 
-test('bounds: a file that declares nothing is refused as it grows', async () => {
+test('a stream with no declared size is rejected when it exceeds the limit', async () => {
   const member = gzipSync(Buffer.alloc(8 * MiB));
   const members = Array<Buffer>(limits.unpackedBytes / (8 * MiB) + 1).fill(member);
   assert.match(await openFailure(Buffer.concat(members), { wrapping: 'gzip' }), rule);
 });
 
-test('bounds: rows that repeat are data', async () => {
+test('highly repetitive rows are not mistaken for a decompression bomb', async () => {
   const row = '0,0,0,0\n';
   const archive = createZip({ 'a.csv': row.repeat(2 * MiB) });
   assert.ok(archive.length * limits.unpackedRatio < row.length * 2 * MiB);

@@ -21,7 +21,7 @@ const files = {
 };
 
 for (const wrapping of ['zstd', 'bzip2', 'xz', 'gzip'] as const) {
-  test(`${wrapping}: no flipped bit gives other text`, async () => {
+  test(`${wrapping}: a flipped bit never silently changes the output`, async () => {
     const file = files[wrapping];
     assert.equal((await openAsText(file, { wrapping })).lines, lines);
     for (const [at, byte] of file.entries()) {
@@ -38,14 +38,14 @@ for (const wrapping of ['zstd', 'bzip2', 'xz', 'gzip'] as const) {
   });
 }
 
-test('zstd: frames that are many times as long as their window', async () => {
+test('zstd: decodes frames much longer than their window', async () => {
   const long = readFileSync('test/testdata/parquet/window.zst');
   const rows = upTo(5000).map((i) => `${i % 97},${Math.floor(i / 500)}`);
   const text = await openAsText(Buffer.concat([long, files.zstd, long]), { wrapping: 'zstd' });
   assert.equal(text.lines, [...rows, ...lines, ...rows]);
 });
 
-test('an unsupported feature is named, with a remedy', async () => {
+test('an unsupported compression feature is reported with a workaround', async () => {
   const xz = decode('/Td6WFoAAArh+wyhAAAAABzfRCEYm0uaAQAAAAAKWVo=');
   assert.match(
     await openFailure(xz, { wrapping: 'xz' }),

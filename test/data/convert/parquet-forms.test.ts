@@ -1,4 +1,4 @@
-// The typed values of a Parquet file mean to a model what the same records mean as JSON.
+// Typed Parquet values are encoded like the same records in JSON.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
@@ -58,7 +58,7 @@ const records = [
 const writeJson = (rows: readonly object[]) =>
   put(host, rows.map((row) => `${JSON.stringify(row)}\n`).join(''));
 
-test('parquet: a model of JSON lines reads instants, dates, booleans, tags and vectors as it read those', async () => {
+test('parquet: timestamps, dates, booleans, tags and vectors encode as in JSON Lines', async () => {
   const rows = upTo(200).map((i) => ({ ...records[i % 2]!, store_id: `${i % 3}.0`, y: i % 2 }));
   const like = await loadPlainSamples(host, [writeJson(rows)], {
     table: { timeZone: 'America/New_York' },

@@ -1,4 +1,4 @@
-// Columns of Parquet in the order of the schema, with the types that it names.
+// Parquet columns keep the order and the types of the schema.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { openAsText, openFailure } from '../../helpers/opened.ts';
@@ -25,7 +25,7 @@ const typed = Buffer.from(
   'base64',
 );
 
-test('parquet: nested columns stand in their place; times and unsigned numbers are what they were', async () => {
+test('parquet: preserves nested column order, times and unsigned integers', async () => {
   const { lines } = await openAsText(typed, { wrapping: 'parquet' });
   assert.equal(lines, [
     'ms,ns,gone,id,x.0,x.1,at.from,y',
@@ -45,7 +45,7 @@ test('parquet: the first value of a delta page may be unsigned, as DuckDB writes
   assert.equal(ids, ['id', '3000000000', '3000001000', '3000002000']);
 });
 
-test('parquet: a damaged file is named', async () => {
+test('parquet: the error for a corrupt file includes its path', async () => {
   const cut = openFailure(typed.subarray(0, 600), { wrapping: 'parquet' });
   assert.match(await cut, /^ERR_DATA FILE: .*corrupt or truncated/);
 });

@@ -56,7 +56,7 @@ if (hasPipes) {
     }
   });
 
-  test('pipes: a load that is aborted says so, and waits for nobody', async () => {
+  test('pipes: an aborted load fails with ERR_ABORTED instead of blocking', async () => {
     const control = new SharedArrayBuffer(CONTROL_BYTES);
     new Int32Array(control)[controlCell.cancel] = 1;
     const to = { place: '' } as ScratchFile;
@@ -64,7 +64,7 @@ if (hasPipes) {
     assert.is(await waited.catch((error: SystemError) => error.code), 'ERR_ABORTED');
   });
 
-  test('pipes: a pipe without a writer ends with a message', async () => {
+  test('pipes: a pipe without a writer fails with ERR_DATA', async () => {
     const path = pipe();
     const { code, message } = await captureLoadError(host(), () =>
       loadPlainSamples(host(), [path]),
@@ -73,7 +73,7 @@ if (hasPipes) {
   });
 }
 
-test('pipes: standard input without data ends with a message', async () => {
+test('pipes: standard input without data fails with ERR_DATA', async () => {
   const { code, message } = await captureLoadError(host(), () => loadPlainSamples(host(), ['-']));
   assert.match(`${code} ${message}`, /^ERR_DATA -: (no data received|standard input is)/);
 });

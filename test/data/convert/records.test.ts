@@ -1,4 +1,4 @@
-// Records of JSON as tables: the order of their columns, their numbers, and how deep they may be.
+// JSON records as tables: column order, numeric precision and nesting depth.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
@@ -11,29 +11,33 @@ const readHeader = async (...records: readonly string[]) => (await openLines(...
 const y = '"y": 1';
 const orders: readonly (readonly [what: string, columns: string, records: readonly string[]])[] = [
   [
-    'a key that the first record lacks stands between its neighbours',
+    'a key missing from the first record is placed between its neighbors',
     'a,b,y',
     [`{"a": 1, ${y}}`, `{"a": 1, "b": 2, ${y}}`],
   ],
   [
-    'keys that no record has all of',
+    'columns are ordered even if no record has every key',
     'a,b,c,y',
     [`{"a": 1, ${y}}`, `{"b": 1, "c": 2, ${y}}`, '{"a": 1, "b": 3}', '{"a": 2, "c": 4}'],
   ],
-  ['the label is missing first', 'a,b,y', ['{"a": 1, "b": 2}', `{"a": 1, ${y}}`, `{"b": 1, ${y}}`]],
   [
-    'the fullest record gives the order',
+    'the label may be missing from the first record',
+    'a,b,y',
+    ['{"a": 1, "b": 2}', `{"a": 1, ${y}}`, `{"b": 1, ${y}}`],
+  ],
+  [
+    'the most complete record determines the column order',
     'a,b,c,y',
     [`{"a": 1, ${y}}`, `{"a": 1, "c": 2, ${y}}`, `{"a": 1, "b": 2, "c": 3, ${y}}`],
   ],
-  ['keys that are numbers keep their places', 'x,2019,2020', ['{"x": 5, "2019": 1, "2020": "a"}']],
+  ['numeric keys keep their positions', 'x,2019,2020', ['{"x": 5, "2019": 1, "2020": "a"}']],
   [
-    'nested values stand where their key stands',
+    'nested values take the position of their key',
     'v.0,v.1,s.b,s.2,y',
     [`{"v": null, "s": {"b": 1}, ${y}}`, `{"v": [1, 2], "s": {"b": 1, "2": 0}, ${y}}`],
   ],
   [
-    'exceptions do not count',
+    'a rare key order is ignored',
     'a,b,y',
     [...Array<string>(20).fill(`{"a":1,"b":2,${y}}`), `{${y},"a":1}`],
   ],
@@ -48,7 +52,7 @@ for (const [what, columns, records] of orders) {
   });
 }
 
-test('records: the key of an output is its class', async () => {
+test('records: the key of a one-hot "output" object becomes the class', async () => {
   const { lines } = await openLines(
     '{"input": {"r": 0.5, "g": 1}, "output": {"black": 1}}',
     '{"input": {"r": 0.1, "g": 0}, "output": {"0": 1}}',
@@ -56,7 +60,7 @@ test('records: the key of an output is its class', async () => {
   assert.equal(lines.slice(0, 3), ['input.r,input.g,output', '0.5,1,black', '0.1,0,0']);
 });
 
-test('records: a warning names the last column if no record decides which one it is', async () => {
+test('records: warns if the last column is ambiguous', async () => {
   const { lines, notes } = await openLines(
     '{"a": 1, "b": 2}',
     '{"a": 1, "c": 2}',
@@ -66,7 +70,7 @@ test('records: a warning names the last column if no record decides which one it
   assert.match(notes.join(), /"c" as the last column, not "b"; choose the target with --label/);
 });
 
-test('records: keys that are numbers, in the forms that pandas writes', async () => {
+test('records: numeric keys are read in the JSON layouts of pandas', async () => {
   const wanted = ['x,2019,2020', 'a,1,2', 'b,3,4'];
   const forms = [
     '{"x": {"0": "a", "1": "b"}, "2019": {"0": 1, "1": 3}, "2020": {"0": 2, "1": 4}}',
@@ -102,7 +106,7 @@ test('records: numbers keep their value, and ids their digits', async () => {
   assert.equal(lines, ['0.30000000000000004,,1', '1,2,']);
 });
 
-test('records: a dictionary is no table', async () => {
+test('records: too many distinct keys are rejected', async () => {
   const keys = (from: number) => Array.from({ length: 60_000 }, (_, i) => `"k${from + i}":1`);
   const text = [0, 60_000].map((from) => `{${keys(from).join()}}`).join('\n');
   assert.match(

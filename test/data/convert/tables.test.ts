@@ -1,4 +1,4 @@
-// Files that become tables: texts behind their labels, many numbers in a cell, folders of mails.
+// Inputs that are converted to tables: fastText files, number lists in a cell, and email folders.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -15,7 +15,7 @@ const read = (text: string, options: SamplesOptions = {}) =>
   loadPlainSamples(host(), [put(host(), text)], options);
 const listLabels = ({ data }: PlainLoad) => data.map(({ label }) => label);
 
-test('texts behind their labels, as fastText has them: words and classes', async () => {
+test('fastText files load as word features and class labels', async () => {
   const text =
     '__label__sauce How much sugar, "please"?\n__label__oven , how hot is it\n\n' +
     '__label__sauce __label__oven sugar in a hot oven\n__label__oven hot, hot\n';
@@ -34,7 +34,7 @@ test('texts behind their labels, as fastText has them: words and classes', async
   assert.equal([documents.documents, documents.classes], [4, ['oven', 'sauce', 'sauce,oven']]);
 });
 
-test('many numbers in a cell are a column each, between any separators', async () => {
+test('a number list in a cell expands to columns, with any separator', async () => {
   const pixels = Array.from({ length: 12 }, (_, row) =>
     Array.from({ length: 25 }, (_, i) => (row * 7 + i * 3) % 256),
   );
@@ -65,7 +65,7 @@ test('many numbers in a cell are a column each, between any separators', async (
   assert.equal([bare.rows, bare.columns], [12, 25]);
 });
 
-test('the words of the only column to learn from count without --text, and options about words say where there are none', async () => {
+test('a sole text column is tokenized by default, and unused text options warn', async () => {
   const createNotes = (beside: string) =>
     Array.from({ length: 60 }, (_, i) => {
       const what = i % 2 === 0 ? 'the wheel is broken' : 'the door is open';
@@ -87,7 +87,7 @@ const mail = (encoding: string, body: string, type = 'text/plain; charset=utf-8'
   `Received: from mx.example.org\r\n (192.0.2.1)\r\nSubject: =?utf-8?B?${Buffer.from('Grüße').toString('base64')}?=\r\n` +
   `Content-Type: ${type}\r\nContent-Transfer-Encoding: ${encoding}\r\n\r\n${body}`;
 
-test('mails in a folder: what they say counts, in any encoding', async () => {
+test('emails in a folder are decoded and tokenized, in any encoding', async () => {
   const folder = join(host().folder, 'mails');
   const text = 'café offer & prize';
   const base64 = Buffer.from(text).toString('base64');

@@ -37,7 +37,7 @@ for (const variant of variants) {
     return kernels.text_oddities(TEXT, TEXT + text.length);
   };
 
-  test(`oddities: random bytes against Node's decoder (${variant})`, () => {
+  test(`the text scanner agrees with Node's decoder on random bytes (${variant})`, () => {
     const prng = createPrng(5);
     for (let round = 0; round < 20_000; round++) {
       const wide = prng.below(2) === 0 ? [...good, ...bad] : good;
@@ -52,7 +52,7 @@ for (const variant of variants) {
     }
   });
 
-  test(`oddities: every accent that a letter takes in is found (${variant})`, () => {
+  test(`the text scanner flags every decomposed character (${variant})`, () => {
     for (let code = 0xa0; code < 0xfffe; code++) {
       if (code >= 0xd800 && code < 0xe000) continue;
       const letter = String.fromCodePoint(code);

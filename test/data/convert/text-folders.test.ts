@@ -1,4 +1,4 @@
-// Folders with a text in each file: files beside the classes, and classes that are links.
+// Folders with one document per file: stray files and symlinked class folders.
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -23,7 +23,7 @@ function createNewsFolder(classes: readonly string[]): string {
 }
 
 for (const name of ['README.md', 'a.csv']) {
-  test(`text folders: ${name} beside the classes is no text`, async () => {
+  test(`text folders: ${name} next to the class folders is ignored`, async () => {
     const folder = createNewsFolder(['money', 'sport']);
     writeFileSync(join(folder, name), 'Who,wrote\nthis,and why\n');
     const { rows, classes } = await loadPlainSamples(host(), [folder]);
@@ -32,7 +32,7 @@ for (const name of ['README.md', 'a.csv']) {
 }
 
 if (process.platform !== 'win32') {
-  test('text folders: a class may be a link, and a link back is not followed', async () => {
+  test('text folders: symlinked classes are followed, but cycles are not', async () => {
     const elsewhere = createNewsFolder(['sport']);
     const folder = createNewsFolder(['money']);
     symlinkSync(join(elsewhere, 'sport'), join(folder, 'sport'));

@@ -1,5 +1,5 @@
-// Text in the encodings and with the line ends that people's files have gives the data of the plain
-// file, wherever in it the first oddity stands.
+// Encodings, line endings and quoting do not change the loaded
+// data, wherever they first appear in a file.
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -36,12 +36,12 @@ function utf32(text: string): Buffer {
 }
 
 const forms: Readonly<Record<string, Uint8Array>> = {
-  'UTF-8 with a mark': Buffer.from(`\ufeff${plain}`),
-  'UTF-16 with a mark': utf16(`\ufeff${plain}`, false),
-  'UTF-16, big-endian, with a mark': utf16(`\ufeff${plain}`, true),
-  'UTF-16 without a mark': utf16(plain, false),
-  'UTF-16, big-endian, without a mark': utf16(plain, true),
-  'UTF-32 with a mark': utf32(`\ufeff${plain}`),
+  'UTF-8 with a BOM': Buffer.from(`\ufeff${plain}`),
+  'UTF-16 with a BOM': utf16(`\ufeff${plain}`, false),
+  'UTF-16BE with a BOM': utf16(`\ufeff${plain}`, true),
+  'UTF-16 without a BOM': utf16(plain, false),
+  'UTF-16BE without a BOM': utf16(plain, true),
+  'UTF-32 with a BOM': utf32(`\ufeff${plain}`),
   'windows-1252': Buffer.from(plain, 'latin1'),
   'decomposed accents': Buffer.from(plain.normalize('NFD')),
   'CR LF': Buffer.from(plain.replaceAll('\n', '\r\n')),
@@ -64,7 +64,7 @@ const loadWithNotes = async (
 };
 
 for (const [name, bytes] of Object.entries(forms)) {
-  test(`text: ${name} gives the data of the plain file`, async () => {
+  test(`text: ${name} loads like plain UTF-8`, async () => {
     const wanted = await loadPlainSamples(host(), [put(host(), plain)]);
     for (const content of [bytes, gzipSync(bytes)]) {
       const { data } = await loadWithNotes(content);
@@ -73,7 +73,7 @@ for (const [name, bytes] of Object.entries(forms)) {
   });
 }
 
-test('text: an oddity behind the head begins the load anew', async () => {
+test('text: an unusual encoding or line break late in the file is handled', async () => {
   const cases: readonly (readonly [string, string | Uint8Array])[] = [
     [`${far}3,4,Möhre\n`, Buffer.from(`${far}3,4,Möhre\n`, 'latin1')],
     [`${far}3,4,Möhre\n`, `${far}3,4,Möhre\n`.normalize('NFD')],
@@ -113,7 +113,7 @@ test('text: rank 0 rewrites the text, and other hosts fetch it from there', asyn
   }
 });
 
-test('text: a guessed encoding is reported once, and a named one obeyed', async () => {
+test('text: a detected encoding is reported once, and an explicit one is used', async () => {
   const bytes = Buffer.from(plain, 'latin1');
   const guessed = await loadWithNotes(bytes);
   assert.equal(guessed.notes, ['FILE: read as windows-1252 ("länge"); override with --encoding']);
@@ -127,7 +127,7 @@ test('text: a guessed encoding is reported once, and a named one obeyed', async 
   assert.match(`${code} ${message}`, /^ERR_DATA file\d+:1:1: .*--encoding/);
 });
 
-test('text: a named encoding is that of the file, also if its text is written again', async () => {
+test('text: an explicit encoding also applies to files that need conversion', async () => {
   const encoding = 'windows-1252';
   const rows = ['Köln', 'Düren', 'Köln'].map((city) => `1,"two\nlines",${city}\n`);
   const table = await loadWithNotes(Buffer.from(`größe,note,city\n${rows.join('')}`, 'latin1'), {
@@ -139,7 +139,7 @@ test('text: a named encoding is that of the file, also if its text is written ag
   assert.equal(labelled.data.classes, ['groß', 'klein']);
 });
 
-test('text: JSON and ARFF may have their first character beyond ASCII anywhere', async () => {
+test('text: JSON and ARFF encodings are detected wherever non-ASCII first appears', async () => {
   const row = (city: string, i: number) => `{"size": ${i % 7}, "city": "${city}"}\n`;
   const pickCity = (i: number) => (i < 5000 ? 'Oslo' : 'Köln');
   const json = Array.from({ length: 5004 }, (_, i) => row(pickCity(i), i)).join('');
@@ -155,7 +155,7 @@ test('text: JSON and ARFF may have their first character beyond ASCII anywhere',
   assert.equal(cities.data.classes, ['Köln', 'Oslo']);
 });
 
-test('text: UTF-8 with some stray bytes loses neither', async () => {
+test('text: stray bytes in UTF-8 are decoded as windows-1252', async () => {
   const odd = Buffer.concat([Buffer.from(plain), Buffer.from('1,2,Möhre\n', 'latin1')]);
   const { data, notes } = await loadWithNotes(odd);
   assert.equal(data.classes, ['Kürbis', 'Möhre', 'Süßkartoffel']);
@@ -170,7 +170,7 @@ test('text: an ambiguous encoding stops the load', async () => {
   assert.match(`${code} ${message}`, rule);
 });
 
-test('quotes: lines keep their numbers, and an open quote is named where it opens', async () => {
+test('quotes: errors keep source line numbers and locate an unclosed quote', async () => {
   const fail = async (text: string) => {
     const { code, message } = await captureLoadError(host(), () => loadWithNotes(text));
     return `${code} ${message.replace(/^file\d+/, 'FILE')}`;
@@ -181,13 +181,13 @@ test('quotes: lines keep their numbers, and an open quote is named where it open
   assert.match(open, /^ERR_DATA FILE:2:5: a quoted field begins here and is not closed/);
 });
 
-test('quotes: names of columns have line breaks, too', async () => {
+test('quotes: column names may contain line breaks', async () => {
   const { data } = await loadWithNotes('"width\n(cm)","a, b",kind\r\n1,2,x\r\n3,4,y\r\n');
   assert.equal(data.columnNames, ['width (cm)', 'a, b']);
   assert.is(data.rows, 2);
 });
 
-test('quotes: between tabs, a quote that only later rows could close is text', async () => {
+test('quotes: an unmatched quote in TSV does not swallow later rows', async () => {
   const texts = ['"wait for me', 'free "prize', 'ok', 'call now', '"see you', '"bye'];
   const written = ['"wait for me', 'free "prize', '"ok"', '"call\nnow"', '"see you', '"bye'];
   const { data } = await loadWithNotes(written.map((text, i) => `${i}\t${text}\n`).join(''));
@@ -195,7 +195,7 @@ test('quotes: between tabs, a quote that only later rows could close is text', a
   assert.equal([...data.classes].sort(), [...texts].sort());
 });
 
-test('quotes: a backslash marks a quote inside a field, as a second quote does', async () => {
+test('quotes: a backslash-escaped quote equals a doubled quote', async () => {
   const read = (quote: string) => {
     const rows = Array.from({ length: 6 }, (_, i) => {
       return `"${i}${quote} pipe, ${quote}new${quote}","C:\\dir\\",${i}`;
@@ -208,7 +208,7 @@ test('quotes: a backslash marks a quote inside a field, as a second quote does',
   assert.equal(got, await read('""'));
 });
 
-test('quotes: the first backslash before a quote may stand anywhere in a table', async () => {
+test('quotes: backslash escapes are detected anywhere in the file', async () => {
   const plain = Array.from(
     { length: 400 },
     (_, i) => `"C:\\dir\\",${i % 7},"pipe ${i % 2}"\n`,
@@ -227,7 +227,7 @@ test('quotes: the first backslash before a quote may stand anywhere in a table',
   }
 });
 
-test('quotes: a field that goes on below its line may have quotes with backslashes in any line', async () => {
+test('quotes: a multi-line field may have escaped quotes on any line', async () => {
   const others = Array.from({ length: 20 }, (_, i) => `"plain ${i % 3}",${i % 2 ? 'yes' : 'no'}\n`);
   for (const field of [
     'He said \\"go\\" now\n\nand \\"no\\" then\nso I left',
@@ -244,7 +244,7 @@ test('quotes: a field that goes on below its line may have quotes with backslash
   }
 });
 
-test('quotes: a backslash at the end of a field that began above is text', async () => {
+test('quotes: a trailing backslash in a multi-line field is literal', async () => {
   const path = (from: string) => `"","${from}\nC:\\",5\n`;
   const { data } = await loadWithNotes(path('first').repeat(3) + path('last').repeat(3), {
     label: '1',
@@ -252,24 +252,24 @@ test('quotes: a backslash at the end of a field that began above is text', async
   assert.equal([data.rows, data.classes], [6, ['first C:\\', 'last C:\\']]);
 });
 
-test('quotes: a folder in quotes that ends with a backslash is a cell of its own', async () => {
+test('quotes: a trailing backslash in a quoted path does not escape the quote', async () => {
   const rows = Array.from({ length: 12 }, (_, i) => `"${'CDE'[i % 3]}:\\",${i % 2}\n`);
   const { data } = await loadWithNotes(`path,size\n${rows.join('')}`, { label: 'path' });
   assert.equal([data.rows, data.columnNames, data.classes.length], [12, ['size'], 3]);
 });
 
-test('quotes: between tabs, a text with a quote in front keeps its backslashes', async () => {
+test('quotes: a leading quote in TSV does not turn backslashes into escapes', async () => {
   const rows = ['ham\t"wait for me', 'spam\tC:\\"x', 'ham\tok', 'spam\tbye', 'ham\t"TV 55\\"""'];
   const { data } = await loadWithNotes(rows.map((row) => `${row}\n`).join(''));
   assert.equal(data.classes, ['"wait for me', 'C:\\"x', 'TV 55\\"', 'bye', 'ok']);
 });
 
-test('quotes: a quote inside a field is text', async () => {
+test('quotes: a quote inside an unquoted field is literal', async () => {
   const { data } = await loadWithNotes('1,2,"a\nb"\n3,4,5" pipe\n5,6,5" pipe\n');
   assert.equal(data.classes, ['5" pipe', 'a b']);
 });
 
-test('quotes: a text between tabs may begin with a quote, and separators inside quotes are text', async () => {
+test('quotes: a TSV field may start with a quote, and quoted delimiters are literal', async () => {
   const texts = [
     '"wait for me',
     'late, then',

@@ -1,4 +1,4 @@
-// Sheets as people see them: merged cells, names in several rows, times and durations.
+// Spreadsheets: merged cells, multi-row headers, times and durations.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorkbook } from '../../helpers/archives.ts';
@@ -40,7 +40,7 @@ const headers: readonly (readonly [
   lines: readonly string[],
 ])[] = [
   [
-    'two rows, tall cells beside the wide one',
+    'two rows, with vertical and horizontal merges',
     [
       ['Region', 'Sales', null, 'Paid'],
       [null, 'Q1', 'Q2', null],
@@ -81,12 +81,12 @@ const headers: readonly (readonly [
   ['one row', [['Region', 'Sales', null, 'Paid']], ['B1:C1'], ['Region,Sales 1,Sales 2,Paid']],
 ];
 for (const [what, rows, merges, lines] of headers) {
-  test(`workbook: merged names in ${what}`, async () => {
+  test(`workbook: reads merged headers in ${what}`, async () => {
     assert.equal(await readLines(createSheet([...rows, ...body], merges)), [...lines, ...written]);
   });
 }
 
-test('workbook: merged cells have their value in each row and column, titles do not', async () => {
+test('workbook: merged cells fill their range, except for titles', async () => {
   const rows = [
     ['region', 'a', 'b', 'paid'],
     ['North', 1, 2, 'yes'],
@@ -103,7 +103,7 @@ test('workbook: merged cells have their value in each row and column, titles do 
   ]);
 });
 
-test('workbook: times of day and durations', async () => {
+test('workbook: reads times of day and durations', async () => {
   const formats = ['h:mm', '[h]:mm:ss', 'mm:ss.0', 'h:mm AM/PM'];
   const cells = [0.34375, 1.25, 0.34375 + 44_000, 1.5 / 86_400, 30 / 24];
   const styles = [3, 4, 3, 5, 6];

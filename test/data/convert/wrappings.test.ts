@@ -1,4 +1,4 @@
-// A table gives the same data in any wrapping, and messages name formats that cannot be opened, with advice.
+// A table loads identically from any container format, and unsupported formats are reported with advice.
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -92,9 +92,9 @@ const wrapped: Readonly<Record<string, string | Uint8Array>> = {
   'JSON lines': `${lines}\n`,
   'JSON lines in gzip': gzipSync(lines),
   'JSON lines with a comment above': `// written by "a" {1}\n# and b\n${lines}\n`,
-  'JSON in a fence': `\`\`\`json\n${JSON.stringify(records)}\n\`\`\`\n`,
-  'a list of JSON': JSON.stringify(records),
-  'a list of JSON, over several lines': JSON.stringify(records, null, 2),
+  'JSON in a code fence': `\`\`\`json\n${JSON.stringify(records)}\n\`\`\`\n`,
+  'a JSON array': JSON.stringify(records),
+  'a multi-line JSON array': JSON.stringify(records, null, 2),
   'JSON in UTF-16': Buffer.from(`\ufeff${lines}`, 'utf16le'),
 };
 
@@ -106,13 +106,13 @@ const loadWithNotes = async (content: string | Uint8Array, options: SamplesOptio
 };
 
 for (const [name, content] of Object.entries(wrapped)) {
-  test(`wrappings: ${name} gives the data of the plain file`, async () => {
+  test(`containers: ${name} loads like the plain file`, async () => {
     const { data } = await loadWithNotes(content);
     assert.equal(data, (await loadWithNotes(plain)).data);
   });
 }
 
-test('wrappings: a sheet is taken by name or number, and the others are named', async () => {
+test('a sheet is selected by name or number, and the other sheets are listed', async () => {
   const book = createWorkbook({ Notes: `<row>${inline('by hand')}</row>`, Data: rows }, texts);
   const wanted = (await loadWithNotes(plain)).data.data;
   const named = await loadWithNotes(book, { sheet: 'Data' });
@@ -123,7 +123,7 @@ test('wrappings: a sheet is taken by name or number, and the others are named', 
   assert.equal((await loadWithNotes(workbook)).notes, [text]);
 });
 
-test('wrappings: days of a workbook may count from 1904', async () => {
+test('workbooks may use the 1904 date system', async () => {
   const row = (born: number, kind: string) =>
     `<row><c s="1"><v>${born}</v></c><c s="2"><v>0.5</v></c>${inline(kind)}</row>`;
   const book = createWorkbook({ a: row(42373, 'a') + row(42428, 'b') }, [], 'date1904="1"');
@@ -134,7 +134,7 @@ test('wrappings: days of a workbook may count from 1904', async () => {
   );
 });
 
-test('wrappings: arrays of NumPy by row and by column, with labels beside them', async () => {
+test('NumPy arrays load in C or Fortran order, with a separate label array', async () => {
   const cells = [1.5, 2, 0, 0.25, 3, 1, 7, -1, 0];
   const wanted = (await loadWithNotes('1.5,2,0\n0.25,3,1\n7,-1,0\n')).data.data;
   const turned = [0, 3, 6, 1, 4, 7, 2, 5, 8].map((i) => cells[i] ?? NaN);
@@ -151,7 +151,7 @@ test('wrappings: arrays of NumPy by row and by column, with labels beside them',
   assert.equal((await loadWithNotes(structure)).data.columnNames, ['a']);
 });
 
-test('wrappings: nested records have a column for each cell, long numbers keep their digits', async () => {
+test('nested records are flattened, and long integers keep their digits', async () => {
   const wide = [
     '{"size": {"w": 1, "h": 2}, "x": [1, NaN], "id": 12345678901234567890, "y": "a"}',
     '{"size": {"w": 3, "h": 4}, "x": [2, 5], "id": 12345678901234567891, "y": "b \\"{\\" c"}',
@@ -180,7 +180,7 @@ const refused: readonly (readonly [name: string, begins: string, rule: RegExp])[
   ['unknown bytes', '\x01\x02\x03\x04abc', /binary data of an unknown format/],
 ];
 for (const [name, content, rule] of refused) {
-  test(`wrappings: ${name} is named, with what to do`, async () => {
+  test(`${name} is rejected with advice`, async () => {
     const bytes = Buffer.from(content, 'latin1');
     for (const file of [bytes, gzipSync(bytes)]) {
       await assertRefused(file, rule);
@@ -188,7 +188,7 @@ for (const [name, content, rule] of refused) {
   });
 }
 
-test('wrappings: rows within one JSON object', async () => {
+test('rows are found inside a JSON envelope object', async () => {
   const rows = [
     { size: 3, city: 'Oslo', sold: 'no' },
     { size: 4, city: 'Rome', sold: 'yes' },
@@ -220,7 +220,7 @@ test('wrappings: rows within one JSON object', async () => {
   }
 });
 
-test('wrappings: archives that are no table are named', async () => {
+test('archives that do not contain a table are rejected', async () => {
   const cases: readonly (readonly [Uint8Array, RegExp])[] = [
     [
       createZip({ 'a.csv': plain, 'b.csv': plain }),
@@ -247,7 +247,7 @@ test('wrappings: archives that are no table are named', async () => {
   }
 });
 
-test('wrappings: on several hosts rank 0 opens the file and the others borrow it', async () => {
+test('rank 0 converts a workbook, and the other hosts fetch the result', async () => {
   const whole = await loadPlainSamples(getTestHost(), [put(getTestHost(), plain)]);
   const path = put(getTestHost(), workbook);
   const shares = await loadShares([1, 1], () => [path]);

@@ -29,7 +29,7 @@ s3 =
   endpoint_url = https://specific
 `;
 
-test('endpoint: variables come first, then the services section, then the profile', () => {
+test('endpoint: precedence is environment, then services section, then profile', () => {
   assert.is(resolve(services).endpoint, 'https://specific');
   assert.is(resolve(`\ufeff${services.replaceAll('\n', '\r\n')}`).endpoint, 'https://specific');
   assert.is(resolve(services, { AWS_CONFIG_FILE: '~/.aws/config' }).endpoint, 'https://specific');
@@ -47,7 +47,7 @@ test('endpoint: variables come first, then the services section, then the profil
   assert.is(host, 'b.s3-fips.dualstack.us-east-2.amazonaws.com');
 });
 
-test('endpoint: a setting that is not understood is an error', () => {
+test('endpoint: an invalid setting is an error', () => {
   const keys = { AWS_ACCESS_KEY_ID: 'a', AWS_SECRET_ACCESS_KEY: 'b' };
   const cases: readonly (readonly [string, Environment?])[] = [
     ['[default]\nservices = absent'],

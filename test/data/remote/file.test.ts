@@ -1,4 +1,4 @@
-// A file at an address, from a server with faults.
+// Reading a URL from a server with injected faults.
 import { randomBytes } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
@@ -69,7 +69,7 @@ function sendSome(response: ServerResponse, headers: object, some: Uint8Array): 
   response.write(some, () => response.destroy());
 }
 
-test('remote file: only the parts that are asked for come, and some ahead', async () => {
+test('remote file: fetches only the requested ranges plus read-ahead', async () => {
   const bytes = randomBytes(12 * part + 17);
   await withFile(bytes, async ({ server, open }) => {
     const file = await open();
@@ -100,7 +100,7 @@ test('remote file: without read-ahead, only the missing bytes of a range are fet
   });
 });
 
-test('remote file: a file that the server stores compressed is read as its text', async () => {
+test('remote file: a compressed response is decompressed', async () => {
   const text = Buffer.from('plan,months\nfree,3\n'.repeat(9000));
   // Some servers send deflated data without the header of zlib.
   const encodings = [
@@ -125,7 +125,7 @@ test('remote file: a file that the server stores compressed is read as its text'
   }
 });
 
-test('remote file: a server that is busy is asked again', async () => {
+test('remote file: requests to a busy server are retried', async () => {
   const fault: Fault = (_, response, count) => {
     if (count % 2 === 0) return false;
     response.writeHead(503, { 'retry-after': '0' }).end('later');
@@ -139,7 +139,7 @@ test('remote file: a server that is busy is asked again', async () => {
   );
 });
 
-test('remote file: a broken answer resumes at its last byte', async () => {
+test('remote file: an interrupted response resumes at its last byte', async () => {
   const bytes = randomBytes(3 * part);
   let sent = 0;
   const fault: Fault = ({ range = '' }, response) => {
@@ -166,7 +166,7 @@ test('remote file: a broken answer resumes at its last byte', async () => {
   );
 });
 
-test('remote file: a server without ranges sends the file once, even if an answer breaks off', async () => {
+test('remote file: without range support, one download is reused, even if interrupted', async () => {
   const bytes = randomBytes(3_000_000);
   await withFile(bytes, async ({ server, open }) => {
     server.hasRanges = false;
@@ -206,7 +206,7 @@ test('remote file: an empty file is read', async () => {
   });
 });
 
-test('remote file: a file that changes is an error', async () => {
+test('remote file: a change during the read is an error', async () => {
   const bytes = randomBytes(9 * part);
   await withFile(bytes, async ({ server, open }) => {
     const file = await open();
@@ -237,7 +237,7 @@ test('remote file: a file that is shorter than the server says is an error', asy
   );
 });
 
-test('remote file: redirects are followed, remembered, and not for ever', async () => {
+test('remote file: redirects are followed, cached and limited', async () => {
   const bytes = randomBytes(2 * part);
   const fault: Fault = ({ path }, response) => {
     if (path === '/a') return false;
@@ -257,7 +257,7 @@ test('remote file: redirects are followed, remembered, and not for ever', async 
   );
 });
 
-test('remote file: a refusal names address and status, and what to do', async () => {
+test('remote file: an HTTP error reports the URL, the status and advice', async () => {
   const fault: Fault = ({ path }, response) => {
     if (path === '/absent') return false;
     response.writeHead(403).end('<Error><Code>AccessDenied</Code><Key>SECRET</Key></Error>');
@@ -282,7 +282,7 @@ test('remote file: a refusal names address and status, and what to do', async ()
   );
 });
 
-test('remote file: a silent server is given up, and a silent connection replaced', async () => {
+test('remote file: a stalled server times out, and a stalled connection is replaced', async () => {
   const bytes = randomBytes(1000);
   const fault: Fault = ({ path }, _, count) => path !== '/a' || count === 1;
   await withFile(

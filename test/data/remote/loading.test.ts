@@ -1,4 +1,4 @@
-// Loads from addresses: the same data as from files, and no more bytes than a task reads.
+// URLs load the same data as local files, and fetch only the bytes that are needed.
 import { readFileSync, statSync } from 'node:fs';
 import { basename } from 'node:path';
 import { test } from 'uvu';
@@ -65,13 +65,13 @@ const kinds: Readonly<Record<string, readonly (string | Uint8Array)[]>> = {
   'compressed text': [gzipMembers(text, 3)],
   'a table with line breaks in quotes': [table],
   'a table in UTF-16': [Buffer.from(`\ufeff${table}`, 'utf16le')],
-  'records of JSON': [JSON.stringify([...pixels].map((x) => ({ x, y: x % 2 ? 'odd' : 'even' })))],
+  'JSON records': [JSON.stringify([...pixels].map((x) => ({ x, y: x % 2 ? 'odd' : 'even' })))],
   'Matrix Market': [`${MTX}30 4 30\n${cells}`, `${ARRAY}30 1\n${numbers}`],
   idx: [idxFile([40, 2, 3], pixels), idxFile([40], pixels.map((x) => x % 10).slice(0, 40))],
 };
 
 for (const [kind, contents] of Object.entries(kinds)) {
-  test(`addresses: ${kind} is read as from files, on one host and on two`, () =>
+  test(`URLs load like local files on one host and on two: ${kind}`, () =>
     withServed(contents, async (paths, { names, remote }) => {
       const host = withChunks(getTestHost(), 100);
       const whole = await loadPlainSamples(host, paths);
@@ -81,7 +81,7 @@ for (const [kind, contents] of Object.entries(kinds)) {
     }));
 }
 
-test('addresses: the end of a large table shows what stands below it', () => {
+test('the footer of a large remote table is detected', () => {
   const words = 'x'.repeat(60_000);
   const rows = Array.from({ length: 150 }, (_, i) => `${i},${words},${i % 2 ? 'a' : 'b'}\n`);
   return withServed([`size,words,kind\n${rows.join('')}\nMade by hand\n`], async (paths, asked) => {
@@ -92,7 +92,7 @@ test('addresses: the end of a large table shows what stands below it', () => {
   });
 });
 
-test('addresses: ratings', () => {
+test('remote ratings load like local ones', () => {
   const rated = 'user,item,rating\n' + 'ada,tea,5\nbob,ink,3\n'.repeat(30);
   return withServed([rated], async (paths, { names, remote }) => {
     const read = await loadPlainRatings(getTestHost(), names, { remote });
@@ -100,7 +100,7 @@ test('addresses: ratings', () => {
   });
 });
 
-test('addresses: a task brings its chunk and the end of its last line', async () => {
+test('a task fetches only its chunk and the rest of its last line', async () => {
   const place = put(getTestHost(), text);
   const packed = put(getTestHost(), gzipMembers(text, 1));
   const brought: string[] = [];

@@ -60,7 +60,7 @@ function formatParquet(cells: number[], { rowGroupSize = 100_000, width = 1 } = 
   return new Uint8Array(parquetWriteBuffer({ columnData, rowGroupSize }));
 }
 
-test('bucket: a prefix or a wildcard stands for its parts', () =>
+test('bucket: a prefix or wildcard expands to the matching parts', () =>
   withBucket(
     {
       't/': '',

@@ -1,4 +1,4 @@
-// When a request that failed is repeated.
+// The retry policy for failed requests.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
@@ -17,7 +17,7 @@ function pauses(retryAfterMs?: number, jitter = 0): number[] {
   return all;
 }
 
-test('patience: pauses grow to a limit, and end', () => {
+test('retry: backoff grows exponentially to a cap, then gives up', () => {
   const all = pauses();
   assert.equal(all.slice(0, 7), [200, 400, 800, 1600, 3200, 6400, 10_000]);
   const totalMs = all.reduce((sum, ms) => sum + ms, 0);
@@ -25,12 +25,12 @@ test('patience: pauses grow to a limit, and end', () => {
   assert.equal(pauses(undefined, 0.5).slice(0, 2), [150, 300], 'chance shortens them');
 });
 
-test('retry: a server says how long it needs', () => {
+test('retry: Retry-After is honored within the time budget', () => {
   assert.equal(pauses(20_000), [20_000, 20_000, 20_000]);
   assert.equal(pauses(3_600_000), [], 'nobody waits for an hour');
 });
 
-test('patience: the pauses begin anew after enough bytes, not after a few', () => {
+test('retry: backoff resets only after substantial progress', () => {
   const patience = createRetryPolicy(limits);
   const fail = (nowMs: number) => patience.nextDelay({ nowMs, jitter: 0 });
   assert.is(fail(0), 200);

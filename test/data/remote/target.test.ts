@@ -1,4 +1,4 @@
-// Requests for an address: where they go, how they are signed, and what messages show of the address.
+// Remote requests: endpoint resolution, signing and URL redaction.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { redactAddress, redactSecrets } from '../../../src/base/files/address.ts';
@@ -33,7 +33,7 @@ sso_session = corporate
 const account = (variables: Environment) =>
   resolveAwsAccount({ HOME: '/ada', ...variables }, (path) => files[path] ?? '');
 
-test('credentials: variables come first, then the profile in the home folder', () => {
+test('credentials: environment variables take precedence over the profile', () => {
   const own = { AWS_ACCESS_KEY_ID: 'OWN', AWS_SECRET_ACCESS_KEY: 'three', AWS_PROFILE: 'work' };
   assert.equal(account(own).keys, { accessKeyId: 'OWN', secretAccessKey: 'three' });
   assert.is(account(own).region, 'ap-south-1');
@@ -49,7 +49,7 @@ test('credentials: variables come first, then the profile in the home folder', (
   assert.is(ours.endpoint, 'http://b');
 });
 
-test('credentials: none are found for another way of signing in, or without a home folder', () => {
+test('credentials: none are found for unsupported sign-in methods or without a home', () => {
   const sso = account({ AWS_PROFILE: 'sso' });
   assert.is(sso.keys, undefined);
   assert.match(sso.exportCommand, 'aws configure export-credentials --profile sso --format env');
@@ -61,7 +61,7 @@ test('credentials: none are found for another way of signing in, or without a ho
   );
 });
 
-test('addresses: an object of S3 is where Amazon, or a server of one’s own, has it', () => {
+test('s3:// URLs resolve to AWS or to a custom endpoint', () => {
   const href = (bucket: string, key: string, region: string, endpoint?: string) =>
     objectUrl(bucket, key, { region, endpoint }).href;
   assert.is(
@@ -73,7 +73,7 @@ test('addresses: an object of S3 is where Amazon, or a server of one’s own, ha
   assert.is(href('b', 'c?d', 'auto', 'https://r2.example/'), 'https://r2.example/b/c%3Fd');
 });
 
-test('addresses: the signature is the one that Amazon computes', async () => {
+test('request signatures match those of AWS', async () => {
   // The first example of "Signature Calculations for the Authorization Header" in Amazon's documentation.
   const scope = 'AKIAIOSFODNN7EXAMPLE/20130524/us-east-1/s3/aws4_request';
   const example = {
@@ -106,7 +106,7 @@ test('addresses: the signature is the one that Amazon computes', async () => {
   }
 });
 
-test('addresses: a bucket of another region is found by the refusal', async () => {
+test('the region of a bucket is discovered from the error response', async () => {
   const none = { keys: undefined, region: undefined, endpoint: undefined, exportCommand: 'EXPORT' };
   const target = resolveTarget('s3://bucket/a.csv', () => none);
   const refusal = { status: 301, headers: { 'x-amz-bucket-region': 'eu-north-1' } };
@@ -118,7 +118,7 @@ test('addresses: a bucket of another region is found by the refusal', async () =
   assert.match(target.remedy, /no credentials were found.*EXPORT/);
 });
 
-test('addresses: secrets are not shown', () => {
+test('secrets are redacted from URLs', () => {
   const secret = 'https://ada:pass@host/a/b.csv?X-Amz-Signature=abc#d';
   assert.is(redactAddress(secret), 'https://host/a/b.csv');
   assert.is(redactAddress('s3://KEY:SECRET@bucket/a?b.csv'), 's3://bucket/a?b.csv');
@@ -126,7 +126,7 @@ test('addresses: secrets are not shown', () => {
   assert.is(redactSecrets(`--test=${secret}`), '--test=https://host/a/b.csv');
 });
 
-test('addresses: unsupported addresses are refused with advice', () => {
+test('unsupported URLs are rejected with advice', () => {
   const refused = (address: string) => {
     try {
       resolveTarget(address, () => account({}));

@@ -29,7 +29,7 @@ test('every host gets the sum in tree order, on random clusters with broken conn
   }
 });
 
-test('messages of several segments wait for their receiver', () => {
+test('collectives complete with messages that span several segments', () => {
   succeed({ length: 700_001, clocks: 1 }, { threads: [1, 1, 1], partitions: 3 });
 });
 
@@ -37,7 +37,7 @@ test('on one host, only the workers that have work take part', () => {
   succeed({ length: 100, clocks: 2, active: 2 }, { threads: [3] });
 });
 
-test('afterCollectives sees the results in the same clock, and answers for the push', () => {
+test('afterCollectives sees results in the same clock and supplies the push result', () => {
   for (const threads of [[1], [3], [2, 1, 3]]) {
     succeed({ length: 100, clocks: 3, finishes: true }, { threads, partitions: 7 });
   }
@@ -49,7 +49,7 @@ test('afterCollectives may call further collectives in the same clock', () => {
   }
 });
 
-test('an all-reduce sends less than two vectors a host, whatever the partitions and hosts', () => {
+test('an all-reduce sends less than two vectors per host, for any cluster size', () => {
   const options = { length: 40_000, clocks: 1, only: 'allReduce' } as const;
   for (const [hosts, partitions] of [
     [2, 2],
@@ -77,7 +77,7 @@ const misuses = [
 ] as const;
 
 for (const [mistake, threads, message] of misuses) {
-  test(`a mistake ends the run: ${mistake}, threads ${threads.join('+')}`, () => {
+  test(`misuse fails with ERR_PROGRAM: ${mistake}, threads ${threads.join('+')}`, () => {
     const finishes = mistake === 'stopsShort' || mistake === 'finishesTwice';
     const options = { length: 10, clocks: 2, mistake, finishes, relays: 2 };
     const { fault } = simulate(options, { threads });
@@ -86,7 +86,7 @@ for (const [mistake, threads, message] of misuses) {
   });
 }
 
-test('collectives on real threads and sockets', async () => {
+test('collectives work on real threads and sockets', async () => {
   const real = await importProgram('collectives-program');
   for (const options of [
     { length: 50, clocks: 200 },

@@ -11,7 +11,7 @@ import { program, type SparseOptions } from '../../programs/sparse-program.ts';
 
 const { simulate, succeed } = createProgramSimulator<SparseOptions>('sparse-program', program);
 
-test('owners get the sums in tree order and users the values, on random clusters with broken connections', () => {
+test('sparse reduce-scatter and all-gather are exact despite connection resets', () => {
   for (let seed = 1; seed <= 60; seed++) {
     const prng = createTestPrng(seed);
     const draw = (count: number) => Math.floor(prng.uniform() * count);
@@ -33,7 +33,7 @@ test('owners get the sums in tree order and users the values, on random clusters
   }
 });
 
-test('bitmaps of several chunks', () => {
+test('sparse collectives handle bitmaps that span several chunks', () => {
   const options = { length: 270_000, clocks: 2, uses: 'some', stride: 2 } as const;
   succeed(options, { threads: [1, 1], partitions: 3 });
 });
@@ -48,7 +48,7 @@ function measureTransfer(
   return succeed({ ...options, clocks: 1 }, cluster) - succeed({ ...options, clocks: 0 }, cluster);
 }
 
-test('a host sends one value for each element that it shares, whatever the partitions', () => {
+test('a host sends one value per shared element, for any number of partitions', () => {
   const length = 10_240;
   for (const [hosts, partitions, precision] of [
     [2, 2, 'f64'],
@@ -74,7 +74,7 @@ const misuses = [
 ] as const;
 
 for (const [mistake, message] of misuses) {
-  test(`a mistake ends the run: ${mistake}`, () => {
+  test(`misuse fails with ERR_PROGRAM: ${mistake}`, () => {
     const options = { length: 50, clocks: 1, uses: 'some', mistake } as const;
     const { fault } = simulate(options, { threads: [1, 1], partitions: 4 });
     assert.is(fault?.code, 'ERR_PROGRAM');
@@ -82,7 +82,7 @@ for (const [mistake, message] of misuses) {
   });
 }
 
-test('sparse collectives on real threads and sockets', async () => {
+test('sparse collectives work on real threads and sockets', async () => {
   const real = await importProgram('sparse-program');
   const options: SparseOptions = { length: 500, clocks: 30, uses: 'some', stride: 2 };
   const run = request('sparse-program', options, { partitions: 7 });

@@ -34,7 +34,7 @@ function createHosts(size: number, roomMax: number) {
 
 const nextTick = () => new Promise((resolve) => setImmediate(resolve));
 
-test('a large part goes out as the link has capacity, in chunks, and arrives whole', async () => {
+test('a large gather is sent in chunks under backpressure and arrives intact', async () => {
   const { links, sent, deliver } = createHosts(2, 3);
   const large = Uint8Array.from({ length: 10 * limits.wireBytes + 5 }, (_, i) => i % 251);
   const parts = [large, Uint8Array.of(7)];
@@ -51,7 +51,7 @@ test('a large part goes out as the link has capacity, in chunks, and arrives who
   }
 });
 
-test('a host that is lost ends a gathering that waits for capacity', async () => {
+test('losing a host fails a gather that is blocked by backpressure', async () => {
   const { links } = createHosts(2, 1);
   const gathered = links[0]!.gather('a', new Uint8Array(3 * limits.wireBytes));
   links[0]!.lost(1, { code: 'ERR_PEER_LOST', message: 'rank 1 is gone' });
@@ -78,7 +78,7 @@ test('a broadcast reaches the network before its sender continues, even if a hos
   assert.is(Buffer.compare(part!, large), 0);
 });
 
-test('late packets of a run that has ended are dropped, early ones of the next run wait for it', () => {
+test('packets of a finished run are dropped, and those of the next run are buffered', () => {
   const [link] = createHosts(2, 1).links;
   const runs: unknown[] = [];
   const listener = {

@@ -10,7 +10,7 @@ const fault = (rank: number) => ({ code: 'ERR_PEER_LOST' as const, message: `ran
 
 const unneeded = () => Promise.reject(new Error('rank 0 computes'));
 
-test('last word: a host that is lost takes it from nobody else', async () => {
+test('final message: losing one host does not prevent delivery to the others', async () => {
   const { worlds, links } = createWorlds();
   const early = broadcast(worlds[1]!, unneeded);
   for (const rank of [0, 1]) links[rank]!.lost(2, fault(2));
@@ -18,21 +18,21 @@ test('last word: a host that is lost takes it from nobody else', async () => {
   assert.is(await early, 'saved');
 });
 
-test('last word: it is there for a host that asks when rank 0 has left', async () => {
+test('final message: a host can still read it after rank 0 has exited', async () => {
   const { worlds, links } = createWorlds();
   await broadcast(worlds[0]!, () => Promise.resolve(3));
   for (const rank of [0, 2]) links[1]!.lost(rank, fault(rank));
   assert.is(await broadcast(worlds[1]!, unneeded), 3);
 });
 
-test('final message: a result stands, even if it cannot be delivered', async () => {
+test('final message: rank 0 keeps its result even if delivery fails', async () => {
   const { worlds } = createWorlds();
   const stopped = () => Promise.reject(new SystemError('ERR_ABORTED', 'the run was stopped'));
   const world: World = { ...worlds[0]!, allGather: stopped };
   assert.is(await broadcast(world, () => Promise.resolve('saved')), 'saved');
 });
 
-test('last word: an error of rank 0, or its loss, is known to all', async () => {
+test('final message: an error on rank 0, or its loss, reaches the other hosts', async () => {
   const { worlds, links } = createWorlds();
   const codes = [1, 2].map((rank) =>
     broadcast(worlds[rank]!, unneeded).catch((error: SystemError) => error.code),

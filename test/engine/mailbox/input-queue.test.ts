@@ -1,9 +1,9 @@
-// Inputs of a server node: they begin in order, and a packet is read while its bytes are there.
+// The input queue of a server node: tasks start in order, and read a packet before its buffer is reused.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createInputQueue } from '../../../src/engine/mailbox/input-queue.ts';
 
-test('inputs: one begins before `add` returns, however long its thread was suspended', () => {
+test('input queue: a task starts before `add` returns, even after a long pause', () => {
   let now = 0;
   const { add, isBusy } = createInputQueue(() => (now += 1000));
   const payload = Uint8Array.of(1, 2, 3);
@@ -17,7 +17,7 @@ test('inputs: one begins before `add` returns, however long its thread was suspe
   assert.ok(isBusy());
 });
 
-test('inputs: later ones wait until a long one has ended', () => {
+test('input queue: later tasks wait for a long one to finish', () => {
   let now = 0;
   const { add, resume, isBusy } = createInputQueue(() => (now += 4));
   const seen: string[] = [];

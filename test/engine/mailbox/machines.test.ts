@@ -1,5 +1,5 @@
-// The machines of the parameter server: readable scenarios, and properties against models that are
-// too simple to be wrong.
+// State machines of the parameter server:
+// golden scenarios, and property tests against simple reference models.
 import { fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -37,7 +37,7 @@ function toSet(list: RowList): RowSet {
 const listRows = (list: RowList): readonly number[] =>
   'rows' in list ? [...list.rows] : Array.from({ length: list.count }, (_, i) => list.first + i);
 
-test('ps: row set: as a set of numbers (property)', () => {
+test('ps: RowSet behaves like a Set of numbers (property)', () => {
   const same = (actions: readonly Action[]) => {
     const set = new RowSet(rows);
     const model = new Set<number>();
@@ -68,7 +68,7 @@ test('ps: row set: as a set of numbers (property)', () => {
   fc.assert(fc.property(fc.array(action, { maxLength: 20 }), same), { seed: 1, numRuns: 300 });
 });
 
-test('ps: row set: rows that a table has not are refused', () => {
+test('ps: RowSet rejects out-of-range rows', () => {
   const set = new RowSet(40);
   assert.throws(() => set.addList({ rows: Int32Array.of(40) }), /the row is of the table/);
   assert.throws(() => set.addList({ rows: Int32Array.of(-1) }), /the row is of the table/);
@@ -77,7 +77,7 @@ test('ps: row set: rows that a table has not are refused', () => {
   assert.ok(set.isEmpty());
 });
 
-test('ps: vector clock: as the smallest of numbers (property)', () => {
+test('ps: a vector clock tracks the minimum of its entries (property)', () => {
   const parties = 4;
   const advances = fc.array(fc.tuple(fc.nat(parties - 1), fc.nat(3)));
   const same = (steps: readonly (readonly [number, number])[]) => {

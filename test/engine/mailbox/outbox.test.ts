@@ -22,7 +22,7 @@ function createTestOutbox() {
   return { outbox, send, sent, at };
 }
 
-test('outbox: budget: packets wait in order', () => {
+test('outbox: packets over the bandwidth budget are queued in order', () => {
   const { outbox, send, sent, at } = createTestOutbox();
   for (const name of ['a', 'b', 'c', 'd']) send(name);
   assert.equal(sent, ['a', 'b']);
@@ -40,7 +40,7 @@ test('outbox: budget: packets wait in order', () => {
   assert.is(outbox.waitMs, undefined);
 });
 
-test('outbox: a send that flushes waiting packets frees capacity, and tick says so', () => {
+test('outbox: tick reports the capacity freed when a send flushes the queue', () => {
   const { outbox, send, sent, at } = createTestOutbox();
   for (const name of ['a', 'b', 'c']) send(name);
   assert.not(outbox.canSend(1));
@@ -51,7 +51,7 @@ test('outbox: a send that flushes waiting packets frees capacity, and tick says 
   assert.equal(outbox.tick(), []);
 });
 
-test('T17: in any stretch of time, what goes is at most the budget of it and a burst', () => {
+test('T17: traffic in any interval is at most the bandwidth budget plus one burst', () => {
   const rate = 10_000;
   const burst = 500;
   const packets = fc.array(fc.record({ waitMs: fc.nat(40), bytes: fc.nat(300) }), {

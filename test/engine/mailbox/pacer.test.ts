@@ -19,7 +19,7 @@ function open(staleness: number, lockStep = false) {
   return { at, pace: createClockPacer(ground) };
 }
 
-test('pace: short clocks go together, within half of the bound', () => {
+test('pacer: batches short clocks, up to half the staleness bound', () => {
   const { at, pace } = open(8);
   const told: number[] = [];
   for (at.clock = 1; at.clock <= 12; at.clock++) {
@@ -29,7 +29,7 @@ test('pace: short clocks go together, within half of the bound', () => {
   assert.equal(told, [4, 8, 12]);
 });
 
-test('pace: long clocks are announced at once, as all are where nothing may lag', () => {
+test('pacer: announces at once if clocks are long or staleness is at most 1', () => {
   for (const [staleness, ms] of [
     [8, 5],
     [1, 0.1],
@@ -44,7 +44,7 @@ test('pace: long clocks are announced at once, as all are where nothing may lag'
   assert.ok(open(8, true).pace.isDue());
 });
 
-test('pace: workers that wait are a reason to announce what is left', () => {
+test('pacer: announces pending clocks when workers are waiting', () => {
   const { at, pace } = open(8);
   at.clock = 1;
   assert.not(pace.isDue());
@@ -52,7 +52,7 @@ test('pace: workers that wait are a reason to announce what is left', () => {
   assert.ok(pace.isDue());
 });
 
-test('pace: workers call for the clock that is due, and time for those before it', () => {
+test('pacer: sets the next due clock, and a timer for earlier ones', () => {
   const { at, pace } = open(8);
   at.clock = 1;
   assert.not(pace.isDue());

@@ -32,7 +32,7 @@ function createLink(kinds: unknown[] = []) {
   return { network, link };
 }
 
-test('mailbox: a stop during a wait for the table lock is no fault, and is not reported', async () => {
+test('mailbox: stopping while waiting for the table lock reports no error', async () => {
   const stage = createFirstOfTwo(program, { consistency: 'essp', staleness: 2 });
   const { control } = stage;
   let waits = 0;
@@ -94,7 +94,7 @@ test('mailbox: threads are woken once, after the microtasks that write to the so
   assert.equal([early, late], [0, 1]);
 });
 
-test('mailbox: a scheduled run polls only from the moment that a ring is full', async () => {
+test('mailbox: a scheduled run starts polling only when a ring is full', async () => {
   const router = startRouter();
   const before = router.control.calls.now();
   const observe = () => [router.participant.needsPolling, router.control.calls.now() - before];

@@ -102,7 +102,7 @@ function open(rank: number, size = 3) {
 
 const report = { kind: 'report', clock: 5, partial: 'p', pushMs: 1 } as const;
 
-test('relay: work goes to the host of its worker, behind what was shared', () => {
+test('router: sends shared data before the work, to the host of the worker', () => {
   const { relay, memory, orders, handed, sent, news } = open(0);
   memory.set([1, 2, 3, 4, 5, 6], 1000);
   orders.push({ kind: 'shared', to: -1, ranges: [1004, 1, 4, 2, 1000, 1, 0, 1] });
@@ -124,7 +124,7 @@ test('relay: work goes to the host of its worker, behind what was shared', () =>
   assert.is(relay.clocks, 3);
 });
 
-test('relay: bytes are put where their places are on this host', () => {
+test('router: writes shared ranges to their local addresses', () => {
   const { memory, handed, packet } = open(1);
   const ranges = [2, 7, 2, 3, 0, 1];
   packet(0, { kind: 'shared', ranges }, Uint8Array.of(8, 9, 10));
@@ -135,7 +135,7 @@ test('relay: bytes are put where their places are on this host', () => {
   assert.throws(() => packet(0, { kind: 'shared', ranges: [2, 0, 4] }, Uint8Array.of(1, 2, 3)));
 });
 
-test('relay: a report waits until third hosts have what its worker shared', () => {
+test('router: holds a report until other hosts acknowledge the shared data', () => {
   const { relay, messages, packet, news } = open(1);
   messages[1]!.push({ kind: 'shared', to: 0, ranges: [1000, 1, 0, 1] });
   messages[1]!.push({ kind: 'shared', to: 2, ranges: [1000, 1, 0, 1] }, report);
@@ -153,7 +153,7 @@ test('relay: a report waits until third hosts have what its worker shared', () =
   assert.equal(news(), ['0 report'], 'nothing is owed any more');
 });
 
-test('relay: a report to the scheduler of this host waits, too', () => {
+test('router: a report to the local scheduler also waits for the acknowledgment', () => {
   const { relay, messages, reported, packet, news } = open(0);
   messages[0]!.push({ kind: 'shared', to: 2, ranges: [1000, 1, 0, 1] }, report);
   relay.pump();
@@ -165,7 +165,7 @@ test('relay: a report to the scheduler of this host waits, too', () => {
   assert.equal(news(), ['2 shared', '2 flush']);
 });
 
-test('router: two hosts have one link, which keeps what was shared before the work that needs it', () => {
+test('router: two hosts need no flush, since one link orders data before work', () => {
   const { relay, messages, orders, reported, news } = open(0, 2);
   messages[0]!.push({ kind: 'shared', to: 1, ranges: [1000, 1, 0, 1] }, report);
   relay.pump();
@@ -175,13 +175,13 @@ test('router: two hosts have one link, which keeps what was shared before the wo
   assert.equal(news(), ['1 shared', '1 work']);
 });
 
-test('relay: flushes are answered when what came before is in place', () => {
+test('router: acknowledges a flush', () => {
   const { packet, news } = open(2);
   packet(1, { kind: 'flush', worker: 1 });
   assert.equal(news(), ['1 flushed']);
 });
 
-test('router: large parts go in chunks, as links have capacity', () => {
+test('router: sends large ranges in chunks, subject to backpressure', () => {
   const { relay, memory, messages, sent, room } = open(1);
   const bytes = 2 * limits.wireBytes + 5;
   memory.forEach((_, i) => (memory[i] = i % 251));
@@ -215,7 +215,7 @@ test('router: large parts go in chunks, as links have capacity', () => {
   assert.equal(relay.bytesSent, [bytes], 'bytes of tables are counted');
 });
 
-test('router: short parts wait for capacity, too', () => {
+test('router: small ranges are also subject to backpressure', () => {
   const { relay, messages, room, news } = open(1);
   for (const offset of [0, 8])
     messages[0]!.push({ kind: 'shared', to: 0, ranges: [0, 1, offset, 8] });
@@ -227,7 +227,7 @@ test('router: short parts wait for capacity, too', () => {
   assert.equal(news(), ['0 shared', '0 shared']);
 });
 
-test('router: a piece gets a buffer before it arrives, which is freed when it has left', () => {
+test('router: allocates a buffer for an incoming piece and frees an outgoing one', () => {
   const { relay, memory, moved, messages, packet, sent, news } = open(1);
   memory.set([7, 8, 9], 3000);
   messages[1]!.push({ kind: 'passed', to: 2, space: 3, bytes: 3 }, report);
@@ -254,7 +254,7 @@ test('router: reports wait for space in the ring of the scheduler', () => {
   );
 });
 
-test('relay: several works are under way, and a full inbox gets them later, in order', () => {
+test('router: queues pipelined work while an inbox is full, then delivers in order', () => {
   const { relay, orders, handed, room, packet } = open(0);
   room.inbox = false;
   for (const clock of [4, 5]) {

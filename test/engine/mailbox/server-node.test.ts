@@ -1,11 +1,11 @@
-// A server node over a store and control words of this test: the order in which it carries out an answer.
+// The order in which a server node applies a response, with a mock store and control words.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runToCompletion } from '../../../src/base/steps.ts';
 import { ServerNode } from '../../../src/engine/mailbox/server-node.ts';
 import type { NodeControl, NodeStore } from '../../../src/engine/mailbox/ports.ts';
 
-test('member: rows that a worker waits for are installed, then marked as fresh, then granted', () => {
+test('server node: installs requested rows and marks them fresh before waking the worker', () => {
   const events: string[] = [];
   const store: Partial<NodeStore> = {
     newTables: () => [],

@@ -1,4 +1,4 @@
-// The tables of a host as its mailbox sends them: in steps, whatever their size, so that it answers others in between.
+// The mailbox serializes tables in bounded steps, so that it stays responsive.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runToCompletion } from '../../../src/base/steps.ts';
@@ -32,7 +32,7 @@ function createChangedStore() {
   return { stage, store: createNodeStore(stage, plan.cluster!) };
 }
 
-test('mailbox: a cut and its values take steps of some MiB, all within one section of the lock', () => {
+test('mailbox: serializes deltas and values in steps of a few MiB under one lock', () => {
   const { stage, store } = createChangedStore();
   const all = new Int32Array(rows).map((_, row) => row);
   const works = [

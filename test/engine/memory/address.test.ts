@@ -14,7 +14,7 @@ const high = 2 ** 31;
 const layout = planLayout(1, limits.memoryBytes, high);
 const arena = openArena(createMemory(layout.bytes), layout, true);
 
-test('address: rounding goes up, also above 2 GiB and 4 GiB', () => {
+test('address: align rounds up, even above 2 GiB and 4 GiB', () => {
   assert.equal(
     [0, 1, 15, 16, 17].map((bytes) => align(bytes, 16)),
     [0, 16, 16, 16, 32],
@@ -23,7 +23,7 @@ test('address: rounding goes up, also above 2 GiB and 4 GiB', () => {
   assert.is(align(2 ** 33 + 1, 16), 2 ** 33 + 16);
 });
 
-test('address: one above 2 GiB is read as it was written, by whomever', () => {
+test('address: a pointer above 2 GiB reads back as unsigned', () => {
   const at = arena.allocate(16);
   assert.ok(at > high);
   writeAddress(arena, at, at);
@@ -32,7 +32,7 @@ test('address: one above 2 GiB is read as it was written, by whomever', () => {
   assert.is(readInteger(arena, at + 8), -1);
 });
 
-test('address: what is no place of the memory is a bug, not a 0', () => {
+test('address: an unaligned or out-of-range address throws', () => {
   for (const at of [-4, 2, limits.memoryBytes, NaN]) {
     assert.throws(() => readAddress(arena, at), /invariant broken/, `${at}`);
     assert.throws(() => readInteger(arena, at), /invariant broken/, `${at}`);

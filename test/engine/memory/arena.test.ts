@@ -14,7 +14,7 @@ function freshArena() {
   return openArena(createMemory(bytes), layout, true);
 }
 
-test('arena: places are 16-byte aligned, above the map, and do not overlap', () => {
+test('arena: allocations are 16-byte aligned, inside the arena, and disjoint', () => {
   const arena = freshArena();
   let end = layout.arenaAt;
   for (const size of [1, 15, 16, 17, 0, 4096, 3, 100_001]) {
@@ -26,7 +26,7 @@ test('arena: places are 16-byte aligned, above the map, and do not overlap', () 
   assert.ok(arena.mark() >= end);
 });
 
-test('arena: clear writes to memory that somebody has had, and to no other', () => {
+test('arena: clear zeroes only memory that has been used', () => {
   const memory = createMemory(bytes);
   let arena = openArena(memory, layout, true);
   const first = arena.allocate(1000);
@@ -44,7 +44,7 @@ test('arena: clear writes to memory that somebody has had, and to no other', () 
   assert.is(arena.u8.lastIndexOf(1), scratch - 1, 'and from the scratch of the loader on');
 });
 
-test('arena: a full memory is ERR_LIMIT with a remedy, and the rest can still be used', () => {
+test('arena: out of memory throws ERR_LIMIT with a hint and allocates nothing', () => {
   const arena = freshArena();
   const all = bytes - layout.arenaAt;
   arena.allocate(all - 64);
@@ -61,7 +61,7 @@ test('arena: a full memory is ERR_LIMIT with a remedy, and the rest can still be
   assert.throws(() => arena.allocate(1), /memory is full: .* left of 64; use less data/);
 });
 
-test('arena: loaders have the end of the memory, until they give it back', () => {
+test('arena: loader scratch space reserves the end of memory until released', () => {
   const arena = freshArena();
   const all = bytes - layout.arenaAt;
   arena.reserveScratch(1);
@@ -74,14 +74,14 @@ test('arena: loaders have the end of the memory, until they give it back', () =>
   arena.allocate(limits.scratchBytes - 64);
 });
 
-test('arena: a negative size is a bug, not a way back', () => {
+test('arena: a negative allocation size throws', () => {
   const arena = freshArena();
   const before = arena.mark();
   assert.throws(() => arena.allocate(-16), /invariant broken/);
   assert.is(arena.mark(), before);
 });
 
-test('arena: release gives back all above the mark, and only that', () => {
+test('arena: release frees exactly the allocations after the mark', () => {
   const arena = freshArena();
   const kept = arena.allocate(100);
   const mark = arena.mark();

@@ -31,7 +31,7 @@ for (const reproducible of [true, false]) {
   });
 }
 
-test('kernels: a run that promises the same bits everywhere gets no fused multiply-add', () => {
+test('kernels: a reproducible run uses the build without fused multiply-add', () => {
   const choose = (reproducible: boolean) =>
     withEnvironment(undefined, () => chooseVariant({ reproducible }));
   assert.is(choose(true), 'release');

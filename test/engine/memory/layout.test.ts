@@ -38,7 +38,7 @@ for (const threads of [1, 2, 17, actorsMax]) {
   });
 }
 
-test('layout: a host holds 3.5 GiB of data on any number of threads, while they read, too', () => {
+test('layout: 3.5 GiB remain for data on any number of threads, even while loading', () => {
   for (const threads of [1, 2, 16, limits.workersMax]) {
     const layout = planLayout(threads + 2);
     const left = (loaders: number) => (arenaEnd(layout, loaders) - layout.arenaAt) / 2 ** 30;
@@ -57,7 +57,7 @@ test('layout: every actor has control words of its own, one cache line each', ()
   assert.is((controlIndex(1) - controlIndex(0)) * 4, 64);
 });
 
-test('layout: what is not on the map is refused', () => {
+test('layout: rejects out-of-range slots, thread counts and memory sizes', () => {
   const layout = planLayout(2);
   assert.throws(() => ringAddress(layout, 2, 'inbox'), /on the map/);
   assert.throws(() => scratchAddress(layout, limits.loadersMax), /has scratch/);

@@ -1,4 +1,4 @@
-// Buffers of sharded state: which piece lies where, and that a buffer is reused by one piece after the other.
+// Allocation and reuse of the buffers that hold pieces of sharded state.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
@@ -14,7 +14,7 @@ function open(count: number) {
   return { arena, pieces: openPieces(arena, plan), others: openPieces(arena, plan) };
 }
 
-test('pieces: a buffer is free for the next piece when one has been dropped', () => {
+test('pieces: the buffer of a dropped piece is reused', () => {
   const { arena, pieces, others } = open(9);
   const first = pieces.make(4, 1000, 1200);
   const second = pieces.make(8, 700);
@@ -29,7 +29,7 @@ test('pieces: a buffer is free for the next piece when one has been dropped', ()
   assert.is.not(pieces.make(1, 1), first);
 });
 
-test('pieces: any order of coming and going takes the rooms of the most that were here at once', () => {
+test('pieces: memory use is bounded by the peak number of resident pieces', () => {
   const prng = createTestPrng(3);
   const { arena, pieces } = open(40);
   const largest = 5000;
@@ -49,7 +49,7 @@ test('pieces: any order of coming and going takes the rooms of the most that wer
   assert.ok(arena.mark() - before <= 6 * (largest + 16));
 });
 
-test('pieces: one that lies in given memory keeps it for itself', () => {
+test('pieces: caller-provided memory is not reused for other pieces', () => {
   const { arena, pieces, others } = open(3);
   const at = arena.allocate(256);
   const used = arena.mark();
@@ -60,7 +60,7 @@ test('pieces: one that lies in given memory keeps it for itself', () => {
   assert.is(pieces.rooms().length, 1, 'the memory is not its own');
 });
 
-test('pieces: one changes its size within its buffer, which it keeps', () => {
+test('pieces: resize works in place, up to the capacity of the buffer', () => {
   const { pieces, others } = open(2);
   const at = pieces.make(1, 64, 100);
   pieces.resize(1, 8);
@@ -70,7 +70,7 @@ test('pieces: one changes its size within its buffer, which it keeps', () => {
   assert.throws(() => pieces.resize(1, 101), /fits its room/);
 });
 
-test('pieces: one that is not here, or is made twice, is a bug', () => {
+test('pieces: a missing, duplicate or out-of-range piece throws', () => {
   const { pieces } = open(2);
   assert.throws(() => pieces.at(1), /piece 1 is here/);
   pieces.make(1, 16);

@@ -45,7 +45,7 @@ for (const [start, from] of [
   ['counters pass 2^31', 2 ** 31 - 40_000],
   ['counters pass 2^32', nearWrap],
 ] as const) {
-  test(`ring: two threads, nothing lost, reordered or changed (${start})`, async () => {
+  test(`ring: records pass between two threads intact and in order (${start})`, async () => {
     const { reader } = ringFrom(from);
     const records = 3000;
     const workerData: RingWriterData = { memory, layout, at, seed: 5, records };
@@ -78,7 +78,7 @@ for (const [start, from] of [
   });
 }
 
-test('ring: like a queue, for any order of offers and takes, anywhere in the ring', () => {
+test('ring: behaves like a FIFO queue for any sequence of offers and takes', () => {
   const sizes = fc.oneof(fc.nat(64), fc.nat(limits.messageBytesMax));
   const steps = fc.array(fc.oneof(sizes, fc.constant('take' as const)), { maxLength: 200 });
   const starts = fc.nat(2 ** 29 - 1).map((units) => units * 8);
@@ -108,7 +108,7 @@ test('ring: like a queue, for any order of offers and takes, anywhere in the rin
   );
 });
 
-test('ring: full is an answer, and a place given back is used again (counters pass 2^32)', () => {
+test('ring: rejects offers when full and reuses freed space across counter wraparound', () => {
   const { writer, reader } = ringFrom(nearWrap);
   const record = new Uint8Array(1000);
   const accepted: number[] = [];
@@ -156,7 +156,7 @@ test('mailbox: every kind of message arrives as it was sent', () => {
   assert.is(into.take(), undefined);
 });
 
-test('mailbox: a message is at most messageBytesMax bytes, the largest still travels', () => {
+test('mailbox: accepts messages up to messageBytesMax and rejects larger ones', () => {
   const { writer, reader } = ringFrom(0);
   const out = createSender<Event>(writer);
   const overhead = 18; // MessagePack: map 1, 'kind' 5, 'log' 4, 'line' 5, length of the text 3
@@ -173,7 +173,7 @@ test('mailbox: a message is at most messageBytesMax bytes, the largest still tra
   assert.is(reader.take(), undefined, 'nothing of it was sent');
 });
 
-test('mailbox: a message longer than the ring arrives whole, and those around it too', () => {
+test('mailbox: a message larger than the ring arrives intact and in order', () => {
   const woken = { reader: 0, writer: 0 };
   const { writer, reader } = ringFrom(nearWrap, () => (woken.writer += 1));
   const out = createLongSender<unknown>(writer, () => (woken.reader += 1));

@@ -1,4 +1,4 @@
-// Kernel modules of programs that were compiled in another way than `perpetuum kernel build` does.
+// Custom kernel modules compiled with other flags than those of `perpetuum kernel build`.
 import asc from 'assemblyscript/asc';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -41,12 +41,12 @@ test('user kernels: a module of `perpetuum kernel build` works', async () => {
   assert.throws(() => kernels['ta'], /no kernel "ta"; the program's kernel module exports at/);
 });
 
-test('user kernels: a module with a memory of its own gets that of all threads', async () => {
+test('user kernels: a module that defines its own memory is given the shared memory', async () => {
   const kernels = await open(['--runtime', 'stub', '--memoryBase', '32768']);
   assert.is(kernels['at']!(2), 9);
 });
 
-test('user kernels: a module with constants among ours is refused', async () => {
+test('user kernels: a module whose constants overlap the built-in ones is rejected', async () => {
   const base = userVariants.release.indexOf('--memoryBase');
   const error = await open(userVariants.release.slice(0, base)).catch((thrown: Error) => thrown);
   assert.match((error as Error).message, /constants.* are at \d+.*\n.*kernel build/);

@@ -16,7 +16,7 @@ const policies: [Consistency, number][] = [
 ];
 
 for (const [consistency, staleness] of policies) {
-  test(`barrier: sees all clocks before (${consistency}, s = ${staleness}, threads)`, async () => {
+  test(`barrier: a read sees all earlier clocks (${consistency}, s = ${staleness}, threads)`, async () => {
     await withHost(3, async (host) => {
       for (const audit of [true, false]) {
         const run = { consistency, staleness, audit, partitions: 6 };
@@ -29,7 +29,7 @@ for (const [consistency, staleness] of policies) {
     });
   });
   for (const hosts of [2, 3]) {
-    test(`barrier: sees all clocks before (${consistency}, ${hosts} hosts)`, () => {
+    test(`barrier: a read sees all earlier clocks (${consistency}, ${hosts} hosts)`, () => {
       const before = laggedReads();
       runCluster(program, { hosts, consistency, staleness, options });
       const isStale = consistency !== 'bsp';
@@ -42,7 +42,7 @@ for (const [consistency, staleness] of policies) {
   }
 }
 
-test('in step: workers of a host read what others wrote there, however stale its tables may be', async () => {
+test('workers that run in step see all local writes, at any staleness', async () => {
   await withHost(3, async (host) => {
     const run = { consistency: 'essp', staleness: 4, partitions: 3 } as const;
     const wanted = request('stepping-program', { clocks: 60 }, run);

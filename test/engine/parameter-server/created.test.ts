@@ -54,7 +54,7 @@ for (const [consistency, staleness] of policies) {
   const options: CreatingOptions = { clocks, staleness: bound };
   for (const audit of [false, true]) {
     const how = `${consistency}, s = ${staleness}${audit ? ', audited' : ''}`;
-    test(`created tables: used from the next clock on (${how}, threads)`, async () => {
+    test(`created tables are usable from the next clock (${how}, threads)`, async () => {
       await withHost(3, async (host) => {
         const run = { consistency, staleness, audit, partitions: 6 };
         const wanted = request('creating-program', options, run);
@@ -63,7 +63,7 @@ for (const [consistency, staleness] of policies) {
       });
     });
     for (const hosts of [2, 3]) {
-      test(`created tables: used from the next clock on (${how}, ${hosts} hosts)`, () => {
+      test(`created tables are usable from the next clock (${how}, ${hosts} hosts)`, () => {
         const run = { hosts, consistency, staleness, options, audit };
         for (const { arena, plan } of runCluster(program, run)) checkTables(arena, plan);
       });
@@ -96,7 +96,7 @@ const refusals: readonly (readonly [CreatingOptions['wrong'], ErrorCode, RegExp]
 ];
 
 for (const [wrong, code, words] of refusals) {
-  test(`created tables: refused: ${wrong}`, async () => {
+  test(`created tables: invalid use is rejected (${wrong})`, async () => {
     const options = { clocks, staleness: 1, wrong };
     const run = { consistency: 'essp', staleness: 1, audit: false } as const;
     const { fault } = tryCluster(program, { ...run, hosts: 2, options });
@@ -115,7 +115,7 @@ for (const [wrong, code, words] of refusals) {
   });
 }
 
-test('created tables: refused: a stale table in a bulk-synchronous run', () => {
+test('created tables: a bulk-synchronous run rejects a table with staleness', () => {
   const options = { clocks, staleness: 0, wrong: 'stale' };
   const { fault } = tryCluster(program, { hosts: 2, consistency: 'essp', options, audit: false });
   assert.is(fault?.code, 'ERR_PROGRAM');

@@ -53,12 +53,12 @@ const runOnThreads = (options: EmbeddingOptions, check: (host: Finished) => void
 
 const small = { clocks: 12, staleness: 2, rows: 600, batch: 20, optimized: true };
 
-test('concurrent folds lose no update, and a read sees each push whole', () => {
+test('concurrent folds lose no update, and reads see each push atomically', () => {
   const options = { clocks: 100, staleness: 20, rows: 10_000, batch: 10_000, optimized: true };
   return runOnThreads(options, (host) => checkCounts([host], options));
 });
 
-test('table lock: a writer enters the rows that an earlier one has left, and waits for the others', () => {
+test('table lock: a writer may enter only rows that the previous writer has released', () => {
   const [{ arena }] = runCluster(program, {
     hosts: 1,
     consistency: 'bsp',
@@ -103,7 +103,7 @@ for (const [consistency, staleness] of [
   });
 }
 
-test('exact prefetch: only the first push fetches rows itself, and rows that are not read again are not sent again', () => {
+test('exact prefetch: only the first push fetches on demand, and less data is sent', () => {
   const options = { ...small, clocks: 30, cacheRows: 600 };
   const run = { hosts: 4, threads: 1, consistency: 'essp', staleness: 2, options } as const;
   const [exact, eager] = [true, false].map((exactPrefetch) =>

@@ -26,7 +26,7 @@ const rules: readonly (readonly [Consistency, number, number])[] = [
 ];
 
 for (const [consistency, staleness, required] of rules) {
-  test(`freshness: a reader at clock 5 needs ${required} (${consistency}, s = ${staleness})`, () => {
+  test(`freshness: a read at clock 5 requires clock ${required} (${consistency}, s = ${staleness})`, () => {
     const policy = { consistency, staleness };
     assert.is(requiredClock(policy, 5), required);
     for (let minClock = 0; minClock <= 12; minClock++) {
@@ -42,7 +42,7 @@ const policies = fc.record<Policy>({
 });
 const clocks = fc.nat(1000);
 
-test('freshness: nobody waits at clock 0, and a worker alone never waits', () => {
+test('freshness: reads never block at clock 0 or with a single worker', () => {
   fc.assert(
     fc.property(policies, clocks, (policy, clock) => {
       assert.ok(mayRead(policy, 0, 0));
@@ -51,7 +51,7 @@ test('freshness: nobody waits at clock 0, and a worker alone never waits', () =>
   );
 });
 
-test('freshness: what may be read stays readable when the slowest advances', () => {
+test('freshness: an allowed read stays allowed when the slowest worker advances', () => {
   fc.assert(
     fc.property(policies, clocks, clocks, fc.nat(50), (policy, clock, minClock, more) => {
       if (mayRead(policy, clock, minClock)) assert.ok(mayRead(policy, clock, minClock + more));
@@ -59,7 +59,7 @@ test('freshness: what may be read stays readable when the slowest advances', () 
   );
 });
 
-test('freshness: a reader that is further on never needs less', () => {
+test('freshness: the required clock never decreases as the reader advances', () => {
   fc.assert(
     fc.property(policies, clocks, clocks, fc.nat(50), (policy, clock, minClock, more) => {
       if (mayRead(policy, clock + more, minClock)) assert.ok(mayRead(policy, clock, minClock));
@@ -87,7 +87,7 @@ test('freshness: the tightest policy allows a read exactly when every policy doe
   );
 });
 
-test('freshness: at a barrier a reader needs all clocks before, with every policy', () => {
+test('freshness: a read at a barrier requires all earlier clocks under every policy', () => {
   fc.assert(
     fc.property(policies, clocks, (policy, clock) => {
       assert.is(requiredClock(resolveReadPolicy(policy, true), clock), clock);
@@ -96,7 +96,7 @@ test('freshness: at a barrier a reader needs all clocks before, with every polic
   );
 });
 
-test('freshness: the default of hosts lets reads lack at most 8 clocks of others together', () => {
+test('freshness: default staleness shrinks from 8 to 1 as hosts are added', () => {
   const of = (hosts: number) =>
     adaptPolicyToHosts({ consistency: 'essp', staleness: 1 }, hosts).staleness;
   assert.equal([2, 3, 4, 5, 9, 64].map(of), [8, 4, 2, 2, 1, 1]);

@@ -56,7 +56,7 @@ for (const access of [undefined, 'rows'] as const) {
     ['essp', 2, 3],
     ['async', 0, 2],
   ] as [Consistency, number, number][]) {
-    test(`kinds: all incs are in the tables (${consistency}, ${reads}, threads)`, async () => {
+    test(`every kind of inc is applied (${consistency}, ${reads}, threads)`, async () => {
       await withHost(threads, async (host) => {
         const wanted = request('kinds-program', options, { consistency, staleness, audit: true });
         const { plan } = await host.run(await importProgram('kinds-program'), wanted);
@@ -70,7 +70,7 @@ for (const access of [undefined, 'rows'] as const) {
     ['ssp', 1, 2],
     ['async', 0, 2],
   ] as [Consistency, number, number][]) {
-    test(`kinds: all incs are in the tables (${consistency}, ${reads}, ${hosts} hosts)`, () => {
+    test(`every kind of inc is applied (${consistency}, ${reads}, ${hosts} hosts)`, () => {
       const run = { hosts, consistency, staleness, options };
       runCluster(program, run).forEach(({ arena, plan }, rank) => {
         checkTables(arena, plan, 2 * hosts, `rank ${rank}`);
@@ -79,7 +79,7 @@ for (const access of [undefined, 'rows'] as const) {
   }
 }
 
-test('kinds: a sorted row in place, as schedule and pull see it, is in order', () => {
+test('getSparse returns a row of a sorted table in descending order of value', () => {
   const bench = createBench();
   const { arena, place } = bench;
   const [table] = bench.tables([{ name: 't', rows: 2, columns: 9, layout: 'sorted' }]);
@@ -94,7 +94,7 @@ test('kinds: a sorted row in place, as schedule and pull see it, is in order', (
   assert.equal([...sorted], [7, 7, 1, 1, -2]);
 });
 
-test('kinds: refused: columns that a table has not, dense incs of sparse rows', () => {
+test('incs reject out-of-range columns and dense updates of sparse rows', () => {
   const bench = createBench();
   const { arena, place } = bench;
   const tables = bench.tables([
@@ -123,7 +123,7 @@ test('kinds: refused: columns that a table has not, dense incs of sparse rows', 
   assert.is([...log.records(tables)].length, 0, 'what was refused is not in the log');
 });
 
-test('kinds: incs of some columns take a few bytes of the log, not a row', () => {
+test('a partial-row inc takes a few bytes of the delta log, not a whole row', () => {
   const bench = createBench();
   const { arena, place } = bench;
   const [table] = bench.tables([{ name: 'wide', rows: 2, columns: 1_000_000 }]);

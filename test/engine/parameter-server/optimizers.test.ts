@@ -81,7 +81,7 @@ test('ftrl starts from the initial values', () => {
   );
 });
 
-test('an invalid optimizer is refused with the rule', () => {
+test('an invalid optimizer is rejected with an explanation', () => {
   const sgd = { kind: 'sgd', learningRate: 1 };
   const cases: [object, RegExp][] = [
     [{ optimizer: 'adam' }, /kind of sgd, adagrad, ftrl, adam/],

@@ -1,4 +1,4 @@
-// Prefetches: rows of other hosts are on their way before the push that wants them.
+// Prefetching: remote rows are requested before the push that reads them.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Consistency } from '../../../src/engine/parameter-server/freshness.ts';
@@ -15,7 +15,7 @@ const policies: [Consistency, number][] = [
 ];
 
 for (const [consistency, staleness] of policies) {
-  test(`prefetch: reads are right, and fewer wait (${consistency}, s = ${staleness})`, () => {
+  test(`prefetch: reads stay correct and block no more often (${consistency}, s = ${staleness})`, () => {
     /** Reads that had to wait for rows. */
     const waitsWith = (ahead: number) => {
       const options: ReadingOptions = { clocks: 15, staleness, ahead, rows: 4000, columns: 3 };
@@ -45,7 +45,7 @@ for (const [consistency, staleness] of policies) {
   });
 }
 
-test('prefetch: on one host it is asked, and does nothing', async () => {
+test('prefetch: a program that prefetches also runs on a single host', async () => {
   await withHost(2, async (host) => {
     const options = { clocks: 8, staleness: 1, ahead: 2, rows: 50, columns: 3 };
     const run = { consistency: 'ssp', staleness: 1, partitions: 2 } as const;
@@ -56,7 +56,7 @@ test('prefetch: on one host it is asked, and does nothing', async () => {
   });
 });
 
-test('prefetch: more than may be under way is dropped, and all ends', () => {
+test('prefetch: the run finishes even if requests exceed the in-flight limit', () => {
   // A want of its own for every push of 40 partitions, of rows of other hosts alone.
   const greedy = {
     ...program,
@@ -71,7 +71,7 @@ test('prefetch: more than may be under way is dropped, and all ends', () => {
   assert.ok(hosts.every((host) => host.finished));
 });
 
-test('prefetch: refused: a table without declared rows, a row that a table has not', () => {
+test('prefetch: rejects a table without row access and an out-of-range row', () => {
   const wrong = (name: string, row: number) =>
     defineProgram<unknown, PartitionWork, null>({
       name: 'wrong',

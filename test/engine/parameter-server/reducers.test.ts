@@ -53,7 +53,7 @@ const readRows = (run: {
 
 for (const reducer of reducers) {
   for (const threads of [1, 3]) {
-    test(`reducer: ${formatReducer(reducer)} in lock-step, ${threads} threads, bit by bit`, async () => {
+    test(`reducer: ${formatReducer(reducer)} is bit-exact under BSP on ${threads} threads`, async () => {
       await withHost(threads, async (host) => {
         const run = request('reducing-program', { clocks, reducer }, { partitions: 6 });
         const { plan } = await host.run(await importProgram('reducing-program'), run);
@@ -62,14 +62,14 @@ for (const reducer of reducers) {
     });
   }
   for (const hosts of [2, 3]) {
-    test(`reducer: ${formatReducer(reducer)} in lock-step, ${hosts} hosts, bit by bit`, () => {
+    test(`reducer: ${formatReducer(reducer)} is bit-exact under BSP on ${hosts} hosts`, () => {
       const options = { clocks, reducer };
       const run = { hosts, threads: 2, partitions: 6, consistency: 'bsp', options } as const;
       for (const host of runCluster(program, run)) {
         assert.equal(readRows(host), expectedTable(reducer, 6));
       }
     });
-    test(`reducer: ${formatReducer(reducer)} under staleness: all ${hosts} hosts have the owner's`, () => {
+    test(`reducer: ${formatReducer(reducer)} ends identical on all ${hosts} hosts under staleness`, () => {
       const run = {
         hosts,
         consistency: 'essp',
@@ -113,7 +113,7 @@ const path = join(folder, 'own.wasm');
 writeFileSync(path, withoutConstants());
 test.after(() => rmSync(folder, { recursive: true }));
 
-test('reducer: an export of the user’s kernel module, on threads and on hosts', async () => {
+test('reducer: a custom kernel works as a reducer on threads and on hosts', async () => {
   await withHost(2, async (host) => {
     const options = { clocks, reducer: kernel };
     const run = { partitions: 6, userKernels: pathToFileURL(path).href };
@@ -129,7 +129,7 @@ test('reducer: an export of the user’s kernel module, on threads and on hosts'
   }
 });
 
-test('reducer: refused: no such export, wrong tables, wrong numbers', () => {
+test('reducer: rejects a missing export, unsupported tables and invalid parameters', () => {
   const options = { clocks, reducer: { kernel: 'none' } };
   const { fault } = tryCluster(program, { hosts: 2, consistency: 'essp', options });
   assert.is(fault?.code, 'ERR_PROGRAM');
@@ -149,7 +149,7 @@ test('reducer: refused: no such export, wrong tables, wrong numbers', () => {
   }
 });
 
-test('reducer: a log that is sent record by record gives the same bits as fold()', () => {
+test('reducer: applying a serialized log is bit-identical to a local fold', () => {
   const bench = createBench();
   const { place } = bench;
   for (let seed = 0; seed < 60; seed++) {
@@ -178,7 +178,7 @@ test('reducer: a log that is sent record by record gives the same bits as fold()
   }
 });
 
-test('reducer: rows that others own take the plain sum', () => {
+test('reducer: rows owned by other hosts use plain addition', () => {
   const bench = createBench();
   const { place } = bench;
   const spec = { name: 't', rows: 30, columns: 6 };

@@ -60,7 +60,7 @@ const policies: [Consistency, number, boolean][] = [
 for (const [consistency, staleness, early] of policies) {
   for (const hosts of [2, 3]) {
     const how = `${consistency}, s = ${staleness}${early ? ', early' : ''}, ${hosts} hosts`;
-    test(`row cache: reads keep their bound, sums are exact (${how})`, () => {
+    test(`row cache: reads respect the staleness bound and sums are exact (${how})`, () => {
       for (const ahead of [0, 2]) {
         const bound = consistency === 'async' ? 1000 : staleness;
         const options: ReadingOptions = {
@@ -86,7 +86,7 @@ for (const [consistency, staleness, early] of policies) {
   }
 }
 
-test('row cache: on one host it is not there', async () => {
+test('row cache: is disabled on a single host', async () => {
   await withHost(2, async (host) => {
     const options = { clocks: 8, staleness: 1, ahead: 2, rows: 50, columns: 3, cacheRows: 1 };
     const run = { consistency: 'ssp', staleness: 1, partitions: 2 } as const;
@@ -96,7 +96,7 @@ test('row cache: on one host it is not there', async () => {
   });
 });
 
-test('row cache: too few slots for what pushes read and write is ERR_LIMIT, with the remedy', () => {
+test('row cache: too few slots fail with ERR_LIMIT and a hint to raise cacheRows', () => {
   const options = { clocks: 8, staleness: 1, ahead: 0, rows: 500, columns: 3, cacheRows: 2 };
   const run = { hosts: 2, consistency: 'essp', staleness: 1, options } as const;
   const { fault } = tryCluster(program, run);
@@ -108,7 +108,7 @@ test('row cache: too few slots for what pushes read and write is ERR_LIMIT, with
 // The long suites take sixteen times as much.
 const part = all ? 1 : 16;
 
-test(`row cache: a table of ${2560 / part} MiB over hosts of ${700 / part} MiB`, () => {
+test(`row cache: a ${2560 / part} MiB table fits on four hosts of ${700 / part} MiB`, () => {
   const options: ReadingOptions = {
     clocks: 6,
     staleness: 1,
@@ -127,7 +127,7 @@ test(`row cache: a table of ${2560 / part} MiB over hosts of ${700 / part} MiB`,
   checkSums(hosts, { ...options, columns: 1024 }, 4);
 });
 
-test('row cache: own rows of a table far beyond 4 GiB are read, written and packed', () => {
+test('row cache: the local shard of a table over 4 GiB can be read, written and packed', () => {
   const bench = createBench();
   const { arena, place } = bench;
   const own = { first: 900_000, last: 900_040 };
@@ -185,7 +185,7 @@ test('row cache: own rows of a table far beyond 4 GiB are read, written and pack
     );
 });
 
-test('row cache: CLOCK: what was used is spared once, pins and own deltas hold, owners hear', () => {
+test('row cache: CLOCK eviction gives a second chance and skips pinned and dirty rows', () => {
   const bench = createBench();
   const { arena } = bench;
   const spec = { name: 't', rows: 100, columns: 4, access: 'rows', cacheRows: 3 } as const;
@@ -237,7 +237,7 @@ test('row cache: CLOCK: what was used is spared once, pins and own deltas hold, 
   assert.equal(listResident(), [63, 72, 73]);
 });
 
-test('row cache: rows that never fit: random reads and writes, with few slots', () => {
+test('row cache: random access with constant eviction loses no update', () => {
   const wild = defineProgram<unknown, PartitionWork, number>({
     name: 'wild',
     tables: () => [{ name: 'counts', rows: 2000, columns: 2, access: 'rows', cacheRows: 40 }],

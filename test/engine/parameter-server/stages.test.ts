@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { denseRow, findTable } from '../../helpers/cluster.ts';
 import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 
-test('stages: each follows the previous one of all workers, under any policy', async () => {
+test('stages: all workers finish a stage before the next starts, under BSP and ESSP', async () => {
   await withHost(3, async (host) => {
     for (const [consistency, staleness] of [
       ['bsp', 0],
@@ -23,7 +23,7 @@ for (const [stages, partitions, message] of [
   [0, 1, /stages must be an integer >= 1, got 0/],
   [2, 3, /one partition for each of the 1 workers, got 3/],
 ] as const) {
-  test(`stages: ${stages} on ${partitions} partitions of one worker are refused`, async () => {
+  test(`stages: one worker rejects ${stages} stages on ${partitions} partitions`, async () => {
     await withHost(1, async (host) => {
       const wanted = request('staged-program', { clocks: 1, stages }, { partitions });
       const outcome = await host.run(await importProgram('staged-program'), wanted).then(

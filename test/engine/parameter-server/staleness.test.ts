@@ -27,7 +27,7 @@ const cases: readonly (readonly [Consistency, number, number])[] = [
 
 for (const [consistency, staleness, workers] of cases) {
   const name = `${consistency}, s = ${staleness}, ${workers} workers`;
-  test(`staleness: reads are whole clocks and keep their bound (${name})`, async () => {
+  test(`staleness: reads see whole clocks and respect the staleness bound (${name})`, async () => {
     const twin = await importProgram('twin-program');
     const clocks = 25;
     const partitions = 2 * workers;
@@ -47,7 +47,7 @@ for (const [consistency, staleness, workers] of cases) {
   });
 }
 
-test('staleness: bounded reads really lag, so the bound is not kept by waiting for all', async () => {
+test('staleness: some SSP reads are actually stale', async () => {
   await withHost(3, async (host) => {
     const options: TwinOptions = { clocks: 40, delays: [0, 0, 4, 0, 0, 0, 3], bound: 3 };
     const run = { consistency: 'ssp', staleness: 3, audit: true, partitions: 3 } as const;
@@ -60,7 +60,7 @@ test('staleness: bounded reads really lag, so the bound is not kept by waiting f
   });
 });
 
-test('staleness: async waits for nobody, reads are still whole clocks, all ends', async () => {
+test('staleness: an async run finishes, and its reads still see whole clocks', async () => {
   await withHost(3, async (host) => {
     const options: TwinOptions = { clocks: 30, delays: [0, 0, 0, 6], bound: undefined };
     const run = { consistency: 'async', audit: true, partitions: 3 } as const;
@@ -77,7 +77,7 @@ test('staleness: async waits for nobody, reads are still whole clocks, all ends'
   });
 });
 
-test('staleness: of several tables the tightest bound holds for the push (s = 1 and 4)', async () => {
+test('staleness: a push obeys the tightest bound of its tables (s = 1 and 4)', async () => {
   await withHost(3, async (host) => {
     const options: TwinOptions = {
       clocks: 30,
@@ -99,7 +99,7 @@ test('staleness: of several tables the tightest bound holds for the push (s = 1 
   });
 });
 
-test('staleness: a table with s = 0 makes a push wait for all, beside a stale one', async () => {
+test('staleness: one table with s = 0 makes a push wait for all workers', async () => {
   await withHost(2, async (host) => {
     const options: TwinOptions = {
       clocks: 30,
@@ -120,7 +120,7 @@ test('staleness: a table with s = 0 makes a push wait for all, beside a stale on
   });
 });
 
-test('staleness: the auditor finds a planted bug, reads one clock too early', async () => {
+test('staleness: the auditor detects an injected read that is one clock too early', async () => {
   const twin = await importProgram('twin-program');
   // Worker 1 is slow at every clock, so worker 0 always reads before it is done.
   const slow = Array.from({ length: 14 }, (_, i) => (i >= 7 ? 8 : 0));
@@ -170,7 +170,7 @@ async function runForBits(workers: number, seed: number): Promise<string> {
   });
 }
 
-test('lock-step: f32 tables have the same bits with 1, 2 and 4 workers', async () => {
+test('lock-step: f32 tables are bit-identical with 1, 2 and 4 workers', async () => {
   const one = await runForBits(1, 3);
   assert.ok((await runForBits(2, 3)) === one, '2 workers');
   assert.ok((await runForBits(4, 3)) === one, '4 workers');

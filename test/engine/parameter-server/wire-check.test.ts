@@ -28,7 +28,7 @@ function samplePayload(prng: Prng, tables: readonly TablePlan[]): Uint8Array {
   return packLog(place, log, tables, allRows)[0] ?? new Uint8Array(0);
 }
 
-test('wire: check: a payload that was changed is refused, or is applied inside its tables', () => {
+test('checkPayload: a corrupted payload is rejected or writes only inside its tables', () => {
   let [refused, accepted] = [0, 0];
   const codes = new Set<string>();
   for (let seed = 0; seed < 120; seed++) {
@@ -109,7 +109,7 @@ function handmade(
   return payload;
 }
 
-test('wire: check: the edges of rows and columns', () => {
+test('checkPayload enforces row and column bounds', () => {
   bench.reset();
   const tables = bench.tables([
     { name: 'dense', rows: 9, columns: 3 },
@@ -156,7 +156,7 @@ test('wire: check: the edges of rows and columns', () => {
   assert.match(checkPayload(halves, integers)?.message ?? 'accepted', 'rounded integers');
 });
 
-test('wire: check: says what is wrong, and where', () => {
+test('checkPayload reports the cause and location of an error', () => {
   bench.reset();
   const tables = bench.tables([{ name: 'w', rows: 40, columns: 5 }]);
   const payload = packValues(place, tables[0]!, { first: 0, last: 40 })[0]!;

@@ -41,7 +41,7 @@ const patterns: readonly (readonly [string, Shape])[] = [
 for (const layout of ['dense', 'sparse'] as const) {
   for (const [name, shape] of patterns) {
     if (layout === 'sparse' && (shape.fill === 1 || shape.fill === 0.2)) continue;
-    test(`wire: size: at most 1.1 × changed values and their indices (${layout}, ${name})`, () => {
+    test(`wire: payloads are at most 1.1 × the changed values and indices (${layout}, ${name})`, () => {
       bench.reset();
       const { rows, columns } = shape;
       const prng = createPrng(5);
@@ -105,7 +105,7 @@ function readAll(table: TablePlan): Buffer {
   return Buffer.concat(Array.from({ length: rows }, (_, row) => readRow(table, row)));
 }
 
-test('wire: wide rows: their parts take replay and accumulator along', () => {
+test('wire: a row split across payloads keeps replayed and accumulated deltas', () => {
   for (let seed = 0; seed < 2; seed++) {
     bench.reset();
     const prng = createPrng(seed, 6);
@@ -155,7 +155,7 @@ test('wire: wide rows: their parts take replay and accumulator along', () => {
   }
 });
 
-test('wire: long sparse rows: a payload of their own, and a limit', () => {
+test('wire: a long sparse row gets its own payload, up to a size limit', () => {
   bench.reset();
   const specs = [{ name: 'long', rows: 2, columns: 1_000_000, layout: 'sparse' as const }];
   const [table, copy] = [bench.tables(specs)[0]!, bench.tables(specs)[0]!];
@@ -233,7 +233,7 @@ function budget(cut: Omit<FlushOptions, 'encoding'>, layout: 'dense' | 'sparse')
 
 for (const layout of ['dense', 'sparse'] as const) {
   const each = layout === 'dense' ? 20 : 40;
-  test(`wire: budget: the first, the most important or random rows (${layout})`, () => {
+  test(`wire: a byte budget selects rows in order, by magnitude or at random (${layout})`, () => {
     assert.equal(budget({ bytesMax: 4 * each }, layout), [0, 1, 2, 3]);
     assert.equal(budget({ bytesMax: 3 * each + 1, order: 'magnitude' }, layout), [0, 1, 3]);
     assert.equal(budget({ bytesMax: 1, order: 'magnitude' }, layout), [3], 'at least one');
@@ -271,7 +271,7 @@ test('wire: marks: takeTouched gives the rows of a range and clears them', () =>
   }
 });
 
-test('wire: errors: an update that is not finite names table, row and clock', () => {
+test('wire: the error for a non-finite update names the table, row and clock', () => {
   for (const [kind, columns] of [
     ['range', 5],
     ['range', 8],
@@ -302,7 +302,7 @@ test('wire: errors: an update that is not finite names table, row and clock', ()
   }
 });
 
-test('wire: log: changes of single rows share sections, in their order, beside sparse ones', () => {
+test('wire: single-row updates are batched into few sections, in order', () => {
   bench.reset();
   const specs = [301, 7].map((columns) => ({ name: `t${columns}`, rows: 40, columns }));
   const [direct, packed] = [bench.tables(specs), bench.tables(specs)];

@@ -36,7 +36,7 @@ function listRemoteRanges(rows: number, rank: number, size: number): RowRange[] 
   ];
 }
 
-test('wire: deltas: accumulated, taken and added elsewhere, they are the log', () => {
+test('wire: accumulated deltas reproduce the log on another host', () => {
   for (let seed = 0; seed < cases; seed++) {
     bench.reset();
     const prng = createPrng(seed, 1);
@@ -72,7 +72,7 @@ test('wire: deltas: accumulated, taken and added elsewhere, they are the log', (
   }
 });
 
-test('wire: log: packed range by range and added, it gives the same bits as fold()', () => {
+test('wire: applying a log packed by range is bit-identical to a local fold', () => {
   for (let seed = 0; seed < cases; seed++) {
     bench.reset();
     const prng = createPrng(seed, 2);
@@ -110,7 +110,7 @@ function fill(tables: readonly TablePlan[], prng: Prng, records = 30) {
 }
 
 for (const encoding of ['f16', 'bf16'] as const) {
-  test(`wire: deltas: what ${encoding} leaves stays behind, and a full cut takes it`, () => {
+  test(`wire: ${encoding} rounding residuals are kept and sent by a full-precision flush`, () => {
     let rounded = 0;
     for (let seed = 0; seed < cases; seed++) {
       bench.reset();
@@ -159,7 +159,7 @@ for (const encoding of ['f16', 'bf16'] as const) {
   });
 }
 
-test('wire: values: set rows are the owner’s, with own deltas of these rows on top', () => {
+test('wire: received rows equal the values of the owner plus pending local deltas', () => {
   for (let seed = 0; seed < 3 * cases; seed++) {
     bench.reset();
     const prng = createPrng(seed, 4);
@@ -233,7 +233,7 @@ test('wire: values: set rows are the owner’s, with own deltas of these rows on
     sameModels(readTables(bench, cache), want, `case ${seed}`);
   }
 });
-test('wire: values: a range of replayed rows meets a range that is set, at every offset', () => {
+test('wire: replayed deltas apply to an overlapping received range at every offset', () => {
   for (const columns of [3, 4]) {
     for (let offset = 0; offset <= 30; offset++) {
       bench.reset();

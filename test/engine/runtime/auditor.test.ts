@@ -16,15 +16,15 @@ const essp2: Policy = { consistency: 'essp', staleness: 2 };
 const anything: Policy = { consistency: 'async', staleness: 0 };
 
 const cases: readonly (readonly [string, Policy, readonly number[], number | undefined])[] = [
-  ['bsp: everybody exactly there', bsp, [7, 7, 7], undefined],
-  ['bsp: others ahead', bsp, [7, 9, 8], undefined],
-  ['bsp: one clock of a writer is missing', bsp, [7, 6, 7], 1],
-  ['bsp: its own last clock is missing', bsp, [6, 7, 7], 0],
-  ['ssp: as far behind as the bound allows', ssp2, [7, 5, 5], undefined],
-  ['ssp: one clock further behind', ssp2, [7, 5, 4], 2],
-  ['ssp: the first of several is named', ssp2, [7, 3, 4], 1],
-  ['essp: the same bound', essp2, [7, 4, 7], 1],
-  ['async: promises nothing', anything, [7, 0, 0], undefined],
+  ['bsp accepts writers at the clock of the reader', bsp, [7, 7, 7], undefined],
+  ['bsp accepts writers that are ahead', bsp, [7, 9, 8], undefined],
+  ['bsp flags a writer that is one clock behind', bsp, [7, 6, 7], 1],
+  ['bsp flags a reader that misses its own last clock', bsp, [6, 7, 7], 0],
+  ['ssp accepts a lag equal to the bound', ssp2, [7, 5, 5], undefined],
+  ['ssp flags a lag above the bound', ssp2, [7, 5, 4], 2],
+  ['ssp reports the first of several violations', ssp2, [7, 3, 4], 1],
+  ['essp enforces the same bound as ssp', essp2, [7, 4, 7], 1],
+  ['async accepts any lag', anything, [7, 0, 0], undefined],
 ];
 
 for (const [name, policy, ledger, writer] of cases) {
@@ -43,7 +43,7 @@ for (const [name, policy, ledger, writer] of cases) {
   });
 }
 
-test('auditor: agrees with the rule on every ledger', () => {
+test('auditor: agrees with mayRead for any vector of clocks', () => {
   const policy = fc.constantFrom(bsp, ssp2, essp2, anything);
   const ledgers = fc.array(fc.nat(12), { minLength: 1, maxLength: 5 });
   fc.assert(
@@ -54,7 +54,7 @@ test('auditor: agrees with the rule on every ledger', () => {
   );
 });
 
-test('auditor: reads are counted by their lag, however large, up to a limit', () => {
+test('auditor: builds a histogram of read lags, capped at lagsMax', () => {
   assert.is(computeLag(5, 5), 0);
   assert.is(computeLag(5, 3), 2);
   assert.is(computeLag(5, 8), 0, 'others may be ahead');

@@ -91,7 +91,7 @@ const failures: readonly (readonly [string, ErrorCode, ...(string | RegExp)[]])[
 ];
 
 for (const [way, code, ...words] of some(failures, 6)) {
-  test(`failing program: ${way} is ${code}`, async () => {
+  test(`failing program: case ${way} fails with ${code}`, async () => {
     hasWords(await runToFailure('failing-program', { way }), code, ...words);
   });
 }
@@ -101,7 +101,7 @@ for (const [consistency, way, code, words] of [
   ['ssp', 'nan', 'ERR_NOT_FINITE', 'table "dense", row 3: the update'],
   ['async', 'exit', 'ERR_PROGRAM', 'exited with code 3 at clock 2'],
 ] as const) {
-  test(`failing program: the same without a gate, ${way} is ${code} (${consistency})`, async () => {
+  test(`failing program: case ${way} fails with ${code} under ${consistency}`, async () => {
     const policy = { consistency, staleness: 1 };
     hasWords(await runToFailure('failing-program', { way }, { policy }), code, words);
   });
@@ -111,25 +111,28 @@ for (const [way, ...words] of [
   ['loop', 'worker 1 has been pushing at clock 2'],
   ['startLoop', 'worker 1 has been starting at clock 0'],
 ] as const) {
-  test(`failing program: an endless ${way} is ERR_TIMEOUT`, async () => {
+  test(`failing program: an endless ${way} fails with ERR_TIMEOUT`, async () => {
     const error = await runToFailure('failing-program', { way }, { pushTimeoutMs: 2000 });
     const line = /\nat .*failing-program\.js:\d+:\d+/;
     hasWords(error, 'ERR_TIMEOUT', ...words, /for \d+ ms/, line);
   });
 }
 
-longTest('failing program: a module that never ends loading is ERR_TIMEOUT', async () => {
-  const url = new URL('./endless-import.js', import.meta.url).href;
-  const run = { program: { url }, pushTimeoutMs: 2000 };
-  const error = await runToFailure('endless-import', { way: 'none' }, run);
-  hasWords(error, 'ERR_TIMEOUT', /worker \d has been starting at clock 0/);
-});
+longTest(
+  'failing program: a module that never finishes loading fails with ERR_TIMEOUT',
+  async () => {
+    const url = new URL('./endless-import.js', import.meta.url).href;
+    const run = { program: { url }, pushTimeoutMs: 2000 };
+    const error = await runToFailure('endless-import', { way: 'none' }, run);
+    hasWords(error, 'ERR_TIMEOUT', /worker \d has been starting at clock 0/);
+  },
+);
 
 for (const [what, file, code, word] of [
-  ['without program', 'no-program.js', 'ERR_CONFIG', 'must export `program`'],
-  ['that is not there', 'not-there.js', 'ERR_PROGRAM', 'not-there.js'],
+  ['without a program export', 'no-program.js', 'ERR_CONFIG', 'must export `program`'],
+  ['that does not exist', 'not-there.js', 'ERR_PROGRAM', 'not-there.js'],
 ] as const) {
-  test(`failing program: a module ${what} is ${code}`, async () => {
+  test(`failing program: a module ${what} fails with ${code}`, async () => {
     const url = new URL(`./${file}`, import.meta.url).href;
     const error = await runToFailure('failing-program', { way: 'none' }, { program: { url } });
     hasWords(error, code, word, /worker \d at clock 0/);
@@ -147,12 +150,12 @@ const scheduling: readonly (readonly [string, ErrorCode, ...string[]])[] = [
   ['scheduleExit', 'ERR_PROGRAM', 'the scheduler exited with code 4 at clock 2'],
 ];
 for (const [way, code, ...words] of some(scheduling, 3)) {
-  test(`failing schedule: ${way} is ${code}`, async () => {
+  test(`failing schedule: case ${way} fails with ${code}`, async () => {
     hasWords(await runToFailure('failing-schedule', { way }), code, ...words);
   });
 }
 
-test('failing schedule: an endless schedule is ERR_TIMEOUT', async () => {
+test('failing schedule: an endless schedule fails with ERR_TIMEOUT', async () => {
   const way = 'scheduleLoop';
   const error = await runToFailure('failing-schedule', { way }, { pushTimeoutMs: 2000 });
   hasWords(error, 'ERR_TIMEOUT', 'the scheduler has been scheduling at clock 2');

@@ -71,7 +71,7 @@ test('planning: a step clears 16 MiB or fills 256 rows at most, whatever the siz
   assert.is(arena.f32[first!.at / 4 + (rows - 1) * 4], rows - 1);
 });
 
-test('planning: sizes that a program gives as NaN are its mistake', () => {
+test('planning: a NaN buffer size fails with ERR_PROGRAM', () => {
   const layout = planLayout(3, 64 * MiB);
   const arena = openArena(createMemory(layout.bytes), layout, true);
   for (const size of ['deltaBytes', 'scratchBytes']) {

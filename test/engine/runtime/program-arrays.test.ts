@@ -1,4 +1,4 @@
-// Arrays that programs make for their kernels: zeros, apart from each other, and the same memory for every push.
+// Arrays that programs allocate for kernels are zeroed, disjoint, and reused by each push.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
@@ -9,7 +9,7 @@ const layout = planLayout(1, 64 * 2 ** 20);
 const arena = openArena(createMemory(layout.bytes), layout, true);
 
 for (const check of [false, true]) {
-  test(`program arrays: a push gets zeros in the memory of the last one (check: ${check})`, () => {
+  test(`program arrays: each push reuses the same memory, zeroed (check: ${check})`, () => {
     const { make, nextPush } = createProgramArrays(arena, check);
     const lasting = make('i32', 5).fill(7);
     let after = 0;

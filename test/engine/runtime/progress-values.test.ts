@@ -7,7 +7,7 @@ import { toProgress } from '../../../src/engine/runtime/progress-values.ts';
 const roundTrip = (values: object): unknown =>
   createValueDecoder().decode(createValueEncoder().encode(toProgress(values)));
 
-test('numbers arrive as they are, all else as data', () => {
+test('progress values keep numbers exact and convert the rest to plain data', () => {
   const numbers = { loss: 0.5, best: -Infinity, rate: NaN, zero: -0 };
   assert.equal(roundTrip(numbers), numbers);
   assert.equal(roundTrip({ note: 'text', done: true, none: null }), {
@@ -25,7 +25,7 @@ test('numbers arrive as they are, all else as data', () => {
   assert.equal(JSON.stringify(roundTrip(named)), '{"constructor":2,"deep":{}}');
 });
 
-test('what is no data is reported as text', () => {
+test('progress values that cannot be serialized become strings', () => {
   const round: Record<string, unknown> = {};
   round['self'] = round;
   const call = () => 1;

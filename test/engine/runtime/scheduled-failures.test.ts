@@ -74,7 +74,7 @@ const pushes = [
   ['worker', /workers are 0 to 3, got 4/],
 ] as const;
 for (const [way, words] of some(pushes, 2)) {
-  test(`scheduled: a push that fails on rank 2 ends all (${way})`, async () => {
+  test(`scheduled: a push that fails on rank 2 stops all hosts (${way})`, async () => {
     const [zero, one, two] = await runToFailures([1, 1, 2], { way });
     check(two, 'ERR_PROGRAM', words, /\(worker 1 at clock 2\)/);
     check(zero, 'ERR_PROGRAM', words, /^rank 2: /, /\(worker 1 at clock 2\)/);
@@ -82,13 +82,13 @@ for (const [way, words] of some(pushes, 2)) {
   });
 }
 
-test('scheduled: a schedule that fails on rank 0 ends all', async () => {
+test('scheduled: a schedule that fails on rank 0 stops all hosts', async () => {
   const [zero, one] = await runToFailures([1, 1], { way: 'schedule', module: 'failing-schedule' });
   check(zero, 'ERR_PROGRAM', /^schedule went wrong \(the scheduler at clock 2\)/);
   check(one, 'ERR_PROGRAM', /^rank 0: schedule went wrong/);
 });
 
-longTest('scheduled: a stop that is asked for on one host ends all', async () => {
+longTest('scheduled: an abort on one host stops all hosts', async () => {
   const controller = new AbortController();
   const during = () => controller.abort();
   const [zero, one] = await runToFailures([1, 1], { during, signal: controller.signal });
@@ -96,13 +96,13 @@ longTest('scheduled: a stop that is asked for on one host ends all', async () =>
   check(zero, 'ERR_ABORTED', /^rank 1: the run was stopped before it finished$/);
 });
 
-test('scheduled: a host that is closed in the middle ends all', async () => {
+test('scheduled: closing a host mid-run aborts the run', async () => {
   const during = (hosts: readonly Host[]) => void hosts[1]?.close();
   const [zero] = await runToFailures([1, 1, 1], { during });
   check(zero, 'ERR_ABORTED', /rank 1/);
 });
 
-test('scheduled: a host that goes away without a word ends all', async () => {
+test('scheduled: a silent disconnect fails both hosts with ERR_PEER_LOST', async () => {
   const open = { proxy: undefined as Awaited<ReturnType<typeof startProxy>> | undefined };
   const through = async (port: number) => {
     open.proxy = await startProxy(port);

@@ -1,4 +1,4 @@
-// Pipelines on real hosts, one and several: works in flight before one is pulled, and every end.
+// Pipelined schedules on one and several real hosts: clocks in flight, errors and aborts.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -48,7 +48,7 @@ function findLastProgress(events: readonly Event[]): ProgressValues {
 for (const threads of some([[3], [1], [1, 1], [2, 1, 1]], 2)) {
   for (const depth of some([0, 1, 5], 2)) {
     const name = `depth ${depth}, threads ${threads.join('+')}`;
-    test(`pipeline: sums are exact, pulls in order, reads whole (${name})`, async () => {
+    test(`pipeline: sums are exact, pulls ordered and reads atomic (${name})`, async () => {
       const { clocks, found } = await piped(threads, { count, clocks: 30, depth });
       const works = 30 * threads.reduce((a, b) => a + b);
       const expected = { total: 30 * squares, deepest: depth, pushed: 30 * count, works };
@@ -59,7 +59,7 @@ for (const threads of some([[3], [1], [1, 1], [2, 1, 1]], 2)) {
 }
 
 for (const threads of [[2], [1, 1]]) {
-  test(`pipeline: more than rings hold is in flight (threads ${threads.join('+')})`, async () => {
+  test(`pipeline: in-flight work may exceed the ring capacity (threads ${threads.join('+')})`, async () => {
     const depth = 40;
     const ballast = 30_000;
     assert.ok(depth * ballast > 4 * limits.ringBytes, 'rings are too small for it');
@@ -68,14 +68,14 @@ for (const threads of [[2], [1, 1]]) {
     assert.is(found['deepest'], depth);
   });
 
-  test(`pipeline: nothing for now is not the end (threads ${threads.join('+')})`, async () => {
+  test(`pipeline: a temporarily empty schedule does not end the run (threads ${threads.join('+')})`, async () => {
     const { clocks, found } = await piped(threads, { count, clocks: 9, depth: 2, pauseAt: 5 });
     assert.is(clocks, 9);
     assert.is(found['paused'], 1);
     assert.is(found['total'], 9 * squares);
   });
 
-  test(`pipeline: an error in the middle ends it (threads ${threads.join('+')})`, async () => {
+  test(`pipeline: an error mid-run fails with ERR_PROGRAM (threads ${threads.join('+')})`, async () => {
     const options = { count, clocks: 1e6, depth: 3, failAt: 17 };
     const failed = await piped(threads, options).catch((error: unknown) => error);
     assert.instance(failed, SystemError);
@@ -84,12 +84,12 @@ for (const threads of [[2], [1, 1]]) {
   });
 }
 
-longTest('pipeline: a row that takes long to fold is read whole', async () => {
+longTest('pipeline: reads of a very wide row are atomic', async () => {
   const { found } = await piped([3], { count, clocks: 30, depth: 5, columns: 200_000 });
   assert.is(found['total'], 30 * squares);
 });
 
-test('pipeline: a stop in the middle ends it', async () => {
+test('pipeline: an abort mid-run fails with ERR_ABORTED', async () => {
   const stopping = new AbortController();
   const wanted = request('pipeline-program', { count, clocks: 1e9, depth: 4, items: 1e9 });
   const failed = await withHost(2, (host) =>
@@ -101,7 +101,7 @@ test('pipeline: a stop in the middle ends it', async () => {
   assert.is((failed as SystemError).code, 'ERR_ABORTED');
 });
 
-test('pipeline: deeper than the limit, or half a work, is refused', async () => {
+test('pipeline: rejects an out-of-range or fractional depth', async () => {
   for (const depth of [limits.pipelineMax + 1, -1, 0.5]) {
     const failed = await piped([1], { count, clocks: 1, depth }).catch((error: unknown) => error);
     assert.is((failed as SystemError).code, 'ERR_PROGRAM');
@@ -110,7 +110,7 @@ test('pipeline: deeper than the limit, or half a work, is refused', async () => 
 });
 
 for (const threads of some([[2], [1, 1]], 1)) {
-  test(`audit: a schedule that picks what is in flight is caught (${threads.join('+')})`, async () => {
+  test(`audit: detects a schedule that picks an in-flight variable (${threads.join('+')})`, async () => {
     const options = { count, clocks: 20, depth: 3, items: 3 };
     const failed = await piped(threads, options, true).catch((error: unknown) => error);
     assert.is((failed as SystemError).code, 'ERR_SCHEDULE');
@@ -138,30 +138,33 @@ test('audit: pairs in flight are counted, phases are reported at most every 100 
   assert.ok(told <= 4);
 });
 
-longTest('perpetuum train --audit: exit code 6, and phases as JSON lines', async () => {
-  const set = (options: Readonly<Record<string, number>>) =>
-    Object.entries(options).flatMap(([name, value]) => ['--set', `${name}=${value}`]);
-  const data = join(packageFolder, 'examples', 'data', 'a9a.gz');
-  const train = ['train', built('pipeline-program.js'), data, '--json', '--audit'];
-  const options = { count: 100, clocks: 40, depth: 3, items: 3 };
-  const broken = await perpetuum([...train, ...set(options)]);
-  assert.is(broken.code, 6, broken.err);
-  assert.match(broken.err, /ERR_SCHEDULE phases 0 and 3 have 0 and 0 in flight at once/);
-  const fine = await perpetuum([...train, ...set({ ...options, items: 5 })]);
-  assert.is(fine.code, 0, fine.err);
-  const lines = fine.out.trim().split('\n');
-  const events = lines.map(
-    (line) => JSON.parse(line) as { event: string; metrics?: ProgressValues },
-  );
-  assert.ok(
-    events.some(({ event }) => event === 'schedule'),
-    fine.out,
-  );
-  // 40 phases, each with the three before it.
-  assert.is(events.at(-1)?.metrics?.['auditedPairs'], 3 * 40 - 6);
-});
+longTest(
+  'perpetuum train --audit exits with 6 on a violation and logs phases as JSON',
+  async () => {
+    const set = (options: Readonly<Record<string, number>>) =>
+      Object.entries(options).flatMap(([name, value]) => ['--set', `${name}=${value}`]);
+    const data = join(packageFolder, 'examples', 'data', 'a9a.gz');
+    const train = ['train', built('pipeline-program.js'), data, '--json', '--audit'];
+    const options = { count: 100, clocks: 40, depth: 3, items: 3 };
+    const broken = await perpetuum([...train, ...set(options)]);
+    assert.is(broken.code, 6, broken.err);
+    assert.match(broken.err, /ERR_SCHEDULE phases 0 and 3 have 0 and 0 in flight at once/);
+    const fine = await perpetuum([...train, ...set({ ...options, items: 5 })]);
+    assert.is(fine.code, 0, fine.err);
+    const lines = fine.out.trim().split('\n');
+    const events = lines.map(
+      (line) => JSON.parse(line) as { event: string; metrics?: ProgressValues },
+    );
+    assert.ok(
+      events.some(({ event }) => event === 'schedule'),
+      fine.out,
+    );
+    // 40 phases, each with the three before it.
+    assert.is(events.at(-1)?.metrics?.['auditedPairs'], 3 * 40 - 6);
+  },
+);
 
-test('mf --audit: all blocks of a stratum are asked about, and share nothing', async () => {
+test('mf --audit checks every pair of blocks in a stratum and finds no conflict', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-audit-'));
   const data = join(folder, 'ratings');
   const lines = Array.from({ length: 3000 }, (_, i) => `${i % 97} ${(i * 31) % 89} ${1 + (i % 5)}`);

@@ -31,7 +31,7 @@ async function planned(threads: readonly number[], options: ShardedOptions) {
 
 for (const depth of [0, 2]) {
   const options = { variables: 300, schedulers: 4, depth, phases: 40 };
-  test(`shards: any workers and hosts pick the same (depth ${depth})`, async () => {
+  test(`shards: the schedule is the same for any workers and hosts (depth ${depth})`, async () => {
     const alone = await planned([1], options);
     assert.ok(alone.audited > 100, `${alone.audited} pairs`);
     for (const threads of [[2], [4], [1, 2]]) {
@@ -40,14 +40,14 @@ for (const depth of [0, 2]) {
   });
 }
 
-test('shards: a filter that is too wide is found by the auditor', async () => {
+test('shards: the auditor detects a correlation filter that is too permissive', async () => {
   const options = { variables: 300, schedulers: 4, depth: 2, phases: 40, blind: true };
   const failed = await planned([2], options).catch((error: unknown) => error);
   assert.is((failed as SystemError).code, 'ERR_SCHEDULE');
   assert.match((failed as SystemError).message, /in flight at once: their correlation is 0.5/);
 });
 
-test('shards: the coordinator asks each for its range once, and tells it what became of it', () => {
+test('shards: the coordinator requests one proposal per shard and reports the outcome', () => {
   const options = { kind: 'cyclic', variables: 10, phaseSize: 2, schedulers: 2, depth: 1 } as const;
   const coordinator = createCoordinator(options);
   const shards = [0, 1].map((s) => createShard(options, s));
@@ -79,7 +79,7 @@ test('shards: the coordinator asks each for its range once, and tells it what be
   assert.throws(() => coordinator.propose([...proposals, ...proposals]), /without an order/);
 });
 
-test('shards: where one range is blocked another has its turn', () => {
+test('shards: the coordinator skips a blocked shard', () => {
   const correlations = createCorrelations({ threshold: 0.2 });
   // The ranges are 0 … 3 and 4 … 7; 1, 2 and 3 have to wait for 0.
   const group = [0, 0, 0, 0, 1, 2, 3, 4];

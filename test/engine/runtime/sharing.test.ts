@@ -1,4 +1,4 @@
-// Bytes that a worker sends to a piece on another host: as there, the last ones count.
+// Writes to a piece on another host: the last write wins, as it does locally.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { defineProgram } from '../../../src/engine/program/program.ts';
@@ -39,7 +39,7 @@ test('sharing: sends that overlap in the piece arrive in the order of the calls'
   assert.equal(listSentRanges(sends), sends);
 });
 
-test('sharing: sends that touch are joined, and others are in the order of the piece', () => {
+test('sharing: adjacent sends are merged, and disjoint ones are sorted by offset', () => {
   const sends = [
     [8192, 32, 8],
     [4104, 8, 8],

@@ -25,7 +25,7 @@ function openHost(scheduled = true) {
   return { time, sent, sender, beginWait };
 }
 
-test('each signal ends one wait of its worker, also if it comes early', () => {
+test('each signal releases one wait, even if it arrives before the wait', () => {
   const { sender, sent, beginWait } = openHost();
   for (const worker of [3, 3, 2, 1]) sender.signal(worker);
   assert.equal([beginWait()(), beginWait()(), beginWait()()], [true, true, false]);
@@ -42,7 +42,7 @@ test('a wait without a signal times out, but not because the process was suspend
   }, /each afterSignal needs one call of signal/);
 });
 
-test('misuse names the rule', () => {
+test('misusing signals throws a descriptive error', () => {
   const { sender } = openHost();
   assert.throws(() => sender.signal(4), /workers are 0 to 3, got 4/);
   sender.afterSignal(() => 1);

@@ -35,7 +35,7 @@ const cases: readonly (readonly [PatientOptions['way'], Consistency, string])[] 
 ];
 
 for (const [way, consistency, what] of cases) {
-  test(`stopping: ERR_ABORTED within 2 s (${what}, ${consistency})`, async () => {
+  test(`stopping: an abort gives ERR_ABORTED within 2 s (${what}, ${consistency})`, async () => {
     await withHost(3, async (host) => {
       const abort = new AbortController();
       let abortedAtMs = 0;
@@ -67,7 +67,7 @@ for (const [way, consistency, what] of cases) {
   });
 }
 
-test('stopping: a push that polls is not taken for an endless loop', async () => {
+test('stopping: a push that polls for aborts does not time out', async () => {
   const pushTimeoutMs = 1000;
   const body = async (host: Host) => {
     const abort = new AbortController();
@@ -87,7 +87,7 @@ test('stopping: a push that polls is not taken for an endless loop', async () =>
   await withHost(1, body, pushTimeoutMs);
 });
 
-test('stopping: a signal that fired before the run ends it at its start', async () => {
+test('stopping: an already aborted signal fails the run with ERR_ABORTED', async () => {
   await withHost(2, async (host) => {
     const wanted = request('patient-program', { way: 'small' });
     const run = host.run(await importProgram('patient-program'), wanted, {
@@ -98,7 +98,7 @@ test('stopping: a signal that fired before the run ends it at its start', async 
   });
 });
 
-test('stopping: a host that is closed in the middle of a run ends the run and its threads', async () => {
+test('stopping: closing a host mid-run fails the run with ERR_ABORTED', async () => {
   await withHost(2, async (host) => {
     const wanted = request('patient-program', { way: 'endless' });
     let reported: (() => void) | undefined;

@@ -1,11 +1,11 @@
-// Correlations that a schedule remembers: bounded, exact, and asked for once.
+// The correlation cache of a schedule is bounded and exact, and requests each entry once.
 import { fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createCorrelations } from '../../../src/engine/scheduler/correlations.ts';
 import { groupedCorrelations } from '../../helpers/correlations.ts';
 
-test('correlations: slots are bounded, and the ones unused for longest are forgotten', () => {
+test('correlations: the cache evicts the least recently used variables', () => {
   const correlations = createCorrelations({ threshold: 0.5, slots: 4 });
   const note = (...list: number[]) => {
     const gram = list.flatMap((j) => list.map((k) => (j === k ? 1 : 0.6)));
@@ -30,7 +30,7 @@ test('correlations: slots are bounded, and the ones unused for longest are forgo
   assert.is(correlations.strong, 0);
 });
 
-test('correlations: moments of what is new are enough, and are asked for once', () => {
+test('correlations: moments are requested only for new variables, and only once', () => {
   const group = Array.from({ length: 50 }, (_, j) => j % 7);
   fc.assert(
     fc.property(fc.array(fc.nat(49), { minLength: 1 }), fc.nat(1000), (draws, seed) => {

@@ -1,4 +1,4 @@
-// Scenarios of schedules and of their auditor, readable: test/testdata/scheduler.
+// Golden scenarios for schedules and their auditor, from test/testdata/scheduler.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';

@@ -18,7 +18,7 @@ import { groupedCorrelations } from '../../helpers/correlations.ts';
 
 const kinds: readonly ScheduleKind[] = ['dynamic', 'static', 'random', 'cyclic'];
 
-test('weight tree: like a plain array, for any changes', () => {
+test('weight tree: matches a plain array after any sequence of updates', () => {
   const change = fc.tuple(fc.nat(999), fc.integer({ min: 0, max: 9 }));
   fc.assert(
     fc.property(fc.integer({ min: 1, max: 1000 }), fc.array(change), (count, changes) => {
@@ -92,7 +92,7 @@ for (const [what, squared, floor] of [
   });
 }
 
-test('random: every variable has the same probability, whatever changed', () => {
+test('random: variables are drawn uniformly, regardless of their updates', () => {
   const counts = frequencies([5, 0, 0, 1, 0, 9, 0, 0], { kind: 'random' }, 8000);
   assert.ok(
     chiSquared(
@@ -103,7 +103,7 @@ test('random: every variable has the same probability, whatever changed', () => 
   );
 });
 
-test('dynamic: the largest come first with top, ties by their number, none without a priority', () => {
+test('dynamic: top selects by priority, breaks ties by index and skips zeros', () => {
   const schedule = sampled([1, 5, 0, 5, 3, 0, 2], { select: 'top', phaseSize: 4 });
   const prng = createPrng(1);
   const first = schedule.next(prng)!;
@@ -240,7 +240,7 @@ test('T11: no two variables in flight have |corr| ≥ ρ, for any kind, depth an
 
 for (const kind of kinds) {
   for (const schedulers of [1, 3]) {
-    test(`${kind}: every variable has its turn (${schedulers} schedulers)`, () => {
+    test(`${kind}: every variable is eventually scheduled (${schedulers} schedulers)`, () => {
       const run = { kind, variables: 31, phaseSize: 4, depth: 1, schedulers, groups: 4 };
       const { visited } = drive({ ...run, seed: 3, phases: 600 }, () => undefined);
       assert.is(visited.size, 31);
@@ -248,7 +248,7 @@ for (const kind of kinds) {
   }
 }
 
-test('schedulers: phases come from the ranges in turns', () => {
+test('schedulers: phases rotate through the variable ranges', () => {
   const schedule = createSchedule({ kind: 'cyclic', variables: 10, phaseSize: 2, schedulers: 3 });
   const picked = Array.from({ length: 6 }, () => {
     const phase = schedule.next(createPrng(1))!;
@@ -265,7 +265,7 @@ test('schedulers: phases come from the ranges in turns', () => {
   ]);
 });
 
-test('static: blocks cost about the same, and come round', () => {
+test('static: blocks have roughly equal cost', () => {
   const costs = fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 200 });
   fc.assert(
     fc.property(costs, fc.integer({ min: 1, max: 20 }), (cost, phaseSize) => {
@@ -307,7 +307,7 @@ test('schedule: misuse by a program gets a precise error', () => {
   assert.throws(() => createSchedule({ ...wide, phaseSize: 0 }), /at least 1 variable, got 0/);
 });
 
-test('candidates: as many as the filter has made necessary', () => {
+test('candidates: the pool size adapts to the rejection rate of the filter', () => {
   const sizes = (between: number) => {
     const correlations = createCorrelations({ threshold: 0.3 });
     const schedule = createSchedule({
@@ -332,7 +332,7 @@ test('candidates: as many as the filter has made necessary', () => {
   assert.is(tight.at(-1), 40);
 });
 
-test('ten million variables: a draw and an update look at few of them', () => {
+test('dynamic: priority sampling works with ten million variables', () => {
   const variables = 1e7;
   const schedule = createSchedule({ kind: 'dynamic', variables, phaseSize: 64, schedulers: 4 });
   const priorities = new Float64Array(variables);

@@ -12,7 +12,7 @@ import { noFaults, type FaultPlan } from '../../../src/engine/simulator/faults.t
 import { runToyServer, type Bug } from '../../helpers/toy-server.ts';
 
 for (const staleness of [0, 1, 4]) {
-  test(`checkers of tables: a right server breaks nothing (s = ${staleness})`, () => {
+  test(`table checkers accept a correct server (s = ${staleness})`, () => {
     for (let seed = 1; seed <= 200; seed++) {
       assert.equal(runToyServer(seed, { staleness }).lines, [], `SEED=${seed}`);
     }
@@ -32,7 +32,7 @@ const bugs: readonly (readonly [Bug, RegExp])[] = [
 
 for (const [bug, words] of bugs) {
   for (const staleness of [1, 3]) {
-    test(`checkers of tables: a planted bug is found (${bug}, s = ${staleness})`, () => {
+    test(`table checkers detect an injected bug (${bug}, s = ${staleness})`, () => {
       const seeds = Array.from({ length: 50 }, (_, seed) => seed);
       const found = seeds.filter((seed) =>
         runToyServer(seed, { staleness, bug }).lines.some((line) => words.test(line)),
@@ -45,7 +45,7 @@ for (const [bug, words] of bugs) {
 const cell = { table: 1, row: 2, column: 3 };
 const at = (worker: number, clock: number) => ({ ...cell, host: 0, worker, clock });
 
-test('staleness bound: what a read at clock c may show, to the unit', () => {
+test('staleness bound: the checker accepts exactly the values that a read may see', () => {
   const shows = (exact: boolean, value: number) => {
     const findings = new Findings();
     const checker = new StalenessBound({ stalenessOf: () => 1, exact }, findings);
@@ -72,7 +72,7 @@ test('staleness bound: what a read at clock c may show, to the unit', () => {
   assert.not(shows(true, 12));
 });
 
-test('staleness bound: infinite staleness promises nothing of others', () => {
+test('staleness bound: infinite staleness allows a read to miss remote updates', () => {
   const findings = new Findings();
   const checker = new StalenessBound({ stalenessOf: () => Infinity }, findings);
   checker.incremented({ ...at(0, 0), amount: 1 });
@@ -80,7 +80,7 @@ test('staleness bound: infinite staleness promises nothing of others', () => {
   assert.is(findings.count, 0);
 });
 
-test('read my writes: own clocks before the read, not the one under way', () => {
+test('read my writes: a read must include own earlier clocks, but not the current one', () => {
   const findings = new Findings();
   const checker = new OwnWrites(findings);
   checker.incremented({ ...at(0, 0), amount: 5 });
@@ -92,7 +92,7 @@ test('read my writes: own clocks before the read, not the one under way', () => 
   assert.is(findings.count, 1);
 });
 
-test('checkers: one that got no input has not checked anything, and says so', () => {
+test('checkers: a checker that received no input reports a failure', () => {
   const findings = new Findings();
   new StalenessBound({ stalenessOf: () => 0 }, findings).finished();
   new OwnWrites(findings).finished();
@@ -114,27 +114,31 @@ const crash: Act = (checker) => checker.crashed(0);
 const restart: Act = (checker) => checker.restarted(0);
 
 const histories: readonly (readonly [string, readonly Act[], RegExp | undefined])[] = [
-  ['in order', [offer, offer, arrive(0), arrive(1)], undefined],
-  ['one is missing at the end', [offer, offer, arrive(0)], /1 of 2 packets arrived/],
-  ['twice', [offer, arrive(0), arrive(0)], /packet 0 came again/],
-  ['out of order', [offer, offer, arrive(1), arrive(0)], /packets 0 to 0 did not/],
-  ['out of nothing', [arrive(0)], /never offered/],
-  ['lost without a reason', [lost(1, 0), lost(0, 1)], /nothing happened/],
-  ['lost after a crash', [offer, crash, lost(1, 0)], undefined],
-  ['nobody told of a crash', [offer, crash], /never told that it lost 0/],
-  ['lost twice', [crash, lost(1, 0), lost(1, 0)], /a second time/],
-  ['after the loss', [offer, crash, lost(1, 0), arrive(0)], /from a lost peer/],
-  ['under way when it crashed', [offer, crash, arrive(0), lost(1, 0)], undefined],
+  ['accepts in-order delivery', [offer, offer, arrive(0), arrive(1)], undefined],
+  ['detects a missing last packet', [offer, offer, arrive(0)], /1 of 2 packets arrived/],
+  ['detects a duplicate', [offer, arrive(0), arrive(0)], /packet 0 came again/],
+  ['detects reordering', [offer, offer, arrive(1), arrive(0)], /packets 0 to 0 did not/],
+  ['detects a packet that was never sent', [arrive(0)], /never offered/],
+  ['detects a spurious peer loss', [lost(1, 0), lost(0, 1)], /nothing happened/],
+  ['accepts a peer loss after a crash', [offer, crash, lost(1, 0)], undefined],
+  ['detects an unreported crash', [offer, crash], /never told that it lost 0/],
+  ['detects a peer loss reported twice', [crash, lost(1, 0), lost(1, 0)], /a second time/],
+  ['detects delivery from a lost peer', [offer, crash, lost(1, 0), arrive(0)], /from a lost peer/],
+  ['accepts a packet in flight during a crash', [offer, crash, arrive(0), lost(1, 0)], undefined],
   [
-    'a new life, taken for the old',
+    'detects a restarted peer mistaken for the old one',
     [offer, crash, restart, offer, arrive(0), arrive(1)],
     /new life/,
   ],
-  ['a new life', [offer, crash, lost(1, 0), restart, lost(0, 1), offer], undefined],
+  [
+    'accepts a restart after a reported loss',
+    [offer, crash, lost(1, 0), restart, lost(0, 1), offer],
+    undefined,
+  ],
 ];
 
 for (const [name, acts, words] of histories) {
-  test(`exactly once: ${name}`, () => {
+  test(`exactly-once checker ${name}`, () => {
     const findings = new Findings();
     const checker = new ExactlyOnce(2, findings);
     for (const act of acts) act(checker);
@@ -149,7 +153,7 @@ for (const [name, acts, words] of histories) {
   });
 }
 
-test('exactly once: other bytes are found', () => {
+test('exactly-once checker detects a corrupted payload', () => {
   const findings = new Findings();
   const checker = new ExactlyOnce(2, findings);
   const payload = checker.payload(0, 1, checker.offered(0, 1)).map((byte) => byte ^ 1);
@@ -157,7 +161,7 @@ test('exactly once: other bytes are found', () => {
   assert.match(findings.lines[0] ?? '', 'other bytes');
 });
 
-test('bounded memory: what was offered and has not arrived', () => {
+test('bounded memory: the checker detects in-flight bytes over the limit', () => {
   const findings = new Findings();
   const memory = new BoundedMemory(100, findings);
   memory.offered(0, 1, 60);
@@ -172,7 +176,7 @@ test('bounded memory: what was offered and has not arrived', () => {
   assert.is(memory.highestBytes, 101);
 });
 
-test('progress: what waits for longer than patience, and what waits when all is over', () => {
+test('progress: the checker detects timeouts and deadlocks', () => {
   const findings = new Findings();
   const progress = new Progress(100, findings);
   progress.want('a', 0);
@@ -191,7 +195,7 @@ test('progress: what waits for longer than patience, and what waits when all is 
   assert.equal(late.lines, ['progress: no event is left, and c is awaited']);
 });
 
-test('excuses: those who could not hear each other for too long, and nobody else', () => {
+test('peer loss is allowed only between hosts that were out of contact for too long', () => {
   const patience = { peerTimeoutMs: 1000, recoveryMs: 100 };
   const of = (plan: Partial<FaultPlan>) =>
     listAllowedLosses({ ...noFaults, ...plan }, 3, patience).map(({ a, b }) => `${a}${b}`);

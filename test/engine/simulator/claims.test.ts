@@ -159,7 +159,7 @@ function measureVariances(staleness: number): readonly number[] {
   return variances;
 }
 
-test('T7: variance falls on the way to the optimum, and ends higher the staler reads are', () => {
+test('T7: variance decreases toward the optimum and ends higher with more staleness', () => {
   const last = [0, 2, 8].map((staleness) => {
     const variances = measureVariances(staleness);
     const [first, soon, later] = [0, 20, 40].map((clock) => variances[clock]!);

@@ -9,7 +9,7 @@ import { drawPlan, type FuzzPlan } from '../../helpers/ps-plan.ts';
 import * as planted from '../../helpers/ps-planted.ts';
 import { all, longTest } from '../../helpers/long.ts';
 
-test('simulated cluster: the same seed gives the same trace, another seed another', () => {
+test('simulated cluster: the seed determines the trace', () => {
   const hashes = new Set<string>();
   for (let seed = 1; seed <= (all ? 8 : 3); seed++) {
     const { hash, events } = fuzz(seed);
@@ -24,7 +24,11 @@ test('simulated cluster: the same seed gives the same trace, another seed anothe
 /** Each with the words that the checkers find for it. */
 const canaries: readonly (readonly [string, FuzzOptions, RegExp])[] = [
   ['reads are answered a clock early', { machines: planted.answersEarly }, /it has at least/],
-  ['max for min', { machines: planted.takesTheFastest }, /it has at least/],
+  [
+    'the fastest clock is used instead of the slowest',
+    { machines: planted.takesTheFastest },
+    /it has at least/,
+  ],
   ['a batch is applied twice', { machines: planted.appliesTwice }, /final sums|more than/],
   ['a batch is delivered twice', { createSession: deliversTwice }, /arrive once and in order/],
   ['a batch is lost with its connection', { createSession: skipsOne }, /once and in order/],
@@ -45,7 +49,7 @@ const rare = ['reads are answered a clock early', 'a batch is released early'];
 
 for (const [name, options, words] of canaries) {
   (rare.includes(name) ? longTest : test)(
-    `simulated cluster: checkers find a planted bug (${name})`,
+    `simulated cluster: checkers detect an injected bug (${name})`,
     () => {
       for (let seed = 1; seed <= 300; seed++) {
         if (fuzz(seed, options).findings.some((finding) => words.test(finding))) return;
@@ -110,7 +114,7 @@ test('simulated cluster: bulk-synchronous runs are bit-identical on 1 to 5 hosts
   }
 });
 
-test('simulated cluster: bits reveal when batches are applied on arrival', () => {
+test('simulated cluster: applying batches in arrival order breaks bit-identity', () => {
   const [expected] = runForTables(1, [2]);
   const tables = runForTables(1, [1, 3, 2, 1], { machines: planted.appliesOnArrival });
   assert.not.equal(tables[0], expected);

@@ -31,7 +31,7 @@ function createConnections(seed: number, faults: FaultPlan, size: number) {
 
 type End = { readonly seen: number[]; ends: number };
 
-test('connections: frames come in order, without a hole, until the end, which is reported once', () => {
+test('connections: frames arrive in order without gaps, and a close is reported once', () => {
   let frames = 0;
   let cutShort = 0;
   for (let seed = 1; seed <= 500; seed++) {
@@ -119,7 +119,7 @@ test('connections: a connection takes a round trip, and a frame half of one', ()
   assert.equal(take(), ['40 1 frame 1 7', '40 1 disconnected 1']);
 });
 
-test('connections: a cut holds up what is under way, one way or both, and refuses new ones', () => {
+test('connections: a network partition delays frames and blocks new connections', () => {
   const cut = { from: 0, to: 1, fromMs: 100, untilMs: 400 };
   const { time, connections, take } = pair({ ...noFaults, link: slowLink, cuts: [cut] });
   connections.connect(1, 0);
@@ -139,7 +139,7 @@ test('connections: a cut holds up what is under way, one way or both, and refuse
   );
 });
 
-test('connections: a crash ends them, silently or not, and a restart is reached anew', () => {
+test('connections: a crash drops them, and a restarted host accepts new ones', () => {
   for (const silent of [false, true]) {
     const { time, connections, take, startHost } = pair({ ...noFaults, link: slowLink });
     connections.connect(1, 0);
@@ -160,7 +160,7 @@ test('connections: a crash ends them, silently or not, and a restart is reached 
   }
 });
 
-test('connections: nothing of an earlier life reaches a host that started again', () => {
+test('connections: a restarted host receives nothing sent to its previous incarnation', () => {
   const { time, connections, take, startHost } = pair({ ...noFaults, link: slowLink });
   connections.connect(1, 0);
   time.runUntil(50);
@@ -174,7 +174,7 @@ test('connections: nothing of an earlier life reaches a host that started again'
   assert.equal(take(), []);
 });
 
-test('connections: a lost segment holds up what is behind it', () => {
+test('connections: a lost segment causes head-of-line blocking', () => {
   const link = { ...slowLink, loss: 0.5 };
   let late = 0;
   for (let seed = 1; seed <= 400; seed++) {
@@ -192,7 +192,7 @@ test('connections: a lost segment holds up what is behind it', () => {
   assert.ok(late > 160 && late < 240, `${late} of 400 first frames are late`);
 });
 
-test('connections: a reset is reported to both ends, and what was under way is lost or late', () => {
+test('connections: a reset reaches both ends, and in-flight frames may be lost', () => {
   const outcomes = new Set<string>();
   for (let seed = 1; seed <= 50; seed++) {
     const { time, connections, take } = pair({ ...noFaults, link: slowLink }, seed);

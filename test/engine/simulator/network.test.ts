@@ -13,7 +13,7 @@ const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 100_000 : 200));
 const firstSeed = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
 const command = 'npm test -- --only simulator-network';
 
-test(`simulated network: exactly once, in order, or lost for a reason (${seeds} seeds)`, () => {
+test(`simulated network: delivery is exactly once and in order, or the peer is lost (${seeds} seeds)`, () => {
   const total = { packets: 0, losses: 0, reconnects: 0 };
   for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
     const { findings, packets, losses, reconnects, last } = storm(seed);
@@ -30,7 +30,7 @@ test(`simulated network: exactly once, in order, or lost for a reason (${seeds} 
   assert.ok(total.reconnects > seeds, `connections are replaced: ${total.reconnects}`);
 });
 
-test('simulated network: the same seed gives the same trace, another seed another', () => {
+test('simulated network: the seed determines the trace', () => {
   const hashes = new Set<string>();
   for (let seed = 1; seed <= 30; seed++) {
     const { hash, events } = storm(seed);
@@ -51,15 +51,23 @@ const canaries: readonly (readonly [string, StormOptions, RegExp])[] = [
     { createSession: planted.ignoresIncarnations },
     /new life|came again/,
   ],
-  ['a session always has room', { createSession: planted.ignoresBackpressure }, /the limit is/],
+  [
+    'a session ignores backpressure',
+    { createSession: planted.ignoresBackpressure },
+    /the limit is/,
+  ],
   ['a session gives up early', { createSession: planted.givesUpEarly }, /nothing happened to it/],
-  ['a session loses in silence', { createSession: planted.losesInSilence }, /never told/],
+  [
+    'a session does not report a lost peer',
+    { createSession: planted.losesInSilence },
+    /never told/,
+  ],
   ['a network breaks order', { meddle: planted.breaksOrder }, /did not/],
   ['a network changes bytes', { meddle: planted.changesBytes }, /other bytes/],
 ];
 
 for (const [name, options, words] of canaries) {
-  test(`simulated network: checkers find a planted bug (${name})`, () => {
+  test(`simulated network: checkers detect an injected bug (${name})`, () => {
     for (let seed = 1; seed <= 300; seed++) {
       const findings = storm(seed, options).findings;
       if (findings.some((finding) => words.test(finding))) return;
@@ -68,7 +76,7 @@ for (const [name, options, words] of canaries) {
   });
 }
 
-test('simulated network: a host that closes delivers everything first, and nobody is lost', () => {
+test('simulated network: a graceful close delivers all packets and is not a peer loss', () => {
   const resets = Array.from({ length: 40 }, (_, i) => ({ a: 0, b: 1, atMs: 80 + 7 * i }));
   const faults = { ...parseNetworkFaults({ latency: '2ms', jitter: '5ms' }, 2), resets };
   for (let seed = 1; seed <= 50; seed++) {
@@ -115,7 +123,7 @@ function arrivalMs(faults: FaultPlan, sizes: readonly number[]): readonly number
 const near = (value: number | undefined, expected: number, share: number) =>
   assert.ok(Math.abs((value ?? NaN) - expected) <= share * expected, `${value}, not ${expected}`);
 
-test('simulated network: a packet takes latency, bytes / bandwidth, and its processing', () => {
+test('simulated network: delivery time follows from latency and bandwidth', () => {
   near(arrivalMs(parseNetworkFaults({ latency: '3ms' }, 2), [0])[0], 3, 0.01);
   const gigabit = parseNetworkFaults({ latency: '1ms', bandwidth: '1gbit' }, 2);
   const [first, second] = arrivalMs(gigabit, [12_500_000, 12_500_000]);
@@ -123,7 +131,7 @@ test('simulated network: a packet takes latency, bytes / bandwidth, and its proc
   near(second, 201, 0.05);
 });
 
-test('simulated network: loss costs time and bandwidth, and loses nothing', () => {
+test('simulated network: packet loss lowers throughput, but all data arrives', () => {
   const lossy = parseNetworkFaults({ latency: '1ms', bandwidth: '10gbit', loss: '1%' }, 2);
   const sizes = Array.from({ length: 100 }, () => 100_000);
   const at = arrivalMs(lossy, sizes);
@@ -132,7 +140,7 @@ test('simulated network: loss costs time and bandwidth, and loses nothing', () =
   near(at.at(-1), 10_000_000 / 8906, 0.1);
 });
 
-test('simulated network: a straggler takes its factor longer, a frozen host catches up', () => {
+test('simulated network: a straggler is slower by its factor, and a frozen host catches up', () => {
   const once = arrivalMs(noFaults, [5_000_000])[0] ?? NaN;
   near(arrivalMs(parseNetworkFaults({ straggler: '3x' }, 2), [5_000_000])[0], 3 * once, 0.01);
   const freeze = { rank: 1, fromMs: 500, untilMs: 700, factor: Infinity };

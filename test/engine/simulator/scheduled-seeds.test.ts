@@ -9,7 +9,7 @@ const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 20_000 : 100));
 const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
 const command = 'npm test -- --only simulator-scheduled-seeds';
 
-test(`simulated scheduled runs: every partial once and in order, same bits (${seeds} seeds)`, () => {
+test(`simulated scheduled runs: partials arrive once and in order, with bit-identical results (${seeds} seeds)`, () => {
   const total = { pulls: 0, finished: 0, faults: 0 };
   for (let seed = first; seed < first + seeds; seed++) {
     const { findings, pulls, finished, faults, last } = fuzzScheduled(seed);
@@ -28,8 +28,8 @@ test(`simulated scheduled runs: every partial once and in order, same bits (${se
 
 /** Seeds that have found something, and what. */
 const regressionSeeds = [
-  [3782, 'a fault that comes when a host has finished is none of its run'],
-  [9152, 'a host that was frozen while it gave up still says so'],
+  [3782, 'a fault after a host has finished does not fail its run'],
+  [9152, 'a host that freezes while aborting still reports its error'],
 ] as const;
 for (const [seed, what] of regressionSeeds) {
   test(what, () => assert.equal(fuzzScheduled(seed).findings, []));

@@ -13,7 +13,7 @@ import { drawScheduled, type ScheduledPlan } from '../../helpers/scheduled-plan.
 import * as planted from '../../helpers/scheduled-planted.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
-test('simulated scheduled runs: the same seed gives the same trace, another seed another', () => {
+test('simulated scheduled runs: the seed determines the trace', () => {
   const hashes = new Set<string>();
   for (let seed = 1; seed <= 6; seed++) {
     const { hash, events } = fuzzScheduled(seed);
@@ -30,7 +30,7 @@ const canaries: readonly (readonly [string, FaultInjection, RegExp])[] = [
   ['a report is dropped', { meddle: planted.drops('report') }, /no event is left/],
   ['work is dropped', { meddle: planted.drops('work') }, /no event is left/],
   ['shared bytes are dropped', { meddle: planted.drops('shared') }, /does not see|has .* not/],
-  ['a piece gets no room', { meddle: planted.drops('piece') }, /piece \d of "loads" is not on/],
+  ['a piece gets no buffer', { meddle: planted.drops('piece') }, /piece \d of "loads" is not on/],
   ['work before its shared bytes', { meddle: planted.worksEarly }, /does not see the board/],
   ['a report before its deltas', { meddle: planted.reportsEarly }, /partials: the scheduler at/],
   ['a flush is answered early', { meddle: planted.flushesEarly }, /does not see the token/],
@@ -50,7 +50,7 @@ const rare = ['frames are not sent again', 'a packet is delivered twice'];
 
 for (const [name, options, words] of canaries) {
   (rare.includes(name) ? longTest : test)(
-    `simulated scheduled runs: checkers find a planted bug (${name})`,
+    `simulated scheduled runs: checkers detect an injected bug (${name})`,
     () => {
       const others = new Set<string>();
       for (let seed = 1; seed <= 150; seed++) {
@@ -116,7 +116,7 @@ test('simulated scheduled runs: late partials delay the run and change nothing',
   }
 });
 
-test('simulated scheduled runs: what is lost, doubled or overtaken arrives once and in order', () => {
+test('simulated scheduled runs tolerate lost, duplicated and reordered packets', () => {
   for (const seed of seeds) {
     const plan = quietPlan(seed);
     const channel = { lost: 0.2, twice: 0.2, overtaking: 0.2, stale: true };
@@ -131,7 +131,7 @@ test('simulated scheduled runs: what is lost, doubled or overtaken arrives once 
   }
 });
 
-test('simulated scheduled runs: a host that is lost ends all in time, with what was awaited', () => {
+test('simulated scheduled runs: losing a host fails all others within the timeout', () => {
   for (const seed of seeds) {
     for (const leavesConnectionsOpen of [false, true]) {
       for (const rank of [0, 1]) {

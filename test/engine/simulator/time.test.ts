@@ -8,7 +8,7 @@ import { computeFinishMs, Processor } from '../../../src/engine/simulator/proces
 import { Trace } from '../../../src/engine/simulator/trace.ts';
 import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
 
-test('virtual time: events happen in the order of their times, then of asking', () => {
+test('virtual time: events fire by time, then in scheduling order', () => {
   const prng = createPrng(1);
   const time = new VirtualTime();
   const planned: { readonly timeMs: number; readonly order: number }[] = [];
@@ -28,7 +28,7 @@ test('virtual time: events happen in the order of their times, then of asking', 
   );
 });
 
-test('virtual time: what events ask for happens too, and never in the past', () => {
+test('virtual time: events can schedule further events, but never in the past', () => {
   const time = new VirtualTime();
   const seen: string[] = [];
   time.scheduleAt(5, 'first', () => {
@@ -39,7 +39,7 @@ test('virtual time: what events ask for happens too, and never in the past', () 
   assert.equal(seen, ['late 5', 'after 7']);
 });
 
-test('virtual time: a cancelled event does not happen and keeps nothing going', () => {
+test('virtual time: a canceled event neither fires nor keeps the simulation alive', () => {
   const time = new VirtualTime();
   const event = time.scheduleAt(5, 'never', () => assert.unreachable());
   event.cancel();
@@ -49,7 +49,7 @@ test('virtual time: a cancelled event does not happen and keeps nothing going', 
   assert.is(time.nowMs, 0);
 });
 
-test('virtual time: background events keep nothing going, unless a watch says so', () => {
+test('virtual time: background events keep the simulation alive only while watched', () => {
   const time = new VirtualTime();
   let beats = 0;
   const beat = () => {
@@ -79,7 +79,7 @@ test('virtual time: a livelock is an error that names the last events', () => {
   );
 });
 
-test('virtual time: a clock with offset and drift', () => {
+test('virtual time: a host clock applies its offset and drift', () => {
   const time = new VirtualTime();
   time.skew(1, { offsetMs: 500, drift: 0.25 });
   time.runUntil(40);
@@ -119,14 +119,14 @@ const slowdowns = [
   { rank: 0, fromMs: 30, untilMs: 40, factor: Infinity },
 ];
 const pieces: readonly (readonly [string, number, number, number])[] = [
-  ['before the first', 0, 5, 5],
-  ['up to the first', 0, 10, 10],
-  ['half of it slow', 8, 4, 14],
-  ['through the first', 8, 8, 21],
-  ['into the frozen time', 25, 6, 41],
-  ['begun in the frozen time', 35, 1, 41],
-  ['nothing, in the frozen time', 35, 0, 40],
-  ['after all', 50, 3, 53],
+  ['before a slowdown', 0, 5, 5],
+  ['ending as a slowdown starts', 0, 10, 10],
+  ['half inside a slowdown', 8, 4, 14],
+  ['spanning a slowdown', 8, 8, 21],
+  ['running into a freeze', 25, 6, 41],
+  ['starting in a freeze', 35, 1, 41],
+  ['zero cost in a freeze', 35, 0, 40],
+  ['after all slowdowns', 50, 3, 53],
 ];
 
 for (const [name, startMs, costMs, expected] of pieces) {
@@ -135,7 +135,7 @@ for (const [name, startMs, costMs, expected] of pieces) {
   });
 }
 
-test('processor: one thing after the other, nothing after the end', () => {
+test('processor: runs tasks sequentially and drops pending ones when stopped', () => {
   const time = new VirtualTime();
   const processor = new Processor(time, slowdowns);
   const done: string[] = [];
@@ -162,7 +162,7 @@ test('faults: transient stragglers stall one at a time, for their share of the t
   assert.equal([...new Set(stalls.map(({ rank }) => rank))].sort(), [0, 1, 2, 3]);
 });
 
-test('faults: a seed is a plan; every kind is on in some plans and off in others', () => {
+test('faults: the seed determines the plan, and each fault occurs in only some plans', () => {
   const swarm = { size: 3, horizonMs: 1000, peerTimeoutMs: 500 };
   const kinds = new Map<string, number>();
   for (let seed = 0; seed < 200; seed++) {
@@ -192,7 +192,7 @@ test('faults: a seed is a plan; every kind is on in some plans and off in others
   }
 });
 
-test('options: quantities with their units', () => {
+test('options: network quantities are parsed with their units', () => {
   const given = { latency: '1.5ms', jitter: '200us', bandwidth: '100mbit', loss: '1%' };
   const plan = parseNetworkFaults({ ...given, straggler: '3x' }, 16);
   assert.equal(plan.link, { latencyMs: 1.5, jitterMs: 0.2, bytesPerMs: 12_500, loss: 0.01 });
@@ -221,7 +221,7 @@ const refused: readonly (readonly [NetworkOptions, RegExp])[] = [
 ];
 
 for (const [given, words] of refused) {
-  test(`options: refused with the rule and the value (${JSON.stringify(given)})`, () => {
+  test(`options: an invalid value is rejected with an explanation (${JSON.stringify(given)})`, () => {
     assert.throws(
       () => parseNetworkFaults(given, 2),
       (error: Error & { code: string }) => error.code === 'ERR_CONFIG' && words.test(error.message),

@@ -87,7 +87,7 @@ test('visibility: with bsp a read sees all earlier clocks in all tables, and not
 });
 
 for (const consistency of ['ssp', 'essp', 'async'] as const) {
-  test(`visibility: only recent pushes of other hosts show in part, row by row (${consistency})`, () => {
+  test(`visibility: only recent remote pushes are partly visible, row by row (${consistency})`, () => {
     const staleness = 3;
     const reads = seeds.flatMap((seed) => collectReads({ consistency, staleness }, seed));
     for (const read of reads) {

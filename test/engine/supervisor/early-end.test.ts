@@ -32,7 +32,7 @@ function createEndingFixture() {
 test.before(() => mock.timers.enable({ apis: ['setTimeout'] }));
 test.after(() => mock.timers.reset());
 
-test('ending: the run after the one that was asked to end has some time, and then ends after its pass', () => {
+test('early end: the next run gets a grace period before it is asked to stop', () => {
   const { seen, ending } = createEndingFixture();
   ending.begin(program, runRequest);
   assert.is(ending.request('SIGTERM'), undefined);
@@ -45,7 +45,7 @@ test('ending: the run after the one that was asked to end has some time, and the
   assert.is(seen.asked, 2);
 });
 
-test('ending: runs that try the model have all of their passes', () => {
+test('early end: evaluation runs after training are not cut short', () => {
   const { seen, ending } = createEndingFixture();
   ending.begin(program, runRequest);
   ending.request('deadline');

@@ -1,10 +1,10 @@
-// Gatherings between the supervisors of hosts with real threads and sockets.
+// Gather operations between host supervisors, with real threads and sockets.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { collective } from '../../../src/base/collective.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 
-test('membership: gathered bytes are freed as the gatherings go on (600 MB in chunks of 1 MB)', async () => {
+test('membership: repeated gathers free their buffers (600 MB in chunks of 1 MB)', async () => {
   const [rounds, piece] = [600, new Uint8Array(1e6).fill(7)];
   await withCluster([1, 1], async (hosts) => {
     const before = process.memoryUsage.rss();

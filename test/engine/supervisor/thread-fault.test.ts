@@ -7,7 +7,7 @@ const fault = (code: string, message: string) => {
   return `${found.code} ${found.message}`;
 };
 
-test('a thread that cannot start is a limit of the system, not a fault of the program', () => {
+test('a thread that cannot start fails with ERR_LIMIT, not ERR_PROGRAM', () => {
   const files = fault('ERR_WORKER_INIT_FAILED', 'Worker initialization failure: EMFILE');
   assert.match(files, /^ERR_LIMIT worker 1 cannot start .*EMFILE\)\n.*ulimit -n$/);
   const memory = fault('ERR_WORKER_INIT_FAILED', 'Worker initialization failure: ENOMEM');

@@ -32,13 +32,13 @@ const imports = [...header, 1, 4, 1, 0x60, 0, 0];
 const body = [1, ...text('env'), ...text('abort'), 0, 0];
 const foreign = [...imports, 2, body.length, ...body];
 
-test('user kernels: none is none, an empty module is fine', async () => {
+test('user kernels: the module is optional and may be empty', async () => {
   assert.is(await loadUserKernels(undefined), undefined);
   const module = await loadUserKernels(writeModule('empty.wasm', header));
   assert.instance(module, WebAssembly.Module);
 });
 
-test('user kernels: a missing file, other bytes and foreign imports are refused by name', async () => {
+test('user kernels: a missing file, invalid WebAssembly and unknown imports are rejected', async () => {
   const missing = pathToFileURL(join(folder, 'no.wasm')).href;
   assert.match(await refusal(missing), /^ERR_CONFIG kernel module .*no\.wasm: cannot be read/);
   assert.match(

@@ -7,7 +7,7 @@ import { Watchdog, type ActivitySample } from '../../../src/engine/supervisor/wa
 const at = (now: Activity, steps = 1): ActivitySample => ({ now, steps });
 
 for (const now of ['starting', 'pushing', 'folding', 'scheduling'] as const) {
-  test(`watchdog: an actor that stands still is found after the limit, not before (${now})`, () => {
+  test(`watchdog: reports a stalled actor only after the timeout (${now})`, () => {
     const dog = new Watchdog(1000);
     assert.is(dog.step([at(now)], 5000), undefined);
     assert.is(dog.step([at(now)], 5999), undefined);
@@ -18,14 +18,14 @@ for (const now of ['starting', 'pushing', 'folding', 'scheduling'] as const) {
 }
 
 for (const now of ['idle', 'waitingForClocks', 'waitingForWork'] as const) {
-  test(`watchdog: waiting is not standing still (${now})`, () => {
+  test(`watchdog: a waiting actor is not reported as stalled (${now})`, () => {
     const dog = new Watchdog(1000);
     for (let ms = 0; ms < 20_000; ms += 500) assert.is(dog.step([at(now)], ms), undefined);
     assert.is(dog.step([at('pushing')], 20_000), undefined, 'the time of waiting does not count');
   });
 }
 
-test('watchdog: the time in which the whole process stood still does not count', () => {
+test('watchdog: ignores time during which the process was suspended', () => {
   const dog = new Watchdog(10_000);
   dog.step([at('pushing')], 0);
   assert.is(dog.step([at('pushing')], 60_000), undefined);
@@ -33,13 +33,13 @@ test('watchdog: the time in which the whole process stood still does not count',
   assert.is(dog.step([at('pushing')], 70_001)?.durationMs, 10_001);
 });
 
-test('watchdog: a change of the count is progress, even back to the same activity', () => {
+test('watchdog: a new step count is progress, even in the same activity', () => {
   const dog = new Watchdog(1000);
   for (let i = 0; i < 50; i++) assert.is(dog.step([at('pushing', i)], i * 900), undefined);
   assert.is(dog.step([at('pushing', 49)], 49 * 900 + 1001)?.thread, 0);
 });
 
-test('watchdog: of several, the one that stands still longest is named', () => {
+test('watchdog: reports the actor that has been stalled longest', () => {
   const dog = new Watchdog(100);
   dog.step([at('pushing', 1), at('pushing', 1), at('waitingForClocks')], 0);
   dog.step([at('pushing', 2), at('pushing', 1), at('waitingForClocks')], 60);
@@ -47,7 +47,7 @@ test('watchdog: of several, the one that stands still longest is named', () => {
   assert.equal(stuck, { thread: 1, now: 'pushing', durationMs: 500 });
 });
 
-test('watchdog: never finds an actor that moved within the limit (any history)', () => {
+test('watchdog: never reports an actor that progresses within the timeout (property)', () => {
   const names = fc.constantFrom(...(Object.keys(activity) as Activity[]));
   const moves = fc.array(fc.tuple(names, fc.integer({ min: 1, max: 100 })), { maxLength: 60 });
   fc.assert(

@@ -1,4 +1,4 @@
-// Frames over a socket of this test, which counts the calls that a system would get.
+// Frame batching and backpressure, over a mock socket that counts writes.
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import { test } from 'uvu';
@@ -67,7 +67,7 @@ function open({ isSlow = false, checksums = true } = {}) {
 const nextTick = () => new Promise<void>((resolve) => setImmediate(resolve));
 
 for (const checksums of [true, false]) {
-  test(`connection: the frames of a turn leave in one call (checksums: ${checksums})`, async () => {
+  test(`connection: frames of one tick are sent in one write (checksums: ${checksums})`, async () => {
     const { socket, sender, received } = open({ checksums });
     const sizes = [10, 40_000, 20, 90_000, 0];
     sizes.forEach((bytes, seq) => sender.write(createFrame(seq, bytes)));

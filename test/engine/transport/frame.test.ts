@@ -1,4 +1,4 @@
-// Frames: they are read as written for any cut of the stream, and nothing else is ever read.
+// Frames round-trip however the stream is split, and invalid frames are rejected.
 import { crc32 } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -65,7 +65,7 @@ const plain = (frame: Frame) => ({
   payload: Buffer.from(frame.payload).toString('hex'),
 });
 
-test('frame: what is written is read, cut at every byte', () => {
+test('frame: round-trips when the stream is split at any byte', () => {
   const prng = createPrng(1);
   for (const checksum of [true, false]) {
     const frames = [0, 1, 7, 8, 9].map((bytes) => drawFrame(prng, bytes));
@@ -82,7 +82,7 @@ test('frame: what is written is read, cut at every byte', () => {
   }
 });
 
-test('frame: long payloads in random pieces; head and payload written apart', () => {
+test('frame: a large payload round-trips in random chunks', () => {
   const prng = createPrng(2);
   for (const bytes of [65_535, 65_536, 300_001]) {
     const frame = drawFrame(prng, bytes);
@@ -123,7 +123,7 @@ test('frame: a stream that is read into the parser’s memory gives the same fra
   }
 });
 
-test('frame: payloads start at a multiple of 8, and are the parser’s own memory', () => {
+test('frame: payloads are copied to 8-byte-aligned memory', () => {
   const prng = createPrng(3);
   const bytes = Buffer.concat([Buffer.alloc(3), encodeFrames([drawFrame(prng, 24)])]).subarray(3);
   const offsets: number[] = [];
@@ -147,19 +147,19 @@ const at =
   };
 
 const refusals: readonly (readonly [string, Change, RegExp])[] = [
-  ['another magic', at(3, 0x32), /no frame of this version starts with 0x32545050/],
+  ['wrong magic number', at(3, 0x32), /no frame of this version starts with 0x32545050/],
   ['TLS', () => Buffer.from([0x16, 3, 1, 0]), /the peer uses TLS/],
   ['kind 0', at(4, 0), /no frame has the kind 0/],
   ['kind 10', at(4, 10), /no frame has the kind 10/],
   ['a long header', at(7, 0xff), /a header has at most 32768 bytes/],
-  ['another length', at(8, 0), /checksum of the head/],
-  ['another sequence number', at(32, 99), /checksum of the head/],
-  ['another payload', at(80, 99), /checksum of the payload/],
+  ['corrupt length', at(8, 0), /checksum of the head/],
+  ['corrupt sequence number', at(32, 99), /checksum of the head/],
+  ['corrupt payload', at(80, 99), /checksum of the payload/],
   ['padding', at(94, 1), /the padding is not zero/],
 ];
 
 for (const [name, change, reason] of refusals) {
-  test(`frame: refused, for good: ${name}`, () => {
+  test(`frame: the parser fails permanently on an invalid frame (${name})`, () => {
     const frame = { ...drawFrame(createPrng(4), 21), header: encodeHeader('8 bytes') };
     const bytes = encodeFrames([frame, frame]);
     const { parser, frames } = parserFor(100);
@@ -182,7 +182,7 @@ test('frame: a payload over the limit, or without a checksum, is refused before 
   assert.match(parser.feed(encodeFrames([frame])) ?? '', /at most 0 bytes here/);
 });
 
-test('frame: headers over the limit are not encoded; broken ones say why', () => {
+test('frame: oversized headers fail to encode, and malformed ones fail to decode', () => {
   const long = 'x'.repeat(limits.frameHeaderBytesMax);
   assert.throws(() => encodeHeader(long), /a header is at most 32768 bytes, got/);
   assert.equal(decodeHeader(encodeHeader({ a: [1, 2] })), { value: { a: [1, 2] } });
@@ -190,7 +190,7 @@ test('frame: headers over the limit are not encoded; broken ones say why', () =>
   assert.ok('problem' in decodeHeader(new Uint8Array(0)));
 });
 
-test('frame: 100 000 random and mutated streams are refused, or decoded as they were', () => {
+test('frame: 100,000 fuzzed streams are either rejected or decoded correctly', () => {
   const prng = createPrng(6);
   const originals = Array.from({ length: 50 }, () => drawFrame(prng));
   const written = originals.map((frame) => encodeFrames([frame]));

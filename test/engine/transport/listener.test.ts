@@ -6,7 +6,7 @@ import { limits } from '../../../src/base/limits.ts';
 import { Listener } from '../../../src/engine/transport/tcp/listener.ts';
 import { until } from '../../helpers/meshes.ts';
 
-test('listener: a caller has the whole time to identify itself, also before the first tick', async () => {
+test('listener: a client gets the full handshake timeout, even before the first tick', async () => {
   let nowMs = 60_000;
   const logs: string[] = [];
   const door = new Listener({

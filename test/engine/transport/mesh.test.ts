@@ -1,5 +1,5 @@
-// The mesh over real sockets on the loopback address: the same suite over plain TCP and TLS, and
-// everything that may knock at the door or break a connection.
+// The mesh over loopback sockets, with plain TCP and TLS:
+// delivery, authentication and connection failures.
 import { fork } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { connect } from 'node:net';
@@ -31,7 +31,7 @@ async function captureError(promise: Promise<unknown>): Promise<{ code: string; 
 }
 
 for (const [way, options] of some(ways, 1)) {
-  test(`mesh: three ranks, each to each, sizes around every limit (${way})`, async () => {
+  test(`mesh: three ranks exchange packets of boundary sizes intact (${way})`, async () => {
     const hosts = await startAll(3, options);
     const sizes = [0, 1, 7, 8, 63, 64, 65, 4095, 16383, 16384, 16385, 65535, 65537, 1_000_003];
     const prng = createPrng(5);
@@ -69,7 +69,7 @@ for (const [way, options] of some(ways, 1)) {
     assert.ok(hosts.every(({ seen }) => seen.lost.length === 0));
   });
 
-  test(`mesh: packets from before there was a listener come first, in order (${way})`, async () => {
+  test(`mesh: packets are buffered in order until a listener is attached (${way})`, async () => {
     const zero = await startZero({ ...options, size: 2 });
     const one = await joinMesh({ ...base, ...options, rank: 1, size: 2, port: zero.port });
     for (let i = 0; i < 5; i++) one.send(0, { header: i, payload: new Uint8Array(i) });
@@ -86,7 +86,7 @@ for (const [way, options] of some(ways, 1)) {
     await Promise.all([mesh.close(), one.close()]);
   });
 
-  test(`mesh: a full queue says so, and when it has capacity again (${way})`, async () => {
+  test(`mesh: a full queue signals backpressure, then drain (${way})`, async () => {
     const session = { ...quick, softBytes: 1 << 20, hardLimitBytes: 4 << 20, windowBytes: 2 << 20 };
     const [zero, one] = await startAll(2, { ...options, session });
     const payload = new Uint8Array(1 << 18);
@@ -105,7 +105,7 @@ for (const [way, options] of some(ways, 1)) {
     await closeAll([zero!, one!]);
   });
 
-  test(`mesh: connections cut at any byte, each packet once, in order (${way})`, async () => {
+  test(`mesh: packets arrive once and in order despite random disconnects (${way})`, async () => {
     const prng = createPrng(11);
     const proxies: Awaited<ReturnType<typeof startProxy>>[] = [];
     const hosts = await startAll(2, options, async (port) => {
@@ -151,7 +151,7 @@ for (const [way, options] of some(ways, 1)) {
     proxy!.close();
   });
 
-  test(`mesh: a killed host is lost to the others, with a reason (${way})`, async () => {
+  test(`mesh: a killed host is reported as lost, with a reason (${way})`, async () => {
     const zero = await startZero({ ...options, size: 3 });
     const one = joinMesh({ ...base, ...options, rank: 1, size: 3, port: zero.port });
     const argument = JSON.stringify({ rank: 2, size: 3, port: zero.port, tls: way === 'TLS' });
@@ -174,7 +174,7 @@ for (const [way, options] of some(ways, 1)) {
     await closeAll(hosts);
   });
 
-  test(`mesh: after close a process may end, and is not lost (${way})`, async () => {
+  test(`mesh: a process that exits after close is not reported as lost (${way})`, async () => {
     const zero = await startZero({ ...options, size: 2 });
     const argument = JSON.stringify({
       rank: 1,
@@ -197,7 +197,7 @@ for (const [way, options] of some(ways, 1)) {
   });
 }
 
-test('mesh: a host that closes with a fault is lost, for its reason', async () => {
+test('mesh: a host that closes with an error is reported as lost with that error', async () => {
   const hosts = await startAll(2);
   await hosts[1]!.mesh.close({ code: 'ERR_DATA', message: 'a.txt:3: no number' });
   await until('rank 0 knows', () => hosts[0]!.seen.lost.length === 1);
@@ -205,7 +205,7 @@ test('mesh: a host that closes with a fault is lost, for its reason', async () =
   await hosts[0]!.mesh.close();
 });
 
-test('mesh: a known payload is on the wire in plain TCP, and not under TLS', async () => {
+test('mesh: payloads are readable on the wire with plain TCP, but not with TLS', async () => {
   const known = Buffer.from('the change of row 7 is 0.125, and that is nobody else’s business');
   for (const [way, options] of ways) {
     const proxies: Awaited<ReturnType<typeof startProxy>>[] = [];
@@ -228,7 +228,7 @@ test('mesh: a known payload is on the wire in plain TCP, and not under TLS', asy
   }
 });
 
-test('mesh: plain TCP stays on the loopback address', async () => {
+test('mesh: a non-loopback address requires a secret of 16 bytes or --insecure', async () => {
   const plain = { ...base, secret: undefined, size: 2, rank: 1, host: '10.1.2.3' };
   const found = await captureError(joinMesh(plain));
   assert.is(found.code, 'ERR_CONFIG');
@@ -244,7 +244,7 @@ test('mesh: plain TCP stays on the loopback address', async () => {
   assert.match(short.message, /at least 16 bytes, got 15/);
 });
 
-test('mesh: a run of one host needs nobody', async () => {
+test('mesh: a single host starts without peers', async () => {
   const mesh = await joinMesh(base);
   assert.equal([mesh.size, mesh.threads, mesh.statistics()], [1, [1], []]);
   await mesh.close();
@@ -306,7 +306,7 @@ test('mesh: unauthenticated peers are refused with the reason, and the run is no
   await closeAll(all);
 });
 
-test('mesh: a rank that is started again waits until its old process is gone', async () => {
+test('mesh: a restarted rank waits until its old process has exited', async () => {
   // The usual timeouts: with quick ones a busy machine drops the connection that must hold the place.
   const run = { size: 3, session: {} };
   const { port, mesh, logs } = await startZero(run);
@@ -354,7 +354,7 @@ test('mesh: callers without the secret are refused on plain TCP, too', async () 
   assert.equal(refusals, [], 'who only looks whether the port is open is not mentioned');
 });
 
-test('mesh: a rank 0 without the secret is not joined', async () => {
+test('mesh: a host refuses to join a rank 0 that lacks the secret', async () => {
   const zero = await startZero({ size: 2, insecure: true, secret: undefined });
   const found = await captureError(
     joinMesh({ ...base, insecure: true, size: 2, port: zero.port, rank: 1 }),
@@ -364,7 +364,7 @@ test('mesh: a rank 0 without the secret is not joined', async () => {
 });
 
 for (const [way, options] of ways) {
-  test(`mesh: recorded bytes of a host that joined let nobody in (${way})`, async () => {
+  test(`mesh: a replayed handshake is rejected (${way})`, async () => {
     const proxies: Awaited<ReturnType<typeof startProxy>>[] = [];
     const hosts = await startAll(2, options, async (port) => {
       proxies.push(await startProxy(port));
@@ -389,7 +389,7 @@ for (const [way, options] of ways) {
   });
 }
 
-test('mesh: a name of rank 0 that nobody knows in time may come late', async () => {
+test('mesh: an unresolvable rank 0 fails with ERR_PEER_LOST and a hint', async () => {
   const unknown = { host: 'no..host', port: 1, joinTimeoutMs: 100 };
   const found = await captureError(joinMesh({ ...base, ...unknown, size: 2, rank: 1 }));
   assert.is(found.code, 'ERR_PEER_LOST');

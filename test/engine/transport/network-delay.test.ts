@@ -19,7 +19,7 @@ for (const [consistency, staleness] of [
   ['essp', 3],
   ['async', 0],
 ] as const satisfies readonly (readonly [Consistency, number])[]) {
-  test(`delay and jitter: ${consistency}, exact sums on both hosts`, async () => {
+  test(`sums are exact on both hosts despite delay and jitter (${consistency})`, async () => {
     const program = await importProgram('counting-program');
     const open: SlowProxy[] = [];
     const through = async (port: number) => {

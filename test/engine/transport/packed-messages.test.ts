@@ -23,7 +23,7 @@ const exchange: Required<ExchangeRequest> = {
 };
 
 for (const message of [segment, exchange]) {
-  test(`packed messages: a message arrives whole, and a part of it is refused (${message.kind})`, () => {
+  test(`packed messages: a message round-trips, and a truncated one is rejected (${message.kind})`, () => {
     const bytes = encodeHeader(message);
     assert.ok(bytes.length <= 20, `${bytes.length} bytes`);
     assert.equal(decodeHeader(bytes), { value: message });
@@ -32,7 +32,7 @@ for (const message of [segment, exchange]) {
   });
 }
 
-test("packed messages: a program's value of the same kind is left alone", () => {
+test('packed messages: a user value that resembles an internal message is unchanged', () => {
   const value = { kind: 'work', work: { kind: 'segment', from: -0.5 } };
   assert.equal(decodeHeader(encodeHeader(value)), { value });
 });

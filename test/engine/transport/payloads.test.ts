@@ -12,7 +12,7 @@ import {
 import { startAll, until } from '../../helpers/meshes.ts';
 import { startProxy } from '../../helpers/proxy.ts';
 
-test('payloads: a buffer is lent again after its last holder has given it back', () => {
+test('payloads: a buffer is reused only after its last reference is released', () => {
   const first = retainPayload(acquirePayload(20_000));
   releasePayload(first);
   assert.is.not(acquirePayload(30_000).buffer, first.buffer);
@@ -23,14 +23,14 @@ test('payloads: a buffer is lent again after its last holder has given it back',
   assert.is.not(acquirePayload(30_000).buffer, first.buffer, 'it was given back once too often');
 });
 
-test('payloads: memory that was not borrowed is never lent', () => {
+test('payloads: a buffer from outside the pool is never reused', () => {
   const own = new Uint8Array(2 ** 16);
   releasePayload(retainPayload(own));
   releasePayload(own);
   assert.is.not(acquirePayload(own.length).buffer, own.buffer);
 });
 
-test('payloads: spare buffers have a limit', () => {
+test('payloads: the buffer pool is bounded', () => {
   const count = limits.spareBytes / limits.wireBytes;
   const some = () => Array.from({ length: count + 2 }, () => acquirePayload(limits.wireBytes));
   const first = some();
@@ -40,7 +40,7 @@ test('payloads: spare buffers have a limit', () => {
   assert.ok(used > count / 2 && used <= count, `${used} of ${count}`);
 });
 
-test('payloads: over a link that breaks, few buffers carry all packets whole', async () => {
+test('payloads: buffer reuse corrupts no packet across reconnects', async () => {
   let proxy: Awaited<ReturnType<typeof startProxy>> | undefined;
   const [zero, one] = await startAll(2, { secret: undefined, session: {} }, async (port) => {
     proxy = await startProxy(port);
@@ -70,7 +70,7 @@ test('payloads: over a link that breaks, few buffers carry all packets whole', a
   assert.ok(buffers.size < count / 2, `${buffers.size} buffers`);
 });
 
-test('free: empties a long buffer, and leaves short and shared ones alone', () => {
+test('freeBuffer detaches a large buffer, but not a small or shared one', () => {
   const all = [new ArrayBuffer(2 ** 16), new ArrayBuffer(99), new SharedArrayBuffer(2 ** 16)];
   for (const buffer of all) freeBuffer(new Uint8Array(buffer));
   assert.equal(

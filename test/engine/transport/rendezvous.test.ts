@@ -1,4 +1,4 @@
-// The rendezvous: accepted and refused callers with reasons, and missing ones.
+// The rendezvous state machine: joins, rejections and timeouts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseJoin, Rendezvous, type Join } from '../../../src/engine/transport/rendezvous.ts';
@@ -18,7 +18,7 @@ const createJoin = (rank: number, changes: Partial<Join> = {}): Join => ({
 const start = (size = 3) => new Rendezvous({ self: createJoin(0, { size }), deadlineMs: 1000 });
 const join = (link: number, from: Join) => ({ kind: 'join', link, join: from }) as const;
 
-test('rendezvous: when all ranks have joined, each gets the places of all, once', () => {
+test('rendezvous: publishes all addresses once, when every rank has joined', () => {
   const machine = start();
   assert.equal(machine.step(join(7, createJoin(2)), 1), []);
   assert.is(String(machine), '0 - 2');
@@ -42,7 +42,7 @@ const refusals: readonly (readonly [string, Join, RegExp])[] = [
 ];
 
 for (const [name, wrong, reason] of refusals) {
-  test(`rendezvous: refused, and nobody is disturbed: ${name}`, () => {
+  test(`rendezvous: rejects an invalid join without affecting other ranks (${name})`, () => {
     const machine = start();
     machine.step(join(1, createJoin(2)), 1);
     const [refused, ...more] = machine.step(join(2, wrong), 2);
@@ -54,7 +54,7 @@ for (const [name, wrong, reason] of refusals) {
   });
 }
 
-test('rendezvous: a broken link frees its rank; the same process may knock again', () => {
+test('rendezvous: a disconnect frees the rank, and the same process may rejoin', () => {
   const machine = start();
   machine.step(join(1, createJoin(2)), 1);
   machine.step({ kind: 'unlinked', link: 1 }, 2);
@@ -75,7 +75,7 @@ test('rendezvous: ranks that did not join in time are named', () => {
   assert.match(failed.fault.message, /ranks 1, 3 of 4 hosts did not join in time/);
 });
 
-test('rendezvous: other messages are not taken for a join', () => {
+test('rendezvous: parseJoin rejects malformed messages', () => {
   assert.equal(parseJoin(createJoin(1)), createJoin(1));
   const wrong: readonly unknown[] = [
     null,

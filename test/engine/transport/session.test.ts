@@ -1,4 +1,4 @@
-// The session machine: readable scenarios, and thousands of seeds of a channel that does its worst.
+// The session state machine: golden scenarios, and fuzzing over an unreliable channel.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { goldenFiles, runGolden } from '../../helpers/golden.ts';
@@ -15,7 +15,7 @@ for (const file of goldenFiles('session')) {
 
 const seeds = all ? 20_000 : 2000;
 
-test(`session: each packet once, in order, over a channel that does its worst (${seeds} seeds)`, () => {
+test(`session: delivers exactly once and in order over an unreliable channel (${seeds} seeds)`, () => {
   let [delivered, cuts] = [0, 0];
   for (let seed = 0; seed < seeds; seed++) {
     const report = runChannel(seed, 30);
@@ -35,7 +35,7 @@ test('session: the same seed gives the same trace', () => {
 
 const runs = all ? 50 : 20;
 for (const canary of ['lost-ack', 'double-delivery', 'forgets-after-cut'] as const) {
-  test(`session: the checker finds a planted bug (${canary})`, () => {
+  test(`session: the checker detects an injected bug (${canary})`, () => {
     const found = Array.from({ length: runs }, (_, seed) => runChannel(seed, 30, canary).problem);
     const count = found.filter((problem) => problem !== undefined).length;
     assert.ok(count >= runs / 10, `${count} of ${runs} seeds found it`);

@@ -7,7 +7,7 @@ import { smallModule, sumFunction, type SmallFunction } from '../../helpers/modu
 const constants = { from: 32_768, to: 65_536 };
 
 for (const memory of ['shared', 'plain', 'own'] as const) {
-  test(`foreign modules: one with ${memory} memory computes in that of all threads`, () => {
+  test(`a third-party module with ${memory} memory runs on the shared memory`, () => {
     const shared = new WebAssembly.Memory({ initial: 2, maximum: 65_536, shared: true });
     const module = new WebAssembly.Module(
       adoptModule(smallModule([sumFunction], { memory }), constants),
@@ -54,19 +54,19 @@ const overArray = (local: number): readonly number[] => [
 
 const refused = [
   ['changes a global', doing(0x41, 1, 0x24, 0), { 6: globals }, /^f changes a global variable/],
-  ['runs code at its start', nothing, { 8: [0] }, /runs code when it is loaded/],
+  ['has a start function', nothing, { 8: [0] }, /runs code when it is loaded/],
   ['allocates', doing(0x41, 1, 0x40, 0, 0x1a), {}, /^f allocates memory/],
   // 0 ← i32.store offset=1024
   ['counts', doing(0x41, 0, 0x41, 1, 0x36, 2, 0x80, 8), {}, /^f writes to a static variable/],
   // i << 2 ← i32.store offset=1024
   [
-    'writes to an array of its own',
+    'writes to a static array',
     doing(0x20, 0, 0x41, 2, 0x74, 0x41, 1, 0x36, 2, 0x80, 8),
     {},
     /^f writes to a static variable/,
   ],
   [
-    'goes over an array of its own',
+    'loops over a static array',
     { ...doing(...overArray(1)), locals: 'i' },
     {},
     /^f writes to a static variable/,
@@ -87,14 +87,14 @@ const refused = [
 ] as const;
 
 for (const [what, kernel, sections, reason] of refused) {
-  test(`foreign modules: one that ${what} is refused with the reason`, () => {
+  test(`a third-party module that ${what} is rejected with the reason`, () => {
     const bytes = smallModule([kernel], { sections });
     assert.ok(WebAssembly.validate(bytes), 'a valid module');
     assert.throws(() => adoptModule(bytes, constants), reason);
   });
 }
 
-test('foreign modules: constants in their region, and writes to arguments, are fine', () => {
+test('a third-party module may use the constants region and write through arguments', () => {
   const store = doing(0x20, 0, 0x41, 1, 0x36, 2, 0x80, 8, ...overArray(0));
   const bytes = smallModule([store], {
     sections: { 6: globals, 11: dataSegment([0x80, 0x80, 2]) },

@@ -1,4 +1,4 @@
-// Lines of modules that others have compiled: from DWARF, and from a source map.
+// Source lines of third-party WebAssembly modules, from DWARF or a source map.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -22,7 +22,7 @@ function linesWith(name: string, original: Uint8Array, read: () => string | unde
 }
 
 for (const version of [4, 5] as const) {
-  test(`lines: of a kernel in C, by DWARF ${version}`, () => {
+  test(`lines: a C kernel is mapped to its source with DWARF ${version}`, () => {
     const source = readFileSync(join(packageFolder, 'test/testdata/kernels/dot.c'), 'utf8');
     const line = 1 + source.split('\n').findIndex((text) => text.includes('sum +='));
     const [place, ...others] = linesWith('f64.mul', kernelInC(version), () => undefined);
@@ -66,7 +66,7 @@ function inlinedLines(): Readonly<Record<string, Uint8Array>> {
   };
 }
 
-test('lines: code of a library counts for the line that has called it', () => {
+test('lines: inlined library code is attributed to the call site', () => {
   const original = smallModule([sumFunction], { memory: 'own', custom: inlinedLines() });
   assert.equal(
     linesWith('f32.add', original, () => undefined),
@@ -74,7 +74,7 @@ test('lines: code of a library counts for the line that has called it', () => {
   );
 });
 
-test('lines: a module with damaged DWARF is one without lines', () => {
+test('lines: corrupt DWARF is treated as missing line information', () => {
   const whole = inlinedLines();
   const cut = { ...whole, '.debug_abbrev': whole['.debug_abbrev']!.subarray(0, 12) };
   const original = smallModule([sumFunction], { memory: 'own', custom: cut });
@@ -84,7 +84,7 @@ test('lines: a module with damaged DWARF is one without lines', () => {
   );
 });
 
-test('lines: of a source map, though the code has moved in the file', () => {
+test('lines: a source map still applies after the code has been relocated', () => {
   const url = new TextEncoder().encode('sum.map');
   const custom = { sourceMappingURL: Uint8Array.from([url.length, ...url]) };
   const original = smallModule([sumFunction], { memory: 'own', custom });

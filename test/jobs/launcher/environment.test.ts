@@ -99,7 +99,8 @@ const table: readonly (readonly [string, string])[] = [
   [`${step} ${pmi} PMI_JOBID=77.0`, '2/4 Slurm @n1: 77.0 pmi=6'],
 ];
 for (const [text, expected] of table) {
-  test(`environment: ${text || 'nothing'}`, () => assert.is(describeEnvironment(text), expected));
+  test(`parses the launcher environment: ${text || 'nothing'}`, () =>
+    assert.is(describeEnvironment(text), expected));
 }
 
 /** The way in which ranks meet, with their settings; or the first line of the error. */
@@ -148,7 +149,8 @@ const ways: readonly (readonly [string, Parameters<typeof way>[1], string])[] = 
   [`${pmi} MASTER_ADDR=a MASTER_PORT=9`, { secured: true }, 'known: a:9 MPICH-a:9'],
 ];
 for (const [text, given, expected] of ways) {
-  test(`meeting: ${text} ${JSON.stringify(given)}`, () => assert.is(way(text, given), expected));
+  test(`selects the rendezvous method: ${text} ${JSON.stringify(given)}`, () =>
+    assert.is(way(text, given), expected));
 }
 
 const none: JoinOptions = {
@@ -171,12 +173,12 @@ function why(options: JoinOptions, text = ''): string {
   }
 }
 
-test('join: alone without options and variables, and in a run of one', () => {
+test('join: is skipped without cluster settings or with a world size of 1', () => {
   assert.is(joinRun(none, {}, 'me'), undefined);
   assert.is(joinRun({ ...local, rank: 0, size: 1 }, {}, 'me'), undefined);
 });
 
-test('join: on loopback without a secret', async () => {
+test('join: loopback needs no secret', async () => {
   const place = await joinRun(local, {}, 'me')?.resolveCluster();
   assert.equal(place, {
     rank: 1,
@@ -192,11 +194,11 @@ test('join: on loopback without a secret', async () => {
   });
 });
 
-test('join: options before the environment', () => {
+test('join: options take precedence over the environment', () => {
   assert.is(joinRun(local, variables(`${torch} LOCAL_WORLD_SIZE=4`), 'me')?.rankInfo.size, 2);
 });
 
-test('join: off loopback with a secret, or openly', async () => {
+test('join: a non-loopback address requires --secret or --insecure', async () => {
   const words = 'a run of 2 hosts (options) needs --secret FILE, the same on all of them';
   assert.is(why(far), words);
   const place = await joinRun({ ...far, insecure: true }, {}, 'me')?.resolveCluster();
@@ -204,7 +206,7 @@ test('join: off loopback with a secret, or openly', async () => {
   assert.ok(why(none, torch).startsWith('a run of 4 hosts (torchrun) needs --secret FILE'));
 });
 
-test('join: the secret is the same for the same file, and 32 bytes', () =>
+test('join: a secret file yields a deterministic 32-byte key', () =>
   withFolder(async (folder) => {
     const [one, two] = [join(folder, 'one'), join(folder, 'two')];
     writeFileSync(one, 'sixteen bytes ok', { mode: 0o600 });
@@ -216,7 +218,7 @@ test('join: the secret is the same for the same file, and 32 bytes', () =>
     assert.not.equal(await readJoinSecret(one), await readJoinSecret(two));
   }));
 
-test('join: a secret that others may read is used with a warning', () =>
+test('join: a secret file that others can read raises a warning', () =>
   withFolder((folder) => {
     const secret = join(folder, 'secret');
     writeFileSync(secret, 'sixteen bytes ok', { mode: 0o600 });
@@ -226,7 +228,7 @@ test('join: a secret that others may read is used with a warning', () =>
     assert.is(warning, `--secret ${secret} is readable by other users: chmod 600 ${secret}`);
   }));
 
-test('join: what is no secret', () =>
+test('join: a missing or short secret file is rejected', () =>
   withFolder((folder) => {
     const secret = join(folder, 'secret');
     assert.match(why({ ...far, secret }), /cannot be read: ENOENT/);
@@ -244,11 +246,11 @@ const wrong: readonly (readonly [Partial<JoinOptions>, string])[] = [
   [{ rank: 0, size: 2, master: '::1:9' }, '--master must be HOST:PORT of rank 0, got "::1:9"'],
 ];
 for (const [options, words] of wrong) {
-  test(`join: ${JSON.stringify(options)}: refused`, () =>
+  test(`join: rejects ${JSON.stringify(options)}`, () =>
     assert.is(why({ ...none, ...options }), words));
 }
 
-test('join: an IPv6 address stands in brackets', async () => {
+test('join: parses a bracketed IPv6 address', async () => {
   const place = await joinRun({ ...local, master: '[::1]:9' }, {}, 'me')?.resolveCluster();
   assert.equal(place?.rankZero, { host: '::1', port: 9 });
 });

@@ -1,4 +1,4 @@
-// A host process that is forked before anyone knows its job (src/jobs/launcher/fork-host.ts).
+// Host processes that are preforked before their job is known (src/jobs/launcher/fork-host.ts).
 import { spawn, type ChildProcess } from 'node:child_process';
 import { EventEmitter, once } from 'node:events';
 import { pathToFileURL } from 'node:url';
@@ -35,7 +35,7 @@ const firstWord = async (host: ChildProcess) => {
   return message.kind;
 };
 
-test('fork ahead: whoever takes it gets its earlier messages', async () => {
+test('prefork: early messages are delivered when the process is claimed', async () => {
   const { hosts, fork } = forking();
   const ahead = preforkHosts(fork);
   // Its first message arrives before there is a listener.
@@ -50,7 +50,7 @@ test('fork ahead: whoever takes it gets its earlier messages', async () => {
   await Promise.all([end(host), end(other)]);
 });
 
-test('fork ahead: several are taken in their order, and the rest is ended', async () => {
+test('prefork: processes are claimed in order, and the rest are killed', async () => {
   const { hosts, fork } = forking();
   const ahead = preforkHosts(fork, 3);
   const taken = [ahead.take(), ahead.take()];
@@ -62,7 +62,7 @@ test('fork ahead: several are taken in their order, and the rest is ended', asyn
   await Promise.all(taken.map(end));
 });
 
-test('fork ahead: one that has ended is replaced', async () => {
+test('prefork: a process that has exited is replaced', async () => {
   const { hosts, fork } = forking('dies');
   const ahead = preforkHosts(fork);
   await once(hosts[0]!, 'exit');
@@ -71,7 +71,7 @@ test('fork ahead: one that has ended is replaced', async () => {
   await end(host);
 });
 
-test('fork ahead: one that cannot be started is no crash, and replaced', async () => {
+test('prefork: a process that fails to spawn is replaced', async () => {
   const none = forkHost(new URL('file:///'));
   const { hosts, fork } = forking();
   const queue = [spawn('no-such-program'), none];
@@ -82,14 +82,14 @@ test('fork ahead: one that cannot be started is no crash, and replaced', async (
   assert.is(hosts.length, 0);
 });
 
-test('fork ahead: one that nobody takes is ended', async () => {
+test('prefork: an unclaimed process is killed', async () => {
   const { hosts, fork } = forking('mute');
   preforkHosts(fork).drop();
   await once(hosts[0]!, 'exit');
   assert.is(hosts[0]?.signalCode, 'SIGKILL');
 });
 
-test('fork ahead: a host whose monitor has gone while it started ends', () => {
+test('prefork: a host exits if its monitor dies during startup', () => {
   const said: unknown[] = [];
   const codes: number[] = [];
   const channel = {
@@ -115,7 +115,7 @@ async function optionsOfHost(...options: string[]): Promise<unknown> {
   return JSON.parse(/^options (.*)$/m.exec(err)?.[1] ?? JSON.stringify(err)) as unknown;
 }
 
-test('a host has the options of Node that the command has, but no program given as text', async () => {
+test('a host inherits Node options, except for -e scripts', async () => {
   const command = built('fake-cli.js');
   const text = `import(${JSON.stringify(pathToFileURL(command).href)})`;
   const common = '--enable-source-maps';
@@ -123,7 +123,7 @@ test('a host has the options of Node that the command has, but no program given 
   assert.equal(await optionsOfHost(common, '-e', text, 'itself'), hostFlags);
 });
 
-test('a host that cannot be started ends once, with a remedy', () => {
+test('a spawn failure is reported once, with advice', () => {
   const ends: RankEnd[] = [];
   const child = Object.assign(new EventEmitter(), { pid: undefined, stdout: null, stderr: null });
   const rank = forkRank(

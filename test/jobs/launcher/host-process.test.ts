@@ -35,7 +35,7 @@ function serve(runJob: HostEnvironment['runJob']) {
   return { said, ended, tell: sendToHost };
 }
 
-test('host: a job waits for the reader of its output, and not when it shall stop', async () => {
+test('host: output applies backpressure until the job is stopped', async () => {
   const { said, ended, tell } = serve((_, hooks) =>
     withOutput<JobDone>(undefined, hooks, async (give) => {
       for (const text of endless()) await give(Buffer.from(text));
@@ -56,7 +56,7 @@ test('host: a job waits for the reader of its output, and not when it shall stop
   assert.is(last?.kind === 'fault' && last.fault.code, 'ERR_ABORTED');
 });
 
-test('host: a job that only saves its result ends with it, though it was stopped', async () => {
+test('host: a job stopped while saving still returns its result', async () => {
   for (const isFinished of [true, false]) {
     const { said, ended, tell } = serve(async (_, { onEvent }) => {
       if (isFinished) onEvent({ kind: 'finished' });

@@ -43,7 +43,7 @@ const lists: readonly (readonly [string, object[]])[] = [
   ['a:128', [{ name: 'a', slots: 64 }]],
 ];
 for (const [text, hosts] of lists) {
-  test(`hosts: -H ${text}`, () => assert.equal(parseHostList(text), hosts));
+  test(`hosts: parses -H ${text}`, () => assert.equal(parseHostList(text), hosts));
 }
 
 const badLists: readonly (readonly [string, string])[] = [
@@ -59,7 +59,7 @@ const badLists: readonly (readonly [string, string])[] = [
   [Array(257).fill('a').join(','), '-H must name 1 to 256 hosts, it names 257'],
 ];
 for (const [text, words] of badLists) {
-  test(`hosts: -H ${text.slice(0, 20)}: refused`, () =>
+  test(`hosts: rejects -H ${text.slice(0, 20)}`, () =>
     assert.is(
       refused(() => parseHostList(text)),
       words,
@@ -67,7 +67,7 @@ for (const [text, words] of badLists) {
 }
 
 const files: readonly (readonly [string, string, object[]])[] = [
-  ['one a line', 'a\nb\n', [{ name: 'a' }, { name: 'b' }]],
+  ['one host per line', 'a\nb\n', [{ name: 'a' }, { name: 'b' }]],
   [
     'slots',
     'a slots=2\n  b\tslots=4',
@@ -119,7 +119,7 @@ const files: readonly (readonly [string, string, object[]])[] = [
   ],
 ];
 for (const [name, text, hosts] of files) {
-  test(`hosts: file: ${name}`, () => assert.equal(parseHostFile(text, 'h'), hosts));
+  test(`hosts: parses a hostfile: ${name}`, () => assert.equal(parseHostFile(text, 'h'), hosts));
 }
 
 const badFiles: readonly (readonly [string, string])[] = [
@@ -139,7 +139,7 @@ const badFiles: readonly (readonly [string, string])[] = [
   ['0 $(x) 99', 'h:1:3: an address must follow the id, found "$(x)"'],
 ];
 for (const [text, words] of badFiles) {
-  test(`hosts: file ${JSON.stringify(text)}: refused`, () =>
+  test(`hosts: rejects the hostfile ${JSON.stringify(text)}`, () =>
     assert.is(
       refused(() => parseHostFile(text, 'h')),
       words,
@@ -154,7 +154,7 @@ const nodes: readonly (readonly [string, string])[] = [
   ['r[1-2]-c[01-02].x', 'r1-c01.x r1-c02.x r2-c01.x r2-c02.x'],
 ];
 for (const [list, names] of nodes) {
-  test(`node list: ${list}`, () => assert.is(expandNodes(list).join(' '), names));
+  test(`node list: expands ${list}`, () => assert.is(expandNodes(list).join(' '), names));
 }
 
 const badNodes: readonly (readonly [string, string])[] = [
@@ -170,7 +170,7 @@ const badNodes: readonly (readonly [string, string])[] = [
   ['n[1-200][1-200]', 'it is too long'],
 ];
 for (const [list, words] of badNodes) {
-  test(`node list: "${list}": refused`, () =>
+  test(`node list: rejects "${list}"`, () =>
     assert.is(
       refused(() => expandNodes(list)),
       `node list "${list}": ${words}`,
@@ -193,7 +193,7 @@ test('plan: --local: cores are divided, at least one thread each', () => {
   assert.equal([given.port, countRankThreads(given.ranks[0]!, 2)], [4000, 5]);
 });
 
-test('plan: slots before --threads before cores; this machine needs no ssh', () => {
+test('plan: slots override --threads, which overrides cores; local hosts skip ssh', () => {
   const hosts = [
     { name: 'me', slots: 2 },
     { name: 'root@far' },
@@ -221,7 +221,7 @@ test('plan: slots before --threads before cores; this machine needs no ssh', () 
   );
 });
 
-test('plan: where rank 0 is met', () => {
+test('plan: selects the address and port of rank 0', () => {
   const where = (names: string[], port?: number) => {
     const hosts = names.map((name) => ({ name, port: 9999 }));
     const plan = planHosts(hosts, 'me', { threads: undefined, port });
@@ -234,7 +234,7 @@ test('plan: where rank 0 is met', () => {
   assert.is(where(['127.0.0.2', '127.0.0.3']), '127.0.0.2:9999');
 });
 
-test('plan: localhost is nobody to another machine', () => {
+test('plan: localhost is rejected as rank 0 if other hosts are remote', () => {
   const hosts = [{ name: 'localhost' }, { name: 'far' }];
   const words = 'far cannot reach localhost: that name is a loopback address on every machine';
   assert.is(
@@ -243,7 +243,7 @@ test('plan: localhost is nobody to another machine', () => {
   );
 });
 
-test('plan: in words', () => {
+test('plan: is formatted as readable text', () => {
   const plan = planHosts([{ name: 'a', slots: 2 }, { name: 'b' }], 'me', free);
   const text = formatPlan(plan, 'perpetuum train mlr x', ({ ssh }) => `ssh ${ssh} …`);
   assert.equal(text.split('\n'), [
@@ -257,7 +257,7 @@ test('plan: in words', () => {
   ]);
 });
 
-test('plan: spare hosts wait, and share nothing with those that begin', () => {
+test('plan: spare hosts take no cores from active hosts', () => {
   const hosts = ['a', 'b', 'b', 'c'].map((name) => ({ name }));
   const plan = planHosts(hosts, 'me', { ...free, spares: 2 });
   const shares = ({ ranks }: LaunchPlan) =>
@@ -276,7 +276,7 @@ test('plan: spare hosts wait, and share nothing with those that begin', () => {
   );
 });
 
-test('place: loopback is bound where rank 0 is there, else every address', () => {
+test('hosts bind to loopback if rank 0 does, otherwise to all interfaces', () => {
   assert.ok(['localhost', '127.0.0.1', '127.1.2.3', '::1'].every(isLoopback));
   assert.not(['10.0.0.1', 'host', '127.evil.org', '::', '0.0.0.0'].some(isLoopback));
   assert.is(bindAddress('127.0.0.1', 'localhost'), '127.0.0.1');

@@ -1,5 +1,5 @@
-// Manifests for Kubernetes: each field is one that the API has, and processes with the environment of the pods train
-// together.
+// Kubernetes manifests use only valid API fields, and processes
+// with the pods' environment train together.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -143,7 +143,7 @@ for (const isPlainJob of [false, true]) {
   const manifests = createManifests({ ...options, isPlainJob });
   const kinds = manifests.map(({ kind }) => kind as string);
 
-  test(`kubernetes: ${kinds.join(', ')}: fields that the API has`, () => {
+  test(`kubernetes: ${kinds.join(', ')} use only valid API fields`, () => {
     assert.equal(kinds, isPlainJob ? ['Secret', 'Service', 'Job'] : ['Secret', 'JobSet']);
     for (const manifest of manifests) {
       assert.is(findProblem(manifest, manifest['kind'] as string, ''), undefined);
@@ -168,13 +168,13 @@ test('kubernetes: a volume is mounted only for local paths or a named claim', as
   assert.match(await print('--claim big', '--out s3://lake/model'), 'claimName: "big"');
 });
 
-test('kubernetes: words of the command reach the pods as they are', () => {
+test('kubernetes: command arguments are escaped to reach the pods verbatim', () => {
   const line = ['train', './own.mjs', '--set', 'a=$(B) "c" $$5'];
   const text = formatYaml(createManifests({ ...options, line, isPlainJob: true }));
   assert.ok(text.includes(String.raw`"a=$$(B) \"c\" $$$$5"`), text);
 });
 
-test('kubernetes: pods have the threads that they ask for, and wait for each other as long as asked', () => {
+test('kubernetes: pods get the requested thread count and join timeout', () => {
   const added = (line: readonly string[], asked: Partial<Pods> = {}) => {
     const pods = { ...options, ...asked, line, isPlainJob: true };
     return findContainer(pods).args.slice(line.length).join(' ');
@@ -188,7 +188,7 @@ test('kubernetes: pods have the threads that they ask for, and wait for each oth
   assert.is(added(own, { threads: 8, joinTimeoutMs: 20_000 }), secret);
 });
 
-test('kubernetes: pods that were evicted, or lost another one, use up no restart', () => {
+test('kubernetes: evictions and lost peers do not count against the backoff limit', () => {
   for (const isPlainJob of [false, true]) {
     const text = formatYaml(createManifests({ ...options, isPlainJob, threads: 8, memory: 3e9 }));
     const rules = text.split('"Ignore"\n').slice(1);
@@ -217,7 +217,7 @@ test('kubernetes: the Job succeeds with rank 0, backs off per index, and leaves 
   }
 });
 
-test('kubernetes: a pod that finds no other exits with a code that the Job counts', async () => {
+test('kubernetes: a join timeout exits with a code that counts as a failure', async () => {
   const pod = [
     'RANK=0',
     'WORLD_SIZE=2',

@@ -1,5 +1,5 @@
-// Every way a launch can end, as inputs and outputs of the launcher's machine. Inputs are written as words,
-// `0:ready`, so that a path reads like a story.
+// Every way a launch can end, as inputs and outputs of the launcher's
+// state machine. Inputs are tokens such as `0:ready`.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
@@ -138,17 +138,17 @@ type Path = readonly [
 
 const paths: readonly Path[] = [
   [
-    'rank 0 has all that the result needs: other hosts that are lost, silent or failing change nothing',
+    'failures of other hosts are ignored once rank 0 can finish alone',
     `${go} 0:finished 1:sigkill 2:lost tick tick 0:alive tick 0:alive 2:exit1 0:done 0:exit`,
     [...running, 'result', 'grace', 'exit 0'],
   ],
   [
-    'a host is lost just before rank 0 has all that the result needs: the run goes on to its result',
+    'the run succeeds if a host is lost just before rank 0 can finish alone',
     `${go} 1:sigkill 0:finished 2:aborted 2:exit1 0:done 0:exit`,
     [...running, 'stop 0', 'stop 2', 'grace', 'endGrace', 'result', 'grace', 'exit 0'],
   ],
   [
-    'the user has stopped the run: rank 0 gets no more time than before',
+    'rank 0 gets no extra time after the user stops the run',
     `${go} SIGINT 0:finished graceOver ${gone}`,
     [
       ...running,
@@ -159,7 +159,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'rank 0 has all that the result needs, and is lost before it has saved the model',
+    'the run fails if rank 0 is lost before saving the model',
     `${go} 0:finished 0:sigkill ${gone}`,
     [
       ...running,
@@ -171,49 +171,49 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'rank 0 has its job at once, the others when it listens, in whatever order they are ready',
+    'rank 0 gets its job first, and the others once it listens',
     'begin 1:ready 0:ready 0:listening 2:ready',
     [...starts, 'job 0 0', 'job 1 4711', 'job 2 4711'],
   ],
-  ['a port that was asked for', 'begin 0:ready', [...starts, 'job 0 9'], { port: 9 }],
+  ['uses the requested port', 'begin 0:ready', [...starts, 'job 0 9'], { port: 9 }],
   [
     'only rank 0 listens for the others',
     'begin 0:ready 1:ready 1:listening 2:ready',
     [...starts, 'job 0 0'],
   ],
   [
-    'done: the result at once, the exit when all are gone',
+    'reports the result immediately, and exits after all hosts',
     `${go} 0:clock 2:done 2:exit 0:done 0:exit 1:done 1:exit`,
     [...running, 'show 0 progress', 'result', 'grace', 'exit 0'],
   ],
   [
-    'done, and another fails or dies behind it: the work was complete',
+    'a host failure after completion is ignored',
     `${go} 0:done 1:data 1:exit 2:sigkill 0:exit`,
     [...running, 'result', 'grace', 'exit 0'],
   ],
   [
-    'done, and one stays: killed after the grace',
+    'a host that lingers after completion is killed after the grace period',
     `${go} 0:done 0:exit 1:done 1:exit graceOver 2:sigkill`,
     [...running, 'result', 'grace', 'kill 2', 'grace', 'exit 0'],
   ],
   [
-    'done before the others had a job: they are stopped',
+    'hosts without a job are stopped on completion',
     'begin 0:ready 1:ready 0:done 0:exit 1:aborted 1:exit 2:exit',
     [...starts, 'job 0 0', 'result', 'stop 1', 'stop 2', 'grace', 'exit 0'],
   ],
   [
-    'a run of one host',
+    'a single-host run completes',
     'begin 0:ready 0:done 0:exit',
     ['start 0', 'job 0 0', 'result', 'grace', 'exit 0'],
     { hosts: ['a'] },
   ],
   [
-    'rank 0 speaks for all; warnings and lines are everyone’s',
+    'shows progress from rank 0, and warnings and output from all ranks',
     `${go} 0:facts 1:facts 0:loading 1:loading 1:clock 1:warning 2:log 0:log`,
     [...running, 'show 0 facts', 'show 0 load', 'show 1 warning', 'show 2 log', 'show 0 log'],
   ],
   [
-    'a fault with a cause: stops all, and says who',
+    'an error stops all hosts and names its source',
     `${go} 1:data 1:exit 0:aborted 0:exit 2:exit`,
     [
       ...running,
@@ -225,7 +225,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a loss is a symptom: a cause within its grace wins',
+    'a root cause within the grace period supersedes a peer loss',
     `${go} 0:lost 2:lost 1:data causeOver ${gone}`,
     [
       ...running,
@@ -236,7 +236,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a loss is a symptom: a host that is dead wins',
+    'a dead host supersedes a peer loss',
     `${go} 0:lost 1:clock 1:sigkill 0:exit 2:exit`,
     [
       ...running,
@@ -249,7 +249,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a loss without a cause: after its grace it counts',
+    'an unexplained peer loss is reported after the grace period',
     `${go} 0:lost 0:exit causeOver 1:exit 2:exit`,
     [
       ...running,
@@ -262,7 +262,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a loss of all: they are gone before the grace is over',
+    'a peer loss is reported early if all hosts exit',
     `${go} 0:lost 1:lost 2:lost ${gone} causeOver`,
     [
       ...running,
@@ -272,7 +272,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a signal while a loss waits for its cause: the loss was first',
+    'a pending peer loss takes precedence over a later signal',
     `${go} 0:lost SIGINT ${gone}`,
     [
       ...running,
@@ -285,7 +285,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the first of two causes',
+    'the first of two errors is reported',
     `${go} 2:sigkill 1:data ${gone}`,
     [
       ...running,
@@ -298,7 +298,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a host that reports no clock of its own is lost at that of the run',
+    'a lost host without a clock is reported at the clock of the run',
     `${go} 0:clock 1:sigkill 0:exit 2:exit`,
     [
       ...running,
@@ -312,7 +312,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a host exits while it loads: its last words',
+    'a host that exits during loading is reported with its last output',
     `${go} 1:loading 1:exit1 0:exit 2:exit`,
     [
       ...running,
@@ -325,7 +325,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'a program of the user’s exits: it is the program',
+    'an exit in a custom program is attributed to that program',
     `${go} 1:exit 0:exit 2:exit`,
     [
       ...running,
@@ -339,7 +339,7 @@ const paths: readonly Path[] = [
     { isCustomProgram: true },
   ],
   [
-    'a connection breaks',
+    'a broken connection fails the run',
     `${go} 2:clock 2:cut 0:exit 1:exit`,
     [
       ...running,
@@ -365,7 +365,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'Ctrl-C while training',
+    'Ctrl-C during training stops all hosts',
     `${go} 0:clock SIGINT 0:aborted 1:aborted 2:aborted ${gone}`,
     [
       ...running,
@@ -376,7 +376,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM while starting: no job is dealt any more',
+    'no jobs are dispatched after SIGTERM during startup',
     `begin 0:ready SIGTERM 1:ready 0:listening ${gone}`,
     [
       ...starts,
@@ -400,7 +400,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'Ctrl-C, and they do not stop: killed; and not even that ends them: we end',
+    'Ctrl-C escalates to a kill, and exits even if hosts survive it',
     `${go} SIGHUP graceOver graceOver`,
     [
       ...running,
@@ -411,12 +411,12 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'Ctrl-C, but the result was under way: it counts',
+    'a result in flight at Ctrl-C is kept',
     `${go} SIGINT 0:done ${gone}`,
     [...running, ...stops, 'result', 'grace', 'exit 0'],
   ],
   [
-    'Ctrl-C reached a host before it could ignore it',
+    'handles Ctrl-C that reaches a host before its handler is installed',
     'begin 1:sigint 0:exit 2:exit',
     [
       ...starts,
@@ -428,7 +428,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'the deadline, and later a fault: the first reason stays',
+    'a deadline takes precedence over a later error',
     `${go} 0:clock deadline 1:data ${gone}`,
     [
       ...running,
@@ -440,7 +440,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM, and all have a result by the end of their pass',
+    'SIGTERM yields a result if all hosts finish their pass',
     `${go} 0:clock SIGTERM 1:ending 0:ending 2:ending 0:clock 1:early 0:early 2:early ${gone}`,
     [
       ...running,
@@ -456,7 +456,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM, and one of them has none: nobody has',
+    'SIGTERM yields no result if any host aborts',
     `${go} 0:clock SIGTERM 1:ending 2:aborted 0:aborted 1:aborted ${gone}`,
     [
       ...running,
@@ -485,7 +485,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGTERM, and scores that take too long: the model is saved',
+    'SIGTERM keeps the saved model if scoring takes too long',
     `${go} 0:clock SIGTERM 0:ending 0:saved graceOver ${gone}`,
     [
       ...running,
@@ -501,7 +501,7 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'SIGUSR1, with checkpoints: all hosts that are there save their state',
+    'SIGUSR1 makes all running hosts write a checkpoint',
     `${go} SIGUSR1 0:done SIGUSR1`,
     [...running, 'warn SIGUSR1', 'keep 0', 'keep 1', 'keep 2', 'result', 'grace'].concat(
       'warn SIGUSR1',
@@ -511,7 +511,7 @@ const paths: readonly Path[] = [
     { hasCheckpoints: true },
   ],
   [
-    'the deadline, and a pass that takes too long',
+    'a pass that overruns the deadline is aborted',
     `${go} deadline 0:ending graceOver ${gone}`,
     [
       ...running,
@@ -525,17 +525,17 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'nobody reads the output: ends without a word',
+    'exits silently if the output is closed',
     `${go} outputClosed ${gone}`,
     [...running, ...stops, 'exit 141'],
   ],
   [
-    'while it stops: warnings and lines are shown, progress is not',
+    'shows warnings and output during shutdown, but no progress',
     `${go} outputClosed 0:clock 1:warning 0:log ${gone}`,
     [...running, ...stops, 'show 1 warning', 'show 0 log', 'exit 141'],
   ],
   [
-    'silence of one: it is killed, the others are stopped',
+    'an unresponsive host is killed, and the others are stopped',
     `${go} tick tick 0:alive 2:alive tick 0:exit 2:exit 1:sigkill`,
     [
       ...running,
@@ -547,12 +547,12 @@ const paths: readonly Path[] = [
     ],
   ],
   [
-    'silence of one that is over is none',
+    'a heartbeat timeout of a finished host is ignored',
     `${go} 1:done tick 0:alive 2:alive tick 0:alive 2:alive tick tick`,
     running,
   ],
   [
-    'after the end nothing happens',
+    'inputs after exit are ignored',
     `${go} 0:done ${gone} SIGINT graceOver causeOver deadline 1:data tick outputClosed`,
     [...running, 'result', 'grace', 'exit 0'],
   ],
@@ -562,14 +562,14 @@ for (const [name, inputs, outputs, changes] of paths) {
   test(`launcher: ${name}`, () => assert.equal(run(inputs, changes), [...outputs]));
 }
 
-test('launcher: its state in a line', () => {
+test('launcher: toString summarizes the state in one line', () => {
   const machine = new LauncherMachine(config);
   `${go} 1:lost`.split(' ').forEach((one) => machine.step(input(one)));
   assert.is(machine.toString(), 'failing code=? [working over working]');
 });
 
 // Counts the machine's outputs, independent of its own state.
-test('launcher: in every order of inputs it exits once, last, and leaves no rank unended', () => {
+test('launcher: exits exactly once, after all ranks end, for any input order', () => {
   const names = [...Object.keys(messages), ...Object.keys(ends)];
   const own = ['SIGINT', 'SIGTERM', 'deadline', 'outputClosed', 'graceOver', 'causeOver', 'tick'];
   const all = [...own, ...[0, 1, 2].flatMap((rank) => names.map((name) => `${rank}:${name}`))];
@@ -597,7 +597,7 @@ test('launcher: in every order of inputs it exits once, last, and leaves no rank
   }
 });
 
-test('launcher: whatever happens, a rank that does not end by itself is killed', () => {
+test('launcher: a rank that does not exit is always killed', () => {
   const own = ['SIGINT', 'deadline', 'causeOver', 'tick'];
   const all = [...own, ...Object.keys(messages).map((name) => `1:${name}`), '0:ready', '2:sigkill'];
   let state = 11;

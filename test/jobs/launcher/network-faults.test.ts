@@ -1,5 +1,5 @@
-// Runs of real processes over a real network that breaks for good: every remaining host ends soon, and names the
-// lost hosts and the awaited event.
+// After a permanent network failure, every surviving host exits promptly,
+// and reports the lost hosts and what it waited for.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readFileSync } from 'node:fs';
@@ -37,14 +37,14 @@ const kill = (pid: number, signal: NodeJS.Signals) => void process.kill(pid, sig
 const silence = /no response for 1[2-5]\.\d s/;
 const cases: readonly Case[] = [
   {
-    what: 'a host is cut off for good',
+    what: 'a host is permanently partitioned',
     size: 3,
     losers: [0, 1, 2],
     names: silence,
     act: ({ hosts }) => void hosts[2]!.cut(),
   },
   {
-    what: 'a host process stands still',
+    what: 'a host process hangs',
     size: 3,
     losers: [0, 2],
     names: silence,
@@ -55,14 +55,14 @@ const cases: readonly Case[] = [
     },
   },
   {
-    what: 'rank 1 does not hear rank 0',
+    what: 'rank 1 receives nothing from rank 0',
     size: 2,
     losers: [0, 1],
     names: silence,
     act: ({ hosts }) => void hosts[1]!.deafTo(hosts[0]!),
   },
   {
-    what: 'rank 0 does not hear rank 1',
+    what: 'rank 0 receives nothing from rank 1',
     size: 2,
     losers: [0, 1],
     names: silence,
@@ -76,7 +76,7 @@ const cases: readonly Case[] = [
     act: (scene) => kill(findWorkerPid(scene, 1), 'SIGKILL'),
   },
   {
-    what: 'rank 0 is killed, with all that guards it',
+    what: 'rank 0 is killed together with its monitor',
     size: 2,
     losers: [1],
     names: /lost rank 0/,

@@ -143,7 +143,7 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
   );
 });
 
-test('network: hosts that were started with different options: exit code 2', async () => {
+test('network: hosts with mismatched options exit with code 2', async () => {
   if (reason !== undefined) return;
   await withFolder((folder) =>
     withNet(2, async (hosts) => {
@@ -161,7 +161,7 @@ test('network: hosts that were started with different options: exit code 2', asy
   );
 });
 
-test('network: rank 0 by a name that nobody knows in time: exit code 4', async () => {
+test('network: an unresolvable rank 0 hostname exits with code 4', async () => {
   if (reason !== undefined) return;
   await withFolder((folder) =>
     withNet(2, async (hosts) => {

@@ -78,7 +78,7 @@ const readModelHash = (end: ProcessResult): unknown => {
   return lastEvent(end)['modelHash'];
 };
 
-test('launch: two hosts of a network, data on both or on rank 0 alone: one model', async () => {
+test('launch: two hosts train the same model whether both or only rank 0 has the data', async () => {
   if (reason !== undefined) return;
   const line = (data: string) =>
     `mlr ${data} --solver sgd --consistency bsp --partitions 6 --threads 1 --passes 3 --json`;
@@ -91,7 +91,7 @@ test('launch: two hosts of a network, data on both or on rank 0 alone: one model
   });
 });
 
-test('launch: Ctrl-C, and the end of the launcher: nothing is left on any host', async () => {
+test('launch: Ctrl-C or killing the launcher leaves nothing behind on any host', async () => {
   if (reason !== undefined) return;
   await withSshds(async ({ launch, clean }) => {
     for (const [signal, code] of [
@@ -108,7 +108,7 @@ test('launch: Ctrl-C, and the end of the launcher: nothing is left on any host',
   });
 });
 
-test('launch: a host is cut off: it is named, and it ends by itself', async () => {
+test('launch: a partitioned host is reported and exits on its own', async () => {
   if (reason !== undefined || !all) return;
   await withSshds(async ({ hosts, launch, clean }) => {
     const run = launch(`${endless} --json`);

@@ -45,7 +45,7 @@ const mlr = (consistency: string, passes: number) =>
   `mlr ${digits} --solver sgd --partitions 6 --threads 1 --consistency ${consistency} --passes ${passes}`;
 
 for (const size of [2, 3]) {
-  test(`network: mlr on ${size} hosts: bsp as on one, essp close to it`, async () => {
+  test(`network: mlr on ${size} hosts matches one host with bsp, and nearly with essp`, async () => {
     if (reason !== undefined) return;
     const [bsp, essp] = [await runSingleHost(mlr('bsp', 8)), await runSingleHost(mlr('essp', 8))];
     await withHosts(size, async (hosts, secret) => {
@@ -61,7 +61,7 @@ for (const size of [2, 3]) {
   });
 }
 
-test('network: 100 mbit and 2% of all packets lost: the same model', async () => {
+test('network: 100 Mbit/s with 2% packet loss does not change the model', async () => {
   if (noRates !== undefined) return;
   const passes = all ? 20 : 3;
   const { modelHash } = await runSingleHost(mlr('bsp', passes));
@@ -87,7 +87,7 @@ function ratings(): string {
   return [...new Set(lines)].join('');
 }
 
-test('network: mf on 2 hosts: the model of one', async () => {
+test('network: mf on 2 hosts matches the single-host model', async () => {
   if (reason !== undefined) return;
   await withHosts(2, async (hosts, secret, folder) => {
     const path = join(folder, 'ratings.data');
@@ -120,7 +120,7 @@ async function disturbed(
 const pause = (ms: number) => new Promise<void>((resolve) => setTimeout(resolve, ms));
 
 for (const end of all ? (['switch', 'own'] as const) : (['own'] as const)) {
-  test(`network: a link cut for 2.5 s at its ${end} end: the same model`, async () => {
+  test(`network: a 2.5 s outage at the ${end} end does not change the model`, async () => {
     if (reason !== undefined) return;
     await disturbed(3, async (last) => {
       last.cut(end);
@@ -131,7 +131,7 @@ for (const end of all ? (['switch', 'own'] as const) : (['own'] as const)) {
 }
 
 longTest(
-  'network: connections that are reset come back, and are counted: the same model',
+  'network: reset connections reconnect, are counted and do not change the model',
   async () => {
     if (reason !== undefined) return;
     const links = await disturbed(3, async (last) => {
@@ -147,7 +147,7 @@ longTest(
   },
 );
 
-test('network: silence that outlasts connections, and no peer: the same model', async () => {
+test('network: an outage between the connection and peer timeouts is survived', async () => {
   if (reason !== undefined || !all) return;
   const links = await disturbed(2, async (last) => {
     last.cut();

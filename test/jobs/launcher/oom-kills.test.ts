@@ -1,11 +1,11 @@
-// Whose memory ran out: a process that somebody killed is not told from others by the count of the whole machine.
+// OOM kill detection: the system-wide counter cannot tell which process was killed.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { watchOomKills } from '../../../src/jobs/launcher/oom-kills.ts';
 
 const events = '/sys/fs/cgroup/batch.slice/memory.events';
 
-test('OOM kills: those of the own control group count, those of others where it has no count', () => {
+test('OOM kills are read from the cgroup, falling back to the system-wide counter', () => {
   const files: Record<string, string> = {
     '/proc/self/cgroup': '0::/batch.slice\n',
     '/proc/vmstat': 'oom_kill 3\n',

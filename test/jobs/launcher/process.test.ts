@@ -57,7 +57,7 @@ const words = (text: string, ...expected: string[]) => {
   for (const word of expected) assert.ok(text.includes(word), `"${word}" in:\n${text}`);
 };
 
-test('--local: places, threads, prefixes, and one result', async () => {
+test('--local assigns ranks and threads, prefixes output and prints one result', async () => {
   const run = startLaunch('launch --local 3 -- train mlr good --threads 2 --details');
   const { code, out, err } = await run.ended;
   assert.is(code, 0, err);
@@ -110,7 +110,7 @@ for (const [line, exitCode, expected] of some(locally, 2)) {
   });
 }
 
-test('train: what one process has no memory for, several train', async () => {
+test('train: switches to several processes if one lacks memory', async () => {
   const run = startLaunch('train mlr cramped --threads 7 --memory 6G --details');
   const { code, out, err } = await run.ended;
   assert.is(code, 0, err);
@@ -120,7 +120,7 @@ test('train: what one process has no memory for, several train', async () => {
   await noOrphan(run, 4);
 });
 
-test('train: processes that are too few for a training are followed by more', async () => {
+test('train: retries with more processes if there are still too few', async () => {
   const { code, out, err } = await startLaunch('train mlr growing --threads 1 --details').ended;
   assert.is(code, 0, err);
   assert.is(out.match(/^mlr on 4 hosts/gm)?.length, 1, out);
@@ -128,7 +128,7 @@ test('train: processes that are too few for a training are followed by more', as
   assert.not(err.includes('ERR_LIMIT'), err);
 });
 
-test('--local: Ctrl-C, twice for one that does not listen; and SIGKILL of the launcher', async () => {
+test('--local: Ctrl-C, a double Ctrl-C and SIGKILL of the launcher leave no orphans', async () => {
   const once = startLaunch('launch --local 2 -- train mlr endless');
   await once.waitForText('[0 localhost] [worker 0] all met');
   once.child.kill('SIGINT');
@@ -152,7 +152,7 @@ test('--local: Ctrl-C, twice for one that does not listen; and SIGKILL of the la
   await noOrphan(killed, 2);
 });
 
-longTest('--local: the deadline', async () => {
+longTest('--local: an expired deadline exits with 124', async () => {
   const run = startLaunch('launch --local 2 -- train mlr deaf --deadline 1');
   const { code, err } = await run.ended;
   assert.is(code, 124, err);
@@ -160,7 +160,7 @@ longTest('--local: the deadline', async () => {
   await noOrphan(run, 0);
 });
 
-test('--dry-run: the plan, and nothing starts', async () => {
+test('--dry-run prints the plan and starts nothing', async () => {
   const line = 'launch -H a:2,b --port 4711 --dry-run -- train mlr x --passes 3';
   const { code, out, err } = await startLaunch(line).ended;
   assert.equal([code, err], [0, '']);
@@ -191,7 +191,7 @@ function visible(pids: readonly number[], folders: readonly string[]): string {
     .join('\n');
 }
 
-test('ssh: the secret is in no command line, no environment, no file and no message', () =>
+test('ssh: the secret never appears in arguments, environment, files or output', () =>
   withRemote(localSsh, async ({ folder, launch }) => {
     const path = join(folder, '../secret');
     writeFileSync(path, 'sixteen bytes ok', { mode: 0o600 });
@@ -229,7 +229,7 @@ longTest('ssh: the package is unpacked in a private folder, used and removed', (
   }),
 );
 
-test('ssh: Ctrl-C to the whole group: nothing but the launcher listens', () =>
+test('ssh: only the launcher handles a Ctrl-C sent to the process group', () =>
   withRemote(localSsh, async ({ folder }) => {
     const ssh = join(folder, '../ssh');
     const line = `launch --ssh ${ssh} -H 127.0.0.1,127.0.0.3 -- train mlr endless`;
@@ -276,7 +276,7 @@ for (const [script, line, exitCode, expected] of some(remotely, 2)) {
     }));
 }
 
-longTest('ssh: SIGKILL of the launcher: hosts that do not listen go, and their folders', () =>
+longTest('ssh: SIGKILL of the launcher removes unresponsive hosts and their folders', () =>
   withRemote(localSsh, async ({ folder, launch }) => {
     const run = launch(`${hosts} -- train mlr blocked 1`);
     await run.waitForText('[0 127.0.0.2] [worker 0] all met');
@@ -289,7 +289,7 @@ longTest('ssh: SIGKILL of the launcher: hosts that do not listen go, and their f
   }),
 );
 
-longTest('ssh: Ctrl-C, and a host that does not listen: killed after its grace', () =>
+longTest('ssh: a host that ignores Ctrl-C is killed after the grace period', () =>
   withRemote(localSsh, async ({ folder, launch }) => {
     const run = launch(`${hosts} -- train mlr blocked 1`);
     await run.waitForText('[0 127.0.0.2] [worker 0] all met');
@@ -347,7 +347,7 @@ for (const [what, exitCode, expected] of some(unreached, 2)) {
     }));
 }
 
-longTest('ssh: Ctrl-C while a host is still being reached', () =>
+longTest('ssh: Ctrl-C while connecting exits with 130 and cleans up', () =>
   withRemote(
     onlyThird('echo $$ > "$FAKE_FOLDER/pid"; exec sleep 60'),
     async ({ folder, launch }) => {
@@ -362,14 +362,14 @@ longTest('ssh: Ctrl-C while a host is still being reached', () =>
   ),
 );
 
-test('ssh: the command is not there', async () => {
+test('ssh: a missing ssh executable fails with ERR_CONFIG', async () => {
   const { code, err } = await startLaunch(`launch --ssh no-such-ssh ${hosts} -- train mlr good`)
     .ended;
   assert.is(code, 2, err);
   words(err, 'ERR_CONFIG the command "no-such-ssh" cannot be started: ', 'or set --ssh');
 });
 
-test('joining by variables: each is one host, and rank 0 speaks for all', () =>
+test('hosts join through environment variables, and only rank 0 prints the result', () =>
   withFolder(async (folder) => {
     const secret = join(folder, 'secret');
     writeFileSync(secret, 'a secret of 16 b', { mode: 0o600 });
@@ -395,14 +395,14 @@ test('joining by variables: each is one host, and rank 0 speaks for all', () =>
     await noOrphan(second);
   }));
 
-longTest('joining by options: rank 0 alone, on loopback', async () => {
+longTest('join options with a single rank run as one host', async () => {
   const line = 'train mlr good --host-rank 0 --world-size 1 --master 127.0.0.1:4711';
   const { code, err } = await startLaunch(line).ended;
   assert.is(code, 0, err);
   assert.not(err.includes('place'), 'a run of one host has no places');
 });
 
-longTest('the package itself: a host of build/dist runs behind ssh', () =>
+longTest('the built package runs as a host over ssh', () =>
   withRemote(localSsh, async ({ folder }) => {
     const ssh = join(folder, '../ssh');
     const line = `launch --ssh ${ssh} -H 127.0.0.2 -- train mlr no-such-data --threads 1`;

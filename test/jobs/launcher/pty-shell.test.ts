@@ -16,7 +16,7 @@ function isTyped(self: Process, task: Process | undefined, variables = {}): bool
   return isTypedInPtyShell({ ...shell, SLURM_TASK_PID: `${2 ** 30}`, ...variables }, readStat);
 }
 
-test('srun --pty: only a command in the interactive shell is alone', () => {
+test('srun --pty: only a command typed in the interactive shell runs standalone', () => {
   assert.ok(isTyped([20, 5], [10, 5]), 'typed in the shell');
   assert.ok(isTyped([20, 5], undefined), 'typed in a container in the shell');
   assert.not(isTyped([10, 5], [10, 5]), 'srun --pty perpetuum, or a script that all tasks run');

@@ -28,7 +28,7 @@ const messages: readonly unknown[] = [
   { kind: 'output', text: 'x'.repeat(100_000) },
 ];
 
-test('frames: messages come back, in pieces of any size', () => {
+test('frames: messages round-trip with any fragmentation', () => {
   const bytes = Buffer.concat(messages.map(encodeFrame));
   for (const size of [1, 3, 4, 5, 7, 1000, bytes.length]) {
     const reader = new FrameReader();
@@ -40,14 +40,14 @@ test('frames: messages come back, in pieces of any size', () => {
   }
 });
 
-test('frames: a Buffer arrives as plain bytes, what is undefined not at all', () => {
+test('frames: Buffers arrive as plain bytes, and undefined fields are omitted', () => {
   const [found] = new FrameReader().push(
     encodeFrame({ secret: Buffer.from('abc'), out: undefined }),
   );
   assert.equal(found, { secret: new Uint8Array([97, 98, 99]) });
 });
 
-test('frames: what is none is refused', () => {
+test('frames: malformed frames are rejected', () => {
   const other = Buffer.from('Welcome to the machine\n');
   assert.throws(
     () => new FrameReader().push(other),
@@ -58,7 +58,7 @@ test('frames: what is none is refused', () => {
   assert.throws(() => new FrameReader().push(cut), /frames of perpetuum, got "\{"kind":"/);
 });
 
-test('ssh: the remote command goes through every shell', () => {
+test('ssh: the remote command works in every shell', () => {
   const inner = remoteCommand.slice("node -e '".length, -1);
   assert.is(remoteCommand, `node -e '${inner}'`);
   // Single quotes end it, ! is history to csh, a line ends a command in some, \ differs in fish.
@@ -80,7 +80,7 @@ test('ssh: the package is read for spare hosts, too', () => {
   assert.throws(start, /the package cannot be read/);
 });
 
-test('ssh: words of --ssh', () => {
+test('ssh: --ssh is split into words like a shell command', () => {
   assert.equal(splitShellWords('ssh'), ['ssh']);
   assert.equal(splitShellWords(' ssh  -p 22 -o "A B" -i \'my key\' -x="y z" '), [
     'ssh',
@@ -140,7 +140,7 @@ const failures: readonly (readonly [string, string, string, string])[] = [
   ],
 ];
 for (const [text, code, what, next] of failures) {
-  test(`ssh: ${text || 'nothing'}: ${code}`, () => {
+  test(`ssh: maps "${text || 'nothing'}" to ${code}`, () => {
     const fault = sshFault('h', 255, text === '' ? [] : [text]);
     assert.is(fault.code, code);
     const [first = '', second = ''] = fault.message.split('\n');
@@ -149,7 +149,7 @@ for (const [text, code, what, next] of failures) {
   });
 }
 
-test('ssh: versions of Node', () => {
+test('ssh: unsupported remote Node versions are rejected', () => {
   for (const version of ['20.19.0', '20.20.2', '21.0.0', '26.1.0']) {
     assert.is(nodeFault('h', version), undefined, version);
   }
@@ -161,7 +161,7 @@ test('ssh: versions of Node', () => {
   assert.is(noSshFault('ssh', 'ENOENT').code, 'ERR_CONFIG');
 });
 
-test('package: the code, the kernels and package.json; no tests, no maps', () =>
+test('package: includes code, kernels and package.json, but no tests or source maps', () =>
   withFolder((folder) => {
     const put = (name: string, text: string) => writeFileSync(join(folder, name), text);
     for (const name of ['build', 'build/dist', 'build/wasm']) mkdirSync(join(folder, name));
@@ -184,7 +184,7 @@ test('package: the code, the kernels and package.json; no tests, no maps', () =>
     assert.is(block.subarray(end).toString(), '{}a.cjshost-actor.jswasm');
   }));
 
-test('package: one that is not there', () => {
+test('package: a missing package is reported', () => {
   const nowhere = new URL('file:///nowhere/build/dist/host-actor.js');
   assert.throws(() => packCode(nowhere), /the package cannot be read: ENOENT/);
 });

@@ -1,5 +1,5 @@
-// Ranks that are not given the address of rank 0 find it: by a file of their machine, or by a launcher that speaks
-// PMI, over real sockets.
+// Ranks discover the address of rank 0 through a local file, or
+// through a PMI launcher over real sockets.
 import { chmodSync, mkdirSync, readdirSync, statSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Socket } from 'node:net';
 import { userInfo } from 'node:os';
@@ -25,7 +25,7 @@ async function failure(promise: Promise<unknown>): Promise<string> {
   return 'nothing was thrown';
 }
 
-test('meeting here: the others find what rank 0 has, and no file is left', () =>
+test('file rendezvous publishes the address of rank 0 and cleans up', () =>
   withFolder(async (directory) => {
     const meet = (launch: string, timeoutMs = 5000) =>
       createFileRendezvous({ launch, timeoutMs, directory });
@@ -48,7 +48,7 @@ test('meeting here: the others find what rank 0 has, and no file is left', () =>
     assert.equal(readdirSync(folder), []);
   }));
 
-test('meeting here: what a rank 0 has left that is dead counts for nothing', () =>
+test('file rendezvous ignores a stale file', () =>
   withFolder(async (directory) => {
     const zero = createFileRendezvous({ launch: 'a', timeoutMs: 150, directory });
     await zero.announce(4711);
@@ -62,7 +62,7 @@ test('meeting here: what a rank 0 has left that is dead counts for nothing', () 
     assert.match(await failure(one.find()), /^ERR_PEER_LOST rank 0 of a did not join/);
   }));
 
-test('meeting here: a folder that others can open is not used', () =>
+test('file rendezvous rejects a folder that other users can access', () =>
   withFolder((directory) => {
     if (process.platform === 'win32') return;
     const folder = join(directory, `perpetuum-${userInfo().uid}`);
@@ -72,7 +72,7 @@ test('meeting here: a folder that others can open is not used', () =>
     assert.throws(open, /must be a folder that only you can access/);
   }));
 
-test('PMI: answers as MPICH and Slurm write them', () => {
+test('PMI responses from MPICH and Slurm are parsed', () => {
   const read = (line: string) => Object.fromEntries(parseResponse(line));
   assert.equal(read('cmd=get_result rc=0 msg=success value=a b=c'), {
     cmd: 'get_result',
@@ -127,7 +127,7 @@ async function withLauncher(
   }
 }
 
-test('meeting by PMI: every rank gets the secret, and it does not pass in the open', () =>
+test('PMI rendezvous gives every rank the secret without sending it in plaintext', () =>
   withLauncher(3, async (open, seen) => {
     const meetings = [0, 1, 2].map((rank) =>
       createPmiRendezvous({
@@ -157,7 +157,7 @@ test('meeting by PMI: every rank gets the secret, and it does not pass in the op
     );
   }));
 
-test('meeting by PMI: a rank that does not come, and a launcher that is gone', () =>
+test('PMI rendezvous fails if a rank never joins or the launcher exits', () =>
   withLauncher(2, async (open) => {
     const late = { pmi: open(), rank: 1, size: 2, host: 'a', port: 0, timeoutMs: 150 };
     const alone = createPmiRendezvous(late);
@@ -191,7 +191,7 @@ const files: ProcessFiles = (pid, file) => {
   return `${pid} (a b) c) S ${parent} ${rest.join(' ')} 0`;
 };
 
-test('launcher process: the nearest that does not know the rank, and tells when it is gone', () => {
+test('the launcher is the nearest ancestor without a rank, and its exit is detected', () => {
   const findLauncherId = (own: number): string | undefined =>
     findLauncher(own, 'PMI_RANK', files)?.id;
   assert.is(findLauncherId(31), '20-100');
@@ -210,7 +210,7 @@ test('launcher process: the nearest that does not know the rank, and tells when 
   assert.is(found?.isRunning(), false, 'another process has its number');
 });
 
-test('cores of a rank: what a launcher gives, and what it leaves idle', () => {
+test("a rank's core count follows CPU binding and the number of local ranks", () => {
   const share = (localSize: number, free: number, isBound = false, cores?: number) =>
     computeCoreShare({ localSize, cores }, isBound, { all: 8, free });
   assert.is(share(2, 8), 4);

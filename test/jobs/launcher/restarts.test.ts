@@ -1,4 +1,4 @@
-// When a launch begins again after it has lost a host, and when it does not. test/jobs/simulation/restarts has the rest, by seeds.
+// When a launch restarts after losing a host. test/jobs/simulation/restarts has the randomized tests.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
@@ -60,7 +60,7 @@ const findFailure = (outputs: readonly RestartOutput[]) => {
   return found?.kind === 'failure' ? found.fault.message : '';
 };
 
-test('restarts: a lost host begins again with the others, and the result says so', () => {
+test('restarts: losing a host restarts all hosts, and the result records it', () => {
   const run = open();
   run.work(3, 12);
   const [restart, ...starts] = run.lose(3, 1);
@@ -74,7 +74,7 @@ test('restarts: a lost host begins again with the others, and the result says so
   });
 });
 
-test('restarts: a machine that is taken away again before its first clock is no reason to end', () => {
+test('restarts: repeated preemption before the first clock does not end the run', () => {
   const run = open(50);
   run.work(3, 12);
   run.lose(3, 1);
@@ -84,7 +84,7 @@ test('restarts: a machine that is taken away again before its first clock is no 
   }
 });
 
-test('restarts: a process that fails by itself again at the same clock ends the run with its cause', () => {
+test('restarts: a second crash at the same clock fails the run with its cause', () => {
   const run = open();
   const crash = { ...end, signal: 'SIGSEGV' };
   run.work(3, 12);
@@ -98,7 +98,7 @@ test('restarts: a process that fails by itself again at the same clock ends the 
   );
 });
 
-test('restarts: the first loss of a host that nobody can name, before any clock, is no repetition', () => {
+test('restarts: a first unattributed peer loss during startup triggers a restart', () => {
   const run = open();
   for (let rank = 0; rank < 3; rank++) run.say(rank, { kind: 'ready' });
   run.say(0, { kind: 'event', event: { kind: 'listening', host: 'a', port: 1 } });
@@ -108,10 +108,10 @@ test('restarts: the first loss of a host that nobody can name, before any clock,
 });
 
 for (const [why, how] of [
-  ['stays away', away],
-  ['has lost its name or key', unknown],
+  ['is unreachable', away],
+  ['has a bad hostname or key', unknown],
 ] as const) {
-  test(`restarts: a host that ${why} is left out, and counts for none`, () => {
+  test(`restarts: a host that ${why} is excluded without using up a restart`, () => {
     const run = open(1);
     run.work(3, 12);
     run.lose(3, 1);
@@ -123,19 +123,19 @@ for (const [why, how] of [
     assert.match(findFailure(last), /^rank 1 \(c\) is lost[^]*after 1 restart/);
   });
 
-  test(`restarts: a spare host begins in the place of one that ${why}`, () => {
+  test(`restarts: a spare replaces a host that ${why} at startup`, () => {
     const run = open(3, 1);
     const [restart] = run.lose(3, 1, how);
     assert.equal(restart?.kind === 'restart' && [restart.members, restart.restart], [[0, 2, 3], 0]);
     assert.is(kinds(run.lose(3, 0, how)), 'failure exit');
   });
 
-  test(`restarts: none at the start for one that ${why}`, () => {
+  test(`restarts: without spares, the initial launch fails if a host ${why}`, () => {
     assert.is(kinds(open().lose(3, 1, how)), 'failure exit');
   });
 }
 
-test('restarts: a machine that is switched off never answers, and is left out, too', () => {
+test('restarts: a machine that never responds is excluded', () => {
   const run = open();
   run.work(3, 12);
   run.lose(3, 1);
@@ -149,7 +149,7 @@ test('restarts: a machine that is switched off never answers, and is left out, t
   assert.equal(restart?.kind === 'restart' && restart.members, [0, 2]);
 });
 
-test('restarts: a spare host takes the place of one that stays away, until that comes back', () => {
+test('restarts: a spare replaces an unreachable host until it returns', () => {
   const run = open(3, 1);
   const readRestart = ([restart]: readonly RestartOutput[]) =>
     restart?.kind === 'restart' && [restart.members, restart.restart];
@@ -162,7 +162,7 @@ test('restarts: a spare host takes the place of one that stays away, until that 
   assert.equal(readRestart(run.lose(3, 2, away)), [[1, 2], 2]);
 });
 
-test('restarts: none after a signal, and none for other faults', () => {
+test('restarts: signals and data errors do not trigger a restart', () => {
   const stopped = open();
   stopped.work(3, 12);
   stopped.leave(1);
@@ -176,7 +176,7 @@ test('restarts: none after a signal, and none for other faults', () => {
   assert.is(kinds(wrong.lose(3, 1)), 'failure exit');
 });
 
-test('spares: one replaces a host that never began, even if no restart is allowed', () => {
+test('a spare replaces a host that never started, even with restarts disabled', () => {
   const run = open(0, 1);
   const restart = run.lose(3, 1, away).find((output) => output.kind === 'restart');
   assert.equal(restart?.members, [0, 2, 3]);
@@ -184,7 +184,7 @@ test('spares: one replaces a host that never began, even if no restart is allowe
   assert.match(kinds(run.lose(3, 1)), /failure exit$/);
 });
 
-test('restarts: hosts that fill their memory restart on fewer threads, as long as the number falls', () => {
+test('restarts: out-of-memory hosts restart while the thread count keeps decreasing', () => {
   const run = open(0);
   const fill = (threads: number) => {
     run.work(3, 0);

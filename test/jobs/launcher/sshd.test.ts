@@ -41,7 +41,7 @@ function launch(ssh: string, line: string, script?: string, to = hosts): Launch 
   return startLaunch([command, '--ssh', ssh, ...words], {}, script);
 }
 
-test('sshd: a host behind it does its job, and leaves nothing', async () => {
+test('a job runs through a real sshd and leaves nothing behind', async () => {
   if (reason !== undefined) return;
   await withSshd(async ({ ssh, refused, unknown, tmp }) => {
     const run = launch(ssh, 'train mlr alone');

@@ -1,10 +1,10 @@
-// Signals that reach the monitor and the launcher: repetitions by people count, those of the system do not.
+// The monitor and the launcher ignore signals that the system duplicates, but not those that a user repeats.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import { listenToTerminal } from '../../../src/jobs/launcher/terminal.ts';
 
-test('terminal: the echo of a SIGHUP or SIGTERM is no second request, another Ctrl-C or a later signal is', async () => {
+test('terminal: SIGHUP and SIGTERM are debounced, but Ctrl-C is not', async () => {
   const heard: string[] = [];
   const end = listenToTerminal({ deadlineMs: undefined, out: process.stdout }, (input) => {
     if (input.kind === 'signal') heard.push(input.name);

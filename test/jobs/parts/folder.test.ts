@@ -16,7 +16,7 @@ import {
   toArguments,
 } from '../../helpers/part-folders.ts';
 
-test('batches: whole files by threads and up to the limit, or none if the shares would be uneven', () => {
+test('whole files are batched by thread count up to the limit, unless unbalanced', () => {
   const plan = (sizes: readonly number[], threads: readonly number[]) =>
     planBatches(
       sizes.map((bytes, i) => ({ path: `${i}`, bytes })),
@@ -77,7 +77,7 @@ test('bucket: after a kill, a rerun on fewer hosts reads each part once and give
     }).finally(() => server.close());
   }));
 
-test('folder: leftovers of a run are replaced; other files, the input, and a result before a typo are kept', () =>
+test('a rerun replaces its leftovers, but keeps other files and survives a typo', () =>
   withFolder(async (folder) => {
     const expected = await trainModel(folder);
     const out = join(folder, 'out');

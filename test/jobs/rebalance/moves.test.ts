@@ -74,7 +74,7 @@ const lines = [
 ];
 
 for (const line of some(lines, 3)) {
-  test(`moves keep the model: ${line.replace(/\/\S*\//g, '')}`, async () => {
+  test(`rebalancing does not change the model: ${line.replace(/\/\S*\//g, '')}`, async () => {
     const still = await train(`${line} ${exact} --no-rebalance`);
     const moved = await train(`${line} ${exact} --rebalance`);
     assert.equal(still.moves, []);
@@ -83,7 +83,7 @@ for (const line of some(lines, 3)) {
   });
 }
 
-test('a move repeats no pass and no message, also with checkpoints', async () => {
+test('rebalancing repeats no epoch or message, even with checkpoints', async () => {
   const folder = `${classes}.state`;
   const still = await train(`${boosting} --no-rebalance`);
   const moved = await train(
@@ -115,7 +115,7 @@ test('models that are not bit-identical end with nearly the same objective', asy
   }
 });
 
-test('nothing moves once a file has changed', async () => {
+test('rebalancing is skipped if an input file has changed', async () => {
   const path = `${classes}.copy.csv`;
   copyFileSync(classes, path);
   const { moves } = await train(`${boosting.replace(classes, path)} --rebalance`, (situation) => {
@@ -161,7 +161,7 @@ test('a host that loads slowly loses rows before the training begins', async () 
 });
 
 // Last, because the hosts remember the request. lda has no preliminary run that the move could fall into.
-test('a request to stop during a move ends the resumed run with a model', async () => {
+test('a stop request during rebalancing still produces a model', async () => {
   const { moves, passes, stoppedEarly } = await train(
     `lda ${texts} --topics 8 --passes 60 ${exact} --rebalance`,
     moveTwice,

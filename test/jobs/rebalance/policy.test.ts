@@ -50,7 +50,7 @@ test('a host at half speed loses partitions once, and early', () => {
   assert.ok(simulate(halfSpeed, { iterations: 150 })[0]!.seconds < 2.5);
 });
 
-test('nothing moves on equal or nearly equal hosts', () => {
+test('hosts of similar speed are not rebalanced', () => {
   assert.equal(
     simulate(() => 1),
     [],
@@ -65,7 +65,7 @@ test('nothing moves on equal or nearly equal hosts', () => {
   );
 });
 
-test('nothing moves for short slowdowns or a single long stall', () => {
+test('short slowdowns and a single stall do not trigger rebalancing', () => {
   assert.equal(
     simulate((rank, seconds) => (rank === 1 && seconds % 5 < 1 ? 3 : 1), { remainingMs: 60_000 }),
     [],
@@ -87,7 +87,7 @@ test('a long job sits out a slowdown of several seconds', () => {
   );
 });
 
-test('nothing moves if the rest of the job does not pay for it', () => {
+test('rebalancing is skipped if it costs more than it would save', () => {
   assert.equal(simulate(halfSpeed, { iterations: 20 }), []);
   assert.equal(simulate(halfSpeed, { iterations: 20, networkMs: 5000 }), []);
   assert.equal(simulate(halfSpeed, { costMs: 150_000 }), []);
@@ -103,14 +103,14 @@ test('a host that recovers gets its partitions back', () => {
   );
 });
 
-test('moves die out if the hosts take turns at being slow', () => {
+test('rebalancing does not keep oscillating if the slow host alternates', () => {
   const moves = simulate((rank, seconds) => (Math.floor(seconds / 10) % 2 === rank ? 2 : 1), {
     remainingMs: 60_000,
   });
   assert.ok(moves.length <= 4 && moves.every(({ seconds }) => seconds < 60), JSON.stringify(moves));
 });
 
-test('shares respect memory and threads', () => {
+test('partition assignments respect memory and thread counts', () => {
   assert.equal(listShares(halfSpeed, { capacities: [10.5, 16] }), [[10, 6]]);
   assert.equal(
     listShares((rank) => 1 + 99 * rank, { threads: [2, 2] }),

@@ -1,6 +1,6 @@
-// lasso, elastic net and logistic regression on 1, 2 and 4 simulated hosts: partial sums that come late, get lost
-// and are sent again change no bit of the model; nor does the number of hosts with L2. Otherwise each sums its own second
-// moments first, and then objectives agree within their certified gaps.
+// Lasso, elastic net and logistic regression on 1, 2 and 4 simulated hosts. Delayed, lost and retransmitted
+// partial sums leave the model bit-identical, as does the host count with L2. With other penalties each host
+// sums its own second moments first, so objectives agree within their duality gaps.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -67,7 +67,7 @@ const troubles: readonly (readonly [string, FaultPlan])[] = [
     { ...noFaults, link, slowdowns: [{ rank: 1, fromMs: 0, untilMs: Infinity, factor: 20 }] },
   ],
   ['lost', { ...noFaults, link, channel }],
-  ['cut off for a while', { ...noFaults, link, cuts: [cut, { ...cut, from: 0, to: 1 }] }],
+  ['temporary network partition', { ...noFaults, link, cuts: [cut, { ...cut, from: 0, to: 1 }] }],
 ];
 
 const cases: readonly (readonly [string, string, string, ModelOptions])[] = [
@@ -111,7 +111,7 @@ for (const [model, what, path, options] of some(cases, 2)) {
   });
 }
 
-test('lasso on simulated hosts: a host that is cut off for good ends it, and says at what', async () => {
+test('lasso on simulated hosts: a permanent network partition fails with ERR_PEER_LOST', async () => {
   const gone = { ...cut, untilMs: Infinity };
   const faults = { ...noFaults, link, cuts: [gone, { ...gone, from: 0, to: 1 }] };
   const job = a9aJob({ model: 'lasso', data: [data.numbers], options: { alpha: 0.02 } });

@@ -22,7 +22,7 @@ function pair() {
   });
 }
 
-test('observer: of every row it has what its owner has', () => {
+test('observer: reads each row from the host that owns it', () => {
   const hosts = pair();
   const observer = new Observer(
     hosts.map(({ observed }) => observed),
@@ -41,7 +41,7 @@ test('observer: of every row it has what its owner has', () => {
 
 const byRow = (bytes: Uint8Array) => Array.from({ length: 5 }, (_, row) => bytes[row * 16]);
 
-test('observer: however long a run is, it keeps a bounded number, evenly spaced', () => {
+test('observer: keeps a bounded number of evenly spaced snapshots', () => {
   const observer = new Observer(
     pair().map(({ observed }) => observed),
     1,
@@ -65,21 +65,18 @@ longTest('observer: a run has the same trace whether it is observed or not', asy
   assert.ok((row?.objectives.length ?? 0) > 20, 'it was observed');
 });
 
-longTest(
-  'simulate: the objective is that of the global model, from its beginning to its end',
-  async () => {
-    const done = await simulate({ network: { straggler: '3x' }, policies: policies('bsp essp:4') });
-    for (const { objectives, objective, seconds, secondsToObjective, clocks } of done.policies) {
-      const [first, last] = [objectives[0], objectives.at(-1)];
-      // Two classes and weights of 0.
-      assert.ok(Math.abs((first?.objective ?? 0) - Math.LN2) < 1e-6, `${first?.objective}`);
-      assert.equal({ ...last }, { seconds, clocks, objective });
-      const had = objectives.find((each) => each.objective <= done.target!);
-      assert.is(secondsToObjective === null, had === undefined);
-      assert.ok((secondsToObjective ?? 0) <= (had?.seconds ?? 0));
-    }
-  },
-);
+longTest('simulate: the objective tracks the global model from start to finish', async () => {
+  const done = await simulate({ network: { straggler: '3x' }, policies: policies('bsp essp:4') });
+  for (const { objectives, objective, seconds, secondsToObjective, clocks } of done.policies) {
+    const [first, last] = [objectives[0], objectives.at(-1)];
+    // Two classes and weights of 0.
+    assert.ok(Math.abs((first?.objective ?? 0) - Math.LN2) < 1e-6, `${first?.objective}`);
+    assert.equal({ ...last }, { seconds, clocks, objective });
+    const had = objectives.find((each) => each.objective <= done.target!);
+    assert.is(secondsToObjective === null, had === undefined);
+    assert.ok((secondsToObjective ?? 0) <= (had?.seconds ?? 0));
+  }
+});
 
 /** Least squares with steps that stay: after two passes of four it is where two alone would end. */
 const steady = `import { defineSamples } from 'perpetuum';

@@ -1,4 +1,4 @@
-// Whether more hosts will help: the calibration on simulated hosts, its extrapolation, and the shares of a real run.
+// Scaling predictions: calibration on simulated hosts, extrapolation, and the time breakdown of a real run.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -57,7 +57,7 @@ test('latency counts once for each step, not for each packet', () => {
   assert.match(limits, /^computing latency/);
 });
 
-test('where rank 0 trains alone, more hosts only add their loading', () => {
+test('if rank 0 trains alone, more hosts only add loading time', () => {
   const { seconds, limits } = predict((hosts) =>
     hosts === 1 ? { loadMs: 800, computeMs: 1000 } : { trainsAlone: true, loadMs: 800 / hosts },
   );
@@ -159,7 +159,7 @@ test('a clock is split into waiting and communication', () => {
   assert.equal(splitWaits(1, 2), { communicationMs: 1, waitingMs: 0 });
 });
 
-test('hosts share cores if they are confined to fewer than they have threads', () => {
+test('hosts count as oversubscribed if they have more threads than cores', () => {
   const host = (cores: string, threads = 1, machine = 'a') => ({
     machine,
     cores: parseCoreList(cores),
@@ -173,7 +173,7 @@ test('hosts share cores if they are confined to fewer than they have threads', (
   assert.ok(sharesCores([host('0-3', 4), host('0-1', 1)]));
 });
 
-longTest('the commands print the prediction, and the shares of a real run', async () => {
+longTest('the CLI prints the scaling prediction and the time breakdown of a real run', async () => {
   const train = ['train', 'kmeans', fewRows, '--clusters', '4', '--partitions', '64'];
   const [simulated, launched] = await Promise.all([
     perpetuum(['simulate', '--predict', '--', ...train]),

@@ -40,7 +40,7 @@ function tamper(directory: string, change: (card: Card, bytes: Buffer) => void):
   writeFileSync(join(folder, 'record.json'), JSON.stringify({ ...card, sha256 }));
 }
 
-test('replay: several recorded runs of two threads, each with its own hash', async () => {
+test('replay: reproduces the model hash of each recorded two-thread run', async () => {
   await withFolder(async (folder) => {
     for (let go = 0; go < (all ? 2 : 1); go++) {
       const directory = join(folder, `${go}`);
@@ -53,16 +53,19 @@ test('replay: several recorded runs of two threads, each with its own hash', asy
   });
 });
 
-longTest('replay: every policy on one host, with audited reads', async () => {
-  for (const policy of policies(all ? 'bsp ssp:1 async auto' : 'bsp async')) {
-    await withFolder(async (folder) => {
-      const done = await record(folder, { ...policy, threads: 3, audit: true, passes: 1 });
-      const again = await replay(folder);
-      assert.is(again.modelHash, done.modelHash, policy.consistency);
-      assert.is(again.runs.replayed, policy.consistency === 'bsp' ? 0 : 1);
-    });
-  }
-});
+longTest(
+  'replay: reproduces every consistency policy on one host, with audited reads',
+  async () => {
+    for (const policy of policies(all ? 'bsp ssp:1 async auto' : 'bsp async')) {
+      await withFolder(async (folder) => {
+        const done = await record(folder, { ...policy, threads: 3, audit: true, passes: 1 });
+        const again = await replay(folder);
+        assert.is(again.modelHash, done.modelHash, policy.consistency);
+        assert.is(again.runs.replayed, policy.consistency === 'bsp' ? 0 : 1);
+      });
+    }
+  },
+);
 
 const trainLine = (folder: string, ...more: readonly string[]) => [
   'train',
@@ -82,7 +85,7 @@ const trainLine = (folder: string, ...more: readonly string[]) => [
   ...more,
 ];
 
-test('replay: real launches of two hosts, under every policy and way of sending', async () => {
+test('replay: reproduces two-host launches for every policy and send mode', async () => {
   const ways: readonly (readonly string[])[] = [
     ['--consistency', 'ssp', '--staleness', '1'],
     ['--consistency', 'auto', '--send-early', '--delta-encoding', 'bf16', '--link-rate', '20'],
@@ -104,7 +107,7 @@ test('replay: real launches of two hosts, under every policy and way of sending'
   }
 });
 
-test('replay: a network with local steps, whose threads meet between the stages of a clock', async () => {
+test('replay: reproduces a neural network with local steps and mid-clock barriers', async () => {
   await withFolder(async (folder) => {
     const train = ['train', 'dnn', exampleData('digits.csv.gz'), '--layers', '8', '--passes', '2'];
     const line = [...train, '--threads', '2', '--record', folder, '--json'];
@@ -136,7 +139,7 @@ longTest('replay: a scheduled program of two hosts is run again in one process',
   });
 });
 
-test('replay: a record that was changed is refused, or diverges where it was changed', async () => {
+test('replay: a modified recording is rejected or diverges at the modification', async () => {
   await withFolder(async (folder) => {
     await record(folder, { consistency: 'essp', staleness: 2, passes: 1 });
     const bin = join(folder, 'host-0', 'record.bin');
@@ -172,7 +175,7 @@ test('replay: a record that was changed is refused, or diverges where it was cha
   });
 });
 
-test('replay: other data, a missing host and no record are refused', async () => {
+test('replay: changed data, a missing host and a missing recording are rejected', async () => {
   await withFolder(async (folder) => {
     const data = join(folder, 'rows.csv');
     const rows = Array.from({ length: 64 }, (_, i) => `${i % 7},${i % 5},${i % 2}`);
@@ -190,7 +193,7 @@ test('replay: other data, a missing host and no record are refused', async () =>
   });
 });
 
-longTest('replay: the secret of a launch is not written down', async () => {
+longTest('replay: the launch secret is not recorded', async () => {
   await withFolder(async (folder) => {
     const line = trainLine(folder);
     assert.is((await perpetuum(['launch', '--local', '2', '--', ...line])).code, 0);
@@ -198,7 +201,7 @@ longTest('replay: the secret of a launch is not written down', async () => {
   });
 });
 
-test('replay: programs whose caches depend on more than the record has are refused', () => {
+test('replay: programs whose caches depend on unrecorded state are rejected', () => {
   type Arguments = Parameters<typeof planLockOrder>;
   const program = { name: 'ahead', prefetch: () => ({}) } as unknown as Arguments[1];
   const plan = { lockStep: false, tables: [], cluster: {} } as unknown as Arguments[2];

@@ -1,5 +1,5 @@
-// The seeds of the fuzz of restarts. PERPETUUM_FIRST_SEED and PERPETUUM_SEEDS select them; a failure prints the
-// command that repeats it.
+// Randomized restart tests. PERPETUUM_FIRST_SEED and PERPETUUM_SEEDS select the
+// seeds; a failure prints the command that reproduces it.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RestartMachine } from '../../../src/jobs/launcher/restart-machine.ts';
@@ -10,7 +10,7 @@ const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 10_000 : 1000));
 const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
 const command = 'npm test -- --only simulation-restarts';
 
-test(`simulated launches: whatever is killed, the same result or an end with its cause (${seeds} seeds)`, () => {
+test(`simulated launches: any kill gives the same result or an explained failure (${seeds} seeds)`, () => {
   const total = { restarts: 0, finished: 0 };
   for (let seed = first; seed < first + seeds; seed++) {
     const { findings, restarts, code, trace } = fuzzRestarts(seed);
@@ -52,13 +52,13 @@ function deaf(config: ConstructorParameters<typeof RestartMachine>[0]) {
 }
 
 const bugs: readonly (readonly [name: string, planted: Planted, words: RegExp])[] = [
-  ['states without what lies on other hosts', { gathers: false }, /^the result is/],
-  ['restarts without end', { machine: forgetful }, /restarts$|does not end/],
-  ['a signal that nobody hears', { machine: deaf }, /stopped (?:begins again|goes on)/],
+  ['checkpoints omit the state of other hosts', { gathers: false }, /^the result is/],
+  ['unlimited restarts', { machine: forgetful }, /restarts$|does not end/],
+  ['an ignored signal', { machine: deaf }, /stopped (?:begins again|goes on)/],
 ];
 
 for (const [name, planted, words] of some(bugs, 2)) {
-  test(`simulated launches: a planted bug is found (${name})`, () => {
+  test(`simulated launches: an injected bug is detected (${name})`, () => {
     const isFound = (seed: number) =>
       fuzzRestarts(seed, planted).findings.some((line) => words.test(line));
     assert.ok(Array.from({ length: 100 }, (_, i) => i + 1).some(isFound), 'in none of 100 seeds');

@@ -83,7 +83,7 @@ function measureDistance({ arena, buffer, options: { topics }, partitions }: Pul
   return copies.flat().reduce((sum, own, i) => sum + Math.abs(own - now[i % topics]!), 0);
 }
 
-test('T13: Δ is how far the topic totals of a part are off, and shrinks; one part sees no error', async () => {
+test('T13: the topic total error Δ shrinks, and is zero with one partition', async () => {
   const { passes, tokens } = await rotated(8);
   for (const { strata, drift } of passes) {
     const most = Math.max(...strata.map(({ distance }) => distance)) / (8 * tokens);
@@ -95,7 +95,7 @@ test('T13: Δ is how far the topic totals of a part are off, and shrinks; one pa
   assert.ok(alone.passes.every(({ drift }) => drift === 0));
 });
 
-test('T15: no word is sampled by two workers at one time, and a pass samples each in all parts', async () => {
+test('T15: workers sample disjoint words, and a pass covers each word in all partitions', async () => {
   const { passes, words } = await rotated(8);
   for (const { strata } of passes) {
     const visits = new Map<string, number>();

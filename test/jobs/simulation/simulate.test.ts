@@ -18,7 +18,7 @@ const rowNamed = (done: Awaited<ReturnType<typeof simulate>>, name: string, stal
   return row;
 };
 
-test('simulate: the same seed gives the same trace, another seed another', async () => {
+test('simulate: the seed determines the trace', async () => {
   const network = { latency: '1ms', jitter: '1ms', loss: '1%', bandwidth: '1gbit' };
   const job = {
     network,
@@ -35,7 +35,7 @@ test('simulate: the same seed gives the same trace, another seed another', async
   assert.is.not(other.traceHash, first.traceHash);
 });
 
-longTest('simulate: bsp reaches the model of one real host, whatever the hosts', async () => {
+longTest('simulate: bsp matches a real single-host model on any number of hosts', async () => {
   const real = await trainOn('mlr', {
     data: fewRows,
     options: shortSgd,
@@ -76,7 +76,7 @@ test('simulate: without stragglers essp is not slower than bsp by more than 5%',
   }
 });
 
-test('simulate: times are those of pushes and stragglers', async () => {
+test('simulate: elapsed time follows push durations and stragglers', async () => {
   const job = { hosts: 2, train: a9aJob({ passes: 1 }), policies: policies('bsp') };
   const plain = rowNamed(await simulate(job), 'bsp', 0);
   // 64 clocks of 8 pushes a worker.
@@ -90,7 +90,7 @@ test('simulate: times are those of pushes and stragglers', async () => {
   assert.ok(stalled.seconds > 1.5 * plain.seconds, `${stalled.seconds} s`);
 });
 
-test('simulate: bounds hold under every policy, and reads are audited', async () => {
+test('simulate: staleness bounds hold under every policy, with audited reads', async () => {
   const said: JobEvent[] = [];
   const asked = policies(
     all ? 'bsp ssp:1 ssp:4 essp:1 essp:4 async auto' : 'bsp ssp:1 essp:4 async',
@@ -114,7 +114,7 @@ test('simulate: bounds hold under every policy, and reads are audited', async ()
 });
 
 longTest(
-  'simulate: a program with a schedule finds the same bits on any hosts, late or lost',
+  'simulate: a scheduled program is bit-identical despite delay and packet loss',
   async () => {
     const data = exampleData('digits.csv.gz');
     const options = { solver: 'batch', lambda: 0.01, method: 'descent' };
@@ -143,7 +143,7 @@ longTest(
   },
 );
 
-test('simulate: matrix factorization, too', async () => {
+test('simulate: matrix factorization is bit-identical on 2 and 3 hosts', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-simulate-'));
   try {
     const path = join(folder, 'ratings');
@@ -161,7 +161,7 @@ test('simulate: matrix factorization, too', async () => {
   }
 });
 
-test('simulate: a host that fails ends all, with its own error', async () => {
+test('simulate: a failing host stops all hosts with its error', async () => {
   const options = { ...shortSgd, 'learning-rate': 1e30 };
   await simulate({ train: a9aJob({ options }) }).then(
     () => assert.unreachable(),

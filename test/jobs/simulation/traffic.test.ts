@@ -13,7 +13,7 @@ import { measureHostTraffic } from '../../helpers/host-traffic.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 import { fakeWorlds } from '../../helpers/worlds.ts';
 
-test('kmeans on 64 hosts: the busiest has at most twice the mean of bytes, and all have the result', () =>
+test('kmeans on 64 hosts: no host exceeds twice the mean traffic, and all get the result', () =>
   withFolder(async (folder) => {
     const [path, prng] = [join(folder, 'rows.svm'), createPrng(1)];
     const lines = upTo(2000).map(

@@ -1,4 +1,4 @@
-// Reports of a watched host about its threads, with a fake mailbox, and their end.
+// Thread status reports of a monitored host, with a fake mailbox.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
@@ -17,7 +17,7 @@ import { trainable } from '../../helpers/registry.ts';
 
 const threads = 2;
 
-test('reporter: whom a worker waits for follows from where the other hosts are now', async () => {
+test('reporter: derives what blocks a worker from the current clocks of other hosts', async () => {
   const layout = planLayout(threads + 2);
   const arena = openArena(createMemory(layout.bytes), layout, true);
   const control = openControl(arena, threads);

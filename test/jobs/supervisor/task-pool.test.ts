@@ -1,4 +1,4 @@
-// Tasks for workers between runs: the queue over handles that the test drives, and real workers.
+// The task queue that workers serve between runs, with fake and real workers.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createWorkerLoaderPool } from '../../../src/data/worker-loader-pool.ts';
@@ -29,7 +29,7 @@ function createFakeWorker() {
   return { handle, tasks, up, answer: (outcome: Outcome<unknown>) => answers.shift()?.(outcome) };
 }
 
-test('tasks: hosts of one machine divide the cores that read', () => {
+test('tasks: hosts on one machine divide the cores among their loaders', () => {
   assert.is(countLoaderThreads(), Math.min(limits.loadersMax, usableCores()));
   assert.is(countLoaderThreads(usableCores()), 1);
   assert.is(countLoaderThreads(limits.hostsMax), 1, 'each reads');
@@ -38,7 +38,7 @@ test('tasks: hosts of one machine divide the cores that read', () => {
 const settled = () => new Promise<void>((resolve) => setImmediate(resolve));
 const done = (value: unknown): Outcome<unknown> => ({ ok: true, value });
 
-test('tasks: a task waits for a worker that is up, and each has one at a time', async () => {
+test('tasks: wait for a ready worker, and run one at a time per worker', async () => {
   const [a, b] = [createFakeWorker(), createFakeWorker()];
   const pool = createTaskPool([a.handle, b.handle]);
   assert.is(pool.threads, 2);
@@ -59,7 +59,7 @@ test('tasks: a task waits for a worker that is up, and each has one at a time', 
   assert.equal(await Promise.all(outcomes), [done('one'), done('two'), done('three')]);
 });
 
-test('tasks: the end of a worker is the answer to its task, and to all later ones', async () => {
+test('tasks: a worker exit fails its task and all later tasks', async () => {
   const fault = { code: 'ERR_PROGRAM', message: 'worker 0 ended itself' } as const;
   const fail = () => Promise.resolve({ ok: false, fault } as const);
   const dead: TaskRunnerHandle = { call: fail, runTask: fail };

@@ -1,4 +1,4 @@
-// A host without threads: requests to end a run early count from its beginning.
+// A host without worker threads honors stop requests from the moment it starts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemory } from '../../../src/engine/memory/arena.ts';
@@ -33,14 +33,14 @@ function startRun(planning: () => void) {
   return { host, run: (goesOn: boolean) => host.run(program, request('none', {}, { goesOn })) };
 }
 
-test('small host: a request to end early counts while the run is planned', async () => {
+test('threadless host: honors a stop request made during planning', async () => {
   const { host, run } = startRun(() => host.endEarly?.('deadline'));
   const { clocks } = await run(false);
   assert.ok(clocks < 100, `${clocks} clocks`);
   assert.is(host.endedBy, 'deadline');
 });
 
-test('threadless host: a request that came while a state was saved ends the run that follows', async () => {
+test('threadless host: a stop request during a checkpoint ends the next run', async () => {
   const { host, run } = startRun(() => undefined);
   host.endEarly?.('SIGTERM');
   const { clocks } = await run(true);

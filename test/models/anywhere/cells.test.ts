@@ -252,7 +252,7 @@ function cellFrom(random: Prng): string {
   return signs.join('');
 }
 
-test('random cells are the same numbers in a row as in a file', async () => {
+test('random cells parse to the same values in a row object as in a file', async () => {
   const random = createPrng(3);
   const all = Array.from({ length: 3000 }, () => cellFrom(random));
   // Numbers beyond the range of floats end the reading of a file.

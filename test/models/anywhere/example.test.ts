@@ -108,7 +108,7 @@ if (browser !== undefined) {
     );
   });
 
-  test('examples/browser.html predicts while one types', async () => {
+  test('examples/browser.html predicts as the user types', async () => {
     process.chdir(folder);
     cpSync(join(packageFolder, 'examples/browser.html'), 'index.html');
     await answerTo('$ perpetuum train logistic data/customers.csv --label churned --out churn');

@@ -154,7 +154,7 @@ const classes = [
   'logistic reviews.csv --text review --phrases',
 ];
 for (const words of classes) {
-  test(`classes and their probabilities: ${words}`, async () => {
+  test(`single-row classes and probabilities match the CLI: ${words}`, async () => {
     const given = words.includes('reviews')
       ? { file: 'news.csv', rows: news }
       : { file: 'later.csv', rows: later };
@@ -179,7 +179,7 @@ const numbers = [
   'dnn --task autoencoder --layers 6,2,6 --passes 5',
 ];
 for (const words of numbers) {
-  test(`numbers: ${words}`, async () =>
+  test(`single-row regression matches the CLI: ${words}`, async () =>
     compare(await trained(`${words} people.csv`), { file: 'later.csv', rows: later }));
 }
 
@@ -193,14 +193,14 @@ const codes = [
   'sparse-coding --atoms 8 --transform threshold',
 ];
 for (const words of codes) {
-  test(`codes: ${words}`, async () => {
+  test(`single-row transform matches the CLI: ${words}`, async () => {
     const model = await trained(`${words} counts.csv`);
     await compare(model, { file: 'whole.csv', rows: whole, error: 1e-3 });
   });
 }
 
 for (const words of ['nmf --rank 2', 'nmf --rank 2 --loss kullback-leibler']) {
-  test(`codes of rows with missing numbers: ${words}`, async () => {
+  test(`single-row transform with missing values matches the CLI: ${words}`, async () => {
     const model = await trained(`${words} gaps.csv`);
     for (const row of holes) {
       const rows = write('hole.csv', [row]);
@@ -225,7 +225,7 @@ test('a text has the same topics alone as in a file', async () => {
   }
 });
 
-test('classes of texts by their topics', async () => {
+test('single-text classification by topics matches the CLI', async () => {
   const model = await trained('medlda reviews.csv --label verdict --text-column review --topics 3');
   for (const row of news.slice(0, 8)) {
     write('one.csv', [row]);

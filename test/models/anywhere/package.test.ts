@@ -39,7 +39,7 @@ for (const [name, most, saved] of files) {
     assert.ok(bytes <= most, `${bytes} bytes`);
   });
 
-  test(`${name} runs where there is nothing but JavaScript and TextDecoder`, () => {
+  test(`${name} needs only plain JavaScript and TextDecoder`, () => {
     const script = text.replace(/export\{([\w$]+) as open\};?/, 'globalThis.open=$1;');
     const [card, weights] = [readCard(saved), readWeights(saved)];
     // Edge workers forbid `eval` and compile no WebAssembly.
@@ -66,7 +66,7 @@ function refused(body: () => unknown): string {
   return 'nothing';
 }
 
-test('a file that is no model, or is cut off, is ERR_CHECKPOINT', () => {
+test('an invalid or truncated model file throws ERR_CHECKPOINT', () => {
   const [card, weights] = [readCard('logistic'), readWeights('logistic')];
   const wrong: readonly (readonly [unknown, unknown, RegExp])[] = [
     [undefined, weights, /^ERR_CHECKPOINT the card must be the parsed model\.json/],
@@ -101,7 +101,7 @@ test('a file that is no model, or is cut off, is ERR_CHECKPOINT', () => {
   }
 });
 
-test('a model of a program of your own, and one with layers of your own, need the library', () => {
+test('custom algorithms and custom layers require the full library', () => {
   const [card, weights] = [readCard('logistic'), readWeights('logistic')];
   const own = { ...card, facts: { ...card.facts, program: 'ridge.mjs' } };
   assert.match(
@@ -116,7 +116,7 @@ test('a model of a program of your own, and one with layers of your own, need th
   );
 });
 
-test('a row that lacks a column is refused by its name', () => {
+test('the error for a missing column names the column', () => {
   const model = openAny(readCard('logistic'), readWeights('logistic'));
   assert.is(model.predict(completeRow), 'no');
   assert.match(

@@ -1,5 +1,5 @@
-// The page of `perpetuum predict MODELDIR --page FILE`: tables as people save them, predictions with their reasons, and
-// the page itself in a browser, where there is one.
+// The standalone prediction page (`perpetuum predict MODELDIR --page FILE`): input formats,
+// explanations, and browser tests.
 import { cpSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -38,7 +38,7 @@ test.after(() => {
   rmSync(folder, { recursive: true });
 });
 
-test('page: cells with quotes, delimiters and line breaks', () => {
+test('page: parses cells with quotes, delimiters and line breaks', () => {
   assert.equal(parseDelimited('a,"b ""c"", d"\r\n"1\n2",\r\n\n3,4', ','), [
     ['a', 'b "c", d'],
     ['1\n2', ''],
@@ -58,13 +58,13 @@ const files: Readonly<Record<string, Uint8Array>> = {
   'UTF-16, big-endian': toBytes('\ufeffplan\tmonths\nfrée\t2\n', 'utf16le').map(
     (_, at, all) => all[at ^ 1]!,
   ),
-  'the code page of Windows': toBytes('plan,months\r\nfrée,2\r\n', 'latin1'),
-  'the Macintosh': toBytes('plan,months\rfrée,2\r'),
-  'other capitals and signs': toBytes('PLAN,Months \nfrée,2\n'),
+  'Windows code page': toBytes('plan,months\r\nfrée,2\r\n', 'latin1'),
+  'Macintosh format': toBytes('plan,months\rfrée,2\r'),
+  'different case and punctuation': toBytes('PLAN,Months \nfrée,2\n'),
   JSON: toBytes('[{"plan": "frée", "months": 2}]'),
   gzip: gzipSync('plan,months\nfrée,2\n'),
   'JSON lines': toBytes('{"plan": "frée", "months": 2}\n'),
-  'an answer of a web service': toBytes('{"count": 1, "rows": [{"plan": "frée", "months": 2}]}'),
+  'a web service response': toBytes('{"count": 1, "rows": [{"plan": "frée", "months": 2}]}'),
   'a workbook': createWorkbook({
     Sheet: [
       `<row>${cell('plan')}${cell('months')}</row>`,
@@ -73,13 +73,13 @@ const files: Readonly<Record<string, Uint8Array>> = {
   }),
 };
 for (const [name, bytes] of Object.entries(files)) {
-  test(`page: a table in ${name}`, async () => {
+  test(`page: reads a table (${name})`, async () => {
     const table = findTable(await readLines({ name: 'table', bytes }, new Set(columns)), columns);
     assert.equal(table, { names: columns, rows: [['frée', '2']] });
   });
 }
 
-test('page: totals below a table are no rows', () => {
+test('page: skips a totals row at the end of a table', () => {
   const rows = Array.from({ length: 5 }, (_, i) => ['free', `${i + 1}`]);
   const lines = [columns, ...rows, ['Summe', '15']];
   assert.equal(findTable(lines, columns).rows, rows);
@@ -101,7 +101,7 @@ test('page: categories that the model does not know are reported', () => {
   ]);
 });
 
-test('page: dates that the model does not know yet are reported', () => {
+test('page: reports dates beyond the training range', () => {
   const feature = { kind: 'date', name: 'last order', at: 0, to: 0, last: 20_361 } as const;
   const facts = { named: true, fields: 1, features: [feature], leftOut: [], label: null } as const;
   const schema = { ...facts, decimal: ',', dayFirst: true } as const;
@@ -111,7 +111,7 @@ test('page: dates that the model does not know yet are reported', () => {
   assert.equal(late('01.10.2025'), [{ column: 'last order', last: '2025-09-30' }]);
 });
 
-test('page: predictions, what decided them, and a file for spreadsheets', () => {
+test('page: produces predictions, explanations and a spreadsheet download', () => {
   const card = JSON.parse(readFileSync('churn/model.json', 'utf8')) as object;
   const model = openAny(card, readFileSync('churn/weights.safetensors'));
   const table = {
@@ -153,7 +153,7 @@ test('page: predictions, what decided them, and a file for spreadsheets', () => 
   ]);
 });
 
-test('page: the ends of an interval are saved beside the prediction', async () => {
+test('page: saves interval bounds next to the prediction', async () => {
   await answerTo('$ perpetuum train lasso customers.csv --label months --interval 90 --out stay');
   const card = JSON.parse(readFileSync('stay/model.json', 'utf8')) as object;
   const asked = {
@@ -176,7 +176,7 @@ test('page: the ends of an interval are saved beside the prediction', async () =
   assert.ok(low < value && value < high, line);
 });
 
-test('predict says where a spreadsheet would not open its file as expected', async () => {
+test('predict warns if a spreadsheet would misread its output file', async () => {
   const lines = Array.from({ length: 20 }, (_, i) => `${i},5;${2 * i},25`);
   writeFileSync('german.csv', `size;price\n${lines.join('\n')}\n`);
   await answerTo('$ perpetuum train lasso german.csv --out german');
@@ -190,7 +190,7 @@ test('predict says where a spreadsheet would not open its file as expected', asy
   assert.not.match(await warningFor('churn customers.csv --as csv --out all.csv'), 'will have');
 });
 
-test('page: a model that has rows of its training data is written only with --yes', async () => {
+test('page: a model that embeds training rows requires --yes', async () => {
   await answerTo('$ perpetuum train neighbours customers.csv --label churned --out near');
   const { code, err } = await perpetuum([
     'predict',
@@ -204,7 +204,7 @@ test('page: a model that has rows of its training data is written only with --ye
   assert.match(readFileSync('near.html', 'utf8'), 'This file contains rows of the training set');
 });
 
-test('page: it names nothing of this computer', async () => {
+test('page: reveals no details of the local machine', async () => {
   await answerTo('$ perpetuum predict churn --page churn.html');
   const page = readFileSync('churn.html', 'utf8');
   assert.not.match(page, 'customers.csv');
@@ -213,7 +213,7 @@ test('page: it names nothing of this computer', async () => {
 
 const browser = all ? findBrowser() : undefined;
 if (browser !== undefined) {
-  test('page: a browser predicts pasted cells, without a request', async () => {
+  test('page: a browser predicts pasted cells without network requests', async () => {
     await answerTo('$ perpetuum predict churn --page churn.html');
     writeFileSync('rows.txt', '');
     await withBrowser(

@@ -146,7 +146,7 @@ for (const folder of folders) {
   }
 }
 
-test('the first document of a file, as counts of words', () => {
+test('a released LDA model reproduces its recorded topics from word counts', () => {
   const folder = join(releases, '1e4a981/lda-counts');
   const card = JSON.parse(readFileSync(join(folder, 'model/model.json'), 'utf8')) as Card;
   const model = openAny(card, readFileSync(join(folder, 'model/weights.safetensors')));

@@ -1,5 +1,5 @@
-// K-means: a result is a fixed point of Lloyd's passes in double precision, for any storage, threads and hosts;
-// seeds far from each other find clusters that any rows miss.
+// K-means reaches a fixed point of Lloyd's algorithm, checked in float64, for any storage format,
+// threads and hosts.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -57,26 +57,26 @@ async function checkFixedPoint(X: readonly (readonly number[])[], options: Kmean
   return model;
 }
 
-test('rows are with their nearest centre, which is their mean; the inertia is theirs', async () => {
+test('rows belong to the nearest center, centers are means, and the inertia matches', async () => {
   await checkFixedPoint(drawRows(900, 9, 20), { clusters: 9 });
   await checkFixedPoint(drawRows(900, 5, 3), { clusters: 17, seeding: 'kmeans++' });
   await checkFixedPoint(drawRows(50, 3, 5), { clusters: 1 });
   await checkFixedPoint(drawRows(12, 3, 5), { clusters: 12 });
 });
 
-test('data far from 0 keeps its clusters', async () => {
+test('a large offset in the data does not change the clusters', async () => {
   const model = await checkFixedPoint(drawRows(600, 6, 30, 2000), { clusters: 6, restarts: 5 });
   assert.ok(model.summary.objective < 600 * 3 * 0.4, `${model.summary.objective}`);
 });
 
-test('tight groups far apart, and outliers that move the mean, cost no precision', async () => {
+test('tight, distant clusters and outliers cause no loss of precision', async () => {
   const groups = drawRows(800, 4, 20_000);
   for (const clusters of [12, 70]) await checkFixedPoint(groups, { clusters });
   const outlier = [2 ** 36, 0, 0];
   await checkFixedPoint([...drawRows(400, 4, 5), outlier], { clusters: 9, standardize: false });
 });
 
-test('bytes, floats and sparse rows have one result', async () => {
+test('byte, float and sparse storage give the same result', async () => {
   const prng = createPrng(4);
   const X = Array.from({ length: 400 }, (_, i) =>
     Array.from({ length: 24 }, (_, j) =>
@@ -108,7 +108,7 @@ test('bytes, floats and sparse rows have one result', async () => {
   }
 });
 
-test('wide sparse rows, which one host sums by cluster, give the bits of several hosts', async () => {
+test('wide sparse data gives bit-identical results on one host and on several', async () => {
   const prng = createPrng(6);
   // Values of very different sizes make the sums depend on their order.
   const drawEntry = (_: unknown, j: number) =>
@@ -123,7 +123,7 @@ test('wide sparse rows, which one host sums by cluster, give the bits of several
   for (const threads of [1, 3]) assert.is((await fitSamples(kmeans, [threads], fit)).hash, hash);
 });
 
-test('bounds for groups of centres change nothing: the centres are those of single passes', async () => {
+test('pruning by distance bounds gives the same centers as plain Lloyd iterations', async () => {
   const prng = createPrng(5);
   const X = Array.from({ length: 1500 }, () => Array.from({ length: 12 }, () => prng.uniform()));
   const options = { clusters: 45, threads: 2, tolerance: 0 };
@@ -143,7 +143,7 @@ test('bounds for groups of centres change nothing: the centres are those of sing
   assert.is(several.hash, one.hash, 'the same on threads and hosts');
 });
 
-test('k-means++ sees every earlier seed, although it draws several in a pass', async () => {
+test('k-means++ accounts for all earlier centers when it draws several per pass', async () => {
   // Rows that are drawn by the same distances nearly all come from the farthest group without a seed.
   const X = Array.from({ length: 200 }, (_, i) => [2.2 ** (i % 20), 0, 0, 0, 0]);
   const options = { clusters: 20, seeding: 'kmeans++', passes: 1, threads: 2 } as const;
@@ -153,13 +153,13 @@ test('k-means++ sees every earlier seed, although it draws several in a pass', a
   assert.ok(clocks < 40, `${clocks} clocks; one seed at a time takes two for each of 40 rows`);
 });
 
-test('dense rows of many columns, far from 0, end at a fixed point', async () => {
+test('wide dense data with a large offset converges to a fixed point', async () => {
   const parts = [drawRows(400, 30, 9, 500), drawRows(400, 6, 9)] as const;
   const X = parts[0].map((row, i) => [...row, ...parts[1][i]!]);
   await checkFixedPoint(X, { clusters: 30 });
 });
 
-test('groups that lie apart are found by the first seeds; restarts never lose', async () => {
+test('one initialization finds separated clusters, and nInit never worsens the inertia', async () => {
   const X = drawRows(1200, 12, 200);
   const one = await new Kmeans({ clusters: 12, threads: 2 }).fit(X);
   assert.ok(one.summary.objective < 1200 * 3 * 0.4, `${one.summary.objective}`);
@@ -172,7 +172,7 @@ test('groups that lie apart are found by the first seeds; restarts never lose', 
   assert.ok(best.summary.objective <= first.summary.objective);
 });
 
-test('weights of rows are not taken for their number', async () => {
+test('sample weights are not reported as cluster sizes', async () => {
   const rows = drawRows(60, 2, 20).map(([x, y], i) => ({ x, y, w: 0.1 + (i % 7) / 10 }));
   const model = await new Kmeans({ threads: 1, clusters: 2, weights: 'w' }).fit(rows);
   const countClusterRows = async (X?: typeof rows) =>
@@ -181,7 +181,7 @@ test('weights of rows are not taken for their number', async () => {
   assert.equal(await countClusterRows(rows), [30, 30]);
 });
 
-longTest('after batches of rows the inertia is near that of whole passes', async () => {
+longTest('mini-batch inertia is close to full-batch inertia', async () => {
   const X = drawRows(2000, 8, 20);
   const options = { clusters: 8, threads: 2 };
   const whole = await new Kmeans(options).fit(X);
@@ -192,7 +192,7 @@ longTest('after batches of rows the inertia is near that of whole passes', async
   assert.ok(Math.abs(inertia - got) < 1e-6 * got, `${inertia}: the objective is that of the model`);
 });
 
-test('standardized, a column of large numbers counts as much as another', async () => {
+test('standardization gives columns of different scales equal influence', async () => {
   const prng = createPrng(3);
   const X = Array.from({ length: 600 }, (_, i) => [
     (i % 2) + prng.uniform() / 9,
@@ -207,7 +207,7 @@ test('standardized, a column of large numbers counts as much as another', async 
   assert.equal([await isFound(true), await isFound(false)], [true, false]);
 });
 
-longTest('auto finds the number of groups, on threads and hosts', async () => {
+longTest('auto finds the number of clusters, on threads and hosts', async () => {
   for (const groups of [3, 18]) {
     const X = drawRows(300, groups, 60);
     const model = await new Kmeans({ clusters: 'auto' }).fit(X);
@@ -221,7 +221,7 @@ longTest('auto finds the number of groups, on threads and hosts', async () => {
   assert.is(found[0]!.hash, found[1]!.hash, 'the same on threads and hosts');
 });
 
-test('a run begins at the centres of a file, whatever the order of its columns', async () => {
+test('initial centers are read from a file with any column order', async () => {
   const rows = drawRows(300, 3, 9).map(([x = 0, y = 0]) => ({ x, y }));
   const pickRows = (ids: readonly number[]) => ids.map((i) => rows[i]!);
   const write = (names: readonly ('x' | 'y')[], centres: typeof rows) => {
@@ -242,7 +242,7 @@ test('a run begins at the centres of a file, whatever the order of its columns',
   assert.equal(again.centres, once.centres);
 });
 
-test('rows as objects, without a label; saved, loaded, and refused', async () => {
+test('k-means fits row objects, saves and loads, and rejects invalid input', async () => {
   const rows = drawRows(90, 3, 50).map(([x, y], i) => ({
     x: i % 10 ? x : null,
     y,

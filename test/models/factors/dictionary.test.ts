@@ -32,7 +32,7 @@ async function fit(options: SparseCodingFitOptions) {
 }
 
 for (const batchSize of [0, 100]) {
-  test(`the objective is that of the formula, atoms are found, batch size ${batchSize}`, async () => {
+  test(`recovers planted atoms and reports the correct objective (batch size ${batchSize})`, async () => {
     const lambda = 0.1;
     const { model, codes, factors } = await fit({
       lambda,
@@ -63,7 +63,7 @@ for (const batchSize of [0, 100]) {
   });
 }
 
-test('pursuit has as many codes as it may, a threshold those above it', async () => {
+test('OMP respects the nonzero limit, and the threshold transform soft-thresholds', async () => {
   const { codes, model } = await fit({ lambda: 0.1, transform: 'omp', nonzeros: 2 });
   const counts = codes.map((code) => code.filter((c) => c !== 0).length);
   assert.ok(counts.every((count) => count <= 2) && counts.includes(2));
@@ -79,7 +79,7 @@ test('pursuit has as many codes as it may, a threshold those above it', async ()
   );
 });
 
-test('not negative, if that is asked for', async () => {
+test('the non-negativity constraint is enforced on request', async () => {
   const positive = X.map((row) => row.map(Math.abs));
   const model = await new SparseCoding({ atoms: 8, nonNegative: true, threads: 2 }).fit(positive);
   assert.ok(model.factors.every((atom) => atom.every((x) => x >= 0)));

@@ -1,4 +1,4 @@
-// Learned distances: the objective is that of the formula in float64, rows find similar ones better, and pairs may be given.
+// Metric learning: the objective matches a float64 reference, nearest neighbors improve, and pairs can be supplied.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ async function fit(options: DmlFitOptions) {
   return { model, plainAccuracy, accuracy };
 }
 
-test('rows are nearest to their like, by a full and by a small matrix', async () => {
+test('full-rank and low-rank metrics bring rows of the same class together', async () => {
   for (const rank of [10, 2]) {
     const { model, plainAccuracy, accuracy } = await fit({ rank });
     assert.ok(plainAccuracy < 0.8 && accuracy > 0.97, `${plainAccuracy}, then ${accuracy}`);
@@ -46,7 +46,7 @@ test('rows are nearest to their like, by a full and by a small matrix', async ()
   }
 });
 
-test('a distance is not worse than the plain one, where classes lie in many places', async () => {
+test('the learned metric is no worse than Euclidean distance on multimodal classes', async () => {
   const draw = createPrng(3);
   const points = Array.from({ length: 600 }, () => [6 * draw.uniform(), 6 * draw.uniform()]);
   const kinds = points.map(([a = 0, b = 0]) => `${(Math.floor(a) + Math.floor(b)) % 2}`);
@@ -56,7 +56,7 @@ test('a distance is not worse than the plain one, where classes lie in many plac
   assert.ok(accuracy >= plainAccuracy, `${accuracy}, without it ${plainAccuracy}`);
 });
 
-test('it ends soon where columns are enough to tell all pairs apart', async () => {
+test('training converges quickly on wide, separable data', async () => {
   const draw = createPrng(4);
   const rows = Array.from({ length: 60 }, () => Array.from({ length: 400 }, draw.uniform));
   const kinds = rows.map((_, i) => 'ab'[i % 2]!);
@@ -65,7 +65,7 @@ test('it ends soon where columns are enough to tell all pairs apart', async () =
   assert.ok(converged === true && passes < 40, `${passes} passes`);
 });
 
-test('pairs of files: the objective is that of the formula', async () => {
+test('the objective on pairs read from files matches the reference', async () => {
   const [near, far] = [join(folder, 'near'), join(folder, 'far')];
   const similar = Array.from({ length: 90 }, (_, i) => [i, i + 3] as const);
   const dissimilar = Array.from({ length: 90 }, (_, i) => [i, i + 1] as const);
@@ -107,7 +107,7 @@ test('pairs of files: the objective is that of the formula', async () => {
   assert.match(await refused({ similar: near }), /must be used together/);
 });
 
-test('pairs between classes are drawn soon where nearly all rows are of one class', () =>
+test('sampling dissimilar pairs stays fast on highly imbalanced classes', () =>
   withHost(1, (host) => {
     const rows = 300_000;
     const targets = Array.from({ length: rows }, (_, row) => (row === 1234 ? 1 : 0));
@@ -123,7 +123,7 @@ test('pairs between classes are drawn soon where nearly all rows are of one clas
     return Promise.resolve();
   }));
 
-test('an evaluation compares distances alone, and maps no rows for a report', () =>
+test('evaluation only compares distances, and transforms no rows for a report', () =>
   withHost(1, async (host) => {
     const compared = {
       ...dml,

@@ -32,12 +32,12 @@ function split({ own, other, rating }: Shape, seed: number) {
 }
 
 const shapes: Readonly<Record<string, Shape>> = {
-  'few ratings, which say nothing of taste': {
+  'sparse, uninformative ratings': {
     own: 0.5,
     other: 0.03,
     rating: (_, noise) => 1 + Math.floor(5 * noise),
   },
-  'ratings of nearly everything': {
+  'nearly complete ratings': {
     own: 0.8,
     other: 0.8,
     rating: (isOwn, noise) => (isOwn ? 3 : -3) + 8 * (noise - 0.5),
@@ -46,7 +46,7 @@ const shapes: Readonly<Record<string, Shape>> = {
 
 for (const [name, shape] of Object.entries(shapes)) {
   for (const solver of ['sgd', 'als', 'ccd'] as const) {
-    test(`choices: ${name} (${solver})`, async () => {
+    test(`recommendations beat the popularity baseline: ${name} (${solver})`, async () => {
       const { train, held } = split(shape, 7);
       const model = await new Mf({ threads: 2, solver }).fit(train);
       let right = 0;
@@ -71,7 +71,7 @@ for (const [name, shape] of Object.entries(shapes)) {
   }
 }
 
-test('choices: the scores of a float64 solution, on any number of threads', async () => {
+test('ranking scores match a float64 reference on any number of threads', async () => {
   const { train } = split({ own: 0.7, other: 0.1, rating: (isOwn) => (isOwn ? 4 : 2) }, 3);
   const triples = train.map(({ user, item, rating }): Triple => {
     return [Number(String(user).slice(1)), Number(String(item).slice(1)), rating];

@@ -73,7 +73,7 @@ for (const options of [
   { 'n-components': 4, solver: 'als' },
   { 'n-components': 4, implicit: true },
 ] as const) {
-  test(`shards: named ids, repeated pairs and a test set, in memory and on disk: ${JSON.stringify(options)}`, async () => {
+  test(`shards: handle string IDs, duplicates and a test set, in memory and on disk: ${JSON.stringify(options)}`, async () => {
     const files = { data: names, test: held };
     const { model } = await fit([2], options, files);
     for (const isSpilled of [false, true]) {
@@ -82,7 +82,7 @@ for (const options of [
   });
 }
 
-test('shards: a state of the first pass resumes on hosts that take more clocks to prepare', async () => {
+test('shards: a first-pass checkpoint from one host resumes on two hosts that spill', async () => {
   const line = `mf ${names} --solver als --no-continuation --rank 4 --passes 3 --test ${held} --consistency bsp`;
   const { done, states } = await takeAllCheckpoints(line, { threads: [1] });
   const resumed = await resumeTraining(`${line} --spill ${disk}`, { threads: [1, 1] }, states[0]!);
@@ -117,7 +117,7 @@ test('shards: a warm start gives the model and the metrics of one host', async (
   }
 });
 
-test('als: the pilot gets only the rows of its own users', async () => {
+test('als: the pilot run transfers only the rows of its sampled users', async () => {
   const [users, items, rank] = [40_000, 64, 16];
   const lines = upTo(5 * users).map(
     (i) => `${Math.floor(i / 5)} ${(i * 13) % items} ${1 + (i % 3)}\n`,

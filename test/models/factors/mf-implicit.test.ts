@@ -13,7 +13,7 @@ import { predicted, type Factors, type Triple } from '../../oracle/factorization
 import { implicitMinimum, implicitObjective } from '../../oracle/implicit.ts';
 import { longTest } from '../../helpers/long.ts';
 
-test('mf --implicit: objective and minimum of the dense form in float64', async () => {
+test('mf --implicit: the objective and optimum match a dense float64 reference', async () => {
   await withHost(2, async (host) => {
     const prng = createTestPrng(5);
     const known = { users: 40, items: 25 };
@@ -51,54 +51,57 @@ test('mf --implicit: objective and minimum of the dense form in float64', async 
   });
 });
 
-longTest('mf: recommended items are compared with liked ones, beside popular items', async () => {
-  const known = { users: 60, items: 30 };
-  const prng = createTestPrng(9);
-  // Users like the items of their own third; a tenth of that is held back.
-  const train: Triple[] = [];
-  const held: Triple[] = [];
-  for (let u = 0; u < 60; u++) {
-    for (let i = u % 3; i < 30; i += 3) {
-      (prng.uniform() < 0.1 ? held : train).push([u, i, 1 + prng.below(3)]);
+longTest(
+  'mf: recommendations are scored against liked items, with a popularity baseline',
+  async () => {
+    const known = { users: 60, items: 30 };
+    const prng = createTestPrng(9);
+    // Users like the items of their own third; a tenth of that is held back.
+    const train: Triple[] = [];
+    const held: Triple[] = [];
+    for (let u = 0; u < 60; u++) {
+      for (let i = u % 3; i < 30; i += 3) {
+        (prng.uniform() < 0.1 ? held : train).push([u, i, 1 + prng.below(3)]);
+      }
     }
-  }
-  held.push([-1, 3, 1], [4, -1, 1], [5, 7, 0], train[0]!);
-  for (const [implicit, solver] of [
-    [true, 'als'],
-    [false, 'ccd'],
-    [false, 'sgd'],
-  ] as const) {
-    const found: string[] = [];
-    for (const threads of [1, 3]) {
-      await withHost(threads, async (host) => {
-        const options = { solver, implicit, 'n-components': 3, lambda: 0.1 };
-        const { outcome, factors, judged } = await fit(
-          host,
-          { train, held, known },
-          options,
-          {},
-          (_, trained) => Promise.resolve(readChoiceFactors(host, trained)),
-        );
-        const { metrics } = outcome;
-        const names = ['ndcg10', 'precision10', 'recall10'];
-        const popular = ['popularNdcg10', 'popularPrecision10', 'popularRecall10'];
-        const shown = (list: readonly string[]) => list.map((name) => metrics[name]!.toFixed(9));
-        const liked = filterLiked(held, implicit ? 1e-9 : meanRating(train));
-        const score = (user: number, item: number) =>
-          predicted({ ...factors, ...judged, mean: 0 }, user, item);
-        assert.equal(shown(names), offered(known, { train, liked, score }));
-        const ratings = (_: number, item: number) => train.filter(([, i]) => i === item).length;
-        assert.equal(shown(popular), offered(known, { train, liked, score: ratings }));
-        if (implicit) assert.ok(metrics['recall10']! > 0.95, `${metrics['recall10']}`);
-        assert.is('rmse' in metrics, !implicit);
-        found.push(shown(names).join(' '));
-      });
+    held.push([-1, 3, 1], [4, -1, 1], [5, 7, 0], train[0]!);
+    for (const [implicit, solver] of [
+      [true, 'als'],
+      [false, 'ccd'],
+      [false, 'sgd'],
+    ] as const) {
+      const found: string[] = [];
+      for (const threads of [1, 3]) {
+        await withHost(threads, async (host) => {
+          const options = { solver, implicit, 'n-components': 3, lambda: 0.1 };
+          const { outcome, factors, judged } = await fit(
+            host,
+            { train, held, known },
+            options,
+            {},
+            (_, trained) => Promise.resolve(readChoiceFactors(host, trained)),
+          );
+          const { metrics } = outcome;
+          const names = ['ndcg10', 'precision10', 'recall10'];
+          const popular = ['popularNdcg10', 'popularPrecision10', 'popularRecall10'];
+          const shown = (list: readonly string[]) => list.map((name) => metrics[name]!.toFixed(9));
+          const liked = filterLiked(held, implicit ? 1e-9 : meanRating(train));
+          const score = (user: number, item: number) =>
+            predicted({ ...factors, ...judged, mean: 0 }, user, item);
+          assert.equal(shown(names), offered(known, { train, liked, score }));
+          const ratings = (_: number, item: number) => train.filter(([, i]) => i === item).length;
+          assert.equal(shown(popular), offered(known, { train, liked, score: ratings }));
+          if (implicit) assert.ok(metrics['recall10']! > 0.95, `${metrics['recall10']}`);
+          assert.is('rmse' in metrics, !implicit);
+          found.push(shown(names).join(' '));
+        });
+      }
+      assert.is(new Set(found).size, 1);
     }
-    assert.is(new Set(found).size, 1);
-  }
-});
+  },
+);
 
-test('mf: with many items, recommendations for fewer users are compared', () => {
+test('mf: ranking metrics sample fewer users if there are many items', () => {
   assert.equal(
     [1000, 100_000, 500_000, 3_000_000].map((items) => rankedUserLimit(items, false)),
     [10_000, 10_000, 2000, 1000],
@@ -109,7 +112,7 @@ test('mf: with many items, recommendations for fewer users are compared', () => 
   );
 });
 
-test('Mf: pairs without ratings are purchases, as objects and as arrays', async () => {
+test('Mf: pairs without ratings are implicit feedback, as objects or arrays', async () => {
   const loans = Array.from({ length: 60 }, (_, k) => {
     return { user: `u${k % 12}`, item: `i${((k % 12) % 2) * 4 + ((k * 7) % 5)}` };
   });
@@ -121,7 +124,7 @@ test('Mf: pairs without ratings are purchases, as objects and as arrays', async 
   }
 });
 
-test('mf --implicit: few items have few factors by default, and a warm start those of its model', async () => {
+test('mf --implicit: the default rank is low for few items, and a warm start keeps its rank', async () => {
   const prng = createTestPrng(3);
   const cells = (users: number, items: number) =>
     Array.from({ length: 6 * users }, (_, i): Triple => [i % users, prng.below(items), 1]);

@@ -1,5 +1,5 @@
-// mf by alternating least squares and coordinate descent against float64: printed values are those of the tensors,
-// no pass goes up, and the end is near the best that an independent solver finds.
+// mf with ALS and coordinate descent against float64 references: correct metrics, monotone descent,
+// and a near-optimal result.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Mf } from '../../../src/index.ts';
@@ -18,7 +18,7 @@ import { longTest, some } from '../../helpers/long.ts';
 const solvers = ['als', 'ccd'] as const;
 
 for (const solver of some(solvers, 1)) {
-  test(`mf ${solver}: prints the objective and the errors of its tensors, no pass goes up`, async () => {
+  test(`mf ${solver}: reported metrics match the factors, and the objective never increases`, async () => {
     await withHost(2, async (host) => {
       const ratings = plant({ users: 70, items: 40, share: 0.5 }, 1);
       for (const bias of [true, false]) {
@@ -48,7 +48,7 @@ for (const solver of some(solvers, 1)) {
     });
   });
 
-  test(`mf ${solver}: ratings that the mean explains are a solution`, async () => {
+  test(`mf ${solver}: constant ratings converge with an objective of 0`, async () => {
     await withHost(1, async (host) => {
       const train = Array.from({ length: 60 }, (_, i): Triple => [i % 10, Math.floor(i / 10), 3]);
       const { outcome } = await fit(host, { train, known: { users: 10, items: 6 } }, { solver });
@@ -56,7 +56,7 @@ for (const solver of some(solvers, 1)) {
     });
   });
 
-  test(`mf ${solver}: as low as exact alternating least squares in float64`, async () => {
+  test(`mf ${solver}: reaches the objective of exact ALS in float64`, async () => {
     await withHost(2, async (host) => {
       for (const [seed, rank, lambda, subspace] of [
         [1, 1, 0.05, 0],
@@ -81,7 +81,7 @@ for (const solver of some(solvers, 1)) {
     });
   });
 
-  test(`mf ${solver}: the same bits for 1, 2 and 3 threads`, async () => {
+  test(`mf ${solver}: results are bit-identical for 1, 2 and 3 threads`, async () => {
     const ratings = plant({ users: 200, items: 90, share: 0.4 }, 4);
     const hashes = new Set<string>();
     for (const threads of [1, 2, 3, 2]) {
@@ -113,7 +113,7 @@ for (const solver of some(solvers, 1)) {
     });
   });
 
-  test(`mf ${solver}: rank 1000`, async () => {
+  test(`mf ${solver}: trains with 1000 components`, async () => {
     await withHost(2, async (host) => {
       const ratings = plant({ users: 60, items: 50, share: 0.5 }, 8);
       const options = {
@@ -140,7 +140,7 @@ for (const solver of some(solvers, 1)) {
     ['large', Array.from({ length: 80 }, (_, k) => [k % 8, k % 10, 1e6 * (k % 5)] as const)],
   ];
   for (const [name, train] of triples) {
-    test(`mf ${solver}: ${name}, with and without penalty`, async () => {
+    test(`mf ${solver}: fits ${name}, with and without regularization`, async () => {
       await withHost(2, async (host) => {
         for (const bias of [true, false]) {
           for (const lambda of [0, 0.05]) {
@@ -171,7 +171,7 @@ for (const solver of some(solvers, 1)) {
   }
 }
 
-test('mf: the first penalty is that of noise, and falls to the one asked for', () => {
+test('mf: the penalty decays from the noise level to the requested λ', () => {
   close(noisePenalty(Int32Array.of(5, 0, 1, 10)), (0.7 * (2 + 3)) / 16, 1e-12, 'noise');
   const course = (noise: number, lambda: number) =>
     [0, 1, 2, 3, 4, 5].map((pass) => Number(penaltyForPass(pass, noise, lambda).toFixed(6)));
@@ -183,7 +183,7 @@ test('mf: the first penalty is that of noise, and falls to the one asked for', (
 
 for (const solver of solvers) {
   longTest(
-    `mf ${solver}: to begin with the penalty of noise predicts better, ends as low`,
+    `mf ${solver}: penalty continuation predicts better early, and reaches the same objective`,
     async () => {
       await withHost(2, async (host) => {
         const { train, held, known } = plant({ users: 300, items: 200, share: 0.3 }, 5);
@@ -224,7 +224,7 @@ test('mf: the default λ follows the noise, and a warm start begins with it', as
   close(warm.summary.objective, model.summary.objective, 0.01, 'warm start');
 });
 
-test('mf: rank 1, one item: the closed form of a ridge', async () => {
+test('mf: rank 1 with one item matches the closed-form ridge solution', async () => {
   await withHost(1, async (host) => {
     const train = [4, 2, 5, 1].map((rating, user) => [user, 0, rating] as const);
     const lambda = 0.5;
@@ -281,25 +281,22 @@ longTest('mf ccd: every schedule ends near the same objective', async () => {
   });
 });
 
-longTest(
-  'mf: a pilot over many ratings, and residuals computed anew, change no promise',
-  async () => {
-    await withHost(2, async (host) => {
-      const ratings = plant({ users: 1000, items: 400, share: 1 }, 12);
-      assert.ok(ratings.train.length > 200_000, 'enough for a pilot');
-      for (const solver of solvers) {
-        const options = { solver, 'n-components': 8, subspace: 4, lambda: 0.05 };
-        const ask = { passes: 10, tolerance: 0 };
-        const { outcome, factors, objectives } = await fit(host, ratings, options, ask);
-        close(outcome.objective, objective(factors, ratings.train, 0.05), 1e-6, solver);
-        close(objectives.at(-1), outcome.objective, 1e-5, `${solver}: the last pass`);
-        assertNonIncreasing(objectives, solver);
-      }
-    });
-  },
-);
+longTest('mf: results stay correct with a pilot run and recomputed residuals', async () => {
+  await withHost(2, async (host) => {
+    const ratings = plant({ users: 1000, items: 400, share: 1 }, 12);
+    assert.ok(ratings.train.length > 200_000, 'enough for a pilot');
+    for (const solver of solvers) {
+      const options = { solver, 'n-components': 8, subspace: 4, lambda: 0.05 };
+      const ask = { passes: 10, tolerance: 0 };
+      const { outcome, factors, objectives } = await fit(host, ratings, options, ask);
+      close(outcome.objective, objective(factors, ratings.train, 0.05), 1e-6, solver);
+      close(objectives.at(-1), outcome.objective, 1e-5, `${solver}: the last pass`);
+      assertNonIncreasing(objectives, solver);
+    }
+  });
+});
 
-test('mf: options that exclude each other are ERR_CONFIG, and say what to do', async () => {
+test('mf: conflicting options throw ERR_CONFIG with a remedy', async () => {
   await withHost(1, async (host) => {
     const train: Triple[] = [[0, 0, -1]];
     for (const [options, words] of [

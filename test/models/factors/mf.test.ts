@@ -1,5 +1,5 @@
-// mf against float64: the objective and the errors that it prints are those of the tensors it
-// returns, planted factors are found again, and the objective comes near the best there is.
+// mf against float64 references: reported metrics match the factors, planted factors are recovered,
+// and the objective is near-optimal.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { copyNumbers } from '../../../src/apps/api/estimator.ts';
@@ -94,7 +94,7 @@ function checkReport(
 }
 
 for (const bias of some([true, false], 1)) {
-  test(`mf: prints the objective and the errors of its tensors (bias ${bias})`, async () => {
+  test(`mf: the reported objective and errors match the factors (bias ${bias})`, async () => {
     await withHost(2, async (host) => {
       for (const rank of some([1, 3, 4, 6, 13], 3)) {
         const lambda = 0.01 * rank;
@@ -111,7 +111,7 @@ for (const bias of some([true, false], 1)) {
   });
 }
 
-test('mf: planted factors are found: the error on held-out ratings is near the noise', async () => {
+test('mf: recovers planted factors, with a test error near the noise level', async () => {
   await withHost(2, async (host) => {
     const noise = 0.1;
     const ratings = plant({ users: 300, items: 120, rank: 4, noise, share: 0.4 }, 1);
@@ -125,7 +125,7 @@ test('mf: planted factors are found: the error on held-out ratings is near the n
   });
 });
 
-longTest('mf: within 1% of the best that alternating least squares finds', async () => {
+longTest('mf: the objective is within 1% of the ALS optimum', async () => {
   await withHost(2, async (host) => {
     for (const [seed, rank, lambda] of [
       [1, 2, 0.05],
@@ -150,7 +150,7 @@ longTest('mf: within 1% of the best that alternating least squares finds', async
   });
 });
 
-test('mf: the same bits for 1, 2 and 4 threads, others for another seed', async () => {
+test('mf: is bit-identical on 1, 2 and 4 threads, and differs by seed', async () => {
   const ratings = plant({ users: 200, items: 90, rank: 3, noise: 0.3, share: 0.4 }, 4);
   for (const bias of [true, false]) {
     const hashes: string[] = [];
@@ -189,7 +189,7 @@ const cases: readonly (readonly [string, readonly Triple[], readonly Triple[]])[
 ];
 
 for (const [name, train, held] of cases) {
-  test(`mf: ${name}`, async () => {
+  test(`mf: handles ${name}`, async () => {
     await withHost(2, async (host) => {
       for (const bias of [true, false]) {
         const fitted = await fit(host, { train, held }, { 'n-components': 5, lambda: 0.05, bias });
@@ -205,7 +205,7 @@ for (const [name, train, held] of cases) {
   });
 }
 
-test('mf: an unknown user or item is predicted by what is known', async () => {
+test('mf: predictions for an unknown user or item fall back to the known terms', async () => {
   await withHost(2, async (host) => {
     const { train, known } = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.5 }, 6);
     const held: Triple[] = [
@@ -227,7 +227,7 @@ test('mf: an unknown user or item is predicted by what is known', async () => {
   });
 });
 
-longTest('mf: an id in a gap of the training ids is predicted by what is known', async () => {
+longTest('mf: an ID without ratings falls back to the mean and the known bias', async () => {
   await withHost(2, async (host) => {
     const all = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.6 }, 9);
     const train = all.train.filter(([user, item]) => user !== 7 && item !== 9);
@@ -246,7 +246,7 @@ longTest('mf: an id in a gap of the training ids is predicted by what is known',
   });
 });
 
-longTest('mf: a default rate that diverges is halved until it does not', async () => {
+longTest('mf: the default learning rate is halved until training stops diverging', async () => {
   await withHost(2, async (host) => {
     // One rating is 49 deviations from the others.
     const train = Array.from({ length: 2400 }, (_, k): Triple => {
@@ -264,17 +264,20 @@ longTest('mf: a default rate that diverges is halved until it does not', async (
   });
 });
 
-longTest('mf: a mean of a hundred deviations is not left to the factors', async () => {
-  await withHost(2, async (host) => {
-    const { train, held } = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.5 }, 6);
-    const far = (triples: readonly Triple[]) =>
-      triples.map(([user, item, rating]) => [user, item, 100 + rating] as const);
-    const options = { 'n-components': 4, bias: false };
-    const near = await fit(host, { train, held }, options);
-    const { outcome } = await fit(host, { train: far(train), held: far(held) }, options);
-    close(outcome.metrics['rmse'], near.outcome.metrics['rmse']!, 1e-3, 'rmse');
-  });
-});
+longTest(
+  'mf: adding 100 to the ratings does not change the RMSE, even without biases',
+  async () => {
+    await withHost(2, async (host) => {
+      const { train, held } = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.5 }, 6);
+      const far = (triples: readonly Triple[]) =>
+        triples.map(([user, item, rating]) => [user, item, 100 + rating] as const);
+      const options = { 'n-components': 4, bias: false };
+      const near = await fit(host, { train, held }, options);
+      const { outcome } = await fit(host, { train: far(train), held: far(held) }, options);
+      close(outcome.metrics['rmse'], near.outcome.metrics['rmse']!, 1e-3, 'rmse');
+    });
+  },
+);
 
 for (const solver of some(['als', 'sgd', 'ccd'], 1)) {
   test(`mf ${solver}: ratings times ten give predictions times ten`, async () => {
@@ -300,7 +303,7 @@ for (const solver of some(['als', 'sgd', 'ccd'], 1)) {
   });
 }
 
-longTest('mf: few ratings with little noise are fitted as als fits them', async () => {
+longTest('mf: matches ALS on a small, low-noise data set', async () => {
   await withHost(2, async (host) => {
     for (const seed of [1, 2, 3]) {
       const ratings = plant({ users: 60, items: 40, rank: 2, noise: 0.3, share: 0.5 }, seed);
@@ -313,22 +316,19 @@ longTest('mf: few ratings with little noise are fitted as als fits them', async 
   });
 });
 
-longTest(
-  'mf: items with tens of thousands of noisy ratings do not end above the noise',
-  async () => {
-    await withHost(2, async (host) => {
-      const prng = createTestPrng(3);
-      const shape = { users: 12_000, items: 12, rank: 2, noise: 0, share: 0.9 };
-      const { train, held, known } = plant(shape, 3);
-      const noisy = (triples: readonly Triple[]) =>
-        triples.map(([u, i, rating]) => [u, i, 5 * (rating + 1.2 * normal(prng))] as const);
-      const { outcome } = await fit(host, { train: noisy(train), held: noisy(held), known }, {});
-      assert.ok(outcome.metrics['rmse']! < 7.2, `${outcome.metrics['rmse']}, noise 6`);
-    });
-  },
-);
+longTest('mf: the error stays at the noise level for heavily rated items', async () => {
+  await withHost(2, async (host) => {
+    const prng = createTestPrng(3);
+    const shape = { users: 12_000, items: 12, rank: 2, noise: 0, share: 0.9 };
+    const { train, held, known } = plant(shape, 3);
+    const noisy = (triples: readonly Triple[]) =>
+      triples.map(([u, i, rating]) => [u, i, 5 * (rating + 1.2 * normal(prng))] as const);
+    const { outcome } = await fit(host, { train: noisy(train), held: noisy(held), known }, {});
+    assert.ok(outcome.metrics['rmse']! < 7.2, `${outcome.metrics['rmse']}, noise 6`);
+  });
+});
 
-test('mf: 130,000 items keep their own ratings beside one that most users have rated', async () => {
+test('mf: 130,000 rare items keep their ratings next to one very popular item', async () => {
   const items = 130_000;
   const users = 200_000;
   const makeRating = (item: number) => (item % 2 === 0 ? 1 : 5);
@@ -343,7 +343,7 @@ test('mf: 130,000 items keep their own ratings beside one that most users have r
   });
 });
 
-test('Mf: an absurd learning rate is ERR_NOT_FINITE, and says what to do', async () => {
+test('Mf: an excessive learning rate throws ERR_NOT_FINITE with a remedy', async () => {
   const { train } = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.5 }, 6);
   const [users, items, ratings] = [0, 1, 2].map((side) => train.map((triple) => triple[side]!));
   const triples = { users: users!, items: items!, ratings: ratings! };

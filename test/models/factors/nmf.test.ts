@@ -74,7 +74,7 @@ async function check(X: Rows, options: NmfFitOptions) {
   return model;
 }
 
-test('parts that rows were made of are found', async () => {
+test('NMF recovers planted components', async () => {
   const X = drawRows(400, 30, 5);
   const model = await check(X, { rank: 5, tolerance: 1e-9, passes: 500 });
   assert.ok(model.summary.metrics['error']! < 1e-3, `error ${model.summary.metrics['error']}`);
@@ -99,13 +99,13 @@ for (const options of [
   { loss: 'kullback-leibler' },
   { loss: 'kullback-leibler', lambda: 1, l1Ratio: 1, start: 'random' },
 ] as const) {
-  test(`the objective is that of the formula: ${JSON.stringify(options)}`, async () => {
+  test(`the objective matches the reference: ${JSON.stringify(options)}`, async () => {
     const X = drawRows(150, 20, 7);
     await check(X, { rank: 4, passes: 40, ...options });
   });
 }
 
-test('where parts describe all of the data, a training ends when the error is small', async () => {
+test('training stops at a small error if the data factorizes exactly', async () => {
   const prng = createPrng(5);
   const parts = Array.from({ length: 8 }, () => Array.from({ length: 30 }, prng.uniform));
   const X = Array.from({ length: 200 }, () => {
@@ -119,7 +119,7 @@ test('where parts describe all of the data, a training ends when the error is sm
   assert.ok(a!.metrics['error']! < 0.01, `error ${a!.metrics['error']}`);
 });
 
-test('bytes, floats and sparse rows have the same parts, on threads and hosts', async () => {
+test('byte, float and sparse storage give the same components, on threads and hosts', async () => {
   const X = drawRows(300, 24, 6);
   const options = { rank: 6, threads: 2, tolerance: 1e-7 };
   const dense = await new Nmf(options).fit(X);
@@ -143,7 +143,7 @@ test('bytes, floats and sparse rows have the same parts, on threads and hosts', 
   results.forEach(({ hash }, i) => assert.is(hash, results[i - (i % casts.length)]!.hash));
 });
 
-test('missing numbers are left out, and the parts say what they may be', async () => {
+test('missing values are ignored in training and imputed from the components', async () => {
   const X = drawRows(300, 12, 3);
   const isMissing = (i: number, j: number) => (i * 5 + j * 7) % 11 === 0;
   const rows = X.map((row, i) =>
@@ -166,7 +166,7 @@ test('missing numbers are left out, and the parts say what they may be', async (
   }
 });
 
-test('saved, loaded; its parts by their columns; negative numbers are refused', async () => {
+test('NMF saves and loads, describes components by column, and rejects negative values', async () => {
   const rows = drawRows(60, 3, 3).map(([river, boat, tax]) => ({ river, boat, tax }));
   const model = await new Nmf({ rank: 2, threads: 2 }).fit(rows);
   assert.equal(model.columns, ['river', 'boat', 'tax']);
@@ -180,7 +180,7 @@ test('saved, loaded; its parts by their columns; negative numbers are refused', 
   assert.match(refused, /all values must be non-negative/);
 });
 
-test('topics says that the words of a part are in order of weight, to those who ask for another', async () => {
+test('topics warns that NMF can rank words only by weight', async () => {
   const lines = drawRows(40, 4, 2).map((row) => `${row.join()}\n`);
   writeFileSync(join(folder, 'counts.csv'), `river,boat,tax,law\n${lines.join('')}`);
   await runLine(folder, 'train nmf @counts.csv --rank 2 --out @parts');

@@ -47,7 +47,7 @@ for (const [name, change] of Object.entries<(x: number, column: number) => numbe
   'with a constant column': (x, j) => (j === 4 ? 7.3 : x / 3),
   'of tiny values': (x) => x * 1e-15,
 })) {
-  test(`one pass over rows ${name}`, async () => {
+  test(`PCA takes one pass on data ${name}`, async () => {
     const X = drawRows(change);
     const model = await new Pca({ components: 4, threads: 2 }).fit(X);
     assert.equal([model.summary.passes, model.summary.converged], [1, true]);
@@ -55,7 +55,7 @@ for (const [name, change] of Object.entries<(x: number, column: number) => numbe
   });
 }
 
-test('a share of the variance takes one pass too; weights count like repeated rows', async () => {
+test('a variance ratio target also takes one pass; weights equal repeated rows', async () => {
   const X = drawRows((x) => x / 3);
   const repeated = X.flatMap((row) => (row[0]! > row[5]! ? [row, row, row] : [row]));
   const rows = X.map((row) => ({
@@ -78,7 +78,7 @@ test('a share of the variance takes one pass too; weights count like repeated ro
   checkDirections(model, repeated, quantized);
 });
 
-test('directions far below the largest are refined by more passes', async () => {
+test('components with very small variance are refined in extra passes', async () => {
   const X = drawRows((x, j) => (j === 0 ? 300_000.5 * x : x));
   const model = await new Pca({ components: 3, threads: 2 }).fit(X);
   assert.ok(model.summary.passes > 1 && model.summary.converged);

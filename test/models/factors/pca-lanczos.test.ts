@@ -47,7 +47,7 @@ for (const [name, X, components] of [
   ['a refinement after the row side', drawRows(40, 101, 2000), 5],
   ['more components than rows', drawRows(7, 50), 13],
 ] as const) {
-  test(`eigenvectors from ${name}`, async () => {
+  test(`Lanczos finds the eigenvectors with ${name}`, async () => {
     const model = await new Pca({ components, threads: 2 }).fit(X);
     assert.ok(model.summary.converged);
     checkFactors(X, model.factors);
@@ -70,7 +70,7 @@ test('weights count like repeated rows on the row side, with and without a Gram 
   }
 });
 
-test('an eigenvalue with more copies than a block has vectors', async () => {
+test('Lanczos finds an eigenvalue whose multiplicity exceeds the block size', async () => {
   const scales = upTo(300).map((j) => (j < 14 ? 1 : j < 18 ? 0.98 : j / 400));
   const X = scales.flatMap((scale, j) =>
     [scale, -scale].map((x) => scales.map((_, i) => (i === j ? x : 0))),

@@ -1,5 +1,5 @@
-// Principal components are the eigenvectors of the covariance in float64, for any storage, threads and hosts, and
-// far from 0; rows become their products with them.
+// Principal components match the float64 covariance eigenvectors for any storage format, threads,
+// hosts and offset.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -58,13 +58,13 @@ async function check(X: readonly (readonly number[])[], k: number, tolerance = 1
   return model;
 }
 
-test('components are eigenvectors of the covariance: of few columns, of more, of all', async () => {
+test('components are eigenvectors of the covariance, in truncated and full PCA', async () => {
   await check(drawRows(300, 5), 2);
   await check(drawRows(500, 40), 6);
   await check(drawRows(60, 4), 4);
 });
 
-test('more columns than rows; rows far from 0', async () => {
+test('PCA handles more columns than rows, and large offsets', async () => {
   await check(drawRows(20, 70), 5);
   await check(
     drawRows(400, 12).map((row) => row.map((x, j) => x + 1000 * (j + 1))),
@@ -98,7 +98,7 @@ test('bytes, floats and sparse rows have the same components, on threads and hos
   }
 });
 
-longTest('standardized, a column of large numbers counts as much as another', async () => {
+longTest('standardization gives columns of different scales equal influence', async () => {
   const prng = createPrng(3);
   const X = Array.from({ length: 500 }, () => {
     const x = prng.uniform();
@@ -112,7 +112,7 @@ longTest('standardized, a column of large numbers counts as much as another', as
   assert.ok((await largest(true)) < 2);
 });
 
-test('rows as objects; a step before a model; saved, loaded, refused', async () => {
+test('PCA fits row objects, works in a pipeline, saves and loads, and rejects bad input', async () => {
   const rows = drawRows(90, 6).map(([x, y, z], i) => ({
     x,
     y: i % 9 ? y : null,

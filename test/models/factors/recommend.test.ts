@@ -47,7 +47,7 @@ async function rankItems(model: MatrixFactorizationModel, user: string, known: R
   return offered.filter(({ item }) => !known.has(item)).sort((a, b) => b.order - a.order);
 }
 
-test('recommend: what a user is most likely to choose of all items, less those left out', async () => {
+test("recommend: returns a user's top-scoring items, minus the excluded ones", async () => {
   const data = ratings(3);
   for (const options of [{ rank: 6 }, { rank: 5, bias: false }, { solver: 'als' }] as const) {
     const model = await new Mf({ ...options, threads: 2 }).fit(data);
@@ -63,7 +63,7 @@ test('recommend: what a user is most likely to choose of all items, less those l
   }
 });
 
-test('recommend: an unknown user gets what most like, not what three liked very much', async () => {
+test('recommend: an unknown user gets widely liked items, not niche favorites', async () => {
   const data = ratings(4);
   const few = ['u1', 'u2', 'u3'].map((user) => ({ user, item: 'rare', rating: 4.5 }));
   const many = ['loved', 'liked'].flatMap((item, i) =>
@@ -91,7 +91,7 @@ function countRareItems(data: readonly Rating[]): number {
   return [...counts.values()].filter((n) => n < 4).length;
 }
 
-test('recommend: integers that no item or user has are not offered, nor taken for known', async () => {
+test('recommend: unused integer IDs are neither recommended nor treated as known', async () => {
   const prng = createPrng(8);
   const data = Array.from({ length: 900 }, () => {
     return { user: 5 * prng.below(20), item: 7 * prng.below(30), rating: 1 + prng.below(3) };
@@ -103,7 +103,7 @@ test('recommend: integers that no item or user has are not offered, nor taken fo
   assert.equal(await model.recommend(6, { top: 3 }), await model.recommend(10 ** 9, { top: 3 }));
 });
 
-test('recommend: implicit feedback', async () => {
+test('recommend: works with implicit feedback', async () => {
   const data = ratings(5).filter(({ rating }) => rating > 3);
   const model = await new Mf({ solver: 'als', implicit: true, rank: 6 }).fit(data);
   const wanted = await rankItems(model, 'u4', new Set());
@@ -122,7 +122,7 @@ function fans(): Rating[] {
 
 const itemParity = ({ item }: { readonly item: Id }) => Number(String(item).slice(1)) % 2;
 
-test('similar items, and what somebody new would like by their own ratings', async () => {
+test('finds similar items, and recommends to a new user from their ratings', async () => {
   const data = fans();
   const likes = data.filter(({ rating }) => rating > 3);
   for (const options of [{}, { solver: 'als' }, { solver: 'als', implicit: true }] as const) {
@@ -141,7 +141,7 @@ test('similar items, and what somebody new would like by their own ratings', asy
   }
 });
 
-test('a step from the ratings of a trained user ends where training did', async () => {
+test("folding in a known user's ratings reproduces their trained scores", async () => {
   const likes = fans().filter(({ rating }) => rating > 3);
   const model = await new Mf({ solver: 'als', implicit: true, rank: 3, passes: 60 }).fit(likes);
   const own = likes.filter(({ user }) => user === 'u7');
@@ -157,7 +157,7 @@ test('a step from the ratings of a trained user ends where training did', async 
   }
 });
 
-test('Mf: events are counted, and opinions have their mean', async () => {
+test('Mf: repeated implicit events are equivalent to their counts', async () => {
   const counts = fans();
   const events = counts.flatMap((one) =>
     Array.from({ length: one.rating }, () => ({ ...one, rating: 1 })),
@@ -167,7 +167,7 @@ test('Mf: events are counted, and opinions have their mean', async () => {
   assert.is((await fit(events)).summary.objective, (await fit(counts)).summary.objective);
 });
 
-test('Mf: texts, large integers and small ones are the same users and items', async () => {
+test('Mf: string, large integer and small integer IDs are equivalent', async () => {
   const prng = createPrng(2);
   const rows = Array.from({ length: 500 }, () => [prng.below(20), prng.below(30), prng.below(5)]);
   const fit = (id: (n: number) => number | string) =>

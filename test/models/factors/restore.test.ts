@@ -1,5 +1,5 @@
-// Rows from their codes: by principal components as far as these go, whitened or not, by parts, atoms and networks; in
-// a program and on the command line. Vectors of pixels are images.
+// Inverse transforms of PCA, NMF, dictionaries and autoencoders, in the API and the CLI, and
+// components rendered as images.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -31,7 +31,7 @@ function near(found: readonly ArrayLike<number>[], X: readonly ArrayLike<number>
   );
 }
 
-test('pca: a share of the variance, whitened codes, and rows from both', async () => {
+test('pca: inverseTransform works with a variance ratio target and with whitening', async () => {
   const X = plane(300);
   for (const standardize of [false, true]) {
     const model = await new Pca({ components: 0.999, whiten: true, standardize }).fit(X);
@@ -53,7 +53,7 @@ test('pca: a share of the variance, whitened codes, and rows from both', async (
   assert.ok(wide.factors.length > 20, `${wide.factors.length} of 40 columns that vary alike`);
 });
 
-test('nmf, sparse coding: rows are sums of their vectors; learned distances have no way back', async () => {
+test('nmf and sparse coding reconstruct rows from components; dml has no inverse', async () => {
   const X = plane(60);
   const parts = await new Nmf({ rank: 2 }).fit(X);
   const codes = await parts.transform(X);
@@ -72,7 +72,7 @@ test('nmf, sparse coding: rows are sums of their vectors; learned distances have
   assert.match(String(refused), /dml cannot reconstruct rows/);
 });
 
-test('an autoencoder restores what its loss says', async () => {
+test("an autoencoder's reconstruction error equals its reported loss", async () => {
   const X = plane(200, 0.1);
   for (const layers of ['8,2,8', '2', '6,3']) {
     const model = await new Autoencoder({ layers, passes: 40 }).fit(X);
@@ -121,7 +121,7 @@ test('predict --inverse reads what predict has written', async () => {
   });
 });
 
-test('vectors of pixels become images: black is 0, or grey where there are negative numbers', async () => {
+test('components render as images, with 0 as black, or as gray if values are signed', async () => {
   const shape = { width: 3, height: 2, channels: 1 };
   const decoded = async (vector: readonly number[], image = shape) => {
     const address = toImageUrl(Float32Array.from(vector), image)!;

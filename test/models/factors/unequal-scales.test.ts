@@ -25,7 +25,7 @@ for (const scales of [
   [1e9, 1e4, 1, 0.3],
   [1e5, 2, 1, ...many],
 ]) {
-  test(`pca: components and whitening, ${scales.length} columns up to ${scales[0]}`, async () => {
+  test(`pca: components and whitening are accurate on ${scales.length} columns with scales up to ${scales[0]}`, async () => {
     const X = uncorrelated(scales);
     const model = await new Pca({ components: 3, whiten: true, threads: 1 }).fit(X);
     assert.is(model.summary.converged, true);
@@ -68,14 +68,14 @@ const plain = Array.from({ length: 200 }, () => {
 });
 const scaled = plain.map(([first = 0, ...others]) => [1e5 * first, ...others]);
 
-test('dml: the unit of a column does not stop the solver', async () => {
+test('dml: the scale of a column does not stall the solver', async () => {
   const classes = plain.map((row) => Number(row[1]! > 1));
   const { summary } = await new Dml({ rank: 3, pairs: 500, threads: 1 }).fit(scaled, classes);
   // The objective is 1 at L = 0, and about that for a map of the first column alone.
   assert.ok(summary.objective < 0.6, `objective ${summary.objective}`);
 });
 
-test('nmf: a fit that rounding hides has not converged; an exact one has', async () => {
+test('nmf: reports convergence for an exact fit, but not for one limited by rounding', async () => {
   for (const loss of ['frobenius', 'kullback-leibler'] as const) {
     const { summary } = await new Nmf({ rank: 3, loss, threads: 1 }).fit(scaled);
     assert.is(summary.converged, false, loss);

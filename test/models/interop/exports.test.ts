@@ -202,7 +202,7 @@ async function predictOutputs(model: Fitted, rows: readonly Row[], classes: read
 
 for (const [kind, table] of Object.entries(tables)) {
   for (const [name, fit] of Object.entries(forOnnx)) {
-    longTest(`exports: ONNX Runtime predicts what ${name} does (${kind})`, async () => {
+    longTest(`exports: ONNX Runtime reproduces the predictions of ${name} (${kind})`, async () => {
       const model = await fit(table);
       const { file, schema, columnNames, classes } = await exportModel(model, 'onnx');
       const bytes = readFileSync(file);
@@ -216,7 +216,7 @@ for (const [kind, table] of Object.entries(tables)) {
   }
 }
 
-longTest('exports: XGBoost predicts what boosting and forests do', async () => {
+longTest('exports: XGBoost reproduces the predictions of boosting and forests', async () => {
   const python = findPython(folder);
   if (python === undefined) {
     process.stdout.write('SKIPPED XGBoost: set XGBOOST_PYTHON, or put micromamba on PATH\n');

@@ -50,7 +50,7 @@ function compare(found: readonly number[], wanted: readonly number[], row: numbe
 for (const [name, { model, json, rows, predictions }] of Object.entries(cases)) {
   const isText = rows.some((row) => row.some((cell) => typeof cell === 'string'));
   for (const text of isText ? [] : [model, ...(json === undefined ? [] : [json])]) {
-    test(`lightgbm: ${name}: one row at a time (${text === model ? 'text' : 'JSON'})`, () => {
+    test(`lightgbm: single-row predictions match for ${name} (${text === model ? 'text' : 'JSON'})`, () => {
       const { facts, values } = readLightgbm('model.txt', text);
       const walk = createTreeScorer({ ...facts, scale: 1 }, values);
       rows.forEach((row, i) => {
@@ -67,7 +67,7 @@ for (const [name, { model, json, rows, predictions }] of Object.entries(cases)) 
     });
   }
 
-  test(`lightgbm: ${name}: a table, after conversion`, async () => {
+  test(`lightgbm: batch predictions match for ${name} after conversion`, async () => {
     const [from, to, data, out] = ['.txt', '', '.csv', '.jsonl'].map((end) =>
       join(folder, `${name}${end}`),
     ) as [string, string, string, string];
@@ -90,7 +90,7 @@ for (const [name, { model, json, rows, predictions }] of Object.entries(cases)) 
   });
 }
 
-test('lightgbm: an imported model is one of the library, and exports to XGBoost', async () => {
+test('lightgbm: an imported model loads like a native one, and exports to XGBoost', async () => {
   const model = await load(join(folder, 'numbers'));
   const { rows, predictions } = cases['numbers']!;
   const row = rows.find((cells) => cells.every((cell) => cell !== null)) as readonly number[];
@@ -156,7 +156,7 @@ const captureFailure = (wrong: () => unknown): Promise<string> =>
       ({ code, message }: { code: string; message: string }) => `${code} ${message}`,
     );
 
-test('lightgbm: columns are found by the names that they had before it rewrote them', async () => {
+test('lightgbm: columns are matched by their original, unsanitized names', async () => {
   const columns = { infos: '[20:70] -1:0:1:2', texts: [['Bern', 'Oslo', 'Rome']] };
   const model = await importModel(treeOn({ ...columns, names: 'age_(years) home_town' }));
   const rows = [
@@ -178,7 +178,7 @@ test('lightgbm: columns are found by the names that they had before it rewrote t
   assert.equal(Array.from(await model.predict(plain)), [2, 2, 3], 'its own name comes first');
 });
 
-test('lightgbm: texts go to the columns whose categories they are', async () => {
+test('lightgbm: category lists are matched to their columns, or rejected if ambiguous', async () => {
   const towns = ['Bern', 'Oslo', 'Rome'];
   const rows = towns.map((town, i) => ({ age: 30 * i, town, shop: 'only', grade: 'low' }));
   const shapes: readonly Omit<Columns, 'names'>[] = [
@@ -210,7 +210,7 @@ test('lightgbm: texts go to the columns whose categories they are', async () => 
   );
 });
 
-test('lightgbm: infinite ends of ranges and thresholds are numbers', () => {
+test('lightgbm: infinite range bounds and thresholds are parsed', () => {
   const model = treeOn({ names: 'a b', infos: '[-inf:inf] 0:1', texts: null });
   const { facts, values } = readLightgbm('model.txt', model.replace('=0 45', '=0 inf'));
   const walk = createTreeScorer({ ...facts, scale: 1 }, values);
@@ -218,7 +218,7 @@ test('lightgbm: infinite ends of ranges and thresholds are numbers', () => {
   assert.equal(facts.schema, readLightgbm('', model.replace('[-inf:inf]', '[0:70]')).facts.schema);
 });
 
-test('lightgbm: columns are explained by weights, numbers of rows, or neither', async () => {
+test('lightgbm: partial dependence works with node weights, node counts or neither', async () => {
   const plain = treeOn({ names: 'age town', infos: '[0:60] 0:1:7', texts: [], early: true });
   const counted = 'leaf_count=10 12 8\ninternal_count=30 20\n';
   // Some versions write 0 for the first node.
@@ -239,7 +239,7 @@ test('lightgbm: columns are explained by weights, numbers of rows, or neither', 
   }
 });
 
-test('lightgbm: other files are refused with the reason', async () => {
+test('lightgbm: unsupported files are rejected with a reason', async () => {
   const { model, json = '' } = cases['numbers']!;
   const wrong: readonly (readonly [string, RegExp])[] = [
     [model.slice(0, 900), /ERR_DATA .*model file: .*end of trees/],

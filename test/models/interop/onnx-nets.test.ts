@@ -48,7 +48,7 @@ type Entry = { readonly shape: number[]; readonly data_offsets: readonly [number
 
 const short = { threads: 1, passes: 5, layers: '6,4' } as const;
 
-test('onnx: probabilities of classes, with their names', async () => {
+test('onnx: an exported classifier has the same probabilities and class names', async () => {
   const labels = X.map(([x = 0], i) => ['a', 'b', 'c'][x > 0.5 ? 2 : i % 2]!);
   const model = await new Dnn({ ...short, activation: 'gelu' }).fit(X, labels);
   const { run, about, input, output } = await converted(model, 'classes');
@@ -59,7 +59,7 @@ test('onnx: probabilities of classes, with their names', async () => {
   same((await converted(logistic, 'two')).run(X), await logistic.predictProbabilities(X));
 });
 
-test('onnx: numbers, and codes', async () => {
+test('onnx: exported regressors and autoencoders give the same outputs', async () => {
   const numbers = X.map(([x = 0, y = 0]) => 1000 + 100 * x + y);
   const model = await new DnnRegressor(short).fit(X, numbers);
   const want = await model.predict(X);
@@ -75,7 +75,7 @@ test('onnx: numbers, and codes', async () => {
 const images = Array.from({ length: 40 }, () => Array.from({ length: 72 }, () => prng.uniform()));
 const marks = images.map(([x = 0]) => ['a', 'b', 'c'][Math.floor(3 * x)]!);
 
-test('onnx: onnxruntime finds the same, of rows and of images', async () => {
+test('onnx: ONNX Runtime reproduces the predictions for rows and images', async () => {
   const how = { ...short, passes: 2 };
   const layers = 'conv 3 3x2 inside, pool, residual 4, conv 4 stride 2 gelu, mean, 5';
   const models = {
@@ -93,7 +93,7 @@ test('onnx: onnxruntime finds the same, of rows and of images', async () => {
   }
 });
 
-test('safetensors: convolutions of PyTorch, with channels before height and width', async () => {
+test("safetensors: convolutions use PyTorch's channels-first layout", async () => {
   const how = { ...short, passes: 2, layers: 'conv 2, pool, residual 3, 5' } as const;
   const model = await new Cnn({ ...how, image: '9x8' }).fit(images, marks);
   const bytes = await exportFile(model, 'images.safetensors');
@@ -110,7 +110,7 @@ test('safetensors: convolutions of PyTorch, with channels before height and widt
   ]);
 });
 
-test('safetensors: the layers of PyTorch, which take columns as they are', async () => {
+test('safetensors: exported PyTorch layers accept unscaled features', async () => {
   const numbers = X.map(([x = 0, y = 0]) => 1000 + 100 * x + y);
   const model = await new DnnRegressor({ ...short, activation: 'tanh' }).fit(X, numbers);
   const [from, to] = [join(folder, 'torch'), join(folder, 'torch.safetensors')];
@@ -140,7 +140,7 @@ test('safetensors: the layers of PyTorch, which take columns as they are', async
   );
 });
 
-test('safetensors: columns with scales of their own do not go through pooling', async () => {
+test('safetensors: rejects per-column scaling before a pooling layer', async () => {
   const row = { ...short, image: '72x1', layers: 'pool 2x1, 4' } as const;
   const message = await exportFile(await new Cnn(row).fit(images, marks), 'row.safetensors').then(
     () => 'converted',
@@ -152,7 +152,7 @@ test('safetensors: columns with scales of their own do not go through pooling', 
   );
 });
 
-test('safetensors: only networks', async () => {
+test('safetensors: rejects models other than neural networks', async () => {
   const model = await new Kmeans({ clusters: 2 }).fit(X);
   const message = await exportFile(model, 'clusters.safetensors').then(
     () => 'converted',

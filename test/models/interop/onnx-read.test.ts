@@ -157,7 +157,7 @@ async function compareClasses(model: Model, data: readonly unknown[]): Promise<v
   );
 }
 
-test('onnx read: a linear classifier behind an imputer, a scaler and categories', () =>
+test('onnx: imports a linear classifier with an imputer, a scaler and an encoder', () =>
   compareClasses(
     {
       inputs: { age: 1, income: 1, city: 0 },
@@ -206,7 +206,7 @@ const nodes = {
   nodes_missing_value_tracks_true: [1, 0, 0, 0, 0, 0, 0, 0],
 };
 
-test('onnx read: boosted trees, whose leaves add to scores', () =>
+test('onnx: imports gradient-boosted trees', () =>
   compareClasses(
     {
       inputs: { age: 1, income: 1 },
@@ -233,7 +233,7 @@ test('onnx read: boosted trees, whose leaves add to scores', () =>
     rows,
   ));
 
-test('onnx read: a forest behind a scaler, with one number for two classes', () =>
+test('onnx: imports a binary forest with a scaler and one value per leaf', () =>
   compareClasses(
     {
       inputs: { age: 1, income: 1 },
@@ -266,7 +266,7 @@ test('onnx read: a forest behind a scaler, with one number for two classes', () 
     rows,
   ));
 
-test('onnx read: numbers of lines, of trees, and of lines behind a logarithm', async () => {
+test('onnx: imports linear, tree and log-link regressors', async () => {
   const line: Node = [
     'LinearRegressor',
     'table',
@@ -308,7 +308,7 @@ test('onnx read: numbers of lines, of trees, and of lines behind a logarithm', a
   }
 });
 
-test('onnx read: clusters behind a scaler', async () => {
+test('onnx: imports k-means with a scaler', async () => {
   const centres = Float32Array.of(-1, 0.5, 0.25, 1, 1.5, -0.75);
   const lengths = Float32Array.of(1.25, 1.0625, 2.8125);
   const model: Model = {
@@ -345,7 +345,7 @@ test('onnx read: clusters behind a scaler', async () => {
   assert.is(new Set(label).size, 3);
 });
 
-test('onnx read: an encoder that refuses unknown categories, as it is by default', async () => {
+test('onnx: imports a default encoder, which rejects unknown categories', async () => {
   const signs: Node = ['OneHotEncoder', 'city', 'signs', { cats_strings: cities, zeros: 0 }];
   const line = { coefficients: Float32Array.of(1, 2, 3, 4), intercepts: Float32Array.of(0.5) };
   const model: Model = {
@@ -361,7 +361,7 @@ test('onnx read: an encoder that refuses unknown categories, as it is by default
   assert.match(warnings.at(-1) ?? '', /unknown categories match none/);
 });
 
-test('onnx read: unsupported operators are named, with advice', async () => {
+test('onnx: import errors name the unsupported operator and give advice', async () => {
   const captureError = (bytes: Uint8Array) =>
     takeOver(bytes).then(
       () => 'taken over',

@@ -114,7 +114,7 @@ const classifiers: Readonly<Record<string, () => Promise<Classifier>>> = {
   'random-forest': () => new RandomForest({ ...few, trees: 12 }).fit(people, kinds),
 };
 for (const [name, fit] of Object.entries(classifiers)) {
-  test(`onnx of tables: labels and probabilities of ${name}`, async () => {
+  test(`onnx export: preserves the labels and probabilities of ${name}`, async () => {
     const model = await fit();
     // The column `label` keeps its name, so the output has another one.
     const { label_: labels, probabilities } = await run(await convert(model, name));
@@ -128,7 +128,7 @@ for (const [name, fit] of Object.entries(classifiers)) {
   });
 }
 
-test('onnx of tables: classes that follow from categories alone', async () => {
+test('onnx export: supports classes determined by categorical features alone', async () => {
   const months = Array.from({ length: 360 }, (_, i) => ({ month: `m${i % 36}` }));
   const seasons = months.map((_, i) => ['dry', 'hot', 'wet', 'cold'][Math.floor((i % 12) / 3)]!);
   for (const Model of [RandomForest, Boosting]) {
@@ -139,7 +139,7 @@ test('onnx of tables: classes that follow from categories alone', async () => {
   }
 });
 
-test('onnx of tables: weekday, month and hour follow from the days of a date', async () => {
+test('onnx export: derives weekday, month and hour from a date', async () => {
   const [hour, day] = [3_600_000, 86_400_000];
   const orders = Array.from({ length: 200 }, (_, i) => {
     // On the hour, and 1 s, 1 min and 2 min before it.
@@ -170,7 +170,7 @@ test('onnx of tables: weekday, month and hour follow from the days of a date', a
   }
 });
 
-test('onnx of tables: dates without times of day stay float32', async () => {
+test('onnx export: dates without a time of day stay float32', async () => {
   const days = Array.from({ length: 200 }, (_, i) => ({ sent: 18_000 + 3 * i }));
   const rows = days.map(({ sent }) => ({
     sent: new Date(sent * 864e5).toISOString().slice(0, 10),
@@ -183,7 +183,7 @@ test('onnx of tables: dates without times of day stay float32', async () => {
   near(prediction!, await model.predict(rows));
 });
 
-test('onnx of tables: numbers, with the links of their losses', async () => {
+test('onnx export: regressors apply the link function of their loss', async () => {
   const models = {
     lasso: await new Lasso({ ...few, lambda: 0.01 }).fit(people, amounts),
     poisson: await new ElasticNet({ ...few, lambda: 0.01, loss: 'poisson' }).fit(people, amounts),
@@ -199,7 +199,7 @@ test('onnx of tables: numbers, with the links of their losses', async () => {
   }
 });
 
-test('onnx of tables: numbers of clusters, svm without probabilities, and a threshold', async () => {
+test('onnx export: k-means and an uncalibrated svm keep their labels in a round trip', async () => {
   const clusters = await new Kmeans({ ...few, clusters: 4, standardize: true }).fit(people);
   const { label_: numbers } = await run(await convert(clusters, 'clusters'));
   assert.equal(numbers!.map(Number), Array.from(await clusters.predict(people)));
@@ -211,7 +211,7 @@ test('onnx of tables: numbers of clusters, svm without probabilities, and a thre
   assert.equal(await ((await takeBack('machine')) as typeof machine).predict(people), found.label_);
 });
 
-test('onnx of tables: models that ONNX cannot express are refused', async () => {
+test('onnx export: rejects models that ONNX cannot express', async () => {
   const captureError = async (model: Saved, name: string) =>
     convert(model, name).then(
       () => 'converted',

@@ -35,7 +35,7 @@ test.after(async () => {
 });
 
 for (const [name, { model, rows, predictions }] of Object.entries(cases)) {
-  test(`xgboost: a model of ${name} predicts what it predicts there`, () => {
+  test(`xgboost: an imported model reproduces XGBoost's predictions (${name})`, () => {
     const { facts, values } = readXgboost('model.json', model);
     const walk = createTreeScorer({ ...facts, scale: 1 }, values);
     rows.forEach((row, i) => {
@@ -57,7 +57,7 @@ for (const [name, { model, rows, predictions }] of Object.entries(cases)) {
 const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
 const convert = (from: string, to: string) => runJob({ command: 'convert', from, to }, hooks);
 
-test('xgboost: a model of ours comes back from its JSON as it was', async () => {
+test('xgboost: a native model survives a round trip through XGBoost JSON', async () => {
   const prng = createPrng(4);
   const X = Array.from({ length: 300 }, () => [prng.below(9), prng.uniform(), prng.below(3)]);
   const y = X.map(([a = 0, b = 0, c = 0]) => a * b + c);
@@ -99,7 +99,7 @@ test('xgboost: a split between missing and present values is kept', async () => 
   }
 });
 
-test('xgboost: the right child follows the left one, also at splits by categories', async () => {
+test('xgboost: sibling nodes are adjacent, also at categorical splits', async () => {
   const cities = ['Bern', 'Kyiv', 'Oslo', 'Rome'];
   const rows = Array.from({ length: 200 }, (_, i) => ({ size: i % 23, city: cities[i % 4]! }));
   const y = rows.map(({ size }, i) => size + [0, 80, 10, 50][i % 4]!);
@@ -198,7 +198,7 @@ function predictScores(shape: Shape, x: number): readonly number[] {
   return createTreeScorer({ ...facts, scale: 1 }, values)([x]);
 }
 
-test('xgboost: dropped trees count by their weight, forests as a whole, and turns up to the best', () => {
+test('xgboost: import honors DART weights, parallel trees and the best iteration', () => {
   const trees = [stump(1, 2), stump(10, 20), stump(100, 200), stump(1000, 2000)];
   for (const version of ['3.2', '3.3', '3.4'] as const) {
     assert.equal(predictScores({ trees, version, weights: [1, 0.5, 0.25, 0] }, 0), [1 + 5 + 25]);
@@ -225,7 +225,7 @@ test('xgboost: dropped trees count by their weight, forests as a whole, and turn
   assert.throws(() => predictScores({ trees, targets: 2 }, 0), /several outputs/);
 });
 
-test('xgboost: categories have the texts that later versions write', async () => {
+test('xgboost: reads the category names that newer versions store', async () => {
   const bytes = Array.from(new Int8Array(Buffer.from('BernZürich')));
   const split = { ...stump(1, 2), split_type: [1, 0, 0], categories: [1], categories_nodes: [0] };
   const tree = { ...split, categories_segments: [0], categories_sizes: [1] };
@@ -246,7 +246,7 @@ test('xgboost: categories have the texts that later versions write', async () =>
   }
 });
 
-test('xgboost: other files are refused with the reason', async () => {
+test('xgboost: unsupported files are rejected with a reason', async () => {
   const { learner } = JSON.parse(cases['two']!.model.replaceAll('NaN', '0')) as {
     learner: Record<string, unknown>;
   };
@@ -285,7 +285,7 @@ test('xgboost: other files are refused with the reason', async () => {
   }
 });
 
-test('xgboost: neighbours of f32 have nothing between them', () => {
+test('xgboost: nextFloat returns the adjacent float32 value', () => {
   for (const x of [0, 1, -1, 3.5, 1e-45, -2e30, Math.fround(0.1)]) {
     const [up, down] = [nextFloat(x, 1), nextFloat(x, -1)];
     assert.ok(down < x && x < up, `${down} ${x} ${up}`);

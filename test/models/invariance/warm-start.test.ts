@@ -139,7 +139,7 @@ registerProperties([
   },
 ]);
 
-test('a forest that has all its trees says that it ignores the batch', async () => {
+test('a warm-started forest with no trees to add warns that it ignores the batch', async () => {
   const forest = variants.find(({ model }) => model.name === 'random-forest')!;
   const rows = drawRows(forest, { seed: 3 });
   const countWarnings = async (options: string) => {

@@ -1,4 +1,4 @@
-// A sample weight counts rows, and is nothing else.
+// A sample weight is equivalent to repeating the row, and has no other effect.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drawRows, drawTestRows, drawTrainingRows, weightsOption, type Row } from './datasets.ts';

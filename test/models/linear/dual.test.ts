@@ -157,14 +157,14 @@ test('dual: a warm start from the solution ends within two passes', async () => 
   }
 });
 
-test('dual: four hosts need few more passes than one, and two all-reduces a pass', async () => {
+test('dual: four hosts need only slightly more passes than one, with two all-reduces each', async () => {
   const [one, several] = [await train(svm, [1]), await train(svm, [1, 1, 1, 1])];
   assert.ok(several.passes <= 1.5 * one.passes, `${several.passes} passes for ${one.passes}`);
   // Two rounds a pass, of one clock each; a measurement in some passes.
   assert.ok(several.clocks <= 3 * several.passes + 3, `${several.clocks} clocks`);
 });
 
-test('dual: under a strong penalty the intercepts of mlr do not hold the gap up', async () => {
+test('dual: mlr intercepts do not stall the duality gap under strong regularization', async () => {
   const line = `mlr ${three} --lambda 0.1`;
   const done = await train(line, [1, 1]);
   await checkOptimum(line, done);
@@ -178,7 +178,7 @@ test('dual: the replicas of mlr adapt their steps under a weak penalty, and find
   assert.ok(readStep(states[0]!) < readStep(states.at(-1)));
 });
 
-test('dual: folds give the calibration of one host', async () => {
+test('dual: cross-validated calibration matches that of a single host', async () => {
   const readMap = async (threads: readonly number[]) => {
     const out = join(folder, `calibrated-${threads.length}`);
     await train(`${svm} --calibration-folds 2 --out ${out}`, threads);
@@ -235,7 +235,7 @@ test('dual: sorted rows on disk need about as many passes as in memory', async (
   }
 });
 
-test('dual: replicas shorten their steps from the second lagging measurement on, down to a floor', () => {
+test('dual: replicas reduce their step size when they lag, down to a floor', () => {
   const merge = { minStep: 0.25, damping: 1, momentum: 0, lags: 0, lastGap: 0 };
   for (const expected of [1 / 4, 1 / 16, 1 / 64, 1 / 64]) {
     shortenLocalSteps(merge);
@@ -286,7 +286,7 @@ test('dual: out-of-core training uses several replicas, unless the rows are sort
   }
 });
 
-test('dual: the replicas grow with the data, up to 16', () => {
+test('dual: the number of replicas grows with the data, up to 16', () => {
   const count = (length: number, kind: 'squared-hinge' | 'hinge') => {
     const sizes = { kind: 'samples', rows: length, nonzeros: 50 * length, columns: 50_000 };
     return countReplicas({ ...sizes, storage: 'csr', classes: ['a', 'b'] } as unknown as Samples, {

@@ -46,7 +46,7 @@ const solvers: Readonly<Record<string, (common: Common, rows: Rows) => Promise<F
 };
 
 for (const [name, fit] of Object.entries(solvers)) {
-  test(`far columns: ${name} finds the same model in about the same passes`, async () => {
+  test(`${name} finds the same model in about as many passes despite column offsets`, async () => {
     for (const standardize of [false, true]) {
       // With its 50 categories the table is sparse.
       const pick = (rows: typeof near) => (standardize ? rows : rows.map(({ a, b }) => ({ a, b })));
@@ -67,7 +67,7 @@ for (const [name, fit] of Object.entries(solvers)) {
   });
 }
 
-test('several targets: the second has the model that it has alone', async () => {
+test('multi-output: the second target gets the same model as when fitted alone', async () => {
   const rows = far.map(({ a, b }, i) => ({ a, b: 900 * b, second: scores[i]! }));
   const both = rows.map((row, i) => ({ ...row, first: counts[i]! }));
   const model = new Svr({ threads: 1, standardize: true });

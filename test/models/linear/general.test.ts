@@ -82,7 +82,7 @@ const cases: readonly Case[] = [
 
 for (const { y, options, objective, coefficients } of cases) {
   const { loss, exposure: exposed = '' } = options;
-  test(`elastic-net: the optimum of scikit-learn (${loss}, exposure "${exposed}")`, async () => {
+  test(`elastic-net: reaches scikit-learn's optimum (${loss}, exposure "${exposed}")`, async () => {
     for (const storage of ['f32', 'csr'] as const) {
       await withHost(2, async (host) => {
         const values = X.map((row) => (exposed === '' ? row.with(exposure, 0) : row));
@@ -115,7 +115,7 @@ const people = X.map(([a = 0, b = 0], i) => ({
   claims: Math.floor((3 * a + ((i * 13) % 7) / 3) * (1 + b)),
 }));
 
-test('elastic-net: rates of counts, for one row and many, with and without an exposure', async () => {
+test('elastic-net: predicts count rates with and without exposure, singly and in batches', async () => {
   const model = await new ElasticNet({ loss: 'poisson', exposure: 'years' }).fit(people, 'claims');
   const [first, second] = [people[5]!, people[6]!];
   const { years: _, ...unexposed } = second;
@@ -135,7 +135,7 @@ test('elastic-net: rates of counts, for one row and many, with and without an ex
   assert.ok(deviance > 0 && deviance < 10, `${deviance}`);
 });
 
-test('elastic-net: a path of a loss begins where all coefficients are 0', async () => {
+test('elastic-net: a GLM regularization path starts with all coefficients at 0', async () => {
   for (const loss of ['poisson', 'huber'] as const) {
     const fit = { loss, path: 6, l1Ratio: 0.7 };
     const { path } = await new ElasticNet(fit).fit(people, 'claims');
@@ -144,7 +144,7 @@ test('elastic-net: a path of a loss begins where all coefficients are 0', async 
   }
 });
 
-test('elastic-net: folds choose λ by the loss', async () => {
+test("elastic-net: cross-validation selects alpha by the model's loss", async () => {
   const prng = createPrng(31);
   const draw = (count: number) =>
     Array.from({ length: count }, () => {

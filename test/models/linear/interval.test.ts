@@ -1,4 +1,4 @@
-// Intervals of linear models hold their share of rows that the model has not seen.
+// Prediction intervals of linear models reach their nominal coverage on new data.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, ElasticNet, Lasso, Svr } from '../../../src/index.ts';
@@ -29,7 +29,7 @@ function computeCoverage(ends: readonly { low: number; high: number }[], truth: 
 }
 
 for (const [name, Model] of Object.entries({ Lasso, ElasticNet, Svr })) {
-  test(`${name}: intervals of 80% hold about as many new rows`, async () => {
+  test(`${name}: 80% prediction intervals cover about 80% of new rows`, async () => {
     for (const rows of [known, few]) {
       const all = rows.map(({ x, z, y }) => ({ x, z, y }));
       const model = await new Model({ interval: 80, threads: 1 }).fit(all, 'y');

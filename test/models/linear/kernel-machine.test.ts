@@ -1,5 +1,5 @@
-// svm --kernel rbf: with all rows as landmarks it is the machine of scikit-learn 1.2.1's SVC, and boundaries may have any
-// shape.
+// svm --kernel rbf learns nonlinear boundaries. With all rows as landmarks, it matches SVC of
+// scikit-learn 1.2.1.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -18,7 +18,7 @@ const X = Array.from({ length: rows }, (_, i) =>
 const isFar = ([a = 0, b = 0]: readonly number[]) => (a - 0.5) ** 2 + (b - 0.5) ** 2 > 0.15;
 const targets = X.map((row, i) => Number(isFar(row) !== (i % 11 === 0)));
 
-test('svm --kernel rbf: the optimum of SVC(C=1.25, gamma=4)', async () => {
+test('svm --kernel rbf: reaches the optimum of SVC(C=1.25, gamma=4)', async () => {
   for (const storage of ['f32', 'csr'] as const) {
     await withHost(2, async (host) => {
       const given = { storage, values: X, targets, columns: 3, classes: 2, scale: 1 };
@@ -45,7 +45,7 @@ const ring = Array.from({ length: 400 }, (_, i) => {
   };
 });
 
-test('svm --kernel rbf: finds a ring, saved and row by row, too', async () => {
+test('svm --kernel rbf: separates a ring, also after saving and for single rows', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-kernel-'));
   try {
     const options = {

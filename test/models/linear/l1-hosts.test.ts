@@ -26,7 +26,7 @@ const lines = [
 
 for (const line of lines) {
   const [model, , ...options] = line.split(' ');
-  test(`hosts share the vectors of ${model} ${options.join(' ')}: the same bits, at the optimum`, async () => {
+  test(`${model} ${options.join(' ')} reaches the optimum bit-identically with sharded vectors`, async () => {
     const best = await train(`${line} --tolerance 1e-8`, [1]);
     const found = await train(`${line} --tolerance 1e-5`, [1, 1]);
     assert.ok(found.converged, `gap ${found.gap}`);
@@ -39,7 +39,7 @@ for (const line of lines) {
   });
 }
 
-test('runs with shared vectors and L1 resume after any pass, on other hosts', async () => {
+test('L1 runs with sharded vectors resume after any pass, on other hosts', async () => {
   const line = `lasso ${broad} --path 5`;
   const { done, states } = await takeAllCheckpoints(line, { threads: [1, 1] });
   assert.ok(states.length > 3);

@@ -38,7 +38,7 @@ const train = (line: string, threads: readonly number[]) =>
   trainOnSite(parseTrainJob(line), { threads }, () => ({}));
 
 for (const options of ['lasso', 'elastic-net --standardize', 'lasso --no-intercept']) {
-  test(`${options}: several hosts take the passes of one, to the optimum of the Gram matrix`, async () => {
+  test(`${options}: several hosts reach the Gram solver's optimum in as many passes as one`, async () => {
     const [model, ...rest] = options.split(' ');
     const line = `${model} ${data} ${rest.join(' ')} --lambda-ratio 0.05`;
     const best = await train(`${line} --tolerance 1e-9`, [1]);
@@ -76,7 +76,7 @@ test('lasso: a host sends one sum, however many partitions it has', async () => 
   close(idle.objective, few.objective, 1e-6 * few.gapScale!, 'hosts without rows');
 });
 
-test('lasso: a large support has the same bits from disk, and after any checkpoint', async () => {
+test('lasso: a large support is bit-identical from disk and after any checkpoint', async () => {
   const line = `lasso ${data} --path 4 --path-ratio 0.05 --working-set 16`;
   const { done, states } = await takeAllCheckpoints(line, { threads: [2, 1] });
   assert.is((await train(`${line} --spill ${folder}`, [2, 1])).modelHash, done.modelHash);

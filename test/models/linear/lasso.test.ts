@@ -35,7 +35,7 @@ const kinds = [
 
 for (const shape of shapes) {
   const { storage, rows, columns } = shape;
-  test(`lasso: the optimum, certified (${storage}, ${rows} × ${columns})`, async () => {
+  test(`lasso: reaches the optimum with a valid duality gap (${storage}, ${rows} × ${columns})`, async () => {
     const data = randomRegression(shape);
     await withHost(2, async (host) => {
       for (const kind of kinds) {
@@ -69,7 +69,7 @@ for (const shape of shapes) {
   });
 }
 
-test('elastic-net: labels of any unit, the same model in their unit', async () => {
+test('elastic-net: is invariant to the unit of the target', async () => {
   const data = randomRegression(shapes[0]);
   const dear = { ...data, y: data.y.map((label) => label * 2 ** 17) };
   await withHost(1, async (host) => {
@@ -83,7 +83,7 @@ test('elastic-net: labels of any unit, the same model in their unit', async () =
   });
 });
 
-test('lasso: a given λ, also above λmax; ridge regression by --l1-ratio 0', async () => {
+test('lasso: accepts an explicit alpha, even above λmax; --l1-ratio 0 gives ridge', async () => {
   const data = randomRegression(shapes[0]);
   await withHost(1, async (host) => {
     const none = await fit(host, data, { alpha: 100 });
@@ -97,7 +97,7 @@ test('lasso: a given λ, also above λmax; ridge regression by --l1-ratio 0', as
   });
 });
 
-test('lasso: a warning tells that units alone have left columns out, and what helps', async () => {
+test('lasso: suggests --standardize if small-scale features get zero coefficients', async () => {
   const { values, ...data } = randomRegression({ ...shapes[0], rows: 150 });
   const apart = values.map(([x = 0, ...others]) => [Math.fround(1000 * x), ...others]);
   await withHost(1, async (host) => {
@@ -112,7 +112,7 @@ test('lasso: a warning tells that units alone have left columns out, and what he
   });
 });
 
-test('lasso: an orthogonal design is soft thresholding', async () => {
+test('lasso: reduces to soft thresholding on an orthogonal design', async () => {
   // Columns of a Hadamard matrix: X'X = 16 I.
   const sign = (i: number, j: number) => ((i & j).toString(2).split('1').length % 2 ? 1 : -1);
   const values = Array.from({ length: 16 }, (_, i) =>
@@ -131,7 +131,7 @@ test('lasso: an orthogonal design is soft thresholding', async () => {
   });
 });
 
-test('lasso: the support that made the labels is found', async () => {
+test('lasso: recovers the true support', async () => {
   const prng = createTestPrng(21);
   const values = Array.from({ length: 100 }, () =>
     Array.from({ length: 100 }, () => (prng.uniform() < 0.5 ? Math.fround(prng.uniform()) : 0)),
@@ -200,7 +200,7 @@ function foldMasks(host: Host, rows: number, folds: number): number[][] {
   });
 }
 
-test('lasso: folds score each λ on rows that were left out', async () => {
+test('lasso: cross-validation scores each alpha on held-out rows', async () => {
   const data = randomRegression(shapes[0]);
   const options = { cv: 4, path: 8, 'path-ratio': 0.01 };
   const found = await withHost(2, (host) => fit(host, data, options));
@@ -226,7 +226,7 @@ test('lasso: folds score each λ on rows that were left out', async () => {
   });
 });
 
-test('lasso, elastic-net: without a given λ a relation that is exact is not shrunk, one with noise as with 0.01', async () => {
+test('lasso, elastic-net: the default alpha ratio is 0.01 on noise, and lower on exact data', async () => {
   const data = randomRegression({ ...shapes[0], rows: 150 });
   const exact = data.values.map(([a = 0, b = 0, c = 0]) => Math.fround(a + 2 * b - c));
   await withHost(2, async (host) => {
@@ -241,7 +241,7 @@ test('lasso, elastic-net: without a given λ a relation that is exact is not shr
   });
 });
 
-test('lasso: a path whose best λ is its last is extended, and says so', async () => {
+test('lasso: extends the path, with a notice, if its last alpha is the best', async () => {
   const data = randomRegression(shapes[0]);
   const exact = data.values.map(([a = 0, b = 0, c = 0]) => Math.fround(a + 2 * b - c));
   const options = { cv: 3, path: 4, 'path-ratio': 0.1 };
@@ -269,22 +269,25 @@ test('lasso: a path whose best λ is its last is extended, and says so', async (
   });
 });
 
-longTest('lasso: folds whose own λmax is a little above the path’s', async () => {
-  // A variable enters there with next to nothing; the others must still enter after it.
-  for (const seed of some([1, 2, 3, 4, 5], 2)) {
-    const data = randomRegression({ ...shapes[0], rows: 3000, columns: 3, seed });
-    await withHost(1, async (host) => {
-      const { facts, outcome } = await fit(host, data, { cv: 3, path: 5 });
-      assert.is(outcome.converged, true);
-      const masks = foldMasks(host, 3000, 3);
-      for (const { lambda, error } of facts.path) {
-        close(error!, mean(foldErrors(data, masks, lambda)), 1e-4 * error!, `λ ${lambda}`);
-      }
-    });
-  }
-});
+longTest(
+  "lasso: cross-validation is correct if a fold's λmax slightly exceeds the path's",
+  async () => {
+    // A variable enters there with next to nothing; the others must still enter after it.
+    for (const seed of some([1, 2, 3, 4, 5], 2)) {
+      const data = randomRegression({ ...shapes[0], rows: 3000, columns: 3, seed });
+      await withHost(1, async (host) => {
+        const { facts, outcome } = await fit(host, data, { cv: 3, path: 5 });
+        assert.is(outcome.converged, true);
+        const masks = foldMasks(host, 3000, 3);
+        for (const { lambda, error } of facts.path) {
+          close(error!, mean(foldErrors(data, masks, lambda)), 1e-4 * error!, `λ ${lambda}`);
+        }
+      });
+    }
+  },
+);
 
-test('elastic-net: folds that one worker solves take the memory of one', async () => {
+test('elastic-net: folds solved by the same worker reuse their memory', async () => {
   const data = randomRegression({ storage: 'f32', rows: 4000, columns: 40, seed: 3 });
   // The working set has too little room for the columns that stay: all of them are packed.
   const options = { 'working-set': 8, 'l1-ratio': 0.1, path: 3, 'path-ratio': 0.01 };
@@ -335,7 +338,7 @@ test('lasso: every schedule ends at the same optimum', async () => {
   });
 });
 
-longTest('lasso: more coefficients than the working set holds', async () => {
+longTest('lasso: converges if the support exceeds the working set', async () => {
   for (const storage of ['f32', 'csr'] as const) {
     const data = randomRegression({ storage, rows: 150, columns: 60, seed: 9, offset: 1 });
     await withHost(2, async (host) => {
@@ -370,7 +373,7 @@ longTest('lasso: more coefficients than the working set holds', async () => {
   }
 });
 
-test('lasso: degenerate data has its answer', async () => {
+test('lasso: handles degenerate data', async () => {
   const base = randomRegression(shapes[0]);
   const change = (map: (row: readonly number[], i: number) => number[]): Regression => ({
     ...base,
@@ -421,7 +424,7 @@ test.after(() => rmSync(folder, { recursive: true }));
 const loadOn = (host: Host, path: string) =>
   loadSamples([path], { labels: 'number' }, { ...host, pool: createLoaderPool(host, 20_000) });
 
-test('lasso: several hosts reach the same objective, folds too', async () => {
+test('lasso: several hosts reach the same objective, also with cross-validation', async () => {
   const data = randomRegression({ storage: 'csr', rows: 400, columns: 40, seed: 11 });
   const path = join(folder, 'data.svm');
   const lines = data.values.map((row, i) => {
@@ -481,7 +484,7 @@ test('lasso: several hosts reach the same objective, folds too', async () => {
   }
 });
 
-test('lasso: with few rows for each column λ is found by cross-validation, and new rows are predicted', async () => {
+test('lasso: cross-validates alpha if there are few rows per feature, and generalizes', async () => {
   const { uniform } = createTestPrng(11);
   const draw = (count: number) =>
     Array.from({ length: count }, () => Array.from({ length: 50 }, () => uniform() - 0.5));

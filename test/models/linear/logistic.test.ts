@@ -1,5 +1,5 @@
-// logistic against float64: it ends at the optimum that coordinate-wise Newton's method finds, its gap bounds the
-// rest, and the same numbers come out of any number of threads.
+// logistic against a float64 Newton solver: the same optimum, a duality gap that bounds the
+// suboptimality, and thread-independent results.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Logistic } from '../../../src/apps/api/deprecated.ts';
@@ -27,7 +27,7 @@ import { longTest, some } from '../../helpers/long.ts';
 
 for (const storage of ['u8', 'f32', 'csr'] as const) {
   for (const ratio of [0, 0.5, 1]) {
-    test(`logistic: the optimum of an oracle (${storage}, l1-ratio ${ratio})`, async () => {
+    test(`logistic: reaches the reference optimum (${storage}, l1-ratio ${ratio})`, async () => {
       await withHost(2, async (host) => {
         let seed = 0;
         for (const intercept of [true, false]) {
@@ -49,7 +49,7 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
   }
 }
 
-test('logistic: the gap is one that scores alone can show, in the end (L2)', async () => {
+test('logistic: the final duality gap can be verified from the weights alone (L2)', async () => {
   await withHost(1, async (host) => {
     const samples = randomSamples({ storage: 'csr', columns: 30, rows: 300, seed: 4 });
     const ask = { lambda: 1e-3, tolerance: 1e-8 };
@@ -59,7 +59,7 @@ test('logistic: the gap is one that scores alone can show, in the end (L2)', asy
   });
 });
 
-test('logistic: columns that add up to the same in each row do not hold it up (L2)', async () => {
+test('logistic: columns with a constant sum do not slow convergence (L2)', async () => {
   await withHost(1, async (host) => {
     const prng = createPrng(3);
     const places = [0, 1].map(() => Array.from({ length: 50 }, prng.uniform));
@@ -82,7 +82,7 @@ test('logistic: columns that add up to the same in each row do not hold it up (L
   });
 });
 
-test('logistic: means of columns far from 0 do not hold it up (L2)', async () => {
+test('logistic: large column means do not slow convergence (L2)', async () => {
   await withHost(1, async (host) => {
     const { uniform } = createPrng(5);
     const columns = 600; // more than have all their second moments
@@ -96,7 +96,7 @@ test('logistic: means of columns far from 0 do not hold it up (L2)', async () =>
   });
 });
 
-longTest('logistic: wide, sparse rows end at the optimum by way of the dual (L2)', async () => {
+longTest('logistic: the dual solver reaches the optimum on wide sparse data (L2)', async () => {
   await withHost(2, async (host) => {
     const samples = randomSamples({ storage: 'csr', columns: 600, rows: 80, seed: 21 });
     for (const ask of [
@@ -115,7 +115,7 @@ longTest('logistic: wide, sparse rows end at the optimum by way of the dual (L2)
   });
 });
 
-longTest('logistic: turns over the columns where very many features are in use', async () => {
+longTest('logistic: converges in few iterations with a very large active set', async () => {
   await withHost(2, async (host) => {
     const samples = randomSamples({ storage: 'csr', columns: 2400, rows: 240, seed: 31 });
     for (const intercept of [true, false]) {
@@ -134,7 +134,7 @@ longTest('logistic: turns over the columns where very many features are in use',
   });
 });
 
-test('logistic: a path is the optimum of each λ, from λmax on', async () => {
+test('logistic: a regularization path is optimal at each λ, starting from λmax', async () => {
   await withHost(2, async (host) => {
     for (const [storage, columns] of [
       ['csr', 20],
@@ -162,7 +162,7 @@ test('logistic: a path is the optimum of each λ, from λmax on', async () => {
   });
 });
 
-longTest('logistic: any schedule of a block ends at the same optimum', async () => {
+longTest('logistic: every block schedule reaches the same optimum', async () => {
   await withHost(2, async (host) => {
     const samples = randomSamples({ storage: 'csr', columns: 2600, rows: 90, seed: 12 });
     const passes = new Map<string, number>();
@@ -184,7 +184,7 @@ longTest('logistic: any schedule of a block ends at the same optimum', async () 
   });
 });
 
-test('logistic: λ in two ways, or a share of what is not there, are refused', async () => {
+test('logistic: rejects conflicting λ options, and a λ ratio without an L1 term', async () => {
   await withHost(1, async (host) => {
     const data = placeSamples(
       host.arena,
@@ -213,7 +213,7 @@ test('logistic: λ in two ways, or a share of what is not there, are refused', a
   });
 });
 
-longTest('logistic: a path by independent updates is that of joint ones', async () => {
+longTest('logistic: independent and joint updates give the same path', async () => {
   await withHost(2, async (host) => {
     const samples = randomSamples({ storage: 'f32', columns: 6, rows: 60, seed: 4 });
     const data = placeSamples(host.arena, samples);
@@ -242,7 +242,7 @@ longTest('logistic: a path by independent updates is that of joint ones', async 
   });
 });
 
-test('logistic: the same bits for any number of threads', async () => {
+test('logistic: results are bit-identical for any number of threads', async () => {
   for (const ratio of some([0.6, 0, 1], 1)) {
     const samples = randomSamples({ storage: 'csr', columns: 700, rows: 400, seed: 9 });
     const hashes = new Set<string>();
@@ -257,7 +257,7 @@ test('logistic: the same bits for any number of threads', async () => {
   }
 });
 
-test('logistic: class weights are rows that stand there more than once', async () => {
+test('logistic: class weights are equivalent to repeated rows', async () => {
   await withHost(2, async (host) => {
     const samples = randomSamples({ storage: 'f32', columns: 6, rows: 80, seed: 3 });
     const order = samples.targets.flatMap((target, i) => (target === 1 ? [i, i, i] : [i]));
@@ -281,7 +281,7 @@ test('logistic: class weights are rows that stand there more than once', async (
   });
 });
 
-test('logistic: columns that are constant, empty, twice there or huge', async () => {
+test('logistic: handles constant, empty, duplicate and huge columns', async () => {
   await withHost(2, async (host) => {
     const plain = randomSamples({ storage: 'f32', columns: 3, rows: 60, seed: 5 });
     const values = plain.values.map((row) => [...row, 1, 0, row[0]!, row[1]! * 2 ** 20]);
@@ -297,7 +297,7 @@ test('logistic: columns that are constant, empty, twice there or huge', async ()
   });
 });
 
-test('logistic: separable rows and a single row of each class have an optimum with λ', async () => {
+test('logistic: regularization gives an optimum for separable data and one row per class', async () => {
   await withHost(1, async (host) => {
     const targets = [0, 1];
     const values = [[-1], [2]];
@@ -317,7 +317,7 @@ test('logistic: separable rows and a single row of each class have an optimum wi
   });
 });
 
-test('logistic: with a λ that is large enough all weights of L1 are 0', async () => {
+test('logistic: a large enough L1 penalty sets all weights to 0', async () => {
   await withHost(1, async (host) => {
     const samples = randomSamples({ storage: 'csr', columns: 8, rows: 50, seed: 2 });
     const { outcome, weights } = await solve(host, samples, { lambda: 10, ratio: 1 });
@@ -329,7 +329,7 @@ test('logistic: with a λ that is large enough all weights of L1 are 0', async (
 /** The optimum on a9a at C = 1 as liblinear states it, divided by n. */
 const a9a = { rows: 32_561, ridge: 10_529.5626, lasso: 10_558.7234 };
 
-longTest('logistic on a9a: the optima of another solver', async () => {
+longTest('logistic on a9a: matches the optima of an independent solver', async () => {
   for (const [ratio, value] of [
     [0, a9a.ridge],
     [1, a9a.lasso],
@@ -343,7 +343,7 @@ longTest('logistic on a9a: the optima of another solver', async () => {
   }
 });
 
-test('logistic: labels of one kind or of three are refused', async () => {
+test('logistic: rejects labels with one class or three', async () => {
   await withHost(1, async (host) => {
     for (const [classes, words] of [
       [1, /logistic needs 2 classes, the labels have only "class0"/],
@@ -388,7 +388,7 @@ test('Logistic: fits arrays, predicts labels of any kind and probabilities', asy
   }
 });
 
-test('logistic: λ is 1 / rows by default; a solver that ended by itself says so', async () => {
+test('logistic: λ defaults to 1 / rows, and a stall due to rounding is reported', async () => {
   const samples = randomSamples({ storage: 'f32', columns: 4, rows: 250, seed: 6 });
   await withHost(1, async (host) => {
     const { objective } = (await solve(host, samples, { lambda: 1 / 250 })).outcome;
@@ -403,7 +403,7 @@ test('logistic: λ is 1 / rows by default; a solver that ended by itself says so
   });
 });
 
-test('logistic: a held-out file is measured', async () => {
+test('logistic: reports metrics on a test file', async () => {
   const data = exampleData('a9a.gz');
   const done = await trainOn('logistic', { data, test: data, options: { lambda: 1e-3 } });
   assert.is(done.metrics['accuracy'], done.metrics['trainAccuracy']);

@@ -10,7 +10,7 @@ const train = (options: string, threads: readonly number[]) =>
   trainOnSite(parseTrainJob(`mlr ${broadClasses} ${options}`), { threads }, () => ({}));
 
 for (const options of ['--lambda 2e-3', '--lambda 1e-2 --class-weight balanced --no-intercept']) {
-  test(`hosts share the vectors of mlr ${options}: the same bits, and a gap that holds`, async () => {
+  test(`mlr ${options} is bit-identical with sharded vectors, and has a valid duality gap`, async () => {
     const best = await train(`${options} --method descent --tolerance 1e-9`, [1]);
     const hashes: string[] = [];
     for (const tolerance of [0.3, 1e-2, 1e-6]) {

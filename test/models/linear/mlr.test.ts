@@ -1,5 +1,5 @@
-// mlr against float64: the batch solver ends at the optimum that Newton's method finds, its gap bounds the rest,
-// and the objective printed is the one of the weights returned.
+// mlr against a float64 Newton solver: the same optimum, a valid duality gap, and a reported
+// objective that matches the weights.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -99,7 +99,7 @@ const ways = [
 
 for (const storage of ['u8', 'f32', 'csr'] as const) {
   for (const intercept of [true, false]) {
-    test(`batch: the optimum of Newton's method (${storage}, intercept ${intercept})`, async () => {
+    test(`batch: reaches the same optimum as Newton's method (${storage}, intercept ${intercept})`, async () => {
       await withHost(2, async (host) => {
         let seed = 0;
         for (const [classes, method] of some(ways, 4)) {
@@ -130,7 +130,7 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
 /** The optimum on a9a at lambda 1e-4, with intercepts, by an independent L-BFGS in float64. */
 const a9aOptimum = 0.3236810371655528;
 
-longTest('batch on a9a: a valid gap at tolerance 1e-4 and 1e-6', async () => {
+longTest('batch on a9a: the duality gap is valid at tol 1e-4 and 1e-6', async () => {
   for (const [tolerance, above, method] of [
     [1e-4, 1e-4, 'ascent'],
     [1e-6, 2e-6, 'ascent'],
@@ -147,7 +147,7 @@ longTest('batch on a9a: a valid gap at tolerance 1e-4 and 1e-6', async () => {
   }
 });
 
-longTest('batch on raw pixels with little penalty: more passes do not lead away', async () => {
+longTest('batch: extra passes do not diverge on raw pixels with weak regularization', async () => {
   const data = exampleData('digits.csv.gz');
   const up = { data, passes: 600, options: { lambda: 1e-4, method: 'ascent' } };
   const { objective, gap } = await trainOn('mlr', up);
@@ -216,7 +216,7 @@ for (const [solver, method] of [
   ['sgd', 'auto'],
 ] as const) {
   for (const storage of ['u8', 'f32', 'csr'] as const) {
-    test(`${solver} ${method}: the same bits for 1, 2 and 4 threads (${storage})`, async () => {
+    test(`${solver} ${method}: results are bit-identical for 1, 2 and 4 threads (${storage})`, async () => {
       const samples = randomSamples({ storage, classes: 3, columns: 21, rows: 700, seed: 5 });
       const hashes = [];
       for (const threads of [1, 2, 4]) {
@@ -230,7 +230,7 @@ for (const [solver, method] of [
   }
 }
 
-test('batch: the same bits in every consistency mode', async () => {
+test('batch: results are bit-identical in every consistency mode', async () => {
   const samples = randomSamples({ storage: 'csr', classes: 4, columns: 12, rows: 300, seed: 8 });
   const hashes = [];
   for (const consistency of ['bsp', 'ssp', 'essp', 'async'] as const) {
@@ -272,7 +272,7 @@ const plain = (
   ...more,
 });
 
-test('batch: columns of one value and of zeros', async () => {
+test('batch: reaches the optimum with constant and all-zero columns', async () => {
   const { values, targets } = randomSamples({
     storage: 'f32',
     classes: 3,
@@ -296,7 +296,7 @@ test('batch: columns of one value and of zeros', async () => {
   }
 });
 
-test('batch: every row twice or more has the optimum of one each', async () => {
+test('batch: duplicating every row does not change the optimum', async () => {
   const samples = randomSamples({ storage: 'f32', classes: 3, columns: 4, rows: 40, seed: 21 });
   const many = plain(
     [...samples.values, ...samples.values, ...samples.values].map((row) => [...row]),
@@ -308,7 +308,7 @@ test('batch: every row twice or more has the optimum of one each', async () => {
   assert.ok(Math.abs(once.objective / thrice.objective - 1) <= 2e-6);
 });
 
-test('batch: a descent that ended by itself says so', async () => {
+test('batch: distinguishes a stall due to rounding from the iteration limit', async () => {
   const samples = randomSamples({ storage: 'f32', classes: 3, columns: 3, rows: 60, seed: 6 });
   await withHost(1, async (host) => {
     const ask = { lambda: 1e-2, intercept: true, method: 'descent' as const };
@@ -319,7 +319,7 @@ test('batch: a descent that ended by itself says so', async () => {
   });
 });
 
-test('batch: two rows of two classes', async () => {
+test('batch: reaches the optimum with only two rows', async () => {
   for (const intercept of [true, false]) {
     const rows = [
       [1, -2],
@@ -432,7 +432,7 @@ async function failure(training: Promise<unknown>): Promise<{ code: string; mess
   return assert.unreachable('it should have failed') as never;
 }
 
-test('what mlr refuses: one class, no penalty with batch', async () => {
+test('mlr rejects a single class, and the batch solver without regularization', async () => {
   const lines = (count: number, classOf: (i: number) => string) =>
     Array.from({ length: count }, (_, i) => `${i % 7},${i % 11},${classOf(i)}\n`).join('');
   await withFile(
@@ -455,7 +455,7 @@ test('what mlr refuses: one class, no penalty with batch', async () => {
   );
 });
 
-test('numbers to predict are no classes: mlr warns and logistic refuses, both name other models', async () => {
+test('mlr warns of a continuous target and logistic rejects it; both suggest other models', async () => {
   await withFile(
     Array.from({ length: 60 }, (_, i) => `${i % 7},${i / 2}\n`).join(''),
     async (data) => {
@@ -475,7 +475,7 @@ test('numbers to predict are no classes: mlr warns and logistic refuses, both na
   );
 });
 
-test('labels that training did not have are wrong, and have probability 0 in the log loss', async () => {
+test('unseen labels count as errors, with probability 0 in the log loss', async () => {
   await withFile('0,0,a\n0,1,a\n9,0,b\n9,1,b\n', (data) =>
     withFile('0,0,a\n9,1,b\n9,0,zebra\n0,1,a\n', async (test) => {
       const warnings: string[] = [];

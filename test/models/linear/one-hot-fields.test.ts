@@ -44,7 +44,7 @@ const withTrainer = (
     );
   });
 
-test('one-hot fields: the same optimum in far fewer clocks, bit-identical on three hosts', () =>
+test('one-hot fields reach the same optimum in far fewer clocks, bit-identically on 3 hosts', () =>
   withTrainer(false, (trainFields) =>
     withTrainer(true, async (trainScattered) => {
       const options = '--tolerance 1e-7 --partitions 7';
@@ -65,7 +65,7 @@ test('one-hot fields: the same optimum in far fewer clocks, bit-identical on thr
     }),
   ));
 
-test('hosts send no more with more partitions, with whole vectors and with sharded ones', () =>
+test('traffic does not grow with the partitions, for replicated or sharded vectors', () =>
   withFolder(async (folder) => {
     const [path, first] = [join(folder, 'rows.svm'), join(folder, 'model')];
     writeFileSync(path, formatRows(false));

@@ -1,5 +1,5 @@
-// Coordinate descent by phases against float64: the optimum of plain coordinate descent, a gap that bounds the
-// rest, and the same bits for any number of threads.
+// Scheduled coordinate descent against a sequential float64 solver: the same optimum, a valid
+// duality gap, and thread-independent results.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -77,7 +77,7 @@ const shapes = {
 
 for (const loss of ['square', 'logistic'] as const) {
   for (const [name, rows] of Object.entries(shapes)) {
-    test(`phases: the optimum of plain coordinate descent (${loss}, ${name})`, async () => {
+    test(`phases: reach the optimum of sequential coordinate descent (${loss}, ${name})`, async () => {
       await withDrivenHost((host) => {
         for (const [i, kind] of (['dynamic', 'static', 'random', 'cyclic'] as const).entries()) {
           const options = {
@@ -98,7 +98,7 @@ for (const loss of ['square', 'logistic'] as const) {
   }
 }
 
-test('phases: what diverges says where it stands, beside the best on the way', async () => {
+test('phases: a diverging run reports both its latest and its best objective', async () => {
   await withHost(1, async (host) => {
     const design = createDesign(shapes.duplicates, 5, {});
     const ask: PhasesTestOptions = {
@@ -123,7 +123,7 @@ test('phases: what diverges says where it stands, beside the best on the way', a
   });
 });
 
-test('phases: an end without convergence is certified too', async () => {
+test('phases: an unconverged run also reports a valid duality gap', async () => {
   await withDrivenHost((host) => {
     for (const loss of ['square', 'logistic'] as const) {
       const design = createDesign(shapes.ar, 5, { loss, intercept: true });
@@ -137,7 +137,7 @@ test('phases: an end without convergence is certified too', async () => {
 });
 
 for (const pipeline of [1, 2, 3]) {
-  test(`phases: the same optimum with ${pipeline} more phases in flight`, async () => {
+  test(`phases: reach the same optimum with a pipeline depth of ${pipeline}`, async () => {
     await withDrivenHost((host) => {
       for (const loss of ['square', 'logistic'] as const) {
         const design = createDesign(shapes.ar, 5, { loss, intercept: true });
@@ -156,7 +156,7 @@ for (const pipeline of [1, 2, 3]) {
 
 const losses = ['square', 'logistic'] as const;
 
-test('phases: the same bits for 1, 2 and 3 threads', async () => {
+test('phases: results are bit-identical for 1, 2 and 3 threads', async () => {
   const asks: PhasesTestOptions[] = [
     { kind: 'dynamic', squared: true, refresh: true },
     { kind: 'random', threshold: 1, phaseSize: 3 },
@@ -180,7 +180,7 @@ test('phases: the same bits for 1, 2 and 3 threads', async () => {
   for (const [what, found] of ends) assert.is(found.size, 1, what);
 });
 
-longTest('phases: the same bits on 1, 2 and 4 hosts', async () => {
+longTest('phases: results are bit-identical on 1, 2 and 4 hosts', async () => {
   const ends = { square: new Set<string>(), logistic: new Set<string>() };
   for (const threads of some([[2], [1, 1], [1, 1, 1, 1]], 2)) {
     await withCluster(threads, async (hosts) => {
@@ -204,7 +204,7 @@ longTest('phases: the same bits on 1, 2 and 4 hosts', async () => {
 });
 
 for (const threads of [[2], [1, 2]]) {
-  test(`phases: a pair that correlates is found by the auditor (${threads.join('+')})`, async () => {
+  test(`phases: the auditor detects a correlated pair (${threads.join('+')})`, async () => {
     const design = createDesign(shapes.ar, 7, { intercept: true });
     const correlations = computeCorrelations(design);
     const [failed] = await withNewCluster(threads, (hosts) =>
@@ -235,7 +235,7 @@ for (const threads of [[2], [1, 2]]) {
   });
 }
 
-longTest('phases: a path ends at each λ where a run of its own does', async () => {
+longTest('phases: each λ of a path matches a separate run', async () => {
   await withHost(2, async (host) => {
     const design = createDesign(shapes.wide, 7, { intercept: true });
     const mark = host.arena.mark();
@@ -267,7 +267,7 @@ longTest('phases: a path ends at each λ where a run of its own does', async () 
   });
 });
 
-longTest('phases: class weights end where those of joint updates do', async () => {
+longTest('phases: class weights give the same result as with joint updates', async () => {
   await withHost(2, async (host) => {
     const design = createDesign(shapes.text, 5, { loss: 'logistic', intercept: true });
     // Fewer of the second class.
@@ -303,7 +303,7 @@ function degenerate(rows: number): number[][] {
   });
 }
 
-test('phases: constant, equal, empty, huge and tiny columns; one row', async () => {
+test('phases: handle constant, duplicate, empty, huge and tiny columns, and a single row', async () => {
   await withDrivenHost((host) => {
     for (const rows of [1, 40]) {
       for (const [loss, intercept, standardize, storage] of [
@@ -334,7 +334,7 @@ test('phases: constant, equal, empty, huge and tiny columns; one row', async () 
   });
 });
 
-longTest('phases: --updates independent ends where joint updates do', async () => {
+longTest('phases: --updates independent reaches the same optimum as joint updates', async () => {
   await withHost(2, async (host) => {
     for (const model of [lasso, logistic]) {
       const loss = model === lasso ? 'square' : 'logistic';

@@ -159,7 +159,7 @@ test('svm and svr need no iteration when they start from their solution', async 
   assert.is((await new Svr({ threads: 2, warmStart: svr }).fit(X, y)).summary.passes, 0);
 });
 
-test('the dual ascent comes first for texts, and Newton’s method for tall or small data', () => {
+test('dual ascent is preferred for text, and Newton’s method for tall or small data', () => {
   const choose = (storage: string, rows: number, columns: number, nonzeros = rows * columns) =>
     chooseMethod(
       { kind: 'samples', storage, rows, columns, nonzeros, classes: ['a', 'b'] } as never,

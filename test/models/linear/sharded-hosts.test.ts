@@ -1,4 +1,4 @@
-// Vectors over the columns that lie with the partitions of several hosts, and never come together. Hosts are simulated.
+// Per-feature vectors that stay sharded across hosts and are never gathered. Hosts are simulated.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -28,7 +28,7 @@ const lines = [
 
 for (const line of some(lines, 3)) {
   const [model] = line.split(' ');
-  test(`sharded vectors: ${model} begins at the weights of a saved model`, () =>
+  test(`sharded vectors: ${model} warm-starts from a saved model`, () =>
     withFolder(async (folder) => {
       const out = join(folder, 'model');
       const first = await train(`${line} --tolerance 1e-8 --out ${out}`, [1, 1]);
@@ -40,7 +40,7 @@ for (const line of some(lines, 3)) {
       );
     }));
 
-  test(`sharded vectors: ${model} resumes twice on one host, to the model of several`, async () => {
+  test(`sharded vectors: ${model} resumed twice on one host matches the multi-host model`, async () => {
     const fine = `${line} --tolerance 1e-8`;
     const { done, states } = await takeAllCheckpoints(fine, { threads: [1, 1] });
     const later = await takeAllCheckpoints(fine, { threads: [1] }, states[0]);
@@ -52,7 +52,7 @@ for (const line of some(lines, 3)) {
   });
 }
 
-test('sharded vectors: the gap of a margin loss is a bound, and a close one', () =>
+test('sharded vectors: the duality gap of a margin loss is a valid, tight bound', () =>
   withFolder(async (folder) => {
     const { below } = createPrng(1);
     const entries = () => Array.from({ length: 10 }, (_, j) => `${1 + j * 1700 + below(1700)}:0.3`);
@@ -74,7 +74,7 @@ test('sharded vectors: the gap of a margin loss is a bound, and a close one', ()
     }
   }));
 
-test('logistic has the same bits on one host and on several by default, with any number of columns', async () => {
+test('logistic is bit-identical on one host and on several by default, with any number of columns', async () => {
   for (const data of [sparse, broad]) {
     const { modelHash } = await train(`logistic ${data}`, [1]);
     assert.is((await train(`logistic ${data}`, [2, 1])).modelHash, modelHash, data);

@@ -1,4 +1,4 @@
-// Standard errors of linear models: those of a formula that is known, and the spread of the weights of many trainings.
+// Standard errors of linear models match closed forms and the empirical variation over many fits.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, ElasticNet, Lasso, Logistic, Mlr } from '../../../src/index.ts';
@@ -20,7 +20,7 @@ const normal = () =>
 const near = (found: number, wanted: number, share: number, what: string) =>
   assert.ok(Math.abs(found / wanted - 1) < share, `${what}: ${found}, not ${wanted}`);
 
-test('standard errors: of a line those of the formula σ² / Σ (x − x̄)², far from 0, too', () => {
+test('standard errors: the variance of a slope is σ² / Σ (x − x̄)², even with a large offset', () => {
   const moments = createSandwichMoments(2);
   const xs = Array.from({ length: 4000 }, () => 2000 + 5 * normal());
   for (const x of xs)
@@ -30,7 +30,7 @@ test('standard errors: of a line those of the formula σ² / Σ (x − x̄)², f
   near(computeCovariances(moments)[0]![0]!, 9 / squares, 0.1, 'variance');
 });
 
-test('standard errors: the difference of two categories has the errors of both', () => {
+test('standard errors: the quasi-standard error of a category is 1 / √count', () => {
   const moments = createSandwichMoments(4);
   const counts = [50, 200, 800];
   counts.forEach((count, k) => {
@@ -45,7 +45,7 @@ test('standard errors: the difference of two categories has the errors of both',
   counts.forEach((count, k) => near(errors[k]!, 1 / Math.sqrt(count), 0.01, `category ${k}`));
 });
 
-test('standard errors: derivatives of all losses', () => {
+test('standard errors: the Poisson, gamma and Huber derivatives are correct', () => {
   const [y, z] = [3, 0.7];
   const mean = Math.exp(z);
   // Deviances are twice the negative logarithm of the likelihood.
@@ -103,7 +103,7 @@ const fits: Readonly<Record<string, Fit>> = {
 };
 
 for (const [name, fit] of Object.entries(fits)) {
-  test(`explain: ${name} says how far its effects differ from table to table`, async () => {
+  test(`explain: the confidence intervals of ${name} match the sampling variation`, async () => {
     const effects = new Map<string, { adds: number; margin: number }[]>();
     for (let i = 0; i < 40; i++) {
       for (const { name: column, effect } of (await (await fit(drawTable())).explain()).columns) {

@@ -56,7 +56,7 @@ function scaledRows({ values, scale, columns }: PlainSamples) {
 
 for (const storage of storages) {
   longTest(
-    `mlr --standardize: the optimum on scaled columns, weights of the data (${storage})`,
+    `mlr --standardize: optimizes on scaled columns, and returns unscaled weights (${storage})`,
     async () => {
       for (const classes of [2, 3]) {
         const samples = drawSamples(storage, classes);
@@ -142,7 +142,7 @@ function tableText(): string {
  */
 const reference = { objective: 0.3381642031237808, accuracy: 0.84 };
 
-test('logistic --standardize: a table with missing cells and categories, as scikit-learn', async () => {
+test('logistic --standardize: matches scikit-learn with missing values and categories', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-standardize-'));
   try {
     const data = join(folder, 'people.csv');
@@ -158,7 +158,7 @@ test('logistic --standardize: a table with missing cells and categories, as scik
   }
 });
 
-test('standardize: hosts that share the rows of a sparse table find the model of one', async () => {
+test('standardize: a sparse table gives the same model on several hosts as on one', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-standardize-'));
   try {
     const data = join(folder, 'people.csv');

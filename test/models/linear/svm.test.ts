@@ -1,5 +1,5 @@
-// svm and svr against float64: they end at the optimum that duals two at a time find, the gap bounds the rest, and
-// the same numbers come out of any number of threads.
+// svm and svr against a float64 SMO solver: the same optimum, a valid duality gap, and
+// thread-independent results.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Svm, Svr } from '../../../src/apps/api/deprecated.ts';
@@ -73,36 +73,30 @@ function check(outcome: TrainOutcome, at: number, least: number, label: string):
   assert.ok(outcome.converged, `${label}: gap ${outcome.gap}`);
 }
 
-longTest(
-  'svm: many columns, whose means are far from 0, take a few of Newton’s steps',
-  async () => {
-    const { uniform } = createTestPrng(8);
-    const columns = 520;
-    const values = Array.from({ length: 8 * columns }, () =>
-      Array.from({ length: columns }, (_, j) => Math.fround(uniform() + (j % 5))),
-    );
-    const targets = values.map(([a = 0, b = 0]) => (a + b + uniform() > 2.5 ? 1 : 0));
-    const samples = { storage: 'f32', values, targets, columns, classes: 2, scale: 1 } as const;
-    const hashes = new Set<string>();
-    for (const threads of [1, 2]) {
-      await withHost(threads, async (host) => {
-        for (const intercept of threads === 1 ? [true, false] : [true]) {
-          const ask = { lambda: 1e-3, 'fit-intercept': intercept };
-          const request = { tolerance: 1e-4, partitions: 2 };
-          const { outcome, weights, hash, ...solved } = await solve(host, samples, ask, request);
-          if (intercept) hashes.add(hash);
-          const at = objective(createProblem(samples, ask), [...weights, ...solved.intercept]);
-          assert.ok(
-            Math.abs(at / outcome.objective - 1) < 1e-5,
-            `${at}, said ${outcome.objective}`,
-          );
-          assert.ok(outcome.converged && outcome.passes < 300, `${outcome.passes} passes`);
-        }
-      });
-    }
-    assert.is(hashes.size, 1, 'the same model on any number of threads');
-  },
-);
+longTest('svm: many columns with large means need only a few Newton steps', async () => {
+  const { uniform } = createTestPrng(8);
+  const columns = 520;
+  const values = Array.from({ length: 8 * columns }, () =>
+    Array.from({ length: columns }, (_, j) => Math.fround(uniform() + (j % 5))),
+  );
+  const targets = values.map(([a = 0, b = 0]) => (a + b + uniform() > 2.5 ? 1 : 0));
+  const samples = { storage: 'f32', values, targets, columns, classes: 2, scale: 1 } as const;
+  const hashes = new Set<string>();
+  for (const threads of [1, 2]) {
+    await withHost(threads, async (host) => {
+      for (const intercept of threads === 1 ? [true, false] : [true]) {
+        const ask = { lambda: 1e-3, 'fit-intercept': intercept };
+        const request = { tolerance: 1e-4, partitions: 2 };
+        const { outcome, weights, hash, ...solved } = await solve(host, samples, ask, request);
+        if (intercept) hashes.add(hash);
+        const at = objective(createProblem(samples, ask), [...weights, ...solved.intercept]);
+        assert.ok(Math.abs(at / outcome.objective - 1) < 1e-5, `${at}, said ${outcome.objective}`);
+        assert.ok(outcome.converged && outcome.passes < 300, `${outcome.passes} passes`);
+      }
+    });
+  }
+  assert.is(hashes.size, 1, 'the same model on any number of threads');
+});
 
 test('svm: many rows of few columns reach a tight tolerance in a few iterations', async () => {
   const { uniform } = createTestPrng(3);
@@ -121,7 +115,7 @@ test('svm: many rows of few columns reach a tight tolerance in a few iterations'
 });
 
 for (const storage of ['u8', 'f32', 'csr'] as const) {
-  test(`svm: the optimum of an oracle (${storage})`, async () => {
+  test(`svm: reaches the reference optimum (${storage})`, async () => {
     await withHost(2, async (host) => {
       let seed = 0;
       for (const loss of ['hinge', 'squared_hinge']) {
@@ -159,7 +153,7 @@ function threeClasses(storage: PlainSamples['storage'], rows: number, columns: n
   return { storage, values, targets, columns, classes: 3, scale: 1 } satisfies PlainSamples;
 }
 
-test('svm: each of three classes against the rest', async () => {
+test('svm: trains three classes one-vs-rest', async () => {
   await withHost(2, async (host) => {
     const samples = threeClasses('f32', 30, 5);
     const ask = { lambda: 1e-2, 'multi-class': 'one-vs-rest' };
@@ -196,7 +190,7 @@ const ofHosts: Checkpointer = {
   begin: () => ({ keep: () => undefined }),
 };
 
-test('svm: wide sparse rows end at the optimum of an oracle by the solver of several hosts', async () => {
+test('svm: the distributed solver reaches the reference optimum on wide sparse data', async () => {
   await withHost(2, async (host) => {
     for (const [classes, ask] of [
       [2, { lambda: 1e-2 }],
@@ -218,7 +212,7 @@ test('svm: wide sparse rows end at the optimum of an oracle by the solver of sev
   });
 });
 
-test('svm: scores of several classes are comparable', async () => {
+test('svm: the multiclass default finds a middle class that one-vs-rest misses', async () => {
   const prng = createTestPrng(7);
   const rows = Array.from({ length: 300 }, () => [3 * prng.uniform()]);
   const labels = rows.map(([x = 0]) => (x < 1.3 ? 'low' : x < 1.7 ? 'middle' : 'high'));
@@ -233,7 +227,7 @@ test('svm: scores of several classes are comparable', async () => {
   }
 });
 
-test('svm: one margin for all classes is the least there is', async () => {
+test('svm: minimizes the Crammer-Singer objective', async () => {
   await withHost(2, async (host) => {
     for (const storage of ['f32', 'csr'] as const) {
       const samples = threeClasses(storage, 60, 6);
@@ -270,7 +264,7 @@ test('svm: one margin for all classes is the least there is', async () => {
   });
 });
 
-test('svm: the same bits for any number of threads', async () => {
+test('svm: results are bit-identical for any number of threads', async () => {
   const ways = [
     [randomSamples({ storage: 'csr', columns: 700, rows: 400, seed: 9 }), {}],
     [randomSamples({ storage: 'f32', columns: 7, rows: 200, seed: 8 }), { loss: 'squared_hinge' }],
@@ -291,7 +285,7 @@ test('svm: the same bits for any number of threads', async () => {
   }
 });
 
-test('svm: columns of any scale end at the optimum all the same', async () => {
+test('svm: reaches the optimum with columns of any scale', async () => {
   await withHost(2, async (host) => {
     const plain = randomSamples({ storage: 'f32', columns: 3, rows: 60, seed: 5 });
     const values = plain.values.map((row) => [row[0]! * 2 ** 12, row[1]! * 2 ** -6, row[2]!, 7, 0]);
@@ -316,7 +310,7 @@ test('svm: columns of any scale end at the optimum all the same', async () => {
   });
 });
 
-test('svr: the optimum of an oracle', async () => {
+test('svr: reaches the reference optimum', async () => {
   const prng = createTestPrng(3);
   const X = Array.from({ length: 24 }, () => [prng.uniform(), prng.uniform(), prng.uniform()]);
   const y = X.map(([a = 0, b = 0]) => Math.fround(50 + 3 * a - 2 * b + prng.uniform()));
@@ -349,7 +343,7 @@ test('svr: the optimum of an oracle', async () => {
   }
 });
 
-test('svr: labels in another unit give the same line in that unit', async () => {
+test('svr: is invariant to the unit of the target', async () => {
   const prng = createTestPrng(4);
   const X = Array.from({ length: 80 }, () => [prng.uniform(), prng.uniform()]);
   const y = X.map(([a = 0, b = 0]) => 1 + a - b + prng.uniform() / 9);
@@ -366,7 +360,7 @@ test('svr: labels in another unit give the same line in that unit', async () => 
   assert.ok(Math.abs(near - 1.45) < 0.05, `${near}`);
 });
 
-longTest('svm: probabilities are those that scores of held-out rows had', async () => {
+longTest('svm: probabilities are calibrated on held-out folds', async () => {
   const prng = createTestPrng(6);
   const rows = Array.from({ length: 900 }, () => [prng.uniform() * 4 - 2, prng.uniform()]);
   const probability = (x: number) => 1 / (1 + Math.exp(-3 * x));
@@ -407,7 +401,7 @@ test('svm: probabilities count a row of weight 9 like nine rows', async () => {
   assert.ok(Math.abs(often - 0.9) < 0.02, `${often}`);
 });
 
-longTest('svm: more classes than one message can speak of', async () => {
+longTest('svm: trains with 1,300 classes, more than fit in one message', async () => {
   const classes = 1300;
   const X = Array.from({ length: 2 * classes }, (_, i) => [(i % classes) / 7, (i * 37) % 11]);
   const y = X.map((_, i) => `c${i % classes}`);
@@ -415,7 +409,7 @@ longTest('svm: more classes than one message can speak of', async () => {
   assert.is(model.classes.length, classes);
 });
 
-test('svm: without calibration it says how to get probabilities', async () => {
+test('svm: an uncalibrated model explains how to enable probabilities', async () => {
   const model = await new Svm().fit([[0], [1], [2], [3]], [0, 0, 1, 1]);
   assert.is(model.predictOne([3]), 1);
   assert.throws(() => model.probabilitiesOf([3]), /ERR_CONFIG|calibrationFolds: 5/);

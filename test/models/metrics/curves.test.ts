@@ -1,4 +1,4 @@
-// Curves are as long as a screen can show, and have the areas of the report.
+// Evaluation curves are downsampled for display, and their areas match the report.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
@@ -43,7 +43,7 @@ for (const [rows, K, off] of [
   [20_000, 2, 0.005],
   [20_000, 3, 0.005],
 ] as const) {
-  test(`curves: areas are those of the report (${rows} rows, ${K} classes)`, () => {
+  test(`curves: areas match the report (${rows} rows, ${K} classes)`, () => {
     const judged = drawScoredRows(rows, K, 7);
     const report = evaluateAllClasses(judged)!;
     const curves = computeClassCurves(judged, report);
@@ -60,7 +60,7 @@ for (const [rows, K, off] of [
   });
 }
 
-test('curves: a class without rows, and models without scores, have none', () => {
+test('curves: are omitted for empty classes and for models without scores', () => {
   const judged = { ...drawScoredRows(50, 2, 1), classes: ['a', 'b'] };
   const { classes, truth, best } = judged;
   assert.equal(
@@ -74,7 +74,7 @@ test('curves: a class without rows, and models without scores, have none', () =>
 const truth = Float64Array.from({ length: 1000 }, (_, i) => (i * 37) % 1000);
 const predicted = truth.map((value, i) => value + (i % 11) - 5);
 
-test('curves: numbers, and their errors by tenths', () => {
+test('curves: regression errors are grouped by decile', () => {
   const report = evaluateNumbers(truth, predicted)!;
   const { points, errors } = computeNumberCurves(truth, predicted, report);
   assert.is(points.length, 200);
@@ -84,7 +84,7 @@ test('curves: numbers, and their errors by tenths', () => {
   for (const { low, median, high } of errors) assert.equal([low, median, high], [-4, 0, 4]);
 });
 
-test('page of an evaluated model: the result first, curves of the positive class, no markup of labels', () => {
+test('the evaluation page leads with the result, plots the positive class, and escapes labels', () => {
   const judged = { ...drawScoredRows(400, 2, 3), classes: ['no', '<b>yes'] };
   const report = evaluateAllClasses(judged)!;
   const curves = computeClassCurves(judged, report);

@@ -1,4 +1,4 @@
-// Recognises rows in the order of time, and groups that decide the label.
+// Detection of time-ordered rows and of group leakage.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { countOrderedSteps, hasGroupLeakage } from '../../../src/models/metrics/dependent-rows.ts';
@@ -7,18 +7,18 @@ import { createTestPrng } from '../../helpers/lab.ts';
 const times = (rows: number, at: (row: number) => number) =>
   Float32Array.from({ length: rows }, (_, row) => at(row));
 
-test('rows of one series are in the order of time, forwards and backwards, with gaps and repeated days', () => {
+test('detects ascending and descending time order, despite gaps and repeated days', () => {
   assert.is(countOrderedSteps(times(100, (row) => row)), 99);
   assert.is(countOrderedSteps(times(100, (row) => -row)), 99);
   assert.is(countOrderedSteps(times(100, (row) => Math.floor(row / 3))), 33);
   assert.is(countOrderedSteps(times(100, (row) => (row % 10 === 0 ? NaN : row))), 80);
 });
 
-test('rows of several series below each other are in the order of time', () => {
+test('detects time order in concatenated series', () => {
   assert.is(countOrderedSteps(times(100, (row) => row % 12)), 99);
 });
 
-test('rows in random order, or of too few days, are no series', () => {
+test('detects no time order in shuffled rows or with too few days', () => {
   for (let seed = 1; seed <= 200; seed++) {
     const prng = createTestPrng(seed);
     assert.is(countOrderedSteps(times(200, () => prng.below(60))), 0, `seed ${seed}`);
@@ -26,7 +26,7 @@ test('rows in random order, or of too few days, are no series', () => {
   assert.is(countOrderedSteps(times(100, (row) => Math.floor(row / 10))), 0);
 });
 
-test('groups that decide the label are found, for classes and for numbers', () => {
+test('detects group leakage in classification and regression', () => {
   for (let seed = 1; seed <= 100; seed++) {
     const prng = createTestPrng(seed);
     const groups = Int32Array.from({ length: 240 }, () => prng.below(30));
@@ -49,7 +49,7 @@ test('groups that decide the label are found, for classes and for numbers', () =
   }
 });
 
-test('patients that predict a part of the label count, cities that do so do not', () => {
+test('a partly predictive column counts as leakage if it is an ID, not a category', () => {
   for (let seed = 1; seed <= 100; seed++) {
     const prng = createTestPrng(seed);
     const groups = Int32Array.from({ length: 2400 }, () => prng.below(30));
@@ -68,7 +68,7 @@ test('patients that predict a part of the label count, cities that do so do not'
   }
 });
 
-test('few groups, and rows that are alone, decide nothing', () => {
+test('detects no leakage with few groups or singleton groups', () => {
   const shops = Int32Array.from({ length: 200 }, (_, row) => row % 5);
   assert.is(hasGroupLeakage(shops, shops), false);
   const alone = Int32Array.from({ length: 200 }, (_, row) => -1 - row);

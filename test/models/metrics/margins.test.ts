@@ -1,4 +1,4 @@
-// Intervals around scores hold the true score about as often as they say: in 95 of 100 samples of rows.
+// The 95% confidence intervals of metrics reach their nominal coverage.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -17,7 +17,7 @@ const draws = 2000;
 const measureShare = (isTrue: () => boolean) =>
   Array.from({ length: draws }, isTrue).filter(Boolean).length / draws;
 
-test('margins: the true accuracy lies within them, also where hardly any row is wrong', () => {
+test('confidence intervals cover the true accuracy, even near 100%', () => {
   const { uniform } = createTestPrng(1);
   for (const [accuracy, rows] of [
     [0.825, 240],
@@ -34,7 +34,7 @@ test('margins: the true accuracy lies within them, also where hardly any row is 
   }
 });
 
-test('margins: the true mean error lies within them', () => {
+test('confidence intervals cover the true mean error', () => {
   const { uniform } = createTestPrng(2);
   const held = measureShare(() => {
     // Their mean is 1.
@@ -47,7 +47,7 @@ test('margins: the true mean error lies within them', () => {
   assert.ok(Math.abs(margin! - 1.96 * Math.sqrt(1 / 3)) < 1e-12, String(margin));
 });
 
-test('margins: few rows do not show whether 82.5% is more than 82.1%', () => {
+test('82.5% beats a baseline of 82.1% significantly only with enough rows', () => {
   const classes = ['no', 'yes'];
   const evaluateScaled = (times: number) => {
     const counts = [

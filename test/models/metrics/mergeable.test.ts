@@ -65,7 +65,7 @@ const cases: readonly (readonly [MergeableName, classes: number[], tolerance: nu
 ];
 
 for (const [name, classCounts, tolerance] of cases) {
-  test(`merged ${name} is that of the report`, () => {
+  test(`${name} merged from partitions matches the full report`, () => {
     for (const classes of classCounts) {
       const weighted = drawRows(classes, 1, 7);
       const difference =
@@ -84,7 +84,7 @@ for (const [name, classCounts, tolerance] of cases) {
   });
 }
 
-test('rows of one class have no AUC', () => {
+test('AUC is undefined for a single class', () => {
   const rows = drawRows(2, 1).filter(({ label }) => label === 0);
   assert.ok(Number.isNaN(evaluateInParts('auc', 2, rows)));
 });

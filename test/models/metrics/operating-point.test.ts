@@ -1,9 +1,9 @@
-// The threshold between two classes: rows on both sides of it, however near to 1 their probabilities are.
+// Decision thresholds separate rows correctly, even with probabilities very close to 1.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { chooseThreshold, applyThreshold } from '../../../src/models/metrics/operating-point.ts';
 
-test('operating point: a class that only nearly certain rows may have is predicted for these', () => {
+test('a cost-based threshold separates probabilities very close to 1', () => {
   const shares = [0.99999, 0.99995, 0.6, 0.1];
   const judged = {
     classes: ['no', 'yes'],

@@ -20,7 +20,7 @@ const probabilities = Float32Array.from({ length: 270 }, (_, at) => {
 });
 const best = truth.map((label, row) => (row % 7 === 0 ? (label + 1) % 3 : label));
 
-test('page of an evaluated model: every class has its curves, one is shown', () => {
+test('the evaluation page has curves for every class, and shows one class at a time', () => {
   const judged = { classes, truth, best, probabilities };
   const report = evaluateAllClasses(judged)!;
   const page = renderEvaluationPage({
@@ -36,7 +36,7 @@ const browser = all ? findBrowser() : undefined;
 if (browser === undefined) {
   process.stdout.write('SKIPPED the page of a judged model in a browser: npm run test:all\n');
 } else {
-  test('in a browser: no barrier on any screen, and the chosen class is shown', async () => {
+  test('in a browser: the page is accessible at any size, and shows the selected class', async () => {
     const folder = mkdtempSync(join(tmpdir(), 'perpetuum-judged-'));
     try {
       const file = join(folder, 'report.html');

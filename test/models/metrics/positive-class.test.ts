@@ -9,7 +9,7 @@ import {
 const positiveLabel = (labels: readonly string[], rows?: readonly number[]) =>
   labels[choosePositiveClass(labels, rows)];
 
-test('positive class: the label that means yes, however many rows it has', () => {
+test('positive class: is the label that means yes, regardless of frequency', () => {
   const pairs = [
     'yes/no',
     'ja/nein',
@@ -41,13 +41,13 @@ test('positive class: the label that means yes, however many rows it has', () =>
   }
 });
 
-test('positive class: the alternative to no, and yes beside anything', () => {
+test('positive class: is found if only one of the labels means yes or no', () => {
   assert.is(positiveLabel(['left', 'no'], [9, 1]), 'left');
   assert.is(positiveLabel(['Betrug', 'nein'], [9, 1]), 'Betrug');
   assert.is(positiveLabel(['unknown', 'yes'], [1, 9]), 'yes');
 });
 
-test('positive class: else the rarer of two, and the second where nothing decides', () => {
+test('positive class: falls back to the rarer label, then to the second', () => {
   assert.is(positiveLabel(['active', 'churned'], [1, 9]), 'active');
   assert.is(positiveLabel(['Gekündigt', 'Verlängert'], [3, 9]), 'Gekündigt');
   // Letters and numbers mean yes and no only beside their counterpart.
@@ -59,7 +59,7 @@ test('positive class: else the rarer of two, and the second where nothing decide
   assert.is(positiveLabel([]), undefined);
 });
 
-test('positive class: a saved model names it, or has the one that it decides about, or the rule finds it', () => {
+test("positive class: a saved class takes precedence over the threshold's class and the default", () => {
   const classes = ['ja', 'nein'];
   const operatingPoint = { label: 'nein', threshold: 0.2 };
   assert.is(readPositiveClass({ classes }), 0);

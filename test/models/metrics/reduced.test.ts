@@ -1,4 +1,4 @@
-// Metrics of sharded rows: the bits of a single host, and about the same traffic on every host.
+// Distributed metrics are bit-identical to those of one host, and their traffic is balanced.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { collective } from '../../../src/base/collective.ts';
@@ -12,7 +12,7 @@ import { addExactly, mergeSums, roundSum } from '../../../src/models/metrics/exa
 import { summarizeWeights } from '../../../src/models/metrics/weights.ts';
 import { fakeWorlds } from '../../helpers/worlds.ts';
 
-test('exact sums: rounded as the sum of big integers, however the terms are grouped', () => {
+test('exact sums match a rounded BigInt sum for any grouping of the terms', () => {
   const prng = createPrng(1);
   // Terms with few bits, 53 bits apart, make ties and cancellations.
   const draw = () => (prng.below(7) - 3) * 2 ** (53 * prng.below(5) + prng.below(3));
@@ -84,7 +84,7 @@ async function compareWithOneHost({ kind, rows, hosts, weighted, hasNaN }: Case)
 }
 
 for (const kind of ['classes', 'numbers'] as const) {
-  test(`reduced ${kind}: the report of one host, with weights, ties, NaN and empty hosts`, async () => {
+  test(`reduced ${kind}: matches one host, with weights, ties, NaN and empty hosts`, async () => {
     for (const weighted of [false, true]) {
       await compareWithOneHost({ kind, weighted, rows: 2000, hosts: 2 });
       await compareWithOneHost({ kind, weighted, rows: 999, hosts: 7 });

@@ -42,7 +42,7 @@ test('report: the baseline for dates is a date', () => {
   );
 });
 
-test('report: intervals that hold far too few rows are doubted', () => {
+test('report: warns if interval coverage is far too low', () => {
   const truth = Array.from({ length: 100 }, (_, i) => i);
   const textFor = (inside: number) => {
     const ends = { percent: 90, low: truth.map(() => 0), high: truth.map(() => inside - 1) };
@@ -52,7 +52,7 @@ test('report: intervals that hold far too few rows are doubted', () => {
   assert.not.match(textFor(85), 'too low');
 });
 
-test('report: intervals hold the rows whose number lies in them', () => {
+test('report: interval coverage counts the targets inside their intervals', () => {
   const ends = { percent: 50, low: [0, 2, 3, 9], high: [1, 4, 3.5, 10] };
   const report = evaluateNumbers([1, 5, 3.2, NaN], [0.5, 3, 3.2, 9.5], { ends });
   assert.equal(report?.interval, { percent: 50, covered: 2, meanWidth: 3.5 / 3 });
@@ -60,7 +60,7 @@ test('report: intervals hold the rows whose number lies in them', () => {
   assert.is(report && describeCoverage(report), said);
 });
 
-test('report: two classes', () => {
+test('report: binary metrics match scikit-learn', () => {
   const report = evaluateAllClasses(ofTwo)!;
   near(report.accuracy, 0.725, 'accuracy');
   near(report.auc, 0.864010989010989, 'auc');
@@ -93,7 +93,7 @@ const three = {
   ],
 };
 
-test('report: three classes, each against the others', () => {
+test('report: one-vs-rest metrics for three classes match scikit-learn', () => {
   const shares = three.shares
     .join(' ')
     .split(/[ ,]/)
@@ -122,7 +122,7 @@ test('report: three classes, each against the others', () => {
   ]);
 });
 
-test('report: labels that the model does not know are wrong, and have no loss', () => {
+test('report: unseen labels count as errors, and are excluded from the log loss', () => {
   const truth = Int32Array.from([1, 0, -1, -1]);
   const best = Int32Array.from([1, 0, 0, 1]);
   const probabilities = Float32Array.from([0.25, 0.75, 0.75, 0.25, 0.5, 0.5, 0.5, 0.5]);
@@ -132,7 +132,7 @@ test('report: labels that the model does not know are wrong, and have no loss', 
   assert.is(evaluateAllClasses({ classes: ['no'], truth: new Int32Array(0), best }), undefined);
 });
 
-test('report: classes and numbers that come in parts are evaluated as one', () => {
+test('report: batched predictions give the same metrics as a single batch', () => {
   const { uniform, below } = createTestPrng(3);
   const rows = 300;
   const truth = Int32Array.from({ length: rows }, () => below(4) - 1);
@@ -162,7 +162,7 @@ test('report: classes and numbers that come in parts are evaluated as one', () =
   assert.equal(runToCompletion(others.end())!.report, evaluateNumbers(numbers, values));
 });
 
-test('report: median and tenths are those of sorted numbers, with equal and negative ones', () => {
+test('report: the median and deciles are exact with ties and negative values', () => {
   const { uniform, below } = createTestPrng(8);
   for (const rows of [1, 2, 3, 9, 10, 11, 250, 999]) {
     const spread = 10 ** (below(8) - 4);
@@ -184,7 +184,7 @@ test('report: median and tenths are those of sorted numbers, with equal and nega
   }
 });
 
-test('report: places among a million and more numbers, many of which are equal or close together', () => {
+test('report: order statistics are exact for 1.5 million values with many ties', () => {
   const { uniform, below } = createTestPrng(9);
   const rows = 1_500_000;
   const kinds = [
@@ -210,7 +210,7 @@ test('report: places among a million and more numbers, many of which are equal o
   }
 });
 
-test('report: numbers, and their errors by tenths', () => {
+test('report: computes regression metrics and errors by decile', () => {
   const truth = [
     [37.7, 23, 27.1, 52.8, 58, 43.7, 47.3, 57.7, 46.5, 56.9, 40.8, 43.1, 39.9],
     [47.8, 49.8, 51.4, 52.3, 50.6, 46, 31.9, 63.2, 45.3, 63.5, 67.4, 51.6],
@@ -256,7 +256,7 @@ test('ranking: ties count half', () => {
   assert.is(evaluateRanking(Float64Array.of(NaN), new Float64Array(1)), undefined);
 });
 
-test('two classes: scores are about the one that is asked about', () => {
+test('binary metrics refer to the requested positive class', () => {
   const of = (wanted: number) => evaluateAllClasses({ ...ofTwo, wanted })!;
   for (const wanted of [0, 1]) {
     const { averagePrecision, classes, positiveClass: named } = of(wanted);
@@ -268,7 +268,7 @@ test('two classes: scores are about the one that is asked about', () => {
   assert.is(evaluateAllClasses(turned)!.positiveClass, 'ja');
 });
 
-test('operating point: no threshold would have cost less', () => {
+test('operating point: the selected threshold minimizes the cost', () => {
   const cost = (
     threshold: number,
     { missed, falseAlarm }: { missed: number; falseAlarm: number },

@@ -38,7 +38,7 @@ const [known, fresh] = [images(400), images(100)];
 const table = join(folder, 'images.csv');
 writeFileSync(table, known.X.map((row, i) => `${row.join()},${known.y[i]}\n`).join(''));
 
-test('cnn: tells lines apart wherever they are; one image is predicted as many are', async () => {
+test('cnn: classifies lines at any position, and predictOne matches predict', async () => {
   const how = { threads: 1, layers: 'conv 8, pool, residual 8, mean', batchSize: 32 } as const;
   const model = await new Cnn({ ...how, image: '8x8', passes: 12 }).fit(known.X, known.y);
   const { accuracy = 0 } = await model.score(fresh.X, fresh.y);
@@ -54,7 +54,7 @@ test('cnn: tells lines apart wherever they are; one image is predicted as many a
   assert.equal(await (await load(out, Cnn)).predictProbabilities(fresh.X), probabilities);
 });
 
-test('cnn: numbers of images', async () => {
+test('cnn: learns a regression target from images', async () => {
   const sizes = known.X.map((row) => 100 + 10 * row.reduce((sum, value) => sum + value, 0));
   const how = { threads: 1, layers: 'conv 4, mean, 16', passes: 15, shift: 0 } as const;
   const model = await new CnnRegressor(how).fit(known.X, sizes);
@@ -64,7 +64,7 @@ test('cnn: numbers of images', async () => {
   assert.ok(Math.abs(model.predictOne(known.X[0]!) / found[0]! - 1) < 1e-5);
 });
 
-test('cnn: the same bits on 1, 2 and 3 threads, with all that draws or adds up', async () => {
+test('cnn: is bit-identical on 1 to 3 threads with augmentation, dropout and batch norm', async () => {
   const ways: readonly ModelOptions[] = [
     { layers: 'residual 5, pool, residual 8 stride 2, mean, 12', shift: 1, flip: true },
     { layers: 'conv 6 5x5 inside, pool, 9', 'batch-norm': false, dropout: 0.2 },
@@ -79,7 +79,7 @@ test('cnn: the same bits on 1, 2 and 3 threads, with all that draws or adds up',
   }
 });
 
-test('layers: in words, or in a file', () => {
+test('layers: are parsed from a string or a file', () => {
   const path = join(folder, 'net.txt');
   writeFileSync(
     path,
@@ -96,7 +96,7 @@ test('layers: in words, or in a file', () => {
   ]);
 });
 
-test('layers: refuses what is none, and says how it is written', () => {
+test('layers: an invalid specification is rejected with a syntax hint', () => {
   const refused: readonly (readonly [string, RegExp])[] = [
     ['64, x', /a layer is a number of units, or one of conv, pool, .*; got "x"/],
     ['64, ', /a layer is a number of units.*; got ""/],
@@ -115,7 +115,7 @@ test('layers: refuses what is none, and says how it is written', () => {
   );
 });
 
-test('batch size: of large images so many as memory is for', () => {
+test('the default batch size shrinks so that large images fit in memory', () => {
   assert.is(chooseBatchSize(60_000, 100_000, { batchSize: undefined }), 128);
   assert.is(chooseBatchSize(60_000, 2 ** 26, { batchSize: undefined }), 16);
   assert.is(chooseBatchSize(60_000, 2 ** 26, { batchSize: 40 }), 40);

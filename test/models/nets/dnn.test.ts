@@ -1,4 +1,4 @@
-// Neural networks: their accuracy, the same bits on any threads, and training with hosts that lag behind.
+// Neural networks: accuracy, bit-identical results on any number of threads, and training with stale reads.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -55,7 +55,7 @@ const corner = put(
   }).join(''),
 );
 
-test('dnn: pixels of a table are scaled equally, whatever number is black', async () => {
+test('dnn: pixel columns share one scale, whichever value represents black', async () => {
   const draw = createPrng(9);
   const drawings = Array.from({ length: 200 }, (_, i) => {
     const ink = (j: number) => (j % 6 === i % 2 || draw.below(20) === 0 ? 51 * draw.below(6) : 0);
@@ -71,7 +71,7 @@ test('dnn: pixels of a table are scaled equally, whatever number is black', asyn
   bright.forEach((p, i) => assert.ok(Math.abs(p - signed[i]!) < 1e-3, `${p}, ${signed[i]}`));
 });
 
-test('dnn: few rows with much noise are not memorized', async () => {
+test('dnn: does not overfit a small, noisy data set', async () => {
   const rows = Array.from({ length: 600 }, () => {
     const values = Array.from({ length: 8 }, (_, j) => [`x${j}`, prng.uniform()] as const);
     const side = values[0]![1] + prng.uniform() > 1 ? 'over' : 'under';
@@ -83,7 +83,7 @@ test('dnn: few rows with much noise are not memorized', async () => {
   assert.ok(logLoss < 0.66, `${logLoss}`);
 });
 
-test('dnn: defaults tell the arms of a spiral apart; one row is predicted as many are', async () => {
+test('dnn: the defaults separate spiral arms, and predictOne matches predict', async () => {
   const model = await new Dnn({ threads: 1 }).fit(known, 'city');
   const { accuracy = 0 } = await model.score(fresh);
   assert.ok(accuracy > 0.97, `${accuracy}`);
@@ -98,7 +98,7 @@ test('dnn: defaults tell the arms of a spiral apart; one row is predicted as man
   assert.equal(await again.predictProbabilities(fresh), probabilities);
 });
 
-test('dnn: numbers, with their mean and size; saved and loaded', async () => {
+test('dnn: a regressor fits large targets, and survives save and load', async () => {
   const rows = (count: number) =>
     Array.from({ length: count }, () => {
       const [x, z] = [prng.uniform(), prng.uniform()];
@@ -115,7 +115,7 @@ test('dnn: numbers, with their mean and size; saved and loaded', async () => {
   assert.equal(await (await load(join(folder, 'prices'), DnnRegressor)).predict(test), found);
 });
 
-test('dnn: an autoencoder finds the two numbers that ten columns are made of', async () => {
+test('dnn: an autoencoder recovers two latent factors from ten columns', async () => {
   const rows = Array.from({ length: 400 }, () => {
     const [a, b] = [prng.uniform(), prng.uniform()];
     return Array.from({ length: 10 }, (_, j) => Math.sin(a + j) + b * Math.cos(2 * j));
@@ -131,7 +131,7 @@ test('dnn: an autoencoder finds the two numbers that ten columns are made of', a
   model.transformOne(rows[3]!).forEach((x, i) => assert.ok(Math.abs(x - codes[3]![i]!) < 1e-4));
 });
 
-test('dnn: the same bits on 1, 2 and 3 threads, with all that draws or adds up', async () => {
+test('dnn: is bit-identical on 1 to 3 threads, including random draws and reductions', async () => {
   const wide = put(
     Array.from({ length: 300 }, (_, i) => {
       const word = () => `${1 + prng.below(6000)}:${prng.below(9) + 1}`;
@@ -159,7 +159,7 @@ test('dnn: the same bits on 1, 2 and 3 threads, with all that draws or adds up',
   assert.is(metrics['trainAccuracy'], 1, 'columns of sparse rows are learnt');
 });
 
-test('dnn: rows go through layers of a user, too', async () => {
+test('dnn: supports custom layers', async () => {
   const kernels = join(packageFolder, 'build/wasm/slope.kernel.wasm');
   const options = { kernels, 'hidden-layer-sizes': '16 none, own slope weights 1, 8' };
   const { metrics } = await trainOn('dnn', { data: corner, threads: 1, options, passes: 30 });
@@ -185,7 +185,7 @@ longTest('dnn: every optimizer, schedule, activation and loss learns', async () 
   }
 });
 
-test('dnn: partitions of their own, and hosts that lag behind, reach the same loss', async () => {
+test('dnn: two hosts reach a similar loss at any staleness, despite connection resets', async () => {
   const options = { 'hidden-layer-sizes': '16', 'learning-rate': 0.02, 'batch-size': 30 };
   const job = { ...a9aJob({ model: 'dnn', options }), data: [corner] };
   const found = [];
@@ -200,7 +200,7 @@ test('dnn: partitions of their own, and hosts that lag behind, reach the same lo
   assert.ok(most < 0.2 && most - least < 0.05, found.join(' '));
 });
 
-test('dnn: the threads of several hosts change no bit of the model', async () => {
+test('dnn: multi-host results are bit-identical for any number of threads', async () => {
   const job = {
     ...a9aJob({ model: 'dnn', options: { 'hidden-layer-sizes': '8' } }),
     data: [corner],
@@ -221,7 +221,7 @@ test('dnn: the threads of several hosts change no bit of the model', async () =>
   );
 });
 
-test('dnn: training ends when rows that are held out have long not got better', async () => {
+test('dnn: stops early when the validation score stops improving', async () => {
   const noise = put(
     Array.from({ length: 400 }, () => `${prng.uniform()},${prng.below(2) ? 'a' : 'b'}\n`).join(''),
   );
@@ -230,7 +230,7 @@ test('dnn: training ends when rows that are held out have long not got better', 
   assert.ok(passes < 100, `${passes} passes`);
 });
 
-test('dnn: refuses what cannot be learned, and says what can', async () => {
+test('dnn: rejects invalid training input with a remedy', async () => {
   const refused = async (options: ModelOptions, data = spirals) =>
     trainOn('dnn', { data, options, passes: 1 }).then(
       () => 'trained',
@@ -254,7 +254,7 @@ test('dnn: refuses what cannot be learned, and says what can', async () => {
   assert.match(await refused(norm), /--batch-norm needs --optimizer adam or momentum/);
 });
 
-test('learning rate: rises, then falls to 0 by its schedule', () => {
+test('the learning rate warms up, then decays to 0 on schedule', () => {
   const rates = (schedule: 'cosine' | 'linear' | 'constant') => {
     const options = { learningRate: 1, momentum: 0, lambda: 0, warmUp: 0.2, schedule };
     const rate = (t: number) => learningRateAt({ ...options, optimizer: 'adam' }, t, { steps: 10 });
@@ -271,7 +271,7 @@ test('learning rate: rises, then falls to 0 by its schedule', () => {
   assert.equal(rates('constant'), [0.333, 0.667, 1, 1, 1]);
 });
 
-test('scores: sums of integers in any order, and the earliest of the best passes', () => {
+test('scores: a tie goes to the earliest epoch for the loss, and the latest for a metric', () => {
   const rows = [0.75, 0.5, 0.5, NaN].map((loss) => {
     const parts = [0.3 * loss, 0.7 * loss].map((part) => lossRow(toLossUnits(100 * part), 50, 100));
     return parts[0]!.map((x, i) => x + parts[1]![i]!);
@@ -286,7 +286,7 @@ test('scores: sums of integers in any order, and the earliest of the best passes
   );
 });
 
-test('scores: a pass that has diverged on many rows is the worst', () => {
+test('scores: a diverged epoch ranks last, even with many rows', () => {
   const [chunks, rows] = [1000, 64];
   const passes = [0.5, NaN, 1e9].map((loss) => {
     const units = chunks * toLossUnits(rows * loss);

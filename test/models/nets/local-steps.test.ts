@@ -46,7 +46,7 @@ async function train(options: string, threads: readonly number[], faults: FaultP
   return { ...done, steps, bytes: runs.reduce((sum, run) => sum + run.bytesSent, 0) };
 }
 
-test('local steps: the clocks of a pass have each phase once, and a merge two clocks after a send', () => {
+test('local steps: each phase runs once per pass, and a merge follows a send by two clocks', () => {
   const shape = { slots: 9, phases: 20, roundSteps: 3, overlapSteps: 1, momentum: 0 };
   const listClocks = (overlapSteps: number) =>
     Array.from({ length: countLocalClocks({ ...shape, overlapSteps }) }, (_, clock) =>
@@ -68,7 +68,7 @@ test('local steps: the clocks of a pass have each phase once, and a merge two cl
   ]);
 });
 
-test('local steps: 2 and 8 hosts learn a sorted file in their share of the steps, and send once a round', async () => {
+test('local steps: 2 and 8 hosts split the steps on a sorted file, and send once per round', async () => {
   const options = '--batch-size 4 --passes 12 --patience 0 --learning-rate 0.002';
   const one = await train(options, [1]);
   const tableBytes = 4 * (65 * 32 + 33 * 12);
@@ -99,7 +99,7 @@ test('local steps: any staleness and a faulty network give nearly the same loss'
   }
 });
 
-test('local steps: when patience runs out, all hosts go on from the best weights', async () => {
+test('local steps: early stopping on several hosts gives the same model on any threads', async () => {
   // At this rate the loss of the held-out rows soon rises.
   const options = '--learning-rate 0.1 --held-out 0.9 --patience 2 --passes 60 --consistency bsp';
   const hashes = [];
@@ -111,7 +111,7 @@ test('local steps: when patience runs out, all hosts go on from the best weights
   assert.is(hashes[0], hashes[1]);
 });
 
-test('local steps: a checkpoint has the momentum, and may have the obsolete state of factors', async () => {
+test('local steps: checkpoints include momentum, and obsolete state is ignored', async () => {
   const line = `dnn ${sorted} --layers 8 --passes 4 --batch-size 4 --consistency bsp`;
   const site = { threads: [1, 1, 1] };
   const { done, states } = await takeAllCheckpoints(line, site);

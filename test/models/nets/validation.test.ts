@@ -1,4 +1,4 @@
-// Networks stop early by the rows of a validation file.
+// Early stopping of neural networks on a validation file.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -26,7 +26,7 @@ const data = write('known.csv', 300, 0);
 const [same, other] = [write('same.csv', 101, 0), write('other.csv', 101, 0.5)];
 
 for (const model of ['dnn', 'cnn']) {
-  test(`${model}: rows of a file validate the passes, and none is trained on`, async () => {
+  test(`${model}: a validation file scores each epoch, and is never trained on`, async () => {
     const own =
       model === 'dnn' ? { 'hidden-layer-sizes': '8', 'sample-weight': 'weight' } : { layers: '8' };
     const trainBy = (validation: string, passes: number) =>
@@ -45,7 +45,7 @@ for (const model of ['dnn', 'cnn']) {
   });
 }
 
-test('dnn: the best pass is that of the metric', async () => {
+test('dnn: evalMetric selects the best epoch', async () => {
   const scoreBy = async (metric: string, stopBy: string) => {
     const options = {
       validation: other,
@@ -63,7 +63,7 @@ test('dnn: the best pass is that of the metric', async () => {
   }
 });
 
-test('dnn: a validation is refused where the rows are divided', async () => {
+test('dnn: rejects --validation with several partitions', async () => {
   const thrown = await trainOn('dnn', { data, partitions: 4, options: { validation: same } }).then(
     () => assert.unreachable('it must fail'),
     (error: Error & { code: string }) => error,
@@ -71,7 +71,7 @@ test('dnn: a validation is refused where the rows are divided', async () => {
   assert.match(`${thrown!.code} ${thrown!.message}`, /ERR_CONFIG --validation is for one host/);
 });
 
-test('rows of weight 0 have no say in the metric that decides when to stop', async () => {
+test('rows of weight 0 do not affect the early stopping metric', async () => {
   const rows = Array.from({ length: 300 }, (_, i) => {
     const [x, z] = [((i * 37) % 101) / 101, ((i * 61) % 53) / 53];
     const noise = (1.2 * ((i * 7919) % 997)) / 997;

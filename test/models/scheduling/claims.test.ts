@@ -29,7 +29,7 @@ function reached({ trace, start }: Solution, least: number, share: number) {
 
 const fine = { certifyEvery: 0.1, tolerance: 1e-9 } as const;
 
-test('T8: priorities |δβ| + η and (δβ)² get further than uniform with as many updates', async () => {
+test('T8: priorities |δβ| + η and (δβ)² converge faster than uniform sampling', async () => {
   await withDrivenHost((host) => {
     for (const seed of [1, 2, 3]) {
       const J = 300;
@@ -49,7 +49,7 @@ test('T8: priorities |δβ| + η and (δβ)² get further than uniform with as m
 });
 
 longTest(
-  'T9: U at once take 1/U of the phases while correlation is small, or filtered',
+  'T9: U parallel updates need 1/U of the phases if correlations are small or filtered',
   async () => {
     await withDrivenHost((host) => {
       const size = { rows: 400, columns: 128, seed: 4 };
@@ -99,7 +99,7 @@ longTest(
   },
 );
 
-test('T10: updates at once end near where the same ones do one after the other, if filtered', async () => {
+test('T10: filtered parallel updates end near the sequential result', async () => {
   await withDrivenHost((host) => {
     for (const seed of [1, 2, 3]) {
       const size = { rows: 400, columns: 96, seed };
@@ -128,7 +128,7 @@ test('T10: updates at once end near where the same ones do one after the other, 
   });
 });
 
-test('T11: every pair of a dispatched set, and of the sets in flight, has |corr| < ρ', async () => {
+test('T11: all pairs of dispatched or in-flight variables have |corr| < ρ', async () => {
   await withDrivenHost((host) => {
     for (const kind of ['dynamic', 'static', 'random', 'cyclic'] as const) {
       for (const pipeline of [0, 2]) {
@@ -164,7 +164,7 @@ test('T11: every pair of a dispatched set, and of the sets in flight, has |corr|
   });
 });
 
-test('T12: unscheduled, more than J/ρ(XᵀX) + 1 at once diverges; scheduled it converges', async () => {
+test('T12: more than J/ρ(XᵀX) + 1 parallel updates diverge unless they are scheduled', async () => {
   await withDrivenHost((host) => {
     const J = 120;
     const design = createDesign(blocks({ rows: 300, columns: J, seed: 8 }, 24, 0.9), 8, {
@@ -186,35 +186,38 @@ test('T12: unscheduled, more than J/ρ(XᵀX) + 1 at once diverges; scheduled it
   });
 });
 
-longTest('dynamic needs at most a third of the updates of random, to the same gap', async () => {
-  await withDrivenHost((host) => {
-    // Random sees its end as soon as it comes.
-    const often = { certifyEvery: 0.1 } as const;
-    for (const seed of [1, 2, 3]) {
-      const rows = autoregressive({ rows: 200, columns: 400, seed }, 0.9);
-      const design = createDesign(rows, seed, { truth: 8, share: 0.05 });
-      const ask: PhasesTestOptions = {
-        phaseSize: 8,
-        threshold: 0.3,
-        tolerance: 1e-4,
-        passes: 200,
-        seed,
-      };
-      const { updates: random } = drive(host, design, { ...ask, kind: 'random', ...often });
-      const own = { certifyEvery: 0.5, refresh: true } as const;
-      const { updates, certificates } = drive(host, design, { ...ask, kind: 'dynamic', ...own });
-      const says = `seed ${seed}: random ${random}, dynamic ${updates}`;
-      assert.ok(random >= 3 * updates, says);
-      // A certificate's gradient takes no more than an update of each variable.
-      assert.ok(
-        random >= 2 * (updates + 400 * certificates),
-        `${says}, certificates ${certificates}`,
-      );
-    }
-  });
-});
+longTest(
+  "dynamic scheduling reaches the same gap in at most a third of random's updates",
+  async () => {
+    await withDrivenHost((host) => {
+      // Random sees its end as soon as it comes.
+      const often = { certifyEvery: 0.1 } as const;
+      for (const seed of [1, 2, 3]) {
+        const rows = autoregressive({ rows: 200, columns: 400, seed }, 0.9);
+        const design = createDesign(rows, seed, { truth: 8, share: 0.05 });
+        const ask: PhasesTestOptions = {
+          phaseSize: 8,
+          threshold: 0.3,
+          tolerance: 1e-4,
+          passes: 200,
+          seed,
+        };
+        const { updates: random } = drive(host, design, { ...ask, kind: 'random', ...often });
+        const own = { certifyEvery: 0.5, refresh: true } as const;
+        const { updates, certificates } = drive(host, design, { ...ask, kind: 'dynamic', ...own });
+        const says = `seed ${seed}: random ${random}, dynamic ${updates}`;
+        assert.ok(random >= 3 * updates, says);
+        // A certificate's gradient takes no more than an update of each variable.
+        assert.ok(
+          random >= 2 * (updates + 400 * certificates),
+          `${says}, certificates ${certificates}`,
+        );
+      }
+    });
+  },
+);
 
-test('late reports: who does what when changes no bit', async () => {
+test('results are bit-identical however late the workers report', async () => {
   await withDrivenHost((host) => {
     for (const loss of ['square', 'logistic'] as const) {
       const rows = autoregressive({ rows: 40, columns: 30, seed: 2 }, 0.6);

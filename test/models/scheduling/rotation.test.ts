@@ -63,7 +63,7 @@ function bestLoad(costs: readonly number[], workers: number): number {
   return best;
 }
 
-test('balance: the busiest worker has at most 4/3 − 1/(3 workers) of the best possible', () => {
+test('balance: the maximum load is within 4/3 − 1/(3 workers) times the optimum', () => {
   const costs = fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 8 });
   fc.assert(
     fc.property(costs, fc.integer({ min: 1, max: 4 }), (all, workers) => {
@@ -79,7 +79,7 @@ test('balance: the busiest worker has at most 4/3 − 1/(3 workers) of the best 
   );
 });
 
-test('balance: ties go to the lower index, so that two runs share alike', () => {
+test('balance: ties go to the lower index, so assignment is deterministic', () => {
   const items = ['a', 'b', 'c', 'd', 'e'];
   assert.equal(
     balance(items, 2, () => 1),
@@ -90,7 +90,7 @@ test('balance: ties go to the lower index, so that two runs share alike', () => 
   );
 });
 
-test('costs: what blocks really cost is learned from what workers took, and shared out evenly', () => {
+test('costs: block costs are estimated from worker timings, and balanced', () => {
   const blocks = Array.from({ length: 24 }, (_, b) => b);
   const prng = createPrng(5);
   // Blocks of equal size that are up to four times as slow as others.
@@ -157,24 +157,24 @@ for (const [workers, works] of [
   [4, 1], // fewer works than workers: the rest waits
   [3, 2],
 ] as const) {
-  test(`scheduled: a sum by parts (${works} works, ${workers} workers)`, async () => {
+  test(`scheduled: a partitioned sum is exact (${works} tasks, ${workers} workers)`, async () => {
     const found = await summed(workers, { count: 1000, clocks: 12, works });
     const total = 12 * ((999 * 1000 * 1999) / 6);
     assert.equal(found, { total, order: 12, clocks: 12, pushed: [12_000, 12 * works] });
   });
 }
 
-test('scheduled: a schedule that ends at once ends the run', async () => {
+test('scheduled: an empty schedule ends the run', async () => {
   const found = await summed(3, { count: 10, clocks: 0, works: 3 });
   assert.equal(found, { total: 0, order: 0, clocks: 0, pushed: [0, 0] });
 });
 
-test('scheduled: clocks without any work are clocks', async () => {
+test('scheduled: the clock advances even without work', async () => {
   const found = await summed(2, { count: 10, clocks: 5, works: 0 });
   assert.equal(found, { total: 0, order: 5, clocks: 5, pushed: [0, 0] });
 });
 
-test('random numbers: every draw of a push is another one, the same for any workers', async () => {
+test('random draws in a push are distinct, and independent of the worker count', async () => {
   const drawn = async (workers: number) =>
     withHost(workers, async (host) => {
       const wanted = request('drawing-program', null, { partitions: 4 });

@@ -27,7 +27,7 @@ import { all, longTest, some } from '../../helpers/long.ts';
 const program = await importProgram('sharing-program');
 
 for (const threads of all ? [[2], [1, 1], [1, 2, 1, 3]] : [[2], [1, 1]]) {
-  test(`scheduled: what is shared is there in time (threads ${threads.join('+')})`, async () => {
+  test(`scheduled: shared data arrives before it is read (threads ${threads.join('+')})`, async () => {
     const options: SharingOptions = { clocks: 12, bulk: 2_500_000 };
     await withCluster(threads, async (hosts) => {
       const runs = await Promise.all(
@@ -63,7 +63,7 @@ function wideText(rows: number): string {
   return Array.from({ length: rows }, line).join('');
 }
 
-longTest('mlr batch: several hosts find the same bits as one (digits)', async () => {
+longTest('mlr batch: results are bit-identical on one host and on several (digits)', async () => {
   const data = exampleData('digits.csv.gz');
   const options = { lambda: 0.001, method: 'descent' };
   const alone = await fitSamples(mlr, [2], { data, test: data, options });
@@ -80,7 +80,7 @@ longTest('mlr batch: several hosts find the same bits as one (digits)', async ()
   assert.is(alone.objective.toFixed(4), '0.0139');
 });
 
-test('mlr batch: several hosts find the same bits as one (wide, sparse)', async () => {
+test('mlr batch: results are bit-identical on one host and on several (wide, sparse)', async () => {
   const data = put('wide', wideText(900));
   const options = { lambda: 0.01, method: 'descent' };
   const alone = await fitSamples(mlr, [1], { data, options, partitions: 7 });
@@ -98,7 +98,7 @@ test('mlr batch: several hosts find the same bits as one (wide, sparse)', async 
 });
 
 for (const ratio of some([0.5, 0, 1], 1)) {
-  test(`logistic: several hosts find the same bits as one (l1-ratio ${ratio})`, async () => {
+  test(`logistic: results are bit-identical on one host and on several (l1-ratio ${ratio})`, async () => {
     const data = put('binary', wideText(600).replace(/^2/gm, '1'));
     for (const partitions of some([5, 16], 1)) {
       const asked = { data, options: { lambda: 0.003, 'l1-ratio': ratio }, partitions };
@@ -114,7 +114,7 @@ for (const ratio of some([0.5, 0, 1], 1)) {
   });
 }
 
-test('logistic: held-out rows of several hosts are measured together', async () => {
+test('logistic: test metrics are aggregated across hosts', async () => {
   const data = put('binary', wideText(300).replace(/^2/gm, '1'));
   const asked = { data, test: data, options: { lambda: 0.01 }, partitions: 5 };
   const metricsOn = async (threads: number[]) =>
@@ -182,12 +182,12 @@ const factorings = [
   ['als', { solver: 'als', 'n-components': 6, subspace: 4 }],
   ['als, implicit', { solver: 'als', implicit: true, 'n-components': 5, confidence: 3, lambda: 1 }],
   ['ccd', { solver: 'ccd', 'n-components': 9, subspace: 4, schedule: 'dynamic' }],
-  ['ccd, not negative', { solver: 'ccd', 'n-components': 6, subspace: 4, 'non-negative': true }],
+  ['ccd, non-negative', { solver: 'ccd', 'n-components': 6, subspace: 4, 'non-negative': true }],
 ] as const;
 // Hosts bring rows of others in several rounds, for some of their parts at a time.
 Object.assign(limits, { remoteRowCacheBytes: 4000 });
 for (const [what, options] of some(factorings, 3)) {
-  test(`mf: several hosts find the same bits as one (${what})`, async () => {
+  test(`mf: results are bit-identical on one host and on several (${what})`, async () => {
     const data = put('ratings', ratingText(311, 97, 4000, 1));
     const held = put('held', `${ratingText(311, 97, 700, 2)}9999 3 2\n4 5555 1\n`);
     const alone = await fitMf([2], { data, test: held }, options);

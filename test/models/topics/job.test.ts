@@ -37,7 +37,7 @@ const data = writeDocuments('train.svm', 300, 1);
 const holdoutFile = writeDocuments('test.svm', 60, 2);
 const options = { 'n-components': topics, 'doc-topic-prior': 0.1 };
 
-test('train lda: a table of topics, a page, and perplexity of both kinds', async () => {
+test('train lda: outputs a topic table, a page and both perplexity estimates', async () => {
   const page = join(folder, 'new', 'topics.html');
   const out = join(folder, 'model');
   const train = (particles: number) =>
@@ -76,7 +76,7 @@ test('train lda: a table of topics, a page, and perplexity of both kinds', async
   assert.ok(metrics['coherence']! > -1 && metrics['coherence']! < 1);
 });
 
-test('predict: a large model stays in its files, but for the words of the documents', async () => {
+test('predict: loads only the words that it needs from a large model', async () => {
   const out = join(folder, 'large');
   await trainOn('lda', { data, passes: 20, out, options: { ...options, particles: 0 } });
   const { residentBytes } = limits;
@@ -100,7 +100,7 @@ test('predict: a large model stays in its files, but for the words of the docume
 });
 
 for (const model of ['lda', 'medlda']) {
-  test(`topics, evaluate: a large ${model} stays in its files, and is read in parts`, async () => {
+  test(`topics, evaluate: a large ${model} model is read from disk in chunks`, async () => {
     const modelDirectory = join(folder, `${model}-in-files`);
     const labelled = writeDocuments('labelled.svm', 120, 3, 2);
     await trainOn(model, {
@@ -133,7 +133,7 @@ for (const model of ['lda', 'medlda']) {
   });
 }
 
-test('topics: scores are those of the saved counts', async () => {
+test('topics: scores match the saved counts', async () => {
   const out = join(folder, 'shown');
   await trainOn('lda', { data, passes: 60, out, options: { ...options, particles: 0 } });
   const hooks = { signal: new AbortController().signal, onEvent: () => undefined };
@@ -217,7 +217,7 @@ test('topics: scores are those of the saved counts', async () => {
   }
 });
 
-test('topics: coherence of each topic and of all is that of an evaluation', async () => {
+test('topics: per-topic and overall coherence match evaluate', async () => {
   const modelDirectory = join(folder, 'judged');
   await trainOn('lda', {
     data,
@@ -248,7 +248,7 @@ test('topics: coherence of each topic and of all is that of an evaluation', asyn
   assert.match(typeof without === 'string' ? without : '', /--coherence needs DATA/);
 });
 
-test('topics: names and dates of the documents, as text and as JSON', async () => {
+test('topics: prints document names and dates, as text and as JSON', async () => {
   const named = join(folder, 'named.csv');
   const rows = plantedDocuments(80, topics, 3).map((row, d) => {
     const text = row.flatMap(([w, n]) => new Array<string>(n).fill(`word${w}`)).join(' ');
@@ -283,7 +283,7 @@ test('topics: names and dates of the documents, as text and as JSON', async () =
   assert.match(text, /\nmost representative documents .*\n +\d+\.?\d*% {2}speech \d+\n/);
 });
 
-test('a page shows how documents begin; one of a training that is tried has all of them', async () => {
+test('the topics page has document excerpts, also when training with a holdout', async () => {
   const texts = join(folder, 'texts.txt');
   const bodies = plantedDocuments(80, topics, 3).map((row, d) => {
     return `Text ${d}: ${row.flatMap(([w, n]) => new Array<string>(n).fill(`word${w}`)).join(' ')}`;
@@ -322,7 +322,7 @@ test('a page shows how documents begin; one of a training that is tried has all 
   assert.match(formatResult(await topicsJob(without, hooks), without), /in a browser\n$/);
 });
 
-test('train lda: a page that cannot be written is a warning, and the model is there', async () => {
+test('train lda: an unwritable page causes a warning, and the model is still saved', async () => {
   const events: JobEvent[] = [];
   const out = join(folder, 'second');
   const done = await trainOn('lda', {

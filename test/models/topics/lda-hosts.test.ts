@@ -1,5 +1,5 @@
-// lda on several hosts of this process: documents stay where they lie, words go round, and the
-// result is that of one host, bit for bit.
+// lda on several in-process hosts: documents stay local, word blocks rotate, and the result is
+// bit-identical to one host's.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
@@ -45,7 +45,7 @@ for (const [sampler, isDated] of [
   ...some(samplers, 1).map((name) => [name, true] as const),
   ['exact', false] as const,
 ]) {
-  test(`lda: several hosts find the same bits as one (${sampler}, ${isDated ? 'dated' : 'undated'})`, async () => {
+  test(`lda: results are bit-identical on one host and on several (${sampler}, ${isDated ? 'dated' : 'undated'})`, async () => {
     const options = { ...shared, sampler };
     const known = {
       ...plantTopics(createTestPrng(3), { topics: 5, documents: 90, length: 18 }),
@@ -105,7 +105,7 @@ for (const [sampler, isDated] of [
   });
 }
 
-test('lda: without memory for all topics on each host there is a model, but no score and no dates', async () => {
+test('lda: a model too large for one host trains, but skips perplexity and the timeline', async () => {
   const known = { ...plantTopics(createTestPrng(3), { topics: 5, documents: 96, length: 18 }) };
   await withCluster([1, 1], async (hosts) => {
     const said: string[] = [];
@@ -133,7 +133,7 @@ test('lda: without memory for all topics on each host there is a model, but no s
   });
 });
 
-test('lda: each of several hosts has its share of the words and documents, and saves it', async () => {
+test('lda: each host holds and saves its own shard of words and documents', async () => {
   const known = { ...plantTopics(createTestPrng(3), { topics: 5, documents: 96, length: 18 }) };
   /** Trains on hosts of a thread each; returns the hash of the model in parts, and the share of each tensor by host. */
   const train = (size: number) =>
@@ -190,7 +190,7 @@ const trainParts = (
     return { outcome, hash: hashClusterTensors(fitted), sent: fitted.map(({ sent }) => sent) };
   });
 
-test('lda: blocks that are sent in several ranges arrive whole, in about 2 bytes a count', async () => {
+test('lda: blocks sent in chunks arrive intact, at about 2 bytes per count', async () => {
   // A block of a part has about 70,000 tokens: two ranges. Word 0 has counts that are too large for a code.
   const prng = createTestPrng(5);
   const [words, passes] = [4000, 4];
@@ -209,7 +209,7 @@ test('lda: blocks that are sent in several ranges arrive whole, in about 2 bytes
     assert.ok(sent < 1.05 * passes * tableBytes + countBytes, `${sent}`);
 });
 
-test('lda: hosts find the coherence of topics from their own words, as one host does', async () => {
+test('lda: distributed topic coherence matches that of a single host', async () => {
   const known = plantTopics(createTestPrng(3), { topics: 5, documents: 30, length: 18 });
   const train = (hosts: number) =>
     trainParts(known, { hosts, parts: 3, passes: 6 }, { 'n-components': 'auto' });

@@ -1,5 +1,5 @@
-// lda over windows of its documents: files change no bit of the result, however many windows,
-// threads and hosts; windows in memory lose no count and find the same likelihood as no windows.
+// lda over windows of documents: spilling to disk is bit-identical, and windowing preserves the
+// counts and the likelihood.
 import { rmSync, truncateSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -19,26 +19,29 @@ const options = { 'n-components': 9, 'optimize-interval': 2, 'evaluate-interval'
 /** The option that makes n windows of the documents. */
 const windowOption = (n: number) => ({ window: (tokens * 16) / (n - 0.5) / 2 ** 20 });
 
-longTest('lda: a window more is another order, and loses no count', async () => {
-  await withHost(2, async (host) => {
-    const hashes = new Set<string>();
-    for (const windows of [1, 2, 7, 12]) {
-      const fitted = await fitLda(
-        host,
-        known,
-        { ...options, ...windowOption(windows) },
-        { passes: 5 },
-      );
-      const want = computeLdaObjective(fitted, known);
-      const { objective } = fitted.outcome;
-      assert.ok(Math.abs(objective - want) < 1e-10 * Math.abs(want), `${windows}: ${objective}`);
-      hashes.add(fitted.hash);
-    }
-    assert.is(hashes.size, 4);
-  });
-});
+longTest(
+  'lda: the window count changes the sampling order, but keeps counts consistent',
+  async () => {
+    await withHost(2, async (host) => {
+      const hashes = new Set<string>();
+      for (const windows of [1, 2, 7, 12]) {
+        const fitted = await fitLda(
+          host,
+          known,
+          { ...options, ...windowOption(windows) },
+          { passes: 5 },
+        );
+        const want = computeLdaObjective(fitted, known);
+        const { objective } = fitted.outcome;
+        assert.ok(Math.abs(objective - want) < 1e-10 * Math.abs(want), `${windows}: ${objective}`);
+        hashes.add(fitted.hash);
+      }
+      assert.is(hashes.size, 4);
+    });
+  },
+);
 
-longTest('lda: windows find the same likelihood as none', async () => {
+longTest('lda: reaches the same likelihood with and without windows', async () => {
   await withHost(2, async (host) => {
     const means: number[] = [];
     for (const windows of [1, 6]) {
@@ -62,7 +65,7 @@ longTest('lda: windows find the same likelihood as none', async () => {
   });
 });
 
-longTest('lda: there are no more windows than documents, nor than memory is saved by', async () => {
+longTest('lda: a tiny window size is clamped to the smallest useful one', async () => {
   await withHost(2, async (host) => {
     const of = (window: number) => fitLda(host, known, { ...options, window }, { passes: 3 });
     // 8 parts have 20 documents each; a part's window has 4 bytes for each of 30 words.
@@ -73,7 +76,7 @@ longTest('lda: there are no more windows than documents, nor than memory is save
   });
 });
 
-test('lda: memory above 2 GiB is memory', async () => {
+test('lda: works at addresses above 2 GiB', async () => {
   const run = (above: boolean, filed: boolean) =>
     withFolder((folder) =>
       withHost(2, async (host) => {
@@ -111,7 +114,7 @@ test('lda: α is fitted to the documents of all windows', async () => {
   });
 });
 
-test('lda: files change no bit, for any windows and threads', async () => {
+test('lda: spilling to disk is bit-identical for any windows and threads', async () => {
   for (const [windows, sampler] of [
     [1, 'exact'],
     [3, 'mh'],
@@ -138,7 +141,7 @@ test('lda: files change no bit, for any windows and threads', async () => {
   }
 });
 
-longTest('lda: files of several hosts change no bit', async () => {
+longTest('lda: spilling to disk is bit-identical on several hosts', async () => {
   const partitions = 8;
   const ask = { partitions, passes: 4, audit: false };
   const asked = { ...options, ...windowOption(5) };
@@ -169,7 +172,7 @@ longTest('lda: files of several hosts change no bit', async () => {
   }
 });
 
-test('lda: a file that is cut off or gone while training says so', async () => {
+test('lda: reports a spill file that is truncated or deleted during training', async () => {
   for (const harm of [(file: string) => truncateSync(file, 100), rmSync]) {
     await withFolder((folder) =>
       withHost(1, async (host) => {

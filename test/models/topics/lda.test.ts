@@ -8,7 +8,7 @@ import { placeCorpus, plantTopics, samplers } from '../../helpers/lda.ts';
 import { fitLda, computeLdaObjective, type Fitted } from '../../helpers/lda-fits.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
-test('lda: prints the formula at the saved counts, and loses none', async () => {
+test('lda: the reported likelihood matches the saved counts, and no count is lost', async () => {
   await withHost(2, async (host) => {
     const ways = [
       [2, 1, 0, 'auto'],
@@ -47,7 +47,7 @@ test('lda: prints the formula at the saved counts, and loses none', async () => 
 });
 
 for (const sampler of some(samplers, 1)) {
-  test(`lda: planted topics come back (${sampler})`, async () => {
+  test(`lda: recovers planted topics (${sampler})`, async () => {
     await withHost(2, async (host) => {
       const topics = 8;
       const known = plantTopics(createTestPrng(11), { topics, documents: 400, length: 30 });
@@ -91,7 +91,7 @@ for (const sampler of some(samplers, 1)) {
 }
 
 for (const sampler of samplers) {
-  test(`lda: the seed fixes every bit, for 1, 2 and 3 threads (${sampler})`, async () => {
+  test(`lda: a seed gives bit-identical results on 1, 2 and 3 threads (${sampler})`, async () => {
     const known = plantTopics(createTestPrng(5), { topics: 6, documents: 150, length: 20 });
     const hashes = new Set<string>();
     const options = { 'n-components': 10, 'optimize-interval': 2, sampler };
@@ -109,7 +109,7 @@ for (const sampler of samplers) {
   });
 }
 
-test('lda: α and β that are fitted raise the likelihood, and rare topics get less', async () => {
+test('lda: fitting the priors raises the likelihood, and gives rare topics a smaller α', async () => {
   await withHost(2, async (host) => {
     const known = plantTopics(createTestPrng(7), { topics: 3, documents: 300, length: 25 });
     const options = { 'n-components': 6, 'doc-topic-prior': 2, 'topic-word-prior': 0.5 };
@@ -130,7 +130,7 @@ test('lda: α and β that are fitted raise the likelihood, and rare topics get l
 });
 
 longTest(
-  'lda: auto proposes where documents are long and topics many, else draws exactly',
+  'lda: auto uses Metropolis-Hastings only for long documents with many topics',
   async () => {
     const long = plantTopics(createTestPrng(3), { topics: 30, documents: 2, length: 3000 });
     const short = plantTopics(createTestPrng(3), { topics: 30, documents: 60, length: 60 });
@@ -201,7 +201,7 @@ test('lda: refuses documents without words', async () => {
   });
 });
 
-test('lda: perplexity of held-out documents, and mixtures of a line each', async () => {
+test('lda: computes test perplexity, and outputs one topic mixture per line', async () => {
   await withHost(2, async (host) => {
     const sizes = { topics: 4, documents: 200, length: 25 };
     const known = plantTopics(createTestPrng(9), sizes);
@@ -219,7 +219,7 @@ test('lda: perplexity of held-out documents, and mixtures of a line each', async
   });
 });
 
-test('lda: a part of the documents indexes only its own words', () =>
+test('lda: a partition indexes only its own words', () =>
   withHost(1, async (host) => {
     const known = plantTopics(createTestPrng(1), { topics: 4, documents: 40, length: 15 });
     const words = 1_000_000;

@@ -1,5 +1,5 @@
-// medlda on several hosts of this process: documents stay where they lie, words and the classes'
-// sums go round, and the result is that of one host, bit for bit.
+// medlda on several in-process hosts: documents stay local, word blocks and class sums rotate, and
+// the result is bit-identical to one host's.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -83,7 +83,7 @@ async function fit(host: Host, { options, partitions, passes, onProgress }: Fit)
   };
 }
 
-test('medlda: several hosts find the same bits as one', async () => {
+test('medlda: results are bit-identical on one host and on several', async () => {
   const ways = [
     [
       8,
@@ -116,7 +116,7 @@ test('medlda: several hosts find the same bits as one', async () => {
   }
 });
 
-test('medlda: a host that goes away ends all, with the usual error', async () => {
+test('medlda: losing a host fails all hosts with the usual error', async () => {
   const open = { proxy: undefined as Awaited<ReturnType<typeof startProxy>> | undefined };
   const through = async (port: number) => {
     open.proxy = await startProxy(port);
@@ -136,33 +136,30 @@ test('medlda: a host that goes away ends all, with the usual error', async () =>
   }
 });
 
-longTest(
-  'medlda: simulated hosts and a launch that is replayed find the bits of one host',
-  async () => {
-    await withFolder(async (folder) => {
-      const data = join(folder, 'train.svm');
-      const records = join(folder, 'records');
-      writeFileSync(data, formatLibsvm(known.documents, known.targets));
-      const options = { 'n-components': 6, samples: 2 };
-      const job = { data, options, passes: 4, partitions: 16, audit: false };
-      const real = await trainOn('medlda', job);
-      const train = { ...a9aJob({ ...job, model: 'medlda', data: [data] }), partitions: undefined };
-      const network = { latency: '1ms', jitter: '2ms', loss: '1%', straggler: '3x' };
-      const { policies } = await simulate({ hosts: 3, network, train });
-      assert.equal(
-        policies.map(({ modelHash, objective }) => ({ modelHash, objective })),
-        [{ modelHash: real.modelHash, objective: real.objective }],
-        'a program with a schedule is simulated once',
-      );
-      const line = ['train', 'medlda', data, '--topics', '6', '--samples', '2', '--passes', '4'];
-      const more = ['--threads', '1', '--json', '--record', records];
-      const launched = await perpetuum(['launch', '--local', '2', '--', ...line, ...more]);
-      assert.is(launched.code, 0, launched.err);
-      assert.is(lastEvent(launched)['modelHash'], real.modelHash);
-      const again = await perpetuum(['replay', records]);
-      assert.is(again.code, 0, again.err);
-    });
-  },
-);
+longTest('medlda: simulated and replayed runs are bit-identical to a single host', async () => {
+  await withFolder(async (folder) => {
+    const data = join(folder, 'train.svm');
+    const records = join(folder, 'records');
+    writeFileSync(data, formatLibsvm(known.documents, known.targets));
+    const options = { 'n-components': 6, samples: 2 };
+    const job = { data, options, passes: 4, partitions: 16, audit: false };
+    const real = await trainOn('medlda', job);
+    const train = { ...a9aJob({ ...job, model: 'medlda', data: [data] }), partitions: undefined };
+    const network = { latency: '1ms', jitter: '2ms', loss: '1%', straggler: '3x' };
+    const { policies } = await simulate({ hosts: 3, network, train });
+    assert.equal(
+      policies.map(({ modelHash, objective }) => ({ modelHash, objective })),
+      [{ modelHash: real.modelHash, objective: real.objective }],
+      'a program with a schedule is simulated once',
+    );
+    const line = ['train', 'medlda', data, '--topics', '6', '--samples', '2', '--passes', '4'];
+    const more = ['--threads', '1', '--json', '--record', records];
+    const launched = await perpetuum(['launch', '--local', '2', '--', ...line, ...more]);
+    assert.is(launched.code, 0, launched.err);
+    assert.is(lastEvent(launched)['modelHash'], real.modelHash);
+    const again = await perpetuum(['replay', records]);
+    assert.is(again.code, 0, again.err);
+  });
+});
 
 test.run();

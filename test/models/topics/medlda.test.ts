@@ -116,7 +116,7 @@ function computeObjective(
   return sum / documents.flat().length;
 }
 
-test('medlda: prints the formula at what is saved, and loses no count', async () => {
+test('medlda: the reported objective matches the saved model, and no count is lost', async () => {
   await withHost(2, async (host) => {
     for (const [topics, partitions, cost, margin] of [
       [2, 1, 1.6, 64],
@@ -138,7 +138,7 @@ test('medlda: prints the formula at what is saved, and loses no count', async ()
   });
 });
 
-test('medlda: tells planted classes apart in documents that it has not seen', async () => {
+test('medlda: classifies unseen documents with planted classes', async () => {
   await withHost(2, async (host) => {
     const known = plantClasses(createTestPrng(21), { ...sizes, documents: 400 });
     const held = plantClasses(createTestPrng(22), sizes);
@@ -160,7 +160,7 @@ test('medlda: tells planted classes apart in documents that it has not seen', as
   });
 });
 
-test('medlda: labels that no word predicts do not leak into its accuracy', async () => {
+test('medlda: unpredictable labels do not leak into the accuracy', async () => {
   await withHost(2, async (host) => {
     const prng = createTestPrng(27);
     const planted = plantClasses(createTestPrng(28), { ...sizes, documents: 300 });
@@ -174,7 +174,7 @@ test('medlda: labels that no word predicts do not leak into its accuracy', async
   });
 });
 
-test('medlda: documents without a label are read too', async () => {
+test('medlda: also uses unlabeled documents', async () => {
   await withHost(2, async (host) => {
     const planted = plantClasses(createTestPrng(23), { ...sizes, documents: 400 });
     const targets = planted.targets.map((target, d) => (d % 3 === 0 ? -1 : target));
@@ -190,7 +190,7 @@ test('medlda: documents without a label are read too', async () => {
   });
 });
 
-test('medlda: the seed fixes every bit, for 1, 2 and 3 threads', async () => {
+test('medlda: a seed gives bit-identical results on 1, 2 and 3 threads', async () => {
   const known = plantClasses(createTestPrng(25), sizes);
   const hashes = new Set<string>();
   for (const threads of [1, 2, 3, 2]) {
@@ -206,7 +206,7 @@ test('medlda: the seed fixes every bit, for 1, 2 and 3 threads', async () => {
   assert.is(hashes.size, 3);
 });
 
-test('medlda: refuses no words, and less than two classes', async () => {
+test('medlda: rejects an empty corpus, and fewer than two classes', async () => {
   await withHost(1, async (host) => {
     const known = plantClasses(createTestPrng(26), sizes);
     const data = placeClasses(host.arena, known, classes);

@@ -68,7 +68,7 @@ const withTexts = (data: PageData): PageData => ({
   documents: data.documents.map(([name, year], i) => [name, year, hostile[i] ?? `Dear ${name}`]),
 });
 
-test('page data: topics by size, with words of all λ, documents, neighbours and time', async () => {
+test('page data lists topics by size, with words for each λ, documents, neighbors and dates', async () => {
   const data = await planted(12);
   const totals = data.topics.map(({ total }) => total);
   assert.equal(
@@ -113,7 +113,7 @@ test('page: every circle has a word that fits, and the topic that changed most i
   );
 });
 
-test('page: no word, name or title is markup; the data comes back as it went in', async () => {
+test('page: words, names and titles are escaped, and the data round-trips', async () => {
   const data = withTexts(await planted(6));
   const page = topicsPage(data);
   assert.is(page.match(/<\/script>/g)?.length, 2, 'data and script');
@@ -134,7 +134,7 @@ test('page: 100 topics are at most 200 kB', async () => {
   assert.ok(Math.min(...words) >= 15, `${Math.min(...words)} words`);
 });
 
-test('the map: circles of the sizes of their topics lie inside and hardly overlap', () => {
+test('topic map: circles scale with topic size, stay in bounds and barely overlap', () => {
   const prng = createTestPrng(3);
   const shares = Array.from({ length: 60 }, () => prng.uniform());
   const sum = shares.reduce((a, b) => a + b);
@@ -192,7 +192,7 @@ function inBrowser(name: string, topics: number, body: (tab: Tab, url: string) =
 const texts = (selector: string) =>
   `[...document.querySelectorAll('${selector}')].map((found) => found.textContent)`;
 
-inBrowser('every topic is listed and drawn; hostile words are text', 6, async (tab) => {
+inBrowser('every topic is listed and drawn, and markup in words is escaped', 6, async (tab) => {
   const rows = await tab.evaluate<string[]>(texts('#topics .name'));
   assert.is(rows.length, 6);
   assert.is(await tab.evaluate('document.querySelectorAll("#map circle").length'), 6);
@@ -203,7 +203,7 @@ inBrowser('every topic is listed and drawn; hostile words are text', 6, async (t
   assert.is(await tab.evaluate('document.querySelectorAll("img").length'), 0);
 });
 
-inBrowser('a topic is chosen by click, by keys and by address; back goes back', 8, async (tab) => {
+inBrowser('a topic can be selected by click, keyboard or URL, and Back works', 8, async (tab) => {
   const title = () => tab.evaluate<string>('document.querySelector("#name").textContent');
   const names = await tab.evaluate<string[]>(texts('#topics .name'));
   assert.ok(names.includes(await title()));
@@ -228,7 +228,7 @@ inBrowser('a topic is chosen by click, by keys and by address; back goes back', 
   assert.ok(names.includes(await title()) && (await title()) !== names[2]);
 });
 
-inBrowser('the slider goes from words used most to words typical of a topic', 8, async (tab) => {
+inBrowser('the relevance slider moves from frequent to distinctive words', 8, async (tab) => {
   const shown = (value: number) =>
     tab.evaluate<string[]>(
       `(() => { const slider = document.querySelector('#lambda'); slider.value = ${value};
@@ -241,7 +241,7 @@ inBrowser('the slider goes from words used most to words typical of a topic', 8,
   assert.ok(typical.indexOf(common) >= 5, 'after the words that only this topic uses');
 });
 
-inBrowser('a search finds a word’s topics; a word of a topic leads there', 8, async (tab) => {
+inBrowser('searching for a word, or clicking it, shows its topics', 8, async (tab) => {
   await tab.press('/');
   for (const key of 'terml') await tab.press(key);
   const found = await tab.evaluate<string[]>(texts('#found li p b'));
@@ -257,36 +257,32 @@ inBrowser('a search finds a word’s topics; a word of a topic leads there', 8, 
   assert.is(await tab.evaluate('document.querySelector("#search").value'), words[0]);
 });
 
-inBrowser(
-  'nothing is wider than a narrow screen; dark is dark; print has it all',
-  40,
-  async (tab, url) => {
-    const wider = `[...document.querySelectorAll('body *')].filter((found) => {
+inBrowser('the page supports narrow screens, dark mode and printing', 40, async (tab, url) => {
+  const wider = `[...document.querySelectorAll('body *')].filter((found) => {
     const box = found.getBoundingClientRect();
     return box.width > 0 && (box.right > innerWidth + 0.5 || box.left < -0.5);
   }).map((found) => found.tagName + '.' + found.className)`;
-    const background = 'getComputedStyle(document.body).backgroundColor';
-    const light = await tab.evaluate<string>(background);
-    for (const width of [360, 600, 800, 1000, 1280]) {
-      await tab.open('about:blank', { width, height: 800 });
-      await tab.open(url, { width, height: 800 });
-      assert.equal(await tab.evaluate(wider), [], `${width} px`);
-      assert.is(await tab.evaluate('document.documentElement.scrollWidth'), width);
-    }
-    await tab.open(url, { width: 800, height: 800, dark: true });
-    const dark = await tab.evaluate<string>(background);
-    assert.is.not(dark, light);
-    await tab.open(url, { width: 800, height: 800, print: true });
-    assert.is(
-      await tab.evaluate('getComputedStyle(document.querySelector("#find")).display'),
-      'none',
-    );
-    const list = 'document.querySelector("#topics")';
-    assert.ok(
-      await tab.evaluate(`${list}.scrollHeight <= ${list}.clientHeight + 1`),
-      'no row is hidden',
-    );
-  },
-);
+  const background = 'getComputedStyle(document.body).backgroundColor';
+  const light = await tab.evaluate<string>(background);
+  for (const width of [360, 600, 800, 1000, 1280]) {
+    await tab.open('about:blank', { width, height: 800 });
+    await tab.open(url, { width, height: 800 });
+    assert.equal(await tab.evaluate(wider), [], `${width} px`);
+    assert.is(await tab.evaluate('document.documentElement.scrollWidth'), width);
+  }
+  await tab.open(url, { width: 800, height: 800, dark: true });
+  const dark = await tab.evaluate<string>(background);
+  assert.is.not(dark, light);
+  await tab.open(url, { width: 800, height: 800, print: true });
+  assert.is(
+    await tab.evaluate('getComputedStyle(document.querySelector("#find")).display'),
+    'none',
+  );
+  const list = 'document.querySelector("#topics")';
+  assert.ok(
+    await tab.evaluate(`${list}.scrollHeight <= ${list}.clientHeight + 1`),
+    'no row is hidden',
+  );
+});
 
 test.run();

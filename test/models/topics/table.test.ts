@@ -15,13 +15,13 @@ const row = (topic: number, words: string, overTime?: readonly number[]): TopicR
   ...(overTime !== undefined && { overTime }),
 });
 
-test('sparkline: heights relative to the largest, a blank where there is nothing', () => {
+test('sparkline: scales to the maximum, and leaves empty periods blank', () => {
   assert.is(sparkline([0, 1, 2, 7, NaN, 3.5]), '▁▂▃█ ▅');
   assert.is(sparkline([0, 0]), '▁▁');
   assert.is(sparkline([]), '');
 });
 
-test('table: numbers, shares, words as far as they fit', () => {
+test('table: shows topic numbers, proportions, and as many words as fit', () => {
   const text = formatTopicTable([row(0, 'war peace nations'), row(11, 'labor wages men strike')], {
     width: 32,
   });
@@ -36,7 +36,7 @@ test('table: numbers, shares, words as far as they fit', () => {
   );
 });
 
-test('table: a timeline of a year has months above it', () => {
+test('table: a one-year timeline is labeled with months', () => {
   const rows = [row(3, 'gold', new Array<number>(20).fill(1))];
   const [head = ''] = formatTopicTable(rows, { width: 90, years: [2022, 2022 + 19 / 12] }).split(
     '\n',
@@ -44,7 +44,7 @@ test('table: a timeline of a year has months above it', () => {
   assert.match(head, /share {2}2022-01 ─+ 2023-08 {2}words/);
 });
 
-test('table: with a timeline under its years', () => {
+test('table: a longer timeline is labeled with years', () => {
   const times = [0, 0.1, 0.2, 0.4, NaN, 0, 0, 0, 0, 0, 0.1, 0.1];
   const rows = [row(3, 'gold silver', times)];
   assert.is(
@@ -57,7 +57,7 @@ test('table: with a timeline under its years', () => {
   assert.is(formatTopicTable([], { width: 60, wordsHeading: 'columns' }), '      share  columns\n');
 });
 
-test('table: no line is wider than asked, but for one word', () => {
+test('table: lines fit the width, but keep at least one word', () => {
   const rows = [row(1, 'a-rather-long-word another third fourth', [1, 2, 3])];
   for (const width of [20, 40, 60, 80]) {
     const [, line = ''] = formatTopicTable(rows, { width, years: [1, 3] }).split('\n');
@@ -66,7 +66,7 @@ test('table: no line is wider than asked, but for one word', () => {
   }
 });
 
-test('report: the largest topics with words, and over time where documents have dates', async () => {
+test('report: lists the largest topics, with a timeline if documents have dates', async () => {
   await withHost(1, async (host) => {
     const model = plantedModel(3);
     const placed = loadTopics(host, model);
@@ -104,7 +104,7 @@ test('report: the largest topics with words, and over time where documents have 
   });
 });
 
-test('report: a rare word is left out unless words are ranked by weight alone, as in details and on the page', async () => {
+test('report: omits rare words unless ranking by weight, like the details and the page', async () => {
   await withHost(1, async (host) => {
     // Among 200,000 tokens a word needs 10 occurrences. Word 2 has 3, all in the largest topic.
     const counts = [

@@ -68,7 +68,7 @@ const tiny = toWordTopics(
   0.1,
 );
 
-test('held out: completion is the exact predictive of the second half, in the mean', async () => {
+test('held out: document completion matches the exact predictive likelihood on average', async () => {
   // Copies of one document: which of its tokens are seen is random, so the mean over all splits.
   const tokens = [0, 0, 2, 3, 3];
   const rows = new Array<Rows[0]>(2500).fill([
@@ -98,7 +98,7 @@ test('held out: completion is the exact predictive of the second half, in the me
   close(got.perplexity, Math.exp(-got.logLikelihood / got.tokens), 1e-12, 'perplexity');
 });
 
-test('held out: left to right finds the probability of whole documents', async () => {
+test('held out: the left-to-right estimator matches the document probability', async () => {
   const documents = [[0], [1, 1, 2], [3, 0, 2, 2, 1]];
   const rows = documents.map((list) =>
     [...new Set(list)].sort().map((w) => [w, list.filter((v) => v === w).length] as const),
@@ -116,7 +116,7 @@ test('held out: left to right finds the probability of whole documents', async (
   );
 });
 
-test('held out: the same bits for any number of threads, others for another seed', async () => {
+test('held out: scores are bit-identical on any number of threads, and differ by seed', async () => {
   const rows = plantedDocuments(60, 6);
   const model = plantedModel(6);
   const score = (threads: number, seed: number, particles: number) =>
@@ -130,7 +130,7 @@ test('held out: the same bits for any number of threads, others for another seed
   }
 });
 
-test('held out: words that the model does not have are not scored', async () => {
+test('held out: out-of-vocabulary words are not scored', async () => {
   const rows: Rows = [
     [
       [0, 2],
@@ -142,7 +142,7 @@ test('held out: words that the model does not have are not scored', async () => 
   assert.is(got.tokens, 1);
 });
 
-test('mixtures: a planted document’s topics, sorted, at least 1%, on any threads', async () => {
+test("mixtures: list a document's planted topics of at least 1%, sorted, on any threads", async () => {
   const model = plantedModel(8);
   const bag = (k: number, n: number) => [0, 1, 2].map((rank) => [5 * k + rank, n] as const);
   const rows: Rows = [[...bag(2, 2), ...bag(5, 6)], [], bag(7, 1)];
@@ -173,7 +173,7 @@ test('mixtures: a planted document’s topics, sorted, at least 1%, on any threa
   assert.equal(await of(3), [both, none, short]);
 });
 
-test('predict: sparse lines, or every topic under a header', async () => {
+test('predict: writes sparse lines, or all topics with a header', async () => {
   const rows: Rows = [[[0, 30]], []];
   const model = plantedModel(3);
   const lines = (dense: boolean) =>
@@ -192,14 +192,14 @@ test('predict: sparse lines, or every topic under a header', async () => {
   close(sum, 1, 1e-5, 'shares of a document');
 });
 
-test('NPMI: never together −1, independent 0, always together 1', () => {
+test('NPMI is −1 for disjoint words, 0 for independent ones, and 1 for inseparable ones', () => {
   assert.is(computeNpmi(0, 5, 5, 100), -1);
   close(computeNpmi(25, 50, 50, 100), 0, 1e-15, 'independent');
   close(computeNpmi(10, 10, 10, 100), 1, 1e-15, 'together');
   assert.is(computeNpmi(100, 100, 100, 100), 1);
 });
 
-test('coherence: a pair with a word that is nowhere says nothing', () => {
+test('coherence: ignores pairs with a word that never occurs', () => {
   const counts = (_: number, i: number, j: number) => (i === 2 || j === 2 ? 0 : i === j ? 4 : 3);
   const { npmi, meanNpmi } = coherenceFromCounts(Int32Array.of(3, 1), 10, counts);
   close(npmi[0]!, Math.log(30 / 16) / -Math.log(0.3), 1e-15, 'NPMI');
@@ -207,7 +207,7 @@ test('coherence: a pair with a word that is nowhere says nothing', () => {
   assert.is(meanNpmi, npmi[0]);
 });
 
-test('coherence: from the documents, on any threads; planted topics above mixed ones', async () => {
+test('coherence: ranks planted topics above mixed ones, on any number of threads', async () => {
   const rows = plantedDocuments(200, 6);
   const model = plantedModel(6);
   const of = (of: WordTopics, threads: number) =>
@@ -233,7 +233,7 @@ test('coherence: from the documents, on any threads; planted topics above mixed 
   assert.ok(planted.meanNpmi > (await of(mixed, 2)).meanNpmi + 0.2);
 });
 
-test('Hellinger: exact though φ is dense', async () => {
+test('Hellinger distances between topics match a dense reference', async () => {
   const model = randomModel(40, 7, 3);
   const phi = computePhi(model);
   const chosen = [6, 0, 3, 2];
@@ -246,7 +246,7 @@ test('Hellinger: exact though φ is dense', async () => {
   allClose(values, want, 1e-12, 'distances');
 });
 
-test('the map: points of a plane come back with their distances', () => {
+test('topic map: preserves the distances of coplanar points', () => {
   const points = [
     [0, 0],
     [4, 0],
@@ -269,7 +269,7 @@ test('the map: points of a plane come back with their distances', () => {
   close(Math.abs(two[0]!.x - two[1]!.x), 1, 1e-9, 'two points');
 });
 
-test('periods: the shortest usual length that makes at most 60', () => {
+test('periods: uses the shortest standard length that gives at most 60 periods', () => {
   const years = (from: number, to: number) =>
     Array.from({ length: to - from + 1 }, (_, i) => from + i);
   assert.is(choosePeriods([NaN, NaN]), undefined);
@@ -292,7 +292,7 @@ test('periods: the shortest usual length that makes at most 60', () => {
   assert.equal(days?.documents, [1, 0, 2]);
 });
 
-test('timeline: mean θ of each period', async () => {
+test('timeline: gives the mean topic proportions of each period', async () => {
   const rows = plantedDocuments(40, 5).map((row) => row.filter(([w]) => w < 5));
   const dates = rows.map((_, d) => (d % 7 === 0 ? NaN : 1900 + (d % 3) * 10));
   const documents = toDocTopics(rows);
@@ -314,7 +314,7 @@ test('timeline: mean θ of each period', async () => {
   }
 });
 
-test('top words: the planted ones, with nothing left in the arena', async () => {
+test('top words: match the planted words, without leaking arena memory', async () => {
   const model = plantedModel(6);
   await withHost(1, async (host) => {
     const placed = loadTopics(host, model);

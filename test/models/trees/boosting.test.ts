@@ -1,4 +1,4 @@
-// Boosting through the library: rules of several columns, numbers, several classes; its end, and its constraints.
+// Gradient boosting through the API: regression, multiclass classification, early stopping and constraints.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
@@ -31,7 +31,7 @@ const [known, fresh] = [houses(3000, 1), houses(1000, 2)];
 const without = (rows: typeof known, name: 'price' | 'kind') =>
   rows.map((row) => Object.fromEntries(Object.entries(row).filter(([key]) => key !== name)));
 
-test('prices are learned to their noise, and one row is predicted as many are', async () => {
+test('regression error reaches the noise level, and predictOne matches predict', async () => {
   const model = await new BoostingRegressor({ threads: 2 }).fit(without(known, 'kind'), 'price');
   const { rmse = 99 } = await model.score(without(fresh, 'kind'));
   // The noise alone, uniform in [0, 20), has a deviation of 5.8.
@@ -42,7 +42,7 @@ test('prices are learned to their noise, and one row is predicted as many are', 
   });
 });
 
-test('a column with ten rows for each of its categories, which say nothing, does little harm', async () => {
+test('an uninformative high-cardinality column does little harm', async () => {
   const prng = createPrng(5);
   const normal = () => Array.from({ length: 12 }, () => prng.uniform()).reduce((a, b) => a + b) - 6;
   const visits = (count: number) =>
@@ -59,21 +59,18 @@ test('a column with ten rows for each of its categories, which say nothing, does
   assert.ok(all < 1.02 * best, `${all} with the column, ${best} without`);
 });
 
-longTest(
-  'several classes get a tree each, best leaves first, with probabilities that hold',
-  async () => {
-    const options = { threads: 2, trees: 60, leaves: 12, depth: 10 };
-    const model = await new Boosting(options).fit(without(known, 'price'), 'kind');
-    const { accuracy = 0, logLoss = 9 } = await model.score(without(fresh, 'price'));
-    assert.ok(accuracy > 0.93 && logLoss < 0.2, `${accuracy}, log loss ${logLoss}`);
-    const all = await model.predictProbabilities(fresh);
-    fresh.slice(0, 100).forEach((row, i) => {
-      model.probabilitiesOf(row).forEach((p, k) => assert.ok(Math.abs(p - all[i]![k]!) < 1e-4));
-    });
-  },
-);
+longTest('leaf-wise multiclass boosting reaches high accuracy and a low log loss', async () => {
+  const options = { threads: 2, trees: 60, leaves: 12, depth: 10 };
+  const model = await new Boosting(options).fit(without(known, 'price'), 'kind');
+  const { accuracy = 0, logLoss = 9 } = await model.score(without(fresh, 'price'));
+  assert.ok(accuracy > 0.93 && logLoss < 0.2, `${accuracy}, log loss ${logLoss}`);
+  const all = await model.predictProbabilities(fresh);
+  fresh.slice(0, 100).forEach((row, i) => {
+    model.probabilitiesOf(row).forEach((p, k) => assert.ok(Math.abs(p - all[i]![k]!) < 1e-4));
+  });
+});
 
-longTest('a quantile has its share of the rows below it, wherever they are', async () => {
+longTest('quantile regression has the requested coverage across the feature range', async () => {
   const prng = createPrng(9);
   const drawRows = (count: number) =>
     Array.from({ length: count }, () => {
@@ -94,7 +91,7 @@ longTest('a quantile has its share of the rows below it, wherever they are', asy
   }
 });
 
-longTest('rows that are held out stop it before it learns noise', async () => {
+longTest('early stopping on a validation split prevents overfitting', async () => {
   const prng = createPrng(5);
   const rows = Array.from({ length: 800 }, () => {
     const [a, b] = [prng.uniform(), prng.uniform()];
@@ -109,7 +106,7 @@ longTest('rows that are held out stop it before it learns noise', async () => {
   assert.ok(errors[0]!['rmse'] < errors[1]!['rmse'], JSON.stringify(errors));
 });
 
-longTest('a prediction that must rise with a column does so everywhere', async () => {
+longTest('a monotone constraint holds everywhere', async () => {
   const prng = createPrng(6);
   const rows = Array.from({ length: 600 }, () => {
     const [x, z] = [prng.below(40), prng.uniform()];
@@ -125,7 +122,7 @@ longTest('a prediction that must rise with a column does so everywhere', async (
   assert.is(await falls('x:+'), 0);
 });
 
-test('weights count while it learns, and later rows need none', async () => {
+test('sample weights affect training, and are not needed to predict', async () => {
   const prng = createPrng(8);
   const rows = Array.from({ length: 400 }, (_, i) => {
     const [x, wrong] = [prng.uniform(), i % 2 === 0];
@@ -141,7 +138,7 @@ test('weights count while it learns, and later rows need none', async () => {
   }
 });
 
-test('a small table says itself how many trees it is worth, and all of its rows learn them', async () => {
+test('on a small table, the number of trees is tuned, then refitted on all rows', async () => {
   const prng = createPrng(5);
   const rows = Array.from({ length: 500 }, () => {
     const [a, b] = [prng.uniform(), prng.uniform()];
@@ -157,7 +154,7 @@ test('a small table says itself how many trees it is worth, and all of its rows 
   assert.equal(await found.predict(rows), await same.predict(rows));
 });
 
-test('columns act together only in the groups that allow it, and each tree draws some', async () => {
+test('interaction constraints hold, and each tree samples its columns', async () => {
   const rows = Array.from({ length: 800 }, (_, i) => {
     const [a, b, c] = [i % 2, (i >> 1) % 2, (i >> 2) % 2];
     // The effect of a depends on b, and that of c on nothing.
@@ -173,7 +170,7 @@ test('columns act together only in the groups that allow it, and each tree draws
   assert.ok(Math.abs((await fitError({ columnSample: 0.3 })) - 0.25) < 0.01, 'one column a tree');
 });
 
-test('weights may be shares of all rows', async () => {
+test('sample weights may sum to 1', async () => {
   const rows = Array.from({ length: 500 }, (_, i) => ({ x: i / 500, share: 1 / 500, y: i }));
   const options = { threads: 1, trees: 60, weights: 'share' };
   const model = await new BoostingRegressor(options).fit(rows, 'y');
@@ -223,7 +220,7 @@ test('a tree grows until its rows are separated, however many leaves are open', 
   assert.ok(rmse < 0.1, `rmse ${rmse} of 12,000 numbers, a leaf each`);
 });
 
-test('trees of a small table are as deep as suits it', async () => {
+test('tree depth is tuned automatically on a small table', async () => {
   const prng = createPrng(12);
   const rows = Array.from({ length: 900 }, () => {
     const [a, b] = [prng.uniform(), prng.uniform()];
@@ -235,7 +232,7 @@ test('trees of a small table are as deep as suits it', async () => {
   assert.ok(losses[0]! < 0.9 * losses[1]!, losses.join(' and '));
 });
 
-test('of equally likely classes, one row gets the one that many rows get', async () => {
+test('predictOne and predict break ties between classes the same way', async () => {
   for (const classes of ['xy', 'yx', 'xyz', 'zyx']) {
     // Each class has an equal share of the rows with a = 0. Trees come near to equal shares from the shares of all rows.
     const data = Array.from({ length: 60 }, (_, i) => [

@@ -16,7 +16,7 @@ import { trainOn } from '../../helpers/models.ts';
 
 const trees = Array.from({ length: 12 }, (_, i) => drawTree(i + 1, 2 + (i % 5)));
 
-test('explain: a column that is known alone gives its partial dependence', () => {
+test('explain: partial dependence matches the conditional expectation of the trees', () => {
   const values = [0.05, 0.3, 0.55, 0.9];
   const found = partialDependence({ trees, offset: 1 }, 2, values);
   values.forEach((x, i) => {
@@ -25,7 +25,7 @@ test('explain: a column that is known alone gives its partial dependence', () =>
   });
 });
 
-test('explain: the page shows names and cells as texts, and asks for nothing', () => {
+test('explain: the page escapes names and values, and makes no requests', () => {
   const odd = '</style><script>window.hacked=1</script>"&\'';
   const partialDependence = [
     { value: odd, score: -1 },
@@ -45,7 +45,7 @@ test('explain: the page shows names and cells as texts, and asks for nothing', (
   assert.not.match(page.replace(/xmlns="[^"]*"/g, ''), /https?:|src=|@import/);
 });
 
-test('explain: pictures of all columns have one scale', () => {
+test('explain: all feature plots share one scale', () => {
   const createCurve = (...scores: readonly number[]) =>
     scores.map((score, x) => ({ value: String(x), score, x }));
   const columns = [
@@ -101,7 +101,7 @@ test.after(async () => {
   await close();
 });
 
-test('explain: a saved model is explained by the column that decides, and by its row', async () => {
+test("explain: finds a saved model's informative feature, and explains a single row", async () => {
   const prng = createPrng(3);
   const lines = Array.from({ length: 400 }, () => {
     const [x, z] = [prng.below(100), prng.below(100)];
@@ -135,7 +135,7 @@ test('explain: a saved model is explained by the column that decides, and by its
   }
 });
 
-test('explain: in a program, of rows, of numbers, and without any', async () => {
+test('explain: the API accepts row objects, matrices or no data, and validates options', async () => {
   const prng = createPrng(4);
   const rows = Array.from({ length: 300 }, () => {
     const [x, z] = [prng.below(100), prng.below(100)];

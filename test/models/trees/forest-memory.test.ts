@@ -19,7 +19,7 @@ const createTable = (rows: number) => {
   return { kind: 'samples', rows, columns, classes } as Partial<Samples> as Samples;
 };
 
-test('forest: a table of 28 MB, and one of 1 GB, fit a host of any number of threads', () => {
+test('forest: tables of 28 MB and 1 GB fit in memory with any number of threads', () => {
   for (const [rows, threads, growers] of [
     [200_000, 2, 2],
     [200_000, 64, 64],
@@ -75,7 +75,7 @@ test('forest: a tree buffer holds the expected trees, and moves larger ones to a
   assert.is(arena.i32[at / 4 + lastWord], 7);
 });
 
-test('forest: trees have the same bits however many share a buffer', async () => {
+test('forest: trees are bit-identical however many share a buffer', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-room-'));
   try {
     const prng = createPrng(4);

@@ -41,7 +41,7 @@ const [known, fresh] = [people(2500, 3), people(1000, 4)];
 const without = <T extends object>(rows: readonly T[], name: keyof T) =>
   rows.map((row) => Object.fromEntries(Object.entries(row).filter(([key]) => key !== name)));
 
-test('a rule of categories, numbers and missing cells is learned, which no single column predicts', async () => {
+test('a forest learns an interaction of categorical, numeric and missing values', async () => {
   const model = await new RandomForest({ threads: 2, tries: 2 }).fit(
     without(known, 'price'),
     'good',
@@ -64,7 +64,7 @@ test('a rule of categories, numbers and missing cells is learned, which no singl
   assert.equal(await again.predictProbabilities(fresh), all, 'a loaded model says the same');
 });
 
-test('numbers are predicted as means of leaves, of one row as of many', async () => {
+test('regression averages the leaves, and predictOne matches predict', async () => {
   const rows = without(known, 'good');
   const model = await new RandomForestRegressor({ threads: 2, trees: 60, tries: 3 }).fit(
     rows,
@@ -101,7 +101,7 @@ test('bytes, floats and sparse rows grow the same trees', async () => {
   assert.equal(await other.predictProbabilities(sparse), await dense.predictProbabilities(X));
 });
 
-test('weights of rows count, by a column or by class', async () => {
+test('sample weights and class weights affect the forest', async () => {
   const rows = known.map(({ size, noise, good }, i) => {
     // Rows that lie do not count.
     const lies = i % 2 === 0;
@@ -130,7 +130,7 @@ test('weights of rows count, by a column or by class', async () => {
   assert.equal([plain.predictOne({ x: 0 }), fair.predictOne({ x: 0 })], ['a', 'b']);
 });
 
-test('a row of weight 2 grows the trees that two rows grow', async () => {
+test('a row of weight 2 gives the same trees as a duplicated row', async () => {
   const rows = Array.from({ length: 120 }, (_, i) => {
     const [x, z] = [(i * 7) % 40, (i * 11) % 23];
     return {
@@ -167,7 +167,7 @@ test('a row of weight 2 grows the trees that two rows grow', async () => {
   assert.ok((await small.score(rows)).accuracy > 0.9);
 });
 
-test('a forest of numbers tries which columns and leaves suit the table', async () => {
+test('a regression forest tunes maxFeatures and minSamplesLeaf', async () => {
   // One of nine columns says everything: splits that draw three often miss it.
   const X = Array.from({ length: 300 }, (_, i) =>
     Array.from({ length: 9 }, (_, j) => (i * (17 + 12 * j) + j * j) % 101),
@@ -184,7 +184,7 @@ test('a forest of numbers tries which columns and leaves suit the table', async 
   assert.ok(found.summary.objective < third.summary.objective / 2);
 });
 
-test('a forest of numbers tries that on samples of a large table', async () => {
+test('a regression forest tunes on subsamples of a large table', async () => {
   const prng = createPrng(8);
   const X = Array.from({ length: 10_500 }, () => Array.from({ length: 9 }, prng.uniform));
   const y = X.map(([x = 0]) => x);
@@ -209,7 +209,7 @@ test('a warm start keeps the trees and adds to them', async () => {
   assert.ok(more.objective < 0.06, `${more.objective} of the digits are wrong`);
 });
 
-test('labels that are many numbers are predicted as numbers, unless classes were asked for', async () => {
+test('many distinct numeric labels imply regression, unless classification is requested', async () => {
   const rows = Array.from({ length: 5000 }, (_, i) => `${i % 71},${(i * 3.17).toFixed(2)}\n`);
   const [few, many] = [40, 5000].map((count) => {
     const path = join(folder, `${count}.csv`);
@@ -242,7 +242,7 @@ test('labels that are many numbers are predicted as numbers, unless classes were
   assert.match((refused as Error).message, 'at most 4096 classes are supported');
 });
 
-test('labels of one class are refused', async () => {
+test('a target with a single class is rejected', async () => {
   const data = join(folder, 'one.csv');
   writeFileSync(data, '1,a\n2,a\n3,a\n');
   for (const model of ['random-forest', 'boosting']) {
@@ -254,7 +254,7 @@ test('labels of one class are refused', async () => {
   }
 });
 
-test('numbers as labels are refused with the class that predicts them', async () => {
+test('the classifier rejects a continuous target, and suggests the regressor', async () => {
   const rows = known.map(({ size, noise }) => ({ size, noise, price: size * noise }));
   const refused = await new RandomForest().fit(rows, 'price').then(
     () => 'trained',

@@ -108,7 +108,7 @@ async function train(line: string, threads: readonly number[]) {
 for (const line of [...cases, ...longCases]) {
   const name = line.replaceAll(folder, '').replace(/ --drop \S+/, '');
   (cases.includes(line) ? test : longTest)(
-    `trees: three hosts train as one (${name})`,
+    `trees: three hosts train the same model as one (${name})`,
     async () => {
       assert.equal(await train(line, [2, 1, 3]), await train(line, [1]));
     },
@@ -128,7 +128,7 @@ test('trees: hosts without rows or columns take part', async () => {
   }
 });
 
-test('trees: a warm start on two hosts is that of one', async () => {
+test('trees: a warm start gives the same model on two hosts as on one', async () => {
   for (const line of [boost(onTable('price')), grow(onTable('kind'))]) {
     const out = join(folder, line.split(' ')[0]!);
     await train(`${line} --out ${out}`, [1]);
@@ -137,7 +137,7 @@ test('trees: a warm start on two hosts is that of one', async () => {
   }
 });
 
-test('boosting: the scores of a checkpoint go to other hosts', async () => {
+test('boosting: checkpointed scores are redistributed to different hosts', async () => {
   const line = boost(onTable('grade', '--task ranking --group query'));
   const { done, states } = await takeAllCheckpoints(line, { threads: [1, 2] });
   for (const threads of [[1], [1, 1, 1]]) {
@@ -194,7 +194,7 @@ const writeNumbers = (rows: number) =>
     return `${x.join()},${x[0]! + x[3]! + prng.below(20) > 40 ? 'yes' : 'no'}`;
   });
 
-test('boosting: four hosts hold four times the rows, and send no more for more rows', async () => {
+test('boosting: four hosts hold four times the rows, and traffic does not grow with rows', async () => {
   const lines = [10_000, 30_000].map(
     (rows) => `boosting ${writeNumbers(rows)} --trees 3 --depth 3`,
   );
@@ -221,7 +221,7 @@ test('boosting: histograms travel in fewer than 8 bytes per cell', async () => {
   assert.ok(bytes < 4 * 256 * 8, `${bytes} bytes`);
 });
 
-test('boosting: --stop-by sends no more for more rows', async () => {
+test('boosting: traffic for --eval-metric does not grow with the number of rows', async () => {
   const options = '--trees 3 --depth 3 --held-out 0.5 --stop-by';
   const files = [10_000, 30_000].map(writeNumbers);
   for (const metric of ['accuracy', 'auc']) {
@@ -232,7 +232,7 @@ test('boosting: --stop-by sends no more for more rows', async () => {
   }
 });
 
-longTest('boosting: a copy of the bins by column changes no tree', async () => {
+longTest('boosting: a column-major copy of the bins does not change the trees', async () => {
   // One host has 2 MiB of bins, from which on it copies them; two hosts have less each.
   const line = `boosting ${writeNumbers(530_000)} --trees 2 --depth 3`;
   assert.equal(await train(line, [1, 1]), await train(line, [1]));

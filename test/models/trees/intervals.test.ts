@@ -1,4 +1,4 @@
-// Intervals around predicted numbers: they hold their share of new rows, follow the spread, and are saved with the model.
+// Prediction intervals reach their nominal coverage, adapt to the noise, and are saved with the model.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -27,7 +27,7 @@ const models = {
 };
 
 for (const [name, learner] of Object.entries(models)) {
-  test(`${name}: four of five new rows lie in an interval of 80%, wide where they spread`, async () => {
+  test(`${name}: 80% intervals cover 80% of new rows, and widen with the noise`, async () => {
     const model = await learner.fit(rows, 'y');
     const found = await model.predict(others, { interval: true });
     const inside = found.filter(({ low, high }, i) => others[i]!.y >= low && others[i]!.y <= high);
@@ -63,7 +63,7 @@ for (const [name, type] of Object.entries({ BoostingRegressor, RandomForestRegre
   });
 }
 
-test('intervals stand beside predictions in every form', () => {
+test('intervals accompany predictions in every output format', () => {
   const ends = { percent: 90, low: Float64Array.of(1, 2), high: Float64Array.of(3, 4.5) };
   const found = { kind: 'numbers', values: Float64Array.of(2, 4), ends } as const;
   const formatLines = (as: 'lines' | 'csv' | 'jsonl') => [
@@ -74,7 +74,7 @@ test('intervals stand beside predictions in every form', () => {
   assert.is(formatLines('lines')[0], '2.00000000 1.00000000 3.00000000');
 });
 
-test('a model without an interval says so', async () => {
+test('a model trained without intervals reports that it has none', async () => {
   const model = await new BoostingRegressor({ threads: 1, trees: 2 }).fit(rows.slice(0, 50), 'y');
   assert.throws(() => model.predictOne(rows[0]!, { interval: true }), /trained with the interval/);
 });

@@ -1,4 +1,4 @@
-// Boosting by other losses than squares: against XGBoost, with exposures, beside a baseline, and what is refused.
+// Boosting with losses other than squared error: agreement with XGBoost, exposures, baselines and invalid input.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -34,7 +34,7 @@ const known = [
 ] as const;
 
 for (const [label, loss, half] of known) {
-  test(`boosting: ${JSON.stringify(loss)} finds what XGBoost does`, async () => {
+  test(`boosting: ${JSON.stringify(loss)} matches XGBoost`, async () => {
     const data = pickColumns(
       'a',
       'b',
@@ -58,7 +58,7 @@ for (const [label, loss, half] of known) {
   });
 }
 
-test('boosting: a row without its exposure gets a rate', async () => {
+test('boosting: predicts a rate for a row without an exposure', async () => {
   const options = { threads: 1, trees: 5, loss: 'poisson', exposure: 'time' } as const;
   const model = await new BoostingRegressor(options).fit(
     pickColumns('a', 'b', 'time', 'count'),
@@ -71,7 +71,7 @@ test('boosting: a row without its exposure gets a rate', async () => {
   });
 });
 
-test("boosting: Huber's loss follows most rows, not the few that are far off", async () => {
+test('boosting: the Huber loss is robust to outliers', async () => {
   const wild = rows.map(({ a, b }, i) => ({ a, b, y: i % 20 === 0 ? 1e4 : a + (i % 3) }));
   const options = { threads: 1, trees: 100, minLeaf: 20 };
   const fitError = async (loss: 'huber' | 'squared') => {
@@ -82,7 +82,7 @@ test("boosting: Huber's loss follows most rows, not the few that are far off", a
   assert.ok((await fitError('squared')) > 50);
 });
 
-test('boosting: a quantile is that of most rows, however far off the others are', async () => {
+test('boosting: the quantile loss is robust to outliers', async () => {
   const options = { threads: 1, trees: 100, quantile: 0.5 };
   const wild = rows.map(({ a, b }, i) => ({ a, b, y: i % 100 === 7 ? 1e9 : a + (i % 3) }));
   const model = await new BoostingRegressor(options).fit(wild, 'y');
@@ -94,7 +94,7 @@ test('boosting: a quantile is that of most rows, however far off the others are'
   assert.ok(Math.abs(own) < 0.01, `${own}, not 0`);
 });
 
-test('boosting: numbers of which a few are much larger are learned by their logarithm', async () => {
+test('boosting: a heavy-tailed target is fitted on a log scale', async () => {
   const options = { threads: 1, trees: 60, earlyStopping: 'no' } as const;
   const fit = (data: readonly { y: number }[], loss?: 'squared') =>
     new BoostingRegressor({ ...options, ...(loss && { loss }) }).fit(data, 'y');
@@ -118,7 +118,7 @@ test('boosting: numbers of which a few are much larger are learned by their loga
   }
 });
 
-test('boosting: a warm start keeps the loss that the first numbers chose', async () => {
+test('boosting: a warm start keeps the automatically selected loss', async () => {
   // The numbers of both files have about the same mean, but only the first file has a heavy tail.
   const files = [[30, 1] as const, [2, 3e7] as const].map(([power, unit]) => {
     const path = join(folder, `${power}.csv`);
@@ -137,7 +137,7 @@ test('boosting: a warm start keeps the loss that the first numbers chose', async
   }
 });
 
-test('boosting: a warm start without --loss refuses a model whose loss was chosen', async () => {
+test('boosting: a warm start without --loss rejects a model trained with an explicit loss', async () => {
   const data = join(folder, 'chosen.csv');
   const lines = rows.map(({ a, b }) => `${a},${b},${(1 + a / 100) ** 30}`);
   writeFileSync(data, ['a,b,y', ...lines].join('\n'));
@@ -148,7 +148,7 @@ test('boosting: a warm start without --loss refuses a model whose loss was chose
   assert.match(await next.then(() => 'trained', String), 'the model has --loss tweedie');
 });
 
-test('boosting: the loss does not depend on the unit of the numbers', async () => {
+test('boosting: predictions scale with the unit of a heavy-tailed target', async () => {
   const heavy = rows.map(({ a, b }, i) => ({ a, b, y: Math.exp((a + b) / 20) * (1 + (i % 3)) }));
   const options = { threads: 1, trees: 20, earlyStopping: 'no' } as const;
   const said = async (unit: number) => {

@@ -22,7 +22,7 @@ const values = Array.from({ length: 400 }, () => {
 const targets = values.map((row) => Number(row[0]! + row[1]! - row[2]! + prng.uniform() > 0.4));
 const samples = { values, targets, columns: 60, classes: 2, scale: 1 };
 
-test('boosting: mostly zeros grow the same trees in either storage', async () => {
+test('boosting: sparse and dense storage give the same trees', async () => {
   for (const threads of [1, 2]) {
     await withHost(threads, async (host) => {
       const grown = async (storage: 'csr' | 'f32') => {
@@ -38,7 +38,7 @@ test('boosting: mostly zeros grow the same trees in either storage', async () =>
   }
 });
 
-test('random-forest: mostly zeros are learned as well in either storage, on any number of threads', async () => {
+test('random-forest: sparse and dense storage are equally accurate, on any threads', async () => {
   const hashes = new Set<string>();
   for (const threads of [1, 2]) {
     await withHost(threads, async (host) => {

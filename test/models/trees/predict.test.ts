@@ -22,7 +22,7 @@ const cases = [
 ] as const;
 
 for (const { model, storage, trees, rows, columns, compiles } of cases) {
-  test(`${model.name}: ${rows} ${storage} rows get the scores of few`, () =>
+  test(`${model.name}: ${rows} ${storage} rows score the same in large and small batches`, () =>
     withHost(2, async (host) => {
       const prng = createPrng(8);
       const draw = () => [NaN, 0, 0, prng.uniform(), -prng.uniform()][prng.below(5)]!;

@@ -55,7 +55,7 @@ function computeNdcg(rows: readonly SearchResult[], scores: readonly number[]): 
   return all.reduce((a, b) => a + b, 0) / all.length;
 }
 
-test('it orders what is found for new queries, better than predicted grades do', async () => {
+test('the ranker orders results for new queries better than pointwise regression', async () => {
   const options = { threads: 2, trees: 60, depth: 4 };
   const ranker = await new BoostingRanker({ ...options, group: 'query', top: 5 }).fit(
     known,
@@ -78,7 +78,7 @@ test('it orders what is found for new queries, better than predicted grades do',
   assert.is(again.predictOne(row), ranker.predictOne(row));
 });
 
-test('rows that are no object literals have their groups, too', async () => {
+test('groups are also read from rows that are not plain objects', async () => {
   const estimator = new BoostingRanker({ threads: 1, trees: 5, group: 'query' });
   const ranker = await estimator.fit(known, 'grade');
   const bare = fresh.map((row) => Object.assign(Object.create(null) as object, row));
@@ -152,7 +152,7 @@ test('a validation file has groups of its own, and none of its rows is trained o
   assert.is(summary.objective, done.objective);
 });
 
-test('libsvm has its groups as qid: entries', async () => {
+test('groups are read from qid: entries in libsvm files', async () => {
   const line = ({ query, words, age, clicks, grade }: SearchResult) =>
     `${grade} qid:${query.slice(6)} 1:${words} 2:${age} 3:${clicks}`;
   const data = put('found.svm', some.map((row) => `${line(row)}\n`).join(''));
@@ -177,7 +177,7 @@ test('libsvm has its groups as qid: entries', async () => {
   assert.is(readFileSync(to, 'utf8').trimEnd().split('\n').length, some.length);
 });
 
-test('what is no ranking is refused with the reason', async () => {
+test('invalid ranking input is rejected with a reason', async () => {
   const refused = (data: string, options: Record<string, string>, label = 'last') =>
     trainOn('boosting', { data, options: { ...ranking, ...options }, label }).then(
       () => 'trained',

@@ -1,4 +1,4 @@
-// Boosting stops early by the rows of a validation file, or by another metric than the loss.
+// Early stopping of boosting on a validation file, by the loss or by another metric.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -35,7 +35,7 @@ function write(name: string, all: readonly Row[], label: 'y' | 'kind'): string {
 
 const [known, late] = [rows(400, 1), rows(150, 2)];
 
-test('boosting: rows of a file decide when to stop, and none of them is trained on', async () => {
+test('boosting: a validation file drives early stopping, and is never trained on', async () => {
   const data = write('known.csv', known, 'y');
   const validation = write('late.csv', late, 'y');
   const objectives: number[] = [];
@@ -63,7 +63,7 @@ test('boosting: rows of a file decide when to stop, and none of them is trained 
   assert.is(model.summary.objective, done.objective);
 });
 
-test('boosting: a metric decides which turn was the best', async () => {
+test('boosting: evalMetric selects the best round', async () => {
   const validation = write('kinds.csv', late, 'kind');
   const asked = known.map(({ x, z, kind }) => ({ x, z, kind }));
   const fitAuc = async (own: object) => {
@@ -83,7 +83,7 @@ test('boosting: a metric decides which turn was the best', async () => {
   assert.ok(best >= plain);
 });
 
-test('boosting: a validation needs labels that are known, and no second share', async () => {
+test('boosting: rejects unknown validation labels, conflicting options and a wrong metric', async () => {
   const data = write('data.csv', known, 'kind');
   const wrong = join(folder, 'wrong.csv');
   writeFileSync(wrong, 'x,z,kind\n1,2,other\n');

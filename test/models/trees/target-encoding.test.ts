@@ -99,7 +99,7 @@ test('quantizer: bins ascend in one dimension, and separate clusters in two', ()
 });
 
 for (const model of ['boosting', 'random-forest']) {
-  test(`${model}: 1,100 categories predict two classes, three classes and numbers`, async () => {
+  test(`${model}: learns binary, multiclass and numeric targets from 1,100 categories`, async () => {
     const options = `--trees 20 --test ${other}${model === 'boosting' ? ' --learning-rate 0.3' : ''}`;
     // Without the column, accuracy is at most 2/3 and R² is 0.01. It is missing in 2% of the rows.
     for (const label of ['large', 'kind', 'amount']) {
@@ -168,7 +168,7 @@ const longCases = [
 for (const line of [...cases, ...longCases]) {
   const name = line.replaceAll(folder, '').replace(/ --drop \S+/, '');
   (cases.includes(line) ? test : longTest)(
-    `target encoding: three hosts train as one (${name})`,
+    `target encoding: three hosts train the same model as one (${name})`,
     async () => {
       assert.equal(await train(line, [2, 1, 1]), await train(line));
     },
@@ -343,7 +343,7 @@ test('category blocks: exports and single rows agree, also after a warm start be
   }
 });
 
-test('target encoding: 40 and 300 classes are told apart', async () => {
+test('target encoding: supports 40 and 300 classes', async () => {
   for (const [classes, estimator, minAccuracy] of [
     [40, new P.Boosting({ threads: 1, trees: 3 }), 0.98],
     // Only 254 clusters fit a byte.
@@ -358,7 +358,7 @@ test('target encoding: 40 and 300 classes are told apart', async () => {
   }
 });
 
-test('strict: rare categories are known, and new ones are not', async () => {
+test('strict mode accepts rare categories and rejects unseen ones', async () => {
   const list = Array.from({ length: 700 }, (_, i) => ({ item: spell(i % 350), y: prng.uniform() }));
   const model = await new P.RandomForestRegressor({ ...few, table: { categorical: ['item'] } }).fit(
     list,

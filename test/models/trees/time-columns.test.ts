@@ -15,7 +15,7 @@ const columns = [
 ];
 
 for (const { name, toValue, unusualRows } of columns) {
-  test(`${name}: ${unusualRows} unusual last rows hardly move later predictions`, async () => {
+  test(`${name}: ${unusualRows} outliers at the end of a series barely affect later predictions`, async () => {
     const table = Array.from({ length: rows }, (_, row) => ({
       [name]: toValue(row),
       y: row < rows - unusualRows ? 0 : -1,

@@ -1,4 +1,4 @@
-// The server of the page: accepted requests, clients that come late or do not read, and the end of a run.
+// The dashboard server: request validation, late and slow clients, and shutdown.
 import { once } from 'node:events';
 import { get, request, type IncomingMessage, type ServerResponse } from 'node:http';
 import { connect } from 'node:net';
@@ -55,7 +55,7 @@ function listen(address: string) {
   return { got, until, ended: () => until(() => over) };
 }
 
-test('the address needs its token, a name of this computer, and GET', () => {
+test('a request requires the token, a local Host header and GET', () => {
   const token = 'aBcD';
   const parseRequest = (url: string, host = '127.0.0.1:80', method = 'GET') => {
     const found = readRequest({ method, url, host }, token);
@@ -73,7 +73,7 @@ test('the address needs its token, a name of this computer, and GET', () => {
   assert.is(parseRequest('/aBcD', '127.0.0.1:80', 'POST'), 405);
 });
 
-test('the page comes from its whole address alone, and may ask nobody else', () =>
+test('the page is served only at its token URL, with a no-referrer policy', () =>
   withDashboard(async ({ address }) => {
     const page = await sendRequest(address);
     assert.is(page.statusCode, 200);
@@ -85,7 +85,7 @@ test('the page comes from its whole address alone, and may ask nobody else', () 
     assert.is((await sendRequest(address, 'POST')).statusCode, 405);
   }));
 
-test('no request ends the run', () =>
+test('unusual paths return 404 without crashing the server', () =>
   withDashboard(async ({ address }) => {
     for (const path of ['__proto__', 'constructor', 'toString', 'hasOwnProperty', '%00', 'a/b']) {
       assert.is((await sendRequest(`${address}/${path}`)).statusCode, 404, path);
@@ -93,7 +93,7 @@ test('no request ends the run', () =>
     assert.is((await sendRequest(address)).statusCode, 200);
   }));
 
-test('an answer that fails ends its own request', async () => {
+test('a failing handler affects only its own request', async () => {
   const site = await startLoopbackServer(
     0,
     new Map<string, (response: ServerResponse) => void | Promise<void>>([
@@ -152,7 +152,7 @@ async function unread(): Promise<void> {
   site.close();
 }
 
-test('connections that do not finish what they ask are closed, also many at once', () =>
+test('stalled connections time out, even many at once', () =>
   withDashboard(async ({ address }) => {
     const { pathname } = new URL(address);
     const head = (method: string, more = '') =>
@@ -214,7 +214,7 @@ test('events: a client that does not read is disconnected, and delays no other',
     await gone;
   }));
 
-test('a port that is taken is refused in words', () =>
+test('a port in use fails with ERR_CONFIG and an explanation', () =>
   withDashboard(async ({ address }) => {
     const port = Number(new URL(address).port);
     try {
@@ -246,7 +246,7 @@ test('the backlog has a limit, and keeps the first line, all hosts, and the late
   );
 });
 
-test('what waits for a slow client has of each host’s status the latest', () => {
+test('the queue of a slow client keeps only the latest status of each host', () => {
   const pending = new PendingLines();
   for (const line of lines) pending.add(line, JSON.stringify(line));
   const waiting = pending.take().map((text) => JSON.parse(text) as LogLine);

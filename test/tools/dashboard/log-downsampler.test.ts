@@ -22,7 +22,7 @@ function collectWritten(seconds: number): readonly LogLine[] {
   return [...lines, ...thinner.step(end)];
 }
 
-test('log: a week has a few times the lines of an hour, and the latest is the last', () => {
+test('log: line count grows logarithmically with run time, and the last line is kept', () => {
   const [hour, week] = [collectWritten(3600), collectWritten(7 * 24 * 3600)];
   assert.ok(hour.length > limits.logLinesDense, `${hour.length} lines an hour`);
   assert.ok(week.length < 10 * limits.logLinesDense, `${week.length} lines a week`);
@@ -33,7 +33,7 @@ test('log: a week has a few times the lines of an hour, and the latest is the la
   assert.ok(Math.max(...gaps.slice(limits.logLinesDense)) <= 0.002, 'evenly over the logarithm');
 });
 
-test('log: hosts and kinds do not take each other their lines', () => {
+test('log: each host and event kind is downsampled separately', () => {
   const thinner = new LogDownsampler();
   for (let n = 0; n < 3 * limits.logLinesDense; n++) thinner.step(progress(1000 + n / 1000));
   assert.is(thinner.step(progress(1003, 1)).length, 1, 'the first of another host');
@@ -41,7 +41,7 @@ test('log: hosts and kinds do not take each other their lines', () => {
   assert.equal(thinner.step(warning), [warning], 'a warning is always there');
 });
 
-test('log: phases of a schedule that are left out are counted in the next one', () => {
+test('log: dropped schedule phases are counted in the next logged one', () => {
   const thinner = new LogDownsampler();
   const phases = 3 * limits.logLinesDense;
   let told = 0;
@@ -57,7 +57,7 @@ test('log: phases of a schedule that are left out are counted in the next one', 
   assert.is(told, 3 * phases);
 });
 
-test('log: a program that prints without end fills no disk', () => {
+test('log: program output is capped in size', () => {
   const thinner = new LogDownsampler();
   const written: LogLine[] = [];
   const line = 'x'.repeat(limits.messageBytesMax);

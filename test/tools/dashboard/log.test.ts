@@ -14,7 +14,7 @@ const readLogLines = (log: string): LogLine[] =>
     .split('\n')
     .map((line) => JSON.parse(line) as LogLine);
 
-test('--log: two hosts, from the first line to the result', () =>
+test('--log records a two-host run from start to result', () =>
   withFolder(async (folder) => {
     const log = join(folder, 'runs/a');
     const line = ['train', 'mlr', digits, '--solver', 'sgd', '--passes', '4', '--log', log];
@@ -41,7 +41,7 @@ test('--log: two hosts, from the first line to the result', () =>
     assert.match(again.err, /must be empty, it has the log of another run\n {2}use a new folder/);
   }));
 
-test('--log: a folder with other files is left alone', () =>
+test('--log rejects a non-empty folder and leaves it unchanged', () =>
   withFolder(async (folder) => {
     const log = join(folder, 'thesis');
     mkdirSync(log);
@@ -52,7 +52,7 @@ test('--log: a folder with other files is left alone', () =>
     assert.equal(readdirSync(log), ['chapter.txt']);
   }));
 
-test('--log: a run that fails before it trains leaves its name free', () =>
+test('--log leaves no folder if the run fails before training', () =>
   withFolder(async (folder) => {
     const log = join(folder, 'a');
     const { code } = await perpetuum(['train', 'mlr', join(folder, 'none.csv'), '--log', log]);

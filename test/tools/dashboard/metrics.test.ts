@@ -18,7 +18,7 @@ function parseSamples(text: string): ReadonlyMap<string, number> {
   );
 }
 
-test('metrics: the latest of every host, and totals that only grow', () => {
+test('metrics: gauges show the latest value per host, and counters are monotonic', () => {
   const lines = createLogLines({ clockMs: [20, 80], staleness: 2, clocks: 100 });
   const run = new Run();
   let before = new Map<string, number>() as ReadonlyMap<string, number>;
@@ -50,7 +50,7 @@ test('metrics: the latest of every host, and totals that only grow', () => {
   );
 });
 
-test('metrics: the dashboard has them, for who asks late, too', async () => {
+test('metrics: a scrape of the dashboard includes events from before the first scrape', async () => {
   const lines = createLogLines({ clockMs: [20], staleness: 0, clocks: 100 });
   const half = lines.length / 2;
   const dashboard = await startDashboard({ port: 0, name: 'mlr' });

@@ -48,7 +48,7 @@ function inBrowser(name: string, body: () => Promise<void>): void {
   if (browser !== undefined) test(`in a browser: ${name}`, body);
 }
 
-inBrowser('the slow host is named, and the end is told', () =>
+inBrowser('the page names the straggler and reports completion', () =>
   watched(25, async (tab, run, address) => {
     await tab.until(titleIncludes('Host 1 is a straggler: host 0 waits'));
     await tab.until(titleIncludes('Converging'));
@@ -65,7 +65,7 @@ inBrowser('the slow host is named, and the end is told', () =>
   }),
 );
 
-inBrowser('a run that is killed is told from one that ended', () =>
+inBrowser('the page reports a lost connection when the run is killed', () =>
   watched(10_000, async (tab, run) => {
     await tab.until(titleIncludes('Converging'));
     run.child.kill('SIGKILL');
@@ -74,7 +74,7 @@ inBrowser('a run that is killed is told from one that ended', () =>
   }),
 );
 
-inBrowser('no barrier on any screen, light or dark, for one run or several', () =>
+inBrowser('the page is accessible at any width, light or dark, for one or several runs', () =>
   withFolder(async (folder) => {
     const log = join(folder, 'a');
     const line = [
@@ -110,7 +110,7 @@ inBrowser('no barrier on any screen, light or dark, for one run or several', () 
   }),
 );
 
-inBrowser('charts are read by arrow keys', () =>
+inBrowser('charts can be navigated with the arrow keys', () =>
   withFolder(async (folder) => {
     const file = join(folder, 'page.html');
     const log = join(folder, 'a');
@@ -128,7 +128,7 @@ inBrowser('charts are read by arrow keys', () =>
   }),
 );
 
-test('the page is one file that asks nobody else, and what runs say is no markup', () => {
+test('the page is self-contained and escapes HTML in run data', () => {
   const model = '</script><img src=x onerror="alert(1)">';
   const lines = [{ ...createBeginLine({ clockMs: [1], staleness: 1, clocks: 1 }), model }];
   const page = runsPage({ live: false, runs: [{ name: '<b>run</b>', lines }] });

@@ -1,4 +1,4 @@
-// Conclusions of the page about a run, from lines of hosts with planted speeds.
+// The dashboard's diagnosis of a run, from synthetic logs of hosts with known speeds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -48,7 +48,7 @@ function describeRun(lines: Iterable<LogLine>, over?: Silence): string {
 
 const even: Plan = { clockMs: [50, 50, 50], staleness: 1, clocks: 200 };
 
-test('verdict: the host that others wait for is named, with what it costs them', () => {
+test('verdict: names the straggler and the share of time that others wait for it', () => {
   const slowed = { ...even, clockMs: [50, 50, 80] };
   // The others wait 30 of 80 ms in each clock.
   assert.match(
@@ -64,14 +64,14 @@ test('verdict: the host that others wait for is named, with what it costs them',
   assert.match(past, /Host 2 was a straggler: the others waited for it 3[5-9]% of/);
 });
 
-test('verdict: a slow host that nobody waits for yet is named, too', () => {
+test('verdict: names a slow host even before others wait for it', () => {
   const text = describeRun(
     createLogLines({ clockMs: [50, 50, 100], staleness: 1000, clocks: 200 }),
   );
   assert.match(text, /Host 2 takes 2\.0 times as long per clock, but the others barely wait/);
 });
 
-test('verdict: a host that says nothing is named at once, whoever waits for whom', () => {
+test('verdict: names an unresponsive host immediately', () => {
   const lines = [...createLogLines(even)];
   const stopped = (lines.at(-1)?.at ?? 0) - 1.5;
   const heard = lines.filter((line) => !('rank' in line) || line.rank !== 1 || line.at < stopped);
@@ -99,11 +99,11 @@ test('verdict: a host that says nothing is named at once, whoever waits for whom
   assert.is(run.restarts.count, 1);
 });
 
-test('verdict: where all hosts are as fast, nothing holds them back', () => {
+test('verdict: reports no bottleneck when all hosts are equally fast', () => {
   assert.match(describeRun(createLogLines(even)), /No bottleneck: workers compute (9\d|100)% of/);
 });
 
-test('verdict: workers that wait for their scheduler, or for each other', () => {
+test('verdict: distinguishes waiting for the scheduler from waiting for workers', () => {
   const status = (atMs: number, waitsFor: (worker: number) => WaitTarget): LogLine => ({
     at: atMs / 1000,
     kind: 'status',
@@ -131,7 +131,7 @@ test('verdict: workers that wait for their scheduler, or for each other', () => 
   assert.match(mutual, /Workers wait for each other 60% of the time: a clock has only 0\.4 ms of/);
 });
 
-test('verdict: where the objective goes', () => {
+test('verdict: reports whether the objective converges or diverges', () => {
   const describeProgress = (loss: (pass: number) => number) =>
     describeRun(createLogLines({ ...even, loss }));
   assert.match(
@@ -157,7 +157,7 @@ test('verdict: where the objective goes', () => {
   assert.match(describeRun(JSON.parse(JSON.stringify(asLogged)) as LogLine[]), lost);
 });
 
-test('verdict: how a run ended', () => {
+test('verdict: reports how a run ended, or its current stage', () => {
   const lines = createLogLines(even);
   const fault = { code: 'ERR_NOT_FINITE', message: 'weights[3] is NaN\nlower the rate' } as const;
   assert.match(
@@ -184,7 +184,7 @@ test('verdict: how a run ended', () => {
   assert.match(describeRun(begun), /^Training has started; the first pass is in progress\. /);
 });
 
-test('verdict: the result first, best on rows that the model has not seen', () => {
+test('verdict: starts with the score, preferring held-out data', () => {
   const lines = createLogLines(even);
   const describeResult = (more: Partial<TrainDone>) =>
     describeRun([...lines, createEndLine(lines, { done: { ...createTrainDone(even), ...more } })]);
@@ -208,7 +208,7 @@ test('verdict: the result first, best on rows that the model has not seen', () =
   assert.match(describeResult({ metrics: { loss: 0.32 } }), /^Finished: objective/, 'said once');
 });
 
-test('verdict: waiting is no matter in a run of less than ten seconds', () => {
+test('verdict: ignores waiting in runs shorter than ten seconds', () => {
   const ended = (clocks: number) => {
     const plan = { ...even, clockMs: [50, 100], clocks };
     const lines = createLogLines(plan);
@@ -218,7 +218,7 @@ test('verdict: waiting is no matter in a run of less than ten seconds', () => {
   assert.not.match(ended(50), /held|wait|back/);
 });
 
-test('noisy losses have a line through them, others are read as they are', () => {
+test('only noisy loss curves are smoothed', () => {
   const points = Array.from({ length: 120 }, (_, i) => [i, 1 / (i + 5)] as const);
   assert.is(smoothCurve(points), undefined);
   const noisy = points.map(([x, y]) => [x, y + (x % 2 ? 0.05 : -0.05)] as const);
@@ -229,7 +229,7 @@ test('noisy losses have a line through them, others are read as they are', () =>
   assert.ok(Math.max(...off) < 0.05 / 11 + 0.01, `${Math.max(...off)}`);
 });
 
-test('comparison: the run that is first at what all reach, and the settings that differ', () => {
+test('comparison: reports the first run to reach a common loss, and differing settings', () => {
   const named = (
     name: string,
     clockMs: number,
@@ -256,7 +256,7 @@ test('comparison: the run that is first at what all reach, and the settings that
   );
 });
 
-test('comparison: with another lambda models compare by their scores, not by objectives', () => {
+test('comparison: runs with different lambda are ranked by score, not objective', () => {
   const named = (name: string, lambda: number | undefined, accuracy: number) => {
     const lines = createLogLines(even);
     const done = { ...createTrainDone(even), metrics: { trainAccuracy: accuracy } };
@@ -272,7 +272,7 @@ test('comparison: with another lambda models compare by their scores, not by obj
   assert.match(toPlainText(describeComparison(given)), /^b is better/);
 });
 
-test('metrics: the most informative comes first, counters are none, a rare one waits', () => {
+test('metrics: the list omits counters and puts rarely reported metrics last', () => {
   const steps = Array.from({ length: 9 }, (_, i) => ({
     at: i,
     clock: i,
@@ -281,7 +281,7 @@ test('metrics: the most informative comes first, counters are none, a rare one w
   assert.equal(listMetrics(steps), ['drift', 'custom', 'logLikelihood']);
 });
 
-test('a run of any length stays small, with its first and its latest point', () => {
+test('a downsampled series is bounded and keeps its first and last points', () => {
   const series = new DownsampledSeries<number>(100);
   for (let i = 0; i < 12_345; i++) series.add(i);
   const { items } = series;
@@ -292,7 +292,7 @@ test('a run of any length stays small, with its first and its latest point', () 
   assert.is(new Set(gaps).size, 1, 'evenly spread');
 });
 
-test('numbers are short', () => {
+test('numbers, percentages and durations are formatted compactly', () => {
   assert.equal([0.31, 1191688.87, 2e-7, -9.69897, 0].map(formatNumber), [
     '0.3100',
     '1,192,000',

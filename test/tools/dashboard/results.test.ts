@@ -18,7 +18,7 @@ import {
 
 const plan: Plan = { clockMs: [50, 80], staleness: 1000, clocks: 40 };
 
-test('run page: the size is that of the training set, whatever is said before and after it', () => {
+test('run page: shows the size of the training set, not of the test set', () => {
   const notes = [
     'data: trains on train, tests on test',
     'train.csv: 2,000 rows × 4 columns\ntrain.csv: predicts "y"',
@@ -37,7 +37,7 @@ function writeHeadline(done: Partial<TrainDone>): string {
   return toPlainText(resultSentence(run) ?? []).replaceAll('\u00a0', ' ');
 }
 
-test('run page: the headline has the test score, else a held-out one, else that of the training', () => {
+test('run page: the headline prefers the test score, then validation, then training', () => {
   const headlines = [
     { trainRmse: 0.5, rmse: 0.75 },
     { trainAccuracy: 1, accuracy: 0.75 },
@@ -53,7 +53,7 @@ test('run page: the headline has the test score, else a held-out one, else that 
   assert.match(writeHeadline({ metrics: { trainAccuracy: 1 }, test: holdout }), /^plan: .* 75\.0%/);
 });
 
-test('run page: a slow host lags, and a host or a worker that the schedule gives no work does not', () => {
+test('run page: shows lag for a slow host, but not for idle hosts or workers', () => {
   const largestLags = (lines: readonly LogLine[]) =>
     computeLags(Run.of(lines).hosts).map(({ points }) => Math.max(...points.map(([, lag]) => lag)));
   const [fast, slow] = largestLags(createLogLines(plan));

@@ -24,7 +24,7 @@ async function runDiff(
   return (name) => [...asked, ...found].find((row) => row.name === name)?.values;
 }
 
-longTest('rerun: the same model, or why not; diff: what was asked for, and what came of it', () =>
+longTest('rerun reproduces a model or explains why not; diff compares options and results', () =>
   withFolder(async (folder) => {
     const [a, b] = [join(folder, 'a'), join(folder, 'b')];
     const data = join(folder, 'digits.csv.gz');
@@ -64,7 +64,7 @@ longTest('rerun: the same model, or why not; diff: what was asked for, and what 
   }),
 );
 
-test('a killed run says so, and when', () =>
+test('diff reports that a run was killed, and after how long', () =>
   withFolder(async (folder) => {
     const [log, whole] = [join(folder, 'killed'), join(folder, 'whole')];
     const slow = ['train', built('straggling-program.js'), digits, '--threads', '2'];

@@ -110,44 +110,48 @@ const far = { rank: 2, clock: 4 };
 const cases: readonly (readonly [string, Parameters<typeof findWaitTarget>, object | undefined])[] =
   [
     [
-      'the slowest',
+      'the slowest worker',
       [{ ...singleHost, workers: [at(5, 'wait'), at(4, 'push'), at(3, 'push')] }, 0],
       { worker: 2 },
     ],
     [
-      'who has not pushed',
+      'a worker that has not finished its push',
       [{ ...singleHost, workers: [at(5, 'wait', 6), at(5, 'push')] }, 0],
       { worker: 1 },
     ],
     [
-      'a host',
+      'a lagging host',
       [{ ...singleHost, workers: [at(5, 'wait'), at(5, 'wait')], host: far }, 0],
       { rank: 2 },
     ],
     [
-      'a worker behind it',
+      'a local worker that is behind the lagging host',
       [{ ...singleHost, workers: [at(5, 'wait'), at(3, 'push')], host: far }, 0],
       { worker: 1 },
     ],
-    ['nobody', [{ ...singleHost, workers: [at(5, 'wait'), at(5, 'wait')] }, 0], undefined],
+    [
+      'no target when all workers wait',
+      [{ ...singleHost, workers: [at(5, 'wait'), at(5, 'wait')] }, 0],
+      undefined,
+    ],
     [
       'the scheduler',
       [{ ...scheduled, workers: [at(5, 'wait'), at(5, 'wait')], scheduler: at(5, 'schedule') }, 0],
       { scheduler: true },
     ],
     [
-      'a report',
+      'the worker whose report the scheduler awaits',
       [{ ...scheduled, workers: [at(5, 'wait'), at(5, 'push')], scheduler: at(5, 'wait') }, 2],
       { worker: 1 },
     ],
     [
-      'the schedule',
+      'rank 0 when the schedule has not arrived',
       [{ ...scheduled, workers: [at(5, 'wait')], host: { rank: 0, clock: 5 } }, 0],
       { rank: 0 },
     ],
   ];
 for (const [name, asked, expected] of cases) {
-  test(`who waits for ${name}`, () => {
+  test(`findWaitTarget identifies ${name}`, () => {
     assert.equal(findWaitTarget(...asked), expected);
   });
 }

@@ -1,4 +1,4 @@
-// The block of a training at the bottom of a terminal: its content at each width, and its stable position.
+// The terminal progress display: its content at each width, and its stable position.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Renderer } from '../../../src/apps/cli/render.ts';
@@ -18,7 +18,7 @@ function createBlock(told: readonly LogLine[]): TerminalBlock {
   return block;
 }
 
-test('block: how far, how well, how fast, and who holds it back', () => {
+test('progress display: shows progress, loss, speed and the straggler', () => {
   const seconds = half.at(-1)?.at ?? 0;
   const [first = '', second = '', third = ''] = createBlock(half).lines({
     width: 110,
@@ -33,7 +33,7 @@ test('block: how far, how well, how fast, and who holds it back', () => {
   assert.match(third, /^staleness 0\.60 of 2 {2}host 1 is a straggler: host 0 waits for it \d\d% /);
 });
 
-test('block: after a restart the rate is that of the passes since', () => {
+test('progress display: the rate counts only epochs since the last restart', () => {
   const { at } = half.at(-1);
   const again = {
     kind: 'restart',
@@ -55,7 +55,7 @@ test('block: after a restart the rate is that of the passes since', () => {
   assert.match(shown.join('\n'), /epoch {2}4\/25.* 21\.0\u00a0s left\n.* 1 epochs\/s/);
 });
 
-test('block: fits any width, says less where there is less space, and colours change no text', () => {
+test('progress display: fits any width, and has the same text with or without color', () => {
   const block = createBlock(half);
   let before = 0;
   for (let width = 20; width <= 200; width++) {
@@ -74,7 +74,7 @@ test('block: fits any width, says less where there is less space, and colours ch
   assert.match(narrow, /epoch 1\d\/25.*left\nloss .*\nstaleness .* host 1 is slow/);
 });
 
-test('sparkline: falls as its logarithm does, also where nothing changes or is negative', () => {
+test('sparkline: uses a log scale, and handles constant and negative values', () => {
   assert.is(sparkline([1000, 100, 10, 1], 9), '█▆▃▁');
   assert.is(sparkline([-4, -2, 0], 9), '▁▅█');
   assert.is(sparkline([3, 3], 9), '▁▁');
@@ -87,7 +87,7 @@ test('sparkline: falls as its logarithm does, also where nothing changes or is n
   );
 });
 
-test('block: stands below what a program prints, in its place, and leaves nothing behind', () => {
+test('progress display: stays below program output and is erased at the end', () => {
   let [text, nowMs] = ['', 0];
   const renderer = new Renderer(
     {

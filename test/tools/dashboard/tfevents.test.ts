@@ -5,7 +5,7 @@ import { crc32c, EventRecords } from '../../../src/tools/dashboard/tfevents.ts';
 import type { LogLine } from '../../../src/tools/dashboard/log-line.ts';
 import { createLogLines } from '../../helpers/watched.ts';
 
-test('crc32c: the vectors of RFC 3720, B.4', () => {
+test('crc32c matches the test vectors of RFC 3720, B.4', () => {
   const bytes = (make: (i: number) => number) => Uint8Array.from({ length: 32 }, (_, i) => make(i));
   assert.is(crc32c(bytes(() => 0)), 0x8a9136aa);
   assert.is(crc32c(bytes(() => 0xff)), 0x62a8ab43);
@@ -21,7 +21,7 @@ const written =
   '1800000000000000a37f4b220900004069cd55da411a0d627261696e2e4576656e743a323a55afd8' +
   '1b000000000000001a0d9e13090000e069cd55da4110ac022a0d0a0b0a046c6f7373150000803e83f7cfe8';
 
-test('tfevents: the first record and a number', () => {
+test('tfevents: the header and a scalar record match the bytes of TensorBoard', () => {
   const records = new EventRecords();
   const [begin] = createLogLines({ clockMs: [1], staleness: 0, clocks: 10 });
   const values = { loss: 0.25, pass: 300, passes: 300 };
@@ -72,7 +72,7 @@ function parseEvents(records: readonly Buffer[]) {
   });
 }
 
-test('tfevents: whatever a program reports, steps are counts and its numbers are kept', () => {
+test('tfevents: steps stay integers and scalars are kept for any reported values', () => {
   const records = new EventRecords();
   records.encode(createLogLines({ clockMs: [1], staleness: 0, clocks: 10 })[0]!);
   const written = (values: Record<string, unknown>) => {

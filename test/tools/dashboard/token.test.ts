@@ -1,4 +1,4 @@
-// The file that keeps the address of a dashboard: made for its owner alone, read again, and refused when others can.
+// The dashboard token file: created with mode 0600, reused, and rejected if others can read it.
 import { chmodSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -11,7 +11,7 @@ import { withFolder } from '../../helpers/command.ts';
 const isRefused = (why: RegExp) => (error: SystemError) =>
   error.code === 'ERR_CONFIG' && why.test(error.message);
 
-test('token file: one run after the other has the same address', () =>
+test('token file: consecutive runs share the same URL path', () =>
   withFolder(async (folder) => {
     const tokenFile = join(folder, 'token');
     const paths: string[] = [];

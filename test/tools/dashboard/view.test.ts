@@ -25,7 +25,7 @@ function readPageData(page: string): PageData {
   return JSON.parse(json) as PageData;
 }
 
-test('view --out: several runs in one page, by the names that tell them apart', () =>
+test('view --out writes several runs to one page under distinct names', () =>
   withFolder(async (folder) => {
     const runs = ['a/run', 'b/run'].map((name) =>
       write(join(folder, name), formatJsonLines(completeLog)),
@@ -60,13 +60,13 @@ const refused = async (folder: string) => {
   return error as { code: string; message: string };
 };
 
-test('a run that was killed while it wrote has all its whole lines', () =>
+test('readLog ignores a truncated last line', () =>
   withFolder(async (folder) => {
     write(folder, formatJsonLines(lines) + '{"at":9,"kind":"sta');
     assert.equal(await readLog(folder), lines);
   }));
 
-test('a run that was killed at once is named as such', () =>
+test('readLog reports a run that was killed before its first line', () =>
   withFolder(async (folder) => {
     for (const text of ['', '{"at":0,"ki']) {
       const { code, message } = await refused(write(folder, text));
@@ -74,7 +74,7 @@ test('a run that was killed at once is named as such', () =>
     }
   }));
 
-test('folders without a run, and damaged or foreign lines, are refused with their place', () =>
+test('readLog rejects a missing log, and an invalid line with its line number', () =>
   withFolder(async (folder) => {
     assert.match((await refused(join(folder, 'none'))).message, /contains no run log/);
     const faults: readonly (readonly [string, number])[] = [
@@ -91,7 +91,7 @@ test('folders without a run, and damaged or foreign lines, are refused with thei
     }
   }));
 
-test('hosts that each wrote for themselves are one run', () =>
+test('readLog merges per-host logs into one run', () =>
   withFolder(async (folder) => {
     const createHostLines = (rank: number, later: number): readonly LogLine[] => {
       const startedAt = new Date(1e12 + 1000 * later).toISOString();

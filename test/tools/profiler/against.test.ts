@@ -23,12 +23,12 @@ test.after(() => rmSync(folder, { recursive: true, force: true }));
 
 const noise = [0, 0.02, -0.03, 0.01, -0.01, 0.4, 0.015, -0.02, 0.005, -0.3, 0.01];
 
-test('change: one outlier on each side does not count', () => {
+test('change: the median interval ignores one outlier on each side', () => {
   const { median, low, high } = medianInterval(noise);
   assert.equal([median, low, high], [0.005, -0.03, 0.02]);
 });
 
-test('change: noise makes no difference, and no noise hides one', () => {
+test('change: noise neither causes nor hides a reported difference', () => {
   const verdict = (factor: number) =>
     classifyChange(noise.map((off) => factor * (1 + off))).verdict;
   assert.is(verdict(1), 'no difference');
@@ -55,7 +55,7 @@ const git = (...args: readonly string[]) =>
 
 let compared: FileComparison;
 
-test('against: a commit has its sources, also those that the kernel imports', async () => {
+test('against: builds the baseline kernel and its imports from the given commit', async () => {
   const file = join(folder, 'sums.kernel.ts');
   writeFileSync(file, repeat(1));
   writeFileSync(join(folder, 'step.ts'), step(2));
@@ -76,7 +76,7 @@ test('against: a commit has its sources, also those that the kernel imports', as
   assert.ok(!comparison.same && Math.abs(comparison.actual / comparison.expected - 2) < 0.01);
 });
 
-test('against: people get a table, programs an object, and CI a failure', () => {
+test('against: reports a regression as a table, as JSON and as a CI failure', () => {
   assert.match(
     formatComparison(compared, 'HEAD'),
     /sums, n 4096, against HEAD: .*slower\nDIFFERENT RES/s,
@@ -92,7 +92,7 @@ test('against: people get a table, programs an object, and CI a failure', () => 
   assert.is(formatRegressions(compared, 20), undefined);
 });
 
-test('against: what is neither a file nor a commit is reported', async () => {
+test('against: rejects a baseline that is neither a file nor a commit', async () => {
   const asked = { file: join(folder, 'sums.kernel.ts'), names: [], annotations: new Map() };
   const captureError = async (other: string) => compareFiles(asked, other).then(() => '', String);
   assert.match(await captureError('nothing'), /nothing is neither a file nor a commit/);

@@ -1,4 +1,4 @@
-// Arguments of a user's kernel: what its source says of them, and how large their data is.
+// Inferring the arguments and data sizes of a custom kernel from its source.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -15,7 +15,7 @@ import {
 const inferArgs = (source: string, given?: ReadonlyMap<string, string>) =>
   resolveArguments(parseDeclarations(source)[0]!, given).args;
 
-test('profile kernel: arguments are what notes say, then what their names mean', () => {
+test('profile kernel: infers arguments from annotations, then from their names', () => {
   const args = inferArgs(
     '/** @profile k=3 ids=i32[n*k]<n */ export function f(n: i32, k: i32, ids: usize, w: usize): void {}',
   );
@@ -41,7 +41,7 @@ test('profile kernel: arguments are what notes say, then what their names mean',
   assert.is(evaluateAmount('2*n+1', new Map([['n', 5]])), 11);
 });
 
-test('profile kernel: what is not known or not meant is reported', () => {
+test('profile kernel: reports unspecified arguments and invalid annotations', () => {
   const unknown = 'export function f(n: i32, mode: i32, x: usize): void {}';
   assert.throws(
     () => inferArgs(unknown),
@@ -55,7 +55,7 @@ test('profile kernel: what is not known or not meant is reported', () => {
   );
 });
 
-test('profile kernel: numbers are written as in any program', () => {
+test('profile kernel: annotations accept scientific notation', () => {
   const source = 'export function f(n: i32, l1: f64, l2: f64, x: usize): void {}';
   const notes = new Map([
     ['l1', '1e-3'],
@@ -65,7 +65,7 @@ test('profile kernel: numbers are written as in any program', () => {
   assert.equal([...numbers.values()], [8, 1e-3, -250]);
 });
 
-test('profile kernel: data has the size that is asked for, also where it is a square', () => {
+test('profile kernel: vectors and square matrices are sized to the requested bytes', () => {
   const row = inferArgs('export function f(n: i32, x: usize, y: usize): void {}');
   assert.is(findSize(row, 2 ** 14), 2 ** 11);
   const square = inferArgs(

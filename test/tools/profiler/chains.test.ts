@@ -1,4 +1,4 @@
-// Dependencies that a loop carries from round to round, and the latencies of their steps.
+// Loop-carried dependencies and their latencies.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findChains } from '../../../src/tools/profiler/custom/chains.ts';
@@ -16,7 +16,7 @@ function chains(...code: number[]) {
   return findChains(module, body, own);
 }
 
-test('chains: a sum waits for one addition each round', () => {
+test('chains: a running sum carries one addition per iteration', () => {
   const module = readModule(smallModule([sumFunction]));
   const body = module.bodies[0]!;
   assert.equal(findChains(module, body, mapSites([body]).steps.get(body)!), {
@@ -38,7 +38,7 @@ test('chains: steps add up through other variables, and through conversions', ()
   });
 });
 
-test('chains: a load whose address was loaded waits, and is no sum', () => {
+test('chains: pointer chasing adds latency but is not an accumulator', () => {
   const { carried, steps } = chains(0x20, 0, 0x28, 2, 0, 0x21, 0);
   assert.is(carried, 0);
   assert.ok(steps > 1, `${steps} additions`);

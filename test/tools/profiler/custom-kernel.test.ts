@@ -1,4 +1,4 @@
-// Kernels of a user: planted ones, each with one fault, get the right hint, and a well-written one none.
+// Profiler hints: each deliberately inefficient kernel gets the matching hint, and a well-written one gets none.
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
@@ -161,11 +161,11 @@ test('profile kernel: roots of varying values and short vector loops get no hint
   for (const name of ['roots', 'short_rows']) assert.match(extractReport(name), /No hints/);
 });
 
-test('profile kernel: picking from an array in the first cache is no random access', () => {
+test('profile kernel: a gather from an L1-sized array is not flagged as random access', () => {
   assert.not.match(extractReport('factors'), /random access/);
 });
 
-test('profile kernel: a vectorized one with four sums gets no hint, and is compared', async () => {
+test('profile kernel: an optimized SIMD kernel gets no hint and matches its reference', async () => {
   const text = await awaitReport('good', /No hints/);
   assert.match(text, /No hints/);
   assert.match(text, /Same results as good_plain/);
@@ -178,7 +178,7 @@ test('profile kernel: a vectorized one with four sums gets no hint, and is compa
   assert.match(text, /100 +\d|good_plain +GB\/s/);
 });
 
-test('profile kernel: another result than the plain form is wrong, and so is a write beside an array', () => {
+test('profile kernel: flags results that differ from the reference, and out-of-bounds writes', () => {
   assert.match(
     extractReport('halved'),
     /WRONG: the result is \S+ in halved; expected \S+ \(halved_plain\)/,
@@ -193,18 +193,18 @@ test('profile kernel: another result than the plain form is wrong, and so is a w
   );
 });
 
-test('profile kernel: integers may have 64 bits', () => {
+test('profile kernel: supports 64-bit integers', () => {
   assert.match(extractReport('positive'), /Same results as positive_plain/);
 });
 
-test('profile kernel: lines stand with their share beside what they became', () => {
+test('profile kernel: shows the time share and instructions of each source line', () => {
   assert.match(
     extractReport('single'),
     /\d+% +10 +sum = f32x4\.add\(.*\n +v128\.load v128\.load f32x4\.mul/,
   );
 });
 
-test('profile kernel: an unrolled loop reads in a row', () => {
+test('profile kernel: an unrolled loop counts as sequential access', () => {
   const access = {
     site: 0,
     name: 'v128.load',

@@ -73,7 +73,7 @@ const known = [
 ] as const;
 
 for (const [name, shares] of known) {
-  test(`profile kernel: shares of ${name} or their ranges are right within 5 points`, async () => {
+  test(`profile kernel: per-line time shares of ${name} are accurate within 5 points`, async () => {
     const [event] = (await profile(name)).events as readonly [{ readonly lines: readonly Line[] }];
     for (const [line, share] of Object.entries(shares)) {
       const found = event.lines.find((each) => each.line === Number(line));
@@ -85,7 +85,7 @@ for (const [name, shares] of known) {
   });
 }
 
-test('shares: a loop has its own, and how several lines share it is an estimate', () => {
+test('time shares are measured per loop and estimated for the lines within it', () => {
   const add = { at: 0, opcode: opcodes.get(146)!, numbers: [], bytes: new Uint8Array() };
   const sites = [1, 1, 2].map((loop, i) => ({ source: 'a', line: i + 1, loop, code: [add] }));
   const byLine = { counts: [600, 200, 2400], isReliable: true };
@@ -117,7 +117,7 @@ const faults = [
 ] as const;
 
 for (const [name, wanted] of faults) {
-  test(`profile kernel: ${name} fails with its line`, async () => {
+  test(`profile kernel: reports the cause and location of the failure in ${name}`, async () => {
     const error = (await profile(name).catch((thrown: unknown) => thrown)) as Error;
     assert.match(error.message, wanted);
     assert.is((error as { code?: string }).code, 'ERR_PROGRAM');

@@ -33,7 +33,7 @@ const tracks = buildTracks(
   2,
 );
 
-test('lanes: workers first, from when they began, and the same stack is the same node', () => {
+test('lanes: workers come first, start times are kept, and equal stacks share a node', () => {
   assert.equal(
     tracks.lanes.map(({ name, beganUs }) => [name, beganUs]),
     [
@@ -47,7 +47,7 @@ test('lanes: workers first, from when they began, and the same stack is the same
   assert.is(tracks.frames[tracks.nodeFrames[tracks.parents[last!.runs[0]!]!]!]![0], 'PUSH');
 });
 
-test('levels: one graph of all threads has their time, a track has its own', () => {
+test('flame graph: the merged view sums all threads, and a track shows only its own', () => {
   const totals = sumNodeTimes(tracks, tracks.lanes, () => true);
   assert.is(totals[0], 16_000);
   const levels = mergeStacks(tracks, totals);
@@ -116,7 +116,7 @@ function breach(value: unknown, rule: Schema, at = '$'): string | undefined {
 /** As a reader of the file gets it. */
 const written = (value: object) => JSON.parse(JSON.stringify(value)) as unknown;
 
-test('speedscope: the file keeps to the schema, and has a profile for each thread', () => {
+test('speedscope: the file matches the schema and has one profile per thread', () => {
   const file = written(toSpeedscope(tracks, 'mlr', 'perpetuum'));
   assert.is(breach(file, schema), undefined);
   const { profiles, shared } = file as {
@@ -137,7 +137,7 @@ test('speedscope: the file keeps to the schema, and has a profile for each threa
   assert.equal(first!.weights, [500, 1500]);
 });
 
-test('speedscope: the schema of the test finds what is wrong', () => {
+test('speedscope: the schema validator rejects an invalid file', () => {
   const file = written(toSpeedscope(tracks, 'mlr', 'perpetuum')) as {
     profiles: { unit: string }[];
   };
@@ -145,7 +145,7 @@ test('speedscope: the schema of the test finds what is wrong', () => {
   assert.match(breach(file, schema) ?? '', 'unit');
 });
 
-test('cpuprofile: lanes stand end to end, each under its name, and no time is lost', () => {
+test('cpuprofile: threads are concatenated under their names, preserving total time', () => {
   const file = written(toCpuProfile(tracks)) as {
     nodes: { id: number; callFrame: { functionName: string }; children: number[] }[];
     samples: number[];

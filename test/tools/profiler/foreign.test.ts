@@ -23,7 +23,7 @@ const languages = [
 ];
 
 for (const declaration of languages) {
-  test(`profile kernel: arguments of ${declaration.slice(0, 24)}…`, () => {
+  test(`profile kernel: infers the arguments of ${declaration.slice(0, 24)}…`, () => {
     const source = `int hinge;\n\n// @profile y=f64[rows]\n${declaration}\n  hinge(1);\n}`;
     assert.equal(inferArgs(source), [
       { name: 'rows', kind: 'size' },
@@ -35,14 +35,14 @@ for (const declaration of languages) {
   });
 }
 
-test('profile kernel: arguments that no source names are asked for', () => {
+test('profile kernel: asks for --set when no source declares the arguments', () => {
   assert.throws(
     () => inferArgs(),
     /argument p1 of hinge\n.*--set p1=1, or an array such as p1=f32\[p0\]/,
   );
 });
 
-test('profile kernel: one in C is shown with its lines', async () => {
+test('profile kernel: shows the source lines of a C kernel', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-foreign-'));
   try {
     const file = join(folder, 'dot.wasm');

@@ -5,7 +5,7 @@ import { measureLimits } from '../../../src/tools/profiler/limits.ts';
 
 const { threads, one, all } = await measureLimits(2);
 
-test('limits: each is a rate that a processor can have', () => {
+test('limits: measured bandwidth and arithmetic rates are plausible', () => {
   assert.is(threads, 2);
   for (const rates of [one, all]) {
     const { readBytes, copyBytes, operations, fusedOperations = operations } = rates;
@@ -18,11 +18,11 @@ test('limits: each is a rate that a processor can have', () => {
   }
 });
 
-test('limits: memory is slower than the arithmetic on what it gives', () => {
+test('limits: arithmetic throughput exceeds the rate of f32 reads from memory', () => {
   assert.ok(one.operations > one.readBytes / 4, 'an operation for each f32 read costs nothing');
 });
 
-test('limits: on one thread, both are the same measurement', async () => {
+test('limits: with one thread, single-thread and total rates are equal', async () => {
   const alone = await measureLimits(1);
   assert.equal(alone.one, alone.all);
 });

@@ -6,7 +6,7 @@ import { loadMachineCode } from '../../../src/tools/profiler/custom/machine-code
 import { buildLineMap } from '../../../src/engine/wasm/line-map.ts';
 import { kernelInC } from '../../helpers/kernel-in-c.ts';
 
-test('machine code: stands with its line, without what ends the function', async () => {
+test('machine code: is mapped to source lines, without the function epilogue', async () => {
   const bytes = kernelInC(4);
   const machineOf = await loadMachineCode({
     bytes,
@@ -21,7 +21,7 @@ test('machine code: stands with its line, without what ends the function', async
   assert.ok(code.instructions.every((each) => !/^(ret|nop|pop)/.test(each)));
 });
 
-test('machine code: what only serves the compiler is counted', () => {
+test('machine code: the summary counts spills and checks', () => {
   const code = { instructions: ['movl rdx,[rbp-0x68]', 'cmpl rdx,rax'], spills: 1, checks: 0 };
   assert.is(machineText(code), '2 instructions, 1 spill: movl rdx,[rbp-0x68]; cmpl rdx,rax');
   const long = { instructions: Array(40).fill('nop'), spills: 0, checks: 2 };

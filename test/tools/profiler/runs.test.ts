@@ -86,7 +86,7 @@ const run = await profile({ model: planted, options: {} });
 const rate = { readBytes: 1e10, copyBytes: 1e10, operations: 1e10, fusedOperations: undefined };
 const rates = { ...rate, chainedLoads: 1e8, randomLoads: 1e8 };
 
-test('profile: a planted slow kernel ranks first, bound by what it was made to wait for', () => {
+test('profile: a deliberately slow kernel ranks first and is bandwidth-bound', () => {
   const [slow, fast] = kernelRows(run.threads, { threads: 2, one: rates, all: rates });
   assert.is(slow!.name, 'f32_dot');
   assert.is(slow!.cost!.limit.by, 'bandwidth');
@@ -148,7 +148,7 @@ function named({ frames, nodeFrames, lanes }: Tracks): number {
   return known / busy;
 }
 
-test('profile: samples have names, and places in the sources', () => {
+test('profile: samples resolve to function names and source files', () => {
   const sourceOf = createFrameResolver(folder);
   const lanes = buildTracks(
     run.threads.map((thread) => resolveSources(thread, sourceOf)),
@@ -162,14 +162,14 @@ test('profile: samples have names, and places in the sources', () => {
   assert.is(find('f32_dot'), 'assembly/linalg/vector.ts');
 });
 
-longTest('profile: other runs call the kernels themselves', () => {
+longTest('profile: unprofiled runs call kernels without a wrapper', () => {
   const memory = new WebAssembly.Memory({ initial: 16, maximum: 65536, shared: true });
   const module = compileKernels('release');
   assert.match(String(instantiateKernels(module, memory).f32_dot), '[native code]');
 });
 
 longTest(
-  'perpetuum profile -- launch: the host that is waited for is named, and files are written',
+  'perpetuum profile -- launch: names the straggler and writes the profile files',
   async () => {
     const out = join(folder, 'files');
     const line = ['launch', '--local', '2', '--', 'train', built('straggling-program.js')];

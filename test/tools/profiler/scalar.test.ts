@@ -1,4 +1,4 @@
-// Kernels without vectors, as the profiler times them: each has the same result on numbers as on vectors.
+// The profiler's scalar versions of SIMD kernels give the same results.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readPackageFile } from '../../../src/base/package-files.ts';
@@ -27,7 +27,7 @@ function outcome(name: KernelName, call: Call): { result: number; bytes: Buffer 
   return { result, bytes: Buffer.from(memory.subarray(0, lab.allocate(0))) };
 }
 
-test('profile kernels: without vectors each kernel does the same, bit for bit', () => {
+test('profile kernels: scalarized kernels are bit-identical to their SIMD versions', () => {
   const lowered = names.filter((name) => {
     const scalar = scalarizeKernel(plain, name);
     if (scalar === undefined) return false;
@@ -44,7 +44,7 @@ test('profile kernels: without vectors each kernel does the same, bit for bit', 
   assert.ok(lowered.length > 25, `${lowered.length} kernels have vectors of numbers`);
 });
 
-test('profile kernels: what is left of a kernel on numbers has none but small lanes', () => {
+test('profile kernels: scalarized f32_dot contains no SIMD instructions', () => {
   const scalar = readModule(scalarizeKernel(plain, 'f32_dot')!);
   const { code } = scalar.bodies[scalar.exports.get('f32_dot')!]!;
   const vectors = code.filter(
@@ -54,7 +54,7 @@ test('profile kernels: what is left of a kernel on numbers has none but small la
   assert.ok([...opcodes.values()].some(({ name }) => name === 'f32x4.add'));
 });
 
-test('profile kernels: every exported kernel can be taken apart', () => {
+test('profile kernels: scalarizing any exported kernel yields valid WebAssembly', () => {
   for (const name of plain.exports.keys()) {
     const scalar = scalarizeKernel(plain, name);
     if (scalar) assert.ok(WebAssembly.validate(scalar), name);

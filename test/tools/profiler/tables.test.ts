@@ -49,7 +49,7 @@ const threads = [
   }),
 ];
 
-test('kernels: the longest first, all threads together, with its share of busy time', () => {
+test('kernels: rows are summed over threads and sorted by time, with their share', () => {
   const rows = kernelRows(threads, machine);
   assert.equal(
     rows.map(({ name, calls, seconds }) => [name, calls, seconds]),
@@ -62,7 +62,7 @@ test('kernels: the longest first, all threads together, with its share of busy t
   assert.is(Math.round(1000 * rows[0]!.share), Math.round((1000 * 1400) / (900 + 1000 + 10)));
 });
 
-test('kernels: held against what a thread has of the machine while others do the same', () => {
+test('kernels: the roofline uses the per-thread share of the machine', () => {
   const [shared, own, alone] = kernelRows(threads, machine);
   // 4 GB/s each, of 5 GB/s each.
   assert.equal(shared!.cost!.limit, { by: 'bandwidth', share: 0.8 });
@@ -72,7 +72,7 @@ test('kernels: held against what a thread has of the machine while others do the
   assert.is(Math.round(100 * alone!.cost!.limit.share), 25);
 });
 
-test('kernels: those of the program are listed, however little time they take', () => {
+test('kernels: custom kernels are listed, however little time they take', () => {
   const many = [900, 800, 700, 2].map((ms, i) => ({ ...dot(ms), name: `dot${i}` }));
   const kernels = [...many, kernel('mine', 1)];
   const [worker] = threads;
@@ -83,7 +83,7 @@ test('kernels: those of the program are listed, however little time they take', 
   assert.not.match(text, /dot3/);
 });
 
-test('times: the rows of a column are all of its threads’ time', () => {
+test('times: the rows of a column sum to the total time of its threads', () => {
   const columns = timeColumns(threads);
   assert.equal(
     columns.map(({ role, threads: count, ms }) => [role, count, ms]),
@@ -111,7 +111,7 @@ test('text: the largest part of the workers’ time comes first', () => {
   );
 });
 
-test('text: shares by cause, and a dash where nothing is known', () => {
+test('text: shows time shares by category, and a dash for unknown values', () => {
   const profile = {
     seconds: 1,
     hosts: 1,
@@ -135,7 +135,7 @@ test('text: shares by cause, and a dash where nothing is known', () => {
   assert.match(profileText({ ...profile, kernels: above }), /over 100%: skips zeros/);
 });
 
-test('figures of kernels have three digits, and never lose a power of ten', () => {
+test('formatSignificant rounds to three digits and preserves the magnitude', () => {
   assert.equal([999.7, 99.97, 0.1234, 2e-7, 12345].map(formatSignificant), [
     '1000',
     '100',

@@ -52,7 +52,7 @@ for (const figure of figures) {
   });
 }
 
-test('report: a training is near the optimum when it stays there, not when chance takes it there once', () => {
+test('report: a run has converged only once it stays near the optimum', () => {
   const at = (objectives: readonly number[]) =>
     findConvergencePoint(
       {
@@ -69,7 +69,7 @@ test('report: a training is near the optimum when it stays there, not when chanc
   assert.is(at([0.5, 0.4]), 0);
 });
 
-test('report: every run that a figure reads is one that it asks for', () => {
+test('report: a figure reads only the runs that it declares', () => {
   for (const figure of figures) {
     const asked = new Set(figure.runs.map(runKey));
     const { of, machine } = createResults(true);
@@ -83,7 +83,7 @@ test('report: every run that a figure reads is one that it asks for', () => {
   }
 });
 
-test('report: the page counts what is shown, names what failed, and takes nothing for markup', () => {
+test('report: the page counts outcomes, names failures and escapes HTML', () => {
   const shown = [...drawFigures(true).slice(1, 3), ...drawFigures(false).slice(3, 4), failed];
   assert.is(formatOutcomeCounts(shown), '2 shown, 1 not shown, 1 no data');
   const page = reportPage(shown, facts);
@@ -125,7 +125,7 @@ test('report: --data has every number that is drawn, as CSV or JSON', () => {
   assert.is((JSON.parse(formatReportData(shown, 'a.json')) as unknown[]).length, count);
 });
 
-test('report: axes end at round numbers around the data; seeds are joined at their median', () => {
+test('report: axes use round limits, and curves show the median over seeds', () => {
   const texts = ({ ticks }: ReturnType<typeof linearScale>) =>
     ticks.map(({ text }) => text).join(' ');
   assert.is(texts(linearScale({ from: 0, to: 0.93 })), '0 0.2 0.4 0.6 0.8 1');
@@ -139,7 +139,7 @@ test('report: axes end at round numbers around the data; seeds are joined at the
   assert.equal(combineCurves(courses).at(-1), { x: 2, low: 2, middle: 4, high: 12 });
 });
 
-longTest('report: a run without a process of its own gives what its command gives', async () => {
+longTest('report: an in-process run matches the equivalent command', async () => {
   const digits = findExampleData('digits.csv.gz');
   // A program has options of its own.
   const options = ['--drop', '64', '--rank', '3', '--consistency', 'bsp'];
@@ -160,7 +160,7 @@ longTest('report: a run without a process of its own gives what its command give
   }
 });
 
-test('report: a run whose hosts may be killed reads data where the others do, and leaves no state', async () => {
+test('report: a fault-injection run resolves relative paths and leaves no checkpoint', async () => {
   const data = relative(process.cwd(), findExampleData('digits.csv.gz'));
   const args = ['train', 'mlr', data, '--passes', '3', '--checkpoint', 'state-of-report'];
   const run = { args, label: '', cost: 1, kills: [] };
@@ -195,7 +195,7 @@ const browser = all ? findBrowser() : undefined;
 if (browser === undefined) {
   process.stdout.write('SKIPPED the report in a browser: npm run test:all, with a chromium\n');
 } else {
-  test('in a browser: the report fits any screen, light or dark, and bars nobody', () =>
+  test('in a browser: the report is responsive and accessible in light and dark mode', () =>
     withFolder(async (folder) => {
       const file = join(folder, 'report.html');
       const mixed = [failed, ...drawFigures(true).slice(1, 4), ...drawFigures(false).slice(4)];
@@ -214,7 +214,7 @@ if (browser === undefined) {
 }
 
 if (all) {
-  test('perpetuum report --quick: ten figures of real runs, with their numbers', () =>
+  test('perpetuum report --quick writes all figures and their data from real runs', () =>
     withFolder(async (folder) => {
       const ended = await perpetuum(['report', '--quick', '--data', 'numbers.csv'], folder);
       assert.is(ended.code, 0, ended.err);

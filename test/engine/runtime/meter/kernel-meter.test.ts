@@ -28,14 +28,14 @@ function near(found: number, wanted: number, share: number, what: string): void 
   assert.ok(Math.abs(found - wanted) <= share * wanted, `${what}: ${found}, wanted ${wanted}`);
 }
 
-test('kernel meter: each long call is timed, and gives back what the kernel does', () => {
+test('kernel meter: times every long call and passes its result through', () => {
   const { kernels, row } = createLab();
   for (const ms of [1, 2, 40]) assert.is(kernels.known(ms), ms);
   assert.is(row('known').calls, 3);
   near(row('known').ms, 43, 1e-6, 'without the time that reading the clock takes');
 });
 
-test('kernel meter: short calls are all counted, and timed often enough', () => {
+test('kernel meter: counts all short calls and estimates their time within 1%', () => {
   const { kernels, row, meter } = createLab();
   for (let i = 0; i < 200_000; i++) kernels.short(0.0005);
   assert.is(row('short').calls, 200_000);
@@ -50,7 +50,7 @@ test('kernel meter: alternating calls are sampled equally', () => {
   near(row('mixed').ms, (400_000 * (0.008 + 3 * 0.0004)) / 4, 0.05, 'milliseconds');
 });
 
-test('kernel meter: a call that the system interrupts does not stand for others', () => {
+test('kernel meter: a preempted call is not extrapolated to other calls', () => {
   let [now, reads, timed] = [0, 0, 0];
   const meter = new KernelMeter(new Float64Array(8), () => {
     reads += 1;
@@ -69,14 +69,14 @@ test('kernel meter: a call that the system interrupts does not stand for others'
   near(meter.totalMs(), 100 + 20, 0.02, 'milliseconds');
 });
 
-test('kernel meter: the first call of a kernel, which is compiled then, stands for itself alone', () => {
+test('kernel meter: the compile time of the first call is not extrapolated', () => {
   const { kernels, row } = createLab();
   kernels.short(50);
   for (let i = 0; i < 100_000; i++) kernels.short(0.001);
   near(row('short').ms, 150, 0.02, 'milliseconds');
 });
 
-test('kernel meter: what all calls cost follows from some, and from none where nobody knows', () => {
+test('kernel meter: extrapolates cost from samples, and omits an unknown cost', () => {
   const { kernels, row } = createLab();
   // The first call takes long, as it is compiled then, and costs no more.
   kernels.known(500);
@@ -88,7 +88,7 @@ test('kernel meter: what all calls cost follows from some, and from none where n
   assert.is(row('short').cost, undefined);
 });
 
-test('kernel meter: a kernel of a program counts what some calls do, and gives back the same', () => {
+test('kernel meter: instruments a few calls of a custom kernel, with the same results', () => {
   let [now, counted] = [0, 0];
   const meter = new KernelMeter(new Float64Array(8), () => (now += readMs));
   const work = (ms: number) => {
@@ -116,7 +116,7 @@ test('kernel meter: a kernel of a program counts what some calls do, and gives b
   assert.is(unknown!.cost, undefined);
 });
 
-test('kernel meter: in the next run a kernel counts in the memory of that run', () => {
+test('kernel meter: instruments a kernel again for each run', () => {
   let now = 0;
   const meter = new KernelMeter(new Float64Array(8), () => (now += readMs));
   const runs: number[] = [];

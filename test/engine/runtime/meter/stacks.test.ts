@@ -1,4 +1,4 @@
-// Profiles of V8 as one tree and one row of runs.
+// Merging V8 CPU profiles into one call tree and one timeline.
 import type { Profiler } from 'node:inspector';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -64,7 +64,7 @@ const tree: Tree = [
   ['(program)', ''],
 ];
 
-test('stacks: kernels stand under who calls them, garbage on what it interrupts, waits say for whom', () => {
+test('stacks: kernels and GC nest under their caller, and waits name their target', () => {
   const stacks = new Stacks(90, (url) => url.endsWith('meter.js'));
   const names = [
     'push',
@@ -99,7 +99,7 @@ test('stacks: kernels stand under who calls them, garbage on what it interrupts,
   );
 });
 
-test('stacks: profiles follow each other in one tree, and their gaps have a name', () => {
+test('stacks: consecutive profiles merge into one tree, with labeled gaps', () => {
   const stacks = new Stacks(100, () => false);
   stacks.add(createProfile(100, tree, ['push', 'push']), [], 'start');
   stacks.add(createProfile(105, tree, ['push', '(program)']), [], 'the profiler');
@@ -111,7 +111,7 @@ test('stacks: profiles follow each other in one tree, and their gaps have a name
   ]);
 });
 
-test('stacks: of too many runs every two become one, and no time is lost', () => {
+test('stacks: downsampling preserves the total time', () => {
   const stacks = new Stacks(0, () => false);
   const names = Array.from({ length: limits.profileRunsMax + 2 }, (_, i) =>
     i % 2 ? 'push' : 'wait',
@@ -126,7 +126,7 @@ test('stacks: of too many runs every two become one, and no time is lost', () =>
   );
 });
 
-test('stacks: frames beyond the maximum depth count for those below them', () => {
+test('stacks: frames beyond the node limit are attributed to their caller', () => {
   const stacks = new Stacks(0, () => false);
   const count = limits.profileNodesMax + 10;
   const children = Array.from({ length: count }, (_, i): Tree => [`f${i}`, '']);

@@ -1,4 +1,4 @@
-// The time of a thread by cause: every moment has exactly one.
+// The time breakdown of a thread: every moment belongs to exactly one category.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { tableLock, TimeSheet } from '../../../../src/engine/runtime/meter/time-sheet.ts';
@@ -9,7 +9,7 @@ function sumCauses({ causes }: ReturnType<TimeSheet['end']>): number {
   return Object.values(causes).reduce((sum, ms) => sum + ms, 0);
 }
 
-test('time sheet: the causes are the time that passed, less that in kernels', () => {
+test('time sheet: categories sum to the elapsed time minus kernel time', () => {
   const sheet = new TimeSheet('other', at(100));
   sheet.enter('other', at(110));
   sheet.enter('folding', at(130, 15));
@@ -33,7 +33,7 @@ test('time sheet: the causes are the time that passed, less that in kernels', ()
   assert.is(sumCauses(end), 100 - 60);
 });
 
-test('time sheet: waits are told apart by whom they were for, the longest first', () => {
+test('time sheet: waits are grouped by target, longest first', () => {
   const sheet = new TimeSheet('other', at(0));
   sheet.enter('waiting', at(0), 'worker 1');
   sheet.enter('waiting', at(3), 'worker 2');
@@ -58,7 +58,7 @@ test('time sheet: waits are told apart by whom they were for, the longest first'
   );
 });
 
-test('time sheet: who is named when a wait is looked at again was it from its beginning', () => {
+test('time sheet: a target identified during a wait applies to the whole wait', () => {
   const sheet = new TimeSheet('other', at(0));
   sheet.enter('waiting', at(0), 'others');
   sheet.enter('waiting', at(6), 'worker 1');
@@ -67,7 +67,7 @@ test('time sheet: who is named when a wait is looked at again was it from its be
   assert.equal(sheet.end(at(9)).waits, [{ target: 'worker 1', ms: 8 }]);
 });
 
-test('time sheet: waits that nobody looked at are for whom the others are, but not for the lock', () => {
+test('time sheet: unattributed waits are prorated over known targets, except the lock', () => {
   const sheet = new TimeSheet('other', at(0));
   sheet.enter('waiting', at(0), 'worker 1');
   sheet.enter('other', at(3));
@@ -85,7 +85,7 @@ test('time sheet: waits that nobody looked at are for whom the others are, but n
   ]);
 });
 
-test('time sheet: a wait in the middle of something is taken out of that', () => {
+test('time sheet: a nested wait is subtracted from the enclosing category', () => {
   const sheet = new TimeSheet('other', at(0));
   sheet.enter('folding', at(10));
   const wait = { fromMs: 11, toMs: 15, target: 'the lock of the tables' };
@@ -96,7 +96,7 @@ test('time sheet: a wait in the middle of something is taken out of that', () =>
   assert.equal(sheet.takeLongWaits(), [wait]);
 });
 
-test('time sheet: a pause is taken out of what it was in the middle of', () => {
+test('time sheet: a pause is subtracted from the category that it interrupted', () => {
   const sheet = new TimeSheet('other', at(0));
   sheet.enter('other', at(0));
   sheet.enter('loading', at(100));
