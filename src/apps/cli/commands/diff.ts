@@ -62,14 +62,13 @@ const toCells = ({ name, values }: ComparisonRow) => [
 ];
 
 function formatDiff(directories: readonly string[], runs: readonly [LoggedRun, LoggedRun]): string {
-  // Hide `typed`, the names of the given options. Only --json shows it, for compatibility with released versions.
-  const settings = diffSettings(runs).filter(({ name }) => name !== 'typed');
+  const { settings, results } = listStandardRows(runs);
   const same = 'Both runs have the same options, data, version and machine.\n';
   const rows = [
     ['', ...directories],
     ...(settings.length > 0 ? [['settings', '', ''], ...settings.map(toCells)] : []),
     ['results', '', ''],
-    ...compareResults(runs).map(toCells),
+    ...results.map(toCells),
   ];
   const shown = rows.map((row) => row.map(printable));
   const lines = alignColumns(shown, new Set([0, 1, 2]));
