@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { isProgramPath } from '../../src/base/program-path.ts';
+import { releasedFlags } from '../../src/apps/cli/arguments/aliases.ts';
 import { commandNames, listCommandOptions } from '../../src/apps/cli/arguments/commands.ts';
 import { commonOptions } from '../../src/apps/cli/arguments/option.ts';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
@@ -222,6 +223,7 @@ test('docs: every documented option exists', () => {
     const named = [...prose.matchAll(/(?<![\w-])--[a-z][\w-]*/g)].map(([name]) => name);
     return named
       .filter((name) => !known.has(name) && !foreign.test(name))
+      .filter((name) => !(path.endsWith('deprecated-names.md') && releasedFlags.has(name.slice(2))))
       .map((name) => `${path}: ${name}`);
   });
   assert.equal(wrong, []);

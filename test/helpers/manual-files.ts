@@ -198,16 +198,8 @@ const people = lines(20, (i) => {
   return `{ age: ${age}, city: '${city}', income: ${90 * age}, churned: ${age > 40} },`;
 });
 
-/** Declares the rows of examples/data/customers.csv as objects, which the guides call `customers`. */
-const customerRows = `
-const customers = (await import('node:fs')).readFileSync('examples/data/customers.csv', 'utf8')
-  .trimEnd().split('\\n').slice(1).map((line) => {
-    const [, plan, months, tickets, days, churned] = line.split(',');
-    return { plan, months: +months, tickets: tickets === '' ? null : +tickets, last_login_days: +days, churned };
-  });`;
-
 /**
- * The programs of a page as one: each may use the variables of earlier ones, and the texts and customers that the page mentions.
+ * The programs of a page as one: each may use the variables of earlier ones, and the texts that the page mentions.
  * `await call(…); // [value]` compares the two.
  */
 export function joinProgram(blocks: readonly string[]): string {
@@ -220,7 +212,6 @@ export function joinProgram(blocks: readonly string[]): string {
     "import { deepEqual } from 'node:assert/strict';",
     `const texts = ${JSON.stringify(texts)};`,
     'const labels = texts.map((_, i) => (i % 2 === 0 ? "rivers" : "markets"));',
-    /\bcustomers(?!\.csv)[.,]/.test(code) && !code.includes('const customers') ? customerRows : '',
     code
       .replaceAll(imports, '')
       .replaceAll(/^ *\/\/ …$/gm, people)
