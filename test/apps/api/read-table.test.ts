@@ -10,6 +10,7 @@ import { upTo } from '../../../src/base/lists.ts';
 import * as library from '../../../src/index.ts';
 import { packageFolder, perpetuum } from '../../helpers/command.ts';
 import { createBucketVariables, serveFiles, withVariables } from '../../helpers/file-server.ts';
+import { all } from '../../helpers/long.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 
 const { readTable, trainTestSplit, RandomForestClassifier } = library;
@@ -121,6 +122,7 @@ const files: Readonly<Record<string, readonly [path: string, label?: string, pre
 };
 
 for (const [name, [data, label, predicts]] of Object.entries(files)) {
+  if (!all && !/CSV with|thousands|LibSVM|Parquet/.test(name)) continue;
   test(`a fit to the table equals training on the file: ${name}`, async () => {
     const [out, saved] = [join(folder, 'trained'), join(folder, 'fitted')];
     const table = await readTable(data, one);
@@ -145,7 +147,7 @@ for (const [name, [data, label, predicts]] of Object.entries(files)) {
     assert.equal(readMetadata(saved), readMetadata(out));
     const trained = await library.load(out, RandomForestClassifier);
     assert.equal(await fitted.predictProba(table), await trained.predictProba(table));
-    if (!predicts) return;
+    if (!predicts || !all) return;
     const printed = (await perpetuum(['predict', saved, data])).out.trim().split('\n');
     const predictions = printed.flatMap(
       (line) => /(?:^|,)(yes|no|-?1)(?:,|$)/.exec(line)?.[1] ?? [],
@@ -161,6 +163,18 @@ test('an infinite value is missing, and its column stays numeric', async () => {
   );
   assert.equal(table.head(2).column('a'), [null, 0.5]);
   assert.is(library.meanSquaredError(table.column('b'), table.column('b')), 0);
+});
+
+test('a ranker takes its queries from the qid column of a LibSVM table', async () => {
+  const entries = upTo(60).map((i) => `${i % 3} qid:${7 + Math.floor(i / 6)} 1:${1 + (i % 3)}`);
+  const table = await readTable(write('queries.svm', entries), one);
+  assert.equal(table.row(7), { 1: 2, label: 1, qid: 8 });
+  const model = await new library.GradientBoostingRanker({
+    ...one,
+    nEstimators: 2,
+    group: 'qid',
+  }).fit(table, 'label');
+  assert.match(Object.keys(await model.score(table)).join(), /ndcg/i);
 });
 
 test('readTable reads globs, lists, URLs and buckets', async () => {

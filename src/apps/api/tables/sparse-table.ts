@@ -61,7 +61,7 @@ export function toMatrixInput(
   const { y = usesLabels ? 'label' : undefined } = input;
   if (typeof y === 'string' && y !== 'label')
     throw configError('the target of a LibSVM table must be its column "label"', y);
-  const groups = group === 'qid' && parseRowValues({ group: table.column(group) });
+  const groups = group === 'qid' && parseRowValues({ groups: table.column(group) });
   return {
     ...input,
     X,
