@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { isSmallJob } from '../../src/apps/cli/small-job.ts';
-import { createResultEvents, formatResult } from '../../src/apps/cli/result.ts';
+import { formatResult, formatResultJson } from '../../src/apps/cli/result.ts';
 import { load } from '../../src/index.ts';
 import type { Row } from '../../src/index.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
@@ -52,7 +52,7 @@ async function printed(words: readonly string[]): Promise<string> {
   const job = { ...request.job, threads: 1 } as typeof request.job;
   const done = await runJob(job, hooks);
   const result = request.view.json
-    ? createResultEvents(done).map((line) => `${JSON.stringify(line)}\n`)
+    ? formatResultJson(done, request.view.jsonVersion)
     : [formatResult(done, job)];
   return text + result.join('');
 }

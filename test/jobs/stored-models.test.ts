@@ -22,6 +22,7 @@ import {
   readTranscript,
   store,
 } from '../helpers/transcript.ts';
+import { logLineShape, translateResult } from '../../src/base/compat/results.ts';
 
 const folders = listStoredFolders().map((place) => ({
   place,
@@ -82,7 +83,9 @@ test('stored logs: view renders all of their contents', async () => {
     assert.is((await perpetuum(['view', ...logs, '--out', page])).code, 0);
     const [, data = ''] = /id="data">(.*)<\/script>/.exec(readFileSync(page, 'utf8')) ?? [];
     const { runs } = JSON.parse(data) as { runs: { lines: object[] }[] };
-    const found = runs.flatMap(({ lines }) => lines.map((line) => JSON.stringify(line)));
+    const found = runs.flatMap(({ lines }) =>
+      lines.map((line) => JSON.stringify(translateResult(line, logLineShape, { to: 'released' }))),
+    );
     const wanted = logs.map((log) => readFileSync(join(log, 'events.jsonl'), 'utf8'));
     assertTranscriptMatches(found.join('\n'), wanted.join('').trimEnd());
   });

@@ -10,10 +10,9 @@ import type { BlockView } from '../../tools/dashboard/terminal-block.ts';
 import { formatProgress } from '../../models/metrics/progress.ts';
 import { printable, printableLines } from '../../base/printable.ts';
 import { wrapHanging, widthMax } from './results/text-layout.ts';
-import { createResultEvents, formatResult } from './result.ts';
+import { formatResult, formatResultJson } from './result.ts';
 import { StatusLines } from './status-lines.ts';
 import { formatJsonLine } from './json-line.ts';
-import { getTrainedModel } from '../../base/compat/results.ts';
 
 export type Screen = {
   out(text: string): void;
@@ -74,12 +73,6 @@ export function lineWidth({ terminal, columns }: Screen, before = ''): { width?:
 
 /** Escapes control characters in users' texts, except line breaks and tabs. */
 const escapeForTerminal = (text: string) => text.replace(/[^\n\t]+/g, printable);
-
-/** The model whose metrics and options a result has. */
-function findResultModel(done: JobDone): string | undefined {
-  if (done.command === 'train') return getTrainedModel(done.result);
-  return 'model' in done ? done.model : undefined;
-}
 
 /** The error event of `--json`. */
 export function formatFailureJson(fault: Fault, exitCode: number): string {
@@ -220,7 +213,8 @@ export class Renderer {
 
   result(done: JobDone, job: Job): void {
     this.#end();
-    if (this.#view.json) for (const line of createResultEvents(done)) this.#json(line, done);
+    if (this.#view.json)
+      for (const line of formatResultJson(done, this.#view.jsonVersion)) this.#out(line);
     else {
       const { details, quiet } = this.#view;
       const { program } = this.#screen;
@@ -250,11 +244,8 @@ export class Renderer {
     if (json) this.#screen.out(formatFailureJson(fault, exitCode));
   }
 
-  #json(line: object, done?: JobDone): void {
-    const source = done
-      ? { command: done.command, model: findResultModel(done) }
-      : { model: this.#model };
-    this.#out(formatJsonLine(line, { jsonVersion: this.#view.jsonVersion, ...source }));
+  #json(line: object): void {
+    this.#out(formatJsonLine(line, { jsonVersion: this.#view.jsonVersion, model: this.#model }));
   }
 
   /** If both streams go to one terminal, results are printed above the progress, too. */

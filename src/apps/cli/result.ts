@@ -25,6 +25,8 @@ import { formatPrediction } from './results/scaling.ts';
 import { formatTopicListing } from './results/topics.ts';
 import { formatTraining } from './results/training.ts';
 import { formatWrittenFiles } from './results/written.ts';
+import { getTrainedModel, type JsonVersion } from '../../base/compat/results.ts';
+import { formatJsonLine } from './json-line.ts';
 
 const defaultStyle: OutputStyle = { width: 80, details: false };
 
@@ -127,7 +129,19 @@ function exitCodeField({ stoppedEarly }: TrainDone) {
   return stoppedEarly === undefined ? {} : { exitCode: earlyEndCodes[stoppedEarly] };
 }
 
-/** The final lines of `--json`. `predict` and `recommend` have none, since their output is the result. */
+/** The model whose metrics and options a result has. */
+function findResultModel(done: JobDone): string | undefined {
+  if (done.command === 'train') return getTrainedModel(done.result);
+  return 'model' in done ? done.model : undefined;
+}
+
+/** The final lines of `--json`. */
+export function formatResultJson(done: JobDone, jsonVersion?: JsonVersion): readonly string[] {
+  const context = { jsonVersion, command: done.command, model: findResultModel(done) };
+  return createResultEvents(done).map((event) => formatJsonLine(event, context));
+}
+
+/** The final events of a job. `predict` and `recommend` have none, since their output is the result. */
 export function createResultEvents(done: JobDone): readonly object[] {
   switch (done.command) {
     case 'train':
