@@ -12,7 +12,7 @@ const topics = [
   ['Classifiers and regressors', /api\/(predicting|linear-\w+|threshold)\.ts/],
   [
     'Estimator interface',
-    /api\/(estimator[\w-]*|predict-options|fit-targets|fitted-params|validation-rows)\.ts/,
+    /api\/(estimator[\w-]*|predict-options|row-values|fit-targets|fitted-params|validation-rows)\.ts/,
   ],
   [
     'Fitted models',
@@ -23,7 +23,7 @@ const topics = [
   ['Topic models', /api\/lda/],
   [
     'Cross-validation and hyperparameter search',
-    /api\/(cross-validation|folds|scoring|search|split)|models\/search/,
+    /api\/(cross-validation|folds|scoring|search|split|folds)|models\/search/,
   ],
   ['Pipelines', /api\/pipeline/],
   ['Metrics', /api\/(metric|scores)|models\/metrics/],
