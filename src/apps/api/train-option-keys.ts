@@ -2,6 +2,8 @@
 import { renamedTrainOptions, upgradeKeys } from '../../base/compat/flags.ts';
 import { renamedRunOptions } from '../../base/compat/options.ts';
 import { catalogue } from '../../models/catalogue.ts';
+import { toMetricKey } from '../../models/core/metrics.ts';
+import { isKnownMetric } from '../../models/metrics/compare.ts';
 import type { SearchRange } from '../../models/search/space.ts';
 import { tableOptionKeys } from './estimator.ts';
 import {
@@ -126,6 +128,30 @@ function checkSearchKeys(search: TrainSearchOptions<unknown>): void {
   checkKeys("train's search", search, keys);
 }
 
+/** Releases ignored these options of a search, so a value that cannot be used is a warning. */
+function dropUnusableSearchOptions(request: TrainCallOptions): TrainCallOptions {
+  const isBuiltIn = catalogue.some(({ name }) => name === request.model);
+  const isUsable: Readonly<Record<string, (value: unknown) => boolean>> = {
+    scoring: (value) => isString(value) && (!isBuiltIn || isKnownMetric(toMetricKey(value))),
+    cv: isFoldCount,
+    nIter: (value) => Number.isInteger(value) && (value as number) >= 1,
+  };
+  const entries = Object.entries(request.search ?? {});
+  const usable = entries.filter(([name, value]) => {
+    if (value === undefined || isUsable[name]?.(value) !== false) return true;
+    warnOnce(
+      `train's search ignores this value of ${name}: use one like scoring: 'roc_auc', cv: 5, nIter: 20`,
+    );
+    return false;
+  });
+  return usable.length === entries.length
+    ? request
+    : copyOptions(request, {
+        ...request,
+        search: Object.fromEntries(usable) as TrainSearchOptions,
+      });
+}
+
 /** Estimators take these among their hyperparameters, so `options` may have them, too. */
 const runKeys = new Set(['maxIter', 'epochs', 'tol', 'randomState', 'nJobs']);
 
@@ -156,7 +182,10 @@ function addWeights({ model, options = {}, sampleWeight }: TrainCallOptions) {
 /** Warns about unknown options, and gives all others their standard names. `onEvent` must be called on the original. */
 export function resolveTrainOptions(given: TrainCallOptions): TrainCallOptions {
   const hasTestSet = (given.test ?? given.testSize) !== undefined;
-  const upgraded = upgradeKeys(given, { ...renamedRunOptions, ...renamedTrainOptions });
+  const upgraded = upgradeKeys(dropUnusableSearchOptions(given), {
+    ...renamedRunOptions,
+    ...renamedTrainOptions,
+  });
   const request = resolveOptions<Omit<TrainCallOptions, ReleasedKey>, Synonym>(
     'train',
     hoistRunOptions(upgraded),

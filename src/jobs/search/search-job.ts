@@ -2,6 +2,7 @@
 //
 //   every host   reads all the data once, and runs the trials that rank 0 hands it
 //   rank 0       trains the best candidate on all rows, as a single host would
+import { downgradeName } from '../../base/compat/options.ts';
 import { upgradeRunName } from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -171,7 +172,12 @@ export async function trainWithSearch(host: JobHost, context: SearchContext): Pr
   const { model, world, hooks, load, train } = context;
   // The checkpoint holds finished trials. No single training is saved, including the refit.
   const { checkpoint: _checkpoint, ...job } = context.job;
-  const candidates = listSearchCandidates(job.search.space, { ...job.search, seed: job.seed });
+  const candidates = listSearchCandidates(job.search.space, {
+    ...job.search,
+    seed: job.seed,
+    // A seed draws the candidates that it drew before options were renamed.
+    toStreamName: (name) => downgradeName(job.model, name),
+  });
   checkSearchJob(context, candidates);
   const needsOrigin = candidates
     .map((candidate) => explainOrigin(model, applyCandidate(job, model, candidate).options))

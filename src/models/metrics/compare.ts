@@ -23,6 +23,20 @@ const lowerIsBetter = new Set([
   'meanObjective',
   'perplexity',
 ]);
+const higherIsBetter = [
+  'accuracy',
+  'auc',
+  'averagePrecision',
+  'balancedAccuracy',
+  'macroF1',
+  'microF1',
+  'ndcg',
+  'r2',
+];
+
+export const isKnownMetric = (key: string): boolean =>
+  lowerIsBetter.has(key) || higherIsBetter.includes(key);
+
 const primaryMetrics = ['accuracy', ...losses, 'r2', 'rmse', 'inertia', 'loss'];
 
 /** The metric to compare by if the user named none. */

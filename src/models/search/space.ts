@@ -35,6 +35,8 @@ export type Sampling = {
   readonly trials?: number | undefined;
   readonly budgetSeconds?: number | undefined;
   readonly seed: number;
+  /** The name that selects an option's random stream. Default: its own. */
+  readonly toStreamName?: (option: string) => string;
 };
 
 /** Default number of random candidates. A random search with a time budget draws more, and lets the time end it. */
@@ -128,10 +130,14 @@ function drawFromRange({ min, max, log, integer }: SearchRange, prng: Prng): num
 }
 
 /** Draws up to `count` distinct candidates. The draws do not depend on the order of the options. */
-function drawCandidates<Value>(space: Space<Value>, count: number, seed: number) {
+function drawCandidates<Value>(
+  space: Space<Value>,
+  count: number,
+  { seed, toStreamName = String }: Sampling,
+) {
   const names = Object.keys(space);
-  const sorted = names.toSorted();
-  const streams = names.map((name) => createPrng(seed, sorted.indexOf(name)));
+  const sorted = names.map(toStreamName).sort();
+  const streams = names.map((name) => createPrng(seed, sorted.indexOf(toStreamName(name))));
   const distinct = new Map<string, Candidate<Value>>();
   for (let draw = 0; distinct.size < count && draw < drawsMax * count; draw++) {
     const numbers = names.map((name, i) => {
@@ -152,8 +158,9 @@ function drawCandidates<Value>(space: Space<Value>, count: number, seed: number)
 /** The candidates of a search, in the order in which it tries them. @throws ERR_CONFIG */
 export function listSearchCandidates<Value>(
   space: Space<Value>,
-  { method, trials, budgetSeconds, seed }: Sampling,
+  sampling: Sampling,
 ): Candidate<Value>[] {
+  const { method, trials, budgetSeconds } = sampling;
   const { searchCandidatesMax: max } = limits;
   if (trials !== undefined && !(Number.isInteger(trials) && trials >= 1 && trials <= max)) {
     throw configError(`the number of trials must be an integer from 1 to ${max}`, trials);
@@ -163,5 +170,5 @@ export function listSearchCandidates<Value>(
   if (method === 'grid' || halvesGrid) return listCombinations(space);
   const isTimed = method === 'random' && budgetSeconds !== undefined;
   const count = trials ?? (isTimed ? defaultTrials.timed : defaultTrials.fixed);
-  return drawCandidates(space, Math.min(count, combinations), seed);
+  return drawCandidates(space, Math.min(count, combinations), sampling);
 }
