@@ -90,7 +90,7 @@ export function toOptionValues(
   options: object,
 ): Record<string, unknown> {
   const entries = Object.entries(options).flatMap(
-    ([key, value]): (readonly [string, unknown])[] => {
+    ([key, value]: [string, unknown]): (readonly [string, unknown])[] => {
       const name = camelCase(key);
       const spec = specs.find((candidate) => camelCase(candidate.name) === name);
       if (

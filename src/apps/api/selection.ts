@@ -68,7 +68,7 @@ const isNumbers = (X: unknown): X is Numbers => attempt(() => isMatrix(X)) === t
 
 /** True if an option names a column by its number. */
 export const isPosition = (name: unknown): boolean =>
-  typeof name !== 'object' && /^\d+$/.test(String(name));
+  (typeof name === 'string' || typeof name === 'number') && /^\d+$/.test(String(name));
 
 /** True if a list or a matrix lacks a column. The columns of other tables are not known before they are read. */
 export const lacksColumn = (X: unknown, name: unknown): boolean =>

@@ -51,5 +51,5 @@ export function addContextAliases<T extends object>(context: T): WithAliases<T> 
     const member = Object.getOwnPropertyDescriptor(context, name);
     if (member) Object.defineProperty(context, old, member);
   }
-  return context as WithAliases<T>;
+  return context as never;
 }

@@ -297,6 +297,7 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
   const findRestartReason =
     refuseWarmStart && ((options: ModelOptions) => refuseWarmStart(resolveOptions(table, options)));
   const warmStartRule = findRestartReason && { refuseWarmStart: findRestartReason };
+  const memoryRules = { mustNotSpill, needs, writes, choosePartitions, countPartitions, perColumn };
   const defined: Defined<DataOf<Kind>, O> = {
     evaluate: noMetrics,
     ...model,
@@ -332,14 +333,7 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
       const context = { model: { ...named, state }, request, warm, score };
       return finishTraining<DataOf<Kind>>(session, fitResult, context);
     },
-    ...wrapMemoryRules(table, {
-      mustNotSpill,
-      needs,
-      writes,
-      choosePartitions,
-      countPartitions,
-      perColumn,
-    }),
+    ...wrapMemoryRules(table, memoryRules),
     ...warmStartRule,
     ...(unused && {
       unused: (options, data) => toCommandLineKeys(unused(resolveOptions(table, options), data)),

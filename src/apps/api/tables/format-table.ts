@@ -29,9 +29,7 @@ export function formatTable(table: DataTable): string {
     formatRow('', (name) => name),
     formatRow('', (name) => shown.dtypes[name]),
     ...listEdges(table.length, EDGE_ROWS).map((row) =>
-      row < 0
-        ? formatRow('…', () => '…')
-        : formatRow(String(row), (name) => shown.row(row)[name] as Cell),
+      row < 0 ? formatRow('…', () => '…') : formatRow(String(row), (name) => shown.row(row)[name]),
     ),
   ];
   const widths = lines[0]!.map((_, i) => Math.max(...lines.map((cells) => cells[i]!.length)));

@@ -97,6 +97,8 @@ function createPassTracker(
   };
 }
 
+type StandardContext = Omit<ScheduleContext<unknown, unknown>, 'sendHome'>;
+
 /** Creates the context, and the private state of the program's schedule. */
 export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks) {
   const { arena, plan, program } = actor;
@@ -117,9 +119,7 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
   const state = bounds.runChecked('starting', () =>
     requireSync(program.startSchedule?.(context) as unknown, 'startSchedule'),
   );
-  const ctx: ScheduleContext<unknown, unknown> = addContextAliases<
-    Omit<ScheduleContext<unknown, unknown>, 'sendHome'>
-  >({
+  const ctx: ScheduleContext<unknown, unknown> = addContextAliases<StandardContext>({
     ...context,
     state,
     get clock() {
