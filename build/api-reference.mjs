@@ -23,9 +23,9 @@ const topics = [
   ['Topic models', /api\/lda/],
   [
     'Cross-validation and hyperparameter search',
-    /api\/(cross-validation|folds|scoring|search|split|folds)|models\/search/,
+    /api\/(cross-validation|folds|permutation|scoring|search|split|folds)|models\/search/,
   ],
-  ['Pipelines', /api\/pipeline/],
+  ['Pipelines', /api\/(pipeline|scaler)/],
   ['Metrics', /api\/(metric|scores)|models\/metrics/],
   ['Results', /api\/results/],
   ['Training on files and clusters', /api\/(jobs|train-options)|core\/options|src\/(jobs|tools)\//],

@@ -1,6 +1,51 @@
 // The library: models on arrays, training on files, and tools for users' own programs.
 export * from './apps/api/estimators.ts';
 export * from './apps/api/deprecated.ts';
+export {
+  fbetaScore,
+  jaccardScore,
+  precisionRecallFscoreSupport,
+  matthewsCorrcoef,
+  cohenKappaScore,
+} from './apps/api/metrics-classification.ts';
+export {
+  type SilhouetteOptions,
+  silhouetteScore,
+  calinskiHarabaszScore,
+  daviesBouldinScore,
+} from './apps/api/metrics-clusters.ts';
+export { rocCurve, precisionRecallCurve, auc } from './apps/api/metrics-curves.ts';
+export {
+  adjustedRandScore,
+  normalizedMutualInfoScore,
+  normalizedMutualInfoScore as vMeasureScore,
+  homogeneityScore,
+  completenessScore,
+} from './apps/api/metrics-partitions.ts';
+export {
+  meanAbsolutePercentageError,
+  meanSquaredLogError,
+  rootMeanSquaredLogError,
+  maxError,
+  explainedVarianceScore,
+  meanPinballLoss,
+  meanPoissonDeviance,
+} from './apps/api/metrics-regression.ts';
+export { brierScore as brierScoreLoss } from './apps/api/metrics.ts';
+export * from './apps/api/permutation-importance.ts';
+export { makePipeline, Pipeline, type NamedPipeline } from './apps/api/pipeline.ts';
+export { ScalerModel } from './apps/api/scaler-model.ts';
+export {
+  MinMaxScaler,
+  StandardScaler,
+  type MinMaxScalerOptions,
+  type Scaler,
+  type StandardScalerOptions,
+} from './apps/api/scalers.ts';
+export { makeScorer, type ScorerOptions, type Scorings } from './apps/api/scoring.ts';
+export type { FoldColumns } from './apps/api/scoring-columns.ts';
+export type { FoldSource } from './apps/api/split-lists.ts';
+export * from './apps/api/splitters.ts';
 export type { AnyLabel, Label } from './apps/api/labels.ts';
 export type { PredictOptions } from './apps/api/predict-options.ts';
 export type { RowChecks } from './apps/api/strict.ts';
@@ -22,6 +67,7 @@ export type {
   LogLine,
   PathPoint,
   RegressionReport,
+  SearchColumns,
   TrainDone,
   TrainResult,
 } from './apps/api/results.ts';

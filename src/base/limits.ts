@@ -173,6 +173,8 @@ export const limits = {
   crossValidationRows: 1_000,
   /** Classes of `confusionMatrix`, whose cells then take 200 MB. More are probably numbers of a regression. */
   confusionClasses: 5000,
+  /** Columns of a saved scaler, whose file has a square matrix: 64 MiB. */
+  savedScalerColumns: 4096,
   /**
    * Limits for explaining a model by its predictions: rows, cells, columns and time. If the time runs out, the result
    * says how many columns were explained.

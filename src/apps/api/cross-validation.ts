@@ -1,9 +1,7 @@
 // Cross-validation of estimators: their scores, or their out-of-fold predictions.
 //
 //     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
-import { toMetricKey } from '../../models/core/metrics.ts';
 import { configError } from '../../base/errors.ts';
-import { chooseSearchMetric } from '../../models/search/metric.ts';
 import { estimatorInfos, setInAllParts } from './estimator-info.ts';
 import {
   createFolds,
@@ -11,23 +9,35 @@ import {
   type Estimator,
   type Evaluated,
   type FoldOptions,
-  type Part,
+  type FittedFold,
 } from './folds.ts';
 import { indexLabels, type ClassLabel, type LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
 import { rejectUnknownOptions, resolveCallOptions, warnOnce } from './resolve-options.ts';
 import { withRowList } from './row-list.ts';
 import type { AnyRow, ColumnOf, Table } from './rows.ts';
-import { getScoreSign, resolveScoring, scorePart, type Scorer } from './scoring.ts';
+import {
+  callMethod,
+  listScores,
+  resolveScoring,
+  scoreFold,
+  type Scorer,
+  type Scoring,
+  type Scorings,
+} from './scoring.ts';
 import { countRows, type Target } from './selection.ts';
 import { captureForEstimator } from './capture-input.ts';
 import { toThreadCount } from './option-values.ts';
-import type { Metrics } from '../../models/core/options.ts';
+import { tabulateFolds, type FoldColumns } from './scoring-columns.ts';
 
 /** Options of `crossValidate`. */
 export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
   /** Further metrics: names such as `'f1'`, or a function whose result is listed as `score`. */
-  readonly scoring?: string | readonly string[] | Scorer<Fitted, Row>;
+  readonly scoring?: Scorings<Fitted, Row>;
+  /** Also scores the training rows, as `trainScore` and so on. */
+  readonly returnTrainScore?: boolean;
+  /** Keeps the model of each fold, as `estimator`. */
+  readonly returnEstimator?: boolean;
 };
 
 /** Options of `crossValScore`. */
@@ -57,7 +67,7 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
     readonly y: Target | undefined;
   },
   options: FoldOptions & { readonly scoring?: unknown },
-  use: (fitted: Fitted, test: Part, positive: unknown) => Promise<T>,
+  use: (fold: FittedFold<Fitted>) => Promise<T>,
 ) {
   const { signal } = options;
   const [data, labels] = captureForEstimator(model, X, y);
@@ -69,11 +79,11 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
   const estimator = Object.keys(settings).length > 0 ? model.clone(settings as Params) : model;
   // A user's estimator, pipeline step or scorer gets lists of rows.
   const isPrivate =
-    estimatorInfos.get(model)?.prefixes[0] === '' && typeof options.scoring !== 'function';
+    estimatorInfos.get(model)?.prefixes[0] === '' &&
+    listScores(options.scoring as Scoring).every(({ metric }) => typeof metric !== 'function');
   const results: T[] = [];
   for (const fold of folds.splits.keys()) {
-    const { train, test } = folds.select(fold, isPrivate);
-    results.push(await use(await folds.fit(estimator, fold, train), test, folds.positive));
+    results.push(await use(await folds.fit(estimator, fold, folds.select(fold, isPrivate))));
   }
   return { folds, results };
 }
@@ -84,7 +94,7 @@ type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
 /**
  * Evaluates an estimator by k-fold cross-validation, and returns the metrics of each fold. `y` is the name of the label
  * column, or a label for each row. Folds are stratified by class, and metrics are weighted if the fit is.
- * The list's `testScore` has one number for each fold, like `crossValScore`.
+ * The list also has scikit-learn's columns, such as `testScore`, `testAccuracy` and `fitTime`.
  * @example const scores = await crossValidate(new LogisticRegression(), customers, 'churned', { cv: 10 });
  */
 export async function crossValidate<
@@ -97,30 +107,26 @@ export async function crossValidate<
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValidateOptions<NoInfer<Fitted>, R> = {},
-): Promise<ScoresOf<Fitted>[] & { readonly testScore: number[] }> {
+): Promise<ScoresOf<Fitted>[] & FoldColumns & { readonly estimator?: Fitted[] }> {
   const resolved = resolveCallOptions(
     'crossValidate',
     options as CrossValidateOptions<Evaluated, unknown>,
-    { ...foldKeys, scoring: true },
+    { ...foldKeys, scoring: true, returnTrainScore: true, returnEstimator: true },
   );
-  const { scoring } = resolved;
-  const { results } = await mapFolds({ model, X, y }, resolved, (fitted, test, positive) =>
-    scorePart(fitted, test, { scoring, positive }),
-  );
-  for (const name of [scoring ?? []].flat()) {
-    if (
-      typeof name === 'function' ||
-      results.some((metrics) => toMetricKey(String(name)) in metrics)
-    )
-      continue;
+  const models: Fitted[] = [];
+  const { results } = await mapFolds({ model, X, y }, resolved, (fold) => {
+    if (resolved.returnEstimator) models.push(fold.fitted);
+    return scoreFold(fold, resolved);
+  });
+  const list = tabulateFolds(results, resolved.scoring);
+  for (const { key, metric } of listScores(resolved.scoring)) {
+    if (list.some((metrics) => key in metrics)) continue;
     warnOnce(
-      `crossValidate has no metric ${name} here: it reports ${Object.keys(results[0]!).join(', ')}`,
+      `crossValidate has no metric ${String(metric)} here: it reports ${Object.keys(list[0]!).join(', ')}`,
     );
   }
-  const [first] = [scoring].flat();
-  return Object.defineProperty(results, 'testScore', {
-    get: () => listFoldScores(results, first),
-  }) as never;
+  if (resolved.returnEstimator) Object.defineProperty(list, 'estimator', { value: models });
+  return list as never;
 }
 
 /**
@@ -142,18 +148,10 @@ export async function crossValScore<
   rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
   resolveScoring(options.scoring);
   const { scoring } = options as CrossValScoreOptions<Evaluated, unknown>;
-  const { results } = await mapFolds({ model, X, y }, options, (fitted, test, positive) =>
-    scorePart(fitted, test, { scoring, positive }),
+  const { results } = await mapFolds({ model, X, y }, options, (fold) =>
+    scoreFold(fold, { scoring }),
   );
-  return listFoldScores(results, scoring);
-}
-
-/** One score for each fold, by default the one of scikit-learn's `score`. @throws ERR_CONFIG for an unknown metric */
-function listFoldScores(results: readonly Metrics[], scoring: unknown): number[] {
-  const all = Object.fromEntries(results.flatMap((metrics) => Object.entries(metrics)));
-  const by = resolveScoring(scoring) ?? ('r2' in all ? 'r2' : undefined);
-  const key = chooseSearchMetric([all], { space: {}, by, byOption: 'scoring' });
-  return results.map((metrics) => getScoreSign(scoring) * (metrics[key] ?? NaN));
+  return tabulateFolds(results, scoring).testScore;
 }
 
 /** What a method of a fitted model returns for one row. */
@@ -183,25 +181,26 @@ export async function crossValPredict<
     { ...foldKeys, method: true },
   );
   const { method = 'predict' } = resolved;
-  const { folds, results } = await mapFolds({ model, X, y }, resolved, async (fitted, test) => {
-    const { [method]: predict, classes = [] } = fitted as Readonly<Record<string, unknown>>;
-    if (typeof predict !== 'function')
-      throw configError(
-        'method must be a method of the fitted model, such as predict or predictProba',
-        method,
-      );
-    return {
-      rows: (await predict.call(fitted, test.X)) as unknown[],
-      classes: classes as readonly ClassLabel[],
-    };
-  });
+  const { folds, results } = await mapFolds(
+    { model, X, y },
+    resolved,
+    async ({ fitted, test }) => ({
+      rows: await callMethod(fitted, method, test.X),
+      classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
+    }),
+  );
   // The training rows of a fold may lack a class.
   const allClasses = indexLabels(results.flatMap(({ classes }) => classes)).classes.map(String);
   const predictions = Array.from<unknown>({ length: countRows(folds.features) });
   results.forEach(({ rows, classes }, fold) => {
     const columns = allClasses.map((name) => classes.map(String).indexOf(name));
-    const hasColumns = method.startsWith('predictProba') && classes.length > 0;
+    const hasColumns = /^predict_?proba/i.test(method) && classes.length > 0;
     folds.splits[fold]!.holdout.forEach((row, i) => {
+      if (predictions[row] !== undefined)
+        throw configError(
+          'crossValPredict needs test sets that do not overlap',
+          `row ${row} twice`,
+        );
       predictions[row] = hasColumns ? columns.map((k) => (rows[i] as number[])[k] ?? 0) : rows[i];
     });
   });

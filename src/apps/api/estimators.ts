@@ -24,13 +24,7 @@ export {
   type MatrixFactorizationOptions,
 } from './mf.ts';
 export { RegressionModel } from './regression-model.ts';
-export {
-  makePipeline,
-  pipeline,
-  type Pipeline,
-  type PipelineParams,
-  type Step,
-} from './pipeline.ts';
+export { pipeline, type Pipeline, type PipelineParams, type Step } from './pipeline.ts';
 export { PipelineModel } from './pipeline-model.ts';
 export * from './predicting.ts';
 export type * from './scores.ts';

@@ -32,7 +32,7 @@ export const explainOptionKeys: OptionKeys<ExplainOptions> = {
   page: { file: true, title: true } satisfies NestedKeys<ExplainOptions, 'page'>,
 };
 
-function checkCount(name: string, value: number): void {
+export function checkCount(name: string, value: number): void {
   if (Number.isInteger(value) && value >= 1) return;
   throw configError(`${name} must be a positive integer`, value);
 }

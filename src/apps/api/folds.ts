@@ -4,7 +4,7 @@ import { lookUpColumn } from '../../data/cells/records.ts';
 import type { Row } from '../../models/anywhere/cells.ts';
 import type { Metrics } from '../../models/core/options.ts';
 import { formatRowCount } from '../../models/metrics/format.ts';
-import type { Split } from '../../models/splits/attributes.ts';
+import type { RowAttributes, Split } from '../../models/splits/attributes.ts';
 import { createCrossValidationSplits } from '../../models/splits/splitter.ts';
 import { estimatorInfos } from './estimator-info.ts';
 import type { FitOptions } from './estimator.ts';
@@ -29,6 +29,7 @@ import {
   type Data,
   type Target,
 } from './selection.ts';
+import { isFoldSource, readSplits, type FoldSource } from './split-lists.ts';
 import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
 import { isNumberArray } from './caller-arrays.ts';
 import { markCaptured } from './capture-input.ts';
@@ -52,8 +53,10 @@ export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
 /** Options of a cross-validation. By default, weights and groups are those that the estimator's options name. */
 export type FoldOptions = SplitRules &
   WeightOptions & {
-    /** Number of folds. Default: 5. */
-    readonly cv?: number;
+    /** Number of folds, a splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. Default: 5. */
+    readonly cv?: number | FoldSource;
+    /** Prints a line to standard error after each fit. */
+    readonly verbose?: boolean | number;
     /** @deprecated Use `cv`. */
     readonly folds?: number;
     /** Number of threads; -1: one per core. Default: the estimator's. */
@@ -66,6 +69,7 @@ export const foldKeys: CallKeys<FoldOptions> = {
   ...splitKeys,
   sampleWeight: true,
   cv: true,
+  verbose: true,
   nJobs: true,
   signal: true,
 };
@@ -122,17 +126,39 @@ function findCommonPositive(labels: LabelValues, splits: readonly Split[], { wei
     : undefined;
 }
 
-/** Releases ignored `cv`, so another library's splitter object is only a warning. */
-function countFolds({ cv = 5 }: FoldOptions): number {
-  if (typeof cv !== 'object') return cv;
-  warnOnce(
-    'cv is ignored: it must be a number of folds; groups, time and shuffle select the splits',
-  );
-  return 5;
+function createSplits(
+  X: Data,
+  attributes: RowAttributes & RowValues,
+  options: FoldOptions,
+): readonly Split[] {
+  const cv = options.cv ?? 5;
+  if (isFoldSource(cv)) {
+    if ((options.time ?? options.gap ?? options.shuffle) !== undefined)
+      warnOnce('time, gap and shuffle affect the folds only if cv is a number');
+    return readSplits(cv, X, attributes);
+  }
+  // Releases ignored `cv`, so another kind of object is only a warning.
+  const isIgnored = typeof cv === 'object';
+  if (isIgnored)
+    warnOnce('cv is ignored: it must be a number of folds, a splitter, or [train, test] pairs');
+  return createCrossValidationSplits(attributes, {
+    ...toSplitterOptions(options, attributes),
+    folds: isIgnored ? 5 : cv,
+  });
 }
 
 /** The rows and labels of one side of a split. */
 export type Part = ReturnType<typeof selectRows>;
+
+/** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name. */
+export type FittedFold<Fitted> = {
+  readonly fitted: Fitted;
+  readonly fitTime: number;
+  readonly test: Part;
+  readonly positive: unknown;
+  /** The training rows, with their weights for scoring. */
+  selectTrain(): Part;
+};
 
 /** The folds of a cross-validation. `features`: all rows, without columns that only the options name. */
 export function createFolds(
@@ -151,11 +177,7 @@ export function createFolds(
     dayFirst: params.table?.dayFirst,
   });
   const values = { ...readRoleColumns(X, estimatorInfos.get(estimator)?.columns), ...given };
-  const attributes = { rows: countRows(X), labels, ...values };
-  const splits = createCrossValidationSplits(attributes, {
-    ...toSplitterOptions(options, values),
-    folds: countFolds(options),
-  });
+  const splits = createSplits(X, { rows: countRows(X), labels, ...values }, options);
   const features = omitColumns(
     X,
     [groups, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
@@ -174,8 +196,6 @@ export function createFolds(
       : undefined;
   return {
     splits,
-    /** The positive class that the estimator's options name. */
-    positive: named,
     /** Options for the estimators of all folds. */
     settings: positive === undefined ? {} : { [positiveOption!]: positive },
     features: attachRowValues(features, given),
@@ -188,15 +208,21 @@ export function createFolds(
     async fit<Fitted>(
       model: { fit(X: never, y: never): Promise<Fitted> },
       fold: number,
-      train: Part,
-    ) {
+      { train, test }: Readonly<Record<'train' | 'test', Part>>,
+    ): Promise<FittedFold<Fitted>> {
       if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the cross-validation was aborted');
-      return model.fit(train.X as never, train.y as never).catch((error: unknown) => {
+      const startMs = performance.now();
+      const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
         const isDataError = error instanceof SystemError && error.code === 'ERR_DATA';
         throw (
           (isDataError && labels && explainSingleClass(labels, splits[fold]!, fold + 1)) || error
         );
       });
+      const fitTime = (performance.now() - startMs) / 1000;
+      if (options.verbose)
+        console.error(`Fold ${fold + 1}/${splits.length}: ${fitTime.toFixed(2)} s`);
+      const selectTrain = () => select(splits[fold]!.train, values, false);
+      return { fitted, fitTime, test, selectTrain, positive: named };
     },
   };
 }

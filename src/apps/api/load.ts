@@ -19,9 +19,11 @@ import type { RegressionModel, WithInterval } from './regression-model.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import type { AnyRow, Data } from './rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from './run.ts';
-import { createPipeline } from './pipeline.ts';
+import { Pipeline } from './pipeline.ts';
+import { createPipeline } from './pipeline-parts.ts';
 import { PipelineModel, readPipelineCard } from './pipeline-model.ts';
 import { getEstimator, registerEstimator } from './fitted-params.ts';
+import { openScaler } from './scalers.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
 import type { PredictOptions } from './predict-options.ts';
@@ -96,6 +98,8 @@ async function loadPart(directory: string): Promise<object> {
   const pipeline = await loadPipeline(directory);
   if (pipeline !== undefined) return pipeline;
   const fitted = await loadFitted(directory);
+  const scaler = openScaler(fitted);
+  if (scaler !== undefined) return scaler;
   const estimator = findEstimator(fitted);
   if (estimator !== undefined)
     return estimator.restoreEstimator(await estimator.open(fitted), fitted);
@@ -132,7 +136,10 @@ export function load<Model extends object>(
 /** Reads a model of several targets. */
 export function load(directory: string, type: typeof TargetsModel): Promise<TargetsModel>;
 /** Reads a saved pipeline. */
-export function load(directory: string, type: typeof PipelineModel): Promise<PipelineModel>;
+export function load(
+  directory: string,
+  type: typeof PipelineModel | typeof Pipeline,
+): Promise<PipelineModel>;
 /** Reads a model trained by a custom algorithm. Pass the program, or its module. */
 export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
 export async function load(directory: string, ...rest: unknown[]): Promise<object> {
@@ -144,7 +151,7 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
   await findPackageFiles();
   const pipeline = await loadPipeline(directory);
   if (pipeline !== undefined) {
-    if (type === undefined || type === PipelineModel) return pipeline;
+    if (type === undefined || type === PipelineModel || type === Pipeline) return pipeline;
     throw new SystemError(
       'ERR_CONFIG',
       `${directory} holds a pipeline: use load(…, PipelineModel)`,
@@ -158,6 +165,8 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
     const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or pass its module`);
   }
+  const scaler = openScaler(fitted, type);
+  if (scaler !== undefined) return scaler;
   if (listTargetNames(fitted.facts) !== undefined) return openTargets(directory, fitted, type);
   const estimator = findEstimator(fitted);
   if (estimator === undefined) {

@@ -1,6 +1,7 @@
 // Checks and encodes the arguments of the metric functions. Rows without a true label are left out, as `score` does.
 import { configError } from '../../base/errors.ts';
 import { formatTruncatedList, upTo } from '../../base/lists.ts';
+import { toNumber } from '../../data/cells/values.ts';
 import { findYesClass } from '../../models/metrics/positive-class.ts';
 import {
   appendLabels,
@@ -10,6 +11,7 @@ import {
   isMissing,
   type ClassLabel,
   type Labels,
+  type NumberList,
 } from './labels.ts';
 import { resolveOptions, warnOnce, type KeyTree, type OptionKeys } from './resolve-options.ts';
 import { parseWeights, type WeightList } from './row-values.ts';
@@ -242,4 +244,26 @@ export function encodeScores(
     values.set(all, i * K);
   });
   return { classes, wanted, truth, weights, values };
+}
+
+/** The true and predicted numbers of the labelled rows, and their weights. */
+export function encodeNumbers(
+  caller: string,
+  [actual, predicted]: readonly [NumberList, ArrayLike<number>],
+  options: MetricOptions,
+) {
+  const { rows, weights } = listLabelledRows(
+    actual,
+    predicted,
+    resolveMetricOptions(caller, options),
+  );
+  const truth = Float64Array.from(rows, (row) => {
+    checkLabel(actual[row], row, 'number');
+    return toNumber(actual[row]);
+  });
+  const values = Float64Array.from(rows, (row) => {
+    if (Number.isFinite(predicted[row])) return predicted[row]!;
+    throw configError(`prediction ${row} must be a finite number`, predicted[row]);
+  });
+  return { truth, values, weights };
 }

@@ -1,24 +1,18 @@
 // Metric functions for lists of true and predicted values. They equal scikit-learn's, and use the code behind `score` and
 // `report` of fitted models.
 import { configError } from '../../base/errors.ts';
-import { sumBy, upTo } from '../../base/lists.ts';
+import { upTo } from '../../base/lists.ts';
 import { runToCompletion } from '../../base/steps.ts';
-import { toNumber } from '../../data/cells/values.ts';
-import {
-  computeRates,
-  createClassEvaluator,
-  splitScoresByClass,
-  type PredictedRows,
-} from '../../models/metrics/classes.ts';
+import { splitScoresByClass } from '../../models/metrics/classes.ts';
 import { evaluateNumbers } from '../../models/metrics/numbers.ts';
 import { rankInSteps } from '../../models/metrics/ranking.ts';
 import type * as reports from '../../models/metrics/report.ts';
 import { summarizeWeights } from '../../models/metrics/weights.ts';
-import { checkLabel, type LabelList, type NumberList } from './labels.ts';
+import type { LabelList, NumberList } from './labels.ts';
 import {
   encodePredictions,
   encodeScores,
-  listLabelledRows,
+  encodeNumbers,
   resolveClassOptions,
   resolveMetricOptions,
   type ClassMetricOptions,
@@ -26,42 +20,26 @@ import {
   type MetricOptions,
   sortLabelsOption,
 } from './metric-inputs.ts';
+import {
+  averageClasses,
+  averageTerms,
+  reportClasses,
+  type AverageOptions,
+  type PerClassOptions,
+} from './metric-averages.ts';
 import { warnOnce } from './resolve-options.ts';
 import { limits } from '../../base/limits.ts';
 import { toPublicResult, type ClassificationReport, type RegressionReport } from './results.ts';
 
-export type { ClassMetricOptions, ClassScores, MetricOptions };
-
-/** Options of `precisionScore`, `recallScore` and `f1Score`. */
-export type AverageOptions = ClassMetricOptions & {
-  /**
-   * `'binary'`: the score of the positive class. `'macro'`: the mean over the classes. `'weighted'`: the mean, weighted
-   * by their numbers of rows. `'micro'`: the score of their summed counts. Default: `'binary'` for up to two classes or
-   * with `positive`, otherwise `'macro'`.
-   */
-  readonly average?: 'binary' | 'macro' | 'weighted' | 'micro';
-  /** The score of a class whose denominator is 0. With NaN, averages leave such classes out. Default: 0. */
-  readonly zeroDivision?: number;
-};
+export type { AverageOptions, PerClassOptions, ClassMetricOptions, ClassScores, MetricOptions };
 
 /** Options of `rocAucScore` and `averagePrecisionScore`. */
 export type RankingMetricOptions = ClassMetricOptions & {
   /** With more than two classes: their mean, or the mean weighted by their numbers of rows. Default: `'macro'`. */
   readonly average?: 'macro' | 'weighted';
+  /** Classes are always compared one-vs-rest. */
+  readonly multiClass?: 'ovr';
 };
-
-function reportClasses(rows: PredictedRows): reports.ClassificationReport {
-  const evaluator = createClassEvaluator(rows, rows.truth, { maxBytes: 0 });
-  evaluator.add(rows, 0);
-  return runToCompletion(evaluator.end()).report;
-}
-
-/** Leaves out terms of weight 0, unless all have it. */
-function averageTerms(terms: readonly { value: number; weight: number }[]): number {
-  const total = sumBy(terms, ({ weight }) => weight);
-  if (total === 0) return sumBy(terms, ({ value }) => value) / terms.length;
-  return sumBy(terms, ({ value, weight }) => weight && weight * value) / total;
-}
 
 /**
  * Accuracy, the confusion matrix, and precision, recall and F1 of each class.
@@ -104,44 +82,6 @@ export function confusionMatrix(
   return matrix;
 }
 
-function averageClasses(
-  metric: 'precision' | 'recall' | 'f1',
-  [actual, predicted]: readonly [LabelList, LabelList],
-  given: AverageOptions,
-): number {
-  const caller = `${metric}Score`;
-  const options = resolveClassOptions(caller, given, { average: true, zeroDivision: true });
-  const rows = encodePredictions(
-    actual,
-    predicted,
-    options,
-    (options.average ?? 'binary') === 'binary' ? caller : undefined,
-  );
-  const { average = rows.wanted < 0 ? 'macro' : 'binary' } = options;
-  const undefinedScore = typeof options.zeroDivision === 'number' ? options.zeroDivision : 0;
-  if (!['binary', 'macro', 'weighted', 'micro'].includes(average)) {
-    throw configError('average must be one of binary, macro, weighted, micro', average);
-  }
-  const { classes } = reportClasses(rows);
-  if (average === 'binary') {
-    if (rows.wanted >= 0) return classes[rows.wanted]![metric] ?? undefinedScore;
-    throw configError("average: 'binary' needs two classes, or positive", classes.length);
-  }
-  const listed = classes.slice(0, rows.listed);
-  if (average === 'micro') {
-    const sum = (count: 'support' | 'predicted' | 'truePositives') =>
-      sumBy(listed, (entry) => entry[count]);
-    return (
-      computeRates(sum('support'), sum('predicted'), sum('truePositives'))[metric] ?? undefinedScore
-    );
-  }
-  const terms = listed.map((entry) => ({
-    value: entry[metric] ?? undefinedScore,
-    weight: average === 'macro' ? 1 : entry.support,
-  }));
-  return averageTerms(terms.filter(({ value }) => !Number.isNaN(value)));
-}
-
 /** The fraction of rows that are classified correctly. */
 export function accuracyScore(
   actual: LabelList,
@@ -168,27 +108,57 @@ export function balancedAccuracyScore(
 export function precisionScore(
   actual: LabelList,
   predicted: LabelList,
-  options: AverageOptions = {},
-): number {
-  return averageClasses('precision', [actual, predicted], options);
+  options: PerClassOptions,
+): number[];
+export function precisionScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options?: AverageOptions,
+): number;
+export function precisionScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: AverageOptions | PerClassOptions = {},
+): number | number[] {
+  return averageClasses(
+    { caller: 'precisionScore', rate: 'precision' },
+    [actual, predicted],
+    options,
+  );
 }
 
 /** Recall: TP / (TP + FN). */
 export function recallScore(
   actual: LabelList,
   predicted: LabelList,
-  options: AverageOptions = {},
-): number {
-  return averageClasses('recall', [actual, predicted], options);
+  options: PerClassOptions,
+): number[];
+export function recallScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options?: AverageOptions,
+): number;
+export function recallScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: AverageOptions | PerClassOptions = {},
+): number | number[] {
+  return averageClasses({ caller: 'recallScore', rate: 'recall' }, [actual, predicted], options);
 }
 
 /** The F1 score: the harmonic mean of precision and recall. */
 export function f1Score(
   actual: LabelList,
   predicted: LabelList,
-  options: AverageOptions = {},
-): number {
-  return averageClasses('f1', [actual, predicted], options);
+  options: PerClassOptions,
+): number[];
+export function f1Score(actual: LabelList, predicted: LabelList, options?: AverageOptions): number;
+export function f1Score(
+  actual: LabelList,
+  predicted: LabelList,
+  options: AverageOptions | PerClassOptions = {},
+): number | number[] {
+  return averageClasses({ caller: 'f1Score', rate: 'f1' }, [actual, predicted], options);
 }
 
 /** The ranking metric of the positive class; with more classes, the mean of each class against the rest. */
@@ -203,6 +173,7 @@ function rankClasses(
       : (['averagePrecisionScore', 'one'] as const);
   const { average = 'macro', ...options } = resolveClassOptions(caller, sortLabelsOption(given), {
     average: true,
+    ...(given.multiClass === 'ovr' && { multiClass: true }),
   });
   const { values, ...rows } = encodeScores(actual, scores, { ...options, caller, rule });
   if (rows.wanted < 0 && !['macro', 'weighted'].includes(average)) {
@@ -278,19 +249,7 @@ function reportNumbers(
   [actual, predicted]: readonly [NumberList, ArrayLike<number>],
   options: MetricOptions,
 ): reports.RegressionReport {
-  const { rows, weights } = listLabelledRows(
-    actual,
-    predicted,
-    resolveMetricOptions(caller, options),
-  );
-  const truth = Float64Array.from(rows, (row) => {
-    checkLabel(actual[row], row, 'number');
-    return toNumber(actual[row]);
-  });
-  const values = Float64Array.from(rows, (row) => {
-    if (Number.isFinite(predicted[row])) return predicted[row]!;
-    throw configError(`prediction ${row} must be a finite number`, predicted[row]);
-  });
+  const { truth, values, weights } = encodeNumbers(caller, [actual, predicted], options);
   return evaluateNumbers(truth, values, { weights })!;
 }
 

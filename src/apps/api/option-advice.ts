@@ -46,8 +46,6 @@ const advice: readonly (readonly [names: RegExp, text: string, needs?: string])[
     /^(algorithm|fitAlgorithm|solver|svdSolver|treeMethod|learningMethod|leafSize|dual|selection|precompute|maxBins?)$/i,
     'remove it; this is chosen automatically',
   ],
-  [/^verbose$/, 'remove it, or use onResult', 'onResult'],
-  [/^refit$/, 'remove it; the best candidate is always refitted'],
   [/^verbos(e|ity)$/, "remove it, or use the constructor's onProgress"],
 ];
 

@@ -46,6 +46,11 @@ const stagingName = '.pipeline.partial';
 export const readLabelColumn = (X: unknown, name: string) =>
   readValues(X as Data, name, 'y') as LabelList;
 
+type FittedSteps = readonly (readonly [name: string, model: object])[];
+
+/** The steps of the models that a pipeline of named steps has fitted. */
+export const fittedSteps = new WeakMap<object, FittedSteps>();
+
 /** A fitted pipeline. It transforms rows, and passes them to its final model. */
 export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   /** The fitted transformer. */
@@ -87,6 +92,26 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     return target === undefined ? scoreRows(X) : withRowList(X, undefined, scoreRows);
   };
 
+  /** The names and the fitted steps, in order. Names are not saved: after `load` they are `step` and `model`, as for `pipeline()`. */
+  get steps(): FittedSteps {
+    return (
+      fittedSteps.get(this) ?? [
+        ['step', this.step],
+        ['model', this.model],
+      ]
+    );
+  }
+
+  /** The fitted steps by name. `instanceof` gives the class of one. */
+  get namedSteps(): Readonly<Record<string, object>> {
+    return Object.fromEntries(this.steps);
+  }
+
+  /** Passes rows through all steps. @throws ERR_CONFIG unless the final model is a transformer */
+  transform(X: Input): Promise<ArrayLike<number>[]> {
+    return this.#callFinal('transform', X, 'transformer');
+  }
+
   /** The class labels, in the order of the predicted probabilities. Empty unless the final model is a classifier. */
   get classes(): readonly P[] {
     return (this.model as { readonly classes?: readonly P[] }).classes ?? [];
@@ -94,7 +119,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
 
   /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
   predictProba(X: Input): Promise<number[][]> {
-    return this.#callClassifier('predictProba', X);
+    return this.#callFinal('predictProba', X);
   }
 
   /** @deprecated Use `predictProba`. */
@@ -102,13 +127,13 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
 
   /** The raw scores of the final classifier for every row. @throws ERR_CONFIG if it has none */
   decisionFunction<Score extends number | number[] = number>(X: Input): Promise<Score[]> {
-    return this.#callClassifier('decisionFunction', X);
+    return this.#callFinal('decisionFunction', X);
   }
 
-  async #callClassifier<T>(name: string, X: Input): Promise<T> {
+  async #callFinal<T>(name: string, X: Input, kind = 'classifier'): Promise<T> {
     const method = findClassifierMember(this.model, name);
     if (typeof method !== 'function')
-      throw configError(`${name} needs a pipeline that ends in a classifier`, 'another model');
+      throw configError(`${name} needs a pipeline that ends in a ${kind}`, 'another model');
     return method.call(this.model, await this.step.transform(X)) as Promise<T>;
   }
 
@@ -148,7 +173,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 }
 
-declareNoOptions(PipelineModel, ['predictProba', 'decisionFunction', 'save']);
+declareNoOptions(PipelineModel, ['predictProba', 'decisionFunction', 'transform', 'save']);
 addRenamedMembers(PipelineModel, renamedMembers.PipelineModel);
 
 /** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */

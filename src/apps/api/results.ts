@@ -150,10 +150,29 @@ export type SearchSummary<Params> = searches.SearchSummary<Params> & {
   readonly results: searches.SearchSummary<Params>['cvResults'];
 };
 
+/** One value for each candidate. Further columns: `meanTrainScore`, `meanFitTime`, `split0TestScore`, `meanTestF1`, `paramC`, … */
+export type SearchColumns<Params> = Readonly<
+  Record<`${'mean' | 'std' | 'rank' | 'split'}${string}`, number[]> &
+    Record<`param${Capitalize<string>}`, unknown[]>
+> & {
+  /** The values of the searched options. */
+  readonly params: Params[];
+  /** The mean over the folds, with the sign of `bestScore`. */
+  readonly meanTestScore: number[];
+  /** The standard deviation over the folds. */
+  readonly stdTestScore: number[];
+  /** 1 for the best. Candidates with fewer folds rank last. */
+  readonly rankTestScore: number[];
+};
+
 /** The outcome of a hyperparameter search, with the best model. */
 export type SearchResult<Params, Fitted> = SearchSummary<Params> & {
   /** The best candidate, fitted to all rows. */
   readonly bestEstimator: Fitted;
+  /** The candidates that were tried. The list also has scikit-learn's columns. */
+  readonly cvResults: SearchColumns<Params>;
+  /** The position of the best candidate in `cvResults`. */
+  readonly bestIndex: number;
   /** @deprecated Use `bestEstimator`. */
   readonly model: Fitted;
 };

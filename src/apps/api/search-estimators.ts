@@ -1,5 +1,5 @@
 // `gridSearch` and `randomSearch` in scikit-learn's form: a class that holds the search, and runs it in `fit`.
-import { configError } from '../../base/errors.ts';
+import { configError, throwConfigError } from '../../base/errors.ts';
 import type { Estimator, Evaluated } from './folds.ts';
 import type { LabelList } from './labels.ts';
 import { findAdvice } from './option-advice.ts';
@@ -7,8 +7,7 @@ import { rejectUnknownOptions, type KeyTree } from './resolve-options.ts';
 import type { AnyData } from './rows.ts';
 import {
   gridKeys,
-  gridSearch,
-  randomSearch,
+  search,
   searchKeys,
   type Grid,
   type GridOptions,
@@ -24,6 +23,11 @@ const delegated = ['predict', 'predictProba', 'decisionFunction', 'transform', '
 export type FittedSearch<Params, Fitted> = Omit<SearchResult<Params, Fitted>, 'score'> &
   Pick<Fitted, (typeof delegated)[number] & keyof Fitted>;
 
+type RefitOptions = {
+  /** `false` skips the final fit, so there is no `bestEstimator`. With several metrics: the name of the one that decides, by default the first. */
+  readonly refit?: boolean | string;
+};
+
 type SearchFit<Params, Fitted> = (
   X: AnyData,
   y?: string | LabelList,
@@ -32,10 +36,14 @@ type SearchFit<Params, Fitted> = (
 
 /** @throws ERR_CONFIG for invalid arguments of the constructor */
 function createFit<Params, Fitted>(
-  { name, search, keys }: { name: string; search: typeof gridSearch; keys: KeyTree },
-  [estimator, space, options]: readonly [{ readonly fit: unknown }, object, object],
+  { name, method: kind, keys }: { name: string; method: 'grid' | 'random'; keys: KeyTree },
+  [estimator, space, { refit, ...options }]: readonly [
+    { readonly fit: unknown },
+    object,
+    RefitOptions,
+  ],
 ): SearchFit<Params, Fitted> {
-  if (typeof estimator?.fit !== 'function' || typeof space !== 'object' || Array.isArray(space)) {
+  if (typeof estimator?.fit !== 'function' || typeof space !== 'object') {
     throw configError(
       `the arguments must be as in new ${name}(estimator, { maxDepth: [4, 8] }, { cv: 5 })`,
       'others',
@@ -44,15 +52,22 @@ function createFit<Params, Fitted>(
   rejectUnknownOptions(name, options, keys, (option) => findAdvice(option, Object.keys(keys)));
   return async (X, y, call) => {
     rejectUnknownOptions(`${name}.fit`, call, { groups: true, sampleWeight: true, time: true });
-    const result = await search(estimator as never, space, X as never, y as never, {
-      ...options,
-      ...call,
-    });
-    const best = result.bestEstimator as unknown as Record<string, (() => unknown) | undefined>;
+    const result = await search(
+      kind,
+      { model: estimator as never, space, X, y, refit },
+      {
+        ...options,
+        ...call,
+      },
+    );
+    const best = result.bestEstimator as Record<string, (() => unknown) | undefined> | undefined;
     for (const method of delegated) {
-      if (best[method])
+      const value = best
+        ? best[method]?.bind(best)
+        : () => throwConfigError(`${method} needs a search with refit: true`);
+      if (value)
         Object.defineProperty(result, method, {
-          value: best[method].bind(best),
+          value,
           enumerable: false,
         });
     }
@@ -70,10 +85,10 @@ export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
 
   constructor(
     estimator: Estimator<Params, Fitted>,
-    paramGrid: Grid<NoInfer<Params>>,
-    options: GridOptions<NoInfer<Fitted>> = {},
+    paramGrid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[],
+    options: GridOptions<NoInfer<Fitted>> & RefitOptions = {},
   ) {
-    const kind = { name: 'GridSearchCV', search: gridSearch, keys: gridKeys };
+    const kind = { name: 'GridSearchCV', method: 'grid' as const, keys: gridKeys };
     this.fit = createFit(kind, [estimator, paramGrid, options]);
   }
 }
@@ -88,12 +103,12 @@ export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated>
 
   constructor(
     estimator: Estimator<Params, Fitted>,
-    paramDistributions: SearchSpace<NoInfer<Params>>,
-    options: SearchOptions<NoInfer<Fitted>> = {},
+    paramDistributions: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
+    options: SearchOptions<NoInfer<Fitted>> & RefitOptions = {},
   ) {
     const kind = {
       name: 'RandomizedSearchCV',
-      search: randomSearch as typeof gridSearch,
+      method: 'random' as const,
       keys: searchKeys,
     };
     this.fit = createFit(kind, [estimator, paramDistributions, options]);

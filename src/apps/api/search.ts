@@ -3,7 +3,7 @@
 import { parseBudget } from '../../base/seconds.ts';
 import { checkThreads, defaultThreads } from '../../base/threads.ts';
 import {
-  listSearchCandidates,
+  listUnionCandidates,
   resolveSpace,
   type SearchMethod,
   type SearchRange,
@@ -29,7 +29,15 @@ import {
   type Evaluated,
   type FoldOptions,
 } from './folds.ts';
-import { getScoreSign, resolveScoring, scorePart, type Scorer } from './scoring.ts';
+import { configError } from '../../base/errors.ts';
+import { tabulateCandidates } from './scoring-columns.ts';
+import {
+  listScores,
+  scoreFold,
+  type FoldResult,
+  type NamedScore,
+  type Scorings,
+} from './scoring.ts';
 import { resolveCallOptions, type CallKeys } from './resolve-options.ts';
 import { captureForEstimator } from './capture-input.ts';
 import { toThreadCount } from './option-values.ts';
@@ -53,7 +61,9 @@ export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
    * or their loss if it is not the squared error.
    * @example scoring: async (model, X, y) => f1Score(y, await model.predict(X))
    */
-  readonly scoring?: string | Scorer<Fitted, Row>;
+  readonly scoring?: Scorings<Fitted, Row>;
+  /** Also scores the training rows, for `cvResults.meanTrainScore`. */
+  readonly returnTrainScore?: boolean;
   /** @deprecated Use `scoring`. */
   readonly by?: string;
   /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. */
@@ -108,6 +118,7 @@ function planTrials(model: AnyEstimator, X: Data, trials: number, options: AnyOp
 export const gridKeys: CallKeys<GridOptions> = {
   ...foldKeys,
   scoring: true,
+  returnTrainScore: true,
   budget: true,
   threads: true,
   onResult: true,
@@ -118,12 +129,14 @@ export const searchKeys: CallKeys<SearchOptions> = { ...gridKeys, nIter: true };
 type SearchCall = {
   readonly model: AnyEstimator;
   readonly space: object;
+  /** Only the classes set it: the released functions always return a model. */
+  readonly refit?: boolean | string | undefined;
   readonly X: unknown;
   readonly y: Target | undefined;
 };
 
 /** A stream or columns become a list of rows first. */
-async function search<Params, Fitted>(
+export async function search<Params, Fitted>(
   method: SearchMethod,
   call: SearchCall,
   options: SearchOptions<Fitted, never>,
@@ -134,6 +147,29 @@ async function search<Params, Fitted>(
   );
 }
 
+/** A space, or a list of them. @throws ERR_CONFIG */
+function readSpaces(model: AnyEstimator, spaces: object): Space[] {
+  return [spaces].flat().map((space: unknown) => {
+    if (typeof space !== 'object' || space === null)
+      throw configError('a grid must be an object, as in { maxDepth: [4, 8] }', space);
+    const lists = Object.entries(space).map(([name, values]: [string, unknown]) => [
+      name,
+      values instanceof Set ? [...values] : values,
+    ]);
+    return resolveSpace(Object.fromEntries(lists) as Space, (name) =>
+      estimatorInfos.get(model)?.findOption(name),
+    );
+  });
+}
+
+/** The metric that compares the candidates, if the options name one. @throws ERR_CONFIG */
+function chooseDecisiveScore(scores: readonly NamedScore[], refit: boolean | string = true) {
+  if (typeof refit === 'boolean') return scores[0];
+  const named = scores.find(({ name }) => name === refit);
+  if (named) return named;
+  throw configError('refit must be true, false, or the name of a metric in scoring', refit);
+}
+
 async function searchRows<Params, Fitted>(
   method: SearchMethod,
   { model, y, ...call }: SearchCall,
@@ -142,18 +178,15 @@ async function searchRows<Params, Fitted>(
   const X = call.X as Data;
   const keys = (method === 'grid' ? gridKeys : searchKeys) as typeof searchKeys;
   const options = resolveCallOptions(`${method}Search`, given as AnyOptions, keys);
-  const { nIter: trials, scoring } = options;
+  const { nIter: trials } = options;
+  const scores = listScores(options.scoring);
+  const decisive = chooseDecisiveScore(scores, call.refit);
   const seed = options.randomState ?? 1;
   // The released option is a key of the metrics as it stands, which a user's estimator may spell in any way.
-  const by = given.by ?? resolveScoring(scoring);
-  const info = estimatorInfos.get(model);
-  const lists = Object.entries(call.space).map(([name, values]: [string, unknown]) => [
-    name,
-    values instanceof Set ? [...values] : values,
-  ]);
-  const space = resolveSpace(Object.fromEntries(lists) as Space, (name) => info?.findOption(name));
+  const by = given.by ?? decisive?.key;
   const sampling = { method, trials, seed, budgetSeconds: parseBudget('budget', options.budget) };
-  const candidates = listSearchCandidates(space, sampling);
+  const { candidates, space } = listUnionCandidates(readSpaces(model, call.space), sampling);
+  const trialsByCandidate = new Map(candidates.map((params) => [params, [] as FoldResult[]]));
   const folds = createFolds(model, { X, y }, options);
   const trialCount = candidates.length * folds.splits.length;
   const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);
@@ -171,23 +204,36 @@ async function searchRows<Params, Fitted>(
         selected[fold] = folds.select(fold);
         Object.values(selected[fold]).forEach(register);
       }
-      const { train, test } = selected[fold];
       const estimator = model.clone({ ...settings, ...folds.settings, ...params });
-      const fitted = await folds.fit(estimator, fold, train).catch(reportDivergence);
-      return typeof fitted === 'string'
-        ? fitted
-        : scorePart(fitted, test, { scoring, positive: folds.positive });
+      const fitted = await folds.fit(estimator, fold, selected[fold]).catch(reportDivergence);
+      if (typeof fitted === 'string') return fitted;
+      const trial = await scoreFold(fitted, options);
+      trialsByCandidate.get(params)![fold] = trial;
+      return trial.test;
     },
     onResult: (result) => options.onResult?.(result),
   });
   // Frees the copies of the folds for the final fit.
   selected.length = 0;
   const winner = model.clone({ ...refitSettings, ...summary.bestParams });
-  const best = await winner.fit(folds.features as never, y as never);
+  const best =
+    call.refit === false ? undefined : await winner.fit(folds.features as never, y as never);
+  const { cvResults, bestParams } = summary;
+  const main = { name: 'score', key: summary.scoring, sign: decisive?.sign ?? 1 };
   const result = toPublicResult('search', { bestEstimator: best, ...summary });
+  tabulateCandidates(
+    result.cvResults as typeof cvResults,
+    cvResults.map(({ params }) => trialsByCandidate.get(params)!),
+    [...scores, main],
+  );
+  Object.defineProperty(result, 'bestIndex', {
+    value: cvResults.findIndex(({ params }) => params === bestParams),
+  });
   // The released `score` is never negated.
-  const bestScore = getScoreSign(scoring) * summary.bestScore;
-  return Object.assign(result, { bestScore }) as SearchResult<Params, Fitted>;
+  return Object.assign(result, { bestScore: main.sign * summary.bestScore }) as SearchResult<
+    Params,
+    Fitted
+  >;
 }
 
 /**
@@ -202,7 +248,7 @@ export function gridSearch<
   const T extends string,
 >(
   model: Estimator<Params, Fitted>,
-  grid: Grid<NoInfer<Params>>,
+  grid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: GridOptions<NoInfer<Fitted>, R> = {},
@@ -223,7 +269,7 @@ export function randomSearch<
   const T extends string,
 >(
   model: Estimator<Params, Fitted>,
-  space: SearchSpace<NoInfer<Params>>,
+  space: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: SearchOptions<NoInfer<Fitted>, R> = {},
@@ -244,7 +290,7 @@ export function halvingSearch<
   const T extends string,
 >(
   model: Estimator<Params, Fitted>,
-  space: SearchSpace<NoInfer<Params>>,
+  space: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: SearchOptions<NoInfer<Fitted>, R> = {},

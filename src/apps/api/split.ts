@@ -1,6 +1,7 @@
 // Splits rows into a training set and a test set, by the rules of the command line's `--test 20%`.
 import { configError } from '../../base/errors.ts';
 import type { Matrix, Numbers, SparseMatrix } from './matrix.ts';
+import { toNamedTuple } from './named-tuple.ts';
 import { isMatrix } from './rows.ts';
 import { countRows, readValues, selectRows, type Data, readRowValues } from './selection.ts';
 import { createHoldoutSplit } from '../../models/splits/splitter.ts';
@@ -59,13 +60,6 @@ function resolveTestShare(options: SplitOptions, rows: number): number {
   );
 }
 
-/** Lets callers also destructure the parts in order, as in scikit-learn: `const [train, test] = …`. */
-function makeIterable(parts: object): object {
-  const list = Object.values(parts);
-  list.forEach((value: unknown, index) => Object.defineProperty(parts, index, { value }));
-  return Object.defineProperty(parts, Symbol.iterator, { value: () => list.values() });
-}
-
 /**
  * Splits rows at random into a training set and a test set. Both keep the order of the rows.
  * @example const { train, test } = trainTestSplit(customers, { stratify: 'churned', testSize: 0.25 });
@@ -120,6 +114,6 @@ export function trainTestSplit(
   );
   const train = selectRows(X, y as never, split.train);
   const test = selectRows(X, y as never, split.holdout);
-  if (y === undefined) return makeIterable({ train: train.X, test: test.X });
-  return makeIterable({ XTrain: train.X, XTest: test.X, yTrain: train.y, yTest: test.y });
+  if (y === undefined) return toNamedTuple({ train: train.X, test: test.X });
+  return toNamedTuple({ XTrain: train.X, XTest: test.X, yTrain: train.y, yTest: test.y });
 }

@@ -122,19 +122,26 @@ export async function withShuffledColumns(
   { columns, repeats }: { readonly columns: readonly number[]; readonly repeats: number },
   body: () => Promise<void>,
 ): Promise<void> {
-  const prng = createPrng(1, columns[0]);
   const before = columns.map((column) => readDenseColumn(arena, sample, column));
   const put = (order: (row: number) => number) =>
     columns.forEach((column, c) =>
       writeDenseColumn(arena, sample, column, (row) => before[c]![order(row)]!),
     );
   try {
-    for (let i = 0; i < repeats; i++) {
-      const order = randomPermutation(sample.rows, prng);
+    for (const order of drawShuffles(sample.rows, { seed: 1, column: columns[0] ?? 0, repeats })) {
       put((row) => order[row]!);
       await body();
     }
   } finally {
     put((row) => row);
   }
+}
+
+/** The row orders in which permutation importance shuffles a column. */
+export function* drawShuffles(
+  rows: number,
+  { seed, column, repeats }: Readonly<Record<'seed' | 'column' | 'repeats', number>>,
+): Generator<ArrayLike<number>> {
+  const prng = createPrng(seed, column);
+  for (let i = 0; i < repeats; i++) yield randomPermutation(rows, prng);
 }

@@ -23,6 +23,13 @@ const lowerIsBetter = new Set([
   'meanObjective',
   'perplexity',
 ]);
+/** Losses that only the library's `scoring` computes; no training reports them. */
+const scorerLosses = new Set([
+  'meanSquaredLogError',
+  'rootMeanSquaredLogError',
+  'meanAbsolutePercentageError',
+  'maxError',
+]);
 const higherIsBetter = [
   'accuracy',
   'auc',
@@ -46,7 +53,7 @@ export const choosePrimaryMetric = (metrics: Metrics): string =>
 /** The metric, signed so that larger is better; −Infinity if it is missing or NaN. */
 export const signedScore = (metrics: Metrics, metric: string): number =>
   !Number.isNaN(metrics[metric] ?? NaN)
-    ? (lowerIsBetter.has(metric) ? -1 : 1) * metrics[metric]!
+    ? (lowerIsBetter.has(metric) || scorerLosses.has(metric) ? -1 : 1) * metrics[metric]!
     : -Infinity;
 
 export function averageMetrics(folds: readonly Metrics[]): Metrics {

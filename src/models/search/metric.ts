@@ -29,7 +29,8 @@ export const foldDependentMetrics: readonly string[] = ['auc', 'averagePrecision
 function findVariedOption(space: Space, metric: string): string | undefined {
   const found = Object.entries(space).find(([name, values]) => {
     // In a pipeline, the metric is that of the final model.
-    const defines = definingOptions[metric]?.includes(name.replace(/^(model\.)+/, '')) === true;
+    const defines =
+      definingOptions[metric]?.includes(name.replace(/^(model\.)+|^.*__/, '')) === true;
     return defines && (isRange(values) || new Set(values).size > 1);
   });
   return found?.[0];

@@ -1,6 +1,7 @@
 // Search spaces, and the candidates that a search takes from them: all combinations, or seeded random draws.
 import { configError, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { upTo } from '../../base/lists.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
 import type { OptionSpec } from '../core/options.ts';
 
@@ -155,20 +156,48 @@ function drawCandidates<Value>(
   return [...distinct.values()];
 }
 
+const isExhaustive = (space: Space, { method, trials }: Sampling): boolean =>
+  method === 'grid' ||
+  (method === 'halving' && trials === undefined && countCombinations(space) < Infinity);
+
+const countDraws = ({ method, trials, budgetSeconds }: Sampling): number =>
+  trials ??
+  (method === 'random' && budgetSeconds !== undefined ? defaultTrials.timed : defaultTrials.fixed);
+
 /** The candidates of a search, in the order in which it tries them. @throws ERR_CONFIG */
 export function listSearchCandidates<Value>(
   space: Space<Value>,
   sampling: Sampling,
 ): Candidate<Value>[] {
-  const { method, trials, budgetSeconds } = sampling;
+  const { trials } = sampling;
   const { searchCandidatesMax: max } = limits;
   if (trials !== undefined && !(Number.isInteger(trials) && trials >= 1 && trials <= max)) {
     throw configError(`the number of trials must be an integer from 1 to ${max}`, trials);
   }
-  const combinations = countCombinations(space);
-  const halvesGrid = method === 'halving' && trials === undefined && combinations < Infinity;
-  if (method === 'grid' || halvesGrid) return listCombinations(space);
-  const isTimed = method === 'random' && budgetSeconds !== undefined;
-  const count = trials ?? (isTimed ? defaultTrials.timed : defaultTrials.fixed);
-  return drawCandidates(space, Math.min(count, combinations), sampling);
+  if (isExhaustive(space, sampling)) return listCombinations(space);
+  return drawCandidates(space, Math.min(countDraws(sampling), countCombinations(space)), sampling);
+}
+
+/**
+ * The candidates of several spaces, and a space that has all their values. Grids follow each other; draws take turns
+ * until there are enough. @throws ERR_CONFIG
+ */
+export function listUnionCandidates(
+  spaces: readonly Space[],
+  sampling: Sampling,
+): { candidates: Candidate[]; space: Space } {
+  const lists = spaces.map((space) => listSearchCandidates(space, sampling));
+  if (lists.length <= 1) return { candidates: lists[0] ?? [{}], space: spaces[0] ?? {} };
+  const candidates = spaces.every((space) => isExhaustive(space, sampling))
+    ? lists.flat()
+    : upTo(countDraws(sampling))
+        .flatMap((turn) => lists.flatMap((list) => list.slice(turn, turn + 1)))
+        .slice(0, countDraws(sampling));
+  const names = spaces.flatMap((space) => Object.keys(space));
+  return {
+    candidates,
+    space: Object.fromEntries(
+      names.map((name) => [name, candidates.map((params) => params[name])]),
+    ),
+  };
 }

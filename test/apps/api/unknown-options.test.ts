@@ -116,8 +116,8 @@ test('fit and all fitted-model methods report unknown options', () =>
         similarItems: [1],
       };
       for (const name of listMethods(model).filter((method) => !lookups.includes(method))) {
-        // The options of a pipeline must have the prefix of a part.
-        if (name === 'clone' && model instanceof library.PipelineModel) continue;
+        // The options of a pipeline must have the prefix of a part, and this one ends in a classifier.
+        if (/^(clone|transform)$/.test(name) && model instanceof library.PipelineModel) continue;
         // A regressor has these only to refuse them.
         if (model instanceof library.RegressionModel && /Proba|decision/.test(name)) continue;
         // The program is a regressor, so a classifier stands in for it.
@@ -237,19 +237,25 @@ test('sampleWeight: unsupervised and multi-output fits use it', async () => {
 test('splits, searches and metrics report unknown options; every export is covered', async () => {
   const [model, space] = [new Logistic(one), { lambda: [1] }];
   const elsewhere = /^(train|readTable|load|convert|run|pipeline|makePipeline|crossValScore)$/;
+  // These reject unknown options, pass them on, or have none.
+  const unreleased =
+    /^(permutationImportance|makeScorer|auc|(silhouette|calinskiHarabasz|daviesBouldin|adjustedRand|normalizedMutualInfo|vMeasure|homogeneity|completeness)Score)$/;
   // Parts of custom algorithms, whose arguments are definitions, and lookups.
   const withoutOptions =
     /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|outOfRangeFeatures|unusualCells)|Of$/;
   for (const [name, call] of Object.entries(library)) {
-    if (elsewhere.test(name) || withoutOptions.test(name)) continue;
+    if (elsewhere.test(name) || unreleased.test(name) || withoutOptions.test(name)) continue;
     const args = name.endsWith('Search')
       ? [model, space, X, y]
       : name.startsWith('crossVal')
         ? [model, X, y]
         : name === 'trainTestSplit'
           ? [X, y]
-          : [y, y];
-    await assertWarns(name, (options) => Reflect.apply(call, undefined, [...args, options]));
+          : [y, name === 'meanPoissonDeviance' ? y.map(Math.exp) : y];
+    const required = name === 'fbetaScore' && { beta: 2 };
+    await assertWarns(name, (options: object) =>
+      Reflect.apply(call, undefined, [...args, { ...options, ...required }]),
+    );
   }
 });
 
