@@ -25,7 +25,8 @@ import type { Format, Probe, Probes } from '../probe/shapes.ts';
 import type { ParseRules } from '../parse/rules.ts';
 import type { Session } from './session.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
-import { runSharded, isFailedParse } from './shared-tasks.ts';
+import { isFailedParse } from './shared-tasks.ts';
+import { runSharded } from '#node/data/load/shared-tasks';
 
 /** A file, the rules for its lines, and the destination of its values. */
 export type FilePlan = {

@@ -5,7 +5,7 @@ import { countTextBytes, type Probe } from '../probe/shapes.ts';
 import { createParseTasks, type FilePlan } from './files.ts';
 import type { SpillFile } from '../../engine/dataset/spill/locations.ts';
 import type { Session } from './session.ts';
-import { selectOwnTasks } from './shared-tasks.ts';
+import { selectOwnTasks } from '#node/data/load/shared-tasks';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 

@@ -30,12 +30,12 @@ import { withBytes } from '../../base/files/bytes.ts';
 import type { LineBatch, ParseProgress } from './kernel.ts';
 import { checkTextAnomalies } from '../convert/text-flags.ts';
 import { mergePairs, mergeUserRange } from '../merge-pairs.ts';
-import { routeRatings, updateRatings } from './route-ratings.ts';
+import { routeRatings, updateRatings } from '#node/data/parse/route-ratings';
 import { readTypedRatings } from '#readers/data/parse/typed-ratings';
 import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
 import { segmentLines } from './segment-words.ts';
-import { createCopyPass } from './copy.ts';
+import { createCopyPass } from '#node/data/parse/copy';
 
 type TableTask = ParseTask & { readonly rules: CopyRules | ProfileRules | WordsRules | TableRules };
 

@@ -8,7 +8,7 @@ import { assert } from '../../base/assert.ts';
 import { splitRange } from '../../base/ranges.ts';
 import { allReduceBits, collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { createBlockCopier } from '../../engine/dataset/rows/file-blocks.ts';
+import { createBlockCopier } from '#node/engine/dataset/rows/file-blocks';
 import { tensorBytes } from '../store/tensors.ts';
 import { align } from '../../engine/memory/address.ts';
 import { defineProgram, type Context, type PartitionWork } from '../../engine/program/program.ts';

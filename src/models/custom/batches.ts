@@ -1,7 +1,7 @@
 // Mini-batches for `reads: 'features'`. A batch that was built early, to prefetch its table rows, is kept for its push.
 import type { Range } from '../../base/ranges.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
-import { createBlockCopier } from '../../engine/dataset/rows/file-blocks.ts';
+import { createBlockCopier } from '#node/engine/dataset/rows/file-blocks';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 import { align } from '../../engine/memory/address.ts';
 import {

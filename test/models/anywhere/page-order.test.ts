@@ -29,7 +29,7 @@ async function renderRowNumbers(positiveClass: number): Promise<unknown[]> {
   const model = {
     classes: ['stays', 'leaves'],
     predict: () => 'stays',
-    probabilities: ({ p }: { p: string }) => [1 - Number(p), Number(p)],
+    predictProba: ({ p }: { p: string }) => [1 - Number(p), Number(p)],
   };
   const schema = { features: [], leftOut: [], decimal: '.' };
   const view = { model, positiveClass, schema, label: 'y', columns: ['p'], pageSize: 9 };

@@ -41,3 +41,12 @@ export const { reduceScatter } =
   stubModule<typeof import('../../../models/core/parallel/reduce-scatter.ts')>();
 export const { buildPageData } =
   stubModule<typeof import('../../../models/topics/shared/report/page-data.ts')>();
+export const { createCopyPass } = stubModule<typeof import('../../../data/parse/copy.ts')>();
+export const { routeRatings, updateRatings } =
+  stubModule<typeof import('../../../data/parse/route-ratings.ts')>();
+export const { runSharded, selectOwnTasks } =
+  stubModule<typeof import('../../../data/load/shared-tasks.ts')>();
+export const { createFileBlockSource, createBlockCopier } =
+  stubModule<typeof import('../../../engine/dataset/rows/file-blocks.ts')>();
+export const { readListedColumns, readColumnRange, writeToSpill } =
+  stubModule<typeof import('../../../models/linear/shared/column-file.ts')>();

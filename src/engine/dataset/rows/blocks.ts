@@ -8,7 +8,7 @@ import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../dataset.ts';
 import { writeRowIndex, type KernelContext } from './row-index.ts';
-import { createFileBlockSource } from './file-blocks.ts';
+import { createFileBlockSource } from '#node/engine/dataset/rows/file-blocks';
 import type { RowBlock, BlockSource } from './block-source.ts';
 
 export type RowReader = {

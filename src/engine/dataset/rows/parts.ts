@@ -5,7 +5,8 @@ import type { Range } from '../../../base/ranges.ts';
 import { countRecords, type Corpus, type Dataset, type Samples } from '../dataset.ts';
 import { sliceRatings, sliceSamples } from './slice.ts';
 import type { KernelContext } from './row-index.ts';
-import { createBlockCopier, rowBytes } from './file-blocks.ts';
+import { rowBytes } from './file-blocks.ts';
+import { createBlockCopier } from '#node/engine/dataset/rows/file-blocks';
 
 /** Maximum rows per part, and maximum bytes of its values. A single prediction may be thousands of numbers. */
 const rowsMax = { samples: 2 ** 17, ratings: 2 ** 23 } as const;

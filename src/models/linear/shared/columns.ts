@@ -9,13 +9,8 @@ import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { buildRowIndex, storageCode } from '../../core/parallel/rows.ts';
 import { align, readInteger } from '../../../engine/memory/address.ts';
-import {
-  readListedColumns,
-  readColumnRange,
-  type ColumnList,
-  type Columns,
-  type DiskColumns,
-} from './column-file.ts';
+import type { ColumnList, Columns, DiskColumns } from './column-file.ts';
+import { readListedColumns, readColumnRange } from '#node/models/linear/shared/column-file';
 import { call } from '../../core/parallel/call.ts';
 import type { RowReader } from '../../../engine/dataset/rows/blocks.ts';
 import { roundPartitions } from '../../core/parallel/partition-count.ts';

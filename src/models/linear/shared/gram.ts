@@ -17,7 +17,8 @@ import { gramDenseBytes, gramSumsBytes } from '../../core/work-sizes.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { call } from '../../core/parallel/call.ts';
-import { readListedColumns, type Columns, type DiskColumns } from './column-file.ts';
+import type { Columns, DiskColumns } from './column-file.ts';
+import { readListedColumns } from '#node/models/linear/shared/column-file';
 
 type GramContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scratch'>;
 

@@ -4,7 +4,8 @@ import { readAddress, readInteger } from '../../../../engine/memory/address.ts';
 import { hostOfWorker, hostParts } from '../../../core/parallel/phases.ts';
 import { viewRecord } from '../../../core/solver/buffers.ts';
 import { defineState } from '../../../core/solver/solver.ts';
-import { fileUnitBytes, writeToSpill, type Columns } from '../../shared/column-file.ts';
+import { fileUnitBytes, type Columns } from '../../shared/column-file.ts';
+import { writeToSpill } from '#node/models/linear/shared/column-file';
 import { buildColumns, readChunks } from '../../shared/columns.ts';
 import {
   addressEntryBytes,
