@@ -11,7 +11,7 @@ import { root } from './setup.mjs';
 const releases = ['1e4a981', '8faefe0', '2076bdf8', '6108e216', 'eda83ea8'];
 
 /** Kernels that kept their released signature, but not its meaning, memory layout or scratch size. */
-const redefined = ['kmeans_pack', 'trees_score'];
+const redefined = ['boost_find', 'forest_grow', 'kmeans_pack', 'trees_score'];
 
 /** Versions with the same number of arguments as a later one. public-kernels.ts tells their calls apart. */
 const shadowed = [

@@ -46,6 +46,7 @@ export { makeScorer, type ScorerOptions, type Scorings } from './apps/api/scorin
 export type { FoldColumns } from './apps/api/scoring-columns.ts';
 export type { FoldSource } from './apps/api/split-lists.ts';
 export * from './apps/api/splitters.ts';
+export * from './apps/api/unavailable.ts';
 export type { AnyLabel, Label } from './apps/api/labels.ts';
 export type { PredictOptions } from './apps/api/predict-options.ts';
 export type { RowChecks } from './apps/api/strict.ts';

@@ -207,6 +207,8 @@ export { parse_named_ratings_19 } from './eda83ea8';
 export { trees_cuts_6 } from './eda83ea8';
 export { trees_score_15 } from './eda83ea8';
 export { forest_begin_5 } from './eda83ea8';
+export { forest_grow_2 } from './eda83ea8';
+export { boost_find_10 } from './eda83ea8';
 export { boost_begin_2 } from './eda83ea8';
 export { boost_grow_2 } from './eda83ea8';
 export { near_turn_6 } from './eda83ea8';

@@ -1,5 +1,6 @@
 // The best split of a node by its histogram (histograms.ts). A split into L and R gains
 // G_L² / (H_L + λ) + G_R² / (H_R + λ) − G² / (H + λ), and a leaf has the value −G / (H + λ).
+// An L1 penalty α moves each G towards 0 by α. That only lowers a leaf's gain, so the prefilters ignore it.
 import { MISSING } from './bins';
 
 // Fields that `boost_find` reads and writes, f64 unless another type is named:
@@ -7,23 +8,31 @@ import { MISSING } from './bins';
 //     0 1/gScale    8 1/hScale   16 λ   24 minimum H of a child   32, 40 minimum and maximum value of a leaf
 //    48 gain   56 G, H of the node   72 G, H of the left child   88 i32 column   92 bin
 //    96 missing goes left, 2: unknown   100 is a set   104 the set: 8 words
-//   136 variance of a row's g as a multiple of its h
+//   136 variance of a row's g as a multiple of its h   144 α
 const GAIN: usize = 48;
 const NOISE: usize = 136;
+export const ALPHA: usize = 144;
 
 // @ts-ignore: decorator
 @inline
-function clamp(value: f64, job: usize): f64 {
-  return min(max(value, load<f64>(job, 32)), load<f64>(job, 40));
+export function shrinkGradient(G: f64, alpha: f64): f64 {
+  return alpha == 0 ? G : copysign(max(abs(G) - alpha, 0), G);
+}
+
+// @ts-ignore: decorator
+@inline
+function boundedValue(G: f64, H: f64, job: usize): f64 {
+  return min(max(-shrinkGradient(G, load<f64>(job, ALPHA)) / H, load<f64>(job, 32)), load<f64>(job, 40));
 }
 
 /** Twice the loss reduction of a leaf with these sums. */
 // @ts-ignore: decorator
 @inline
 function leafGain(G: f64, H: f64, bounds: i32, job: usize): f64 {
-  if (!bounds) return G * G / H;
-  const value = clamp(-G / H, job);
-  return -value * (2 * G + H * value);
+  const alpha = load<f64>(job, ALPHA), shrunk = shrinkGradient(G, alpha);
+  if (!bounds) return shrunk * shrunk / H;
+  const value = boundedValue(G, H, job);
+  return -value * (2 * G + H * value) - 2 * alpha * abs(value);
 }
 
 /**
@@ -39,7 +48,7 @@ function offerSplit(job: usize, left: i64, total: i64, extraLambda: f64, noiseGa
   const GL = g * <f64><i32>(left >> 32), GR = g * <f64><i32>((total - left) >> 32);
   const gain = leafGain(GL, HL + lambda, bounds, job) + leafGain(GR, HR + lambda, bounds, job) - noiseGain;
   if (!(gain > load<f64>(job, GAIN))) return false;
-  if (sign != 0 && <f64>sign * (clamp(-GR / (HR + lambda), job) - clamp(-GL / (HL + lambda), job)) < 0) return false;
+  if (sign != 0 && <f64>sign * (boundedValue(GR, HR + lambda, job) - boundedValue(GL, HL + lambda, job)) < 0) return false;
   store<f64>(job, gain, GAIN);
   store<f64>(job, GL, 72);
   store<f64>(job, HL, 80);

@@ -6,7 +6,7 @@ import { uniform } from '../random';
 import { MISSING } from './bins';
 import { isCategory, columnRanks, readBins, readCodes, tryCodes } from './codes';
 import {
-  TOTALS, BIN, CLASSES, CODES, COLUMN, COLUMNS, CUTS, DEPTH, DIRECTORY, MIN_WEIGHT, MISSING_SIDE, NODES, NODE_COUNT, NODE_STATS, OPEN, ORDER, TREE_ROWS,
+  TOTALS, BIN, CLASSES, CODES, COLUMN, COLUMNS, CUTS, DEPTH, DIRECTORY, MIN_SPLIT, MIN_WEIGHT, MISSING_SIDE, NODES, NODE_COUNT, NODE_STATS, OPEN, ORDER, TREE_ROWS,
   TREE_TARGETS, TREE_WEIGHTS, HAS_POSITIONS, POSITIONS, RANDOM, ROWS, SCORE, SPARE, SQUARES, STACK, STARTS, TARGETS, TARGET_COUNT, TOP, TRIES, WEIGHT,
   WEIGHTS, WORDS, WORD_COUNT, field, fieldAddress,
 } from './job';
@@ -254,7 +254,7 @@ export function forest_grow(job: usize, budget: i32): i32 {
     const W = load<f64>(job + WEIGHT), squares = load<f64>(job + SQUARES);
     store<f32>(stats, 0);
     store<f32>(stats, <f32>W, 4);
-    const isLeaf = !differs || level == field(job, DEPTH) || W < 2 * <f64>load<f32>(job + MIN_WEIGHT);
+    const isLeaf = !differs || level == field(job, DEPTH) || m < field(job, MIN_SPLIT) || W < 2 * <f64>load<f32>(job + MIN_WEIGHT);
     const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : fieldAddress(job, STARTS) ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
     budget = <i32>max<i64>(0, <i64>budget - cells - examined - 16);
     if (isLeaf || load<f64>(job + SCORE) < 0) {

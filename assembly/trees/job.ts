@@ -46,6 +46,8 @@ export const COLUMN: usize = 128;
 export const BIN: usize = 132;
 export const MISSING_SIDE: usize = 136;
 export const WEIGHT: usize = 144;
+/** A node with fewer distinct rows is a leaf. */
+export const MIN_SPLIT: usize = 140;
 /** Classification: Σ (weight of a class)². Regression: Σ weight · target. TOP: the class of a pure node, or the most frequent one of the root. */
 export const SQUARES: usize = 152;
 export const TOP: usize = 160;

@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import * as library from '../../src/index.ts';
 import { packageFolder } from '../helpers/command.ts';
+import * as unavailable from '../../src/apps/api/unavailable.ts';
 
 /** Runs a generator of pages without writing; it prints what is wrong. */
 function assertUpToDate(script: string): void {
@@ -33,7 +34,7 @@ test('reference: every exported value is either on the API page or among the dep
     page.includes(`\n### ${name}\n`) || page.includes(`Alias: \`${name}\``);
   const isListed = (name: string) => isCurrent(name) !== deprecated.includes(`\n| \`${name}\` |`);
   assert.equal(
-    Object.keys(library).filter((name) => !isListed(name)),
+    Object.keys(library).filter((name) => isListed(name) === name in unavailable),
     [],
   );
 });

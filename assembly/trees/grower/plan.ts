@@ -2,6 +2,7 @@
 // the deepest, so that few histograms are in use. A child's gain is known only after its parent is split, so the leaves
 // that qualify by the gains known so far are split along with it, speculatively. A tree keeps only the splits of the
 // strict order, and so does not depend on the capacities.
+import { shrinkGradient } from '../find';
 import { Grower, Node, fillAt, getItem, heapAt, hostBytes, nodeAt, setItem, treeAt } from './state';
 
 function isBefore(g: Grower, first: i32, second: i32): bool {
@@ -38,7 +39,7 @@ export function releaseHistogram(g: Grower, node: Node): void {
 
 /** The value of a leaf, before the learning rate. */
 export function computeLeafValue(g: Grower, node: Node): f64 {
-  return min(max(node.H + g.lambda > 0 ? -node.G / (node.H + g.lambda) : 0, node.low), node.high);
+  return min(max(node.H + g.lambda > 0 ? -shrinkGradient(node.G, g.alpha) / (node.H + g.lambda) : 0, node.low), node.high);
 }
 
 /** True if neither child of a node's split can be split again. */

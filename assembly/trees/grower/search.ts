@@ -1,6 +1,6 @@
 // Finds the best splits of the nodes whose histograms were filled. A task searches some of this host's columns, for a
 // node and its sibling. Candidates are compared in the order of their columns, and of equal ones the first wins.
-import { UNKNOWN, boost_find } from '../find';
+import { ALPHA, UNKNOWN, boost_find } from '../find';
 import { boost_merge } from '../histograms';
 import { isLastSplit, releaseHistogram } from './plan';
 import { sumCopies } from './rows';
@@ -86,6 +86,7 @@ function searchNode(g: Grower, job: usize, node: Node, first: i32, last: i32, to
   store<f64>(job, node.low, 32);
   store<f64>(job, node.high, 40);
   store<f64>(job, g.noise, 136);
+  store<f64>(job, g.alpha, ALPHA);
   const score = boost_find(count, columns, g.kinds, g.signs, g.offsets, cells, g.minGain, g.smoothing, job, job + WORK);
   copySplit(to, job + RESULTS);
   // Without a split, the candidate still has the node's sums.

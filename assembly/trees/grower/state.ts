@@ -1,6 +1,6 @@
 // The state of a grower of boosted trees (run.ts), which the workers of a host share.
 
-/** src/models/trees/boosting/grower-state.ts writes the fields up to `leafCount`, in this order. */
+/** src/models/trees/boosting/grower-state.ts writes the fields up to `leafCount`, in this order, and `alpha`. */
 @unmanaged
 export class Grower {
   // The arguments of boost_find (../find.ts). `low` and `high` bound the value of a leaf.
@@ -106,6 +106,9 @@ export class Grower {
   phase: i32;
   taskCount: i32;
   arrivals: i32;
+
+  /** The L1 penalty on leaf values. */
+  alpha: f64;
 }
 
 /** See ../sparse.ts. */

@@ -85,6 +85,11 @@ export class AutoencoderModel {
     return getEstimator(this).params;
   }
 
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
   clone(changes?: Hyperparameters): EstimatorOf<AutoencoderModel> {
     return getEstimator<AutoencoderModel>(this).clone(changes);

@@ -36,6 +36,7 @@ import {
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
 import { createMarginScorer } from '../../models/explain/raw-scores.ts';
 import { toPublicResult, type ClassificationReport, type Explanation } from './results.ts';
+import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
 async function copyRows<T>(
@@ -248,6 +249,25 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return this.#predictor.fitted.history ?? emptyHistory;
   }
 
+  /** The training loss by epoch or round. A network without a validation set does not record its last epoch. @throws ERR_CONFIG if `history` is empty */
+  get lossCurve(): number[] {
+    return readLossCurve(this.#predictor.fitted);
+  }
+
+  /** The validation `evalMetric`, or else the loss of `evalsResult`, at `bestIteration`. @throws ERR_CONFIG as `evalsResult` does */
+  get bestScore(): number {
+    return readBestScore(this.#predictor.fitted);
+  }
+
+  /**
+   * Curves by set and metric, as in XGBoost: `validation_0.logloss` or `.rmse`. The last pair of `evalSet` has the loss and
+   * `evalMetric`, and a pair that is the training set has the loss.
+   * @throws ERR_CONFIG unless this is gradient boosting with a validation set
+   */
+  evalsResult(): Record<string, Record<string, number[]>> {
+    return readEvalsResult(this.#predictor.fitted);
+  }
+
   /** The share of the split gain for each of `featureNamesIn`; they sum to 1. @throws ERR_CONFIG unless this is a tree model */
   get featureImportances(): number[] {
     return [...computeFeatureImportances(this.#predictor.fitted)];
@@ -281,6 +301,11 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
   get params(): Hyperparameters {
     return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

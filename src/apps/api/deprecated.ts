@@ -14,6 +14,7 @@ import { RegressionModel } from './regression-model.ts';
 import type { PredictedTargets } from './targets-model.ts';
 import { logistic } from '../../models/linear/logistic/model.ts';
 import { mlr } from '../../models/linear/mlr/model.ts';
+import type { boosting } from '../../models/trees/boosting/model.ts';
 import { svm } from '../../models/linear/svm/model.ts';
 import { svr } from '../../models/linear/svm/svr.ts';
 import { findLoadSpec, type BaseEstimator } from './estimator-class.ts';
@@ -76,8 +77,10 @@ export type OwnProgram = CustomProgram;
 
 /** A released class: the standard one, which then also takes the released option names. */
 function deriveClass<Instance extends BaseEstimator<object>>(name: string, Standard: object) {
-  const { derive, spec } = findLoadSpec(Standard)!;
-  return derive({ ...spec, name, status: 'deprecated' }) as new (
+  const { derive, spec, of } = findLoadSpec(Standard)!;
+  // Releases ignored boosting's synonyms, some of whose values are errors now.
+  const inherited = of.startsWith('boosting') ? { task: spec.task } : spec;
+  return derive({ ...inherited, name, status: 'deprecated' }) as new (
     options?: Instance['params'],
   ) => Instance;
 }
@@ -89,7 +92,12 @@ export type LassoFitOptions = standard.LassoOptions;
 /** @deprecated Use `RandomForestOptions`. */
 export type ForestFitOptions = WithReleased<standard.RandomForestOptions, 'random-forest'>;
 /** @deprecated Use `GradientBoostingOptions`. */
-export type BoostingFitOptions = WithReleased<standard.GradientBoostingOptions, 'boosting'>;
+export type BoostingFitOptions = WithReleased<
+  standard.CommonOptions &
+    Omit<NaturalSettings<typeof boosting>, 'task'> &
+    standard.ThresholdOptions,
+  'boosting'
+>;
 /** @deprecated Use `KNeighborsOptions`. */
 export type NeighboursFitOptions = WithReleased<standard.KNeighborsOptions, 'neighbours'>;
 /** @deprecated Use `FMOptions`. */

@@ -131,6 +131,7 @@ export function createEstimatorClass<
     }
   }
   Object.defineProperty(Estimator, 'name', { value: spec.name });
-  if (spec.status !== 'deprecated') Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
+  // Released programs may tell a model from an estimator by `typeof x.predict`.
+  if (spec.status === undefined) Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
   return Estimator as unknown as new (options?: Instance['params']) => Instance;
 }

@@ -13,6 +13,7 @@ import { checkTarget, type AnyData } from './rows.ts';
 import type { TargetModel } from './targets-model.ts';
 import { thresholdOptionKeys } from './threshold.ts';
 import {
+  describeEvalSets,
   fitCallKeys,
   readValidationRows,
   type FitCallOptions,
@@ -47,7 +48,9 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
         check(given, fitCallKeys);
         const call = resolveFitOptions(given);
         const validation = readValidationRows(call, y);
-        return open(await fitRows(model, options, { X, y, validation, roles: call }, labels));
+        const evalSets = describeEvalSets(given?.evalSet, { X, y });
+        const fitted = await fitRows(model, options, { X, y, validation, roles: call }, labels);
+        return open(evalSets ? { ...fitted, evalSets } : fitted);
       },
       fitTargets(
         X: InputData['X'],

@@ -28,6 +28,7 @@ import {
 import { findAdvice } from './option-advice.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { runTable } from '../../models/core/run-options.ts';
+import { describeFix, fixedOptionError, isAccepted, listFixedOptions } from './fixed-options.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -113,10 +114,28 @@ function checkConflicts(
   for (const [other, standard] of status === 'deprecated' ? [] : otherNames) {
     const values = [params[other], params[standard]];
     if (values.includes(undefined) || values[0] === values[1]) continue;
+    // scikit-learn's `learningRate` names a schedule.
+    if (other === 'learningRateInit' && typeof values[1] === 'string') continue;
     const text = `${name} got both ${standard} and ${other}, which set the same option: remove one`;
     if (status === undefined) throw new SystemError('ERR_CONFIG', text);
     warnOnce(text);
   }
+}
+
+/** Drops the accepted values of fixed-options.ts. A released class warns about the others, as unknown options. */
+function dropFixedOptions(
+  model: ModelSpec,
+  spec: ClassSpec,
+  params: Params,
+  keys: KeyTree,
+): Params {
+  const rules = listFixedOptions(model.name);
+  return filterKeys(params, (name) => {
+    const rule = rules.get(name);
+    if (rule && isAccepted(rule, params[name])) return false;
+    if (!rule || spec.status !== undefined || name in keys) return true;
+    throw fixedOptionError(`${name} of ${spec.name}`, rule, params[name]);
+  });
 }
 
 export function createParamRules(model: ModelSpec, spec: ClassSpec) {
@@ -132,8 +151,12 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   const otherNames = listOtherNames(model, spec);
   const toStandardName = (name: string) => otherNames.get(name) ?? name;
   function advise(name: string) {
+    const fixed = listFixedOptions(model.name);
+    if (fixed.has(name)) return describeFix(fixed.get(name)!);
     const camel = camelCase(name.replaceAll('_', '-'));
-    const standard = [camel, listRenamedOptions(model.name)[camel] ?? ''].find(has);
+    const standard = [camel, listRenamedOptions(model.name)[camel] ?? ''].find(
+      (key) => has(key) || fixed.has(key),
+    );
     return standard ? `did you mean ${standard}?` : findAdvice(name, Object.keys(keys));
   }
   return {
@@ -143,19 +166,16 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
     resolve(params: object): Params {
       if (isStrict && (typeof params !== 'object' || params === null || Array.isArray(params)))
         throw configError(`${spec.name} takes its options by name, in one object`, params);
-      const upgraded = upgradeKeys(
+      const renamed = upgradeKeys(
         isStrict ? params : upgradeParams(model.name, params),
         renamedInputOptions,
       );
+      const upgraded = dropFixedOptions(model, spec, renamed as Params, keys);
       if (isStrict) rejectUnknownOptions(spec.name, upgraded, keys, advise);
       else checkKeys(model.name, upgraded, keys, advise);
       checkConflicts(spec, params as Params, otherNames);
       // JavaScript cannot tell the count 1 from the fraction 1.0.
-      if (
-        (params as Params)['maxFeatures'] === 1 &&
-        spec.status !== 'deprecated' &&
-        !('tries' in params)
-      )
+      if (upgraded['maxFeatures'] === 1 && spec.status !== 'deprecated' && !('tries' in params))
         warnOnce("maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'");
       const values = toOptionValues(specs, resolveSynonyms(upgraded));
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));

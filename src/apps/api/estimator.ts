@@ -54,6 +54,8 @@ export type CommonOptions = {
    * methods save that memory, and the arrays must not change until the call has settled. Default: true.
    */
   readonly copy?: boolean;
+  /** Has no effect: use `onProgress`. */
+  readonly verbose?: boolean | number;
   /** Cancels the fit, which then rejects with ERR_ABORTED. */
   readonly signal?: AbortSignal;
   /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. */
@@ -82,6 +84,7 @@ export const tableOptionKeys: OptionKeys<TableOptions, 'joinCase'> = {
 };
 
 export const fitOptionKeys: OptionKeys<CommonOptions> = {
+  verbose: true,
   nJobs: true,
   epochs: true,
   threads: true,

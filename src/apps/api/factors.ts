@@ -29,15 +29,18 @@ import { fitAndApply } from './fit-and-apply.ts';
 import { countIterations, listFeatureNames, throwMissingMember } from './attributes.ts';
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
 import { addOffsets } from '../../data/offsets/saved.ts';
+import type { FixedOptions } from './fixed-options.ts';
 
 /** Options of `MetricLearning`. */
 export type MetricLearningOptions = CommonOptions & NaturalSettings<typeof dml>;
 /** Options of `NMF`. */
-export type NMFOptions = CommonOptions & NaturalSettings<typeof nmf>;
+export type NMFOptions = CommonOptions & NaturalSettings<typeof nmf> & FixedOptions<'nmf'>;
 /** Options of `DictionaryLearning`. */
-export type DictionaryLearningOptions = CommonOptions & NaturalSettings<typeof sparseCoding>;
+export type DictionaryLearningOptions = CommonOptions &
+  NaturalSettings<typeof sparseCoding> &
+  FixedOptions<'sparse-coding'>;
 /** Options of `PCA`. */
-export type PCAOptions = CommonOptions & NaturalSettings<typeof pca>;
+export type PCAOptions = CommonOptions & NaturalSettings<typeof pca> & FixedOptions<'pca'>;
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): Float32Array[] {
@@ -108,6 +111,18 @@ export class FactorModel {
     );
   }
 
+  /** ‖X − W H‖ of the training rows, or the root of twice their divergence. @throws ERR_CONFIG unless this is an NMF without `lambda` */
+  get reconstructionErr(): number {
+    const { fitted } = this.#predictor;
+    if (fitted.model === nmf.name && !fitted.facts['lambda'])
+      return Math.sqrt(2 * Math.max(0, this.summary.objective));
+    return throwMissingMember(
+      fitted,
+      'reconstructionErr',
+      'it is for NMF without lambda; use score(X)',
+    );
+  }
+
   #readPca(member: string): PcaMetadata {
     const { fitted } = this.#predictor;
     if (fitted.model === pca.name) return fitted.facts as PcaMetadata;
@@ -169,6 +184,11 @@ export class FactorModel {
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
   get params(): Hyperparameters {
     return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

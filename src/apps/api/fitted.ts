@@ -73,6 +73,8 @@ export type Fitted = {
   readonly summary: FitSummary;
   /** Loss curves. They are saved, in `training`, only if they include a validation loss. */
   readonly history?: TrainingHistory;
+  /** See `describeEvalSets`. It is not saved. */
+  readonly evalSets?: Readonly<Record<'count' | 'training', number>>;
   /** For a clustering: the cluster of each training row. It is not saved. */
   readonly assignments?: Int32Array | undefined;
   /** Other metadata about the training that are saved with the model. */

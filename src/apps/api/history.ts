@@ -10,14 +10,20 @@ export type TrainingHistory = {
   readonly training: readonly number[];
   /** The loss on the validation set or the held-out rows. Empty without them. */
   readonly validation: readonly number[];
+  /** For boosting with `evalMetric`: that metric on the validation set, from round 1. */
+  readonly validationScores?: readonly number[];
 };
 
 export const emptyHistory: TrainingHistory = { rounds: [], training: [], validation: [] };
 
 /** Returns a session whose progress is recorded in `history`. If a fit has several runs, the last one counts. */
 export function recordHistory(session: Session) {
-  const history = { rounds: [] as number[], training: [] as number[], validation: [] as number[] };
-  const record = ({ pass, trainLoss, heldOutLoss, objective, loss }: Metrics) => {
+  const history: { -readonly [Name in keyof TrainingHistory]: number[] } = {
+    rounds: [],
+    training: [],
+    validation: [],
+  };
+  const record = ({ pass, trainLoss, heldOutLoss, validationScore, objective, loss }: Metrics) => {
     const training = trainLoss ?? objective ?? loss;
     if (pass === undefined || training === undefined) return;
     const last = history.rounds.at(-1) ?? -1;
@@ -27,6 +33,8 @@ export function recordHistory(session: Session) {
     history.rounds.push(pass);
     history.training.push(training);
     if (heldOutLoss !== undefined) history.validation.push(heldOutLoss);
+    if (validationScore !== undefined)
+      (history.validationScores ??= [])[pass - 1] = validationScore;
   };
   const recording: Session = {
     ...session,

@@ -19,9 +19,10 @@ import type { Clusterer } from './estimator-types.ts';
 import { countIterations, listFeatureNames, throwMissingMember } from './attributes.ts';
 import { createDistanceScorer } from '../../models/explain/raw-scores.ts';
 import type { Explanation } from './results.ts';
+import type { FixedOptions } from './fixed-options.ts';
 
 /** Options of `KMeans`. */
-export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans>;
+export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans> & FixedOptions<'kmeans'>;
 
 /** A fitted k-means clustering. */
 export class KMeansModel {
@@ -121,6 +122,11 @@ export class KMeansModel {
   /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
   get params(): Hyperparameters {
     return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

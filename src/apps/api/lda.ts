@@ -34,10 +34,12 @@ import { declareNoOptions } from './resolve-options.ts';
 import type { NaturalSettings } from './option-values.ts';
 import { cachePerModel, countIterations } from './attributes.ts';
 import { createTensorLookup } from '../../models/store/tensors.ts';
+import type { FixedOptions } from './fixed-options.ts';
 
 /** Options of `LatentDirichletAllocation`. */
 export type LatentDirichletAllocationOptions = Omit<CommonOptions, 'table' | 'tol'> &
   TextOptions &
+  FixedOptions<'lda'> &
   Omit<NaturalSettings<typeof lda>, 'page' | 'title'>;
 
 /** A topic and its most relevant words. */
@@ -123,6 +125,11 @@ export class TopicModel {
     });
   }
 
+  /** The `perplexity` of `score`. It is estimated by document completion, not by scikit-learn's variational bound. */
+  async perplexity(texts: Texts): Promise<number> {
+    return (await this.score(texts)).perplexity;
+  }
+
   #withModel<T>(
     texts: Texts,
     body: (session: Session, trained: TrainedModel, texts: readonly string[]) => Promise<T>,
@@ -151,6 +158,11 @@ export class TopicModel {
     return getEstimator(this).params;
   }
 
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
   clone(changes?: Hyperparameters): EstimatorOf<TopicModel> {
     return getEstimator<TopicModel>(this).clone(changes);
@@ -162,7 +174,7 @@ export class TopicModel {
   }
 }
 
-declareNoOptions(TopicModel, ['transform', 'score', 'save']);
+declareNoOptions(TopicModel, ['transform', 'score', 'perplexity', 'save']);
 
 /** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
 async function fitLda(

@@ -22,6 +22,7 @@ import {
 } from './linear-params.ts';
 import type { NaturalSettings } from './option-values.ts';
 import type { ThresholdOptions } from './threshold.ts';
+import type { FixedOptions } from './fixed-options.ts';
 
 export type { Penalty };
 
@@ -124,6 +125,7 @@ const leastSquaresNames = ['fitIntercept', 'standardize', 'sampleWeight', 'inter
 
 /** Options of `LinearRegression`. */
 export type LinearRegressionOptions = CommonOptions &
+  FixedOptions<'elastic-net'> &
   Pick<NaturalSettings<typeof elasticNet>, (typeof leastSquaresNames)[number]>;
 
 /** Options of `Ridge`. */
@@ -301,10 +303,11 @@ export const LinearSVC = defineClassifier<LinearSVCOptions>(
 export type LinearSVC = InstanceType<typeof LinearSVC>;
 
 /** Options of `SVC`. */
-export type SVCOptions = ClassifierOptions<typeof svm, 'l1Ratio' | 'interceptScaling'> & {
-  /** Enables `predictProba`, by Platt scaling on five folds. Default: false. */
-  readonly probability?: boolean;
-};
+export type SVCOptions = ClassifierOptions<typeof svm, 'l1Ratio' | 'interceptScaling'> &
+  FixedOptions<'svm'> & {
+    /** Enables `predictProba`, by Platt scaling on five folds. Default: false. */
+    readonly probability?: boolean;
+  };
 
 /**
  * A support vector classifier with the hinge loss and, by default, an RBF kernel. The kernel is approximated on
@@ -316,10 +319,6 @@ export const SVC = defineClassifier<SVCOptions>(svm, {
   omits: ['l1Ratio', 'interceptScaling'],
   options: { probability: flag('', false) },
   toModelOptions(options) {
-    if (typeof options.gamma === 'string')
-      throwConfigError(
-        `gamma must be a number, got "${String(options.gamma)}": omit it to tune it on the data`,
-      );
     return {
       kernel: 'rbf',
       loss: 'hinge',

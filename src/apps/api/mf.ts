@@ -170,6 +170,11 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     return getEstimator(this).params;
   }
 
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
   clone(changes?: Hyperparameters): EstimatorOf<MatrixFactorizationModel<Item>> {
     return getEstimator<MatrixFactorizationModel<Item>>(this).clone(changes);

@@ -28,7 +28,8 @@ const counterparts = {
 
 function toModelOptions(options: Options): ClassFitOptions {
   const { alpha, learningRateInit, solver, earlyStopping, batchSize = 200 } = options;
-  if (typeof options['learningRate'] === 'string') {
+  const isConstant = options['learningRate'] === 'constant';
+  if (typeof options['learningRate'] === 'string' && !isConstant) {
     const rule =
       'learningRate must be a number; schedule selects a constant, linear or cosine rate';
     throw configError(rule, options['learningRate']);
@@ -36,6 +37,7 @@ function toModelOptions(options: Options): ClassFitOptions {
   return {
     ...(earlyStopping === true && !options['validation'] && { validationFraction: 0.1 }),
     ...options,
+    ...(isConstant && { schedule: 'constant', learningRate: undefined }),
     ...(earlyStopping === false && { nIterNoChange: 0 }),
     ...(learningRateInit !== undefined && { learningRate: learningRateInit }),
     ...(solver && { optimizer: solver === 'sgd' ? 'momentum' : solver }),

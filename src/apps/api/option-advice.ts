@@ -3,24 +3,14 @@
 /** The names, the advice, and an option that a class must have for the advice to apply. */
 const advice: readonly (readonly [names: RegExp, text: string, needs?: string])[] = [
   [
-    /^(minSamplesSplit|minImpurityDecrease|minWeightFractionLeaf|maxLeafNodes|ccpAlpha)$/i,
-    'limit the trees with minSamplesLeaf or maxDepth',
-    'minSamplesLeaf',
-  ],
-  [
-    /^(minSamples(Split|Leaf)|minChildSamples|minDataInLeaf|minImpurityDecrease|minSplitGain|ccpAlpha|gamma)$/i,
-    'limit the trees with minChildWeight (a sum of Hessians), maxDepth or maxLeaves',
+    /^(minSamplesLeaf|minChildSamples|minDataInLeaf|minSplitGain)$/i,
+    'limit the trees with minChildWeight (a sum of Hessians), gamma, maxDepth or maxLeaves',
     'minChildWeight',
   ],
   [
-    /^(regAlpha|alpha|lambdaL1)$/i,
-    'use regLambda for L2 regularization, or quantile for quantile regression',
+    /^(alpha|lambdaL1)$/i,
+    'use regAlpha for L1 regularization, or quantile for quantile regression',
     'regLambda',
-  ],
-  [
-    /^(maxFeatures|colsampleBy(level|node))$/i,
-    'use colsampleBytree, a fraction of the features',
-    'colsampleBytree',
   ],
   [
     /^(objective|numClass)$/i,
@@ -28,14 +18,7 @@ const advice: readonly (readonly [names: RegExp, text: string, needs?: string])[
     'loss',
   ],
   [/^scalePosWeight$/i, 'use classWeight', 'classWeight'],
-  [/^criterion$/i, 'remove it; the split criterion is fixed'],
-  [
-    /^(bootstrap|maxSamples|oobScore)$/i,
-    'remove it; trees always get bootstrap samples, and model.oobScore has the out-of-bag score',
-    'maxFeatures',
-  ],
-  [/^(metric|p)$/, 'remove it; distances are Euclidean', 'nNeighbors'],
-  [/^(alphaW|alphaH)$/i, 'use lambda, which applies to both factors', 'betaLoss'],
+  [/^qid$/, 'use groups, with the query of each row'],
   [/^probability$/, 'use calibrationFolds: 5', 'calibrationFolds'],
   [
     /^(enableCategorical|categoricalFeatures?)$/i,

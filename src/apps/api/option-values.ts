@@ -14,7 +14,7 @@ type NaturalValues = {
   batchSize: 'auto';
   classWeight: Readonly<Record<string, number>> | null;
   earlyStoppingRounds: false | null;
-  evalMetric: string & {};
+  evalMetric: (string & {}) | readonly string[];
   hiddenLayerSizes: number | readonly number[];
   init: readonly ArrayLike<number>[];
   interactionConstraints: readonly (readonly (string | number)[])[] | null;
@@ -61,13 +61,15 @@ function formatCenters(
   return JSON.stringify(centers.map((center) => Array.from(center)));
 }
 
-function convertObject(name: string, value: object): unknown {
+function convertObject(spec: OptionSpec, name: string, value: object): unknown {
   if (name === 'monotoneConstraints') return formatMonotone(value);
   if (name === 'classWeight')
     return listEntries(value)
       .map((entry) => entry.join('='))
       .join();
   if (!Array.isArray(value)) return value;
+  // XGBoost stops by the last of several metrics.
+  if (name === 'evalMetric') return convertValue(spec, name, value.at(-1));
   if (name === 'interactionConstraints' && value.every(Array.isArray)) return value.join(';');
   return name === 'hiddenLayerSizes' || name === 'layers' ? value.join() : value;
 }
@@ -76,7 +78,7 @@ function convertValue(spec: OptionSpec, name: string, value: unknown): unknown {
   if (name === 'earlyStoppingRounds' && (value === false || value === null)) return 0;
   if (value === null) return resolveWord(spec, 'none');
   if (value === 'auto' && name === 'batchSize') return undefined;
-  if (typeof value === 'object') return convertObject(name, value);
+  if (typeof value === 'object') return convertObject(spec, name, value);
   if (typeof value === 'string') return resolveWord(spec, value) ?? value;
   return name === 'hiddenLayerSizes' && typeof value === 'number' ? String(value) : value;
 }

@@ -142,6 +142,13 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     return getEstimator(this).params;
   }
 
+  /** The hyperparameters of all steps: as `name__option` if the steps have names, or else a copy of `params`. */
+  getParams(): Hyperparameters {
+    const estimator: { readonly params: Hyperparameters; getParams?(): Hyperparameters } =
+      getEstimator(this);
+    return estimator.getParams?.() ?? { ...estimator.params };
+  }
+
   /** Returns an unfitted pipeline with the same hyperparameters, except for `changes`. */
   clone(changes?: Hyperparameters): EstimatorOf<PipelineModel<Input, Y, P>> {
     return getEstimator<PipelineModel<Input, Y, P>>(this).clone(changes);

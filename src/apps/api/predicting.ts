@@ -20,6 +20,12 @@ import type { ThresholdOptions } from './threshold.ts';
 import type { NaturalSettings } from './option-values.ts';
 import type { WithReleased } from '../../base/compat/option-types.ts';
 import { perceptronSpec, type PerceptronOptions } from './mlp-options.ts';
+import type { FixedOptions } from './fixed-options.ts';
+import {
+  describeBoosting,
+  describeHistBoosting,
+  type BoostingSynonyms,
+} from './boosting-options.ts';
 
 /** Options of a class; the class itself selects the task. */
 type Options<Model extends { readonly table: OptionTable }> = CommonOptions &
@@ -28,19 +34,32 @@ type Options<Model extends { readonly table: OptionTable }> = CommonOptions &
 /** Options of `AutoClassifier` and `AutoRegressor`. */
 export type AutoOptions = Options<typeof auto> & ThresholdOptions;
 /** Options of `Lasso`. */
-export type LassoOptions = WithReleased<Options<typeof lasso>, 'lasso'>;
+export type LassoOptions = WithReleased<Options<typeof lasso> & FixedOptions<'lasso'>, 'lasso'>;
 /** Options of `ElasticNet`. */
-export type ElasticNetOptions = WithReleased<Options<typeof elasticNet>, 'elastic-net'>;
+export type ElasticNetOptions = WithReleased<
+  Options<typeof elasticNet> & FixedOptions<'elastic-net'>,
+  'elastic-net'
+>;
 /** Options of `RandomForestClassifier` and `RandomForestRegressor`. */
-export type RandomForestOptions = Options<typeof randomForest> & ThresholdOptions;
+export type RandomForestOptions = Options<typeof randomForest> &
+  FixedOptions<'random-forest'> &
+  ThresholdOptions;
 /** Options of `GradientBoostingClassifier`, `GradientBoostingRegressor` and `GradientBoostingRanker`. */
-export type GradientBoostingOptions = Options<typeof boosting> & ThresholdOptions;
+export type GradientBoostingOptions = Omit<Options<typeof boosting>, 'loss'> &
+  BoostingSynonyms &
+  FixedOptions<'boosting'> &
+  ThresholdOptions;
 /** Options of `KNeighborsClassifier` and `KNeighborsRegressor`. */
-export type KNeighborsOptions = Options<typeof neighbours> & ThresholdOptions;
+export type KNeighborsOptions = Options<typeof neighbours> &
+  FixedOptions<'neighbours'> &
+  ThresholdOptions;
 /** Options of `FMClassifier` and `FMRegressor`. */
 export type FMOptions = Options<typeof fm> & ThresholdOptions;
 /** Options of `MLPClassifier`, `MLPRegressor` and `Autoencoder`. */
-export type MLPOptions = Options<typeof dnn> & PerceptronOptions & ThresholdOptions;
+export type MLPOptions = Options<typeof dnn> &
+  FixedOptions<'dnn'> &
+  PerceptronOptions &
+  ThresholdOptions;
 /** Options of `CNNClassifier` and `CNNRegressor`. */
 export type CNNOptions = Options<typeof cnn> & ThresholdOptions;
 
@@ -103,29 +122,81 @@ export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
  * Gradient-boosted decision trees for classification.
  * @example const model = await new GradientBoostingClassifier({ nEstimators: 300, maxDepth: 6 }).fit(customers, 'churned');
  */
-export const GradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(boosting, {
-  name: 'GradientBoostingClassifier',
-});
+export const GradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('GradientBoostingClassifier', 'classification'),
+);
 export type GradientBoostingClassifier = InstanceType<typeof GradientBoostingClassifier>;
 
 /**
  * Gradient-boosted decision trees for regression.
  * @example const model = await new GradientBoostingRegressor({ nEstimators: 300, maxDepth: 6 }).fit(houses, 'price');
  */
-export const GradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
-  name: 'GradientBoostingRegressor',
-});
+export const GradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('GradientBoostingRegressor', 'regression'),
+);
 export type GradientBoostingRegressor = InstanceType<typeof GradientBoostingRegressor>;
 
 /**
  * Gradient-boosted decision trees for learning to rank. Within a group, rows with higher scores rank first.
  * @example const model = await new GradientBoostingRanker({ group: 'query' }).fit(results, 'relevance');
  */
-export const GradientBoostingRanker = defineRegressor<GradientBoostingOptions>(boosting, {
-  name: 'GradientBoostingRanker',
-  task: 'ranking',
-});
+export const GradientBoostingRanker = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('GradientBoostingRanker', 'ranking'),
+);
 export type GradientBoostingRanker = InstanceType<typeof GradientBoostingRanker>;
+
+/**
+ * Another name for `GradientBoostingClassifier`, with its algorithm and defaults, not XGBoost's.
+ * @example const model = await new XGBClassifier({ nEstimators: 300 }).fit(customers, 'churned');
+ */
+export const XGBClassifier = defineClassifier<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('XGBClassifier', 'classification'),
+);
+export type XGBClassifier = InstanceType<typeof XGBClassifier>;
+
+/**
+ * Another name for `GradientBoostingRegressor`, with its algorithm and defaults, not XGBoost's.
+ * @example const model = await new XGBRegressor({ nEstimators: 300 }).fit(houses, 'price');
+ */
+export const XGBRegressor = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('XGBRegressor', 'regression'),
+);
+export type XGBRegressor = InstanceType<typeof XGBRegressor>;
+
+/**
+ * Another name for `GradientBoostingRanker`, with its algorithm and defaults, not XGBoost's.
+ * @example const model = await new XGBRanker({ group: 'query' }).fit(results, 'relevance');
+ */
+export const XGBRanker = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('XGBRanker', 'ranking'),
+);
+export type XGBRanker = InstanceType<typeof XGBRanker>;
+
+/**
+ * Another name for `GradientBoostingClassifier`, with its algorithm and defaults, not scikit-learn's. `maxIter` is `nEstimators`.
+ * @example const model = await new HistGradientBoostingClassifier({ maxIter: 300 }).fit(customers, 'churned');
+ */
+export const HistGradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(
+  boosting,
+  describeHistBoosting('HistGradientBoostingClassifier', 'classification'),
+);
+export type HistGradientBoostingClassifier = InstanceType<typeof HistGradientBoostingClassifier>;
+
+/**
+ * Another name for `GradientBoostingRegressor`, with its algorithm and defaults, not scikit-learn's. `maxIter` is `nEstimators`.
+ * @example const model = await new HistGradientBoostingRegressor({ maxIter: 300 }).fit(houses, 'price');
+ */
+export const HistGradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeHistBoosting('HistGradientBoostingRegressor', 'regression'),
+);
+export type HistGradientBoostingRegressor = InstanceType<typeof HistGradientBoostingRegressor>;
 
 /**
  * k-nearest-neighbours classification.

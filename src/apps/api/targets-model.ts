@@ -147,6 +147,11 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     return getEstimator(this).params;
   }
 
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
   clone(changes?: Hyperparameters): EstimatorOf<Model> & {
     /** Fits a new model to several targets. Takes the same arguments as `fitTargets` of the estimator's class. */

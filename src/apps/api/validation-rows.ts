@@ -31,12 +31,15 @@ export type FitCallOptions = WeightOptions &
      * both loss curves.
      */
     readonly evalSet?: LabelledData | object | undefined;
+    /** Has no effect: use the constructor's `onProgress`. */
+    readonly verbose?: boolean | number;
     /** The same as `evalSet`, without the list of pairs. */
     readonly validation?: LabelledData | object | undefined;
   };
 
 export const fitCallKeys = {
   evalSet: true,
+  verbose: true,
   validation: true,
   sampleWeight: true,
   groups: true,
@@ -58,12 +61,21 @@ function readEvalSet(evalSet: object): object {
   return isTable ? (last as object) : evalSet;
 }
 
+/** For a list of pairs: their number, and the index of the one that is the training set, or −1. */
+export function describeEvalSets(evalSet: unknown, { X, y }: InputData) {
+  if (!Array.isArray(evalSet) || !evalSet.every(isPair)) return undefined;
+  return {
+    count: evalSet.length,
+    training: evalSet.findIndex((pair) => pair[0] === X && pair[1] === y),
+  };
+}
+
 export function resolveFitOptions(options: FitCallOptions | undefined): FitCallOptions {
   if (isList(options)) {
     warnOnce('fit ignores a list as its third argument: did you mean { sampleWeight }?');
     return {};
   }
-  const { evalSet, ...others } = { ...resolveCallOptions('fit', options, fitCallKeys) };
+  const { evalSet, verbose: _, ...others } = { ...resolveCallOptions('fit', options, fitCallKeys) };
   return evalSet ? { ...others, validation: others.validation ?? readEvalSet(evalSet) } : others;
 }
 

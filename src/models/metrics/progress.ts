@@ -63,7 +63,7 @@ export function formatProgress(
   const { pass, passes, value, values: lambdas = 0 } = values;
   const total = passes === undefined ? '' : `/${passes}`;
   // With a validation set, the objective is the validation loss again.
-  const repeated = 'heldOutLoss' in values ? ['objective', 'loss'] : [];
+  const repeated = 'heldOutLoss' in values ? ['objective', 'loss', 'validationScore'] : [];
   const metrics = Object.entries(values).filter(
     ([name]) => !isCount(name, values) && !repeated.includes(name),
   );

@@ -42,7 +42,7 @@ test('a standard class rejects an unknown option and names the fix', async () =>
     max_depth: 'maxDepth?',
     trees: 'nEstimators?',
     seed: 'randomState?',
-    minSamplesSplit: 'with minSamplesLeaf',
+    ccpAlpha: 'with minSamplesLeaf',
     criterion: 'remove it',
   };
   for (const [name, fix] of Object.entries(fixes)) {
@@ -59,7 +59,6 @@ test('a standard class rejects an unknown option and names the fix', async () =>
 test('an estimator that is used as a model shows the fix', async () => {
   for (const estimator of [
     new RandomForestClassifier(),
-    new Lasso(),
     library.makePipeline(new PCA(), new Lasso()),
   ]) {
     const model = estimator as unknown as library.RegressionModel;
@@ -67,7 +66,12 @@ test('an estimator that is used as a model shows the fix', async () => {
     await assertRejects(() => model.coef, 'model.coef');
     assert.not('predict' in estimator);
   }
-  assert.is(Reflect.get(new RandomForest(), 'predict'), undefined);
+  for (const released of [
+    new RandomForest(),
+    new Lasso(),
+    library.pipeline(new PCA(), new Lasso()),
+  ])
+    assert.is(Reflect.get(released, 'predict'), undefined);
 });
 
 test('a grid replaces an option that a released class got under its other name', async () => {

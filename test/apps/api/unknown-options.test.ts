@@ -74,7 +74,7 @@ const coin = library.defineSamples({
 });
 
 /** Methods that only look something up. */
-const lookups = ['constructor', 'weightOf', 'rowOf', 'tensor', 'of'];
+const lookups = ['constructor', 'getParams', 'evalsResult', 'weightOf', 'rowOf', 'tensor', 'of'];
 
 test('fit and all fitted-model methods report unknown options', () =>
   withFolder(async (folder) => {

@@ -119,7 +119,11 @@ test('tab: a failed fit does not affect the next one', async () => {
 test('tab: exports every estimator class', () => {
   const nodeOnly = /^(MlrModel|Pipeline|TimeSeriesSplit)$|KFold|Scaler/;
   const models = Object.entries(library).filter(
-    ([name, value]) => /^[A-Z]/.test(name) && !nodeOnly.test(name) && typeof value === 'function',
+    ([name, value]) =>
+      /^[A-Z]/.test(name) &&
+      !nodeOnly.test(name) &&
+      typeof value === 'function' &&
+      !('unavailable' in value),
   );
   const missing = models.filter(([name]) => !exported.includes(`${name}:`)).map(([name]) => name);
   assert.equal(missing, []);

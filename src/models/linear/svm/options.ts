@@ -1,5 +1,5 @@
 // The options of svm and svr.
-import { dataDependent, choice, flag, integer, number } from '../../core/options.ts';
+import { dataDependent, choice, flag, integer, number, withWords } from '../../core/options.ts';
 import { intervalOption } from '../../core/regression-loss.ts';
 import { weightsOption } from '../../core/sample-weights.ts';
 import { classWeightOptions } from '../shared/class-weights.ts';
@@ -48,13 +48,16 @@ export const svmOptions = {
       max: 1000,
     },
   ),
-  gamma: number(
-    'with --kernel rbf: kernel coefficient in exp(−γ ‖x − x′‖²); large values overfit',
-    {
-      above: 0,
-      max: 1e30,
-      defaultText: 'tuned on the data',
-    },
+  gamma: withWords(
+    number(
+      'with --kernel rbf: kernel coefficient in exp(−γ ‖x − x′‖²), or scale or auto; large values overfit',
+      {
+        above: 0,
+        max: 1e30,
+        defaultText: 'tuned on the data',
+      },
+    ),
+    { scale: 'scale', auto: 'auto' },
   ),
   fitIntercept,
   interceptScaling,

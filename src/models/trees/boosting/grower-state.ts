@@ -28,15 +28,19 @@ const wordFields = [
 ] as const;
 
 type WordField = (typeof wordFields)[number];
-type Fields = { readonly [Name in WordField | (typeof floatFields)[number]]?: number };
+type Fields = { readonly [Name in WordField | (typeof floatFields)[number] | 'alpha']?: number };
 
 export const [growerBytes, candidateBytes] = [512, 96];
 const workerBytes = 128;
 
 const wordsAt = 8 * floatFields.length;
+/** The words after `wordFields`, which only the kernel uses. */
+const privateWords = 8;
+const alphaAt = wordsAt + 8 * Math.ceil((wordFields.length + privateWords) / 2);
 const fieldOffsets = new Map<string, number>([
   ...floatFields.map((name, i) => [name, 8 * i] as const),
   ...wordFields.map((name, i) => [name, wordsAt + 4 * i] as const),
+  ['alpha', alphaAt],
 ]);
 
 export const readField = ({ u32 }: Arena, state: number, name: WordField): number =>
@@ -45,7 +49,7 @@ export const readField = ({ u32 }: Arena, state: number, name: WordField): numbe
 export function writeFields({ f64, u32 }: Arena, state: number, fields: Fields): void {
   for (const name in fields) {
     const [offset, value] = [fieldOffsets.get(name)!, fields[name as WordField]!];
-    if (offset < wordsAt) f64[(state + offset) / 8] = value;
+    if (offset < wordsAt || offset === alphaAt) f64[(state + offset) / 8] = value;
     else u32[(state + offset) / 4] = value;
   }
 }
@@ -79,17 +83,18 @@ function describeRows(ctx: GroupContext): Fields {
 }
 
 function describeTrees({ arena, options }: GroupContext): Fields {
-  const { lambda, rate, loss, together } = options;
+  const { lambda, alpha = 0, gamma = 0, rate, loss, together } = options;
   const high = loss.kind === 'tweedie' ? maxLogStep / rate : Infinity;
   const signs = options.signs.length === 0 ? 0 : allocateFilled(arena, options.offsets.length, 0);
   for (const [column, sign] of options.signs) arena.i32[signs / 4 + column] = sign;
   const groups = together?.flatMap((group) => [group.length, ...group]);
   return {
     lambda,
+    alpha,
     minHessian: options.minLeaf,
     low: -high,
     high,
-    minGain: getMinGain(loss),
+    minGain: Math.max(gamma, getMinGain(loss)),
     smoothing: getCategorySmoothing(loss),
     rate,
     quantile: loss.shape,

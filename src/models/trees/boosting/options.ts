@@ -104,6 +104,8 @@ export const options = {
     max: 1e9,
     defaultText: '1; with --loss poisson or tweedie the Hessian of a typical row',
   }),
+  regAlpha: number('L1 regularization of leaf values', { min: 0, max: 1e30 }),
+  gamma: number('minimum gain of a split, as in XGBoost', { min: 0, max: 1e30 }),
   subsample: number('fraction of rows sampled per round', { default: 1, above: 0, max: 1 }),
   colsampleBytree: number('fraction of features sampled per tree', {
     above: 0,

@@ -187,20 +187,22 @@ function estimateNoise({ options }: Ctx, { loss, weight }: State): number {
   }
 }
 
-/** Evaluates the trees so far. */
-function* evaluateRound(ctx: Ctx, state: State): Steps<void> {
+/** Evaluates the trees so far. Returns the early-stopping metric, unless that is the loss. */
+function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
   const [sum = 0, weight = 0, holdoutLoss = 0, holdoutWeight = 0, gradientSum = 0, hessianSum = 0] =
     sumPartitions(ctx);
   state.loss = sum;
   state.sizes = [gradientSum, hessianSum];
   state.objective = holdoutWeight > 0 ? holdoutLoss / holdoutWeight : sum / Math.max(weight, 1e-10);
-  if (state.turn === 0) return;
+  if (state.turn === 0) return undefined;
   const { turn, objective } = state;
-  const score =
+  const metric =
     stopsByMetric(ctx.options) && holdoutWeight > 0
-      ? -(yield* computeHoldoutMetric(ctx, state.offset))
-      : objective;
+      ? yield* computeHoldoutMetric(ctx, state.offset)
+      : undefined;
+  const score = metric ? -metric.signed : objective;
   if (score < state.best.score) state.best = { turn, score, objective };
+  return metric?.value;
 }
 
 /** The range of the residuals of all rows, which the phase `turn` has measured for each partition. */
@@ -236,9 +238,13 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const grows =
     !stops() && !stopsByMetric(ctx.options) && loss.kind !== 'quantile' && !growsLocally(ctx);
   yield* runPhase(ctx, { kind: 'turn', ...round, grows });
-  yield* evaluateRound(ctx, state);
+  const validationScore = yield* evaluateRound(ctx, state);
   const trainLoss = state.loss / Math.max(state.weight, 1e-10);
-  const curves = held > 0 && { trainLoss, heldOutLoss: state.objective };
+  const curves = held > 0 && {
+    trainLoss,
+    heldOutLoss: state.objective,
+    ...(validationScore !== undefined && { validationScore }),
+  };
   ctx.report({ pass: turn, passes: turns, objective: state.objective, ...curves });
   if (stops()) return true;
   if (!grows) yield* growAll(ctx, round);

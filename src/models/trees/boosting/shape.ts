@@ -58,7 +58,7 @@ export function chooseShape(
   };
 }
 
-/** The penalty on leaf values, and the minimum weight of a leaf. */
+/** The penalties on leaves, and the minimum weight of a leaf. */
 export function chooseLeafLimits(
   { classes, weights }: Samples,
   userOptions: Options,
@@ -68,9 +68,12 @@ export function chooseLeafLimits(
   const { usual, ofMany, classes: many } = defaultMinLeaf;
   const share = rampLinearly(classes.length, many / 2);
   const rows = interpolate(usual, ofMany, isLegacy ? Math.floor(share) : share);
-  const minLeaf =
-    userOptions.minChildWeight === undefined
-      ? rows * row
-      : userOptions.minChildWeight / (weights?.unit ?? 1);
-  return { lambda: userOptions.regLambda ?? row, minLeaf };
+  const { minChildWeight, regLambda = row, regAlpha, gamma } = userOptions;
+  const unit = weights?.unit ?? 1;
+  return {
+    lambda: regLambda,
+    minLeaf: minChildWeight === undefined ? rows * row : minChildWeight / unit,
+    ...(regAlpha !== undefined && { alpha: regAlpha / unit }),
+    ...(gamma !== undefined && { gamma: gamma / unit }),
+  };
 }

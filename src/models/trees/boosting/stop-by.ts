@@ -97,15 +97,16 @@ export function evaluateHeldRows(ctx: WorkerContext, work: HoldoutPhase & Range)
   return undefined;
 }
 
-/** Computes the early-stopping metric of the trees so far. Larger is better. */
+/** Computes the early-stopping metric of the trees so far. A larger `signed` is better. */
 export function* computeHoldoutMetric(
   ctx: ScheduleContext<BoostOptions, unknown>,
   offset: number,
-): ScheduleSteps<HoldoutWork, HoldoutReply, number> {
+): ScheduleSteps<HoldoutWork, HoldoutReply, Record<'value' | 'signed', number>> {
   const [metric, name] = [createMetric(ctx), ctx.options.stopBy!];
   const run = (phase: HoldoutPhase) => onEveryPartition<HoldoutPhase, HoldoutReply>(ctx, phase);
   const totals = mergeTotals((yield* run({ kind: 'holdout', offset })).flatMap((each) => each!));
   if (metric.cells > 0) yield* run({ kind: 'holdout', offset, totals });
   const counts = ctx.arena.i32.subarray(ctx.buffer('holdoutCounts') / 4);
-  return signedScore({ [name]: metric.finish(totals, counts) }, name);
+  const value = metric.finish(totals, counts);
+  return { value, signed: signedScore({ [name]: value }, name) };
 }

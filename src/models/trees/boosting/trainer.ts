@@ -15,7 +15,13 @@ const renameObjective =
   (session: Session, name: string): Session['onEvent'] =>
   (event, thread) => {
     if (event.kind !== 'progress') return session.onEvent(event, thread);
-    const { objective = NaN, trainLoss: _, heldOutLoss: __, ...others } = event.values;
+    const {
+      objective = NaN,
+      trainLoss: _,
+      heldOutLoss: __,
+      validationScore: ___,
+      ...others
+    } = event.values;
     session.onEvent({ ...event, values: { ...others, [name]: objective } }, thread);
   };
 

@@ -29,6 +29,9 @@ export type BoostOptions = BinnedRows &
     readonly rate: number;
     readonly lambda: number;
     readonly minLeaf: number;
+    /** The L1 penalty on leaf values, and the minimum gain of a split. */
+    readonly alpha?: number;
+    readonly gamma?: number;
     /** Metric of the held-out rows that picks the best round; if undefined, the loss does. */
     readonly stopBy: MergeableName | undefined;
     /** Share of the rows sampled in each round. */

@@ -67,6 +67,10 @@ const options = {
     max: 1e9,
     defaultText: '1; for regression 5 or 2, whichever validates better',
   }),
+  minSamplesSplit: integer('minimum number of distinct rows in a node that is split', {
+    min: 2,
+    max: 1e9,
+  }),
   maxFeatures: withWords(
     orShare(
       integer('features tried at each split: a count, a fraction, sqrt, log2 or all', {
@@ -341,6 +345,7 @@ export const randomForest = defineModel({
       hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
       ...(session.checkpointer?.hasLegacyTrees === true && { ranksByTopClass: true }),
       minLeaf: chooseMinLeaf(data, userOptions.minSamplesLeaf, isNumber),
+      ...(userOptions.minSamplesSplit !== undefined && { minSplit: userOptions.minSamplesSplit }),
       several,
       trees: treeCount,
       tries: Math.max(1, countSplitFeatures(userOptions, columns.length, isNumber)),

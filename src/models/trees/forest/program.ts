@@ -42,6 +42,7 @@ export type GrowOptions = BinnedRows & {
   readonly trees: number;
   readonly depth: number;
   readonly minLeaf: number;
+  readonly minSplit?: number;
   readonly tries: number;
   /** True if splits may be sets of categories. */
   readonly hasSets: boolean;
@@ -182,6 +183,7 @@ function createGrower(ctx: PushContext<GrowOptions, State>, trees: number): Grow
     job / 4,
   );
   arena.f32[job / 4 + 27] = minLeaf;
+  arena.i32[job / 4 + 35] = options.minSplit ?? 0;
   writeAddress(arena, job + 168, several?.place ?? 0);
   arena.i32[job / 4 + 43] = several?.count ?? 0;
   if (options.hasSets) {

@@ -15,7 +15,7 @@ import type { Session, TrainedModel, TrainRequest } from '../../../core/model.ts
 import type { OptionValues } from '../../../core/options.ts';
 import { bufferAddress, runLocal } from '../../../core/run.ts';
 import { countEffectiveRows, weightOf } from '../../../core/sample-weights.ts';
-import { computeScales } from '../../../core/parallel/moments.ts';
+import { computeMeanAndStdDev, computeScales } from '../../../core/parallel/moments.ts';
 import { appendPointsProgram, type Scaling } from '../../../core/parallel/points.ts';
 import { pickSampleRows } from '../../../core/row-sample.ts';
 import { getResamplingWeights, resampleSamples } from '../../../resample.ts';
@@ -132,6 +132,22 @@ async function computeRbfFeatures(
 /** Accuracy of a linear machine on the kernel values in `data`. */
 type Score = (session: Session, fitResult: FitResult, data: Samples) => Promise<number>;
 
+/** As in scikit-learn: `auto` is 1 / columns, and `scale` also divides by the variance of all cells. */
+async function resolveGamma(session: Session, { data, options }: SvmRequest, { scales }: Scaling) {
+  const { gamma, standardize } = options;
+  if (gamma !== 'scale') return gamma === 'auto' ? 1 / data.columns : gamma;
+  const { means, deviations } = await computeMeanAndStdDev(session, data);
+  for (const { column, offset } of data.columnOffsets ?? []) means[column]! += offset;
+  if (standardize) means.fill(0);
+  const factors = session.host.arena.f32.subarray(scales / 4);
+  const center = means.reduce((sum, mean) => sum + mean, 0) / data.columns;
+  const squares = means.reduce(
+    (sum, mean, j) => sum + (factors[j]! * deviations[j]!) ** 2 + (mean - center) ** 2,
+    0,
+  );
+  return 1 / (squares || 1);
+}
+
 type Hyperparameters = { readonly gamma: number; readonly lambda: number };
 
 /** Tunes γ and λ on a sample of the rows. */
@@ -142,7 +158,8 @@ async function tuneHyperparameters(
 ): Promise<Hyperparameters> {
   const { data: allData, options, seed } = request;
   const { arena } = session.host;
-  const { gamma, lambda = 1 / weightOf(allData) } = options;
+  const { lambda = 1 / weightOf(allData) } = options;
+  const gamma = await resolveGamma(session, request, scaling);
   if (gamma !== undefined && options.lambda !== undefined) return { gamma, lambda };
   const mark = arena.mark();
   const count = Math.min(allData.rows, tuningSizes.rows);
