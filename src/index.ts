@@ -58,6 +58,7 @@ export {
   type JsonSchema,
 } from './apps/api/row-schema.ts';
 export type { PredictionInterval } from './models/anywhere/row-model.ts';
+export { clone } from './apps/api/clone.ts';
 export { load } from './apps/api/load.ts';
 export type { FitTargets, TargetLists } from './apps/api/fit-targets.ts';
 export type { ExplainOptions, ShapOptions } from './apps/api/explain-request.ts';

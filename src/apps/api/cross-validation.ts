@@ -2,7 +2,7 @@
 //
 //     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
 import { configError } from '../../base/errors.ts';
-import { estimatorInfos, setInAllParts } from './estimator-info.ts';
+import { estimatorInfos, setInAllParts, snapshotEstimator } from './estimator-info.ts';
 import {
   createFolds,
   foldKeys,
@@ -58,7 +58,7 @@ export type CrossValPredictOptions<Method = 'predict'> = FoldOptions & {
 /** Fits a model to each fold in turn, and passes it to `use` with the fold's test rows. */
 async function mapFolds<Params, Fitted extends Evaluated, T>(
   {
-    model,
+    model: given,
     X,
     y,
   }: {
@@ -70,6 +70,7 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
   use: (fold: FittedFold<Fitted>) => Promise<T>,
 ) {
   const { signal } = options;
+  const model = snapshotEstimator(given);
   const [data, labels] = captureForEstimator(model, X, y);
   const folds = await withRowList(data, signal, (rows) =>
     createFolds(model, { X: rows, y: labels }, options),

@@ -24,6 +24,8 @@ export interface BaseEstimator<Params> {
 export interface BuiltInEstimator<Params> extends BaseEstimator<Params> {
   /** Returns a copy of `params`. */
   getParams(): Params;
+  /** Changes options of this estimator, and returns it. Fitted models and running fits keep their options. */
+  setParams(changes: Params): this;
 }
 
 /** Metadata that `load` needs to open the saved models of an estimator class. */
@@ -105,12 +107,21 @@ export function createEstimatorClass<
         registerEstimator(loaded, new Estimator(rules.restore(fitted))),
       derive: (other) => createEstimatorClass(model, other, implementation),
     };
-    readonly params: object;
+    params!: object;
 
     constructor(params: object = {}) {
+      this.#configure(params);
+    }
+
+    #configure(params: object): void {
       const options = rules.resolve(params);
       this.params = params;
-      estimatorInfos.set(this, describeEstimator(model, spec, options, rules.toStandardName));
+      estimatorInfos.set(this, {
+        ...describeEstimator(model, spec, options, rules.toStandardName),
+        // A user's subclass may have state that cannot be copied.
+        snapshot: () =>
+          this.constructor === Estimator ? Object.assign(new Estimator(params), this) : this,
+      });
       for (const [name, fit] of Object.entries(createMembers(options as never, check))) {
         const method: FitMethod = async (...data) => {
           const extra = data.slice(fit.length);
@@ -124,6 +135,11 @@ export function createEstimatorClass<
 
     clone(changes?: object): Estimator {
       return new Estimator(rules.merge(this.params, { ...changes }));
+    }
+
+    setParams(changes: object): this {
+      this.#configure(rules.merge(this.params, { ...changes }));
+      return this;
     }
 
     getParams(): object {

@@ -11,9 +11,14 @@ export type EstimatorInfo = {
   /** For a classifier: the name of its option for the positive class. */
   readonly positiveOption: string | undefined;
   findOption(name: string): Pick<OptionSpec, 'type'> | undefined;
+  snapshot(): object;
 };
 
 export const estimatorInfos = new WeakMap<object, EstimatorInfo>();
+
+/** A copy that later calls of `setParams` do not change. A user's estimator is returned as it is. */
+export const snapshotEstimator = <T>(estimator: T): T =>
+  (estimatorInfos.get(estimator as object)?.snapshot() ?? estimator) as T;
 
 /** Options that set `values` in every part of an estimator; none for a user's estimator. */
 export function setInAllParts(estimator: object, values: object): Record<string, unknown> {

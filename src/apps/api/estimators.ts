@@ -17,6 +17,7 @@ export {
   type Topic,
 } from './lda.ts';
 export * from './metrics.ts';
+export * from './metrics-report.ts';
 export {
   MatrixFactorization,
   MatrixFactorizationModel,

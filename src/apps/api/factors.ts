@@ -158,6 +158,11 @@ export class FactorModel {
     return this.#predictor.predict(X);
   }
 
+  /** Encodes one row synchronously, in the caller's thread. */
+  transformOne<R extends AnyRow>(row: R | ArrayLike<number>): Float32Array {
+    return Float32Array.from(this.#predictor.prepareRowModel(row, {}).predict(row) as number[]);
+  }
+
   /**
    * Approximately reconstructs rows from their codes, with a number for each of `columns`.
    * @throws ERR_CONFIG for a learned distance, which cannot be inverted
@@ -202,7 +207,7 @@ export class FactorModel {
   }
 }
 
-declareNoOptions(FactorModel, ['transform', 'score', 'save']);
+declareNoOptions(FactorModel, ['transform', 'transformOne', 'score', 'save']);
 addRenamedMembers(FactorModel, renamedMembers.FactorModel);
 
 /**

@@ -72,6 +72,11 @@ export class KMeansModel {
     return this.#predictor.predict(X);
   }
 
+  /** The cluster of one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow>(row: R | ArrayLike<number>): number {
+    return Number(this.#predictor.prepareRowModel(row, {}).predict(row));
+  }
+
   /** The distance of every row to each center; between standardized rows if the model standardizes. */
   transform<R extends AnyRow>(X: Data<R>): Promise<number[][]> {
     return this.#predictor.mapRows(X, {}, createDistanceScorer(this.#predictor.fitted));
@@ -140,7 +145,7 @@ export class KMeansModel {
   }
 }
 
-declareNoOptions(KMeansModel, ['predict', 'transform', 'score', 'save']);
+declareNoOptions(KMeansModel, ['predict', 'predictOne', 'transform', 'score', 'save']);
 
 /**
  * k-means clustering.

@@ -26,7 +26,7 @@ import {
   type Fitted,
   type FitSummary,
 } from './fitted.ts';
-import { loadTexts, textOptionKeys, withTextList, type Texts } from './texts.ts';
+import { loadTexts, textOptionKeys, withTextList, type Documents, type Texts } from './texts.ts';
 import type { TopicScores } from './scores.ts';
 import type { TextOptions } from '../../data/corpus/options.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
@@ -105,7 +105,10 @@ export class TopicModel {
       const like = extractPreprocessing('corpus', trained);
       // If no text has a known word, the loader assumes a wrong corpus and throws. Here such input is valid, so
       // append a dummy text with a known word. Its result is dropped below.
-      const texts = [...snapshot, like.vocabulary[0] ?? ''];
+      const texts = [
+        ...snapshot,
+        typeof snapshot[0] === 'object' ? snapshot[0].map(() => 1) : (like.vocabulary[0] ?? ''),
+      ];
       const data = await loadTexts(session.host, texts, { like, signal: session.signal });
       const predictions = await lda.predict(session, trained, data, { probabilities: true });
       assert(predictions.kind === 'topics', 'the model predicts topics');
@@ -132,7 +135,7 @@ export class TopicModel {
 
   #withModel<T>(
     texts: Texts,
-    body: (session: Session, trained: TrainedModel, texts: readonly string[]) => Promise<T>,
+    body: (session: Session, trained: TrainedModel, texts: Documents) => Promise<T>,
   ): Promise<T> {
     const call = { fitted: this.#fitted, options: this.#options };
     return withTextList(texts, undefined, (data) => withModelOnHost({ ...call, data }, body));
@@ -179,7 +182,7 @@ declareNoOptions(TopicModel, ['transform', 'score', 'perplexity', 'save']);
 /** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
 async function fitLda(
   fit: LatentDirichletAllocationOptions,
-  texts: readonly string[],
+  texts: Documents,
 ): Promise<TopicModel> {
   const { stopWords, minDf, maxDf, minLength, phrases } = fit;
   const options = resolveModelOptions(lda, fit);

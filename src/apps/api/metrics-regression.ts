@@ -5,6 +5,7 @@ import { averageTerms } from './metric-averages.ts';
 import type { NumberList } from './labels.ts';
 import { encodeNumbers, type MetricOptions } from './metric-inputs.ts';
 import { computeRowLoss } from '../../models/metrics/losses.ts';
+import { averageOutputs, type Outputs } from './metric-outputs.ts';
 
 const averageRows = (
   { truth, values, weights }: ReturnType<typeof encodeNumbers>,
@@ -19,33 +20,39 @@ const averageRows = (
 
 /** The mean absolute percentage error (MAPE), as a fraction. It is huge if a true value is 0. */
 export function meanAbsolutePercentageError(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  const rows = encodeNumbers('meanAbsolutePercentageError', [actual, predicted], options);
-  return averageRows(rows, (y, p) => Math.abs(y - p) / Math.max(Math.abs(y), Number.EPSILON));
+  return averageOutputs([actual, predicted], options, (column) => {
+    const rows = encodeNumbers('meanAbsolutePercentageError', column, options);
+    return averageRows(rows, (y, p) => Math.abs(y - p) / Math.max(Math.abs(y), Number.EPSILON));
+  });
 }
 
 /** The mean squared error of log(1 + value). @throws ERR_CONFIG for a value of −1 or less */
 export function meanSquaredLogError(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  return averageRows(encodeNumbers('meanSquaredLogError', [actual, predicted], options), (y, p) => {
-    if (y > -1 && p > -1) return (Math.log1p(y) - Math.log1p(p)) ** 2;
-    throw configError('a logarithmic error needs values above -1', Math.min(y, p));
-  });
+  return averageOutputs([actual, predicted], options, (column) =>
+    averageRows(encodeNumbers('meanSquaredLogError', column, options), (y, p) => {
+      if (y > -1 && p > -1) return (Math.log1p(y) - Math.log1p(p)) ** 2;
+      throw configError('a logarithmic error needs values above -1', Math.min(y, p));
+    }),
+  );
 }
 
 /** The square root of `meanSquaredLogError` (RMSLE). */
 export function rootMeanSquaredLogError(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  return Math.sqrt(meanSquaredLogError(actual, predicted, options));
+  return averageOutputs([actual, predicted], options, (column) =>
+    Math.sqrt(meanSquaredLogError(...column, options)),
+  );
 }
 
 /** The largest absolute error. */
@@ -62,27 +69,31 @@ export function maxError(
 
 /** The explained variance: like R², but a constant bias of the predictions costs nothing. */
 export function explainedVarianceScore(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  const rows = encodeNumbers('explainedVarianceScore', [actual, predicted], options);
-  const [mean, bias] = [averageRows(rows, (y) => y), averageRows(rows, (y, p) => y - p)];
-  const total = averageRows(rows, (y) => (y - mean) ** 2);
-  const residual = averageRows(rows, (y, p) => (y - p - bias) ** 2);
-  return total > 0 ? 1 - residual / total : Number(residual === 0);
+  return averageOutputs([actual, predicted], options, (column) => {
+    const rows = encodeNumbers('explainedVarianceScore', column, options);
+    const [mean, bias] = [averageRows(rows, (y) => y), averageRows(rows, (y, p) => y - p)];
+    const total = averageRows(rows, (y) => (y - mean) ** 2);
+    const residual = averageRows(rows, (y, p) => (y - p - bias) ** 2);
+    return total > 0 ? 1 - residual / total : Number(residual === 0);
+  });
 }
 
 /** The mean pinball loss of predictions of the quantile `alpha`, by default 0.5. */
 export function meanPinballLoss(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions & { readonly alpha?: number } = {},
 ): number {
-  const { alpha = 0.5, ...others } = options;
-  if (!(alpha >= 0 && alpha <= 1)) throw configError('alpha must be from 0 to 1', alpha);
-  const rows = encodeNumbers('meanPinballLoss', [actual, predicted], others);
-  return averageRows(rows, (y, p) => computeRowLoss({ kind: 'quantile', quantile: alpha }, y, p));
+  return averageOutputs([actual, predicted], options, (column) => {
+    const { alpha = 0.5, ...others } = options;
+    if (!(alpha >= 0 && alpha <= 1)) throw configError('alpha must be from 0 to 1', alpha);
+    const rows = encodeNumbers('meanPinballLoss', column, others);
+    return averageRows(rows, (y, p) => computeRowLoss({ kind: 'quantile', quantile: alpha }, y, p));
+  });
 }
 
 /** The mean Poisson deviance. @throws ERR_CONFIG for a negative count, or a prediction that is not positive */

@@ -29,9 +29,17 @@ import {
 } from './metric-averages.ts';
 import { warnOnce } from './resolve-options.ts';
 import { limits } from '../../base/limits.ts';
-import { toPublicResult, type ClassificationReport, type RegressionReport } from './results.ts';
+import { toPublicResult, type RegressionReport } from './results.ts';
+import { averageOutputs, type Outputs } from './metric-outputs.ts';
 
-export type { AverageOptions, PerClassOptions, ClassMetricOptions, ClassScores, MetricOptions };
+export type {
+  AverageOptions,
+  PerClassOptions,
+  ClassMetricOptions,
+  ClassScores,
+  MetricOptions,
+  Outputs,
+};
 
 /** Options of `rocAucScore` and `averagePrecisionScore`. */
 export type RankingMetricOptions = ClassMetricOptions & {
@@ -42,33 +50,21 @@ export type RankingMetricOptions = ClassMetricOptions & {
 };
 
 /**
- * Accuracy, the confusion matrix, and precision, recall and F1 of each class.
- * @example const report = classificationReport(yTest, await model.predict(XTest));
- */
-export function classificationReport(
-  actual: LabelList,
-  predicted: LabelList,
-  options: ClassMetricOptions = {},
-): ClassificationReport {
-  const report = reportClasses(
-    encodePredictions(actual, predicted, resolveClassOptions('classificationReport', options)),
-  );
-  return toPublicResult('report', report) as ClassificationReport;
-}
-
-/**
- * The number of rows for each true class (the row of the matrix) and predicted class (its column).
+ * The number of rows for each true class (the row of the matrix) and predicted class (its column). `normalize` divides
+ * by the sum of the row (`'true'`), of the column (`'pred'`) or of `'all'`.
  * @throws ERR_CONFIG for more than 5,000 classes
  */
 export function confusionMatrix(
   actual: LabelList,
   predicted: LabelList,
-  options: Omit<ClassMetricOptions, 'positive' | 'posLabel'> = {},
+  options: Omit<ClassMetricOptions, 'positive' | 'posLabel'> & {
+    readonly normalize?: 'true' | 'pred' | 'all' | null;
+  } = {},
 ): number[][] {
   const { listed, truth, best, weights } = encodePredictions(
     actual,
     predicted,
-    resolveClassOptions('confusionMatrix', options),
+    resolveClassOptions('confusionMatrix', options, { normalize: true }),
   );
   if (listed > limits.confusionClasses)
     throw configError(
@@ -79,7 +75,16 @@ export function confusionMatrix(
   truth.forEach((label, row) => {
     if (label < listed && best[row]! < listed) matrix[label]![best[row]!]! += weights?.[row] ?? 1;
   });
-  return matrix;
+  return options.normalize ? normalizeCounts(matrix, options.normalize) : matrix;
+}
+
+function normalizeCounts(matrix: readonly number[][], by: string): number[][] {
+  if (!['true', 'pred', 'all'].includes(by))
+    throw configError("normalize must be 'true', 'pred' or 'all'", by);
+  const findGroup = (i: number, j: number) => (by === 'true' ? i : by === 'pred' ? j : 0);
+  const sums = new Float64Array(matrix.length);
+  matrix.forEach((row, i) => row.forEach((count, j) => (sums[findGroup(i, j)]! += count)));
+  return matrix.map((row, i) => row.map((count, j) => count && count / sums[findGroup(i, j)]!));
 }
 
 /** The fraction of rows that are classified correctly. */
@@ -268,46 +273,64 @@ export function regressionReport(
 
 /** The root mean squared error (RMSE). */
 export function rootMeanSquaredError(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  return reportNumbers('rootMeanSquaredError', [actual, predicted], options).rmse;
+  return averageOutputs(
+    [actual, predicted],
+    options,
+    (column) => reportNumbers('rootMeanSquaredError', column, options).rmse,
+  );
 }
 
 /** The mean squared error (MSE). */
 export function meanSquaredError(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  return reportNumbers('meanSquaredError', [actual, predicted], options).rmse ** 2;
+  return averageOutputs(
+    [actual, predicted],
+    options,
+    (column) => reportNumbers('meanSquaredError', column, options).rmse ** 2,
+  );
 }
 
 /** The mean absolute error (MAE). */
 export function meanAbsoluteError(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  return reportNumbers('meanAbsoluteError', [actual, predicted], options).meanAbsoluteError;
+  return averageOutputs(
+    [actual, predicted],
+    options,
+    (column) => reportNumbers('meanAbsoluteError', column, options).meanAbsoluteError,
+  );
 }
 
 /** The median absolute error. */
 export function medianAbsoluteError(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  return reportNumbers('medianAbsoluteError', [actual, predicted], options).medianAbsoluteError;
+  return averageOutputs(
+    [actual, predicted],
+    options,
+    (column) => reportNumbers('medianAbsoluteError', column, options).medianAbsoluteError,
+  );
 }
 
 /** The coefficient of determination R². If all true values are equal, it is 1 for exact predictions and else 0. NaN for one row. */
 export function r2Score(
-  actual: NumberList,
-  predicted: ArrayLike<number>,
+  actual: NumberList | Outputs,
+  predicted: ArrayLike<number> | Outputs,
   options: MetricOptions = {},
 ): number {
-  const { rows, r2, rmse } = reportNumbers('r2Score', [actual, predicted], options);
-  return rows < 2 ? NaN : (r2 ?? Number(rmse === 0));
+  return averageOutputs([actual, predicted], options, (column) => {
+    const { rows, r2, rmse } = reportNumbers('r2Score', column, options);
+    return rows < 2 ? NaN : (r2 ?? Number(rmse === 0));
+  });
 }

@@ -63,9 +63,11 @@ import {
   type Recommendation,
   type UserRecommendations,
 } from './recommend-all.ts';
-import { declareNoOptions, resolveOptions } from './resolve-options.ts';
+import { declareNoOptions, resolveOptions, warnOnce } from './resolve-options.ts';
 import type { NaturalSettings } from './option-values.ts';
 import { countIterations } from './attributes.ts';
+import { allModels } from '../../models/anywhere/all-models.ts';
+import { openModel, type RowModel } from '../../models/anywhere/row-model.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
@@ -101,6 +103,7 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   readonly #fitted: Fitted;
   readonly #sides: IdMaps;
   readonly #options: FitOptions;
+  #rowModel: RowModel<number> | undefined;
 
   constructor(fitted: Fitted, sides: IdMaps, options: FitOptions) {
     this.summary = fitted.summary;
@@ -134,6 +137,12 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
       const { data } = await loadRatings(session, arrays, { known: this.#sides });
       return copyNumbers(await mf.predict(session, trained, data, { probabilities: false }));
     });
+  }
+
+  /** The predicted rating of one pair, computed synchronously in the caller's thread. */
+  predictOne(pair: { readonly user: Id; readonly item: Id }): number {
+    this.#rowModel ??= openModel<number>(this.#fitted, allModels);
+    return this.#rowModel.predict(pair);
   }
 
   /**
@@ -194,6 +203,8 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     user: AnyId | readonly ItemRating<AnyId, AnyNumber>[],
     options: RecommendOptions = {},
   ): Promise<Recommendation<Item>[]> {
+    if (typeof options === 'number')
+      warnOnce('recommend ignores a number as its options: write { top: 5 }');
     resolveOptions('recommend', options, { top: true, exclude: true, minRatings: true });
     const { top = 10, exclude = [], minRatings = 1 } = options;
     checkCounts({ top, minRatings });
@@ -270,7 +281,7 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   }
 }
 
-declareNoOptions(MatrixFactorizationModel, ['predict', 'save']);
+declareNoOptions(MatrixFactorizationModel, ['predict', 'predictOne', 'save']);
 
 function checkCounts(counts: Readonly<Record<string, number>>): void {
   for (const [name, value] of Object.entries(counts)) {

@@ -122,6 +122,28 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     return this.#callFinal('predictProba', X);
   }
 
+  /** The prediction for one row, computed synchronously. @throws ERR_CONFIG unless every transformer has `transformOne` */
+  predictOne(row: object): P {
+    return this.#predictRow('predict', row) as P;
+  }
+
+  /** Class probabilities of one row, computed synchronously. @throws as `predictOne` */
+  predictProbaOne(row: object): number[] {
+    return this.#predictRow('predictProba', row) as number[];
+  }
+
+  #predictRow(name: string, row: object): unknown {
+    const call = (part: object, key: string, input: unknown): unknown => {
+      const method: unknown = Reflect.get(part, key);
+      if (typeof method === 'function') return method.call(part, input);
+      throw new SystemError(
+        'ERR_CONFIG',
+        `a step of this pipeline has no ${key}: use await model.${name}([row])`,
+      );
+    };
+    return call(this.model, `${name}One`, call(this.step, 'transformOne', row));
+  }
+
   /** @deprecated Use `predictProba`. */
   declare readonly predictProbabilities: PipelineModel<Input>['predictProba'];
 
@@ -180,7 +202,14 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   }
 }
 
-declareNoOptions(PipelineModel, ['predictProba', 'decisionFunction', 'transform', 'save']);
+declareNoOptions(PipelineModel, [
+  'predictOne',
+  'predictProbaOne',
+  'predictProba',
+  'decisionFunction',
+  'transform',
+  'save',
+]);
 addRenamedMembers(PipelineModel, renamedMembers.PipelineModel);
 
 /** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */

@@ -1,6 +1,6 @@
 // Fits and clones a pipeline of two parts, a transformer and an estimator. Longer pipelines nest these.
 import { configError } from '../../base/errors.ts';
-import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
+import { estimatorInfos, snapshotEstimator, type RoleColumns } from './estimator-info.ts';
 import { registerEstimator } from './fitted-params.ts';
 import { PipelineModel, readLabelColumn } from './pipeline-model.ts';
 import { withRowList } from './row-list.ts';
@@ -43,7 +43,7 @@ export function clonePart(
   part: Part,
   changes: readonly (readonly [string, unknown])[],
 ): Part {
-  if (changes.length === 0) return part;
+  if (changes.length === 0) return snapshotEstimator(part);
   const cloned = part.clone?.(Object.fromEntries(changes) as never);
   if (cloned !== undefined) return cloned;
   throw configError(`the ${name} of the pipeline needs a clone method to change`, changes[0]![0]);
@@ -132,15 +132,17 @@ async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOp
 
 /** The pipeline of two estimators. */
 export function createPipeline(parts: Parts): Chain {
-  const named = partNames.flatMap((part) =>
-    Object.entries(parts[part].params ?? {}).map(([name, value]: [string, unknown]) => [
-      `${part}.${name}`,
-      value,
-    ]),
-  );
-  const params = Object.fromEntries(named) as object;
+  const listParams = () =>
+    partNames.flatMap((part) =>
+      Object.entries(parts[part].params ?? {}).map(([name, value]: [string, unknown]) => [
+        `${part}.${name}`,
+        value,
+      ]),
+    );
   const created: Chain = {
-    params,
+    get params() {
+      return Object.fromEntries(listParams()) as object;
+    },
     clone: (changes = {}) => createPipeline(cloneParts(parts, changes)),
     async fit(X, y, options) {
       // A user's own transformer gets its input as it is.
@@ -148,8 +150,12 @@ export function createPipeline(parts: Parts): Chain {
       const call = resolveFitOptions(options);
       const [labels, given] = [captureLabels(y), readValidationRows(call, y)];
       const validation = given && captureInput(given, copying);
-      const fit = (rows: unknown) => fitParts(parts, rows, labels, { ...call, validation });
-      return registerEstimator(await withRows(parts, captureData(X, copying), fit), created);
+      const current = cloneParts(parts, {});
+      const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });
+      return registerEstimator(
+        await withRows(parts, captureData(X, copying), fit),
+        createPipeline(current),
+      );
     },
   };
   const infos = { step: estimatorInfos.get(parts.step), model: estimatorInfos.get(parts.model) };
@@ -160,6 +166,7 @@ export function createPipeline(parts: Parts): Chain {
       : partNames.flatMap((part) => infos[part]!.prefixes.map((prefix) => `${part}.${prefix}`)),
     columns: findNamedColumns(parts.model),
     positiveOption: infos.model?.positiveOption && `model.${infos.model.positiveOption}`,
+    snapshot: () => created.clone(),
     findOption(name) {
       const [part, option] = splitName(name);
       return infos[part]?.findOption(option);

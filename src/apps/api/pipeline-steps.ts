@@ -7,6 +7,7 @@ import { fittedSteps, type PipelineModel } from './pipeline-model.ts';
 import { clonePart, createPipeline, type Chain, type Part } from './pipeline-parts.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import type { FitCallOptions } from './validation-rows.ts';
+import { rejectUnknownOptions } from './resolve-options.ts';
 
 type NamedStep = readonly [name: string, step: Part | 'passthrough' | null];
 
@@ -14,7 +15,9 @@ const isActive = (entry: NamedStep): entry is readonly [string, Part] =>
   entry[1] !== 'passthrough' && entry[1] !== null;
 
 /** The first part of a pipeline that has only an estimator. */
-const identity: Part = { fit: async () => ({ transform: async (X: unknown) => X }) };
+const identity: Part = {
+  fit: async () => ({ transform: async (X: unknown) => X, transformOne: (row: unknown) => row }),
+};
 
 /** @throws ERR_CONFIG */
 function checkSteps(steps: readonly NamedStep[]): void {
@@ -42,12 +45,18 @@ export function nameSteps(parts: readonly Part[]): NamedStep[] {
 }
 
 export class StepPipeline {
-  readonly steps: readonly NamedStep[];
-  readonly #chain: Chain;
+  steps!: readonly NamedStep[];
+  #chain!: Chain;
   /** The steps that run, each with its path in the nested pipelines, such as `model.step.`. */
-  readonly #active: readonly { name: string; part: Part; path: string }[];
+  #active!: readonly { name: string; part: Part; path: string }[];
 
-  constructor(steps: readonly NamedStep[]) {
+  constructor(given: readonly NamedStep[] | { readonly steps: readonly NamedStep[] }) {
+    const { steps } = { steps: given, ...given };
+    if (steps !== given) rejectUnknownOptions('Pipeline', given, { steps: true, verbose: true });
+    this.#setSteps(steps as readonly NamedStep[]);
+  }
+
+  #setSteps(steps: readonly NamedStep[]): void {
     checkSteps(steps);
     this.steps = [...steps];
     const active = steps.filter(isActive);
@@ -60,6 +69,7 @@ export class StepPipeline {
     this.#chain = parts.reduceRight((model, step) => createPipeline({ step, model })) as Chain;
     estimatorInfos.set(this, {
       ...estimatorInfos.get(this.#chain)!,
+      snapshot: () => this.clone(),
       findOption: (key) => {
         const { name, option } = this.#splitKey(key);
         return estimatorInfos.get(this.namedSteps[name] as Part)?.findOption(option);
@@ -73,6 +83,11 @@ export class StepPipeline {
 
   get namedSteps(): Record<string, NamedStep[1]> {
     return Object.fromEntries(this.steps);
+  }
+
+  setParams(changes: Readonly<Record<string, unknown>>): this {
+    this.#setSteps(this.clone(changes).steps);
+    return this;
   }
 
   getParams(): object {
@@ -116,6 +131,7 @@ export class StepPipeline {
   }
 
   async fit(X: unknown, y: unknown, options?: FitCallOptions): Promise<PipelineModel> {
+    const current = this.clone();
     const model = await this.#chain.fit(X, y, options);
     const follow = (path: string) =>
       path
@@ -124,9 +140,9 @@ export class StepPipeline {
         .reduce((part: object, key) => Reflect.get(part, key) as object, model);
     fittedSteps.set(
       model,
-      this.#active.map(({ name, path }) => [name, follow(path)]),
+      current.#active.map(({ name, path }) => [name, follow(path)]),
     );
-    return registerEstimator(model, this);
+    return registerEstimator(model, current);
   }
 
   fitTransform(X: unknown, y: never, options: never): Promise<object> {
@@ -138,7 +154,7 @@ export class StepPipeline {
   }
 
   #fitAndApply(method: 'transform' | 'predict') {
-    return fitAndApply(this.fit.bind(this), method, {
+    return fitAndApply(this.fit.bind(this.clone()), method, {
       copy: estimatorInfos.has(this.#active[0]!.part),
     });
   }

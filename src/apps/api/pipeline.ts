@@ -79,6 +79,8 @@ export interface NamedPipeline<Input = unknown, Y = unknown, P = AnyLabel> exten
   readonly namedSteps: Readonly<Record<string, AnyStep | 'passthrough'>>;
   /** The options of all steps, as `name__option`. */
   getParams(): StepOptions;
+  /** Changes options or steps of this pipeline, and returns it. */
+  setParams(changes: StepOptions): this;
   /** Fits each step to the output of the one before. */
   fit(X: Input, y?: Y, options?: FitCallOptions): Promise<PipelineModel<Input, Y, P>>;
   /** Fits the pipeline, and returns the rows as its last step transforms them. */
@@ -92,7 +94,7 @@ export interface NamedPipeline<Input = unknown, Y = unknown, P = AnyLabel> exten
  * @example const model = await new Pipeline([['scale', new StandardScaler()], ['clf', new LogisticRegression()]]).fit(X, y);
  */
 export const Pipeline = StepPipeline as unknown as new <P = AnyLabel>(
-  steps: NamedPipeline['steps'],
+  steps: NamedPipeline['steps'] | Pick<NamedPipeline, 'steps'>,
 ) => NamedPipeline<unknown, unknown, P>;
 
 /**

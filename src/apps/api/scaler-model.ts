@@ -7,6 +7,7 @@ import { registerFitted, saveFitted, type Fitted } from './fitted.ts';
 import { checkColumns } from './matrix.ts';
 import { withRowList } from './row-list.ts';
 import { isMatrix, type AnyData } from './rows.ts';
+import type { Data } from './selection.ts';
 
 export type ColumnStatistics = Readonly<Record<'mean' | 'variance' | 'min' | 'max', number>>;
 
@@ -20,6 +21,9 @@ export type ScalerState = {
   readonly names: readonly string[] | undefined;
   readonly columns: readonly (ColumnStatistics & ColumnMap)[];
 };
+
+const scaleCell = (x: number, { origin, unit, shift }: ColumnMap) => (x - origin) / unit + shift;
+const restoreCell = (z: number, { origin, unit, shift }: ColumnMap) => (z - shift) * unit + origin;
 
 function toProjection(scaler: ScalerState): Fitted {
   const { columns } = scaler;
@@ -102,26 +106,29 @@ export class ScalerModel {
 
   /** Scales the rows. @throws ERR_CONFIG unless they have the columns of the training data */
   transform(X: AnyData): Promise<number[][]> {
-    return this.#mapCells(X, (x, { origin, unit, shift }) => (x - origin) / unit + shift);
+    return withRowList(X, undefined, (rows) => this.#mapCells(rows, scaleCell));
+  }
+
+  /** Scales one row synchronously. */
+  transformOne(row: object): number[] {
+    return this.#mapCells([row] as Data, scaleCell)[0]!;
   }
 
   /** Returns scaled rows to their original units. */
   inverseTransform(X: AnyData): Promise<number[][]> {
-    return this.#mapCells(X, (z, { origin, unit, shift }) => (z - shift) * unit + origin);
+    return withRowList(X, undefined, (rows) => this.#mapCells(rows, restoreCell));
   }
 
-  #mapCells(X: AnyData, map: (cell: number, column: ColumnMap) => number): Promise<number[][]> {
+  #mapCells(data: Data, map: typeof scaleCell): number[][] {
     const { name, names, columns } = this.#state;
-    return withRowList(X, undefined, (data) => {
-      if (names === undefined && !isMatrix(data))
-        throw configError(
-          `this ${name} was fitted to a matrix: X must be rows of numbers`,
-          'a table',
-        );
-      const rows = readDenseRows(name, data, names);
-      checkColumns(rows, columns.length);
-      return rows.map((row) => row.map((cell, j) => map(cell, columns[j]!)));
-    });
+    if (names === undefined && !isMatrix(data))
+      throw configError(
+        `this ${name} was fitted to a matrix: X must be rows of numbers`,
+        'a table',
+      );
+    const rows = readDenseRows(name, data, names);
+    checkColumns(rows, columns.length);
+    return rows.map((row) => row.map((cell, j) => map(cell, columns[j]!)));
   }
 
   /** Saves the scaler in a directory, from which `load` reads it. @throws ERR_CONFIG for more than 4,096 columns */

@@ -2,7 +2,7 @@
 import { configError } from '../../base/errors.ts';
 import { maxBy, minBy, sumBy, upTo } from '../../base/lists.ts';
 import { listColumnNames, readDenseRows } from './dense-rows.ts';
-import { estimatorInfos } from './estimator-info.ts';
+import { estimatorInfos, snapshotEstimator } from './estimator-info.ts';
 import type { UnsupervisedEstimator } from './estimator-types.ts';
 import { fitAndApply } from './fit-and-apply.ts';
 import { resolveWeightOptions } from './fit-roles.ts';
@@ -69,7 +69,7 @@ function defineScaler<Params extends object>(
   createMap: (column: ColumnStatistics, params: Params) => ColumnMap,
 ): new (options?: Params) => Scaler<Params> {
   class Estimator {
-    readonly params: Params;
+    params: Params;
 
     constructor(options = {} as Params) {
       // Cross-validations set these in every step of a pipeline.
@@ -81,6 +81,7 @@ function defineScaler<Params extends object>(
         columns: {},
         positiveOption: undefined,
         findOption: () => undefined,
+        snapshot: () => (this.constructor === Estimator ? this.clone() : this),
       });
     }
 
@@ -88,11 +89,17 @@ function defineScaler<Params extends object>(
       return new Estimator({ ...this.params, ...changes }) as this;
     }
 
+    setParams(changes: Params): this {
+      this.params = this.clone(changes).params;
+      return this;
+    }
+
     getParams(): Params {
       return { ...this.params };
     }
 
     fit(X: AnyData, y?: unknown, options?: WeightOptions): Promise<ScalerModel> {
+      const { params } = this;
       return withRowList(X, undefined, (data) => {
         const { sampleWeight } = {
           ...resolveWeightOptions('fit', options ?? (y as WeightOptions | undefined)),
@@ -108,19 +115,21 @@ function defineScaler<Params extends object>(
             rows.map((row) => row[j]!),
             weights,
           );
-          return { ...statistics, ...createMap(statistics, this.params) };
+          return { ...statistics, ...createMap(statistics, params) };
         });
         return registerEstimator(
-          new ScalerModel({ name, params: this.params, names, columns }),
-          this,
+          new ScalerModel({ name, params, names, columns }),
+          new Estimator(params),
         );
       });
     }
 
     fitTransform(X: AnyData, y: never, options: never): Promise<number[][]> {
-      return fitAndApply(this.fit.bind(this), 'transform', {})(X, y, options) as Promise<
-        number[][]
-      >;
+      return fitAndApply(this.fit.bind(snapshotEstimator(this)), 'transform', {})(
+        X,
+        y,
+        options,
+      ) as Promise<number[][]>;
     }
   }
   Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);

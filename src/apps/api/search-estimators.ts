@@ -17,11 +17,20 @@ import {
 import { unfittedPrototype } from './unfitted.ts';
 import type { SearchResult } from './results.ts';
 
-const delegated = ['predict', 'predictProba', 'decisionFunction', 'transform', 'score'] as const;
+const delegated = [
+  'predict',
+  'predictProba',
+  'decisionFunction',
+  'transform',
+  'score',
+  'predictOne',
+  'predictProbaOne',
+  'save',
+] as const;
 
-/** The result of a search, with the best model's methods for predicting and scoring. */
+/** The result of a search, with the best model's classes, and its methods for predicting, scoring and saving. */
 export type FittedSearch<Params, Fitted> = Omit<SearchResult<Params, Fitted>, 'score'> &
-  Pick<Fitted, (typeof delegated)[number] & keyof Fitted>;
+  Pick<Fitted, ((typeof delegated)[number] | 'classes') & keyof Fitted>;
 
 type RefitOptions = {
   /** `false` skips the final fit, so there is no `bestEstimator`. With several metrics: the name of the one that decides, by default the first. */
@@ -34,14 +43,23 @@ type SearchFit<Params, Fitted> = (
   options?: Pick<GridOptions, 'groups' | 'sampleWeight' | 'time'>,
 ) => Promise<FittedSearch<Params, Fitted>>;
 
+type SearchArguments = readonly [
+  estimator: { readonly fit: unknown },
+  space: object,
+  options?: RefitOptions,
+];
+
+/** Converts the keyword form, in which `spaceKey` names the grid or the distributions. */
+function toPositional(args: readonly unknown[], spaceKey: string): SearchArguments {
+  if (args.length > 1) return args as SearchArguments;
+  const { estimator, [spaceKey]: space, ...options } = { ...(args[0] as Record<string, unknown>) };
+  return [estimator, space, options] as SearchArguments;
+}
+
 /** @throws ERR_CONFIG for invalid arguments of the constructor */
 function createFit<Params, Fitted>(
   { name, method: kind, keys }: { name: string; method: 'grid' | 'random'; keys: KeyTree },
-  [estimator, space, { refit, ...options }]: readonly [
-    { readonly fit: unknown },
-    object,
-    RefitOptions,
-  ],
+  [estimator, space, { refit, ...options } = {}]: SearchArguments,
 ): SearchFit<Params, Fitted> {
   if (typeof estimator?.fit !== 'function' || typeof space !== 'object') {
     throw configError(
@@ -71,7 +89,7 @@ function createFit<Params, Fitted>(
           enumerable: false,
         });
     }
-    return result as never;
+    return Object.defineProperty(result, 'classes', { value: best?.['classes'] }) as never;
   };
 }
 
@@ -84,12 +102,22 @@ export class GridSearchCV<Params extends object, Fitted extends Evaluated> {
   readonly fit: SearchFit<Params, Fitted>;
 
   constructor(
-    estimator: Estimator<Params, Fitted>,
-    paramGrid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[],
-    options: GridOptions<NoInfer<Fitted>> & RefitOptions = {},
+    ...args:
+      | [
+          estimator: Estimator<Params, Fitted>,
+          paramGrid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[],
+          options?: GridOptions<NoInfer<Fitted>> & RefitOptions,
+        ]
+      | [
+          options: {
+            readonly estimator: Estimator<Params, Fitted>;
+            readonly paramGrid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[];
+          } & GridOptions<NoInfer<Fitted>> &
+            RefitOptions,
+        ]
   ) {
     const kind = { name: 'GridSearchCV', method: 'grid' as const, keys: gridKeys };
-    this.fit = createFit(kind, [estimator, paramGrid, options]);
+    this.fit = createFit(kind, toPositional(args, 'paramGrid'));
   }
 }
 
@@ -102,16 +130,30 @@ export class RandomizedSearchCV<Params extends object, Fitted extends Evaluated>
   readonly fit: SearchFit<Params, Fitted>;
 
   constructor(
-    estimator: Estimator<Params, Fitted>,
-    paramDistributions: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
-    options: SearchOptions<NoInfer<Fitted>> & RefitOptions = {},
+    ...args:
+      | [
+          estimator: Estimator<Params, Fitted>,
+          paramDistributions:
+            | SearchSpace<NoInfer<Params>>
+            | readonly SearchSpace<NoInfer<Params>>[],
+          options?: SearchOptions<NoInfer<Fitted>> & RefitOptions,
+        ]
+      | [
+          options: {
+            readonly estimator: Estimator<Params, Fitted>;
+            readonly paramDistributions:
+              | SearchSpace<NoInfer<Params>>
+              | readonly SearchSpace<NoInfer<Params>>[];
+          } & SearchOptions<NoInfer<Fitted>> &
+            RefitOptions,
+        ]
   ) {
     const kind = {
       name: 'RandomizedSearchCV',
       method: 'random' as const,
       keys: searchKeys,
     };
-    this.fit = createFit(kind, [estimator, paramDistributions, options]);
+    this.fit = createFit(kind, toPositional(args, 'paramDistributions'));
   }
 }
 

@@ -15,7 +15,7 @@ import {
   tune,
   type CandidateResult,
 } from '../../models/search/tune.ts';
-import { estimatorInfos, setInAllParts } from './estimator-info.ts';
+import { estimatorInfos, setInAllParts, snapshotEstimator } from './estimator-info.ts';
 import { createInputCache } from './input-cache.ts';
 import type { LabelList } from './labels.ts';
 import type { Numbers } from './matrix.ts';
@@ -141,9 +141,10 @@ export async function search<Params, Fitted>(
   call: SearchCall,
   options: SearchOptions<Fitted, never>,
 ) {
-  const [data, y] = captureForEstimator(call.model, call.X, call.y);
+  const model = snapshotEstimator(call.model);
+  const [data, y] = captureForEstimator(model, call.X, call.y);
   return withRowList(data, options.signal, (X) =>
-    searchRows<Params, Fitted>(method, { ...call, X, y }, options),
+    searchRows<Params, Fitted>(method, { ...call, model, X, y }, options),
   );
 }
 

@@ -8,6 +8,7 @@ import { createHoldoutSplit } from '../../models/splits/splitter.ts';
 import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
 import { resolveCallOptions, warnOnce, type CallKeys } from './resolve-options.ts';
 import { isDataTable, type DataTable } from './tables/data-table.ts';
+import { isList } from '../../data/cells/values.ts';
 
 /** Options of `trainTestSplit`. */
 export type SplitOptions = SplitRules & {
@@ -82,10 +83,20 @@ export function trainTestSplit<X extends Splittable, L>(
   L[],
   L[],
 ];
+/**
+ * Also splits further lists, such as weights, and returns the training and test parts of each in turn.
+ * @example const [XTrain, XTest, yTrain, yTest, wTrain, wTest] = trainTestSplit(X, y, weights);
+ */
+export function trainTestSplit<X extends Splittable, L, W>(
+  X: X,
+  y: object & ArrayLike<L>,
+  list: object & ArrayLike<W>,
+  ...listsAndOptions: (ArrayLike<unknown> | SplitOptions)[]
+): readonly [Subset<X>, Subset<X>, L[], L[], W[], W[], ...unknown[][]];
 export function trainTestSplit(
   X: Data,
   second: ArrayLike<unknown> | SplitOptions = {},
-  third: SplitOptions = {},
+  ...rest: unknown[]
 ): object {
   if (typeof second !== 'object') {
     throw configError(
@@ -93,7 +104,9 @@ export function trainTestSplit(
       second,
     );
   }
-  const [y, given] = 'length' in second ? [second, third] : [undefined, second];
+  const lists = rest.filter((list) => isList(list) || isDataTable(list)) as unknown as Data[];
+  const [y, given] =
+    'length' in second ? [second, (rest[lists.length] ?? {}) as SplitOptions] : [undefined, second];
   const options = resolveCallOptions('trainTestSplit', given, keys);
   if (!Array.isArray(X) && !isDataTable(X) && !isMatrix(X)) {
     throw configError(
@@ -115,5 +128,14 @@ export function trainTestSplit(
   const train = selectRows(X, y as never, split.train);
   const test = selectRows(X, y as never, split.holdout);
   if (y === undefined) return toNamedTuple({ train: train.X, test: test.X });
-  return toNamedTuple({ XTrain: train.X, XTest: test.X, yTrain: train.y, yTest: test.y });
+  const parts = lists.flatMap((list) => {
+    const { length } = list as ArrayLike<unknown>;
+    if (length !== rows) throw configError(`each list must have ${rows} values`, length);
+    return [split.train, split.holdout].map((side) =>
+      isDataTable(list)
+        ? selectRows(list, undefined, side).X
+        : Array.from(side, (row) => (list as ArrayLike<unknown>)[row]),
+    );
+  });
+  return toNamedTuple({ XTrain: train.X, XTest: test.X, yTrain: train.y, yTest: test.y }, parts);
 }

@@ -9,6 +9,7 @@ import { checkCount } from './explain-request.ts';
 import { rejectUnknownOptions, warnOnce, type KeyTree } from './resolve-options.ts';
 import type { DependenceOptions } from './row-values.ts';
 import { countRows, readRowValues, readValues, type Data } from './selection.ts';
+import { createPrng } from '../../base/prng.ts';
 
 /** Options of `KFold` and its stratified and grouped variants. */
 export type KFoldOptions = {
@@ -199,3 +200,53 @@ export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
       });
     },
   );
+
+/** Options of `RepeatedKFold` and `RepeatedStratifiedKFold`. */
+export type RepeatedKFoldOptions = Omit<KFoldOptions, 'shuffle'> & {
+  /** Number of repetitions. Default: 10. */
+  readonly nRepeats?: number;
+};
+
+function defineRepeated(
+  Base: SplitterClass<KFoldOptions>,
+): new (options?: RepeatedKFoldOptions) => Splitter {
+  const name = `Repeated${Base.name}`;
+  class Repeated implements Splitter {
+    readonly nSplits: number;
+    readonly #repeats: readonly Splitter[];
+
+    constructor(options: RepeatedKFoldOptions = {}) {
+      if (typeof options !== 'object')
+        throw configError(`${name} takes options, as in { nSplits: 5, nRepeats: 3 }`, options);
+      rejectUnknownOptions(name, options, { nSplits: true, nRepeats: true, randomState: true });
+      const { nSplits = 5, nRepeats = 10, randomState } = options;
+      checkCount('nRepeats', nRepeats);
+      const prng = createPrng(randomState ?? 1);
+      this.#repeats = upTo(nRepeats).map(
+        () => new Base({ nSplits, shuffle: true, randomState: prng.uint32() >>> 1 }),
+      );
+      this.nSplits = nSplits * nRepeats;
+    }
+
+    getNSplits(): number {
+      return this.nSplits;
+    }
+
+    split(...data: Parameters<Splitter['split']>): [number[], number[]][] {
+      return this.#repeats.flatMap((splitter) => splitter.split(...data));
+    }
+  }
+  return Object.defineProperty(Repeated, 'name', { value: name });
+}
+
+/**
+ * Repeats `KFold`, with another shuffle each time.
+ * @example const folds = new RepeatedKFold({ nSplits: 3, nRepeats: 2 }).split(X);
+ */
+export const RepeatedKFold = defineRepeated(KFold);
+
+/**
+ * Repeats `StratifiedKFold`, with another shuffle each time.
+ * @example const folds = new RepeatedStratifiedKFold({ nSplits: 3, nRepeats: 2 }).split(customers, 'churned');
+ */
+export const RepeatedStratifiedKFold = defineRepeated(StratifiedKFold);

@@ -9,12 +9,17 @@ import { forEachRow, isStream } from './tables/sources.ts';
 import type { TextOptions } from '../../data/corpus/options.ts';
 import type { OptionKeys } from './resolve-options.ts';
 import { tableInternals, type DataTable } from './tables/data-table.ts';
+import { isList } from '../../data/cells/values.ts';
 
-/** Texts in a list, in a table with one column of strings, or in an iterable or async iterable, which is read once. */
+/** Texts in a list, in a table with one column of strings, or in an iterable or async iterable, which is read once. Node also takes a dense matrix of word counts. */
 export type Texts =
   | readonly string[]
+  | readonly ArrayLike<number>[]
   | Pick<DataTable, 'columns' | 'dtypes'>
   | (object & (Iterable<string> | AsyncIterable<string>));
+
+/** Texts, or rows of word counts. */
+export type Documents = readonly (string | readonly number[])[];
 
 export const textOptionKeys: OptionKeys<TextOptions, 'minDocuments' | 'maxShare'> = {
   stopWords: true,
@@ -35,12 +40,30 @@ function checkTexts(texts: readonly string[]): void {
   if (invalid >= 0) throw configError(`texts[${invalid}] must be a string`, texts[invalid]);
 }
 
+/** @throws ERR_CONFIG unless the rows have one length, and only non-negative integers */
+const copyCounts = (rows: readonly number[][]): Documents =>
+  rows.map((row, i) => {
+    const { length } = rows[0]!;
+    if (
+      isList(row) &&
+      row.length === length &&
+      row.every((count) => Number.isInteger(count) && count >= 0)
+    )
+      return [...row];
+    throw configError(
+      `row ${i} must have ${length} word counts, which are non-negative integers`,
+      row,
+    );
+  });
+
 /** Calls `use` with a copy of the texts as a list: at once, unless they are a stream. @throws ERR_CONFIG */
 export async function withTextList<T>(
   texts: Texts,
   signal: AbortSignal | undefined,
-  use: (list: readonly string[]) => Promise<T>,
+  use: (list: Documents) => Promise<T>,
 ): Promise<T> {
+  if (Array.isArray(texts) && isList(texts[0]) && typeof texts[0][0] === 'number')
+    return use(copyCounts(texts as number[][]));
   let list = tableInternals.get(texts)?.listTexts() ?? (texts as string[]);
   if (isStream(texts)) {
     list = [];
@@ -53,12 +76,12 @@ export async function withTextList<T>(
   return use([...list]);
 }
 
-async function formatTexts(texts: readonly string[], signal: AbortSignal | undefined) {
+async function formatTexts(header: string, texts: Documents, signal: AbortSignal | undefined) {
   const [pace, encoder] = [createPacer(signal), new TextEncoder()];
   const chunks: Uint8Array[] = [];
-  let chunk = 'text\n';
+  let chunk = `${header}\n`;
   await forEachInTurn(texts.length, (i) => {
-    const line = formatCsvRow([texts[i]]);
+    const line = formatCsvRow([texts[i]].flat());
     chunk += `${line}\n`;
     if (chunk.length >= CHUNK_CHARACTERS) {
       chunks.push(encoder.encode(chunk));
@@ -80,11 +103,23 @@ async function formatTexts(texts: readonly string[], signal: AbortSignal | undef
 /** Copies texts into a host as one document each, also empty ones. */
 export async function loadTexts(
   host: JobHost,
-  texts: readonly string[],
+  texts: Documents,
   options: Parameters<typeof loadCorpus>[1],
 ): Promise<LoadedCorpus> {
-  const given = new Map([[tableName, await formatTexts(texts, options.signal)]]);
-  const format = { format: 'csv' as const, delimiter: ',', header: true, textColumn: 'text' };
+  const names = typeof texts[0] === 'object' ? texts[0].map((_, j) => `x${j}`).join() : undefined;
+  const known = options.like?.vocabulary;
+  if (names && known && names !== known.join())
+    throw configError(
+      'the documents must be like those of fit: texts, or as many word counts',
+      texts[0],
+    );
+  const given = new Map([[tableName, await formatTexts(names ?? 'text', texts, options.signal)]]);
+  const format = {
+    format: 'csv' as const,
+    delimiter: ',',
+    header: true,
+    textColumn: names ? undefined : 'text',
+  };
   return readOnHost(host, (reader) =>
     loadCorpus([tableName], { ...options, ...format, given }, reader),
   );

@@ -1,4 +1,4 @@
-// Common scikit-learn classes that the library lacks. Importing a missing export is a SyntaxError that names no fix, so
+// Common scikit-learn classes and functions that the library lacks. Importing a missing export is a SyntaxError that names no fix, so
 // these placeholders name one. They are not in the API reference or the browser bundles.
 import { throwConfigError } from '../../base/errors.ts';
 
@@ -19,6 +19,8 @@ const kmeans = 'use KMeans';
 const pca = 'use PCA';
 const text = 'pass rows with a text column to fit, and see the options table.text and table.tfIdf';
 const strings = 'pass the strings to fit, which encodes categories and labels';
+const ensemble = 'fit each model, and combine their predictions';
+const ownData = "build arrays of numbers, or use readTable('examples/data/customers.csv')";
 
 export const DecisionTreeClassifier = refuse('DecisionTreeClassifier', forestClassifier);
 export const ExtraTreesClassifier = refuse('ExtraTreesClassifier', forestClassifier);
@@ -55,3 +57,47 @@ export const ColumnTransformer = refuse(
   'ColumnTransformer',
   'pass a table to fit, which encodes each column by its type; the table option overrides the types',
 );
+export const VotingClassifier = refuse('VotingClassifier', ensemble);
+export const StackingClassifier = refuse('StackingClassifier', ensemble);
+export const RobustScaler = refuse('RobustScaler', 'use StandardScaler');
+export const PolynomialFeatures = refuse(
+  'PolynomialFeatures',
+  'add the products with X.map, or use FMRegressor',
+);
+export const OneVsRestClassifier = refuse(
+  'OneVsRestClassifier',
+  'use the classifier itself, which handles several classes',
+);
+export const MultiOutputRegressor = refuse(
+  'MultiOutputRegressor',
+  'use fitTargets of the regressor',
+);
+export const LogisticRegressionCV = refuse(
+  'LogisticRegressionCV',
+  'use GridSearchCV with LogisticRegression',
+);
+export const ElasticNetCV = refuse('ElasticNetCV', 'use GridSearchCV with ElasticNet');
+export const DummyClassifier = refuse(
+  'DummyClassifier',
+  'use the baseline of classificationReport',
+);
+export const learningCurve = refuse(
+  'learningCurve',
+  'call crossValidate with returnTrainScore: true on subsets of the rows',
+);
+export const validationCurve = refuse(
+  'validationCurve',
+  'use GridSearchCV with returnTrainScore: true, and read cvResults',
+);
+export const partialDependence = refuse('partialDependence', 'use model.explain(X)');
+export const makeClassification = refuse('makeClassification', ownData);
+export const makeRegression = refuse('makeRegression', ownData);
+export const makeBlobs = refuse('makeBlobs', ownData);
+export const loadIris = refuse('loadIris', ownData);
+export const readCsv = refuse('readCsv', 'use readTable');
+export const ShuffleSplit = refuse('ShuffleSplit', 'use RepeatedKFold or trainTestSplit');
+export const StratifiedShuffleSplit = refuse(
+  'StratifiedShuffleSplit',
+  'use RepeatedStratifiedKFold or trainTestSplit',
+);
+export const LeaveOneOut = refuse('LeaveOneOut', 'use KFold with nSplits: X.length');

@@ -3,15 +3,9 @@
 import { throwConfigError } from '../../base/errors.ts';
 
 const methods =
-  /^(predict\w*|transform|inverseTransform|decisionFunction|score|report|save|explain|shapValues|recommend|similarItems)$/;
+  /^(predict\w*|transform(One)?|inverseTransform|decisionFunction|score|report|save|explain|shapValues|recommend|similarItems)$/;
 const attributes =
   /^(coef|intercept|classes|featureImportances|clusterCenters|labels|inertia|components|explainedVariance(Ratio)?|best(Params|Score|Estimator|Iteration)|cvResults|[a-z]\w*_)$/;
-
-/** What to call in place of scikit-learn's methods that change an estimator. */
-const replacements = new Map([
-  ['setParams', 'estimator.clone(changes)'],
-  ['partialFit', 'estimator.clone({ warmStart: model }).fit(…)'],
-]);
 
 /** The prototype of estimators. It is a proxy so that `'predict' in estimator` stays false, and assignments work. */
 export const unfittedPrototype: object = new Proxy(
@@ -25,11 +19,9 @@ export const unfittedPrototype: object = new Proxy(
         const remedy = `const model = await estimator.fit(…); model.${member}${suffix}`;
         return throwConfigError(`${rule}\n${remedy}`);
       };
-      if (replacements.has(name))
+      if (name === 'partialFit')
         return () =>
-          throwConfigError(
-            `an estimator never changes: for ${name}, use ${replacements.get(name)}`,
-          );
+          throwConfigError('for partialFit, use estimator.clone({ warmStart: model }).fit(…)');
       if (methods.test(name)) return () => fail('(…)');
       return attributes.test(name) ? fail('') : Reflect.get(target, key, receiver);
     },

@@ -6,7 +6,7 @@ import type { ProbeTask, Wrapping } from '../tasks.ts';
 import { textFlag } from './text-flags.ts';
 import { findUnclosedQuote, convertBackslashQuotes } from './quotes.ts';
 import { unsupportedFormatError } from './errors.ts';
-import { matchSignature } from './signatures.ts';
+import { matchSignature } from '#readers/data/convert/signatures';
 import { looksLikeJson } from './tables/json-text.ts';
 
 type FileStart = Pick<FileHead, 'path' | 'text' | 'mark' | 'whole'>;

@@ -5,7 +5,7 @@ import type { RowChunk } from '../columns/source.ts';
 import { toDamagedFileError } from '../convert/errors.ts';
 import { statFileSize } from '../load/file-resolver.ts';
 import { matchSignature } from '../convert/signatures.ts';
-import { runOnSparseFile } from '../load/sparse-probes.ts';
+import { runOnSparseFile } from '#node/data/load/sparse-probes';
 import type { ExactRows, ExactTable } from './exact-table.ts';
 
 /** `path`: the name in messages. `format`: by default, the first bytes tell it. */

@@ -22,7 +22,7 @@ import {
   type TextStates,
 } from '../convert/text-flags.ts';
 import type { RemoteFiles } from '../../base/files/address.ts';
-import { createFileResolver, planReadAhead, type FileResolver } from './file-resolver.ts';
+import { createFileResolver, type FileResolver } from './file-resolver.ts';
 import {
   CONTROL_BYTES,
   controlCell,
@@ -38,6 +38,7 @@ import {
 } from '../tasks.ts';
 import type { Probe } from '../probe/shapes.ts';
 import { abortedError } from '../parse/stream.ts';
+import { planReadAhead } from './fetch-ranges.ts';
 
 const PROGRESS_MS = 100;
 /** Maximum attempts of a load. Each attempt may find one more anomaly (convert/text-flags.ts) in one more file. */

@@ -2,7 +2,8 @@
 import { SystemError } from '../../base/errors.ts';
 import { listPeers, type Group } from './group.ts';
 import type { AllToAll, Gather } from './operations.ts';
-import { exchangeKnownSizes, sparseCodec } from './compression.ts';
+import { sparseCodec } from './compression.ts';
+import { exchangeKnownSizes } from '#node/engine/collectives/compression';
 
 export function* allGather<Wait>(
   group: Group<Wait>,

@@ -15,7 +15,8 @@ import { listPeers, type Group, type Lists, type Transfer } from './group.ts';
 import { elementBytes, evenShards } from './operations.ts';
 import type { PartialSum, Reduction, Shards } from './operations.ts';
 import { listRoots, mergeTerms, selectAddKernel } from './reduction-tree.ts';
-import { exchangeKnownSizes, integerCodec, sparseCodec, type Codec } from './compression.ts';
+import { integerCodec, sparseCodec, type Codec } from './compression.ts';
+import { exchangeKnownSizes } from '#node/engine/collectives/compression';
 
 /** A reduction with its defaults filled in. */
 export type ResolvedReduction = Reduction & { readonly leaves: number };

@@ -45,7 +45,7 @@ export type BoundsChecker = {
   runChecked<T>(activity: Activity, action: () => T): T;
 };
 
-const unchecked: BoundsChecker = {
+export const unchecked: BoundsChecker = {
   guard: (log) => log,
   commit: () => undefined,
   runChecked: (_, action) => action(),

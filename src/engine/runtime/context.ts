@@ -11,7 +11,7 @@ import type { Control } from '../parameter-server/control.ts';
 import type { MeteredControl } from './meter/thread-meter.ts';
 import type { TableLock } from '../parameter-server/lock.ts';
 import { listsBytes } from '../parameter-server/row-lists.ts';
-import { createRowCache } from '../parameter-server/row-cache.ts';
+import { createRowCache } from '#node/engine/parameter-server/row-cache';
 import type { CachedTable } from '../parameter-server/wire/slots.ts';
 import { createTableView, type MutableView, type TableView } from '../parameter-server/views.ts';
 import type { TablePlan, FoldContext } from '../parameter-server/types.ts';

@@ -41,6 +41,10 @@ export interface DataTable<R = Row> extends Iterable<R> {
   slice(start?: number, end?: number): DataTable<R>;
   /** A table of the rows that pass a test. */
   filter(test: (row: R, index: number) => unknown): DataTable<R>;
+  /** A table of the last rows; default 5. */
+  tail(count?: number): DataTable<R>;
+  /** An array with a result for each row. To add a column: `table.map((row) => ({ ...row, x: 1 }))`. */
+  map<T>(convert: (row: R, index: number) => T): T[];
 }
 
 type TableInternals = {

@@ -1,5 +1,5 @@
 // Implements `DataTable` as a selection of rows and columns of a file's contents.
-import { configError } from '../../../base/errors.ts';
+import { configError, throwConfigError } from '../../../base/errors.ts';
 import { formatTruncatedList, sumBy, upTo } from '../../../base/lists.ts';
 import {
   findFields,
@@ -141,6 +141,14 @@ class TableView implements DataTable {
     return this.slice(0, count);
   }
 
+  tail(count = 5): DataTable {
+    return this.slice(count === 0 ? this.length : -count);
+  }
+
+  map<T>(convert: (row: Row, index: number) => T): T[] {
+    return Array.from(this, convert);
+  }
+
   slice(start?: number, end?: number): DataTable {
     return this.#take(listIndices(this.length).subarray(start, end));
   }
@@ -159,6 +167,18 @@ class TableView implements DataTable {
   [Symbol.for('nodejs.util.inspect.custom')](): string {
     return this.toString();
   }
+}
+
+/** Methods of arrays and data frames that tables lack. */
+const missingMethods =
+  'assign describe dropna fillna find forEach groupBy groupby reduce sample sort sortValues toMatrix valueCounts withColumn';
+
+for (const name of missingMethods.split(' ')) {
+  const value = () =>
+    throwConfigError(
+      `a table has no ${name}: use table.toArray() for an array of objects, which fit also takes, or table.column(name)`,
+    );
+  Object.defineProperty(TableView.prototype, name, { value });
 }
 
 export function createDataTable(contents: TableContents): DataTable {

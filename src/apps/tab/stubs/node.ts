@@ -2,6 +2,7 @@
 import { stubModule } from './create.ts';
 
 export * from './checkpoints.ts';
+export * from './single-host.ts';
 
 export const { makeFolder, openAtomicFile, writeFileAtomic } =
   stubModule<typeof import('../../../base/files/atomic-file.ts')>();
@@ -50,3 +51,11 @@ export const { createFileBlockSource, createBlockCopier } =
   stubModule<typeof import('../../../engine/dataset/rows/file-blocks.ts')>();
 export const { readListedColumns, readColumnRange, writeToSpill } =
   stubModule<typeof import('../../../models/linear/shared/column-file.ts')>();
+export const { createRangeFetcher, fetchTaskBytes } =
+  stubModule<typeof import('../../../data/load/fetch-ranges.ts')>();
+export const { runOnSparseFile } =
+  stubModule<typeof import('../../../data/load/sparse-probes.ts')>();
+export const { exchangeKnownSizes } =
+  stubModule<typeof import('../../../engine/collectives/compression.ts')>();
+export const { createRowCache } =
+  stubModule<typeof import('../../../engine/parameter-server/row-cache.ts')>();

@@ -13,3 +13,6 @@ export const { detectLibsvm, probeLibsvm } =
 export const { probeMtx } = stubModule<typeof import('../../../data/probe/mtx.ts')>();
 export const { probeRatings, probeTypedRatings } =
   stubModule<typeof import('../../../data/probe/ratings.ts')>();
+
+/** A program's texts are never an archive or a binary file. */
+export const matchSignature = (): undefined => undefined;

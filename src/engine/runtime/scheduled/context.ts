@@ -5,7 +5,7 @@ import { resumePrng, type Prng } from '../../../base/prng.ts';
 import { createPushPrng } from '../../../base/push-prng.ts';
 import { requireSync } from '../../program/module.ts';
 import type { ScheduleContext } from '../../program/program.ts';
-import { createBoundsChecker } from '../bounds.ts';
+import { createBoundsChecker } from '#node/engine/runtime/bounds';
 import { createContext, schedulerStream, type ProgramActorContext } from '../context.ts';
 import { createCheckpointer } from '#node/engine/runtime/checkpoint/checkpointer';
 import { countShardedBytes, createPieceTasks } from '#node/engine/runtime/checkpoint/piece-tasks';

@@ -32,6 +32,7 @@ export function initializeFactors(ctx: Driver, mean: number): void {
   for (let i = 0; i < H.length; i++) {
     if (i % width >= k) H[i] = 0;
     else if (!atoms && (first === 0 || !(H[i]! >= 0))) H[i] = size * (0.5 + prng.uniform());
+    else if (options.fillsZeros && H[i] === 0) H[i] = mean;
     // Multiplicative steps cannot change a 0, so it becomes a small number.
     else if (isMultiplicative && fresh && H[i]! < size / 100) H[i] = size / 100;
   }

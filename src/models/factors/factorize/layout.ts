@@ -25,6 +25,8 @@ export type FactorizeOptions = {
   readonly first: number;
   /** True if the initial H does not come from a model, and must be scaled to the data. */
   readonly fresh: boolean;
+  /** Replaces the zeros of the initial H by the mean of the data. */
+  readonly fillsZeros?: boolean;
   /** Maximum number of passes. 0: H stays fixed, and only the codes of the rows are computed. */
   readonly passes: number;
   readonly tolerance: number;

@@ -25,7 +25,8 @@ import {
   getChunkBlock,
   onChunks,
 } from './chunks.ts';
-import { redistributeRatings, redistributionPhases, shareChunkEnds } from './redistribute.ts';
+import { shareChunkEnds } from './redistribute.ts';
+import { redistributeRatings, redistributionPhases } from '#node/models/factors/mf/redistribute';
 import {
   countBytes,
   gridEntryBytes,

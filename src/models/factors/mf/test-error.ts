@@ -14,7 +14,8 @@ import {
   getChunkBlock,
   onChunks,
 } from './chunks.ts';
-import { redistributeRatings, shareChunkEnds } from './redistribute.ts';
+import { shareChunkEnds } from './redistribute.ts';
+import { redistributeRatings } from '#node/models/factors/mf/redistribute';
 import type { MfContext } from './context.ts';
 import { predictRatings } from './predict.ts';
 import { virtualUserBase, contiguousRowsAddress, gatherItemRows, gatherPhases } from './shards.ts';

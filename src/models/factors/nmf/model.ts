@@ -58,7 +58,10 @@ const options = {
     ),
     { cd: 'coordinate', mu: 'multiplicative' },
   ),
-  init: choice('initialization; nndsvd: non-negative double SVD', ['nndsvd', 'random']),
+  init: choice(
+    'initialization; nndsvd: non-negative double SVD; nndsvda: with the mean for zeros',
+    ['nndsvd', 'nndsvda', 'random'],
+  ),
   lambda: number('regularization strength λ', { default: 0, min: 0, max: 1e9 }),
   l1Ratio: number('L1 fraction α of the regularization; L1 gives sparse factors', {
     default: 0,
@@ -187,7 +190,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
   let first = fresh ? 0 : tensorAddress(from, 'parts');
   if (!fresh && (solver === 'multiplicative' || loss === 'kullback-leibler'))
     first = seedNewColumns(session, first, { rank, columns: data.columns });
-  if (fresh && modelOptions.init === 'nndsvd')
+  if (fresh && modelOptions.init !== 'random')
     first = await initializeNndsvd(session, data, { rank, seed, partitions });
   const usesDefaultStop = request.tolerance === undefined && loss === 'frobenius';
   const leastGain = usesDefaultStop ? defaultGain : 0;
@@ -196,7 +199,12 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
     seed,
     partitions,
     stepNs: countEntries(data) * rank,
-    options: { ...nmfOptions, ...solverOptions, ...splitPenalty(modelOptions) },
+    options: {
+      ...nmfOptions,
+      ...solverOptions,
+      ...splitPenalty(modelOptions),
+      ...(fresh && modelOptions.init === 'nndsvda' && { fillsZeros: true }),
+    },
   });
   const { done: runResult, objective, passes, left, squares, weights } = result;
   const isDivergence = loss === 'kullback-leibler';

@@ -40,7 +40,7 @@ import { forestGrow, largestForest, type GrowOptions } from './program.ts';
 import { planBootstrap, type BootstrapPlan } from './draws.ts';
 import { resampleBags, type Bagged } from './out-of-bag.ts';
 import { agreeOnBudget, sparseCopyBytes, usesSparseRows } from './memory.ts';
-import { replicateBins } from './replicate.ts';
+import { replicateBins } from '#node/models/trees/forest/replicate';
 import { drawSamples } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/targets.ts';

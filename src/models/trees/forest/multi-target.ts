@@ -7,7 +7,7 @@ import { nodeFlags, treeTensors } from '../stored.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import { scanHosts } from '../../core/parallel/host-scan.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import { replicateRowValues } from './replicate.ts';
+import { replicateRowValues } from '#node/models/trees/forest/replicate';
 
 /** Targets as kernels read them. */
 export type MultiTarget = Awaited<ReturnType<typeof writeTargets>>;

@@ -1,0 +1,16 @@
+// Functions that have nothing to do in a browser, which is a single host and has no `--check`.
+import { unchecked, type BoundsChecker } from '../../../engine/runtime/bounds.ts';
+import type * as ratings from '../../../models/factors/mf/redistribute.ts';
+import type * as forest from '../../../models/trees/forest/replicate.ts';
+
+export const createBoundsChecker = (): BoundsChecker => unchecked;
+
+export const replicateBins: typeof forest.replicateBins = async (_session, _data, local) => local;
+export const replicateRowValues: typeof forest.replicateRowValues = async (
+  _session,
+  _data,
+  { at },
+) => at;
+
+export const redistributionPhases = {};
+export const redistributeRatings: typeof ratings.redistributeRatings = function* () {};
