@@ -223,7 +223,7 @@ export const LatentDirichletAllocation = createEstimatorClass<TopicEstimator>(
       fit: (texts: Texts) => withTextList(texts, params.signal, (list) => fitLda(params, list)),
       fitTransform: (texts: Texts) =>
         withTextList(texts, params.signal, async (list) =>
-          (await fitLda(params, list)).transform(list),
+          (await fitLda(params, list)).transform(list as Texts),
         ),
     }),
     open: async (fitted) =>

@@ -5,16 +5,21 @@ import { isList } from '../../data/cells/values.ts';
 import type { NumberList } from './labels.ts';
 import type { MetricOptions } from './metric-inputs.ts';
 
-/** A row of outputs for each sample. A regression metric is the mean over the columns. */
-export type Outputs = readonly ArrayLike<number>[];
+/** A value or a row of outputs for each sample. A regression metric is the mean over the columns. */
+export type Outputs<Value = number> = ArrayLike<Value | ArrayLike<number>>;
+
+/** True values, which may be missing. */
+export type TrueOutputs = NumberList | Outputs<Extract<NumberList, ArrayLike<unknown>>[number]>;
+
+type Rows = readonly ArrayLike<number>[];
 
 /** @throws ERR_CONFIG for matrices of different shapes */
 export function averageOutputs(
-  lists: readonly [NumberList | Outputs, ArrayLike<number> | Outputs],
+  lists: readonly [TrueOutputs, Outputs],
   options: MetricOptions & { readonly multioutput?: unknown },
   score: (column: readonly [NumberList, ArrayLike<number>]) => number,
 ): number {
-  const matrices = lists as readonly [Outputs, Outputs];
+  const matrices = lists as readonly [Rows, Rows];
   if (!matrices.every((rows) => isList(rows?.[0]))) return score(lists as never);
   if ((options.multioutput ?? 'uniform_average') !== 'uniform_average')
     throw configError(
@@ -22,7 +27,7 @@ export function averageOutputs(
       options.multioutput,
     );
   const width = matrices[0][0]!.length;
-  const readColumn = (rows: Outputs, j: number) =>
+  const readColumn = (rows: Rows, j: number) =>
     rows.map((row, i) => {
       if (row?.length === width) return row[j]!;
       throw configError(`row ${i} must have ${width} numbers`, row);

@@ -5,7 +5,7 @@ import { averageTerms } from './metric-averages.ts';
 import type { NumberList } from './labels.ts';
 import { encodeNumbers, type MetricOptions } from './metric-inputs.ts';
 import { computeRowLoss } from '../../models/metrics/losses.ts';
-import { averageOutputs, type Outputs } from './metric-outputs.ts';
+import { averageOutputs, type Outputs, type TrueOutputs } from './metric-outputs.ts';
 
 const averageRows = (
   { truth, values, weights }: ReturnType<typeof encodeNumbers>,
@@ -20,8 +20,8 @@ const averageRows = (
 
 /** The mean absolute percentage error (MAPE), as a fraction. It is huge if a true value is 0. */
 export function meanAbsolutePercentageError(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs([actual, predicted], options, (column) => {
@@ -32,8 +32,8 @@ export function meanAbsolutePercentageError(
 
 /** The mean squared error of log(1 + value). @throws ERR_CONFIG for a value of −1 or less */
 export function meanSquaredLogError(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs([actual, predicted], options, (column) =>
@@ -46,8 +46,8 @@ export function meanSquaredLogError(
 
 /** The square root of `meanSquaredLogError` (RMSLE). */
 export function rootMeanSquaredLogError(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs([actual, predicted], options, (column) =>
@@ -69,8 +69,8 @@ export function maxError(
 
 /** The explained variance: like R², but a constant bias of the predictions costs nothing. */
 export function explainedVarianceScore(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs([actual, predicted], options, (column) => {
@@ -84,8 +84,8 @@ export function explainedVarianceScore(
 
 /** The mean pinball loss of predictions of the quantile `alpha`, by default 0.5. */
 export function meanPinballLoss(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions & { readonly alpha?: number } = {},
 ): number {
   return averageOutputs([actual, predicted], options, (column) => {

@@ -30,7 +30,7 @@ import {
 import { warnOnce } from './resolve-options.ts';
 import { limits } from '../../base/limits.ts';
 import { toPublicResult, type RegressionReport } from './results.ts';
-import { averageOutputs, type Outputs } from './metric-outputs.ts';
+import { averageOutputs, type Outputs, type TrueOutputs } from './metric-outputs.ts';
 
 export type {
   AverageOptions,
@@ -273,8 +273,8 @@ export function regressionReport(
 
 /** The root mean squared error (RMSE). */
 export function rootMeanSquaredError(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs(
@@ -286,8 +286,8 @@ export function rootMeanSquaredError(
 
 /** The mean squared error (MSE). */
 export function meanSquaredError(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs(
@@ -299,8 +299,8 @@ export function meanSquaredError(
 
 /** The mean absolute error (MAE). */
 export function meanAbsoluteError(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs(
@@ -312,8 +312,8 @@ export function meanAbsoluteError(
 
 /** The median absolute error. */
 export function medianAbsoluteError(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs(
@@ -325,8 +325,8 @@ export function medianAbsoluteError(
 
 /** The coefficient of determination R². If all true values are equal, it is 1 for exact predictions and else 0. NaN for one row. */
 export function r2Score(
-  actual: NumberList | Outputs,
-  predicted: ArrayLike<number> | Outputs,
+  actual: TrueOutputs,
+  predicted: Outputs,
   options: MetricOptions = {},
 ): number {
   return averageOutputs([actual, predicted], options, (column) => {
