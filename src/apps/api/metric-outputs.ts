@@ -9,7 +9,7 @@ import type { MetricOptions } from './metric-inputs.ts';
 export type Outputs<Value = number> = ArrayLike<Value | ArrayLike<number>>;
 
 /** True values, which may be missing. */
-export type TrueOutputs = NumberList | Outputs<Extract<NumberList, ArrayLike<unknown>>[number]>;
+export type TrueOutputs = NumberList | Outputs<NumberList[number]>;
 
 type Rows = readonly ArrayLike<number>[];
 

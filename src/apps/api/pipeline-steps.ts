@@ -16,7 +16,11 @@ const isActive = (entry: NamedStep): entry is readonly [string, Part] =>
 
 /** The first part of a pipeline that has only an estimator. */
 const identity: Part = {
-  fit: async () => ({ transform: async (X: unknown) => X, transformOne: (row: unknown) => row }),
+  fit: () =>
+    Promise.resolve({
+      transform: (X: unknown) => Promise.resolve(X),
+      transformOne: (row: unknown) => row,
+    }),
 };
 
 /** @throws ERR_CONFIG */

@@ -63,6 +63,14 @@ function describeColumn(
   };
 }
 
+const describeColumns = (rows: readonly number[][], weights: Float64Array | undefined) =>
+  rows[0]!.map((_, j) =>
+    describeColumn(
+      rows.map((row) => row[j]!),
+      weights,
+    ),
+  );
+
 function defineScaler<Params extends object>(
   name: ScalerState['name'],
   keys: OptionKeys<Params>,
@@ -110,13 +118,10 @@ function defineScaler<Params extends object>(
         );
         const rows = readDenseRows(name, data, names);
         checkShape(rows);
-        const columns = rows[0]!.map((_, j) => {
-          const statistics = describeColumn(
-            rows.map((row) => row[j]!),
-            weights,
-          );
-          return { ...statistics, ...createMap(statistics, params) };
-        });
+        const columns = describeColumns(rows, weights).map((each) => ({
+          ...each,
+          ...createMap(each, params),
+        }));
         return registerEstimator(
           new ScalerModel({ name, params, names, columns }),
           new Estimator(params),
@@ -125,11 +130,8 @@ function defineScaler<Params extends object>(
     }
 
     fitTransform(X: AnyData, y: never, options: never): Promise<number[][]> {
-      return fitAndApply(this.fit.bind(snapshotEstimator(this)), 'transform', {})(
-        X,
-        y,
-        options,
-      ) as Promise<number[][]>;
+      const fit = this.fit.bind(snapshotEstimator(this));
+      return fitAndApply(fit, 'transform', {})(X, y, options) as Promise<number[][]>;
     }
   }
   Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);

@@ -132,7 +132,7 @@ test('evalsResult and bestScore match the scores of the model', async () => {
       nIterNoChange: 3,
     });
     const model = await estimator.fit(X, y, { evalSet: [[XVal, yVal]] });
-    assertClose(model.bestScore, (await model.score(XVal, yVal))[metric]!);
+    assertClose(model.bestScore, (await model.score(XVal, yVal))[metric]);
   }
 });
 

@@ -90,7 +90,9 @@ test('a search of a pipeline takes keywords, and predicts single rows', async ()
     await search.predict(X),
   );
   assertNear(search.predictProbaOne(X[9]!)[1]!, (await search.predictProba(X))[9]![1]!);
-  const step = { fit: async () => ({ transform: async (rows: unknown) => rows }) };
+  const step = {
+    fit: () => Promise.resolve({ transform: (rows: unknown) => Promise.resolve(rows) }),
+  };
   const custom = await makePipeline(step, new Ridge(one)).fit(X, y);
   assert.throws(() => custom.predictOne(X[0]!), /use await model.predict\(/);
 });

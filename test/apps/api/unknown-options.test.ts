@@ -114,6 +114,7 @@ test('fit and all fitted-model methods report unknown options', () =>
         recommend: [1],
         recommendAll: [],
         similarItems: [1],
+        ...(data[0] === ratings && { predictOne: [ratings[0]] }),
       };
       for (const name of listMethods(model).filter((method) => !lookups.includes(method))) {
         // The options of a pipeline must have the prefix of a part, and this one ends in a classifier.
@@ -239,11 +240,12 @@ test('splits, searches and metrics report unknown options; every export is cover
   const elsewhere = /^(train|readTable|load|convert|run|pipeline|makePipeline|crossValScore)$/;
   // These reject unknown options, pass them on, or have none.
   const unreleased =
-    /^(permutationImportance|makeScorer|auc|(silhouette|calinskiHarabasz|daviesBouldin|adjustedRand|normalizedMutualInfo|vMeasure|homogeneity|completeness)Score)$/;
+    /^(clone|permutationImportance|makeScorer|auc|(silhouette|calinskiHarabasz|daviesBouldin|adjustedRand|normalizedMutualInfo|vMeasure|homogeneity|completeness)Score)$/;
   // Parts of custom algorithms, whose arguments are definitions, and lookups.
   const withoutOptions =
     /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|outOfRangeFeatures|unusualCells)|Of$/;
   for (const [name, call] of Object.entries(library)) {
+    if ('unavailable' in call) continue;
     if (elsewhere.test(name) || unreleased.test(name) || withoutOptions.test(name)) continue;
     const args = name.endsWith('Search')
       ? [model, space, X, y]

@@ -5,12 +5,10 @@ import type * as forest from '../../../models/trees/forest/replicate.ts';
 
 export const createBoundsChecker = (): BoundsChecker => unchecked;
 
-export const replicateBins: typeof forest.replicateBins = async (_session, _data, local) => local;
-export const replicateRowValues: typeof forest.replicateRowValues = async (
-  _session,
-  _data,
-  { at },
-) => at;
+export const replicateBins: typeof forest.replicateBins = (_session, _data, local) =>
+  Promise.resolve(local);
+export const replicateRowValues: typeof forest.replicateRowValues = (_session, _data, { at }) =>
+  Promise.resolve(at);
 
 export const redistributionPhases = {};
 export const redistributeRatings: typeof ratings.redistributeRatings = function* () {};
