@@ -27,15 +27,15 @@ const essential = [
   'docs-types',
   // Every model, from training to a saved file, on threads and on hosts.
   'models-contract',
+  // The library's standard names and meanings.
+  'apps-api-scikit-learn',
+  'apps-api-standard-classes',
   // The commands, as processes.
   'apps-cli-new',
   'apps-cli-output',
   'apps-cli-process',
   'apps-cli-status',
-  'docs-start',
   'jobs-end-to-end',
-  'jobs-recommend',
-  'jobs-simulation-replay',
   'tools-dashboard-runs',
   'tools-profiler-kernels',
   // Several hosts, started by the launcher.

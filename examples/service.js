@@ -40,7 +40,9 @@ function answerFor(model, row) {
     .sort(([, one], [, other]) => other - one);
   return {
     prediction,
-    probabilities: Object.fromEntries(model.classes.map((name, i) => [name, rounded(probabilities[i])])),
+    probabilities: Object.fromEntries(
+      model.classes.map((name, i) => [name, rounded(probabilities[i])]),
+    ),
     reasons: Object.fromEntries(reasons.slice(0, 3).map(([name, more]) => [name, rounded(more)])),
   };
 }

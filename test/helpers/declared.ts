@@ -43,7 +43,11 @@ export function declaredLines(entry: string): readonly string[] {
         const inner = table ? listMembers(checker, type) : [];
         return [name, ...inner.map((each) => `${member.name}.${each.name}`)];
       });
-      return [`${symbol.name} ${kind}`, ...lines.map((line) => `${symbol.name}.${line}`)];
+      const kinds = isValue && (real.flags & SymbolFlags.Type) !== 0 ? [kind, 'type'] : [kind];
+      return [
+        ...kinds.map((each) => `${symbol.name} ${each}`),
+        ...lines.map((line) => `${symbol.name}.${line}`),
+      ];
     });
   } finally {
     api.close();

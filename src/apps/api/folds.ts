@@ -220,6 +220,7 @@ export function createFolds(
       });
       const fitTime = (performance.now() - startMs) / 1000;
       if (options.verbose)
+        // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr
         console.error(`Fold ${fold + 1}/${splits.length}: ${fitTime.toFixed(2)} s`);
       const selectTrain = () => select(splits[fold]!.train, values, false);
       return { fitted, fitTime, test, selectTrain, positive: named };

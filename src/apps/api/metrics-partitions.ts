@@ -12,7 +12,7 @@ function sumOverSizes(
   const { rows } = listLabelledRows(actual, predicted, {});
   const sum = (...lists: LabelList[]) => {
     const sizes = countOccurrences(
-      rows.map((row) => lists.map((list) => String(list[row])).join('\0')),
+      rows.map((row) => lists.map((list) => list[row] as string | number).join('\0')),
     );
     return sumBy([...sizes.values()], (size) => term(size, rows.length));
   };

@@ -261,7 +261,7 @@ test('usage errors exit with 2 and go to stderr, and with --json also to stdout'
 test('help, version and models print to stdout and exit with 0 without a host', async () => {
   for (const [line, word] of [
     ['--help', 'Usage: perpetuum COMMAND'],
-    ['train mlr --help', '--C X'],
+    ['train mlr --help', '--lambda X'],
     ['--version', 'perpetuum '],
     ['models', 'matrix factorization'],
     ['doctor', 'This machine can run perpetuum.'],
