@@ -138,7 +138,7 @@ test('terminal: every option is reachable from the help', () => {
   for (const { name, purpose, everyday = [], options } of trainable) {
     assert.ok(purpose, `${name}: what is it for?`);
     assert.match(renderOutput('models', 80), `  ${name} `);
-    const known = ['passes', ...options.map((option) => option.name)];
+    const known = ['max-iter', ...options.map((option) => option.name)];
     assert.equal(
       everyday.filter((option) => !known.includes(option)),
       [],

@@ -214,7 +214,7 @@ async function train(session: Session, rawRequest: RawRequest): Promise<FitResul
   const request: Request = { ...rawRequest, options };
   if (options.l1Ratio && (options.solver === 'sgd' || options.method === 'ascent'))
     throwConfigError(
-      "an L1 penalty needs Newton's method: remove --solver sgd and --method ascent",
+      "L1 regularization needs Newton's method: remove --solver sgd and --method ascent",
     );
   requireClasses('mlr', data);
   await warnIfNumericLabels(session, 'mlr', data);

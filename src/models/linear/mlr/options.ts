@@ -14,7 +14,7 @@ export const mlrOptions = {
     defaultText: '0.3 / rows, at least 0.0001',
   }),
   l1Ratio: number(
-    'with --solver batch: fraction of L1 in the penalty, which gives sparse weights',
+    'with --solver batch: fraction of L1 regularization, which gives sparse weights',
     { min: 0, max: 1 },
   ),
   solver: choice(

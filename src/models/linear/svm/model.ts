@@ -90,7 +90,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     throw new SystemError('ERR_CONFIG', `${rule}: remove --loss squared_hinge`);
   }
   if (options.l1Ratio && loss === 'hinge')
-    throwConfigError('an L1 penalty needs --loss squared_hinge');
+    throwConfigError('L1 regularization needs --loss squared_hinge');
   const problem = {
     ...describeObjective(options),
     lambda,

@@ -27,7 +27,7 @@ export const svmOptions = {
     defaultText: '1 / rows; with --kernel rbf, tuned downward on the data',
   }),
   l1Ratio: number(
-    'with the squared hinge loss: fraction of L1 in the penalty, which gives sparse weights',
+    'with the squared hinge loss: fraction of L1 regularization, which gives sparse weights',
     { min: 0, max: 1 },
   ),
   loss: dataDependent(
