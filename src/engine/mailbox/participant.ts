@@ -138,7 +138,7 @@ function createRouterParticipant(
     outbox,
     memory: arena.u8,
     spaces: createSpaces(arena, plan),
-    withWriteLock: (write) => (plan.pipeline === 0 ? write() : actor.lock.write(write)),
+    withLock: (kind, copy) => (plan.pipeline === 0 ? copy() : actor.lock[kind](copy)),
     tableCount: plan.tables.length,
     workers: Array.from({ length: plan.workers }, (_, worker) => ({
       inbox: openInbox<Assignment>(worker),

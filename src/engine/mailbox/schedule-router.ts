@@ -39,8 +39,8 @@ import type { ClockStatus } from './clock-status.ts';
 type RouterPorts = {
   readonly cluster: ClusterPlan;
   readonly outbox: Pick<Outbox, 'send' | 'canSend' | 'waitMs'>;
-  /** Runs `write`, which stores received bytes. A pipelined run takes the write lock: pushes may be copying them. */
-  withWriteLock(write: () => void): void;
+  /** Runs a copy to or from the host's memory. A pipelined run locks the tables: pushes read them, and the scheduler folds. */
+  withLock(kind: 'read' | 'write', copy: () => void): void;
   /** The host's memory. `spaces` has the addresses of buffers and tables in it. */
   readonly memory: Uint8Array;
   readonly spaces: Spaces;
@@ -316,11 +316,13 @@ export class ScheduleRouter {
     const hasCapacity = () => tree?.hasCapacity ?? ranks.every((to) => outbox.canSend(to));
     const send = () => {
       const payload = acquirePayload(packet.bytes);
-      let at = 0;
-      for (const part of packet.parts) {
-        copyBytes(memory.subarray(part.at, part.at + part.bytes), payload, at);
-        at += part.bytes;
-      }
+      this.#ports.withLock('read', () => {
+        let at = 0;
+        for (const part of packet.parts) {
+          copyBytes(memory.subarray(part.at, part.at + part.bytes), payload, at);
+          at += part.bytes;
+        }
+      });
       const ranges = packet.parts.flatMap(({ space, offset, bytes }) => [space, offset, bytes]);
       if (tree) tree.add(ranges, payload);
       else
@@ -354,7 +356,7 @@ export class ScheduleRouter {
 
   #storeShared(numbers: readonly number[], payload: Uint8Array): void {
     const { memory, spaces } = this.#ports;
-    this.#ports.withWriteLock(() => {
+    this.#ports.withLock('write', () => {
       let at = 0;
       for (const part of decodeRanges(numbers)) {
         assert(at + part.bytes <= payload.length, 'a packet has the bytes that it names');

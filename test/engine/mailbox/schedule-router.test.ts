@@ -18,7 +18,7 @@ const hosts = [
 ];
 
 /** A relay on `rank` of three hosts, or of the first `size`; its outputs are in the lists. */
-function open(rank: number, size = 3) {
+function open(rank: number, size = 3, waitForLock = (_memory: Uint8Array) => {}) {
   const memory = new Uint8Array(4 * limits.wireBytes);
   const own = hosts[rank]!;
   const messages = Array.from({ length: own.last - own.first }, (): WorkerMessage[] => []);
@@ -49,7 +49,10 @@ function open(rank: number, size = 3) {
       waitMs: undefined,
     },
     memory,
-    withWriteLock: (write) => write(),
+    withLock(_, copy) {
+      waitForLock(memory);
+      copy();
+    },
     // Space s is the bytes from 1000 s on; the first is a table.
     spaces: {
       findByName: () => 0,
@@ -101,6 +104,15 @@ function open(rank: number, size = 3) {
 }
 
 const report = { kind: 'report', clock: 5, partial: 'p', pushMs: 1 } as const;
+
+test('router: never sends a row that the scheduler has half folded', () => {
+  const finishFold = (memory: Uint8Array) => void memory.fill(2, 0, 4);
+  const { relay, memory, orders, sent } = open(0, 2, finishFold);
+  memory.set([2, 2, 1, 1]);
+  orders.push({ kind: 'shared', to: -1, ranges: [0, 0, 0, 4] });
+  relay.pump();
+  assert.equal([...sent[0]!.payload], [2, 2, 2, 2]);
+});
 
 test('router: sends shared data before the work, to the host of the worker', () => {
   const { relay, memory, orders, handed, sent, news } = open(0);
