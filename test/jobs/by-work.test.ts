@@ -12,7 +12,7 @@ const digits = { data: [exampleData('digits.csv.gz')], passes: 2 };
 for (const [model, options] of [
   ['mlr', { solver: 'batch' }],
   ['kmeans', {}],
-  ['dnn', { hidden: '8' }],
+  ['dnn', {}],
 ] as const) {
   test(`${model} defaults to one thread on small data, with a bit-identical model`, async () => {
     const train = (more: Partial<TrainJob>) =>

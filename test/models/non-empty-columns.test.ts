@@ -135,7 +135,12 @@ test('empty columns: the model is the same on several hosts and with rows on dis
       ['logistic', 'class'],
       ['lasso', 'number'],
     ] as const) {
-      const job = { data, options, label: 'last', audit: false };
+      const job = {
+        data,
+        options: model === 'lasso' ? { alpha: 1e-2 } : options,
+        label: 'last',
+        audit: false,
+      };
       const memory = await trainOn(model, job);
       const file = await trainOn(model, { ...job, spill: folder });
       const off = Math.abs(file.objective / memory.objective - 1);

@@ -208,7 +208,7 @@ test('recommenders with string IDs and topic models survive save and load', asyn
   assert.equal(await again.transform(texts), await topics.transform(texts));
   assert.match(
     await captureRefusal(() => load(inFolder('topics'))),
-    /^ERR_CONFIG .*topics contains lda: use load\(…, Lda\)$/,
+    /^ERR_CONFIG .*topics contains lda: use load\(…, LatentDirichletAllocation\)$/,
   );
   assert.match(await captureRefusal(() => load(inFolder('nothing'))), /^ERR_CHECKPOINT /);
 });

@@ -57,7 +57,7 @@ test('a warm start warns of omitted weights, and of a column that needs a new of
     return model.summary.notes.filter((text) => text.includes('warm start'));
   };
   assert.equal(await update(rows, { weights: 'share' }), []);
-  assert.match((await update(rows, {})).join(), /weights.*share/);
+  assert.match((await update(rows, {})).join(), /sampleWeight.*share/);
   const far = rows.map((row) => ({ ...row, age: row.age + 1.7e9 }));
   assert.match((await update(far, { weights: 'share' })).join(), /age .*1700000000/);
 });
