@@ -122,7 +122,7 @@ function checkConflicts(
   }
 }
 
-/** Drops the accepted values of fixed-options.ts. A released class warns about the others, as unknown options. */
+/** Drops the accepted values of `listFixedOptions`. A released class warns about the others, as unknown options. */
 function dropFixedOptions(
   model: ModelSpec,
   spec: ClassSpec,

@@ -139,7 +139,7 @@ test('PCA fits row objects, works in a pipeline, saves and loads, and rejects ba
     );
   assert.match(
     await refused(load(join(folder, 'saved'), Kmeans)),
-    /contains pca: use load\(…, Pca\)/,
+    /contains pca: use load\(…, PCA\)/,
   );
   const many = new Pca({ components: 7 }).fit(drawRows(9, 6));
   assert.match(await refused(many), /nComponents must be at most the number of columns, 6, got 7/);
