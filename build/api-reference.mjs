@@ -9,31 +9,25 @@ import { root } from './setup.mjs';
 
 /** Sections in the order of the page. An export belongs to the first whose pattern matches its source file. */
 const topics = [
-  ['Classifiers and regressors', /api\/(predicting|linear-\w+|threshold)\.ts/],
+  ['Classifiers and regressors', /api\/\w+\/(predicting|linear-\w+|threshold)\.ts/],
   [
     'Estimator interface',
-    /api\/(estimator[\w-]*|predict-options|row-values|fit-targets|fitted-params|validation-rows)\.ts/,
+    /api\/\w+\/(clone|estimator[\w-]*|predict-options|row-values|fit-targets|fitted-params|validation-rows)\.ts/,
   ],
-  [
-    'Fitted models',
-    /api\/((classification|regression|targets)-model|fitted|predictor|history|load|strict|row-schema|shared-hosts)\.ts|explain/,
-  ],
-  ['Clustering and dimensionality reduction', /api\/(kmeans|factors|autoencoder)\.ts/],
-  ['Recommendations', /api\/(mf|recommend|rating)|factors\/mf/],
-  ['Topic models', /api\/lda/],
-  [
-    'Cross-validation and hyperparameter search',
-    /api\/(cross-validation|folds|permutation|scoring|search|split|folds)|models\/search/,
-  ],
-  ['Pipelines', /api\/(pipeline|scaler)/],
-  ['Metrics', /api\/(metric|scores)|models\/metrics/],
+  ['Fitted models', /api\/(fitted\/(?!recommend)|hosts|estimators\/history)|explain/],
+  ['Clustering and dimensionality reduction', /api\/estimators\/(kmeans|factors|autoencoder)\.ts/],
+  ['Recommendations', /api\/\w+\/(mf|recommend|rating)|factors\/mf/],
+  ['Topic models', /api\/estimators\/lda/],
+  ['Cross-validation and hyperparameter search', /api\/selection|models\/search/],
+  ['Pipelines', /api\/pipelines/],
+  ['Metrics', /(api|models)\/metrics/],
   ['Results', /api\/results/],
-  ['Training on files and clusters', /api\/(jobs|train-options)|core\/options|src\/(jobs|tools)\//],
-  ['Input data', /api\/(labels|matrix|rows|tables|read-table)|src\/data\/|anywhere\/cells/],
+  ['Training on files and clusters', /api\/train|core\/options|src\/(jobs|tools)\//],
+  ['Input data', /api\/(inputs\/(?!program)|tables)|src\/data\/|anywhere\/cells/],
   ['Browsers and edge runtimes', /models\/(anywhere|store)|apps\/tab/],
   [
     'Custom algorithms',
-    /api\/(run|program)|models\/custom|engine\/(dataset|parameter-server|memory\/arena)/,
+    /api\/(run|inputs\/program)|models\/custom|engine\/(dataset|parameter-server|memory\/arena)/,
   ],
   ['Schedules and collectives', /src\/engine\//],
   ['Errors', /base\/errors/],

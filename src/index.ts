@@ -7,21 +7,21 @@ export {
   precisionRecallFscoreSupport,
   matthewsCorrcoef,
   cohenKappaScore,
-} from './apps/api/metrics-classification.ts';
+} from './apps/api/metrics/classification.ts';
 export {
   type SilhouetteOptions,
   silhouetteScore,
   calinskiHarabaszScore,
   daviesBouldinScore,
-} from './apps/api/metrics-clusters.ts';
-export { rocCurve, precisionRecallCurve, auc } from './apps/api/metrics-curves.ts';
+} from './apps/api/metrics/clusters.ts';
+export { rocCurve, precisionRecallCurve, auc } from './apps/api/metrics/curves.ts';
 export {
   adjustedRandScore,
   normalizedMutualInfoScore,
   normalizedMutualInfoScore as vMeasureScore,
   homogeneityScore,
   completenessScore,
-} from './apps/api/metrics-partitions.ts';
+} from './apps/api/metrics/partitions.ts';
 export {
   meanAbsolutePercentageError,
   meanSquaredLogError,
@@ -30,38 +30,38 @@ export {
   explainedVarianceScore,
   meanPinballLoss,
   meanPoissonDeviance,
-} from './apps/api/metrics-regression.ts';
-export { brierScore as brierScoreLoss } from './apps/api/metrics.ts';
-export * from './apps/api/permutation-importance.ts';
-export { makePipeline, Pipeline, type NamedPipeline } from './apps/api/pipeline.ts';
-export { ScalerModel } from './apps/api/scaler-model.ts';
+} from './apps/api/metrics/regression.ts';
+export { brierScore as brierScoreLoss } from './apps/api/metrics/metrics.ts';
+export * from './apps/api/selection/permutation-importance.ts';
+export { makePipeline, Pipeline, type NamedPipeline } from './apps/api/pipelines/pipeline.ts';
+export { ScalerModel } from './apps/api/pipelines/scaler-model.ts';
 export {
   MinMaxScaler,
   StandardScaler,
   type MinMaxScalerOptions,
   type Scaler,
   type StandardScalerOptions,
-} from './apps/api/scalers.ts';
-export { makeScorer, type ScorerOptions, type Scorings } from './apps/api/scoring.ts';
-export type { FoldColumns } from './apps/api/scoring-columns.ts';
-export type { FoldSource } from './apps/api/split-lists.ts';
-export * from './apps/api/splitters.ts';
+} from './apps/api/pipelines/scalers.ts';
+export { makeScorer, type ScorerOptions, type Scorings } from './apps/api/selection/scoring.ts';
+export type { FoldColumns } from './apps/api/selection/scoring-columns.ts';
+export type { FoldSource } from './apps/api/selection/split-lists.ts';
+export * from './apps/api/selection/splitters.ts';
 export * from './apps/api/unavailable.ts';
-export type { AnyLabel, Label } from './apps/api/labels.ts';
-export type { PredictOptions } from './apps/api/predict-options.ts';
-export type { RowChecks } from './apps/api/strict.ts';
+export type { AnyLabel, Label } from './apps/api/inputs/labels.ts';
+export type { PredictOptions } from './apps/api/options/predict-options.ts';
+export type { RowChecks } from './apps/api/fitted/strict.ts';
 export {
   jsonSchemaOf,
   outOfRangeFeatures,
   /** @deprecated Use `outOfRangeFeatures`. */
   outOfRangeFeatures as unusualCells,
   type JsonSchema,
-} from './apps/api/row-schema.ts';
+} from './apps/api/fitted/row-schema.ts';
 export type { PredictionInterval } from './models/anywhere/row-model.ts';
-export { clone } from './apps/api/clone.ts';
-export { load } from './apps/api/load.ts';
-export type { FitTargets, TargetLists } from './apps/api/fit-targets.ts';
-export type { ExplainOptions, ShapOptions } from './apps/api/explain-request.ts';
+export { clone } from './apps/api/estimators/clone.ts';
+export { load } from './apps/api/fitted/load.ts';
+export type { FitTargets, TargetLists } from './apps/api/estimators/fit-targets.ts';
+export type { ExplainOptions, ShapOptions } from './apps/api/fitted/explain-request.ts';
 export type {
   ClassificationReport,
   Explanation,
@@ -74,24 +74,24 @@ export type {
   TrainResult,
 } from './apps/api/results.ts';
 export type { ShapValues } from './models/explain/shap-values.ts';
-export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/matrix.ts';
-export type { ArrowTable, Columns, Data, Table } from './apps/api/rows.ts';
+export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/inputs/matrix.ts';
+export type { ArrowTable, Columns, Data, Table } from './apps/api/inputs/rows.ts';
 export type { Row } from './models/anywhere/cells.ts';
 export type { Cell } from './data/convert/tables/cells.ts';
-export type { ItemRating, RecommendOptions, ScoreOptions } from './apps/api/mf.ts';
+export type { ItemRating, RecommendOptions, ScoreOptions } from './apps/api/estimators/mf.ts';
 export type {
   RecommendAllOptions,
   Recommendation,
   UserRecommendations,
-} from './apps/api/recommend-all.ts';
-export type { Pair, Pairs, Rating, Triples } from './apps/api/rating-rows.ts';
+} from './apps/api/fitted/recommend-all.ts';
+export type { Pair, Pairs, Rating, Triples } from './apps/api/inputs/rating-rows.ts';
 export type { Id } from './models/factors/mf/ids.ts';
-export { readTable, type ReadTableOptions } from './apps/api/read-table.ts';
+export { readTable, type ReadTableOptions } from './apps/api/tables/read-table.ts';
 export type { DataTable } from './apps/api/tables/data-table.ts';
-export { convert, train } from './apps/api/jobs.ts';
-export type * from './apps/api/train-options.ts';
-export type { FitOptions } from './apps/api/estimator.ts';
-export type { FitSummary } from './apps/api/fitted.ts';
+export { convert, train } from './apps/api/train/jobs.ts';
+export type * from './apps/api/train/train-options.ts';
+export type { FitOptions } from './apps/api/estimators/estimator.ts';
+export type { FitSummary } from './apps/api/fitted/fitted.ts';
 export type {
   Context,
   LocalRows,
@@ -118,7 +118,7 @@ export type { Batch } from './models/custom/batches.ts';
 export type { TrainedTables } from './models/custom/scorer.ts';
 export type { Sums } from './models/custom/sums.ts';
 export { run, type ProgramModel, type ProgramOrModule, type RunOptions } from './apps/api/run.ts';
-export type { ProgramData } from './apps/api/program-data.ts';
+export type { ProgramData } from './apps/api/inputs/program-data.ts';
 export { evenShards, type Collectives } from './engine/collectives/operations.ts';
 export {
   sparseScratchBytes,

@@ -86,7 +86,7 @@ test('tidy: src/models/anywhere has no transitive dependency on Node, kernels or
 test('tidy: the host pool is imported through #node, so that browsers get their own', () => {
   const relative = /^(?:import|export) \{[^}]*\} from '\.[^']*\/shared-hosts\.ts'/m;
   const wrong = sources.filter(({ text }) => relative.test(text));
-  none(wrong.map(({ path }) => `${path}: import #node/apps/api/shared-hosts`));
+  none(wrong.map(({ path }) => `${path}: import #node/apps/api/hosts/shared-hosts`));
 });
 
 test('tidy: the scheduled-cd solvers are imported only by their entry points', () => {

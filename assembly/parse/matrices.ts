@@ -1,4 +1,4 @@
-// Checks the typed arrays of a program's matrix, and lays out dense rows (src/apps/api/matrix-copy.ts).
+// Checks the typed arrays of a program's matrix, and lays out dense rows (src/apps/api/inputs/matrix-copy.ts).
 
 /**
  * Copies packed rows of floats with `size` bytes each (4 or 8) to rows of f32, which are padded with zeros to a multiple

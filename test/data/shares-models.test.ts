@@ -11,7 +11,7 @@ import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import { createLoaderPool } from '../../src/data/loader-pool.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { copyModelFromHost, copyModelToHost } from '../../src/apps/api/fitted.ts';
+import { copyModelFromHost, copyModelToHost } from '../../src/apps/api/fitted/fitted.ts';
 import { mlr } from '../../src/models/linear/mlr/model.ts';
 import { planSteps } from '../../src/models/linear/solvers/sgd/step-sizes.ts';
 import { computeMoments } from '../../src/models/core/parallel/moments.ts';

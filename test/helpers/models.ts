@@ -16,8 +16,8 @@ import {
 } from '../../src/models/store/windows.ts';
 import { tensorSize } from '../../src/models/store/tensors.ts';
 import { trainJob } from '../../src/jobs/train.ts';
-import { withDefaults } from '../../src/apps/api/estimator.ts';
-import { createHostPool } from '../../src/apps/api/shared-hosts.ts';
+import { withDefaults } from '../../src/apps/api/estimators/estimator.ts';
+import { createHostPool } from '../../src/apps/api/hosts/shared-hosts.ts';
 import { isProgramPath } from '../../src/base/program-path.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { Session, TrainOutcome, TrainRequest } from '../../src/models/core/model.ts';

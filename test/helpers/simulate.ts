@@ -11,7 +11,7 @@ import type { JobEvent, SimulateDone, SimulateJob } from '../../src/jobs/job.ts'
 import type { TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { simulateJob } from '../../src/jobs/simulate.ts';
 import { trainJob } from '../../src/jobs/train.ts';
-import { withDefaults } from '../../src/apps/api/estimator.ts';
+import { withDefaults } from '../../src/apps/api/estimators/estimator.ts';
 import { specsFor } from './registry.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';

@@ -4,7 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { withDefaults } from '../../src/apps/api/estimator.ts';
+import { withDefaults } from '../../src/apps/api/estimators/estimator.ts';
 import { fromFault, SystemError, toFault } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
 import type { Dataset } from '../../src/engine/dataset/dataset.ts';

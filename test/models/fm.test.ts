@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { findFitted } from '../../src/apps/api/fitted.ts';
+import { findFitted } from '../../src/apps/api/fitted/fitted.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { close, Fm, FmRegressor, load } from '../../src/index.ts';
 import { allClose, createTestPrng, noise } from '../helpers/lab.ts';

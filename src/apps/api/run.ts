@@ -22,8 +22,13 @@ import type { AnyProgram } from '../../engine/program/program.ts';
 import { runSingleHost } from '../../engine/simulator/job-hosts.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { readClassLabels } from '../../models/anywhere/labels.ts';
-import { createLabelMetadata, type AnyLabel } from './labels.ts';
-import { runOnSharedHost, fitOptionKeys, predictionOptions, type FitOptions } from './estimator.ts';
+import { createLabelMetadata, type AnyLabel } from './inputs/labels.ts';
+import {
+  runOnSharedHost,
+  fitOptionKeys,
+  predictionOptions,
+  type FitOptions,
+} from './estimators/estimator.ts';
 import {
   loadFitted,
   registerFitted,
@@ -33,17 +38,17 @@ import {
   extractFitted,
   type Fitted,
   type FitSummary,
-} from './fitted.ts';
+} from './fitted/fitted.ts';
 import {
   captureProgramInput,
   loadProgramData,
   type ProgramInput,
   type ProgramData,
   type Target,
-} from './program-data.ts';
-import { declareNoOptions, resolveCallOptions } from './resolve-options.ts';
+} from './inputs/program-data.ts';
+import { declareNoOptions, resolveCallOptions } from './options/resolve-options.ts';
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
-import { resolveSynonyms } from './option-values.ts';
+import { resolveSynonyms } from './options/option-values.ts';
 
 /** Options of `run`. */
 export type RunOptions = FitOptions & {

@@ -1,6 +1,6 @@
-// Replaces src/apps/api/shared-hosts.ts in a browser: one host without threads, which fits and predictions use in turn.
-import type { HostPool } from '../api/shared-hosts.ts';
-import { createCoreQueue } from '../api/core-queue.ts';
+// Replaces src/apps/api/hosts/shared-hosts.ts in a browser: one host without threads, which fits and predictions use in turn.
+import type { HostPool } from '../api/hosts/shared-hosts.ts';
+import { createCoreQueue } from '../api/hosts/core-queue.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createInlineHost } from '../../jobs/inline-host.ts';

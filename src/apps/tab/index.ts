@@ -1,6 +1,6 @@
 // perpetuum/tab: the library in a browser. It reads rows and writes no files: `filesOf` returns the files of a saved
 // model. All work is done on the thread that imports it, which should be a worker.
-import { findFitted, serializeFitted } from '../api/fitted.ts';
+import { findFitted, serializeFitted } from '../api/fitted/fitted.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ModelFiles } from '../../models/store/weights.ts';
 

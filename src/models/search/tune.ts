@@ -1,5 +1,5 @@
 // Hyperparameter search: cross-validates the candidates of a space within a time budget, and finds the best. The caller
-// runs the trials: src/jobs/search on loaded files, src/apps/api/search.ts with estimators.
+// runs the trials: src/jobs/search on loaded files, src/apps/api/selection/search.ts with estimators.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Metrics } from '../core/options.ts';

@@ -3,7 +3,7 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
+import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
 import * as estimators from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { close, Lasso, Logistic, train } from '../../../src/index.ts';

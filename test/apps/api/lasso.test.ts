@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { ElasticNet, Lasso, load, Mlr, train } from '../../../src/index.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
-import { withDefaults } from '../../../src/apps/api/estimator.ts';
+import { withDefaults } from '../../../src/apps/api/estimators/estimator.ts';
 import { lasso } from '../../../src/models/linear/lasso/model.ts';
 import { close, createTestPrng } from '../../helpers/lab.ts';
 import { createLassoProblem, randomRegression } from '../../helpers/lasso.ts';

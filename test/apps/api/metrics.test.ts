@@ -1,7 +1,7 @@
 // Each metric has one definition, that of scikit-learn, whichever model or search reports it.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { Estimator } from '../../../src/apps/api/folds.ts';
+import type { Estimator } from '../../../src/apps/api/selection/folds.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
   close,

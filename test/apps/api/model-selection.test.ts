@@ -3,8 +3,8 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { FactorModel } from '../../../src/apps/api/factors.ts';
-import { loadFitted } from '../../../src/apps/api/fitted.ts';
+import { FactorModel } from '../../../src/apps/api/estimators/factors.ts';
+import { loadFitted } from '../../../src/apps/api/fitted/fitted.ts';
 import * as library from '../../../src/index.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
 

@@ -11,7 +11,7 @@ import {
   Svm,
   train,
 } from '../../../src/index.ts';
-import { toLibraryWording } from '../../../src/apps/api/option-names.ts';
+import { toLibraryWording } from '../../../src/apps/api/options/option-names.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
 

@@ -1,9 +1,9 @@
 // Every option of the command line has a counterpart in the library, or a stated reason why it has none.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
-import { estimatorInfos } from '../../../src/apps/api/estimator-info.ts';
-import { createTrainJob } from '../../../src/apps/api/train-job.ts';
+import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
+import { estimatorInfos } from '../../../src/apps/api/estimators/estimator-info.ts';
+import { createTrainJob } from '../../../src/apps/api/train/train-job.ts';
 import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
 import { inputGroups } from '../../../src/apps/cli/arguments/input.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';

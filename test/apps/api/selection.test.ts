@@ -16,7 +16,7 @@ import {
   pipeline,
   TargetsModel,
 } from '../../../src/index.ts';
-import type { Estimator } from '../../../src/apps/api/folds.ts';
+import type { Estimator } from '../../../src/apps/api/selection/folds.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import type { Metrics } from '../../../src/models/core/options.ts';
 import { withFolder } from '../../helpers/command.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createHostPool, type HostPool } from '../../../src/apps/api/shared-hosts.ts';
+import { createHostPool, type HostPool } from '../../../src/apps/api/hosts/shared-hosts.ts';
 import { SystemError } from '../../../src/base/errors.ts';
 import { usableCores } from '../../../src/base/cores.ts';
 import { createPrng } from '../../../src/base/prng.ts';

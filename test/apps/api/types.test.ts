@@ -22,7 +22,7 @@ import {
   type KMeansModel,
   type Row,
 } from '../../../src/index.ts';
-import type { ColumnOf } from '../../../src/apps/api/rows.ts';
+import type { ColumnOf } from '../../../src/apps/api/inputs/rows.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
 import { readTree } from '../../helpers/source-tree.ts';

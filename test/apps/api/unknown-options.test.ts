@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { findLoadSpec } from '../../../src/apps/api/estimator-class.ts';
+import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.ts';
 import * as library from '../../../src/index.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import * as P from '../../../src/index.ts';
-import { findFitted, readFloatTensor } from '../../../src/apps/api/fitted.ts';
+import { findFitted, readFloatTensor } from '../../../src/apps/api/fitted/fitted.ts';
 
 const prng = createPrng(3);
 const oneThread = { threads: 1 };

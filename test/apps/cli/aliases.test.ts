@@ -3,9 +3,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createTrainJob } from '../../../src/apps/api/train-job.ts';
-import { resolveTrainOptions } from '../../../src/apps/api/train-option-keys.ts';
-import type { TrainCallOptions } from '../../../src/apps/api/train-options.ts';
+import { createTrainJob } from '../../../src/apps/api/train/train-job.ts';
+import { resolveTrainOptions } from '../../../src/apps/api/train/train-option-keys.ts';
+import type { TrainCallOptions } from '../../../src/apps/api/train/train-options.ts';
 import { releasedFlags } from '../../../src/apps/cli/arguments/aliases.ts';
 import {
   commandNames,

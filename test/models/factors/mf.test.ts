@@ -2,7 +2,7 @@
 // and the objective is near-optimal.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { copyNumbers } from '../../../src/apps/api/estimator.ts';
+import { copyNumbers } from '../../../src/apps/api/estimators/estimator.ts';
 import { Mf } from '../../../src/index.ts';
 import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';

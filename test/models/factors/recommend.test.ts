@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
-import { loadRatings } from '../../../src/apps/api/ratings.ts';
+import { loadRatings } from '../../../src/apps/api/inputs/ratings.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { Mf, type Id, type MatrixFactorizationModel, type Rating } from '../../../src/index.ts';
 import { openModel, predictsByRows, recommendsByRows } from '../../../src/jobs/saved-model.ts';

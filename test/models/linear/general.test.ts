@@ -2,7 +2,7 @@
 // PoissonRegressor, TweedieRegressor and HuberRegressor with tolerances of 1e-12.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { ElasticNet } from '../../../src/apps/api/predicting.ts';
+import { ElasticNet } from '../../../src/apps/api/estimators/predicting.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import { prepareLocalRows } from '../../../src/data/load/row-columns.ts';

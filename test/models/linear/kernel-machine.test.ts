@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { load } from '../../../src/apps/api/load.ts';
+import { load } from '../../../src/apps/api/fitted/load.ts';
 import { Svm } from '../../../src/apps/api/deprecated.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';
 import { withHost } from '../../helpers/hosts.ts';

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { Lasso } from '../../../src/apps/api/predicting.ts';
+import { Lasso } from '../../../src/apps/api/estimators/predicting.ts';
 import { loadSamples } from '../../../src/data/load-samples.ts';
 import { lasso, type LassoMetadata } from '../../../src/models/linear/lasso/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';

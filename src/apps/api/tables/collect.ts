@@ -5,12 +5,12 @@ import { formatTruncatedList } from '../../../base/lists.ts';
 import { invalidCellError, isCell, isList, toCell } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import { createBatchStore, type Column, type ColumnTable } from '../../../data/load-samples.ts';
-import { createPacer, forEachInTurn, type Pending } from '../slices.ts';
+import { createPacer, forEachInTurn, type Pending } from '../hosts/slices.ts';
 import { BatchBuilder } from './batch-builder.ts';
 import type { ColumnChunk } from './chunk.ts';
 import type { FieldRules, FieldSelection } from './field-selection.ts';
 import { isStream, openList, visitChunkRows, visitTable } from './sources.ts';
-import { checkRowCount, hasRowValues, type RowValues } from '../row-values.ts';
+import { checkRowCount, hasRowValues, type RowValues } from '../inputs/row-values.ts';
 import { tableInternals } from './data-table.ts';
 import { noteLabel } from './column-builder.ts';
 

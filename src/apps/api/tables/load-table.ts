@@ -5,7 +5,7 @@ import type { LoadedSamples, SamplesOptions } from '../../../data/load/sample-op
 import { loadColumns, type ColumnTable, type LoadHost } from '../../../data/load-samples.ts';
 import { createWorkerLoaderPool } from '../../../data/worker-loader-pool.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
-import { rewordError } from '../option-names.ts';
+import { rewordError } from '../options/option-names.ts';
 
 /** File name of a program's table in the readers' messages. */
 export const tableName = 'rows';

@@ -7,7 +7,7 @@ import { configError, type SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { convertJson } from '../../../data/cells/logical-types.ts';
 import { callMethod, isList, TypedValue } from '../../../data/cells/values.ts';
-import { createAbortError, createPacer, forEachInTurn, type Pending } from '../slices.ts';
+import { createAbortError, createPacer, forEachInTurn, type Pending } from '../hosts/slices.ts';
 import { isArrowBatch, isArrowVector, listArrowChunks, openVector } from './arrow.ts';
 import { createRowReader, openArray, type ChunkColumn, type ColumnChunk } from './chunk.ts';
 import { isDataTable, tableInternals } from './data-table.ts';

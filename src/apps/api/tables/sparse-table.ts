@@ -2,10 +2,10 @@
 import { configError } from '../../../base/errors.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { isForTraining } from '../../../data/load/sample-options.ts';
-import { markCaptured } from '../capture-input.ts';
-import type { InputData, InputOptions } from '../input-types.ts';
-import type { SparseMatrix } from '../matrix.ts';
-import { parseRowValues } from '../row-values.ts';
+import { markCaptured } from '../inputs/capture-input.ts';
+import type { InputData, InputOptions } from '../inputs/input-types.ts';
+import type { SparseMatrix } from '../inputs/matrix.ts';
+import { parseRowValues } from '../inputs/row-values.ts';
 import type { DataTable } from './data-table.ts';
 import type { Segment } from './segments.ts';
 

@@ -8,7 +8,7 @@ import {
   type Value,
 } from '../../../data/read/contents.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
-import { sparseTables } from '../input-data.ts';
+import { sparseTables } from '../inputs/input-data.ts';
 import { createRowReader, type ColumnChunk } from './chunk.ts';
 import { tableInternals, type DataTable } from './data-table.ts';
 import { formatTable } from './format-table.ts';

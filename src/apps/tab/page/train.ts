@@ -1,6 +1,6 @@
 // Learns to predict a column of a table, like `perpetuum train auto`, and describes the model. Runs in a worker.
-import { checkRowLimit } from '../../api/table-input.ts';
-import { sharedHostPool } from '#node/apps/api/shared-hosts';
+import { checkRowLimit } from '../../api/inputs/table-input.ts';
+import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -31,7 +31,7 @@ import { formatHeading } from '../../../models/explain/format.ts';
 import { findModel } from '../../../models/registry.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
-import { withDefaults } from '../../api/estimator.ts';
+import { withDefaults } from '../../api/estimators/estimator.ts';
 import type { WorkerMessage, Outcome, Task } from './messages.ts';
 import { encodeTable } from './text.ts';
 

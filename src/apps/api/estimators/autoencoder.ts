@@ -1,0 +1,118 @@
+// Autoencoders: networks that compress each row to a short code of numbers.
+//
+//     const codes = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
+//     await codes.transform(rows);                                                  // 8 numbers for each row
+import { assert } from '../../../base/assert.ts';
+import type { Metrics } from '../../../models/core/options.ts';
+import type { Predictions } from '../../../models/core/predictions.ts';
+import { dnn } from '../../../models/nets/dnn.ts';
+import type { FitOptions } from './estimator.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import type { Fitted, FitSummary } from '../fitted/fitted.ts';
+import { defineUnsupervised } from './estimator-factories.ts';
+import type { Numbers } from '../inputs/matrix.ts';
+import type { MLPOptions } from './predicting.ts';
+import { Predictor } from '../fitted/predictor.ts';
+import type { AnyRow, Data } from '../inputs/rows.ts';
+import type { RowChecks } from '../fitted/strict.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
+import type { Transformer } from './estimator-types.ts';
+import { countIterations, listFeatureNames } from '../fitted/attributes.ts';
+import type { WithReleased } from '../../../base/compat/option-types.ts';
+import { perceptronSpec } from '../options/mlp-options.ts';
+
+/** Copies the numbers of each row out of the host's memory. */
+function copyCodes(predictions: Predictions): number[][] {
+  assert(predictions.kind === 'codes', 'an autoencoder turns rows into numbers');
+  const { columns, values } = predictions;
+  return Array.from({ length: values.length / columns }, (_, row) =>
+    Array.from(values.subarray(row * columns, (row + 1) * columns)),
+  );
+}
+
+/** A fitted autoencoder. */
+export class AutoencoderModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<number[]>;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    this.summary = fitted.summary;
+    const kind = { labels: 'none', read: copyCodes } as const;
+    this.#predictor = new Predictor(this, fitted, options, kind);
+  }
+
+  /** Encodes every row as its latent vector. @throws ERR_CONFIG when X lacks columns. */
+  transform<R extends AnyRow>(X: Data<R>): Promise<number[][]> {
+    return this.#predictor.predict(X);
+  }
+
+  /** Encodes one row as its latent vector, synchronously in the caller's thread. */
+  transformOne<R extends AnyRow>(
+    row: R | ArrayLike<number>,
+    checks: RowChecks = {},
+  ): readonly number[] {
+    return this.#predictor.prepareRowModel(row, checks).predict(row) as readonly number[];
+  }
+
+  /** Reconstructs rows from their codes, with a number for each column. */
+  inverseTransform(codes: Numbers): Promise<number[][]> {
+    return this.#predictor.restore(codes);
+  }
+
+  /** Computes the reconstruction `loss`: 0 for a perfect reconstruction, and 0.5 for predicting the mean. */
+  async score<R extends AnyRow>(X: Data<R>): Promise<Metrics> {
+    return (await this.#predictor.evaluate(X)).metrics;
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<AutoencoderModel> {
+    return getEstimator<AutoencoderModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}
+
+declareNoOptions(AutoencoderModel, ['transform', 'inverseTransform', 'score', 'save']);
+
+/**
+ * A neural network that encodes each row as a latent vector, from which it reconstructs the row.
+ * @example const model = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
+ */
+export const Autoencoder = defineUnsupervised<
+  Transformer<WithReleased<MLPOptions, 'dnn'>, AutoencoderModel>
+>(dnn, AutoencoderModel, {
+  ...perceptronSpec,
+  name: 'Autoencoder',
+  task: 'autoencoder',
+  status: 'released',
+});
+export type Autoencoder = InstanceType<typeof Autoencoder>;

@@ -1,0 +1,14 @@
+// scikit-learn's function form of the `clone` method.
+import { configError } from '../../../base/errors.ts';
+
+/**
+ * Returns an unfitted estimator with the options of an estimator, a pipeline or a fitted model.
+ * @example const other = clone(new Ridge()).setParams({ alpha: 10 });
+ */
+export function clone<Copy>(estimator: { clone(): Copy }): Copy {
+  if (typeof estimator?.clone === 'function') return estimator.clone();
+  throw configError(
+    'clone takes an estimator, a pipeline or a model with a clone method',
+    estimator,
+  );
+}

@@ -1,0 +1,157 @@
+// Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
+import { runTable } from '../../../models/core/run-options.ts';
+import type { OptionTable } from '../../../models/core/options.ts';
+import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
+import { createParamRules, type ClassSpec, type ModelSpec } from '../options/estimator-params.ts';
+import { registerEstimator } from '../fitted/fitted-params.ts';
+import type { Fitted } from '../fitted/fitted.ts';
+import {
+  checkExtraArguments,
+  rejectUnknownOptions,
+  type KeyTree,
+} from '../options/resolve-options.ts';
+import { unfittedPrototype } from './unfitted.ts';
+import { findAdvice } from '../options/option-advice.ts';
+
+/** The members that all estimators have. */
+export interface BaseEstimator<Params> {
+  /** The options that were passed to the constructor. */
+  readonly params: Params;
+  /**
+   * Returns a new estimator with the same options, except for `changes`.
+   * @example const deeper = estimator.clone({ maxDepth: 8 });
+   */
+  clone(changes?: Params): this;
+}
+
+/** The members of the library's own estimators. */
+export interface BuiltInEstimator<Params> extends BaseEstimator<Params> {
+  /** Returns a copy of `params`. */
+  getParams(): Params;
+  /** Changes options of this estimator, and returns it. Fitted models and running fits keep their options. */
+  setParams(changes: Params): this;
+}
+
+/** Metadata that `load` needs to open the saved models of an estimator class. */
+export type LoadSpec = {
+  /** True if the models predict a column: `load` then opens them without the class. */
+  readonly predicts?: boolean;
+  readonly open: (fitted: Fitted) => object | Promise<object>;
+};
+
+type ClassLoadSpec = LoadSpec & {
+  /** The model's name, and its task if the class selects one. */
+  readonly of: string;
+  readonly spec: ClassSpec;
+  /** Gives a loaded model the estimator that its saved options describe. */
+  readonly restoreEstimator: <Model extends object>(model: Model, fitted: Fitted) => Model;
+  /** Makes a class of the same model with another specification. */
+  readonly derive: (spec: ClassSpec) => unknown;
+};
+
+/** The `LoadSpec` of an estimator class. Undefined if `type` is not such a class. */
+export const findLoadSpec = (type: unknown): ClassLoadSpec | undefined =>
+  (type as { readonly loading?: ClassLoadSpec } | undefined)?.loading;
+
+/** Options that belong to one call. A fitted model that kept them would keep earlier models and closures alive. */
+const transientOptions = new Set(['warmStart', 'signal', 'onProgress', 'onMessage']);
+
+const omitTransient = (params: object) =>
+  Object.fromEntries(Object.entries(params).filter(([name]) => !transientOptions.has(name)));
+
+/** Its `length` must count all its parameters, so none may have a default value. */
+type FitMethod = (...data: never[]) => Promise<object>;
+
+/** Checks the options of a call: a class that rejects unknown options does so in its methods, too. */
+export type CallCheck = (options: unknown, keys: KeyTree) => void;
+
+type Implementation = LoadSpec & {
+  /** Makes the methods, such as `fit`, from the options of the model. */
+  readonly createMembers: (options: never, check: CallCheck) => Readonly<Record<string, FitMethod>>;
+};
+
+function describeEstimator(
+  model: ModelSpec,
+  spec: ClassSpec,
+  options: RoleColumns & { readonly sampleWeight?: unknown },
+  toStandardName: (name: string) => string,
+) {
+  const table: OptionTable = { ...runTable, ...model.table, ...spec.options };
+  const { sampleWeight: weights, group = spec.task === 'ranking' ? 'qid' : undefined } = options;
+  return {
+    prefixes: [''],
+    positiveOption: model.more?.['positive'] && 'positive',
+    findOption: (name: string) => table[name] ?? table[toStandardName(name)],
+    columns: { ...('sampleWeight' in table && { weights }), ...('group' in table && { group }) },
+  };
+}
+
+/** Builds an estimator class. */
+export function createEstimatorClass<
+  Instance extends BaseEstimator<object> & { readonly fit: unknown },
+>(
+  model: ModelSpec,
+  spec: ClassSpec,
+  implementation: Implementation,
+): new (options?: Instance['params']) => Instance {
+  const { createMembers, ...loading } = implementation;
+  const rules = createParamRules(model, spec);
+  const check: CallCheck = (options, keys) => {
+    if (spec.status !== undefined) return;
+    rejectUnknownOptions(`${spec.name}.fit`, options, keys, (name) =>
+      rules.has(name) ? 'pass it to the constructor' : findAdvice(name, []),
+    );
+  };
+  class Estimator {
+    static readonly loading: ClassLoadSpec = {
+      ...loading,
+      spec,
+      of: spec.task === undefined ? model.name : `${model.name} ${spec.task}`,
+      restoreEstimator: (loaded, fitted) =>
+        registerEstimator(loaded, new Estimator(rules.restore(fitted))),
+      derive: (other) => createEstimatorClass(model, other, implementation),
+    };
+    params!: object;
+
+    constructor(params: object = {}) {
+      this.#configure(params);
+    }
+
+    #configure(params: object): void {
+      const options = rules.resolve(params);
+      this.params = params;
+      estimatorInfos.set(this, {
+        ...describeEstimator(model, spec, options, rules.toStandardName),
+        // A user's subclass may have state that cannot be copied.
+        snapshot: () =>
+          this.constructor === Estimator ? Object.assign(new Estimator(params), this) : this,
+      });
+      for (const [name, fit] of Object.entries(createMembers(options as never, check))) {
+        const method: FitMethod = async (...data) => {
+          const extra = data.slice(fit.length);
+          for (const argument of extra) check(argument, {});
+          checkExtraArguments(name, extra);
+          return registerEstimator(await fit(...data), new Estimator(omitTransient(params)));
+        };
+        Object.assign(this, { [name]: method });
+      }
+    }
+
+    clone(changes?: object): Estimator {
+      return new Estimator(rules.merge(this.params, { ...changes }));
+    }
+
+    setParams(changes: object): this {
+      this.#configure(rules.merge(this.params, { ...changes }));
+      return this;
+    }
+
+    getParams(): object {
+      return { ...this.params };
+    }
+  }
+  Object.defineProperty(Estimator, 'name', { value: spec.name });
+  // Released programs may tell a model from an estimator by `typeof x.predict`.
+  if (spec.status === undefined) Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
+  return Estimator as unknown as new (options?: Instance['params']) => Instance;
+}

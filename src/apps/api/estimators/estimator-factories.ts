@@ -1,0 +1,118 @@
+// Factories of the estimator classes that fit rows: classifiers, regressors and unsupervised models.
+import type { Chooser } from '../../../models/auto/model.ts';
+import { ClassificationModel } from '../fitted/classification-model.ts';
+import { createEstimatorClass, type BaseEstimator, type CallCheck } from './estimator-class.ts';
+import type { Classifier, Regressor, UnsupervisedEstimator } from './estimator-types.ts';
+import type { FitOptions } from './estimator.ts';
+import { fitRows, type Learner } from './fit-rows.ts';
+import { fitTargets, type TargetLists } from './fit-targets.ts';
+import type { Fitted } from '../fitted/fitted.ts';
+import type { InputData } from '../inputs/input-data.ts';
+import { RegressionModel } from '../fitted/regression-model.ts';
+import { checkTarget, type AnyData } from '../inputs/rows.ts';
+import type { TargetModel } from '../fitted/targets-model.ts';
+import { thresholdOptionKeys } from '../options/threshold.ts';
+import {
+  describeEvalSets,
+  fitCallKeys,
+  readValidationRows,
+  type FitCallOptions,
+  resolveFitOptions,
+} from './validation-rows.ts';
+import { resolveWeightOptions } from './fit-roles.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import type { ClassSpec } from '../options/estimator-params.ts';
+import { fitAndApply } from './fit-and-apply.ts';
+import { configError } from '../../../base/errors.ts';
+import { isList } from '../../../data/cells/values.ts';
+
+/** The class of fitted models. */
+type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Model;
+
+/** Makes the class of a supervised model, with `fit` for one target and `fitTargets` for several. */
+function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonly fit: unknown }>(
+  model: Learner | Chooser,
+  labels: 'class' | 'number',
+  { Model, spec }: { readonly Model: ModelConstructor<TargetModel>; readonly spec: ClassSpec },
+) {
+  const createMembers = (options: FitOptions, check: CallCheck) => {
+    const open = (fitted: Fitted) => new Model(fitted, options);
+    return {
+      async fit(X: InputData['X'], y: InputData['y'], given?: FitCallOptions) {
+        checkTarget(y);
+        if (spec.status === undefined && isList(given))
+          throw configError(
+            'the third argument of fit must be options, as in { sampleWeight }',
+            'a list',
+          );
+        check(given, fitCallKeys);
+        const call = resolveFitOptions(given);
+        const validation = readValidationRows(call, y);
+        const evalSets = describeEvalSets(given?.evalSet, { X, y });
+        const fitted = await fitRows(model, options, { X, y, validation, roles: call }, labels);
+        return open(evalSets ? { ...fitted, evalSets } : fitted);
+      },
+      fitTargets(
+        X: InputData['X'],
+        targets: readonly string[] | TargetLists,
+        call?: WeightOptions,
+      ) {
+        check(call, { sampleWeight: true });
+        return fitTargets(
+          model,
+          { X, targets, roles: resolveWeightOptions('fitTargets', call) },
+          { options, labels, open },
+        );
+      },
+    };
+  };
+  const open = (fitted: Fitted) => new Model(fitted, {});
+  const more = labels === 'class' ? thresholdOptionKeys : {};
+  return createEstimatorClass<Instance>({ ...model, more }, spec, {
+    createMembers,
+    predicts: true,
+    open,
+  });
+}
+
+/** Makes the class of a classifier. */
+export const defineClassifier = <Params extends FitOptions>(
+  model: Learner | Chooser,
+  spec: ClassSpec<Params>,
+): new (options?: Params) => Classifier<Params> =>
+  defineSupervised<Classifier<Params>>(model, 'class', { Model: ClassificationModel, spec });
+
+/** Makes the class of a regressor. */
+export const defineRegressor = <Params extends FitOptions>(
+  model: Learner | Chooser,
+  spec: ClassSpec<Params>,
+): new (options?: Params) => Regressor<Params> =>
+  defineSupervised<Regressor<Params>>(model, 'number', {
+    Model: RegressionModel,
+    spec: { task: 'task' in model.table ? 'regression' : undefined, ...spec },
+  });
+
+/** Makes the class of a model that learns without labels. */
+export const defineUnsupervised = <Instance extends UnsupervisedEstimator<FitOptions, object>>(
+  model: Learner,
+  Model: ModelConstructor<object>,
+  spec: ClassSpec<Instance['params']>,
+): new (options?: Instance['params']) => Instance =>
+  createEstimatorClass<Instance>(model, spec, {
+    createMembers(options: FitOptions, check) {
+      async function fit(X: AnyData, y?: unknown, call?: WeightOptions) {
+        // Labels are ignored, so the options may take their place.
+        check(call ?? y, { sampleWeight: true });
+        const roles = resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined));
+        return new Model(await fitRows(model, options, { X, roles }, 'none'), options);
+      }
+      return {
+        fit,
+        ...('transform' in Model.prototype && {
+          fitTransform: fitAndApply(fit, 'transform', options),
+        }),
+        ...('predict' in Model.prototype && { fitPredict: fitAndApply(fit, 'predict', options) }),
+      };
+    },
+    open: (fitted) => new Model(fitted, {}),
+  });

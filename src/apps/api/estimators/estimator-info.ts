@@ -1,0 +1,31 @@
+// What a search knows about the library's own estimators and pipelines. A user's estimator has no such record.
+import type { OptionSpec } from '../../../models/core/options.ts';
+
+export type RoleColumns = { readonly weights?: unknown; readonly group?: unknown };
+
+export type EstimatorInfo = {
+  /** The prefix of the options of each part: '' for a single estimator, `step.` and `model.` in a pipeline. */
+  readonly prefixes: readonly string[];
+  /** The columns with weights and groups that the options of its final model name. */
+  readonly columns: RoleColumns;
+  /** For a classifier: the name of its option for the positive class. */
+  readonly positiveOption: string | undefined;
+  findOption(name: string): Pick<OptionSpec, 'type'> | undefined;
+  snapshot(): object;
+};
+
+export const estimatorInfos = new WeakMap<object, EstimatorInfo>();
+
+/** A copy that later calls of `setParams` do not change. A user's estimator is returned as it is. */
+export const snapshotEstimator = <T>(estimator: T): T =>
+  (estimatorInfos.get(estimator as object)?.snapshot() ?? estimator) as T;
+
+/** Options that set `values` in every part of an estimator; none for a user's estimator. */
+export function setInAllParts(estimator: object, values: object): Record<string, unknown> {
+  const { prefixes = [] } = estimatorInfos.get(estimator) ?? {};
+  return Object.fromEntries(
+    Object.entries(values).flatMap(([name, value]: [string, unknown]) =>
+      value === undefined ? [] : prefixes.map((prefix) => [prefix + name, value] as const),
+    ),
+  );
+}

@@ -1,0 +1,100 @@
+// The public types of estimators that fit rows. They are interfaces, so that editors show their names, not their
+// expansion. TypeScript can call `fit` on a union such as `LogisticRegression | Lasso` only if every member has a single
+// signature with the same type parameters.
+import type { ClassificationModel } from '../fitted/classification-model.ts';
+import type { BuiltInEstimator } from './estimator-class.ts';
+import type { FitTargets } from './fit-targets.ts';
+import type { AnyLabel, ClassLabel, Label, LabelList, NumberList } from '../inputs/labels.ts';
+import type { RegressionModel } from '../fitted/regression-model.ts';
+import type { AnyData, AnyRow, ColumnOf, Data } from '../inputs/rows.ts';
+import type { FitCallOptions } from './validation-rows.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+
+/** The label type of column T in rows of type R. */
+type ColumnLabel<R, T> = R extends unknown ? Extract<R[T & keyof R], ClassLabel> : never;
+
+/** Type of predicted labels: the label column's type if it is known; `Label` for a list of numbers or strings. */
+type Predicted<R, T extends string, Y> = AnyRow extends R
+  ? Y extends ArrayLike<Label>
+    ? Label
+    : Y extends ArrayLike<bigint>
+      ? bigint
+      : AnyLabel
+  : [ColumnLabel<R, T>] extends [never]
+    ? AnyLabel
+    : ColumnLabel<R, T>;
+
+/** A classification estimator. */
+export interface Classifier<Params>
+  extends BuiltInEstimator<Params>, FitTargets<ClassificationModel<AnyLabel>> {
+  /**
+   * Fits a classifier and returns it as a new object. `y` is the name of the label column, or a label for each row.
+   * Rows without a label are skipped.
+   * @example const model = await new GradientBoostingClassifier().fit(customers, 'churned');
+   * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
+   */
+  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+    X: Data<R>,
+    y: ColumnOf<R, T> | Y,
+    options?: FitCallOptions,
+  ): Promise<ClassificationModel<Predicted<R, T, Y>>>;
+}
+
+/** A regression estimator. */
+export interface Regressor<Params> extends BuiltInEstimator<Params>, FitTargets<RegressionModel> {
+  /**
+   * Fits a regressor and returns it as a new object. `y` is the name of the target column, or a number for each row.
+   * Rows without a target are skipped.
+   * @example const model = await new GradientBoostingRegressor().fit(houses, 'price');
+   * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
+   */
+  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+    X: Data<R>,
+    y: ColumnOf<R, T> | (Y & NumberList),
+    options?: FitCallOptions,
+  ): Promise<RegressionModel>;
+}
+
+/** An estimator that learns a transformation from labelled rows. */
+export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<Params> {
+  /**
+   * Fits the transformation and returns it as a new object. `y` is the name of the label column, or a label for each row.
+   * @example const model = await new MetricLearning({ nComponents: 2 }).fit(flowers, 'species');
+   * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
+   */
+  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+    X: Data<R>,
+    y: ColumnOf<R, T> | Y,
+    options?: WeightOptions,
+  ): Promise<Model>;
+  /** Fits the transformation, and returns the transformed rows. */
+  fitTransform(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<Float32Array[]>;
+}
+
+/** An unsupervised estimator. */
+export interface UnsupervisedEstimator<Params, Model> extends BuiltInEstimator<Params> {
+  /**
+   * Fits a model to the rows and returns it as a new object. `y` is ignored, as in scikit-learn.
+   * @example const model = await new KMeans({ nClusters: 4 }).fit(rows);
+   * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
+   */
+  fit(X: AnyData, y?: unknown, options?: WeightOptions): Promise<Model>;
+}
+
+/** An unsupervised estimator whose models have `transform`. */
+export interface Transformer<Params, Model> extends UnsupervisedEstimator<Params, Model> {
+  /**
+   * Fits a model, and returns the transformed rows. To keep the model, call `fit`.
+   * @example const points = await new PCA({ nComponents: 2 }).fitTransform(rows);
+   */
+  fitTransform(X: AnyData, y?: unknown, options?: WeightOptions): Promise<Float32Array[]>;
+}
+
+/** A clustering estimator. */
+export interface Clusterer<Params, Model> extends UnsupervisedEstimator<Params, Model> {
+  /**
+   * Fits a model, and returns the cluster of each row. To keep the model, call `fit`.
+   * @example const labels = await new KMeans({ nClusters: 4 }).fitPredict(rows);
+   */
+  fitPredict(X: AnyData, y?: unknown, options?: WeightOptions): Promise<number[]>;
+}

@@ -1,0 +1,214 @@
+// Training in memory: arrays in, arrays out. The supervisor runs in the caller's process, and never blocks it.
+import { assert } from '../../../base/assert.ts';
+import { checkOptions } from '../../../models/core/check-option.ts';
+import {
+  listDefaults,
+  toModelOptions,
+  type Metrics,
+  type ModelOptions,
+  type OptionSpec,
+  type OptionTable,
+} from '../../../models/core/options.ts';
+import type { Predictions } from '../../../models/core/predictions.ts';
+import type { Session } from '../../../models/core/model.ts';
+import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
+import { defaultThreads } from '../../../base/threads.ts';
+import type { JobHost } from '../../../engine/supervisor/host.ts';
+import { withCallbacks } from '../hosts/callbacks.ts';
+import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
+import { toLibraryWording } from '../options/option-names.ts';
+import type { TableOptions } from '../../../data/load/sample-options.ts';
+import type { OptionKeys } from '../options/resolve-options.ts';
+import type { ReleasedRunOptions } from '../../../base/compat/option-types.ts';
+import { toPublicResult } from '../results.ts';
+
+/** The common part of all fitted and loaded models. */
+type FittedModel = { readonly summary: object; save(directory: string): Promise<void> };
+
+/** Options that all estimators share. */
+export type CommonOptions = {
+  /** Number of worker threads. Default: up to one per core. */
+  readonly threads?: number;
+  /** The same as `threads`; -1 is one per core. */
+  readonly nJobs?: number | null;
+  /** Random seed. Default: 1. */
+  readonly randomState?: number;
+  /** Maximum number of epochs or iterations. The default depends on the model. */
+  readonly maxIter?: number;
+  /** The same as `maxIter`. */
+  readonly epochs?: number;
+  /** Convergence tolerance. Its meaning and default depend on the model. */
+  readonly tol?: number;
+  /** Consistency model of the parameter server; `'bsp'` gives bit-identical results on any machine. Default: `'essp'`. */
+  readonly consistency?: Consistency;
+  /** Staleness bound: how many clocks a worker's reads may lag behind. Default: 1. */
+  readonly staleness?: number;
+  /** A fitted or loaded model of the same kind, from which training continues. */
+  readonly warmStart?: FittedModel;
+  /** Overrides the inferred column types, and selects the feature columns. */
+  readonly table?: TableOptions;
+  /** Memory limit in bytes for the data and the training on it. Rows that do not fit are read from disk. Default: 80% of the machine's. */
+  readonly memory?: number;
+  /**
+   * Copies input arrays before a call returns, so that you can reuse them at once. With `false`, `fit` and the model's
+   * methods save that memory, and the arrays must not change until the call has settled. Default: true.
+   */
+  readonly copy?: boolean;
+  /** Has no effect: use `onProgress`. */
+  readonly verbose?: boolean | number;
+  /** Cancels the fit, which then rejects with ERR_ABORTED. */
+  readonly signal?: AbortSignal;
+  /** Called after each epoch or boosting round with its metrics, such as `{ pass, objective }`. */
+  onProgress?(values: Metrics): void;
+  /** Called with log messages, such as notes about the data. */
+  onMessage?(text: string): void;
+};
+
+/** `CommonOptions`, with their names from before version 1.0. */
+export type FitOptions = CommonOptions & ReleasedRunOptions;
+
+export const tableOptionKeys: OptionKeys<TableOptions, 'joinCase'> = {
+  columns: true,
+  drop: true,
+  categorical: true,
+  numeric: true,
+  text: true,
+  tfIdf: true,
+  phrases: true,
+  missing: true,
+  missingValues: true,
+  decimal: true,
+  dayFirst: true,
+  timeZone: true,
+  ignoreCase: true,
+};
+
+export const fitOptionKeys: OptionKeys<CommonOptions> = {
+  verbose: true,
+  nJobs: true,
+  epochs: true,
+  threads: true,
+  randomState: true,
+  maxIter: true,
+  tol: true,
+  consistency: true,
+  staleness: true,
+  warmStart: true,
+  table: tableOptionKeys,
+  copy: true,
+  memory: true,
+  signal: true,
+  onProgress: true,
+  onMessage: true,
+};
+
+/** The options of a fit that also apply to its model's predictions. */
+export function predictionOptions({ threads, consistency, memory, copy }: FitOptions): FitOptions {
+  return {
+    ...(copy !== undefined && { copy }),
+    ...(memory !== undefined && { memory }),
+    ...(threads !== undefined && { threads }),
+    ...(consistency !== undefined && { consistency }),
+  };
+}
+
+const warningsBySession = new WeakMap<Session, ReadonlySet<string>>();
+
+/** The warnings of a job so far. Those of a training become notes of its summary. */
+export const listWarnings = (session: Session): readonly string[] => [
+  ...(warningsBySession.get(session) ?? []),
+];
+
+/**
+ * Queues `body` to run on the program's threads. If the job has to wait, `data` is copied, so that the caller's later
+ * changes to its arrays do not affect it.
+ */
+export function runOnSharedHost<D, T>(
+  job: 'fit' | 'predict',
+  options: FitOptions & {
+    readonly isCustomProgram?: boolean;
+    readonly hasCustomMetrics?: boolean;
+    readonly isInline?: boolean;
+  },
+  data: D,
+  body: (host: JobHost, session: Session, data: D) => Promise<T>,
+): Promise<T> {
+  const { consistency, isCustomProgram = false, isInline = false } = options;
+  const { threads = isInline ? 1 : defaultThreads() } = options;
+  const hostRequest = {
+    job,
+    threads,
+    reproducible: consistency === 'bsp',
+    isCustomProgram,
+    isInline,
+  };
+  return withCallbacks(options.signal, (signal, call) => {
+    const reportProgress = (values: Metrics) =>
+      call(() =>
+        options.onProgress?.(
+          options.hasCustomMetrics ? values : toPublicResult('progress', values, 'built-in'),
+        ),
+      );
+    let [snapshot, hasStarted] = [data, false];
+    const result = sharedHostPool.use(hostRequest, signal, (host) => {
+      hasStarted = true;
+      const warnings = new Set<string>();
+      const session: Session = {
+        host,
+        byWork: options.threads === undefined,
+        world: host.world,
+        signal,
+        onProgress: (_, values) => reportProgress(values),
+        onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
+        warn: (text) => void warnings.add(text),
+        say: (text) => call(() => options.onMessage?.(toLibraryWording(text))),
+      };
+      warningsBySession.set(session, warnings);
+      return body(host, session, snapshot);
+    });
+    if (!hasStarted) snapshot = tryClone(data);
+    return result;
+  });
+}
+
+function tryClone<D>(data: D): D {
+  try {
+    return structuredClone(data);
+  } catch {
+    // Proxies, such as the reactive state of UI frameworks, cannot be cloned. They are read when the job starts.
+    return data;
+  }
+}
+
+/** Options of a model: its defaults, overridden by the caller's. @throws ERR_CONFIG for an invalid value */
+export function withDefaults(specs: readonly OptionSpec[], overrides: ModelOptions): ModelOptions {
+  const unknown = Object.keys(overrides).filter((key) => !specs.some(({ name }) => name === key));
+  assert(
+    specs.length === 0 || unknown.length === 0,
+    `the model has the options ${unknown.join(', ')}`,
+  );
+  checkOptions(specs, overrides);
+  return { ...listDefaults(specs), ...overrides };
+}
+
+/** Names of the options that have a value. */
+export const listGivenOptions = (options: ModelOptions): string[] =>
+  Object.keys(options).filter((name) => options[name] !== undefined);
+
+/** Selects a model's options from the options of a call, and adds its defaults. @throws ERR_CONFIG */
+export function resolveModelOptions(
+  { table, options }: { readonly table: OptionTable; readonly options: readonly OptionSpec[] },
+  settings: object,
+): ModelOptions {
+  return withDefaults(options, toModelOptions(table, settings));
+}
+
+/** Predicted numbers, copied out of the host. */
+export function copyNumbers(predictions: Predictions): number[] {
+  assert(predictions.kind === 'numbers', 'the model predicts numbers');
+  const { values } = predictions;
+  // `Array.from` goes through an iterator, and takes several times as long.
+  const numbers = Array<number>(values.length);
+  for (let i = 0; i < values.length; i++) numbers[i] = values[i]!;
+  return numbers;
+}

@@ -1,0 +1,262 @@
+// Models that represent each row by a few numbers.
+//
+//     const model = await new PCA({ nComponents: 2 }).fit(rows); // objects, arrays, typed arrays
+//     const scores = await model.transform(rows);                   // two numbers a row
+import { assert } from '../../../base/assert.ts';
+import type { Metrics } from '../../../models/core/options.ts';
+import type { Predictions } from '../../../models/core/predictions.ts';
+import { dml } from '../../../models/factors/dml/model.ts';
+import { sparseCoding } from '../../../models/factors/dictionary/model.ts';
+import { nmf } from '../../../models/factors/nmf/model.ts';
+import { pca } from '../../../models/factors/pca/model.ts';
+import { createEstimatorClass } from './estimator-class.ts';
+import type { CommonOptions, FitOptions } from './estimator.ts';
+import { fitRows } from './fit-rows.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import type { Fitted, FitSummary } from '../fitted/fitted.ts';
+import { defineUnsupervised } from './estimator-factories.ts';
+import type { SupervisedTransformer, Transformer } from './estimator-types.ts';
+import type { InputData } from '../inputs/input-data.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import { splitRows, toFloat32, type Numbers } from '../inputs/matrix.ts';
+import { Predictor } from '../fitted/predictor.ts';
+import { checkTarget, type AnyRow, type Data } from '../inputs/rows.ts';
+import { declareNoOptions, resolveOptions } from '../options/resolve-options.ts';
+import { resolveWeightOptions } from './fit-roles.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import type { NaturalSettings } from '../options/option-values.ts';
+import { fitAndApply } from './fit-and-apply.ts';
+import { countIterations, listFeatureNames, throwMissingMember } from '../fitted/attributes.ts';
+import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.ts';
+import { addOffsets } from '../../../data/offsets/saved.ts';
+import type { FixedOptions } from '../options/fixed-options.ts';
+
+/** Options of `MetricLearning`. */
+export type MetricLearningOptions = CommonOptions & NaturalSettings<typeof dml>;
+/** Options of `NMF`. */
+export type NMFOptions = CommonOptions & NaturalSettings<typeof nmf> & FixedOptions<'nmf'>;
+/** Options of `DictionaryLearning`. */
+export type DictionaryLearningOptions = CommonOptions &
+  NaturalSettings<typeof sparseCoding> &
+  FixedOptions<'sparse-coding'>;
+/** Options of `PCA`. */
+export type PCAOptions = CommonOptions & NaturalSettings<typeof pca> & FixedOptions<'pca'>;
+
+/** Copies the numbers of each row out of the host's memory. */
+function copyCodes(predictions: Predictions): Float32Array[] {
+  assert(predictions.kind === 'codes', 'the model turns rows into numbers');
+  return splitRows(predictions.values.slice() as Float32Array, predictions.columns);
+}
+
+type PcaMetadata = Readonly<Record<'variances' | 'shares', readonly number[]>> & {
+  readonly features: number;
+  /** Absent in models saved before version 1.0. */
+  readonly rows?: number;
+};
+
+/** A fitted decomposition or learned metric. `transform` maps rows to their embeddings. */
+export class FactorModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<Float32Array>;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    this.summary = fitted.summary;
+    this.#predictor = new Predictor(this, fitted, options, {
+      labels: 'none',
+      read: copyCodes,
+    });
+  }
+
+  /** The principal axes, NMF components, dictionary atoms, or rows of a learned metric. Each has one number per column. */
+  get components(): Float32Array[] {
+    const { facts } = this.#predictor.fitted;
+    return splitRows(
+      this.#predictor.findFloatTensor(this.#predictor.factors),
+      facts['features'] as number,
+    );
+  }
+
+  /** @deprecated Use `components`. */
+  declare readonly factors: FactorModel['components'];
+
+  /** Number of components. */
+  get nComponents(): number {
+    return this.components.length;
+  }
+
+  /** The variance along each component. @throws ERR_CONFIG unless this is a PCA */
+  get explainedVariance(): number[] {
+    return [...this.#readPca('explainedVariance').variances];
+  }
+
+  /** Each component's share of the total variance. @throws ERR_CONFIG unless this is a PCA */
+  get explainedVarianceRatio(): number[] {
+    return [...this.#readPca('explainedVarianceRatio').shares];
+  }
+
+  /** The singular values of the centered training data. @throws ERR_CONFIG unless this is a PCA */
+  get singularValues(): number[] {
+    const { variances, rows } = this.#readPca('singularValues');
+    if (rows !== undefined) return variances.map((variance) => Math.sqrt(variance * (rows - 1)));
+    const remedy = 'it was saved without its row count; use explainedVariance, or fit it again';
+    return throwMissingMember(this.#predictor.fitted, 'singularValues', remedy);
+  }
+
+  /** The training mean of each column. @throws ERR_CONFIG unless this is a PCA */
+  get mean(): number[] {
+    const { features } = this.#readPca('mean');
+    return Array.from(
+      addOffsets(this.#predictor.findFloatTensor('means'), features, this.#predictor.offsets),
+    );
+  }
+
+  /** ‖X − W H‖ of the training rows, or the root of twice their divergence. @throws ERR_CONFIG unless this is an NMF without `lambda` */
+  get reconstructionErr(): number {
+    const { fitted } = this.#predictor;
+    if (fitted.model === nmf.name && !fitted.facts['lambda'])
+      return Math.sqrt(2 * Math.max(0, this.summary.objective));
+    return throwMissingMember(
+      fitted,
+      'reconstructionErr',
+      'it is for NMF without lambda; use score(X)',
+    );
+  }
+
+  #readPca(member: string): PcaMetadata {
+    const { fitted } = this.#predictor;
+    if (fitted.model === pca.name) return fitted.facts as PcaMetadata;
+    return throwMissingMember(
+      fitted,
+      member,
+      'it is for PCA; use components, or score(X) for the reconstruction error',
+    );
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
+  }
+
+  /** Names of the features of `components`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
+  get columns(): readonly string[] {
+    return this.#predictor.columns;
+  }
+
+  /** Encodes each row as one number per factor. @throws ERR_CONFIG when X lacks columns */
+  transform<R extends AnyRow>(X: Data<R>): Promise<Float32Array[]> {
+    return this.#predictor.predict(X);
+  }
+
+  /** Encodes one row synchronously, in the caller's thread. */
+  transformOne<R extends AnyRow>(row: R | ArrayLike<number>): Float32Array {
+    return Float32Array.from(this.#predictor.prepareRowModel(row, {}).predict(row) as number[]);
+  }
+
+  /**
+   * Approximately reconstructs rows from their codes, with a number for each of `columns`.
+   * @throws ERR_CONFIG for a learned distance, which cannot be inverted
+   */
+  inverseTransform(codes: Numbers, options: { readonly dtype: 'float64' }): Promise<Float64Array[]>;
+  /** The default, float32, rounds a column that is far from zero. */
+  inverseTransform(
+    codes: Numbers,
+    options?: { readonly dtype?: 'float32' },
+  ): Promise<Float32Array[]>;
+  async inverseTransform(codes: Numbers, options?: { readonly dtype?: string }) {
+    const dtype = resolveOptions('inverseTransform', options, { dtype: true })?.dtype;
+    const rows = await this.#predictor.restore(codes);
+    return dtype === 'float64'
+      ? rows.map((row): Float64Array => Float64Array.from(row))
+      : rows.map(toFloat32);
+  }
+
+  /** Evaluates the reconstruction error, like `perpetuum evaluate`. A learned distance needs the labels y. */
+  async score<R extends AnyRow>(X: Data<R>, y?: string | LabelList): Promise<Metrics> {
+    return (await this.#predictor.evaluate(X, y)).metrics;
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<FactorModel> {
+    return getEstimator<FactorModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}
+
+declareNoOptions(FactorModel, ['transform', 'transformOne', 'score', 'save']);
+addRenamedMembers(FactorModel, renamedMembers.FactorModel);
+
+/**
+ * Principal component analysis.
+ * @example const model = await new PCA({ nComponents: 2 }).fit(rows);
+ */
+export const PCA = defineUnsupervised<Transformer<PCAOptions, FactorModel>>(pca, FactorModel, {
+  name: 'PCA',
+});
+export type PCA = InstanceType<typeof PCA>;
+
+/**
+ * Non-negative matrix factorization.
+ * @example const model = await new NMF({ nComponents: 10 }).fit(rows);
+ */
+export const NMF = defineUnsupervised<Transformer<NMFOptions, FactorModel>>(nmf, FactorModel, {
+  name: 'NMF',
+});
+export type NMF = InstanceType<typeof NMF>;
+
+/**
+ * Dictionary learning: represents each row as a sparse combination of atoms.
+ * @example const model = await new DictionaryLearning().fit(rows);
+ */
+export const DictionaryLearning = defineUnsupervised<
+  Transformer<DictionaryLearningOptions, FactorModel>
+>(sparseCoding, FactorModel, { name: 'DictionaryLearning' });
+export type DictionaryLearning = InstanceType<typeof DictionaryLearning>;
+
+/**
+ * Distance metric learning: a linear map that moves rows of the same class close together.
+ * @example const model = await new MetricLearning({ nComponents: 2 }).fit(flowers, 'species');
+ */
+export const MetricLearning = createEstimatorClass<
+  SupervisedTransformer<MetricLearningOptions, FactorModel>
+>(
+  dml,
+  { name: 'MetricLearning' },
+  {
+    createMembers(options: FitOptions, check) {
+      async function fit(X: InputData['X'], y?: InputData['y'], call?: WeightOptions) {
+        checkTarget(y);
+        check(call, { sampleWeight: true });
+        const roles = resolveWeightOptions('fit', call);
+        return new FactorModel(await fitRows(dml, options, { X, y, roles }, 'class'), options);
+      }
+      return { fit, fitTransform: fitAndApply(fit, 'transform', options) };
+    },
+    open: (fitted) => new FactorModel(fitted, {}),
+  },
+);
+export type MetricLearning = InstanceType<typeof MetricLearning>;

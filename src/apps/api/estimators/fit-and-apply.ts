@@ -1,0 +1,17 @@
+// `fitTransform` and `fitPredict`: a fit, followed by a method of the model on the same rows.
+import { captureData } from '../inputs/capture-input.ts';
+import type { FitOptions } from './estimator.ts';
+import { withRowList } from '../inputs/row-list.ts';
+
+/** The rows are read twice, so a stream is collected first. */
+export const fitAndApply =
+  (
+    fit: (...data: never[]) => Promise<object>,
+    method: 'transform' | 'predict',
+    options: FitOptions,
+  ) =>
+  (X: unknown, y: never, call: never): Promise<object> =>
+    withRowList(captureData(X, options), options.signal, async (rows) => {
+      const model = await fit(rows as never, y, call);
+      return (model as Record<typeof method, (X: unknown) => Promise<object>>)[method](rows);
+    });

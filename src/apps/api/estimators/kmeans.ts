@@ -1,0 +1,173 @@
+// Clusters of rows.
+//
+//     const model = await new KMeans({ nClusters: 4 }).fit(rows); // objects, arrays, typed arrays
+//     const numbers = await model.predict(rows);                    // 0 to 3
+import { kmeans } from '../../../models/clusters/kmeans.ts';
+import type { CommonOptions, FitOptions } from './estimator.ts';
+import type { ExplainOptions } from '../fitted/explain-request.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import type { Fitted, FitSummary } from '../fitted/fitted.ts';
+import { defineUnsupervised } from './estimator-factories.ts';
+import { Predictor } from '../fitted/predictor.ts';
+import type { AnyRow, Data } from '../inputs/rows.ts';
+import type { ClusteringScores } from '../metrics/scores.ts';
+import { addOffsets } from '../../../data/offsets/saved.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
+import { splitRows, toFloat32 } from '../inputs/matrix.ts';
+import type { NaturalSettings } from '../options/option-values.ts';
+import type { Clusterer } from './estimator-types.ts';
+import { countIterations, listFeatureNames, throwMissingMember } from '../fitted/attributes.ts';
+import { createDistanceScorer } from '../../../models/explain/raw-scores.ts';
+import type { Explanation } from '../results.ts';
+import type { FixedOptions } from '../options/fixed-options.ts';
+
+/** Options of `KMeans`. */
+export type KMeansOptions = CommonOptions & NaturalSettings<typeof kmeans> & FixedOptions<'kmeans'>;
+
+/** A fitted k-means clustering. */
+export class KMeansModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<number>;
+  #labels: number[] | undefined;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    this.summary = fitted.summary;
+    this.#predictor = new Predictor(this, fitted, options, {
+      labels: 'none',
+      read: (predictions) => (predictions.kind === 'classes' ? Array.from(predictions.best) : []),
+    });
+  }
+
+  /** The center of each cluster, with a number for each column. */
+  get clusterCenters(): Float64Array[] {
+    const [centers, columns] = [
+      this.#restoreCenters(),
+      this.#predictor.fitted.facts['features'] as number,
+    ];
+    return splitRows(Float64Array.from(centers), columns);
+  }
+
+  /** @deprecated Use `clusterCenters`. This is one row-major array, which rounds a column that is far from zero. */
+  get centres(): Float32Array {
+    return toFloat32(this.#restoreCenters());
+  }
+
+  #restoreCenters(): Float32Array | Float64Array {
+    const { fitted, offsets } = this.#predictor;
+    return addOffsets(
+      this.#predictor.findFloatTensor('centres'),
+      fitted.facts['features'] as number,
+      offsets,
+    );
+  }
+
+  /** Names of the features of `clusterCenters`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
+  get columns(): readonly string[] {
+    return this.#predictor.columns;
+  }
+
+  /** The cluster of every row, from 0. @throws ERR_CONFIG when X lacks columns. */
+  predict<R extends AnyRow>(X: Data<R>): Promise<number[]> {
+    return this.#predictor.predict(X);
+  }
+
+  /** The cluster of one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow>(row: R | ArrayLike<number>): number {
+    return Number(this.#predictor.prepareRowModel(row, {}).predict(row));
+  }
+
+  /** The distance of every row to each center; between standardized rows if the model standardizes. */
+  transform<R extends AnyRow>(X: Data<R>): Promise<number[][]> {
+    return this.#predictor.mapRows(X, {}, createDistanceScorer(this.#predictor.fitted));
+  }
+
+  /** Evaluates the clusters. `inertia` is the sum of squared distances to the centres; `meanDistance` is their mean. */
+  async score<R extends AnyRow>(X: Data<R>): Promise<ClusteringScores> {
+    return (await this.#predictor.evaluate(X)).metrics as ClusteringScores;
+  }
+
+  /** Describes each cluster: its centre in the columns' units, and its size in `X` or in the training data. */
+  explain<R extends AnyRow>(
+    X?: Data<R>,
+    options: Pick<ExplainOptions, 'show' | 'page'> = {},
+  ): Promise<Explanation> {
+    return this.#predictor.explain(X, options);
+  }
+
+  /** The cluster of each training row. @throws ERR_CONFIG after `load`, out of core, or if `fit` dropped rows */
+  get labels(): number[] {
+    const { fitted } = this.#predictor;
+    return (this.#labels ??= Array.from(
+      fitted.assignments ??
+        throwMissingMember(fitted, 'labels of its training rows', 'use predict(X)'),
+    ));
+  }
+
+  /** The weighted sum of squared distances of the training rows to their centers. */
+  get inertia(): number {
+    return this.summary.objective;
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<KMeansModel> {
+    return getEstimator<KMeansModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}
+
+declareNoOptions(KMeansModel, ['predict', 'predictOne', 'transform', 'score', 'save']);
+
+/**
+ * k-means clustering.
+ * @example const model = await new KMeans({ nClusters: 4 }).fit(rows);
+ */
+export const KMeans = defineUnsupervised<Clusterer<KMeansOptions, KMeansModel>>(
+  kmeans,
+  KMeansModel,
+  { name: 'KMeans' },
+);
+export type KMeans = InstanceType<typeof KMeans>;
+
+/**
+ * k-means clustering on mini-batches, of 1024 rows by default.
+ * @example const model = await new MiniBatchKMeans({ nClusters: 100 }).fit(rows);
+ */
+export const MiniBatchKMeans = defineUnsupervised<Clusterer<KMeansOptions, KMeansModel>>(
+  kmeans,
+  KMeansModel,
+  {
+    name: 'MiniBatchKMeans',
+    toModelOptions: (options) => ({ batchSize: 1024, ...options }),
+  },
+);
+export type MiniBatchKMeans = InstanceType<typeof MiniBatchKMeans>;

@@ -1,0 +1,239 @@
+// Topics of texts.
+//
+//     const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(['rivers and old bridges', …]);
+//     model.topics[0].words;                             // of the largest topic, best first
+//     const [shares] = await model.transform(['a bridge']);   // one for each topic
+import { assert } from '../../../base/assert.ts';
+import { lda } from '../../../models/topics/lda/model.ts';
+import { listSavedTopics } from '../../../models/topics/lda/saved.ts';
+import type { Session, TrainedModel } from '../../../models/core/model.ts';
+import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
+import {
+  runOnSharedHost,
+  resolveModelOptions,
+  predictionOptions,
+  type CommonOptions,
+  type FitOptions,
+} from './estimator.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import {
+  findWarmStart,
+  registerFitted,
+  withModelOnHost,
+  saveFitted,
+  createTrainRequest,
+  extractFitted,
+  type Fitted,
+  type FitSummary,
+} from '../fitted/fitted.ts';
+import {
+  loadTexts,
+  textOptionKeys,
+  withTextList,
+  type Documents,
+  type Texts,
+} from '../inputs/texts.ts';
+import type { TopicScores } from '../metrics/scores.ts';
+import type { TextOptions } from '../../../data/corpus/options.ts';
+import { extractPreprocessing } from '../../../data/preprocessing.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
+import type { NaturalSettings } from '../options/option-values.ts';
+import { cachePerModel, countIterations } from '../fitted/attributes.ts';
+import { createTensorLookup } from '../../../models/store/tensors.ts';
+import type { FixedOptions } from '../options/fixed-options.ts';
+
+/** Options of `LatentDirichletAllocation`. */
+export type LatentDirichletAllocationOptions = Omit<CommonOptions, 'table' | 'tol'> &
+  TextOptions &
+  FixedOptions<'lda'> &
+  Omit<NaturalSettings<typeof lda>, 'page' | 'title'>;
+
+/** A topic and its most relevant words. */
+export type Topic = {
+  /** Index of the topic in the results of `transform`. */
+  readonly topic: number;
+  /** Share of all words in the texts, 0 to 1. */
+  readonly share: number;
+  /** Words of the topic, the best first. */
+  readonly words: readonly string[];
+};
+
+const WORDS = 20;
+
+/** Lists all topics of a model that is loaded in the session's host. */
+async function listTopics(session: Session, trained: TrainedModel): Promise<readonly Topic[]> {
+  const show = trained.facts['topics'] as number;
+  const ask = { by: 'relevance' as const, show, words: WORDS, topic: undefined };
+  const { rows } = await listSavedTopics(session, trained, {
+    ask,
+    page: undefined,
+    data: undefined,
+  });
+  return rows;
+}
+
+const countTopicWords = cachePerModel(({ facts, tensors }) => {
+  const { topics, words, beta } = facts as Readonly<Record<'topics' | 'words' | 'beta', number>>;
+  const { integers } = createTensorLookup(tensors);
+  const [starts, topic, count] = [
+    integers('word_starts'),
+    integers('word_topics'),
+    integers('word_counts'),
+  ];
+  const rows = Array.from({ length: topics }, () => new Float32Array(words).fill(beta));
+  for (let word = 0; word < words; word++) {
+    for (let at = starts[word]!; at < starts[word + 1]!; at++)
+      rows[topic[at]!]![word]! += count[at]!;
+  }
+  return rows;
+});
+
+/** A fitted topic model. */
+export class TopicModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  /** All topics, the largest first. */
+  readonly topics: readonly Topic[];
+  readonly #fitted: Fitted;
+  readonly #options: FitOptions;
+
+  constructor(fitted: Fitted, topics: readonly Topic[], options: FitOptions) {
+    this.summary = fitted.summary;
+    this.topics = topics;
+    this.#fitted = registerFitted(this, fitted);
+    this.#options = predictionOptions(options);
+  }
+
+  /** The topic distribution of each text. Words outside the vocabulary are ignored. */
+  transform(texts: Texts): Promise<number[][]> {
+    return this.#withModel(texts, async (session, trained, snapshot) => {
+      if (snapshot.length === 0) return [];
+      const like = extractPreprocessing('corpus', trained);
+      // If no text has a known word, the loader assumes a wrong corpus and throws. Here such input is valid, so
+      // append a dummy text with a known word. Its result is dropped below.
+      const texts = [
+        ...snapshot,
+        typeof snapshot[0] === 'object' ? snapshot[0].map(() => 1) : (like.vocabulary[0] ?? ''),
+      ];
+      const data = await loadTexts(session.host, texts, { like, signal: session.signal });
+      const predictions = await lda.predict(session, trained, data, { probabilities: true });
+      assert(predictions.kind === 'topics', 'the model predicts topics');
+      return snapshot.map((_, document) => predictions.of(document).map(({ share }) => share));
+    });
+  }
+
+  /**
+   * Evaluates the topics on texts. `perplexity`: how well they predict the words; lower is better. `coherence`: how
+   * often the words of a topic occur in the same texts, as NPMI from −1 to 1.
+   */
+  score(texts: Texts): Promise<TopicScores> {
+    return this.#withModel(texts, async (session, trained, snapshot) => {
+      const like = extractPreprocessing('corpus', trained);
+      const data = await loadTexts(session.host, snapshot, { like, signal: session.signal });
+      return (await lda.evaluate(session, trained, data)) as TopicScores;
+    });
+  }
+
+  /** The `perplexity` of `score`. It is estimated by document completion, not by scikit-learn's variational bound. */
+  async perplexity(texts: Texts): Promise<number> {
+    return (await this.score(texts)).perplexity;
+  }
+
+  #withModel<T>(
+    texts: Texts,
+    body: (session: Session, trained: TrainedModel, texts: Documents) => Promise<T>,
+  ): Promise<T> {
+    const call = { fitted: this.#fitted, options: this.#options };
+    return withTextList(texts, undefined, (data) => withModelOnHost({ ...call, data }, body));
+  }
+
+  /** For each topic, the count of each word of `vocabulary`, plus the prior. Normalize a row for its word distribution. */
+  get components(): Float32Array[] {
+    return countTopicWords(this.#fitted);
+  }
+
+  /** The words that the model knows. */
+  get vocabulary(): readonly string[] {
+    return this.#fitted.facts['vocabulary'] as readonly string[];
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#fitted);
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<TopicModel> {
+    return getEstimator<TopicModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return saveFitted(directory, this.#fitted);
+  }
+}
+
+declareNoOptions(TopicModel, ['transform', 'score', 'perplexity', 'save']);
+
+/** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
+async function fitLda(
+  fit: LatentDirichletAllocationOptions,
+  texts: Documents,
+): Promise<TopicModel> {
+  const { stopWords, minDf, maxDf, minLength, phrases } = fit;
+  const options = resolveModelOptions(lda, fit);
+  const words = { stopWords, minDf, maxDf, minLength, phrases };
+  return runOnSharedHost('fit', fit, texts, async (host, session, snapshot) => {
+    const saved = findWarmStart(fit, lda.name);
+    const batch = saved && { like: extractPreprocessing('corpus', saved), extend: true };
+    const data = await loadTexts(host, snapshot, { ...words, ...batch, signal: session.signal });
+    const outcome = await lda.train(session, { ...createTrainRequest(host, fit), data, options });
+    const topics = await listTopics(session, outcome.trained);
+    return new TopicModel(extractFitted(session, outcome, { fit, options }), topics, fit);
+  });
+}
+
+/** An estimator that finds topics in texts. */
+export interface TopicEstimator<
+  Params = LatentDirichletAllocationOptions,
+> extends BuiltInEstimator<Params> {
+  /**
+   * Fits a topic model to the texts and returns it as a new object.
+   * @example const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(texts);
+   * @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words
+   */
+  fit(texts: Texts): Promise<TopicModel>;
+  /** Fits a topic model, and returns the topic distribution of each text. */
+  fitTransform(texts: Texts): Promise<number[][]>;
+}
+
+/**
+ * Latent Dirichlet allocation, a topic model.
+ * @example const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(texts);
+ */
+export const LatentDirichletAllocation = createEstimatorClass<TopicEstimator>(
+  { ...lda, more: textOptionKeys },
+  { name: 'LatentDirichletAllocation' },
+  {
+    createMembers: (params: LatentDirichletAllocationOptions) => ({
+      fit: (texts: Texts) => withTextList(texts, params.signal, (list) => fitLda(params, list)),
+      fitTransform: (texts: Texts) =>
+        withTextList(texts, params.signal, async (list) =>
+          (await fitLda(params, list)).transform(list as Texts),
+        ),
+    }),
+    open: async (fitted) =>
+      new TopicModel(fitted, await withModelOnHost({ fitted }, listTopics), {}),
+  },
+);
+export type LatentDirichletAllocation = InstanceType<typeof LatentDirichletAllocation>;

@@ -1,0 +1,357 @@
+// scikit-learn's linear estimators and SVMs, as special cases of the models logistic, mlr, elastic-net, svm and svr.
+// test/apps/api/scikit-learn.test.ts compares their coefficients with scikit-learn's.
+import { throwConfigError } from '../../../base/errors.ts';
+import { choice, flag, toOptionSpecs, type OptionTable } from '../../../models/core/options.ts';
+import { elasticNet } from '../../../models/linear/lasso/model.ts';
+import { logistic } from '../../../models/linear/logistic/model.ts';
+import { mlr } from '../../../models/linear/mlr/model.ts';
+import { svm } from '../../../models/linear/svm/model.ts';
+import { svr } from '../../../models/linear/svm/svr.ts';
+import { defineClassifier, defineRegressor } from './estimator-factories.ts';
+import type { ClassSpec } from '../options/estimator-params.ts';
+import type { CommonOptions } from './estimator.ts';
+import type { Learner } from './fit-rows.ts';
+import {
+  addDefaultAlpha,
+  addDefaultC,
+  convertRidgeAlpha,
+  readPower,
+  resolvePenalty,
+  resolvePower,
+  type Penalty,
+} from '../options/linear-params.ts';
+import type { NaturalSettings } from '../options/option-values.ts';
+import type { ThresholdOptions } from '../options/threshold.ts';
+import type { FixedOptions } from '../options/fixed-options.ts';
+
+export type { Penalty };
+
+/** Default duality gaps. The error of the coefficients is about their square root; float32 limits a loss with a kink. */
+const tolerances = { smooth: 1e-9, piecewiseLinear: 1e-6 };
+
+// scikit-learn's solvers share one optimum, so their names have no effect.
+const logisticSolvers = [
+  'lbfgs',
+  'liblinear',
+  'newton-cg',
+  'newton-cholesky',
+  'sag',
+  'saga',
+  'batch',
+  'sgd',
+] as const;
+const ridgeSolvers = [
+  'auto',
+  'cholesky',
+  'lbfgs',
+  'lsqr',
+  'newton-cholesky',
+  'sag',
+  'saga',
+  'sparse_cg',
+  'svd',
+] as const;
+
+type ClassifierOptions<
+  Model extends { readonly table: OptionTable },
+  Omitted extends string,
+> = CommonOptions & ThresholdOptions & Omit<NaturalSettings<Model>, Omitted>;
+
+type WithPenalty = {
+  /** The kind of regularization. Default: by `l1Ratio`, or else `'l2'`. */
+  readonly penalty?: Penalty;
+};
+type WithDual = {
+  /** Has no effect: the solver is chosen from the shape of the data. */
+  readonly dual?: boolean | 'auto';
+};
+
+/** Options of `LogisticRegression`. */
+export type LogisticRegressionOptions = ClassifierOptions<typeof mlr, 'solver'> &
+  NaturalSettings<typeof logistic> &
+  WithPenalty &
+  WithDual & {
+    /** `'sgd'` trains by mini-batches. All other names select the same batch solver, which never regularizes the intercept. */
+    readonly solver?: (typeof logisticSolvers)[number];
+    /** Has no effect: the model is multinomial if there are more than two classes. */
+    readonly multiClass?: 'auto' | 'multinomial';
+  };
+
+const logisticTable: OptionTable = { ...logistic.table, ...mlr.table };
+
+const logisticRegression: Learner = {
+  ...mlr,
+  table: logisticTable,
+  options: toOptionSpecs(logisticTable),
+  mustNotSpill: (options) => logistic.mustNotSpill?.(options),
+  variants: [logistic, mlr],
+  selectVariant(data, given) {
+    const hasMany = (data.targets ?? [data]).some(({ classes }) => classes.length > 2);
+    const findForeign = ({ options }: Learner) =>
+      given.find((name) => !options.some((option) => option.name === name));
+    if (!hasMany && findForeign(logistic) === undefined) return logistic;
+    const name = findForeign(mlr);
+    if (name === undefined) return mlr;
+    return throwConfigError(`--${name} needs two classes and the default solver: remove it`);
+  },
+};
+
+/**
+ * Logistic regression: binary for two classes, and multinomial for more. The default is L2 regularization with `C: 1`.
+ * @example const model = await new LogisticRegression({ C: 0.1 }).fit(customers, 'churned');
+ */
+export const LogisticRegression = defineClassifier<LogisticRegressionOptions>(logisticRegression, {
+  name: 'LogisticRegression',
+  otherModels: [logistic.name],
+  options: { solver: choice('', logisticSolvers), multiClass: choice('', ['auto', 'multinomial']) },
+  keys: ['penalty', 'dual'],
+  toModelOptions: ({ solver, ...options }) => ({
+    ...(solver === 'sgd' ? { solver } : { tol: tolerances.smooth }),
+    ...options,
+    ...resolvePenalty(options),
+    deriveOptions: addDefaultC,
+  }),
+  // A saved default that only one of the two models has would tie a clone to that model.
+  fromModelOptions: (saved) =>
+    Object.fromEntries(
+      Object.entries(saved).filter(
+        ([name, value]) => name === 'standardize' || value !== logisticTable[name]?.default,
+      ),
+    ),
+});
+export type LogisticRegression = InstanceType<typeof LogisticRegression>;
+
+const leastSquaresNames = ['fitIntercept', 'standardize', 'sampleWeight', 'interval'] as const;
+
+/** Options of `LinearRegression`. */
+export type LinearRegressionOptions = CommonOptions &
+  FixedOptions<'elastic-net'> &
+  Pick<NaturalSettings<typeof elasticNet>, (typeof leastSquaresNames)[number]>;
+
+/** Options of `Ridge`. */
+export type RidgeOptions = LinearRegressionOptions & {
+  /** L2 regularization strength. Default: 1. */
+  readonly alpha?: number;
+  /** Has no effect: all of scikit-learn's solvers have the same optimum. */
+  readonly solver?: (typeof ridgeSolvers)[number];
+};
+
+/** Options of `PoissonRegressor` and `GammaRegressor`. */
+export type GLMOptions = RidgeOptions & Pick<NaturalSettings<typeof elasticNet>, 'exposure'>;
+
+/** Options of `TweedieRegressor`. */
+export type TweedieRegressorOptions = GLMOptions & {
+  /** The variance power: 0 for least squares, or from 1 (Poisson) to 2 (gamma) with a log link. Default: 0. */
+  readonly power?: number;
+};
+
+type L2Case = {
+  /** Options of elastic-net that the class takes, besides those of least squares. */
+  readonly takes: readonly string[];
+  /** Absent if it is an option. */
+  readonly power?: number;
+  readonly defaults?: object;
+  /** The class's `alpha` for a saved model; undefined if the class cannot have trained it. */
+  readonly readAlpha?: (saved: Readonly<Record<string, unknown>>) => unknown;
+};
+
+/** A special case of elastic-net without an L1 penalty. */
+function describeL2Class(
+  name: string,
+  { takes, power, defaults, readAlpha = ({ alpha }) => alpha }: L2Case,
+): ClassSpec<TweedieRegressorOptions> {
+  return {
+    name,
+    omits: Object.keys(elasticNet.table).filter(
+      (key) => ![...leastSquaresNames, ...takes].includes(key),
+    ),
+    ...(takes.includes('alpha') && { options: { solver: choice('', ridgeSolvers) } }),
+    toModelOptions: (options) => ({
+      tol: tolerances.smooth,
+      deriveOptions: addDefaultAlpha,
+      ...defaults,
+      ...options,
+      ...resolvePower(power ?? options.power),
+      l1Ratio: 0,
+    }),
+    fromModelOptions(saved) {
+      const found = { alpha: readAlpha(saved), power: readPower(saved) };
+      const isComplete = saved['l1Ratio'] === 0 && !Object.values(found).includes(undefined);
+      if (isComplete && found.power === (power ?? found.power)) return { ...saved, ...found };
+      return throwConfigError(`the saved model is not a ${name}: use load(…, ElasticNet)`);
+    },
+  };
+}
+
+/**
+ * Ordinary least squares. With collinear columns, it finds the solution of minimum norm.
+ * @example const model = await new LinearRegression().fit(houses, 'price');
+ */
+export const LinearRegression = defineRegressor<LinearRegressionOptions>(
+  elasticNet,
+  describeL2Class('LinearRegression', {
+    takes: [],
+    power: 0,
+    defaults: { alpha: 0, standardize: false },
+    readAlpha: ({ alpha }) => (alpha === 0 ? 0 : undefined),
+  }),
+);
+export type LinearRegression = InstanceType<typeof LinearRegression>;
+
+/**
+ * Least squares with L2 regularization: minimizes ‖y − Xw − b‖² + alpha ‖w‖².
+ * @example const model = await new Ridge({ alpha: 10 }).fit(houses, 'price');
+ */
+export const Ridge = defineRegressor<RidgeOptions>(
+  elasticNet,
+  describeL2Class('Ridge', {
+    takes: ['alpha'],
+    defaults: { deriveOptions: convertRidgeAlpha },
+    power: 0,
+    readAlpha: ({ ridgeAlpha }) => ridgeAlpha,
+  }),
+);
+export type Ridge = InstanceType<typeof Ridge>;
+
+const glmNames = ['alpha', 'exposure'];
+
+/**
+ * A generalized linear model for counts, with a log link and L2 regularization.
+ * @example const model = await new PoissonRegressor({ alpha: 0.01 }).fit(houses, 'price');
+ */
+export const PoissonRegressor = defineRegressor<GLMOptions>(
+  elasticNet,
+  describeL2Class('PoissonRegressor', { takes: glmNames, power: 1 }),
+);
+export type PoissonRegressor = InstanceType<typeof PoissonRegressor>;
+
+/**
+ * A generalized linear model for positive amounts, with a log link and L2 regularization.
+ * @example const model = await new GammaRegressor({ alpha: 0.01 }).fit(houses, 'price');
+ */
+export const GammaRegressor = defineRegressor<GLMOptions>(
+  elasticNet,
+  describeL2Class('GammaRegressor', { takes: glmNames, power: 2 }),
+);
+export type GammaRegressor = InstanceType<typeof GammaRegressor>;
+
+/**
+ * A generalized linear model with a Tweedie distribution, such as for amounts with many zeros.
+ * @example const model = await new TweedieRegressor({ power: 1.5, alpha: 0.01 }).fit(houses, 'price');
+ */
+export const TweedieRegressor = defineRegressor<TweedieRegressorOptions>(
+  elasticNet,
+  describeL2Class('TweedieRegressor', { takes: [...glmNames, 'power'] }),
+);
+export type TweedieRegressor = InstanceType<typeof TweedieRegressor>;
+
+/** A table keeps an unregularized intercept: its columns and targets are rarely centered. */
+const liblinearDefaults = { matrixDefaults: { interceptScaling: 1 } };
+
+/** An infinite scaling is no regularization. */
+const resolveScaling = ({ interceptScaling }: { readonly interceptScaling?: number }) =>
+  interceptScaling === Infinity && { interceptScaling: undefined };
+
+const restoreScaling = (saved: object) => ({ interceptScaling: Infinity, ...saved });
+
+const kernelNames = ['kernel', 'gamma', 'landmarks'] as const;
+
+/** Options of `LinearSVC`. */
+export type LinearSVCOptions = ClassifierOptions<
+  typeof svm,
+  (typeof kernelNames)[number] | 'multiClass'
+> &
+  WithPenalty &
+  WithDual & {
+    /** One-vs-rest, one joint margin, or one-vs-rest with scores that are made comparable. Default: `'ovr'`. */
+    readonly multiClass?: 'ovr' | 'crammer_singer' | 'coupled';
+  };
+
+const strategies = { ovr: 'one-vs-rest', crammer_singer: 'crammer-singer', coupled: 'coupled' };
+
+/**
+ * A linear support vector classifier. The defaults are the squared hinge loss, one-vs-rest and `C: 1`. On a matrix, the
+ * intercept is regularized as in liblinear, unless `interceptScaling` is `Infinity`.
+ * @example const model = await new LinearSVC({ C: 0.1 }).fit(customers, 'churned');
+ */
+export const LinearSVC = defineClassifier<LinearSVCOptions>(
+  { ...svm, ...liblinearDefaults },
+  {
+    name: 'LinearSVC',
+    omits: kernelNames,
+    options: { multiClass: choice('', Object.keys(strategies)) },
+    keys: ['penalty', 'dual'],
+    toModelOptions: ({ multiClass = 'ovr', ...options }) => ({
+      tol: tolerances[
+        options.loss === 'hinge' || multiClass === 'crammer_singer' ? 'piecewiseLinear' : 'smooth'
+      ],
+      ...options,
+      ...resolvePenalty(options),
+      ...resolveScaling(options),
+      deriveOptions: addDefaultC,
+      multiClass: strategies[multiClass],
+    }),
+    fromModelOptions(saved) {
+      if (saved['kernel'] === 'rbf')
+        throwConfigError('the saved model has an RBF kernel: use load(…, SVC)');
+      const [multiClass] =
+        Object.entries(strategies).find(([, name]) => name === saved['multiClass']) ?? [];
+      return { ...restoreScaling(saved), multiClass };
+    },
+  },
+);
+export type LinearSVC = InstanceType<typeof LinearSVC>;
+
+/** Options of `SVC`. */
+export type SVCOptions = ClassifierOptions<typeof svm, 'l1Ratio' | 'interceptScaling'> &
+  FixedOptions<'svm'> & {
+    /** Enables `predictProba`, by Platt scaling on five folds. Default: false. */
+    readonly probability?: boolean;
+  };
+
+/**
+ * A support vector classifier with the hinge loss and, by default, an RBF kernel. The kernel is approximated on
+ * `landmarks` rows, and `gamma` and `C` are tuned unless you set them. Several classes are trained one-vs-rest.
+ * @example const model = await new SVC({ C: 10 }).fit(customers, 'churned');
+ */
+export const SVC = defineClassifier<SVCOptions>(svm, {
+  name: 'SVC',
+  omits: ['l1Ratio', 'interceptScaling'],
+  options: { probability: flag('', false) },
+  toModelOptions(options) {
+    return {
+      kernel: 'rbf',
+      loss: 'hinge',
+      ...(options.kernel === 'linear' && { tol: tolerances.piecewiseLinear }),
+      ...options,
+      ...(options.probability === true && { calibrationFolds: options.calibrationFolds || 5 }),
+    };
+  },
+});
+export type SVC = InstanceType<typeof SVC>;
+
+/** Options of `LinearSVR`. */
+export type LinearSVROptions = CommonOptions & NaturalSettings<typeof svr> & WithDual;
+
+/**
+ * Linear support vector regression. The defaults are the ε-insensitive loss, `epsilon: 0` and `C: 1`, which suits
+ * targets of about unit scale. The intercept is regularized as in `LinearSVC`.
+ * @example const model = await new LinearSVR({ C: 100 }).fit(houses, 'price');
+ */
+export const LinearSVR = defineRegressor<LinearSVROptions>(
+  { ...svr, ...liblinearDefaults },
+  {
+    name: 'LinearSVR',
+    keys: ['dual'],
+    toModelOptions: ({ loss = 'epsilon_insensitive', ...options }) => ({
+      tol: tolerances[loss === 'epsilon_insensitive' ? 'piecewiseLinear' : 'smooth'],
+      epsilon: 0,
+      loss,
+      ...options,
+      ...resolveScaling(options),
+      deriveOptions: addDefaultC,
+    }),
+    fromModelOptions: restoreScaling,
+  },
+);
+export type LinearSVR = InstanceType<typeof LinearSVR>;

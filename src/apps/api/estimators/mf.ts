@@ -1,0 +1,392 @@
+// Matrix factorization of ratings, from arrays or objects.
+//
+//     const model = await new MatrixFactorization({ nComponents: 16 }).fit([{ user: 'alice', item: 'Dune', rating: 4 }, …]);
+//     const scores = await model.predict([{ user: 'alice', item: 'Solaris' }]);
+//     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
+//     for await (const { user, items } of model.recommendAll({ top: 5, exclude: ratings })) …
+import { getLabelOffset } from '../../../models/core/label-offset.ts';
+import { explainOrigin } from '../../../models/core/origin.ts';
+import { configError } from '../../../base/errors.ts';
+import { awaitAllSettled } from '../../../base/lists.ts';
+import { limits } from '../../../base/limits.ts';
+import { toCell } from '../../../data/cells/values.ts';
+import { extendRatings } from '../../../data/load/extend-ids.ts';
+import { extractPreprocessing } from '../../../data/preprocessing.ts';
+import { describeMerge, mergePairs } from '../../../data/merge-pairs.ts';
+import { mf } from '../../../models/factors/mf/model.ts';
+import type { UserRating, Session, TrainedModel } from '../../../models/core/model.ts';
+import {
+  createListedIdMap,
+  readIdMaps,
+  type Id,
+  type IdMap,
+  type IdMaps,
+} from '../../../models/factors/mf/ids.ts';
+import { evaluateRanking } from '../../../models/factors/mf/evaluate-ranking.ts';
+import { findSimilarItems, recommend } from '../../../models/factors/mf/recommend.ts';
+import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
+import {
+  copyNumbers,
+  runOnSharedHost,
+  resolveModelOptions,
+  predictionOptions,
+  type CommonOptions,
+  type FitOptions,
+} from './estimator.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import {
+  findWarmStart,
+  readFloatTensor,
+  registerFitted,
+  createLazyModel,
+  withModelOnHost,
+  saveFitted,
+  createTrainRequest,
+  extractFitted,
+  type Fitted,
+  type FitSummary,
+} from '../fitted/fitted.ts';
+import { checkLengths, loadRatings, mapIdsToRows } from '../inputs/ratings.ts';
+import {
+  convertRating,
+  readRatings,
+  type AnyId,
+  type AnyNumber,
+  type AnyPairs,
+  type Ratable,
+  type Rating,
+} from '../inputs/rating-rows.ts';
+import type { RatingScores } from '../metrics/scores.ts';
+import {
+  streamRecommendations,
+  type RecommendAllOptions,
+  type Recommendation,
+  type UserRecommendations,
+} from '../fitted/recommend-all.ts';
+import { declareNoOptions, resolveOptions, warnOnce } from '../options/resolve-options.ts';
+import type { NaturalSettings } from '../options/option-values.ts';
+import { countIterations } from '../fitted/attributes.ts';
+import { allModels } from '../../../models/anywhere/all-models.ts';
+import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
+
+/** A user's rating of an item. */
+export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
+
+/** Options of `MatrixFactorizationModel.recommend`. */
+export type RecommendOptions = {
+  /** Number of items; default 10. */
+  readonly top?: number;
+  /** Items to leave out, such as items that the user already has. */
+  readonly exclude?: Iterable<AnyId>;
+  /** Items with fewer ratings in the training data are left out; default 1. */
+  readonly minRatings?: number;
+};
+
+/** Options of `MatrixFactorizationModel.score`. */
+export type ScoreOptions = {
+  /** Ratings or pairs of the training data. */
+  readonly exclude?: AnyPairs;
+  /** Number of items that are recommended to each user; default 10. */
+  readonly top?: number;
+};
+
+/** Options of `MatrixFactorization`. */
+export type MatrixFactorizationOptions = CommonOptions & NaturalSettings<typeof mf>;
+
+/** The ids of each model, with the types that the caller gave them: tensors hold them as texts. */
+const idsByModel = new WeakMap<Fitted, IdMaps>();
+
+/** A fitted matrix factorization. */
+export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  readonly #fitted: Fitted;
+  readonly #sides: IdMaps;
+  readonly #options: FitOptions;
+  #rowModel: RowModel<number> | undefined;
+
+  constructor(fitted: Fitted, sides: IdMaps, options: FitOptions) {
+    this.summary = fitted.summary;
+    this.#fitted = registerFitted(this, fitted);
+    this.#sides = sides;
+    idsByModel.set(fitted, sides);
+    this.#options = predictionOptions(options);
+  }
+
+  /** Row of a user or an item in the tensors; −1 if the training data lacks it. */
+  rowOf(side: 'users' | 'items', id: AnyId): number {
+    return this.#sides[side].rowOf(toCell(id) as Id);
+  }
+
+  /**
+   * A tensor of the model, as row-major f32. Ratings are predicted from `users` (users × rank), `items` (items × rank),
+   * `userBias` and `itemBias`. Unless the ratings are counts, items are ranked by the dot products of `userChoices`
+   * and `itemChoices`.
+   */
+  tensor(
+    name: 'users' | 'items' | 'userBias' | 'itemBias' | 'userChoices' | 'itemChoices',
+  ): Float32Array | undefined {
+    return readFloatTensor(this.#fitted, name);
+  }
+
+  /** Predicted ratings, clipped to the range of the training ratings. Unknown ids get the mean. */
+  async predict(pairs: AnyPairs): Promise<number[]> {
+    const arrays = await readRatings(pairs, { ...this.#options, withRatings: false });
+    if (arrays.users.length === 0 && arrays.items.length === 0) return [];
+    return this.#withModel(async (session, trained) => {
+      const { data } = await loadRatings(session, arrays, { known: this.#sides });
+      return copyNumbers(await mf.predict(session, trained, data, { probabilities: false }));
+    });
+  }
+
+  /** The predicted rating of one pair, computed synchronously in the caller's thread. */
+  predictOne(pair: { readonly user: Id; readonly item: Id }): number {
+    this.#rowModel ??= openModel<number>(this.#fitted, allModels);
+    return this.#rowModel.predict(pair);
+  }
+
+  /**
+   * Measures the errors of the predicted ratings. Pass the training ratings as `exclude` to get ranking metrics too:
+   * precision, recall and NDCG of each user's `top` recommendations, with the most popular items as a baseline.
+   */
+  async score(ratings: Ratable, options: ScoreOptions = {}): Promise<RatingScores> {
+    const { exclude, top = 10 } = resolveOptions('score', options, { exclude: true, top: true });
+    checkCounts({ top });
+    const [arrays, known] = await awaitAllSettled([
+      readRatings(ratings, { ...this.#options, withRatings: true }),
+      ...(exclude === undefined
+        ? []
+        : [readRatings(exclude, { ...this.#options, withRatings: false })]),
+    ]);
+    const scores = await this.#withModel(async (session, trained) => {
+      const offset = getLabelOffset(trained.facts);
+      const { data } = await loadRatings(session, arrays!, { known: this.#sides, offset });
+      const errors = await mf.evaluate(session, trained, data);
+      if (known === undefined) return errors;
+      const { data: seen } = await loadRatings(session, known, { known: this.#sides });
+      return { ...errors, ...(await evaluateRanking(session, trained, { data, seen, top })) };
+    });
+    return scores as RatingScores;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#fitted);
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<MatrixFactorizationModel<Item>> {
+    return getEstimator<MatrixFactorizationModel<Item>>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return saveFitted(directory, this.#fitted);
+  }
+
+  /**
+   * The items that a user is most likely to choose and to like, best first, with their predicted ratings. An unknown
+   * user gets the items that most users like. For a new user, pass their ratings instead of an id. The rated items are
+   * left out.
+   */
+  async recommend(
+    user: AnyId | readonly ItemRating<AnyId, AnyNumber>[],
+    options: RecommendOptions = {},
+  ): Promise<Recommendation<Item>[]> {
+    if (typeof options === 'number')
+      warnOnce('recommend ignores a number as its options: write { top: 5 }');
+    resolveOptions('recommend', options, { top: true, exclude: true, minRatings: true });
+    const { top = 10, exclude = [], minRatings = 1 } = options;
+    checkCounts({ top, minRatings });
+    const { users, items } = this.#sides;
+    const isNew = Array.isArray(user);
+    const ratings = isNew
+      ? selectKnownRatings(user, items, getLabelOffset(this.#fitted.facts))
+      : [];
+    const [row = -1] = isNew ? [] : mapIdsToRows([user], users, 'user');
+    const known = [...mapIdsToRows([...exclude], items, 'exclude')].filter((item) => item >= 0);
+    const call = { fitted: this.#fitted, options: this.#options, put: createLazyModel };
+    return withModelOnHost(call, async (session, trained) => {
+      const query = { users: [{ user: row, known, ratings }], top, leastRatings: minRatings };
+      const [result] = await recommend(session, trained, query);
+      return (result?.items ?? []).map(({ item, score }) => ({
+        item: items.idOf(item) as Item,
+        score,
+      }));
+    });
+  }
+
+  /**
+   * The lists of `recommend` for many users, by default for all. They are computed in batches on the worker threads,
+   * as the iterator is consumed.
+   */
+  recommendAll<User extends AnyId = Item>(
+    options: RecommendAllOptions<User> = {},
+  ): AsyncGenerator<UserRecommendations<User, Item>, void, undefined> {
+    if (typeof options !== 'object' || options === null || Symbol.iterator in options) {
+      throw configError('recommendAll takes an object of options, such as { users }', options);
+    }
+    resolveOptions('recommendAll', options, {
+      users: true,
+      top: true,
+      exclude: true,
+      minRatings: true,
+      signal: true,
+    });
+    const { top = 10, minRatings = 1 } = options;
+    checkCounts({ top, minRatings });
+    const model = { fitted: this.#fitted, sides: this.#sides, options: this.#options };
+    return streamRecommendations<User, Item>(model, { ...options, top, minRatings });
+  }
+
+  /** The most similar items, nearest first; the score is the cosine between their factors. */
+  async similarItems(
+    item: AnyId,
+    options: Omit<RecommendOptions, 'exclude'> = {},
+  ): Promise<Recommendation<Item>[]> {
+    resolveOptions('similarItems', options, { top: true, minRatings: true });
+    const { top = 10, minRatings = 1 } = options;
+    checkCounts({ top, minRatings });
+    const { items } = this.#sides;
+    const [row = -1] = mapIdsToRows([item], items, 'item');
+    if (row < 0) {
+      const id = toCell(item);
+      throw configError(
+        'item must be an item in the training set',
+        typeof id === 'string' ? `"${id}"` : id,
+      );
+    }
+    return this.#withModel(async (session, trained) => {
+      const query = { items: [row], top, leastRatings: minRatings };
+      const [similar = []] = await findSimilarItems(session, trained, query);
+      return similar.map((neighbour) => ({
+        item: items.idOf(neighbour.item) as Item,
+        score: neighbour.score,
+      }));
+    });
+  }
+
+  #withModel<T>(body: (session: Session, trained: TrainedModel) => Promise<T>): Promise<T> {
+    return withModelOnHost({ fitted: this.#fitted, options: this.#options }, body);
+  }
+}
+
+declareNoOptions(MatrixFactorizationModel, ['predict', 'predictOne', 'save']);
+
+function checkCounts(counts: Readonly<Record<string, number>>): void {
+  for (const [name, value] of Object.entries(counts)) {
+    if (Number.isInteger(value) && value >= 1 && value <= limits.recommendedMax) continue;
+    const rule = `${name} must be an integer from 1 to ${limits.recommendedMax}`;
+    throw configError(rule, value);
+  }
+}
+
+/** Selects ratings of items that the model knows, and subtracts its offset. */
+function selectKnownRatings(
+  ratings: readonly ItemRating<AnyId, AnyNumber>[],
+  items: IdMap,
+  offset: number,
+): UserRating[] {
+  const known = mapIdsToRows(
+    ratings.map(({ item }) => item),
+    items,
+    'items',
+  );
+  return ratings.flatMap((given, i) => {
+    const rating = convertRating(given.rating, i) - offset;
+    const item = known[i] ?? -1;
+    return item < 0 ? [] : [{ item, rating }];
+  });
+}
+
+/** Gives the ids of a warm start the types that they had in the saved model, or else in the batch. */
+function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
+  const restore = (side: keyof IdMaps): IdMap => {
+    const ids = all[side].texts?.map((text) => {
+      const known = saved[side].rowOf(text) >= 0 ? saved[side] : batch[side];
+      return known.idOf(known.rowOf(text));
+    });
+    return ids ? createListedIdMap(ids) : all[side];
+  };
+  return { users: restore('users'), items: restore('items') };
+}
+
+/** @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges */
+async function fitMf(
+  params: MatrixFactorizationOptions,
+  ratings: Ratable,
+): Promise<MatrixFactorizationModel> {
+  const options = resolveModelOptions(mf, params);
+  const arrays = await readRatings(ratings, { ...params, withRatings: true });
+  checkLengths(arrays);
+  const events = arrays.ratings === undefined;
+  return runOnSharedHost('fit', params, undefined, async (host, session) => {
+    if (arrays.warning !== undefined) session.warn(arrays.warning);
+    const mode = (options['implicit'] ?? events) === true ? 'sum' : 'mean';
+    const saved = findWarmStart(params, mf.name);
+    const mayShift = mode === 'mean' && explainOrigin(mf, options) === undefined;
+    const offset = saved ? getLabelOffset(saved.facts) : mayShift ? 'fit' : 0;
+    const { data: copied, sides } = await loadRatings(session, arrays, { offset });
+    const mark = host.arena.mark();
+    const mergeResult = mergePairs(host, { data: copied, mode });
+    host.arena.release(mark);
+    const merged = mergeResult === 'refused' ? undefined : mergeResult.merged;
+    if (merged) describeMerge(merged, mode).forEach((note) => session.say?.(note));
+    const batch = { ...copied, ...merged, ...(events && { areEvents: true }) };
+    const request = createTrainRequest(host, params);
+    const like = saved && extractPreprocessing('ratings', request.from!);
+    const data = like ? extendRatings(host.arena, batch, like) : batch;
+    const outcome = await mf.train(session, { ...request, data, options });
+    const fitted = extractFitted(session, outcome, { fit: params, options });
+    return new MatrixFactorizationModel(
+      fitted,
+      saved ? restoreIdTypes(readIdMaps(fitted), idsByModel.get(saved)!, sides) : sides,
+      params,
+    );
+  });
+}
+
+/** BigInt ids come back as BigInts. */
+type ItemOf<R> = R extends
+  | readonly { readonly item: bigint }[]
+  | { readonly items: ArrayLike<bigint> }
+  ? bigint
+  : Id;
+
+/** An estimator that learns from ratings or interactions. */
+export interface RatingEstimator<
+  Params = MatrixFactorizationOptions,
+> extends BuiltInEstimator<Params> {
+  /**
+   * Fits user and item factors and returns them as a new model. Pairs without ratings count as implicit feedback.
+   * @example const model = await new MatrixFactorization().fit([{ user: 'ann', item: 'tea', rating: 5 }]);
+   * @throws ERR_CONFIG for invalid ids or ratings, ERR_NOT_FINITE when training diverges
+   */
+  fit<R extends Ratable>(ratings: R): Promise<MatrixFactorizationModel<ItemOf<R>>>;
+}
+
+/**
+ * Matrix factorization for recommendations.
+ * @example const model = await new MatrixFactorization({ nComponents: 32 }).fit(ratings);
+ */
+export const MatrixFactorization = createEstimatorClass<RatingEstimator>(
+  mf,
+  { name: 'MatrixFactorization' },
+  {
+    createMembers: (params: MatrixFactorizationOptions) => ({
+      fit: (ratings: Ratable) => fitMf(params, ratings),
+    }),
+    open: (fitted) => new MatrixFactorizationModel(fitted, readIdMaps(fitted), {}),
+  },
+);
+export type MatrixFactorization = InstanceType<typeof MatrixFactorization>;

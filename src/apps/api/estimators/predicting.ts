@@ -1,0 +1,265 @@
+// The estimator classes that predict a column: classifiers and regressors.
+//
+//     const model = await new LogisticRegression({ C: 0.1, l1Ratio: 1 }).fit(people, 'churned'); // rows as objects
+//     const line = await new Lasso({ alpha: 0.1 }).fit(X, y); // rows of numbers, or sparse; y: a list
+//     const prices = await new RandomForestRegressor().fit(houses, 'price');
+//     const order = await new GradientBoostingRanker({ group: 'query' }).fit(found, 'grade'); // scores
+//     const digits = await new CNNClassifier({ layers: 'conv 16, pool, 64' }).fit(pixels, labels);
+import { auto } from '../../../models/auto/model.ts';
+import type { OptionTable } from '../../../models/core/options.ts';
+import { fm } from '../../../models/factors/fm/model.ts';
+import { elasticNet, lasso } from '../../../models/linear/lasso/model.ts';
+import { neighbours } from '../../../models/neighbours/model.ts';
+import { cnn } from '../../../models/nets/cnn.ts';
+import { dnn } from '../../../models/nets/dnn.ts';
+import { boosting } from '../../../models/trees/boosting/model.ts';
+import { randomForest } from '../../../models/trees/forest/model.ts';
+import type { CommonOptions } from './estimator.ts';
+import { defineClassifier, defineRegressor } from './estimator-factories.ts';
+import type { ThresholdOptions } from '../options/threshold.ts';
+import type { NaturalSettings } from '../options/option-values.ts';
+import type { WithReleased } from '../../../base/compat/option-types.ts';
+import { perceptronSpec, type PerceptronOptions } from '../options/mlp-options.ts';
+import type { FixedOptions } from '../options/fixed-options.ts';
+import {
+  describeBoosting,
+  describeHistBoosting,
+  type BoostingSynonyms,
+} from '../options/boosting-options.ts';
+
+/** Options of a class; the class itself selects the task. */
+type Options<Model extends { readonly table: OptionTable }> = CommonOptions &
+  Omit<NaturalSettings<Model>, 'task'>;
+
+/** Options of `AutoClassifier` and `AutoRegressor`. */
+export type AutoOptions = Options<typeof auto> & ThresholdOptions;
+/** Options of `Lasso`. */
+export type LassoOptions = WithReleased<Options<typeof lasso> & FixedOptions<'lasso'>, 'lasso'>;
+/** Options of `ElasticNet`. */
+export type ElasticNetOptions = WithReleased<
+  Options<typeof elasticNet> & FixedOptions<'elastic-net'>,
+  'elastic-net'
+>;
+/** Options of `RandomForestClassifier` and `RandomForestRegressor`. */
+export type RandomForestOptions = Options<typeof randomForest> &
+  FixedOptions<'random-forest'> &
+  ThresholdOptions;
+/** Options of `GradientBoostingClassifier`, `GradientBoostingRegressor` and `GradientBoostingRanker`. */
+export type GradientBoostingOptions = Omit<Options<typeof boosting>, 'loss'> &
+  BoostingSynonyms &
+  FixedOptions<'boosting'> &
+  ThresholdOptions;
+/** Options of `KNeighborsClassifier` and `KNeighborsRegressor`. */
+export type KNeighborsOptions = Options<typeof neighbours> &
+  FixedOptions<'neighbours'> &
+  ThresholdOptions;
+/** Options of `FMClassifier` and `FMRegressor`. */
+export type FMOptions = Options<typeof fm> & ThresholdOptions;
+/** Options of `MLPClassifier`, `MLPRegressor` and `Autoencoder`. */
+export type MLPOptions = Options<typeof dnn> &
+  FixedOptions<'dnn'> &
+  PerceptronOptions &
+  ThresholdOptions;
+/** Options of `CNNClassifier` and `CNNRegressor`. */
+export type CNNOptions = Options<typeof cnn> & ThresholdOptions;
+
+/**
+ * Automatic model selection: cross-validates several classifiers and fits the best one.
+ * @example const model = await new AutoClassifier({ budget: '30s' }).fit(customers, 'churned');
+ */
+export const AutoClassifier = defineClassifier<AutoOptions>(auto, { name: 'AutoClassifier' });
+export type AutoClassifier = InstanceType<typeof AutoClassifier>;
+
+/**
+ * Automatic model selection: cross-validates several regressors and fits the best one.
+ * @example const model = await new AutoRegressor({ budget: '30s' }).fit(houses, 'price');
+ */
+export const AutoRegressor = defineRegressor<WithReleased<AutoOptions, 'auto'>>(auto, {
+  name: 'AutoRegressor',
+  status: 'released',
+});
+export type AutoRegressor = InstanceType<typeof AutoRegressor>;
+
+/**
+ * Linear regression with an L1 penalty.
+ * @example const model = await new Lasso({ alpha: 0.1 }).fit(houses, 'price');
+ */
+export const Lasso = defineRegressor<LassoOptions>(lasso, { name: 'Lasso', status: 'released' });
+export type Lasso = InstanceType<typeof Lasso>;
+
+/**
+ * Linear regression with combined L1 and L2 penalties, and generalized linear models.
+ * @example const model = await new ElasticNet({ l1Ratio: 0.5 }).fit(houses, 'price');
+ */
+export const ElasticNet = defineRegressor<ElasticNetOptions>(elasticNet, {
+  name: 'ElasticNet',
+  status: 'released',
+});
+export type ElasticNet = InstanceType<typeof ElasticNet>;
+
+/**
+ * A random forest classifier.
+ * @example const model = await new RandomForestClassifier({ nEstimators: 200 }).fit(customers, 'churned');
+ */
+export const RandomForestClassifier = defineClassifier<RandomForestOptions>(randomForest, {
+  name: 'RandomForestClassifier',
+});
+export type RandomForestClassifier = InstanceType<typeof RandomForestClassifier>;
+
+/**
+ * A random forest regressor.
+ * @example const model = await new RandomForestRegressor({ nEstimators: 200 }).fit(houses, 'price');
+ */
+export const RandomForestRegressor = defineRegressor<
+  WithReleased<RandomForestOptions, 'random-forest'>
+>(randomForest, {
+  name: 'RandomForestRegressor',
+  status: 'released',
+});
+export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
+
+/**
+ * Gradient-boosted decision trees for classification.
+ * @example const model = await new GradientBoostingClassifier({ nEstimators: 300, maxDepth: 6 }).fit(customers, 'churned');
+ */
+export const GradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('GradientBoostingClassifier', 'classification'),
+);
+export type GradientBoostingClassifier = InstanceType<typeof GradientBoostingClassifier>;
+
+/**
+ * Gradient-boosted decision trees for regression.
+ * @example const model = await new GradientBoostingRegressor({ nEstimators: 300, maxDepth: 6 }).fit(houses, 'price');
+ */
+export const GradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('GradientBoostingRegressor', 'regression'),
+);
+export type GradientBoostingRegressor = InstanceType<typeof GradientBoostingRegressor>;
+
+/**
+ * Gradient-boosted decision trees for learning to rank. Within a group, rows with higher scores rank first.
+ * @example const model = await new GradientBoostingRanker({ group: 'query' }).fit(results, 'relevance');
+ */
+export const GradientBoostingRanker = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('GradientBoostingRanker', 'ranking'),
+);
+export type GradientBoostingRanker = InstanceType<typeof GradientBoostingRanker>;
+
+/**
+ * Another name for `GradientBoostingClassifier`, with its algorithm and defaults, not XGBoost's.
+ * @example const model = await new XGBClassifier({ nEstimators: 300 }).fit(customers, 'churned');
+ */
+export const XGBClassifier = defineClassifier<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('XGBClassifier', 'classification'),
+);
+export type XGBClassifier = InstanceType<typeof XGBClassifier>;
+
+/**
+ * Another name for `GradientBoostingRegressor`, with its algorithm and defaults, not XGBoost's.
+ * @example const model = await new XGBRegressor({ nEstimators: 300 }).fit(houses, 'price');
+ */
+export const XGBRegressor = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('XGBRegressor', 'regression'),
+);
+export type XGBRegressor = InstanceType<typeof XGBRegressor>;
+
+/**
+ * Another name for `GradientBoostingRanker`, with its algorithm and defaults, not XGBoost's.
+ * @example const model = await new XGBRanker({ group: 'query' }).fit(results, 'relevance');
+ */
+export const XGBRanker = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeBoosting('XGBRanker', 'ranking'),
+);
+export type XGBRanker = InstanceType<typeof XGBRanker>;
+
+/**
+ * Another name for `GradientBoostingClassifier`, with its algorithm and defaults, not scikit-learn's. `maxIter` is `nEstimators`.
+ * @example const model = await new HistGradientBoostingClassifier({ maxIter: 300 }).fit(customers, 'churned');
+ */
+export const HistGradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(
+  boosting,
+  describeHistBoosting('HistGradientBoostingClassifier', 'classification'),
+);
+export type HistGradientBoostingClassifier = InstanceType<typeof HistGradientBoostingClassifier>;
+
+/**
+ * Another name for `GradientBoostingRegressor`, with its algorithm and defaults, not scikit-learn's. `maxIter` is `nEstimators`.
+ * @example const model = await new HistGradientBoostingRegressor({ maxIter: 300 }).fit(houses, 'price');
+ */
+export const HistGradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(
+  boosting,
+  describeHistBoosting('HistGradientBoostingRegressor', 'regression'),
+);
+export type HistGradientBoostingRegressor = InstanceType<typeof HistGradientBoostingRegressor>;
+
+/**
+ * k-nearest-neighbours classification.
+ * @example const model = await new KNeighborsClassifier({ nNeighbors: 5 }).fit(customers, 'churned');
+ */
+export const KNeighborsClassifier = defineClassifier<KNeighborsOptions>(neighbours, {
+  name: 'KNeighborsClassifier',
+});
+export type KNeighborsClassifier = InstanceType<typeof KNeighborsClassifier>;
+
+/**
+ * k-nearest-neighbours regression.
+ * @example const model = await new KNeighborsRegressor({ nNeighbors: 5 }).fit(houses, 'price');
+ */
+export const KNeighborsRegressor = defineRegressor<KNeighborsOptions>(neighbours, {
+  name: 'KNeighborsRegressor',
+});
+export type KNeighborsRegressor = InstanceType<typeof KNeighborsRegressor>;
+
+/**
+ * A factorization machine for classification: a linear model with low-rank pairwise interactions.
+ * @example const model = await new FMClassifier({ nComponents: 8 }).fit(customers, 'churned');
+ */
+export const FMClassifier = defineClassifier<FMOptions>(fm, { name: 'FMClassifier' });
+export type FMClassifier = InstanceType<typeof FMClassifier>;
+
+/**
+ * A factorization machine for regression.
+ * @example const model = await new FMRegressor({ nComponents: 8 }).fit(houses, 'price');
+ */
+export const FMRegressor = defineRegressor<FMOptions>(fm, { name: 'FMRegressor' });
+export type FMRegressor = InstanceType<typeof FMRegressor>;
+
+/**
+ * A multilayer perceptron for classification.
+ * @example const model = await new MLPClassifier({ hiddenLayerSizes: [64, 32] }).fit(customers, 'churned');
+ */
+export const MLPClassifier = defineClassifier<MLPOptions>(dnn, {
+  ...perceptronSpec,
+  name: 'MLPClassifier',
+});
+export type MLPClassifier = InstanceType<typeof MLPClassifier>;
+
+/**
+ * A multilayer perceptron for regression.
+ * @example const model = await new MLPRegressor({ hiddenLayerSizes: [64, 32] }).fit(houses, 'price');
+ */
+export const MLPRegressor = defineRegressor<MLPOptions>(dnn, {
+  ...perceptronSpec,
+  name: 'MLPRegressor',
+});
+export type MLPRegressor = InstanceType<typeof MLPRegressor>;
+
+/**
+ * A convolutional neural network for image classification. Each row holds the pixels of one image.
+ * @example const model = await new CNNClassifier({ layers: 'conv 16, pool, 64' }).fit(pixels, labels);
+ */
+export const CNNClassifier = defineClassifier<CNNOptions>(cnn, { name: 'CNNClassifier' });
+export type CNNClassifier = InstanceType<typeof CNNClassifier>;
+
+/**
+ * A convolutional neural network for regression on images. Each row holds the pixels of one image.
+ * @example const model = await new CNNRegressor({ layers: 'conv 16, pool, 64' }).fit(pixels, ages);
+ */
+export const CNNRegressor = defineRegressor<CNNOptions>(cnn, { name: 'CNNRegressor' });
+export type CNNRegressor = InstanceType<typeof CNNRegressor>;

@@ -1,0 +1,160 @@
+// The validation set of a fit: rows that are passed to `fit`, like XGBoost's `eval_set`, or a file.
+import { configError } from '../../../base/errors.ts';
+import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
+import type { Model, Session } from '../../../models/core/model.ts';
+import type { ModelOptions, OptionTable } from '../../../models/core/options.ts';
+import type { FitOptions } from './estimator.ts';
+import { loadInput, type InputData } from '../inputs/input-data.ts';
+import { rewordError } from '../options/option-names.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import { resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
+import { findRowValues, type DependenceOptions, type WeightOptions } from '../inputs/row-values.ts';
+import { isMatrix } from '../inputs/rows.ts';
+import { readRoleColumns } from '../inputs/selection.ts';
+import { isList } from '../../../data/cells/values.ts';
+
+/** Rows with their labels, or with the name of their label column. */
+export type LabelledData = {
+  /** The rows, in the same form as the training rows. */
+  readonly X: object;
+  /** A label for each row, or the name of the label column. Default: the column that was named to `fit`. */
+  readonly y?: string | LabelList | undefined;
+};
+
+/** Options of one call of `fit`. Groups and times apply to the model's inner splits, as for early stopping. */
+export type FitCallOptions = WeightOptions &
+  DependenceOptions & {
+    /**
+     * A validation set for early stopping of boosting and neural networks: rows with the label column, `{ X, y }`, or
+     * `[[X, y]]` as in XGBoost, where the last pair counts.
+     * Training stops when the loss no longer improves, and keeps the best round. The model's `history` has
+     * both loss curves.
+     */
+    readonly evalSet?: LabelledData | object | undefined;
+    /** Has no effect: use the constructor's `onProgress`. */
+    readonly verbose?: boolean | number;
+    /** The same as `evalSet`, without the list of pairs. */
+    readonly validation?: LabelledData | object | undefined;
+  };
+
+export const fitCallKeys = {
+  evalSet: true,
+  verbose: true,
+  validation: true,
+  sampleWeight: true,
+  groups: true,
+  time: true,
+} as const;
+
+/** True for `[X, y]`, unlike two rows or two such pairs. */
+function isPair(value: unknown): value is readonly [object, LabelledData['y']] {
+  if (!Array.isArray(value) || value.length !== 2) return false;
+  const [X, y] = value as [ArrayLike<unknown>?, ArrayLike<unknown>?];
+  return typeof X === 'object' && !['object', 'undefined'].includes(typeof y?.[0]);
+}
+
+function readEvalSet(evalSet: object): object {
+  const last: unknown = Array.isArray(evalSet) ? evalSet.at(-1) : undefined;
+  const pair = [evalSet, last].find(isPair);
+  if (pair) return { X: pair[0], y: pair[1] };
+  const isTable = isList(last) && typeof (last as ArrayLike<unknown>)[0] === 'object';
+  return isTable ? (last as object) : evalSet;
+}
+
+/** For a list of pairs: their number, and the index of the one that is the training set, or −1. */
+export function describeEvalSets(evalSet: unknown, { X, y }: InputData) {
+  if (!Array.isArray(evalSet) || !evalSet.every(isPair)) return undefined;
+  return {
+    count: evalSet.length,
+    training: evalSet.findIndex((pair) => pair[0] === X && pair[1] === y),
+  };
+}
+
+export function resolveFitOptions(options: FitCallOptions | undefined): FitCallOptions {
+  if (isList(options)) {
+    warnOnce('fit ignores a list as its third argument: did you mean { sampleWeight }?');
+    return {};
+  }
+  const { evalSet, verbose: _, ...others } = { ...resolveCallOptions('fit', options, fitCallKeys) };
+  return evalSet ? { ...others, validation: others.validation ?? readEvalSet(evalSet) } : others;
+}
+
+/** The validation rows of a call, if it has any. `trainY`: the second argument of `fit`. */
+export function readValidationRows(
+  options: FitCallOptions,
+  trainY: unknown,
+): InputData | undefined {
+  const { validation } = options;
+  if (validation === undefined || validation === null) return undefined;
+  if (typeof validation !== 'object') {
+    warnOnce(`fit ignores validation: it must be rows, or { X, y }, got a ${typeof validation}`);
+    return undefined;
+  }
+  // An object of arrays may have a column named X.
+  const isLabelled =
+    'X' in validation && Object.keys(validation).every((key) => key === 'X' || key === 'y');
+  const labelled: LabelledData = isLabelled ? validation : { X: validation };
+  const { X, y = typeof trainY === 'string' ? trainY : undefined } = labelled;
+  if (y !== undefined) return { X, y };
+  warnOnce('fit ignores validation without labels: pass { X, y }');
+  return undefined;
+}
+
+/** False, with a warning, for a model without early stopping. @throws ERR_CONFIG if `validation` names a file, too */
+export function checkTakesValidation(
+  { name, table }: { readonly name: string; readonly table: OptionTable },
+  params: FitOptions & { readonly validation?: unknown; readonly nIterNoChange?: unknown },
+): boolean {
+  if (!('validation' in table)) {
+    warnOnce(
+      `${name} ignores validation, which is for early stopping: evaluate the fitted model with score`,
+    );
+    return false;
+  }
+  if (params.nIterNoChange === 0)
+    throw configError('validation needs early stopping: nIterNoChange must be above 0', 0);
+  if (params.validation === undefined) return true;
+  throw configError('validation must be either a file in the constructor or rows in fit', 'both');
+}
+
+type ValidationSource = {
+  readonly fit: FitOptions;
+  readonly labels: Labelling;
+  readonly options: ModelOptions;
+  readonly data: Samples;
+  readonly validation: InputData | undefined;
+};
+
+/** Loads the validation set with the columns and classes of `data`; undefined if there is none. */
+export async function loadValidationSet(
+  session: Session,
+  { coded, groupBy }: Pick<Model<Samples>, 'coded' | 'groupBy'>,
+  { fit: { table }, labels, options, data, validation }: ValidationSource,
+): Promise<Samples | undefined> {
+  const group = groupBy?.(options);
+  const weights = options['sample-weight'] as string | undefined;
+  const isTable = validation === undefined || !isMatrix(validation.X);
+  const loadOptions = {
+    labels,
+    group,
+    coded,
+    ...(weights !== undefined && isTable && { rowColumns: { weights } }),
+  };
+  if (validation !== undefined) {
+    try {
+      const named = typeof validation.y === 'string' && { label: validation.y };
+      const inputOptions = { ...loadOptions, ...named, like: data, compared: true };
+      const { X } = validation;
+      const values = { ...(!isTable && readRoleColumns(X, { weights })), ...findRowValues(X) };
+      const loaded = await loadInput(session, { ...validation, values }, inputOptions);
+      if (loaded.data.unlabelled !== true) return loaded.data;
+      throw configError('the rows must have the label column', 'none');
+    } catch (error) {
+      throw rewordError(error, (text) => `validation: ${text}`);
+    }
+  }
+  if (options['validation'] === undefined) return undefined;
+  const { readValidationOnHost } = await import('#node-lazy/jobs/validation');
+  const fileOptions = { ...loadOptions, ...(table && { table }) };
+  return readValidationOnHost(session, fileOptions, { options, data });
+}

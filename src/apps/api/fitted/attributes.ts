@@ -1,0 +1,99 @@
+// The fitted attributes that several model classes share, with scikit-learn's meanings and shapes. The classes expose
+// them as getters of their prototypes, so one that throws does not affect console.log or spreading.
+import { SystemError } from '../../../base/errors.ts';
+import { sumBy, upTo } from '../../../base/lists.ts';
+import { sourceColumnName } from '../../../engine/dataset/schema.ts';
+import { listFields, type ColumnMetadata } from '../../../models/explain/fields.ts';
+import { sumSplitGains } from '../../../models/explain/split-gains.ts';
+import { createTensorLookup } from '../../../models/store/tensors.ts';
+import { readFloatTensor, type Fitted } from './fitted.ts';
+
+/** @throws ERR_CONFIG always */
+export function throwMissingMember({ model }: Fitted, member: string, remedy: string): never {
+  throw new SystemError('ERR_CONFIG', `this ${model} model has no ${member}: ${remedy}`);
+}
+
+/** Computes an attribute once per model, so that a loop may index the getter. */
+export function cachePerModel<T>(compute: (fitted: Fitted) => T): (fitted: Fitted) => T {
+  const cache = new WeakMap<Fitted, T>();
+  return (fitted) => {
+    if (!cache.has(fitted)) cache.set(fitted, compute(fitted));
+    return cache.get(fitted)!;
+  };
+}
+
+/** Nearest neighbours and kernel SVMs also have a tensor named `weights`, but with a weight per training row. */
+export const isLinear = ({ facts }: Fitted): boolean =>
+  'intercept' in facts && facts['kernel'] === undefined;
+
+const hasTrees = ({ model }: Fitted) => model === 'boosting' || model === 'random-forest';
+
+/** The input columns by name, each with the data columns that encode it. */
+function groupColumnsByInput({ facts }: Fitted): ReadonlyMap<string, readonly number[]> {
+  const metadata = facts as unknown as ColumnMetadata;
+  const isNamed = metadata.schema?.named ?? metadata.columnNames.length > 0;
+  const inputs = new Map<string, readonly number[]>();
+  for (const { name, columns, feature } of listFields(metadata, false)) {
+    const input = isNamed
+      ? sourceColumnName({ ...feature, name })
+      : `x${feature?.at ?? columns[0]}`;
+    inputs.set(input, [...(inputs.get(input) ?? []), ...columns]);
+  }
+  return inputs;
+}
+
+export const listFeatureNames = cachePerModel((fitted): readonly string[] => [
+  ...groupColumnsByInput(fitted).keys(),
+]);
+
+export const computeFeatureImportances = cachePerModel((fitted): readonly number[] => {
+  const alternative = 'explain(X) for permutation importance';
+  if (!hasTrees(fitted)) {
+    const remedy = `use ${isLinear(fitted) ? 'coef, or ' : ''}${alternative}`;
+    throwMissingMember(fitted, 'featureImportances', remedy);
+  }
+  const tensors = createTensorLookup(fitted.tensors);
+  const gains = sumSplitGains(fitted.facts as never, tensors);
+  const sums = Array.from(groupColumnsByInput(fitted).values(), (columns) =>
+    sumBy(columns, (column) => gains[column]!),
+  );
+  const total = sumBy(sums);
+  // ONNX files have splits, but not their gains.
+  if (total === 0 && tensors.integers('nodes').length > 4 * (fitted.facts['trees'] as number))
+    throwMissingMember(fitted, 'split gains for featureImportances', `use ${alternative}`);
+  return sums.map((sum) => sum / (total || 1));
+});
+
+/** Outputs × columns. */
+export const readCoefficients = cachePerModel((fitted): number[][] => {
+  if (!isLinear(fitted)) {
+    const alternative = hasTrees(fitted) ? 'featureImportances' : 'explain(X)';
+    throwMissingMember(fitted, 'coef', `it is not linear; use ${alternative}`);
+  }
+  const [weights, length] = [
+    readFloatTensor(fitted, 'weights')!,
+    fitted.facts['features'] as number,
+  ];
+  const outputs = weights.length / length;
+  return upTo(outputs).map((k) => Array.from({ length }, (_, j) => weights[j * outputs + k]!));
+});
+
+export const countIterations = ({ summary }: Fitted): number => summary.passes;
+
+/** Early stopping drops the trees after the best round, so that is the last one. */
+export function findBestIteration(fitted: Fitted): number {
+  if (fitted.model !== 'boosting')
+    throwMissingMember(
+      fitted,
+      'bestIteration',
+      'it is for gradient boosting; use nIter or history',
+    );
+  const { trees, outputs } = fitted.facts as Readonly<Record<'trees' | 'outputs', number>>;
+  return trees / outputs - 1;
+}
+
+export function readOobScore(fitted: Fitted): number {
+  const { outOfBagAccuracy, outOfBagR2 } = fitted.summary.metrics ?? {};
+  const remedy = 'it needs a random forest with out-of-bag rows; use crossValidate';
+  return outOfBagAccuracy ?? outOfBagR2 ?? throwMissingMember(fitted, 'oobScore', remedy);
+}

@@ -1,0 +1,323 @@
+// A fitted classifier: predicts many rows on threads, and one in the caller's thread.
+import { assert } from '../../../base/assert.ts';
+import { configError, SystemError } from '../../../base/errors.ts';
+import { formatTruncatedList } from '../../../base/lists.ts';
+import { readClassLabels } from '../../../models/anywhere/labels.ts';
+import type { OperatingPoint } from '../../../models/metrics/positive-class.ts';
+import type { ClassPredictions, Predictions } from '../../../models/core/predictions.ts';
+import type { ShapValues } from '../../../models/explain/shap-values.ts';
+import { explainUncalibrated } from '../../../models/linear/svm/calibrated.ts';
+import type { FitOptions } from '../estimators/estimator.ts';
+import type { ExplainOptions, ShapOptions } from './explain-request.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
+import type { Fitted, FitSummary } from './fitted.ts';
+import { emptyHistory, type TrainingHistory } from '../estimators/history.ts';
+import type { ClassLabel, Label, LabelList } from '../inputs/labels.ts';
+import type { Answer, OneRow } from './single-image.ts';
+import { Predictor } from './predictor.ts';
+import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
+import { forEachCooperatively } from '../hosts/slices.ts';
+import { toLibraryWording } from '../options/option-names.ts';
+import type { RowChecks } from './strict.ts';
+import type { ClassificationScores } from '../metrics/scores.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
+import type { PredictOptions } from '../options/predict-options.ts';
+import {
+  computeFeatureImportances,
+  countIterations,
+  findBestIteration,
+  isLinear,
+  listFeatureNames,
+  readCoefficients,
+  readOobScore,
+  throwMissingMember,
+} from './attributes.ts';
+import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.ts';
+import { createMarginScorer } from '../../../models/explain/raw-scores.ts';
+import { toPublicResult, type ClassificationReport, type Explanation } from '../results.ts';
+import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
+
+/** Copies the predictions of all rows out of the host's memory. */
+async function copyRows<T>(
+  predictions: Predictions,
+  read: (predictions: ClassPredictions, row: number) => T,
+): Promise<T[]> {
+  assert(predictions.kind === 'classes', 'the model predicts classes');
+  const rows: T[] = [];
+  await forEachCooperatively(
+    predictions.best.length,
+    1,
+    (row) => void rows.push(read(predictions, row)),
+  );
+  return rows;
+}
+
+/** @throws ERR_CONFIG for a support vector machine that was not calibrated */
+function checkCalibrated({ model, facts }: Fitted): void {
+  const reason = model === 'svm' ? explainUncalibrated(facts) : undefined;
+  if (reason === undefined) return;
+  throw new SystemError('ERR_CONFIG', `svm predicts labels: ${toLibraryWording(reason)}`);
+}
+
+/** A fitted classifier. It holds no threads or files, and need not be closed. */
+export class ClassificationModel<L extends ClassLabel = Label> {
+  /** The class labels, in the order of the predicted probabilities. */
+  readonly classes: readonly L[];
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<L>;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    const { facts, summary } = fitted;
+    const classes = readClassLabels(facts) as readonly L[];
+    this.classes = classes;
+    this.summary = summary;
+    this.#predictor = new Predictor<L>(this, fitted, options, {
+      labels: 'class',
+      read: (predictions) => copyRows(predictions, ({ best }, row) => classes[best[row]!]!),
+    });
+  }
+
+  /**
+   * The coefficients of a linear model: a row for each class, with a number for each of `columns`. A binary model has
+   * one row, for its second class. @throws ERR_CONFIG for a model that is not linear
+   */
+  get coef(): number[][] {
+    return readCoefficients(this.#predictor.fitted);
+  }
+
+  /** @deprecated Use `coef`. This is its transpose in one array, and empty for a model that is not linear. */
+  get weights(): Float32Array {
+    return this.#predictor.weights;
+  }
+
+  /** The intercepts of a linear model, one for each row of `coef`. With `fitIntercept: false`, zeros if it has `C`, else empty. */
+  get intercept(): Float32Array {
+    return Float32Array.from(this.interceptFloat64);
+  }
+
+  /** `intercept` without rounding. A column that is far from zero makes it large, and a score then needs all its digits. */
+  get interceptFloat64(): Float64Array {
+    const { fitted } = this.#predictor;
+    if (fitted.facts['intercept'] === false && 'C' in fitted.options && isLinear(fitted))
+      return new Float64Array(this.coef.length);
+    const stored = this.#predictor.findFloatTensor('intercept');
+    return Float64Array.from(stored, (value, k) =>
+      this.#predictor.restoreIntercept(value, k, stored.length),
+    );
+  }
+
+  /** Names of the features that the weights belong to, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
+  get columns(): readonly string[] {
+    return this.#predictor.columns;
+  }
+
+  /**
+   * The weight of a column, such as `age` or `city=Paris`, for models trained on rows as objects. `label` selects the
+   * class; the default is the last one.
+   * @throws ERR_CONFIG for an unknown column or class, and for a model that is not linear
+   */
+  weightOf(column: string, label: L | undefined = this.classes.at(-1)): number {
+    const { weights } = this.#predictor;
+    if (weights.length === 0) {
+      throw configError('weightOf needs a linear model', this.#predictor.fitted.model);
+    }
+    const row = this.#predictor.findColumn(column);
+    const width = weights.length / this.columns.length;
+    const classIndex = label === undefined ? -1 : this.classes.indexOf(label);
+    if (classIndex < 0)
+      throw configError(
+        `label must be one of ${formatTruncatedList(this.classes.map(String), 20)}`,
+        label,
+      );
+    if (width > 1) return weights[row * width + classIndex]!;
+    // Logistic regression stores the weights of its second class. Negate them for the first class.
+    return classIndex === 1 ? weights[row]! : -weights[row]!;
+  }
+
+  /** The most likely label of every row. @throws ERR_CONFIG when X lacks columns. */
+  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<L[]> {
+    return this.#predictor.predict(X, checks);
+  }
+
+  /** Class probabilities of every row, in the order of `classes`. */
+  async predictProba<R extends AnyRow>(
+    X: Data<R>,
+    checks: PredictOptions = {},
+  ): Promise<number[][]> {
+    checkCalibrated(this.#predictor.fitted);
+    const { length } = this.classes;
+    return this.#predictor.predictWith(X, { probabilities: true, checks }, (predictions) =>
+      copyRows(predictions, ({ probabilities }, row) => {
+        const copy = new Array<number>(length);
+        for (let k = 0; k < length; k++) copy[k] = probabilities![row * length + k]!;
+        return copy;
+      }),
+    );
+  }
+
+  /**
+   * The most likely label of one row, computed synchronously in the caller's thread. An image model also takes the
+   * bytes, path or URL of a file, and then returns a promise.
+   */
+  predictOne<R extends OneRow>(row: R, checks: RowChecks = {}): Answer<R, L> {
+    return this.#predictor.predictOne(row, checks);
+  }
+
+  /** Class probabilities of one row, computed synchronously in the caller's thread. */
+  predictProbaOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
+    checkCalibrated(this.#predictor.fitted);
+    return this.#predictor.prepareRowModel(row, checks).predictProba(row);
+  }
+
+  /** @deprecated Use `predictProba`. */
+  declare readonly predictProbabilities: ClassificationModel['predictProba'];
+
+  /** @deprecated Use `predictProbaOne`. */
+  declare readonly probabilitiesOf: ClassificationModel['predictProbaOne'];
+
+  /**
+   * The raw scores of every row: log odds, or the margins of an SVM. With two classes, a row has one number, which is
+   * positive for the second class. With more, it has one per class: call `decisionFunction<number[]>` for that type.
+   * @throws ERR_CONFIG unless this is a linear model, an SVM or gradient boosting
+   */
+  async decisionFunction<Score extends number | number[] = number>(
+    X: AnyData,
+    checks: PredictOptions = {},
+  ): Promise<Score[]> {
+    const { fitted } = this.#predictor;
+    const score =
+      createMarginScorer(fitted) ??
+      throwMissingMember(fitted, 'decisionFunction', 'use predictProba');
+    return this.#predictor.mapRows(X, checks, (row) => {
+      const scores = score(row);
+      return (scores.length > 2 ? scores : scores.at(-1)! - (scores.at(-2) ?? 0)) as Score;
+    });
+  }
+
+  /**
+   * Computes accuracy, AUC, log loss and other metrics on labelled rows. Labels come from `y`, or from the column
+   * that was named to `fit`. Rows without a label are skipped.
+   */
+  async score<R extends AnyRow>(
+    X: Data<R>,
+    y?: LabelList,
+    options?: WeightOptions,
+  ): Promise<ClassificationScores> {
+    return (await this.#predictor.evaluate(X, y, options)).metrics as ClassificationScores;
+  }
+
+  /** Reports metrics per class and the confusion matrix, beside a baseline that predicts the most frequent label. */
+  async report<R extends AnyRow>(
+    X: Data<R>,
+    y?: LabelList,
+    options?: WeightOptions,
+  ): Promise<ClassificationReport> {
+    const { report } = await this.#predictor.evaluate(X, y, options);
+    if (report?.kind === 'classes') return toPublicResult('report', report) as ClassificationReport;
+    throw configError('at least one row must have a label', 'none');
+  }
+
+  /**
+   * Computes feature importances and each column's effect on the score. With labelled rows, it also reports the
+   * permutation importance. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
+   */
+  explain<R extends AnyRow>(
+    X?: Data<R>,
+    options: ExplainOptions & { readonly y?: LabelList } = {},
+  ): Promise<Explanation> {
+    return this.#predictor.explain(X, options);
+  }
+
+  /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
+  shapValues<R extends AnyRow>(X: Data<R>, options: ShapOptions = {}): Promise<ShapValues> {
+    return this.#predictor.shapValues(X, options);
+  }
+
+  /** The minimum probability at which the positive class is predicted. Undefined unless `threshold` or `costs` set it. */
+  get threshold(): number | undefined {
+    return (this.#predictor.fitted.facts['operatingPoint'] as OperatingPoint | undefined)
+      ?.threshold;
+  }
+
+  /**
+   * The training and validation loss after each boosting round, epoch or iteration. Empty for models without
+   * iterations. A loaded model has it only if `fit` had a validation set or held-out rows.
+   */
+  get history(): TrainingHistory {
+    return this.#predictor.fitted.history ?? emptyHistory;
+  }
+
+  /** The training loss by epoch or round. A network without a validation set does not record its last epoch. @throws ERR_CONFIG if `history` is empty */
+  get lossCurve(): number[] {
+    return readLossCurve(this.#predictor.fitted);
+  }
+
+  /** The validation `evalMetric`, or else the loss of `evalsResult`, at `bestIteration`. @throws ERR_CONFIG as `evalsResult` does */
+  get bestScore(): number {
+    return readBestScore(this.#predictor.fitted);
+  }
+
+  /**
+   * Curves by set and metric, as in XGBoost: `validation_0.logloss` or `.rmse`. The last pair of `evalSet` has the loss and
+   * `evalMetric`, and a pair that is the training set has the loss.
+   * @throws ERR_CONFIG unless this is gradient boosting with a validation set
+   */
+  evalsResult(): Record<string, Record<string, number[]>> {
+    return readEvalsResult(this.#predictor.fitted);
+  }
+
+  /** The share of the split gain for each of `featureNamesIn`; they sum to 1. @throws ERR_CONFIG unless this is a tree model */
+  get featureImportances(): number[] {
+    return [...computeFeatureImportances(this.#predictor.fitted)];
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
+  }
+
+  /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */
+  get bestIteration(): number {
+    return findBestIteration(this.#predictor.fitted);
+  }
+
+  /** The out-of-bag accuracy of a random forest. @throws ERR_CONFIG for other models */
+  get oobScore(): number {
+    return readOobScore(this.#predictor.fitted);
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<ClassificationModel<L>> {
+    return getEstimator<ClassificationModel<L>>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}
+
+declareNoOptions(ClassificationModel, ['save']);
+addRenamedMembers(ClassificationModel, renamedMembers.ClassificationModel);

@@ -1,0 +1,59 @@
+// Explains models, like `perpetuum explain`.
+import { configError } from '../../../base/errors.ts';
+import type { explainModel } from '../../../models/explain/explain.ts';
+import type { Fitted } from './fitted.ts';
+import type { NestedKeys, OptionKeys } from '../options/resolve-options.ts';
+
+/** Options of `explain`. */
+export type ExplainOptions = {
+  /** The 1-based index of a row to explain. The result has the contribution of each feature (SHAP values). */
+  readonly row?: number;
+  /** The class whose score is explained; by default the positive class, else the predicted class of the row. */
+  readonly label?: string | number | boolean;
+  /** Maximum number of columns to show, most important first; default 20. */
+  readonly show?: number;
+  /** Writes the explanation to `file` as an HTML page, with `title` as its heading. */
+  readonly page?: { readonly file: string; readonly title?: string };
+  /** For trees and linear models: path of a CSV file for the SHAP values of every row. */
+  readonly rows?: string;
+};
+
+/** Options of a classifier's `shapValues`. */
+export type ShapOptions = {
+  /** The class whose score is explained; by default the positive class, else the last class. */
+  readonly label?: string | number | boolean;
+};
+
+export const explainOptionKeys: OptionKeys<ExplainOptions> = {
+  row: true,
+  label: true,
+  show: true,
+  rows: true,
+  page: { file: true, title: true } satisfies NestedKeys<ExplainOptions, 'page'>,
+};
+
+export function checkCount(name: string, value: number): void {
+  if (Number.isInteger(value) && value >= 1) return;
+  throw configError(`${name} must be a positive integer`, value);
+}
+
+/** The request for an explanation. `hasRows`: true if rows are given. @throws ERR_CONFIG */
+export function createExplainRequest(
+  { facts }: Fitted,
+  { row, label, show, page, rows }: ExplainOptions,
+  hasRows: boolean,
+): Omit<Parameters<typeof explainModel>[2], 'data'> {
+  if (show !== undefined) checkCount('show', show);
+  if (row !== undefined) checkCount('row', row);
+  const classes = facts['classes'] as readonly string[];
+  if (label !== undefined && !classes.includes(String(label))) {
+    throw configError(`label must be one of ${classes.slice(0, 20).join(', ')}`, label);
+  }
+  if (row !== undefined && !hasRows) {
+    throw configError('row must be one of the rows passed to explain', 'none');
+  }
+  if (rows !== undefined && !hasRows) {
+    throw configError('the rows option needs data to explain', 'none');
+  }
+  return { row, label: label === undefined ? undefined : String(label), show, page, rows };
+}

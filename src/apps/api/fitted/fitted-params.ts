@@ -1,0 +1,32 @@
+// Remembers which estimator a fitted model came from, for its `params` and `clone`.
+import { SystemError } from '../../../base/errors.ts';
+import type { FitOptions } from '../estimators/estimator.ts';
+import type { LabelList } from '../inputs/labels.ts';
+
+/** Hyperparameters by name: the options that all estimators share, and those of one class. */
+export type Hyperparameters = FitOptions & Readonly<Record<string, unknown>>;
+
+/** An unfitted estimator, as `clone` of a fitted model returns it. */
+export interface EstimatorOf<Model> {
+  /** The options of this estimator. */
+  readonly params: Hyperparameters;
+  /** Returns a new estimator with the same options, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<Model>;
+  /** Fits a new model. Takes the same arguments as `fit` of the estimator's class. */
+  fit(X: object, y?: string | LabelList, options?: object): Promise<Model>;
+}
+
+const estimatorsByModel = new WeakMap<object, object>();
+
+/** Records the estimator that fitted `model`, and returns the model. */
+export function registerEstimator<Model extends object>(model: Model, estimator: object): Model {
+  estimatorsByModel.set(model, estimator);
+  return model;
+}
+
+/** The estimator that fitted `model`. @throws ERR_CONFIG unless an estimator or `load` made the model */
+export function getEstimator<Model extends object>(model: Model): EstimatorOf<Model> {
+  const estimator = estimatorsByModel.get(model);
+  if (estimator !== undefined) return estimator as EstimatorOf<Model>;
+  throw new SystemError('ERR_CONFIG', 'params and clone are for a model that fit or load returned');
+}

@@ -1,0 +1,346 @@
+// A trained model outside any host: plain data, which is copied into a host for predictions and into a folder to
+// save it. The command line reads and writes the same folders.
+import { readCardOptions } from '../../../models/store/card.ts';
+import { SystemError } from '../../../base/errors.ts';
+import type { Range } from '../../../base/ranges.ts';
+import { tensorSize, type TensorValues } from '../../../models/store/tensors.ts';
+import { openModel } from '../../../jobs/saved-model.ts';
+import type { AnyModel } from '../../../models/registry.ts';
+import { checkOptions } from '../../../models/core/check-option.ts';
+import { getTensorReader } from '#node/models/store/on-disk-rows';
+import { withReservedFolder } from '#node/models/store/model-folder';
+import type {
+  Tensor,
+  TrainedModel,
+  Session,
+  TrainOutcome,
+  TrainRequest,
+} from '../../../models/core/model.ts';
+import type { ModelOptions } from '../../../models/core/options.ts';
+import { runOptions } from '../../../models/core/run-options.ts';
+import { saveModel, type LoadedModel } from '#node/models/store/saved';
+import {
+  serializeModelFiles,
+  viewTensorValues,
+  type ModelFiles,
+} from '../../../models/store/weights.ts';
+import { copyTensor } from '../../../models/store/windows.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { JobHost } from '../../../engine/supervisor/host.ts';
+import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
+import { withCallbacks } from '../hosts/callbacks.ts';
+import { runOnSharedHost, type FitOptions, listWarnings } from '../estimators/estimator.ts';
+import type { TrainingHistory } from '../estimators/history.ts';
+import { toLibraryWording } from '../options/option-names.ts';
+import type { LoadedSamples } from '../../../data/load/sample-options.ts';
+import { toPublicResult, type FitSummary } from '../results.ts';
+import { resultShapes, translateResult } from '../../../base/compat/results.ts';
+
+declare const PERPETUUM_VERSION: string;
+
+export type { FitSummary };
+
+type StoredSummary = Pick<
+  TrainOutcome,
+  'objective' | 'metrics' | 'converged' | 'gap' | 'tolerance' | 'passes' | 'clocks'
+>;
+
+/** Undefined for a custom program, whose name may be that of a built-in model. */
+const findBuiltInName = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): string | undefined =>
+  'program' in facts ? undefined : model;
+
+const createSummary = (
+  { objective, metrics, converged, gap, tolerance, passes, clocks }: StoredSummary,
+  notes: readonly string[],
+  trained: TrainedModel,
+): FitSummary =>
+  toPublicResult(
+    'summary',
+    { objective, metrics, converged, gap, tolerance, passes, clocks, notes },
+    findBuiltInName(trained),
+  );
+
+export type Fitted = {
+  readonly model: string;
+  /** The library's code for the model; undefined for the caller's own programs. */
+  readonly code?: AnyModel;
+  readonly facts: Readonly<Record<string, unknown>>;
+  readonly tensors: readonly (Pick<Tensor, 'name' | 'shape' | 'type' | 'files'> & {
+    /** Empty if the tensor is kept on disk, in `files`. */
+    readonly values: TensorValues;
+  })[];
+  readonly options: Readonly<Record<string, unknown>>;
+  readonly summary: FitSummary;
+  /** Loss curves. They are saved, in `training`, only if they include a validation loss. */
+  readonly history?: TrainingHistory;
+  /** See `describeEvalSets`. It is not saved. */
+  readonly evalSets?: Readonly<Record<'count' | 'training', number>>;
+  /** For a clustering: the cluster of each training row. It is not saved. */
+  readonly assignments?: Int32Array | undefined;
+  /** Other metadata about the training that are saved with the model. */
+  readonly training: Readonly<Record<string, unknown>>;
+};
+
+/** Copies a model out of the host. */
+export function copyModelFromHost(host: JobHost, { model, facts, tensors }: TrainedModel) {
+  const copies = tensors.map((tensor) => {
+    const { name, shape, type, files } = tensor;
+    const named = { name, shape, ...(type && { type }) };
+    if (files) return { ...named, files, values: new Float32Array(0) };
+    return { ...named, values: copyTensor(host.arena, tensor) };
+  });
+  return { model, facts, tensors: copies };
+}
+
+type FitContext = {
+  readonly fit: FitOptions;
+  readonly options: ModelOptions;
+  /** Notes about the training rows, and the schema of their columns. */
+  readonly read?: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'> | undefined;
+};
+
+/** Copies the result of a training out of its host. */
+export function extractFitted(
+  session: Session,
+  outcome: TrainOutcome,
+  { fit, options, read }: FitContext,
+): Fitted {
+  const { host } = session;
+  const texts = [...(read?.notes ?? []), ...(read?.warnings ?? []), ...listWarnings(session)];
+  const notes = [...new Set(texts)].map(toLibraryWording);
+  const { facts, ...copy } = copyModelFromHost(host, outcome.trained);
+  const schema = facts['schema'] ?? read?.schema;
+  return {
+    ...copy,
+    facts: schema === undefined ? facts : { ...facts, schema },
+    options,
+    summary: createSummary(outcome, notes, outcome.trained),
+    training: { seed: fit.randomState ?? 1, threads: host.threads, ...outcome.policy },
+  };
+}
+
+function copyToArena({ arena }: JobHost, values: TensorValues, type: Tensor['type']): number {
+  // Kernels read texts 8 bytes at a time, so the buffer needs 8 bytes of padding.
+  const address = arena.allocate(values.byteLength + 8);
+  viewTensorValues(arena, address, values.length, type).set(values);
+  return address;
+}
+
+type ModelContents = Pick<Fitted, 'model' | 'facts' | 'tensors'>;
+
+/** Copies a model's tensors into a host. */
+export function copyModelToHost(
+  host: JobHost,
+  { model, facts, tensors }: ModelContents,
+): TrainedModel {
+  const copies = tensors.map(({ values, ...tensor }) => {
+    return { ...tensor, at: copyToArena(host, values, tensor.type) };
+  });
+  return { model, facts, tensors: copies };
+}
+
+/** A tensor of `createLazyModel`. A class, since V8 would keep an object literal with a getter until a full collection. */
+class LazyTensor implements Tensor {
+  readonly name: string;
+  readonly shape: Tensor['shape'];
+  readonly type: NonNullable<Tensor['type']>;
+  readonly #host: JobHost;
+  readonly #values: TensorValues;
+  #address: number | undefined;
+  #buffer = { at: 0, length: 0 };
+
+  constructor(
+    host: JobHost,
+    { name, shape, type = 'F32', values }: ModelContents['tensors'][number],
+  ) {
+    this.name = name;
+    this.shape = shape;
+    this.type = type;
+    this.#host = host;
+    this.#values = values;
+  }
+
+  get at(): number {
+    return (this.#address ??= copyToArena(this.#host, this.#values, this.type));
+  }
+
+  readonly lay = ({ first, last }: Range) => {
+    const width = this.#values.length / tensorSize(this).rows;
+    const slice = this.#values.subarray(first * width, last * width);
+    if (slice.length > this.#buffer.length) {
+      this.#buffer = { at: copyToArena(this.#host, slice, this.type), length: slice.length };
+    } else viewTensorValues(this.#host.arena, this.#buffer.at, slice.length, this.type).set(slice);
+    return this.#buffer;
+  };
+}
+
+/**
+ * A lazy `copyModelToHost`, for calls that need few rows of a large model. `tensor.lay(range)` copies only the rows in the range.
+ * The first read of `tensor.at` copies the whole tensor. The caller must not release arena memory while it uses the
+ * model.
+ */
+export function createLazyModel(
+  host: JobHost,
+  { model, facts, tensors }: ModelContents,
+): TrainedModel {
+  const lazyTensors = tensors.map((tensor): Tensor =>
+    tensor.files ? { at: 0, ...tensor } : new LazyTensor(host, tensor),
+  );
+  return { model, facts, tensors: lazyTensors };
+}
+
+/** Arguments of `withModelOnHost`. `copyModel` copies the model into the host: `copyModelToHost` (the default) or `createLazyModel`. */
+type ModelCall<D> = {
+  readonly fitted: Fitted;
+  readonly options?: FitOptions;
+  readonly data?: D;
+  readonly put?: typeof copyModelToHost;
+};
+
+/** Runs `body` with the model copied into a host. `data` is captured at the time of the call. */
+export const withModelOnHost = <T, D = undefined>(
+  { fitted, options = {}, data, put = copyModelToHost }: ModelCall<D>,
+  body: (session: Session, trained: TrainedModel, data: D) => Promise<T>,
+): Promise<T> =>
+  runOnSharedHost('predict', options, data as D, (host, session, snapshot) =>
+    body(session, put(host, fitted), snapshot),
+  );
+
+const fittedByModel = new WeakMap<object, Fitted>();
+
+/** Remembers the contents of a model object: a later fit may continue from it. */
+export function registerFitted(model: object, fitted: Fitted): Fitted {
+  fittedByModel.set(model, fitted);
+  return fitted;
+}
+
+/** The contents of a model object; undefined for other objects. */
+export const findFitted = (model: object): Fitted | undefined => fittedByModel.get(model);
+
+/** The `warmStart` model, if `model` can continue from it. Other ones are refused when the training begins. */
+export function findWarmStart({ warmStart }: FitOptions, model: string): Fitted | undefined {
+  const fitted = warmStart && fittedByModel.get(warmStart);
+  return fitted?.model === model && !('targets' in fitted.facts) ? fitted : undefined;
+}
+
+/** Reads the tensors that were left on disk for `predictOne`. */
+function loadServedTensors(fitted: Fitted): Fitted {
+  if (fitted.code?.servesByRows === undefined) return fitted;
+  const tensors = fitted.tensors.map(({ files, ...tensor }) =>
+    files ? { ...tensor, values: readFloatTensor(fitted, tensor.name)! } : tensor,
+  );
+  return { ...fitted, tensors };
+}
+
+/** Adds `readRow` to the tensors that are on disk. */
+export function addRowReaders(fitted: Fitted): Fitted {
+  const tensors = fitted.tensors.map((tensor) => {
+    if (tensor.files === undefined) return tensor;
+    const { readRow } = getTensorReader({ ...tensor, at: 0, files: tensor.files });
+    return { ...tensor, readRow: (row: number) => new Float32Array(readRow(row).buffer) };
+  });
+  return { ...fitted, tensors };
+}
+
+/** Copies the `warmStart` model, if there is one, into the host. */
+function copyWarmStart(
+  host: JobHost,
+  { warmStart }: FitOptions,
+): Pick<TrainRequest<never>, 'from'> {
+  if (warmStart === undefined) return {};
+  const fitted = fittedByModel.get(warmStart);
+  if (fitted !== undefined)
+    return {
+      from: { ...copyModelToHost(host, loadServedTensors(fitted)), options: fitted.options },
+    };
+  throw new SystemError('ERR_CONFIG', 'warmStart must be a model returned by fit or load');
+}
+
+/** The part of a train request that comes from FitOptions. */
+export function createTrainRequest(
+  host: JobHost,
+  options: FitOptions,
+): Omit<TrainRequest<never>, 'data' | 'options'> {
+  const {
+    randomState: seed = 1,
+    maxIter: passes,
+    tol: tolerance,
+    consistency,
+    staleness,
+  } = options;
+  checkOptions(runOptions, options);
+  return {
+    test: undefined,
+    policy: createPolicy(consistency, staleness),
+    partitions: undefined,
+    audit: false,
+    seed,
+    passes,
+    tolerance,
+    ...copyWarmStart(host, options),
+  };
+}
+
+/** A model's float tensor of this name, or undefined. */
+export function readFloatTensor({ tensors }: Fitted, name: string): Float32Array | undefined {
+  const tensor = tensors.find((candidate) => candidate.name === name);
+  if (tensor?.files !== undefined) {
+    const { readRows } = getTensorReader({ ...tensor, at: 0, files: tensor.files });
+    const all = readRows({ first: 0, last: tensorSize(tensor).rows });
+    return new Float32Array(all.buffer as ArrayBuffer);
+  }
+  return tensor?.values instanceof Float32Array ? tensor.values : undefined;
+}
+
+const createModelCard = ({ model, facts, options, summary, training }: Fitted) => ({
+  version: PERPETUUM_VERSION,
+  options,
+  training: {
+    data: [],
+    ...(translateResult(summary, resultShapes.summary, {
+      to: 'released',
+      model: findBuiltInName({ model, facts }),
+    }) as object),
+    ...training,
+  },
+});
+
+/** Saves a model like `perpetuum train --out`. @throws ERR_CONFIG, ERR_LIMIT */
+export async function saveFitted(directory: string, fitted: Fitted): Promise<void> {
+  const save = () =>
+    withModelOnHost({ fitted }, ({ host }, trained) =>
+      saveModel(directory, host.arena, trained, createModelCard(fitted)),
+    );
+  await withCallbacks(undefined, () => withReservedFolder(directory, save));
+}
+
+/** The files of a saved model, in memory. */
+export const serializeFitted = (fitted: Fitted): Promise<ModelFiles> =>
+  withModelOnHost({ fitted }, ({ host }, trained) =>
+    serializeModelFiles(host.arena, trained, createModelCard(fitted)),
+  );
+
+/** Reads a saved model; `open` checks its kind. @throws ERR_CHECKPOINT */
+export function loadFitted(
+  directory: string,
+  open: (
+    directory: string,
+    arena: Arena,
+  ) => Promise<LoadedModel & { readonly model?: AnyModel }> = openModel,
+): Promise<Fitted> {
+  return runOnSharedHost('predict', {}, undefined, async (host) => {
+    const { trained, card, model: code } = await open(directory, host.arena);
+    const { training } = card;
+    const options = readCardOptions(card);
+    // Models that the command line has saved have no notes.
+    const summary = training as unknown as StoredSummary & Partial<FitSummary>;
+    return {
+      ...copyModelFromHost(host, trained),
+      ...(code && { code }),
+      options,
+      summary: createSummary(summary, summary.notes ?? [], trained),
+      ...('history' in training && { history: training['history'] as TrainingHistory }),
+      training,
+    };
+  });
+}

@@ -1,0 +1,182 @@
+// Loads saved models, whether a program or the command line saved them.
+//
+//     const model = await load('churn');                // a classifier or a regressor
+//     const ratings = await load('factors', MatrixFactorization);        // the class says what it is
+//     const ridge = await load('ridge', './ridge.mjs'); // or the program
+import { join } from 'node:path';
+import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
+import { SystemError } from '../../../base/errors.ts';
+import { findPackageFiles } from '../../../base/package-files.ts';
+import { openModel, recommendsByRows, servesByRows } from '../../../jobs/saved-model.ts';
+import { listTargetNames, splitTargets } from '../../../models/core/targets.ts';
+import type { ClassificationModel } from './classification-model.ts';
+import { findLoadSpec } from '../estimators/estimator-class.ts';
+import * as deprecated from '../deprecated.ts';
+import * as estimators from '../estimators.ts';
+import { loadFitted, type Fitted } from './fitted.ts';
+import type { AnyLabel } from '../inputs/labels.ts';
+import type { RegressionModel, WithInterval } from './regression-model.ts';
+import type { Answer, OneRow } from './single-image.ts';
+import type { AnyRow, Data } from '../inputs/rows.ts';
+import { loadProgramModel, type ProgramModel, type ProgramOrModule } from '../run.ts';
+import { Pipeline } from '../pipelines/pipeline.ts';
+import { createPipeline } from '../pipelines/pipeline-parts.ts';
+import { PipelineModel, readPipelineCard } from '../pipelines/pipeline-model.ts';
+import { getEstimator, registerEstimator } from './fitted-params.ts';
+import { openScaler } from '../pipelines/scalers.ts';
+import type { RowChecks } from './strict.ts';
+import { TargetsModel, type TargetModel } from './targets-model.ts';
+import type { PredictOptions } from '../options/predict-options.ts';
+import { checkExtraArguments } from '../options/resolve-options.ts';
+
+const isProgram = (type: unknown): type is ProgramOrModule =>
+  typeof type === 'string' ||
+  type instanceof URL ||
+  (typeof type === 'object' && type !== null && 'push' in type);
+
+/**
+ * A classifier or a regressor, whichever the folder holds. The type has the members of both, so a caller who knows
+ * the model needs no cast. `instanceof ClassificationModel` tells them apart at run time.
+ */
+type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
+  Pick<
+    ClassificationModel<AnyLabel>,
+    | 'classes'
+    | 'predictProba'
+    | 'predictProbaOne'
+    | 'decisionFunction'
+    | 'predictProbabilities'
+    | 'probabilitiesOf'
+  > & {
+    predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<AnyLabel[]>;
+    predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
+    predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, AnyLabel>;
+    predictOne<R extends OneRow>(row: R, checks: WithInterval): PredictionInterval;
+  };
+
+/** Opens a model but leaves large tensors on disk, since a request reads only a few of their rows. */
+const openLazily =
+  (select: typeof servesByRows): typeof openModel =>
+  (directory, arena) =>
+    openModel(directory, arena, select, true);
+
+/** KMeans comes before MiniBatchKMeans, and ElasticNet before its special cases. */
+const classes = [estimators, deprecated].flatMap((exports) =>
+  Object.entries(exports)
+    .sort(([a], [b]) => (a < b ? -1 : 1))
+    .flatMap(([, type]) => findLoadSpec(type) ?? []),
+);
+
+/** The classes that train a saved model, the standard ones first. */
+function listClasses({ model, facts }: Fitted) {
+  const select = (name: string) =>
+    classes.filter(({ of, spec }) => of === name || spec.otherModels?.includes(name));
+  const forTask = select(`${model} ${String(facts['task'])}`);
+  return forTask.length > 0 ? forTask : select(model);
+}
+
+/** The class of a model that is loaded without one. The caller may use either released or standard option names. */
+const findEstimator = (fitted: Fitted) =>
+  listClasses(fitted).find(({ spec }) => spec.status !== undefined);
+
+/** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` */
+function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsModel {
+  if (type !== TargetsModel) {
+    const rule = `${directory} contains a multi-target ${fitted.model} model`;
+    throw new SystemError('ERR_CONFIG', `${rule}: use load(…, TargetsModel)`);
+  }
+  const model = new TargetsModel(
+    fitted,
+    (targetModel) => findEstimator(targetModel)!.open(targetModel) as TargetModel,
+  );
+  const [first] = splitTargets(fitted);
+  return findEstimator({ ...fitted, ...first!.trained })!.restoreEstimator(model, fitted);
+}
+
+/** Opens a part of a pipeline, whichever class it has. */
+async function loadPart(directory: string): Promise<object> {
+  const pipeline = await loadPipeline(directory);
+  if (pipeline !== undefined) return pipeline;
+  const fitted = await loadFitted(directory);
+  const scaler = openScaler(fitted);
+  if (scaler !== undefined) return scaler;
+  const estimator = findEstimator(fitted);
+  if (estimator !== undefined)
+    return estimator.restoreEstimator(await estimator.open(fitted), fitted);
+  throw new SystemError(
+    'ERR_CHECKPOINT',
+    `${directory} holds ${fitted.model}, which no pipeline can use`,
+  );
+}
+
+/** Undefined if the directory holds no pipeline. */
+async function loadPipeline(directory: string): Promise<PipelineModel | undefined> {
+  const card = readPipelineCard(directory);
+  if (card === undefined) return undefined;
+  const step = (await loadPart(join(directory, 'step'))) as PipelineModel['step'];
+  const model = (await loadPart(join(directory, 'model'))) as PipelineModel['model'];
+  const estimator = createPipeline({ step: getEstimator(step), model: getEstimator(model) });
+  return registerEstimator(new PipelineModel(step, model, card.target), estimator);
+}
+
+/** An estimator class whose `fit` returns a `Model`. */
+type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
+
+/**
+ * Reads a classifier or a regressor that `save` or `perpetuum train` wrote.
+ * @example const model = await load('churn-model');
+ * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
+ */
+export function load(directory: string): Promise<SupervisedModel>;
+/** Reads a saved model of the estimator class `type`, such as `KMeans`, with the type that its `fit` returns. */
+export function load<Model extends object>(
+  directory: string,
+  type: EstimatorClass<Model>,
+): Promise<Model>;
+/** Reads a model of several targets. */
+export function load(directory: string, type: typeof TargetsModel): Promise<TargetsModel>;
+/** Reads a saved pipeline. */
+export function load(
+  directory: string,
+  type: typeof PipelineModel | typeof Pipeline,
+): Promise<PipelineModel>;
+/** Reads a model trained by a custom algorithm. Pass the program, or its module. */
+export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
+export async function load(directory: string, ...rest: unknown[]): Promise<object> {
+  const hasType = typeof rest[0] !== 'object' || isProgram(rest[0]);
+  const type = hasType ? rest.shift() : undefined;
+  checkExtraArguments('load', rest);
+  if (isProgram(type)) return loadProgramModel(directory, type);
+  // Checked first, so that missing package files are not reported as an error in the options.
+  await findPackageFiles();
+  const pipeline = await loadPipeline(directory);
+  if (pipeline !== undefined) {
+    if (type === undefined || type === PipelineModel || type === Pipeline) return pipeline;
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${directory} holds a pipeline: use load(…, PipelineModel)`,
+    );
+  }
+  const fitted = await loadFitted(
+    directory,
+    openLazily(findLoadSpec(type)?.of === 'mf' ? recommendsByRows : servesByRows),
+  );
+  if (fitted.facts['program'] !== undefined) {
+    const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
+    throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or pass its module`);
+  }
+  const scaler = openScaler(fitted, type);
+  if (scaler !== undefined) return scaler;
+  if (listTargetNames(fitted.facts) !== undefined) return openTargets(directory, fitted, type);
+  const estimator = findEstimator(fitted);
+  if (estimator === undefined) {
+    const remedy = 'use the command line: perpetuum predict';
+    throw new SystemError('ERR_CONFIG', `${directory} contains ${fitted.model}: ${remedy}`);
+  }
+  const candidates = listClasses(fitted);
+  const chosen = type === undefined && estimator.predicts ? estimator : findLoadSpec(type);
+  if (chosen && candidates.includes(chosen))
+    return chosen.restoreEstimator(await chosen.open(fitted), fitted);
+  const rule = `${directory} contains ${fitted.model}: use load(…, ${candidates[0]!.spec.name})`;
+  throw new SystemError('ERR_CONFIG', rule);
+}

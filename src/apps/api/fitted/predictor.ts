@@ -1,0 +1,394 @@
+// The shared core of the fitted models that take rows. Large batches are predicted on worker threads. A few rows, as in a
+// service's request, are predicted in the caller's thread.
+import { importSpillRules } from '../../../jobs/input.ts';
+import { allModels } from '../../../models/anywhere/all-models.ts';
+import { isNumberArray, type Row } from '../../../models/anywhere/cells.ts';
+import {
+  openModel,
+  type PredictionInterval,
+  type RowModel,
+} from '../../../models/anywhere/row-model.ts';
+import { createEncoder, hasNamedFeatures } from '../../../models/anywhere/samples.ts';
+import { storeDenseRow } from '../../../models/explain/sample.ts';
+import { assert } from '../../../base/assert.ts';
+import { formatTruncatedList } from '../../../base/lists.ts';
+import { configError, SystemError } from '../../../base/errors.ts';
+import {
+  type Labelling,
+  type Samples,
+  type ColumnOffset,
+} from '../../../engine/dataset/dataset.ts';
+import { predictsDates, type Schema } from '../../../engine/dataset/schema.ts';
+import { evaluateModel, predictRows, type Evaluation } from '../../../models/core/evaluate.ts';
+import type { Model, Session, TrainedModel } from '../../../models/core/model.ts';
+import { restoreUnits, type Predictions } from '../../../models/core/predictions.ts';
+import { computeShapValues, explainModel } from '../../../models/explain/explain.ts';
+import type { ShapValues } from '../../../models/explain/shap-values.ts';
+import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';
+import {
+  createExplainRequest,
+  explainOptionKeys,
+  type ExplainOptions,
+  type ShapOptions,
+} from './explain-request.ts';
+import {
+  addRowReaders,
+  readFloatTensor,
+  registerFitted,
+  withModelOnHost,
+  copyModelToHost,
+  saveFitted,
+  type Fitted,
+} from './fitted.ts';
+import { withCachedInput } from '../inputs/input-cache.ts';
+import { withInputOnHost, type InputData, type InputOptions } from '../inputs/input-data.ts';
+import {
+  isImageFile,
+  withImageOnHost,
+  type Answer,
+  type ImageFile,
+  type OneRow,
+} from './single-image.ts';
+import { countMatrixRows, type Numbers } from '../inputs/matrix.ts';
+import { createBatchEncoder, isSmallBatch } from './small-batch.ts';
+import { isMatrix } from '../inputs/rows.ts';
+import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
+import { createRowCheck, type RowChecks } from './strict.ts';
+import { extractPreprocessing } from '../../../data/preprocessing.ts';
+import { listOffsets, restoreIntercept } from '../../../data/offsets/saved.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import { withScoringValues } from '../inputs/row-list.ts';
+import { resolveOptions } from '../options/resolve-options.ts';
+import { predictOptionKeys, type PredictOptions } from '../options/predict-options.ts';
+import { isLinear } from './attributes.ts';
+import { sampleRows, type SampleRow } from '../../../engine/dataset/rows/samples.ts';
+import { forEachCooperatively } from '../hosts/slices.ts';
+import { toPublicResult, type Explanation } from '../results.ts';
+
+/** Copies predictions of all rows out of the host's memory. */
+type PredictionReader<T> = (predictions: Predictions) => T[] | Promise<T[]>;
+
+type Command = 'predict' | 'evaluate';
+
+type PredictorSpec<P> = {
+  readonly labels: Labelling;
+  readonly read: PredictionReader<P>;
+  /** The options of a prediction, if the model has more than the common ones. */
+  readonly optionKeys?: typeof predictOptionKeys;
+};
+
+/** Remedy in the error of a model that was trained without `interval`. */
+export const missingIntervalRule = 'the model must be trained with the interval option, such as 90';
+
+/** Makes a model of dates predict days since 1970 instead of text, so that `predictOne` matches `predict`. */
+function dropDateLabel(fitted: Fitted): Fitted {
+  if (!predictsDates(fitted.facts)) return fitted;
+  const schema: Schema = { ...(fitted.facts['schema'] as Schema), label: null };
+  return { ...fitted, facts: { ...fitted.facts, schema } };
+}
+
+export class Predictor<P> {
+  readonly fitted: Fitted;
+  /** The single-row model, its `strict` check and its encoder. All are created on first use. */
+  #rowModel: RowModel | undefined;
+  #check: ReturnType<typeof createRowCheck>;
+  #encode: ReturnType<typeof createEncoder> | undefined;
+  #encodeBatch: ReturnType<typeof createBatchEncoder> | undefined;
+  readonly #spec: PredictorSpec<P>;
+  readonly #options: FitOptions;
+  readonly #model: Model<Samples>;
+
+  /** `owner`: the caller's model object, from which a later fit may continue. */
+  constructor(owner: object, fitted: Fitted, options: FitOptions, spec: PredictorSpec<P>) {
+    assert(fitted.code !== undefined, 'a fitted model of rows is one of the library');
+    this.fitted = registerFitted(owner, fitted);
+    this.#spec = spec;
+    this.#options = predictionOptions(options);
+    this.#model = fitted.code as Model<Samples>;
+  }
+
+  /** Names of the columns that weights are for: `age`, `city=Paris`. Empty if trained on rows of numbers. */
+  get columns(): readonly string[] {
+    return this.fitted.facts['columnNames'] as readonly string[];
+  }
+
+  /** Index of a name in `columns`. @throws ERR_CONFIG for an unknown column */
+  findColumn(column: string): number {
+    // Columns of Extended JSON were once named after their wrappers: `size.$numberInt`.
+    const name = this.columns.includes(column) ? column : String(column).replaceAll(/\.\$\w+/g, '');
+    const index = this.columns.indexOf(name);
+    if (index >= 0) return index;
+    throw configError(`column must be one of ${formatTruncatedList(this.columns, 20)}`, column);
+  }
+
+  /** Weights of the columns; empty for models that are not linear. */
+  get weights(): Float32Array {
+    return isLinear(this.fitted) ? this.findFloatTensor('weights') : new Float32Array(0);
+  }
+
+  /** What the training subtracted from the columns that are far from zero. */
+  get offsets(): readonly ColumnOffset[] {
+    return listOffsets(this.fitted.facts);
+  }
+
+  /** Converts the stored intercept of one of `outputs` outputs to the intercept for the columns as given. */
+  restoreIntercept(stored: number, output = 0, outputs = 1): number {
+    const { weights } = this;
+    if (weights.length === 0) return stored;
+    return restoreIntercept(stored, this.offsets, (column) => weights[column * outputs + output]!);
+  }
+
+  /** The model's float tensor of this name, or an empty array. */
+  findFloatTensor(name: string): Float32Array {
+    return readFloatTensor(this.fitted, name) ?? new Float32Array(0);
+  }
+
+  /** @throws ERR_CONFIG when X lacks columns. */
+  predict(X: InputData['X'], checks: PredictOptions = {}): Promise<P[]> {
+    return this.predictWith(X, { probabilities: false, checks }, this.#spec.read);
+  }
+
+  predictWith<T>(
+    X: InputData['X'],
+    { probabilities, checks }: { readonly probabilities: boolean; readonly checks: PredictOptions },
+    read: PredictionReader<T>,
+  ): Promise<T[]> {
+    return this.#mapParts(X, checks, async (session, trained, part) =>
+      read(await predictRows(session, this.#model, trained, part, { probabilities })),
+    );
+  }
+
+  /** Applies `compute` to every encoded row, in the caller's thread. */
+  mapRows<T>(
+    X: InputData['X'],
+    checks: PredictOptions,
+    compute: (row: SampleRow) => T,
+  ): Promise<T[]> {
+    return this.#mapParts(X, checks, async ({ host }, _, part) => {
+      const rows = sampleRows(host.arena, part, { first: 0, last: part.rows })[Symbol.iterator]();
+      const results: T[] = [];
+      await forEachCooperatively(
+        part.rows,
+        1,
+        () => void results.push(compute(rows.next().value as SampleRow)),
+      );
+      return results;
+    });
+  }
+
+  async #mapParts<T>(
+    X: InputData['X'],
+    checks: PredictOptions,
+    compute: (session: Session, trained: TrainedModel, part: Samples) => Promise<T[]>,
+  ): Promise<T[]> {
+    this.#checkOptions(checks);
+    const inputOptions = {
+      copy: checks.copy,
+      check: createRowCheck(this.fitted, checks),
+      ifEmpty: [],
+      command: 'predict' as const,
+    };
+    const predictParts = async (session: Session, trained: TrainedModel, data: Samples) => {
+      const parts: T[][] = [];
+      // Parts bound the memory of the predictions, the time for copying them, and the rows that are read from disk.
+      for (const [, part] of iterateParts(session.host, data)) {
+        parts.push(await compute(session, trained, part));
+      }
+      return parts.length === 1 ? parts[0]! : ([] as T[]).concat(...parts);
+    };
+    return this.#withInput({ X }, inputOptions, predictParts);
+  }
+
+  /** The prediction for a row, or a promise of it for an image file. */
+  predictOne<R extends OneRow>(row: R, checks: RowChecks): Answer<R, P> {
+    const prediction = isImageFile(row, this.fitted)
+      ? this.#predictImage(row)
+      : this.prepareRowModel(row, checks).predict(row);
+    return prediction as Answer<R, P>;
+  }
+
+  #predictImage(file: ImageFile): Promise<P | undefined> {
+    const { labels, read } = this.#spec;
+    const call = { fitted: this.fitted, options: this.#options };
+    return withImageOnHost(call, file, labels, async (session, trained, data) => {
+      const options = { probabilities: false };
+      const [first] = await read(await predictRows(session, this.#model, trained, data, options));
+      return first;
+    });
+  }
+
+  /** Applies `checks` to the row, and returns the model that predicts single rows in the caller's thread. */
+  prepareRowModel(row: object, checks: RowChecks): RowModel {
+    this.#checkOptions(checks);
+    this.#rowModel ??= openModel(addRowReaders(dropDateLabel(this.fitted)), allModels);
+    if (checks.strict === true && typeof row === 'object' && row !== null && !isNumberArray(row)) {
+      (this.#check ??= createRowCheck(this.fitted, checks))?.(row as Row, 'row');
+    }
+    return this.#rowModel;
+  }
+
+  /** The predicted number of a row with the ends of its interval. @throws ERR_CONFIG for a model without intervals */
+  intervalOf(row: object, checks: RowChecks): PredictionInterval {
+    const interval = this.prepareRowModel(row, checks).interval?.(row);
+    if (interval !== undefined) return interval;
+    throw configError(missingIntervalRule, 'none');
+  }
+
+  /** Name of the tensor that holds the model's factors; '' if there is none. */
+  get factors(): string {
+    return this.#model.factors ?? '';
+  }
+
+  /** Reconstructs rows from codes. @throws ERR_CONFIG if the codes have the wrong length, or cannot be inverted */
+  async restore(codes: Numbers): Promise<P[]> {
+    if (isMatrix(codes) && countMatrixRows(codes) === 0) return [];
+    const { fitted } = this;
+    const { codes: coding } = this.#model;
+    if (coding === undefined)
+      throw new SystemError('ERR_CONFIG', `${fitted.model} cannot reconstruct rows from codes`);
+    const { of, restore } = coding;
+    const { columns } = of(fitted.facts);
+    const like = { storage: 'f32', columns, base: 0, classes: [], scale: 1 } as const;
+    const call = { job: 'predict', options: this.#options } as const;
+    return withInputOnHost(
+      call,
+      { X: codes },
+      { labels: 'none', like },
+      async (session, { data }) =>
+        this.#spec.read(
+          restoreUnits(
+            await restore(session, copyModelToHost(session.host, fitted), data),
+            fitted.facts,
+          ),
+        ),
+    );
+  }
+
+  /** Compares predictions with labels: a column of the rows, or y. Rows without a label are left out. */
+  evaluate(
+    X: InputData['X'],
+    y?: InputData['y'],
+    options: WeightOptions = {},
+  ): Promise<Evaluation> {
+    return withScoringValues(X, options, (rows, { weights, groups }) => {
+      // NDCG is a mean over queries, which have no weights.
+      return this.#evaluate({
+        X: rows,
+        y,
+        values: this.#group === undefined ? { weights } : { groups },
+      });
+    });
+  }
+
+  #evaluate({ X, y, values }: InputData): Promise<Evaluation> {
+    const { labels } = this.#spec;
+    const inputOptions = { compared: true, group: this.#group, command: 'evaluate' as const };
+    return this.#withInput({ X, y, values }, inputOptions, (session, trained, data) => {
+      if (labels !== 'none' && data.unlabelled === true) {
+        const rule = !isMatrix(X)
+          ? 'the rows must contain the target column, or y must be given'
+          : `y must have the ${labels === 'class' ? 'labels' : 'numbers'}`;
+        throw configError(rule, 'neither');
+      }
+      return evaluateModel(session, this.#model, trained, data);
+    });
+  }
+
+  /** Explains the model by its predictions on `X`. Without `X`, uses the model's weights or trees. */
+  async explain(
+    X: InputData['X'] | undefined,
+    given: ExplainOptions & Pick<InputData, 'y'>,
+  ): Promise<Explanation> {
+    const { y, ...options } = resolveOptions('explain', given, { ...explainOptionKeys, y: true });
+    const request = createExplainRequest(this.fitted, options, X !== undefined);
+    const explain = async (session: Session, trained: TrainedModel, data?: Samples) =>
+      toPublicResult(
+        'explanation',
+        await explainModel(session, { model: this.#model, trained }, { ...request, data }),
+      );
+    if (X === undefined) {
+      return withModelOnHost({ fitted: this.fitted, options: this.#options }, explain);
+    }
+    // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
+    const compared = options.row === undefined && options.rows === undefined;
+    return this.#withInput({ X, y }, { compared, keepsLabels: true, group: this.#group }, explain);
+  }
+
+  async shapValues(X: InputData['X'], given: ShapOptions = {}): Promise<ShapValues> {
+    const options = resolveOptions('shapValues', given, { label: true });
+    const { label } = createExplainRequest(this.fitted, options, true);
+    const explain = (session: Session, trained: TrainedModel, data: Samples) =>
+      computeShapValues({ session, model: this.#model, trained }, { data, label });
+    const { fitted } = this;
+    const { schema, scale } = extractPreprocessing('samples', fitted);
+    const isOneRecord =
+      Array.isArray(X) && X.length === 1 && !isMatrix(X) && hasNamedFeatures(schema);
+    if (!isOneRecord) return this.#withInput({ X }, {}, explain);
+    // Loading a table would take longer than explaining its only row.
+    const row = (this.#encode ??= createEncoder(fitted.facts as never))(X[0]);
+    return withModelOnHost({ fitted, options: this.#options }, (session, trained) =>
+      explain(session, trained, { ...storeDenseRow(session.host, row), scale }),
+    );
+  }
+
+  save(directory: string): Promise<void> {
+    return saveFitted(directory, this.fitted);
+  }
+
+  #checkOptions(options: PredictOptions): void {
+    resolveOptions('predict', options, this.#spec.optionKeys ?? predictOptionKeys);
+  }
+
+  /** Column with the groups of a ranking. */
+  get #group(): string | undefined {
+    return this.#model.groupBy?.(this.fitted.facts);
+  }
+
+  async #createSpillPolicy(session: Session, command: Command) {
+    const { createPredictionSpillPolicy } = await importSpillRules();
+    const { memory } = this.#options;
+    return createPredictionSpillPolicy(session, {
+      model: this.#model,
+      trained: this.fitted,
+      memory,
+      command,
+    });
+  }
+
+  /** Passes rows to `body` in a host, converted like the training data. */
+  #withInput<T>(
+    input: InputData,
+    {
+      ifEmpty,
+      command,
+      copy,
+      ...inputOptions
+    }: Pick<InputOptions, 'compared' | 'keepsLabels' | 'check' | 'group'> & {
+      readonly ifEmpty?: T;
+      readonly command?: Command;
+      readonly copy?: boolean | undefined;
+    },
+    body: (session: Session, trained: TrainedModel, data: Samples) => Promise<T>,
+  ): Promise<T> {
+    const like = extractPreprocessing('samples', this.fitted);
+    // A learned distance does not need labels for predictions, but is evaluated with them.
+    const hasExtraLabels = this.#spec.labels === 'none' && input.y !== undefined;
+    const labels = hasExtraLabels ? 'class' : this.#spec.labels;
+    const isInline = command === 'predict' && isSmallBatch(this.fitted, input.X);
+    const options = { ...this.#options, isInline, ...(copy !== undefined && { copy }) };
+    const call = { job: 'predict', options, ...(ifEmpty && { ifEmpty }) } as const;
+    // Only predictions and evaluations go through the rows part by part.
+    const spilling = command &&
+      !isInline && {
+        createSpillPolicy: (session: Session) => this.#createSpillPolicy(session, command),
+      };
+    const encoded =
+      isInline && !inputOptions.check && (this.#encodeBatch ??= createBatchEncoder(like))(input.X);
+    return withCachedInput(
+      call,
+      encoded ? { X: encoded } : input,
+      { ...inputOptions, ...spilling, labels, like, coded: this.#model.coded === true },
+      (session, { data }) => body(session, copyModelToHost(session.host, this.fitted), data),
+    );
+  }
+}

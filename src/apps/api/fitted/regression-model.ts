@@ -1,0 +1,286 @@
+// A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
+import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
+import { configError } from '../../../base/errors.ts';
+import type { Predictions } from '../../../models/core/predictions.ts';
+import type { ShapValues } from '../../../models/explain/shap-values.ts';
+import { copyNumbers, type FitOptions } from '../estimators/estimator.ts';
+import type { ExplainOptions } from './explain-request.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
+import type { Fitted, FitSummary } from './fitted.ts';
+import { emptyHistory, type TrainingHistory } from '../estimators/history.ts';
+import type { NumberList } from '../inputs/labels.ts';
+import type { Answer, OneRow } from './single-image.ts';
+import { Predictor, missingIntervalRule } from './predictor.ts';
+import type { AnyRow, Data } from '../inputs/rows.ts';
+import type { RowChecks } from './strict.ts';
+import type { RegressionScores } from '../metrics/scores.ts';
+import { getLabelOffset } from '../../../models/core/label-offset.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import { declareNoOptions, type OptionKeys } from '../options/resolve-options.ts';
+import { predictOptionKeys, type PredictOptions } from '../options/predict-options.ts';
+import {
+  computeFeatureImportances,
+  countIterations,
+  findBestIteration,
+  listFeatureNames,
+  readCoefficients,
+  readOobScore,
+} from './attributes.ts';
+import {
+  toPublicResult,
+  type Explanation,
+  type PathPoint,
+  type RegressionReport,
+} from '../results.ts';
+import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
+
+/** Options of a prediction that also returns its interval. */
+export type WithInterval = PredictOptions & { readonly interval: true };
+
+const optionKeys: OptionKeys<WithInterval> = { ...predictOptionKeys, interval: true };
+
+function copyIntervals(predictions: Predictions): PredictionInterval[] {
+  const { ends } = predictions.kind === 'numbers' ? predictions : {};
+  if (ends === undefined) throw configError(missingIntervalRule, 'none');
+  return copyNumbers(predictions).map((value, row) => {
+    return { value, low: ends.low[row]!, high: ends.high[row]! };
+  });
+}
+
+/** A fitted regressor. It holds no threads or files, and need not be closed. */
+export class RegressionModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<number>;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    this.summary = fitted.summary;
+    const kind = { labels: 'number', read: copyNumbers, optionKeys } as const;
+    this.#predictor = new Predictor(this, fitted, options, kind);
+  }
+
+  /** The coefficients of a linear model, one for each of `columns`. @throws ERR_CONFIG for a model that is not linear */
+  get coef(): number[] {
+    return readCoefficients(this.#predictor.fitted)[0]!;
+  }
+
+  /** @deprecated Use `coef`. This is a typed array, and empty for a model that is not linear. */
+  get coefficients(): Float32Array {
+    return this.#predictor.weights;
+  }
+
+  /**
+   * Names of the features that the coefficients belong to, such as `age` or `city=Paris`. Empty if fitted to a
+   * matrix.
+   */
+  get columns(): readonly string[] {
+    return this.#predictor.columns;
+  }
+
+  /**
+   * The coefficient of a column, such as `age` or `city=Paris`. @throws ERR_CONFIG for an unknown column, and for a
+   * model that is not linear
+   */
+  weightOf(column: string): number {
+    const coefficients = this.#predictor.weights;
+    if (coefficients.length === 0) {
+      throw configError('weightOf needs a linear model', this.#predictor.fitted.model);
+    }
+    return coefficients[this.#predictor.findColumn(column)]!;
+  }
+
+  /** Intercept of a linear model. */
+  get intercept(): number {
+    const { facts } = this.#predictor.fitted;
+    const intercept = facts['intercept'] as number;
+    return typeof intercept === 'number'
+      ? this.#predictor.restoreIntercept(intercept) + getLabelOffset(facts)
+      : intercept;
+  }
+
+  /** The regularization strength λ of a lasso or an elastic net. */
+  get lambda(): number {
+    return this.#predictor.fitted.facts['lambda'] as number;
+  }
+
+  /** The regularization path of a lasso or an elastic net, the largest λ first. */
+  get path(): readonly PathPoint[] {
+    const { facts, model } = this.#predictor.fitted;
+    return (facts['path'] as readonly object[])?.map((point) =>
+      toPublicResult('pathPoint', point, model),
+    );
+  }
+
+  /**
+   * The predicted numbers. With `interval: true`, each comes with the bounds of its prediction interval.
+   * @throws ERR_CONFIG when X lacks columns, or the model has no interval.
+   */
+  predict<R extends AnyRow>(X: Data<R>, checks: WithInterval): Promise<PredictionInterval[]>;
+  /** Without `interval`, returns one point prediction per row. */
+  predict<R extends AnyRow>(X: Data<R>, checks?: PredictOptions): Promise<number[]>;
+  predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: PredictOptions & { readonly interval?: boolean } = {},
+  ): Promise<number[] | PredictionInterval[]> {
+    if (checks.interval !== true) return this.#predictor.predict(X, checks);
+    return this.#predictor.predictWith(X, { probabilities: false, checks }, copyIntervals);
+  }
+
+  /**
+   * The predicted number of one row, computed synchronously in the caller's thread. An image model also takes the
+   * bytes, path or URL of a file, and then returns a promise.
+   */
+  predictOne<R extends OneRow>(row: R, checks: WithInterval): PredictionInterval;
+  /** Without `interval`, returns the point prediction. */
+  predictOne<R extends OneRow>(row: R, checks?: RowChecks): Answer<R, number>;
+  predictOne<R extends OneRow>(
+    row: R,
+    checks: RowChecks & { readonly interval?: boolean } = {},
+  ): Answer<R, number> | PredictionInterval {
+    if (checks.interval !== true) return this.#predictor.predictOne(row, checks);
+    return this.#predictor.intervalOf(row as object, checks);
+  }
+
+  /** The predicted numbers with the bounds of their prediction intervals. @throws ERR_CONFIG for a model without `interval` */
+  predictIntervals<R extends AnyRow>(
+    X: Data<R>,
+    checks: PredictOptions = {},
+  ): Promise<PredictionInterval[]> {
+    return this.predict(X, { ...checks, interval: true });
+  }
+
+  /** The predicted number of one row with the bounds of its prediction interval, computed synchronously in the caller's thread. */
+  intervalOf<R extends OneRow>(row: R, checks: RowChecks = {}): PredictionInterval {
+    return this.predictOne(row, { ...checks, interval: true });
+  }
+
+  /**
+   * Computes RMSE, R² and other metrics. Targets come from `y`, or from the column that was named to `fit`. Rows
+   * without a target are skipped. A ranker is evaluated by NDCG, and needs the group column.
+   */
+  async score<R extends AnyRow>(
+    X: Data<R>,
+    y?: NumberList,
+    options?: WeightOptions,
+  ): Promise<RegressionScores> {
+    return (await this.#predictor.evaluate(X, y, options)).metrics as RegressionScores;
+  }
+
+  /** Reports the errors separately for small and large target values, beside a baseline that predicts the mean. */
+  async report<R extends AnyRow>(
+    X: Data<R>,
+    y?: NumberList,
+    options?: WeightOptions,
+  ): Promise<RegressionReport> {
+    const { report } = await this.#predictor.evaluate(X, y, options);
+    if (report?.kind === 'numbers') return toPublicResult('report', report) as RegressionReport;
+    throw configError('scoring needs a regression model and at least one labeled row', 'none');
+  }
+
+  /**
+   * Computes feature importances and each column's effect on the prediction. With labelled rows, it also reports the
+   * permutation importance. @throws ERR_CONFIG if `X` is missing for a neural network or nearest neighbours
+   */
+  explain<R extends AnyRow>(
+    X?: Data<R>,
+    options: Omit<ExplainOptions, 'label'> & { readonly y?: NumberList } = {},
+  ): Promise<Explanation> {
+    return this.#predictor.explain(X, options);
+  }
+
+  /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
+  shapValues<R extends AnyRow>(X: Data<R>): Promise<ShapValues> {
+    return this.#predictor.shapValues(X);
+  }
+
+  /**
+   * The training and validation loss after each boosting round, epoch or iteration. Empty for models without
+   * iterations. A loaded model has it only if `fit` had a validation set or held-out rows.
+   */
+  get history(): TrainingHistory {
+    return this.#predictor.fitted.history ?? emptyHistory;
+  }
+
+  /** The training loss by epoch or round. A network without a validation set does not record its last epoch. @throws ERR_CONFIG if `history` is empty */
+  get lossCurve(): number[] {
+    return readLossCurve(this.#predictor.fitted);
+  }
+
+  /** The validation `evalMetric`, or else the loss of `evalsResult`, at `bestIteration`. @throws ERR_CONFIG as `evalsResult` does */
+  get bestScore(): number {
+    return readBestScore(this.#predictor.fitted);
+  }
+
+  /**
+   * Curves by set and metric, as in XGBoost: `validation_0.logloss` or `.rmse`. The last pair of `evalSet` has the loss and
+   * `evalMetric`, and a pair that is the training set has the loss.
+   * @throws ERR_CONFIG unless this is gradient boosting with a validation set
+   */
+  evalsResult(): Record<string, Record<string, number[]>> {
+    return readEvalsResult(this.#predictor.fitted);
+  }
+
+  /** The share of the split gain for each of `featureNamesIn`; they sum to 1. @throws ERR_CONFIG unless this is a tree model */
+  get featureImportances(): number[] {
+    return [...computeFeatureImportances(this.#predictor.fitted)];
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** Number of iterations, epochs or boosting rounds of the fit. */
+  get nIter(): number {
+    return countIterations(this.#predictor.fitted);
+  }
+
+  /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */
+  get bestIteration(): number {
+    return findBestIteration(this.#predictor.fitted);
+  }
+
+  /** The out-of-bag R² of a random forest. @throws ERR_CONFIG for other models */
+  get oobScore(): number {
+    return readOobScore(this.#predictor.fitted);
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<RegressionModel> {
+    return getEstimator<RegressionModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}
+
+declareNoOptions(RegressionModel, ['save', 'shapValues']);
+
+// `load` has the type of both kinds of model, so the compiler cannot catch these calls.
+for (const name of ['predictProba', 'predictProbaOne', 'decisionFunction']) {
+  Object.defineProperty(RegressionModel.prototype, name, {
+    value() {
+      throw configError(
+        `${name} needs a classifier: use predict, or fit a classifier`,
+        'a regressor',
+      );
+    },
+  });
+}

@@ -1,0 +1,163 @@
+// Input validation for services: a JSON Schema of a model's rows, and a check for cells unlike the training data.
+import { findCellConverter } from '../../../data/cells/typed-values.ts';
+import {
+  readCell,
+  isNumberArray,
+  isUnknownCategory,
+  type Row,
+} from '../../../models/anywhere/cells.ts';
+import { createRowEncoder } from '../../../models/anywhere/rows.ts';
+import { configError } from '../../../base/errors.ts';
+import {
+  sourceColumnName,
+  uniqueBySourceColumn,
+  type FeatureColumn,
+} from '../../../engine/dataset/schema.ts';
+import { isUnreadable } from './strict.ts';
+import { findFitted } from './fitted.ts';
+import type { FeatureStats } from '../../../models/explain/fields.ts';
+import { listOffsets, type WithOffsets } from '../../../data/offsets/saved.ts';
+
+type JsonType = 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string';
+
+/** The subset of JSON Schema that `jsonSchemaOf` produces. */
+export type JsonSchema = {
+  /** The allowed JSON type or types. */
+  readonly type: JsonType | readonly JsonType[];
+  /** A description of the value. */
+  readonly description?: string;
+  /** Example values. */
+  readonly examples?: readonly string[];
+  /** The schemas of an object's fields. */
+  readonly properties?: Readonly<Record<string, JsonSchema>>;
+  /** Names of the fields that must be present. */
+  readonly required?: readonly string[];
+  /** Schemas that must all match. */
+  readonly allOf?: readonly JsonSchema[];
+  /** Schemas of which at least one must match. */
+  readonly anyOf?: readonly JsonSchema[];
+  /** The schema of an array's items. */
+  readonly items?: JsonSchema;
+  /** Minimum length of an array. */
+  readonly minItems?: number;
+  /** Maximum length of an array. */
+  readonly maxItems?: number;
+};
+
+type RowMetadata = WithOffsets & {
+  readonly features: number;
+  readonly seen?: FeatureStats;
+};
+
+/** @throws ERR_CONFIG if the object is not a fitted model that takes rows */
+function readRowMetadata(model: object): RowMetadata {
+  const metadata = findFitted(model)?.facts;
+  if (metadata !== undefined && typeof metadata['features'] === 'number')
+    return metadata as RowMetadata;
+  throw configError('the model must be a tabular model returned by fit or load', model);
+}
+
+const categoriesShown = 20;
+
+/** `null` is allowed everywhere: otherwise a validator that converts types would turn a missing number into 0. */
+function cellSchema(feature: FeatureColumn): JsonSchema {
+  if (feature.part?.of === 'number') {
+    return { type: ['string', 'null'], description: 'several numbers, such as 120/80' };
+  }
+  if (feature.part?.of === 'choice') {
+    const { separator } = feature.part;
+    return {
+      type: ['string', 'array', 'null'],
+      description: `choices, with "${separator}" between them`,
+    };
+  }
+  switch (feature.kind) {
+    case 'number': {
+      const { unit, times } = feature.form ?? {};
+      if (unit === undefined && times === undefined) return { type: ['number', 'null'] };
+      const description =
+        unit === undefined ? 'a time, such as 14:30' : `in ${unit}, or with its unit`;
+      return { type: ['number', 'string', 'null'], description };
+    }
+    case 'truth':
+      return { type: ['boolean', 'string', 'null'] };
+    case 'date':
+      return { type: ['string', 'null'], description: 'a date, such as 2021-03-04' };
+    case 'category':
+    case 'code': {
+      const examples = feature.categories.slice(0, categoriesShown);
+      const isNumber = examples.some((text) => text !== '' && !Number.isNaN(Number(text)));
+      return { type: isNumber ? ['string', 'number', 'null'] : ['string', 'null'], examples };
+    }
+    case 'words':
+      return { type: ['string', 'null'], description: 'a text' };
+  }
+}
+
+/**
+ * The rows that a model takes, as a JSON Schema: for validators, and for OpenAPI 3.1. If the columns have no
+ * names, a row is a list of numbers.
+ *
+ *     app.post('/predict', { schema: { body: jsonSchemaOf(model) } }, …)
+ */
+export function jsonSchemaOf(model: object): JsonSchema {
+  const { features, schema } = readRowMetadata(model);
+  if (schema?.named !== true) {
+    return { type: 'array', items: { type: 'number' }, minItems: features, maxItems: features };
+  }
+  const columns = uniqueBySourceColumn(schema.features).filter(({ aside }) => aside !== true);
+  const names = columns.map(sourceColumnName);
+  const nestedNames = names.filter((name) => name.includes('.'));
+  return {
+    type: 'object',
+    properties: Object.fromEntries(
+      columns.map((column) => [sourceColumnName(column), cellSchema(column)]),
+    ),
+    required: names.filter((name) => !name.includes('.')),
+    // The column `size.width` may also come as a nested object: {"size": {"width": 3}}.
+    ...(nestedNames.length > 0 && {
+      allOf: nestedNames.map((name) => ({
+        type: 'object' as const,
+        anyOf: name.split('.').map((_, i, parts) => {
+          const prefix = parts.slice(0, parts.length - i).join('.');
+          return { type: 'object' as const, required: [prefix] };
+        }),
+      })),
+    }),
+  };
+}
+
+/** Relative tolerance, since a column's minimum and maximum are saved with 7 digits. */
+const rounding = 1e-6;
+
+function isOutOfRange({ least, most }: FeatureStats, column: number, x: number): boolean {
+  const [low = -Infinity, high = Infinity] = [least[column], most[column]];
+  const margin = rounding * Math.max(Math.abs(low), Math.abs(high));
+  return x < low - margin || x > high + margin;
+}
+
+/**
+ * Names the columns in which a row is unlike the training data: numbers and dates that are out of range or cannot be
+ * parsed, and unknown categories. Missing values are ignored. If such cells become frequent, the data has drifted, and
+ * the model may be wrong.
+ */
+export function outOfRangeFeatures(model: object, row: object): readonly string[] {
+  const metadata = readRowMetadata(model);
+  const { features, schema, seen } = metadata;
+  if (isNumberArray(row)) {
+    const shifted = Array.from(row);
+    for (const { column, offset } of listOffsets(metadata)) shifted[column]! -= offset;
+    const columns = Array.from({ length: features }, (_, column) => column);
+    return columns.filter((at) => seen && isOutOfRange(seen, at, shifted[at]!)).map(String);
+  }
+  if (schema?.named !== true) throw configError('the row must be a list of numbers', row);
+  const numbers = createRowEncoder(schema, features)(row as Row);
+  const unusual = schema.features.filter((feature) => {
+    if ('words' in feature || feature.part !== undefined || feature.aside === true) return false;
+    const cell = readCell(row as Row, feature.name, 'row', { convert: findCellConverter(schema) });
+    if ('categories' in feature) return isUnknownCategory(feature.categories, cell);
+    if (isUnreadable(feature, schema, cell)) return true;
+    return seen && isOutOfRange(seen, feature.to, numbers[feature.to]!);
+  });
+  return unusual.map(({ name }) => name);
+}

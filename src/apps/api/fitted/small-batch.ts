@@ -1,0 +1,62 @@
+// For a few rows, messages to threads and profiling a table take far longer than the prediction, so both are skipped.
+import { limits } from '../../../base/limits.ts';
+import type { Preprocessing } from '../../../data/preprocessing.ts';
+import type { FeatureColumn } from '../../../engine/dataset/schema.ts';
+import type { Row } from '../../../models/anywhere/cells.ts';
+import { createRowEncoder } from '../../../models/anywhere/rows.ts';
+import { hasNamedFeatures } from '../../../models/anywhere/samples.ts';
+import type { Fitted } from './fitted.ts';
+import type { InputData } from '../inputs/input-types.ts';
+import { countMatrixRows, type Numbers, type SparseMatrix } from '../inputs/matrix.ts';
+import { isMatrix } from '../inputs/rows.ts';
+
+/** True if a prediction takes a few milliseconds at most. Convolutions use each parameter many times, and never qualify. */
+export function isSmallBatch({ model, tensors }: Fitted, X: InputData['X']): boolean {
+  const rows = Array.isArray(X) ? X.length : isMatrix(X) ? countMatrixRows(X) : Infinity;
+  const parameters = tensors.reduce((sum, { values }) => sum + values.length, 0);
+  return (
+    model !== 'cnn' && rows <= limits.inlineRowsMax && rows * parameters <= limits.inlineWorkMax
+  );
+}
+
+/** True if a cell needs no parsing, and cannot be an error. */
+function isPlainCell(feature: FeatureColumn, cell: unknown): boolean {
+  if (feature.part || feature.aside || 'offset' in feature) return false;
+  if (feature.kind === 'truth') return cell === null || typeof cell === 'boolean';
+  if (feature.kind === 'number')
+    return cell === null || (typeof cell === 'number' && Number.isFinite(Math.fround(cell)));
+  return 'categories' in feature && (cell === null || feature.categories.includes(cell as string));
+}
+
+function toSparse(rows: readonly Float32Array[], columns: number): SparseMatrix {
+  const [rowStart, index, value]: [number[], number[], number[]] = [[0], [], []];
+  for (const row of rows) {
+    for (let j = 0; j < columns; j++) {
+      if (row[j] === 0) continue;
+      index.push(j);
+      value.push(row[j]!);
+    }
+    rowStart.push(index.length);
+  }
+  return { columns, rowStart, index, value };
+}
+
+/** Returns a function that encodes row objects as `predictOne` does; it returns undefined unless all cells are plain. */
+export function createBatchEncoder({
+  schema,
+  columns,
+  storage,
+}: Preprocessing<'samples'>): (X: InputData['X']) => Numbers | undefined {
+  // Kernels for bytes round differently from those for floats.
+  if (!hasNamedFeatures(schema) || storage === 'u8') return () => undefined;
+  const encode = createRowEncoder(schema, columns);
+  const isPlain = (row: Row | null) =>
+    row?.constructor === Object &&
+    schema.features.every((feature) => isPlainCell(feature, row[feature.name]));
+  return (X) => {
+    if (!Array.isArray(X) || isMatrix(X) || !Array.from(X as Row[]).every(isPlain))
+      return undefined;
+    const rows = (X as Row[]).map(encode);
+    return storage === 'csr' ? toSparse(rows, columns) : rows;
+  };
+}

@@ -1,0 +1,135 @@
+// Strict checks of a service's rows: each must look like a row of the training data.
+import { findCellConverter } from '../../../data/cells/typed-values.ts';
+import { readCell, matchColumnNames, type Row } from '../../../models/anywhere/cells.ts';
+import {
+  expandVector,
+  lookUpColumn,
+  toRecord,
+  type VectorCache,
+} from '../../../data/cells/records.ts';
+import { SystemError } from '../../../base/errors.ts';
+import { formatTruncatedList } from '../../../base/lists.ts';
+import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
+import { createCellParser } from '../../../data/cells/parser.ts';
+import { isMissing } from '../../../data/missing.ts';
+import type { Cell } from '../../../data/convert/tables/cells.ts';
+import type { FeatureColumn, NumberColumn, Schema } from '../../../engine/dataset/schema.ts';
+import { booleanWords } from '../../../base/booleans.ts';
+import { limits } from '../../../base/limits.ts';
+import { isList, isRecord, type toCell } from '../../../data/cells/values.ts';
+
+/** Options that validate rows before a prediction. */
+export type RowChecks = {
+  /** Rejects unknown columns and categories, strings in numeric columns, and invalid dates. Default: false. */
+  readonly strict?: boolean;
+};
+
+type RowCheck = (row: Row, path: string) => void;
+
+/** Column names of a row. Nested objects are flattened as in JSON files, and so are the vectors of the `known` columns. */
+function listRowColumns(
+  row: object,
+  { known, convert }: { readonly known: ReadonlySet<string>; readonly convert: typeof toCell },
+  parents: readonly string[] = [],
+): readonly string[] {
+  return Object.entries(toRecord(row)).flatMap(([key, value]) => {
+    const [cell, path] = [convert(value), [...parents, key]];
+    const name = path.join('.');
+    // A model may have columns that are named after wrappers of Extended JSON: `size.$numberInt`.
+    if (isRecord(value) && !isRecord(cell) && !known.has(name)) {
+      const wrapped = [...known].filter((column) => column.startsWith(`${name}.$`));
+      if (wrapped.length > 0) return wrapped;
+    }
+    const vector = known.has(`${name}.0`) ? (isList(cell) ? cell : expandVector(cell)) : undefined;
+    if (vector !== undefined) return Array.from(vector, (_, i) => `${name}.${i}`);
+    return path.length < limits.nestingMax && isRecord(cell)
+      ? listRowColumns(cell, { known, convert }, path)
+      : [name];
+  });
+}
+
+/** True if a string in a number or date column cannot be parsed, and is not a marker for missing values. */
+export function isUnreadable(column: NumberColumn, schema: Schema, cell: Cell): boolean {
+  if (typeof cell !== 'string') return false;
+  const text = cell.trim();
+  const isMissingCell = isMissing(text) || schema.missingValues?.includes(text) === true;
+  return !isMissingCell && Number.isNaN(createCellParser(column, schema)(text));
+}
+
+/** The rule for a cell of a column; undefined if any value is allowed. */
+function createCellRule(
+  feature: FeatureColumn,
+  schema: Schema,
+): ((text: string, cell: Cell) => string | undefined) | undefined {
+  if (feature.part !== undefined) return undefined;
+  switch (feature.kind) {
+    case 'number': {
+      // Texts such as 14:30 and 8.2 kg are valid in columns with times or units.
+      const { unit, times, amounts } = feature.form ?? {};
+      const isText = unit !== undefined || times !== undefined || amounts === true;
+      return (text, cell) =>
+        !(typeof cell === 'string' || cell instanceof Date) || (isText && /\d/.test(text))
+          ? undefined
+          : 'a number';
+    }
+    case 'truth': {
+      return (text) =>
+        findCategory(booleanWords, text) === undefined ? 'true or false' : undefined;
+    }
+    case 'category':
+    case 'code': {
+      const known = indexCategories(feature.categories);
+      const examples = feature.categories.slice(0, 20).join(', ');
+      return (text) => (findCategory(known, text) === undefined ? `one of ${examples}` : undefined);
+    }
+    case 'date':
+      return (_, cell) =>
+        isUnreadable(feature, schema, cell) ? 'a date, such as 2021-03-04' : undefined;
+    case 'words':
+      return undefined;
+  }
+}
+
+/** The check of a model's rows; undefined without `strict`. */
+export function createRowCheck(
+  { facts }: { readonly facts: Readonly<Record<string, unknown>> },
+  { strict = false }: RowChecks,
+): RowCheck | undefined {
+  const schema = facts['schema'] as Schema | undefined;
+  return strict && schema !== undefined ? createStrictCheck(schema) : undefined;
+}
+
+/** @throws ERR_DATA `row.city must be one of …`, from the returned function */
+function createStrictCheck(schema: Schema): RowCheck {
+  const { features, leftOut, label } = schema;
+  const rules = features.map((feature) => createCellRule(feature, schema));
+  const convert = findCellConverter(schema);
+  const others = [...leftOut, ...(label ? [label] : [])].map(({ name }) => name);
+  return (row, path) => {
+    const names = matchColumnNames(row, schema);
+    const known = new Set([...names, ...others]);
+    // A nested object may be null. Its columns then count as missing.
+    const isNullParent = (name: string) =>
+      lookUpColumn(row, name) === null && names.some((column) => column.startsWith(`${name}.`));
+    const unknown = listRowColumns(row, { known, convert }).find(
+      (name) => !known.has(name) && !isNullParent(name),
+    );
+    if (unknown !== undefined) {
+      const rule = `${path}.${unknown} is not a column of the training data`;
+      throw new SystemError(
+        'ERR_DATA',
+        `${rule}, which has ${formatTruncatedList([...known], 50)}`,
+      );
+    }
+    const vectors: VectorCache = new Map();
+    for (const [i, name] of names.entries()) {
+      const cell = readCell(row, name, path, { vectors, convert });
+      if (cell === null || cell === undefined || cell === '') continue;
+      const text = String(cell);
+      const rule = rules[i]?.(text.normalize('NFC').trim(), cell);
+      if (rule === undefined) continue;
+      const actual = typeof cell === 'string' ? `"${text.slice(0, 40)}"` : text;
+      throw new SystemError('ERR_DATA', `${path}.${name} must be ${rule}, got ${actual}`);
+    }
+  };
+}

@@ -1,0 +1,169 @@
+// A fitted model of several targets. It holds an ordinary model of each:
+//
+//     const model = await new RandomForestRegressor().fitTargets(flats, ['price', 'rent']);
+//     await model.predict(others);          // [{ price: 310, rent: 12.4 }, …]
+//     model.of('price').explain();
+import type { Metrics } from '../../../models/core/options.ts';
+import { splitTargets } from '../../../models/core/targets.ts';
+import { configError } from '../../../base/errors.ts';
+import {
+  getEstimator,
+  registerEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from './fitted-params.ts';
+import { registerFitted, saveFitted, type Fitted, type FitSummary } from './fitted.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import type { AnyRow, Data } from '../inputs/rows.ts';
+import { createRowCheck, type RowChecks } from './strict.ts';
+import { awaitAllSettled } from '../../../base/lists.ts';
+import { extractPreprocessing } from '../../../data/preprocessing.ts';
+import type { InputData, InputOptions } from '../inputs/input-types.ts';
+import { forEachCooperatively } from '../hosts/slices.ts';
+import { withSharedTable } from '../inputs/table-input.ts';
+import { isStream } from '../tables/sources.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
+import type { PredictOptions } from '../options/predict-options.ts';
+import { captureData } from '../inputs/capture-input.ts';
+import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';
+
+/** A model of one target, such as `ClassificationModel` and `RegressionModel`. */
+export type TargetModel = {
+  /** The prediction for every row. */
+  predict(X: never, checks?: RowChecks): Promise<readonly unknown[]>;
+  /** The prediction for one row. */
+  predictOne(row: never, checks?: RowChecks): unknown;
+  /** Evaluates the model on labelled rows. */
+  score(X: never, y?: never): Promise<Metrics>;
+};
+
+/** A prediction for each target, by its name. */
+export type PredictedTargets<Name extends string, Model> = Readonly<
+  Record<Name, Model extends { readonly classes: readonly (infer L)[] } ? L : number>
+>;
+
+/** Makes the model of one target. */
+type ModelFactory<Model> = (fitted: Fitted) => Model;
+
+/** A fitted multi-output model, as `fitTargets` returns it. */
+export class TargetsModel<Name extends string = string, Model extends TargetModel = TargetModel> {
+  /** Names of the targets. */
+  readonly targets: readonly Name[];
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  readonly #fitted: Fitted;
+  readonly #options: FitOptions;
+  readonly #models: ReadonlyMap<Name, Model>;
+
+  constructor(fitted: Fitted, open: ModelFactory<Model>, options: FitOptions = {}) {
+    this.#options = predictionOptions(options);
+    const models = splitTargets(fitted).map(({ name, trained }) => {
+      return [name as Name, open({ ...fitted, ...trained })] as const;
+    });
+    this.targets = models.map(([name]) => name);
+    this.summary = fitted.summary;
+    this.#fitted = registerFitted(this, fitted);
+    this.#models = new Map(models);
+  }
+
+  /** The model of one target, with its probabilities, reports and explanations. @throws ERR_CONFIG for another name */
+  of(target: Name): Model {
+    const model = this.#models.get(target);
+    if (model !== undefined) return registerEstimator(model, getEstimator(this));
+    throw configError(`target must be one of ${this.targets.join(', ')}`, target);
+  }
+
+  /** The predictions for every row. @throws ERR_CONFIG when X lacks columns */
+  async predict<R extends AnyRow>(
+    X: Data<R>,
+    checks: PredictOptions = {},
+  ): Promise<PredictedTargets<Name, Model>[]> {
+    const predict = (data: unknown) =>
+      this.#mapTargets((model) => model.predict(data as never, checks));
+    const check = createRowCheck(splitTargets(this.#fitted)[0]!.trained, checks);
+    const predictions = await (isStream(X)
+      ? this.#share({ X }, { check }, predict)
+      : predict(captureData(X, { ...this.#options, ...checks })));
+    const rows: unknown[] = [];
+    await forEachCooperatively(predictions[0]![1].length, 1, (row) => {
+      rows.push(Object.fromEntries(predictions.map(([name, all]) => [name, all[row]])));
+    });
+    return rows as PredictedTargets<Name, Model>[];
+  }
+
+  /** The predictions for one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow>(
+    row: R | ArrayLike<number>,
+    checks: RowChecks = {},
+  ): PredictedTargets<Name, Model> {
+    const predictions = Array.from(this.#models, ([name, model]) => [
+      name,
+      model.predictOne(row as never, checks),
+    ]);
+    return Object.fromEntries(predictions) as PredictedTargets<Name, Model>;
+  }
+
+  /** Evaluates each target. Its true values are a column of the rows, or the list under its name in `y`. */
+  async score<R extends AnyRow>(
+    X: Data<R>,
+    y?: Readonly<Record<Name, LabelList>>,
+  ): Promise<Readonly<Record<Name, Metrics>>> {
+    const score = (data: unknown, lists?: typeof y) =>
+      this.#mapTargets((model, name) => model.score(data as never, lists?.[name] as never));
+    const input = { X, ...(y && { targets: y }) };
+    const scores = await (isStream(X)
+      ? this.#share(input, { compared: true }, score)
+      : score(captureData(X, this.#options), y));
+    return Object.fromEntries(scores) as Record<Name, Metrics>;
+  }
+
+  /** A stream can be read only once, so the models of all targets share one copy of it. */
+  #share<T>(
+    input: InputData,
+    options: Pick<InputOptions, 'check' | 'compared'>,
+    use: (data: object) => Promise<T>,
+  ): Promise<T> {
+    const like = extractPreprocessing('samples', this.#fitted);
+    return withSharedTable(
+      { job: 'predict', options: {} },
+      input,
+      { ...options, labels: 'none', like },
+      use,
+    );
+  }
+
+  /** Calls `callback` for all targets concurrently, so that every model captures the rows at the time of the call. */
+  #mapTargets<T>(
+    callback: (model: Model, name: Name) => Promise<T>,
+  ): Promise<(readonly [Name, T])[]> {
+    const pending = Array.from(this.#models, async ([name, model]) => {
+      return [name, await callback(model, name)] as const;
+    });
+    return awaitAllSettled(pending);
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns a copy of `params`. */
+  getParams(): Hyperparameters {
+    return { ...this.params };
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<Model> & {
+    /** Fits a new model to several targets. Takes the same arguments as `fitTargets` of the estimator's class. */
+    fitTargets(X: object, targets: object): Promise<TargetsModel<string, Model>>;
+  } {
+    return getEstimator(this).clone(changes) as never;
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return saveFitted(directory, this.#fitted);
+  }
+}
+
+declareNoOptions(TargetsModel, ['score', 'save']);

@@ -1,0 +1,66 @@
+// A queue for the processor cores: jobs start in order of arrival, as long as there are free cores for their
+// threads. A job with more threads than there are cores runs alone.
+import { SystemError } from '../../../base/errors.ts';
+
+type CoreQueue = {
+  /**
+   * Resolves when the job may start. Returns undefined if it may start at once.
+   * @throws ERR_ABORTED if `signal` fires while the job waits
+   */
+  take(threads: number, signal: AbortSignal): Promise<void> | undefined;
+  /** Releases the cores that were acquired for `threads` threads. */
+  end(threads: number): void;
+  /** Resolves when all pending jobs have ended. */
+  drained(): Promise<void>;
+};
+
+export function createCoreQueue(cores: number): CoreQueue {
+  const waiting: { readonly threads: number; readonly start: () => void }[] = [];
+  const drainListeners: (() => void)[] = [];
+  /** Number of threads of running jobs. */
+  let busy = 0;
+
+  const tryAcquire = (threads: number): boolean => {
+    if (busy > 0 && busy + threads > cores) return false;
+    busy += threads;
+    return true;
+  };
+  const startNext = () => {
+    for (let [next] = waiting; next !== undefined && tryAcquire(next.threads); [next] = waiting) {
+      waiting.shift();
+      next.start();
+    }
+    if (busy === 0) for (const notify of drainListeners.splice(0)) notify();
+  };
+
+  return {
+    take(threads, signal) {
+      const aborted = () => new SystemError('ERR_ABORTED', 'the run was aborted');
+      if (signal.aborted) return Promise.reject(aborted());
+      if (waiting.length === 0 && tryAcquire(threads)) return undefined;
+      return new Promise<void>((resolve, reject) => {
+        const waiter = {
+          threads,
+          start() {
+            signal.removeEventListener('abort', onAbort);
+            resolve();
+          },
+        };
+        const onAbort = () => {
+          waiting.splice(waiting.indexOf(waiter), 1);
+          reject(aborted());
+          startNext();
+        };
+        waiting.push(waiter);
+        signal.addEventListener('abort', onAbort, { once: true });
+      });
+    },
+    end(threads) {
+      busy -= threads;
+      startNext();
+    },
+    async drained() {
+      if (busy > 0) await new Promise<void>((resolve) => drainListeners.push(resolve));
+    },
+  };
+}

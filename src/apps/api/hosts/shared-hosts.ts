@@ -1,0 +1,147 @@
+// The threads that a program's fits and predictions share. Jobs queue for cores, and each running job has a host
+// to itself. An idle host is kept for a while, so that the next job can reuse it.
+import { limits } from '../../../base/limits.ts';
+import { findPackageFiles } from '../../../base/package-files.ts';
+import { usableCores } from '../../../base/cores.ts';
+import { checkThreads } from '../../../base/threads.ts';
+import { chooseVariant } from '../../../engine/memory/kernels.ts';
+import { Host, type JobHost } from '../../../engine/supervisor/host.ts';
+import { createCoreQueue } from './core-queue.ts';
+import { createInlinePool } from './inline-pool.ts';
+
+type HostRequest = {
+  /** Selects the queue. Predictions have their own, so that they do not wait for fits, which may take hours. */
+  readonly job: 'fit' | 'predict';
+  readonly threads: number;
+  /** Gives bit-identical results on every machine. */
+  readonly reproducible: boolean;
+  /** Runs a user's program, whose modules must not stay loaded for the next job. */
+  readonly isCustomProgram?: boolean;
+  /** Runs on the caller's thread. */
+  readonly isInline?: boolean;
+};
+
+export type HostPool = {
+  /** Maximum number of rows for a fit. Absent if there is no limit. */
+  readonly rowsMax?: number;
+  /**
+   * Runs `body` when its turn comes, synchronously if no other job is ahead. Its host is emptied afterwards.
+   * @throws ERR_ABORTED when `signal` fires before that; ERR_CONFIG for an invalid number of threads
+   */
+  use<T>(
+    request: HostRequest,
+    signal: AbortSignal,
+    body: (host: JobHost) => Promise<T>,
+  ): Promise<T>;
+  /** Ends all threads when all pending jobs have finished. Later jobs start new ones. */
+  close(): Promise<void>;
+};
+
+/** Wraps a host for one job. `close` does nothing, so that later jobs can reuse the host. */
+function borrowHost(host: Host): JobHost {
+  const { arena, kernels, module, threads, loaders, world, variant } = host;
+  return {
+    arena,
+    kernels,
+    module,
+    threads,
+    loaders,
+    world,
+    variant,
+    wake: () => host.wake(),
+    run: (program, request, hooks) => host.run(program, request, hooks),
+    getTaskPool: () => host.getTaskPool(),
+    linkStatistics: () => host.linkStatistics(),
+    report: (...args) => host.report(...args),
+    close: () => Promise.resolve(),
+  };
+}
+
+/**
+ * `cores`: thread budget of all fits together; predictions have a second one of equal size. `idleMs`: how long an
+ * idle host is kept; it does not keep the process alive. `unusedBytes`: see planLayout.
+ */
+export function createHostPool({
+  cores,
+  idleMs,
+  unusedBytes = 0,
+}: {
+  readonly cores: number;
+  readonly idleMs: number;
+  readonly unusedBytes?: number;
+}): HostPool {
+  const idle = new Map<Host, NodeJS.Timeout>();
+  const inline = createInlinePool(idleMs);
+  const queues = { fit: createCoreQueue(cores), predict: createCoreQueue(cores) };
+
+  const end = (host: Host): Promise<void> => {
+    clearTimeout(idle.get(host));
+    idle.delete(host);
+    return host.close();
+  };
+
+  const acquire = ({ threads, reproducible, isCustomProgram = false }: HostRequest): Host => {
+    const variant = chooseVariant({ reproducible });
+    const fits = (host: Host) => host.threads === threads && host.variant === variant;
+    const reusable = isCustomProgram ? undefined : [...idle.keys()].find(fits);
+    if (reusable === undefined)
+      return new Host({ threads, loaders: 1, variant, builtInOnly: !isCustomProgram, unusedBytes });
+    clearTimeout(idle.get(reusable));
+    idle.delete(reusable);
+    reusable.resume();
+    return reusable;
+  };
+
+  const release = async (host: Host, { isCustomProgram = false }: HostRequest): Promise<void> => {
+    if (isCustomProgram || !host.suspend()) return host.close();
+    idle.set(host, setTimeout(() => void end(host), idleMs).unref());
+    // Keep several idle hosts, since jobs with different settings may alternate. Close the oldest ones when all
+    // together have more than 2 × cores threads.
+    let totalThreads = 0;
+    for (const idleHost of [...idle.keys()].reverse()) {
+      totalThreads += idleHost.threads;
+      if (idleHost !== host && totalThreads > 2 * cores) void end(idleHost);
+    }
+  };
+
+  return {
+    async use(request, signal, body) {
+      const threads = checkThreads(request.threads);
+      if (request.isInline) return inline.use(chooseVariant(request), signal, body);
+      const { take: acquireCores, end: releaseCores } = queues[request.job];
+      const ready = acquireCores(threads, signal);
+      // If no job is ahead, start synchronously, since the caller may change its arrays after the call.
+      if (ready !== undefined) await ready;
+      try {
+        const files = findPackageFiles();
+        if (files !== undefined) await files;
+        const host = acquire(request);
+        try {
+          return await body(borrowHost(host));
+        } finally {
+          await release(host, request);
+        }
+      } finally {
+        releaseCores(threads);
+      }
+    },
+    async close() {
+      await Promise.all([queues.fit.drained(), queues.predict.drained(), inline.close()]);
+      await Promise.all([...idle.keys()].map(end));
+    },
+  };
+}
+
+/** All fits and predictions of this process. */
+export const sharedHostPool = createHostPool({
+  cores: usableCores(),
+  idleMs: limits.idleThreadsMs,
+});
+
+/**
+ * Ends the threads that fits and predictions of this process share, when all pending ones have finished. They also
+ * end by themselves: after some time without work, and with the process.
+ */
+export function close(): Promise<void> {
+  return sharedHostPool.close();
+}

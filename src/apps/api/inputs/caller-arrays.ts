@@ -1,0 +1,39 @@
+// Copies a caller's arrays, or with `copy: false` watches them for changes while they are read.
+import { SystemError } from '../../../base/errors.ts';
+
+const sampledValues = 256;
+
+/** Values from all over each array; of a list of rows, a value of each row that is sampled. */
+const sampleArrays = (arrays: readonly ArrayLike<unknown>[]) =>
+  arrays.flatMap((values) =>
+    Array.from({ length: sampledValues }, (_, i) => {
+      const value = values[Math.floor(((i * 0.618034) % 1) * values.length)];
+      return Array.isArray(value) || ArrayBuffer.isView(value)
+        ? (value as unknown[])[i % (value as unknown[]).length]
+        : value;
+    }),
+  );
+
+/** Returns a check that throws ERR_CONFIG if a sample of the values has changed since. */
+export function watchArrays(arrays: readonly ArrayLike<unknown>[]): () => void {
+  const before = sampleArrays(arrays);
+  return () => {
+    if (sampleArrays(arrays).every((value, i) => Object.is(value, before[i]))) return;
+    const rule =
+      'the data must not change while it is read: with copy: false that is after the call has returned';
+    throw new SystemError('ERR_CONFIG', `${rule}; await the call first, or leave the option out`);
+  };
+}
+
+/** A shallow copy of an array, a typed array or an array-like object. */
+export const copyArray = <T>(values: ArrayLike<T>): ArrayLike<T> =>
+  ArrayBuffer.isView(values)
+    ? (Float64Array.prototype.slice.call(values) as never)
+    : values && Array.from(values);
+
+export const isFloats = (values: unknown) =>
+  values instanceof Float32Array || values instanceof Float64Array;
+
+/** True for a typed array of numbers, which needs no conversion of single values. They all have the methods of this type. */
+export const isNumberArray = (values: ArrayLike<unknown>): values is Float64Array =>
+  ArrayBuffer.isView(values) && typeof values[0] === 'number';

@@ -1,0 +1,110 @@
+// A call reads arrays as they were at the call, so it copies them before it returns. Checks and conversions, which take
+// much longer, follow in time slices. Row objects and streams are not copied here: tables/collect.ts reads them.
+import { isPlain } from '../../../data/cells/records.ts';
+import { isList } from '../../../data/cells/values.ts';
+import { copyArray } from './caller-arrays.ts';
+import type { InputData } from './input-types.ts';
+import {
+  copyMatrix,
+  isFlat,
+  isSparse,
+  type FlatMatrix,
+  type Matrix,
+  type Numbers,
+} from './matrix.ts';
+import { isMatrix } from './rows.ts';
+import { isArrowBatch } from '../tables/arrow.ts';
+import { isStream } from '../tables/sources.ts';
+import { attachRowValues, findRowValues } from './row-values.ts';
+
+type CopyOption = { readonly copy?: boolean | undefined };
+
+/** Copies that only the library holds. A nested call need not copy them again. */
+const captured = new WeakSet<object>();
+
+/** The rows in one array outside the JavaScript heap; undefined if they are not all numbers, or differ in length. */
+function flattenRows(rows: Matrix): FlatMatrix | undefined {
+  const columns = rows[0]!.length;
+  if (rows.findIndex((row) => row?.length !== columns) >= 0) return undefined;
+  const isFloat32 = rows.every((row) => row instanceof Float32Array);
+  const data = new (isFloat32 ? Float32Array : Float64Array)(rows.length * columns);
+  for (let i = 0; i < rows.length; i++) {
+    const row = rows[i]!;
+    for (let j = 0; j < columns; j++) {
+      const value = row[j];
+      if (typeof value !== 'number') return undefined;
+      data[i * columns + j] = value;
+    }
+  }
+  return { data, shape: [rows.length, columns] };
+}
+
+/** Copies the lists of an object of arrays. Its getters do not run, since their columns may be unused. */
+function copyColumns(columns: object): object {
+  const fields: PropertyDescriptorMap = Object.getOwnPropertyDescriptors(columns);
+  for (const field of Object.values(fields)) {
+    if (isList(field.value)) field.value = copyArray(field.value);
+  }
+  return Object.defineProperties({}, fields);
+}
+
+function copyData(data: object): object {
+  if (isList(data)) return copyArray(data);
+  if (isStream(data) || isArrowBatch(data)) return data;
+  if (isMatrix(data)) return copyMatrix(data);
+  return isPlain(data) ? copyColumns(data) : data;
+}
+
+/** A list of labels, or an object of such lists, as it is now. Any other value is returned as it is. */
+export function captureLabels<Labels>(labels: Labels, { copy }: CopyOption = {}): Labels {
+  if (copy === false || typeof labels !== 'object' || labels === null) return labels;
+  return (
+    isList(labels) ? copyArray(labels) : isPlain(labels) ? copyColumns(labels) : labels
+  ) as Labels;
+}
+
+/** The arrays of a call's data as they are now. A list of numeric rows becomes a flat matrix. */
+export function captureData<Data>(data: Data, { copy }: CopyOption = {}): Data {
+  if (copy === false || typeof data !== 'object' || data === null || captured.has(data))
+    return data;
+  const isRowList = Array.isArray(data) && typeof data[0] === 'object' && isMatrix(data);
+  // Invalid rows are left to the loader, which reports their place.
+  const result = isRowList ? (flattenRows(data) ?? data) : copyData(data);
+  if (result === data) return data;
+  const carrier = attachRowValues(result, { ...findRowValues(data) });
+  captured.add(carrier);
+  return carrier as Data;
+}
+
+/** True for a matrix that needs a copy, and loses nothing if that copy is made in a host's memory. */
+export const canCaptureInHost = (X: Numbers, { copy }: CopyOption): boolean =>
+  copy !== false &&
+  !captured.has(X) &&
+  (isSparse(X)
+    ? X.index instanceof Int32Array && X.value instanceof Float32Array
+    : isFlat(X) && X.data instanceof Float32Array);
+
+/** Marks data that nobody changes, so that it is never copied. */
+export const markCaptured = (data: object): void => void captured.add(data);
+
+export const captureInput = (input: InputData, options?: CopyOption): InputData => ({
+  ...input,
+  X: captureData(input.X, options),
+  y: captureLabels(input.y, options),
+  ...(input.targets && { targets: captureLabels(input.targets, options) }),
+});
+
+/** For a call that reads its data many times. Rows keep their form, since a user's estimator or scorer may get them. */
+export function captureForEstimator<X, Y>(
+  estimator: { readonly params?: unknown },
+  X: X,
+  y: Y,
+): readonly [X, Y] {
+  const params = Object.entries(estimator.params ?? {});
+  if (params.some(([name, value]) => /^(\w+\.)*copy$/.test(name) && value === false)) return [X, y];
+  const isRowList = Array.isArray(X) && isList(X[0]);
+  return [
+    isRowList ? attachRowValues(copyMatrix(X) as X, findRowValues(X)) : captureData(X),
+    captureLabels(y),
+  ];
+}

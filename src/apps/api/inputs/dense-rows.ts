@@ -1,0 +1,45 @@
+// Reads a dense matrix or a numeric table as float64 rows, for the functions that run outside a host.
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import { upTo } from '../../../base/lists.ts';
+import { toRecord } from '../../../data/cells/records.ts';
+import { toNumber } from '../../../data/cells/values.ts';
+import { isMissing } from './labels.ts';
+import { countMatrixColumns, isSparse, takeRows, type Matrix } from './matrix.ts';
+import { isMatrix, isRows } from './rows.ts';
+import { countRows, readValues, type Data } from './selection.ts';
+import { isDataTable } from '../tables/data-table.ts';
+
+/** The columns of a table; undefined for a matrix. */
+export function listColumnNames(X: Data): readonly string[] | undefined {
+  if (isDataTable(X)) return X.columns;
+  return isRows(X) ? [...new Set(X.flatMap((row) => Object.keys(toRecord(row))))] : undefined;
+}
+
+/** A copy of the rows, with NaN for missing values. `names`: the columns to read of a table. @throws ERR_CONFIG */
+export function readDenseRows(caller: string, X: Data, names = listColumnNames(X)): number[][] {
+  const readCell = (cell: unknown, row: number, column: number) => {
+    const value = isMissing(cell) && typeof cell !== 'number' ? NaN : toNumber(cell);
+    if (Number.isFinite(value) || (Number.isNaN(value) && isMissing(cell))) return value;
+    const { message } = configError(
+      `${caller} needs a finite number in row ${row}, column ${names?.[column] ?? column}`,
+      cell,
+    );
+    return throwConfigError(
+      `${message}\nselect the numeric columns; estimators encode and standardize tables themselves`,
+    );
+  };
+  if (names && (isDataTable(X) || isRows(X))) {
+    const columns = names.map((name) => readValues(X, name, `each feature of ${caller}`));
+    return upTo(X.length).map((row) => columns.map((cells, j) => readCell(cells[row], row, j)));
+  }
+  if (!isMatrix(X) || isSparse(X))
+    throw configError(
+      `${caller} needs a dense matrix or a list of rows`,
+      'sparse or streamed data',
+    );
+  const width = countMatrixColumns(X);
+  return (takeRows(X, upTo(countRows(X))) as Matrix).map((cells, row) => {
+    if (cells?.length !== width) throw configError(`row ${row} must have ${width} numbers`, cells);
+    return Array.from(cells, (cell, j) => readCell(cell, row, j));
+  });
+}

@@ -1,0 +1,124 @@
+// Labels as the caller passes them: which are missing or invalid, and which classes they make.
+import { configError } from '../../../base/errors.ts';
+import { unknownClassTarget } from '../../../base/unknown-classes.ts';
+import { findCategory, indexCategories, mergeSpellings } from '../../../data/cells/categories.ts';
+import { toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
+import type { SavedLabels } from '../../../models/anywhere/labels.ts';
+import { isMissingLabel } from '../../../data/missing.ts';
+
+/** A class label that is a string or a number. */
+export type Label = string | number;
+/** Types of class labels. Predictions have the same types. */
+export type AnyLabel = Label | boolean;
+/** Labels may also be BigInts, as drivers return BIGINT columns. */
+export type ClassLabel = AnyLabel | bigint;
+
+/** Labels of rows. Missing ones are null, undefined, NaN, or a string such as NA. */
+export type Labels = ArrayLike<ClassLabel | DriverValue | null | undefined>;
+
+/** Labels as an argument of a call. `object &` excludes strings, since a string argument names a column. */
+export type LabelList = object & Labels;
+export type NumberList = object & ArrayLike<number | bigint | DriverValue | null | undefined>;
+
+export function isMissing(value: unknown): boolean {
+  const label = toCell(value);
+  if (typeof label === 'string') return isMissingLabel(label.trim());
+  return label === null || label === undefined || Number.isNaN(label);
+}
+
+const isLabel = (cell: unknown): cell is ClassLabel =>
+  typeof cell === 'string' ||
+  typeof cell === 'boolean' ||
+  typeof cell === 'bigint' ||
+  Number.isFinite(cell);
+
+/** @throws ERR_CONFIG if label `i` is not a valid class or, for regression, not a finite number */
+export function checkLabel(label: unknown, i: number, labels: 'class' | 'number'): void {
+  if (labels === 'number') {
+    if (Number.isFinite(Math.fround(toNumber(label)))) return;
+    throw configError(`y[${i}] must be a finite number`, label);
+  }
+  if (isLabel(toCell(label))) return;
+  throw configError(`y[${i}] must be a string, number or boolean`, label);
+}
+
+const listDistinct = (y: Labels) => [...new Set(Array.from(y, toCell))] as ClassLabel[];
+
+/** One label for each class: 1, '1', '1.0' and true are one. The order is that of files: by value, else by text. */
+function listClasses(y: Labels): ClassLabel[] {
+  const distinct = listDistinct(y);
+  const labelByText = new Map(distinct.toReversed().map((label) => [String(label), label]));
+  const classes = mergeSpellings(distinct.map(String)).map((text) => labelByText.get(text)!);
+  const numeric = distinct.every((label) => typeof label === 'number' || typeof label === 'bigint');
+  return classes.sort((a, b) => ((numeric ? a < b : String(a) < String(b)) ? -1 : 1));
+}
+
+/** The names of the classes among the labels that are none of the `known` ones. */
+function listNewClasses(known: readonly string[], y: Labels): string[] {
+  const indices = indexCategories(known);
+  return listClasses(y)
+    .map(String)
+    .filter((name) => findCategory(indices, name) === undefined);
+}
+
+/** The known classes, followed by the labels that are none of them. */
+export const appendLabels = (known: readonly string[], y: Labels): string[] => [
+  ...known,
+  ...listNewClasses(known, y),
+];
+
+/** Converts class names back to the caller's labels. Files and tables store classes as strings, and 1.0 as 1. */
+export function restoreClassTypes(
+  classes: readonly string[],
+  labels: Iterable<unknown>,
+): readonly ClassLabel[] {
+  const indices = indexCategories(classes);
+  const restored: (ClassLabel | undefined)[] = [];
+  for (const label of Array.from(labels, toCell).filter(isLabel)) {
+    const text = String(label).normalize('NFC').trim();
+    const index = findCategory(indices, text) ?? indices.get(String(toNumber(label)));
+    if (index === undefined || (isMissing(label) && !indices.has(text))) continue;
+    // Of several spellings, the one that names the class is preferred, and else the first.
+    const [name, kept] = [classes[index], restored[index]];
+    if (kept === undefined || (String(kept) !== name && String(label) === name))
+      restored[index] = label;
+  }
+  return classes.map((name, index) => restored[index] ?? name);
+}
+
+/** The entries in a model's `facts` that preserve its labels. Empty if they are the class names. */
+export function createLabelMetadata(
+  labels: readonly ClassLabel[],
+  classes: unknown,
+): Omit<SavedLabels, 'classes'> {
+  if (labels.every((label, k) => label === (classes as readonly string[])[k])) return {};
+  if (labels.every((label) => typeof label === 'bigint')) return { labelType: 'bigint' };
+  const toJson = (label: ClassLabel) => {
+    if (typeof label !== 'bigint') return label;
+    return Number.isSafeInteger(Number(label)) ? Number(label) : String(label);
+  };
+  return { labels: labels.map(toJson) };
+}
+
+/** The index of each label among `names`, mapped by `toTarget`. */
+function mapLabels(y: Labels, names: readonly string[], toTarget = (index: number) => index) {
+  const indices = indexCategories(names);
+  const targets = new Map<unknown, number>(
+    listDistinct(y).map((label) => [label, toTarget(findCategory(indices, String(label))!)]),
+  );
+  return Int32Array.from(y, (label) => targets.get(toCell(label))!);
+}
+
+/** The classes of labels, and the class index of each label. */
+export function indexLabels(y: Labels) {
+  const classes = listClasses(y);
+  return { classes, targets: mapLabels(y, classes.map(String)) };
+}
+
+/** The target of each label for a model with these classes, and the classes that the model lacks. */
+export function encodeLabels(y: Labels, classes: readonly string[]) {
+  const unknownClasses = listNewClasses(classes, y);
+  const toTarget = (index: number) =>
+    index < classes.length ? index : unknownClassTarget(index - classes.length);
+  return { unknownClasses, targets: mapLabels(y, [...classes, ...unknownClasses], toTarget) };
+}

@@ -1,0 +1,164 @@
+// Loads rows of numbers and their labels into a host. Small inputs are copied at once, large ones in time slices.
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import { configError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../../../models/core/model.ts';
+import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
+import type { Labels } from './labels.ts';
+import { copyLabels, copyMatrixToArena, type MatrixPlan } from './matrix-copy.ts';
+import { findLabelledRows, labelCost, scanLabels, selectTargets } from './matrix-labels.ts';
+import { chooseOffsets } from './matrix-offsets.ts';
+import {
+  checkColumns,
+  checkShape,
+  countMatrixRows,
+  countStoredNumbers,
+  isFlat,
+  isSparse,
+  type Numbers,
+} from './matrix.ts';
+import { watchArrays } from './caller-arrays.ts';
+import { checkRowCount } from './row-values.ts';
+
+export type MatrixInput = {
+  readonly X: Numbers;
+  /** The labels of each target by its name, which is `y` for a single one. Empty without labels. */
+  readonly lists: readonly (readonly [name: string, labels: Labels])[];
+  readonly isMultiTarget: boolean;
+  /** See `stageMatrix`. */
+  readonly reserved?: number;
+};
+
+/** Checks the shapes of a call's arguments. @throws ERR_CONFIG */
+export function prepareMatrix(
+  { X: given, y, targets, values = {} }: InputData,
+  options: InputOptions,
+): MatrixInput {
+  const { labels, like, extend } = options;
+  let X = given as Numbers;
+  // The sparse rows of a warm start may lack columns. They may also add some, unless the model's columns have names.
+  const isBatch = like !== undefined && extend === true && isSparse(X);
+  if (isBatch && isSparse(X)) X = { ...X, columns: Math.max(X.columns, like.columns) };
+  if (like !== undefined && !(isBatch && like.schema === undefined)) checkColumns(X, like.columns);
+  if (typeof y === 'string' && labels !== 'none') {
+    throw configError('a numeric matrix needs its labels in y', `"${y}"`);
+  }
+  const named = (targets ?? (y && { y }) ?? {}) as Readonly<Record<string, Labels>>;
+  const lists = labels === 'none' ? [] : Object.entries(named);
+  const rows = countMatrixRows(X);
+  for (const [name, { length }] of lists) {
+    const noun = targets === undefined ? 'labels' : 'values';
+    if (length !== rows) throw configError(`${name} must have ${rows} ${noun}`, length);
+  }
+  checkRowCount(values, rows);
+  checkShape(X);
+  return { X, lists, isMultiTarget: targets !== undefined && lists.length > 0 };
+}
+
+/** True if an input can be copied without a noticeable pause. */
+export const isSmall = ({ X, lists }: MatrixInput): boolean =>
+  countStoredNumbers(X) + countMatrixRows(X) * labelCost * (1 + lists.length) <=
+  limits.capturedNumbers;
+
+/** For an input that was not captured: a check that the caller has not changed it since. */
+export const watchInput = ({ X, lists }: MatrixInput): (() => void) =>
+  watchArrays([isFlat(X) ? X.data : isSparse(X) ? X.value : X, ...lists.map(([, list]) => list)]);
+
+/** Reads the labels, and chooses the rows and column offsets. */
+function* planMatrix(input: MatrixInput, options: InputOptions) {
+  const { X, lists, isMultiTarget, reserved } = input;
+  const kind = options.labels === 'number' ? 'number' : 'class';
+  const scanned = [];
+  for (const [, list] of lists) scanned.push(yield* scanLabels(list, kind));
+  const { kept, notes = [] } =
+    lists.length > 0 ? yield* findLabelledRows(scanned, countMatrixRows(X)) : {};
+  const all = [];
+  for (const list of scanned)
+    all.push(yield* selectTargets(list, kept, isMultiTarget ? {} : options));
+  const { offsets, warnings } = yield* chooseOffsets(X, kept, options);
+  const read = { notes, warnings };
+  const single = isMultiTarget ? undefined : all[0];
+  const { classes = options.like?.classes ?? [], unknownClasses } = single ?? {};
+  const rows = kept?.length ?? countMatrixRows(X);
+  const isNumber = kind === 'number' && !isMultiTarget;
+  const targets =
+    single?.targets ?? (isNumber ? new Float64Array(rows) : new Int32Array(rows).fill(-1));
+  const names = isNumber ? [] : classes.map(String);
+  const plan: MatrixPlan = {
+    kept,
+    offsets,
+    reserved,
+    allowsNaN: options.coded === true,
+    targets,
+    classes: names,
+  };
+  return { plan, read, kind, all, single, classes, unknownClasses } as const;
+}
+
+type Planned = ReturnType<typeof planMatrix> extends Steps<infer T> ? T : never;
+
+/** Copies the rows, unless they are `spilled` already, and the labels of several targets. */
+function* copyLabelledMatrix(
+  host: Session['host'],
+  { X, lists, isMultiTarget }: MatrixInput,
+  planned: Planned & { readonly spilled?: Samples | undefined },
+): Steps<LoadedInput> {
+  const { plan, read, kind, all, single, classes, unknownClasses, spilled } = planned;
+  const { kept } = plan;
+  const data = spilled ?? (yield* copyMatrixToArena(host, X, plan));
+  if (!isMultiTarget) {
+    const labelling =
+      single === undefined ? { unlabelled: true as const } : unknownClasses && { unknownClasses };
+    return { data: { ...data, ...labelling }, read, classes, labelledRows: kept };
+  }
+  const copies: Target[] = [];
+  for (const [at, target] of all.entries()) {
+    const { target: place, ...exact } = yield* copyLabels(host.arena, target.targets);
+    copies.push({
+      name: lists[at]![0],
+      at,
+      labels: kind,
+      classes: target.classes.map(String),
+      place,
+      ...exact,
+    });
+  }
+  const labelsByTarget = new Map(all.map((target, at) => [lists[at]![0], target.classes]));
+  return {
+    data: { ...data, labels: 'none', targets: copies },
+    read,
+    classes,
+    labelsByTarget,
+    labelledRows: kept,
+  };
+}
+
+/**
+ * Copies an input into the session's host; synchronously if it is small and has no spill policy.
+ * @throws ERR_CONFIG, ERR_LIMIT, ERR_ABORTED
+ */
+export async function loadMatrix(
+  session: Session,
+  input: MatrixInput,
+  options: InputOptions,
+): Promise<LoadedInput> {
+  const { host, signal } = session;
+  const planning = planMatrix(input, options);
+  if (isSmall(input) && options.createSpillPolicy === undefined) {
+    return runToCompletion(copyLabelledMatrix(host, input, runToCompletion(planning)));
+  }
+  const planned = await runCooperatively(planning, signal);
+  const policy = await options.createSpillPolicy?.(session);
+  let spilled: Samples | undefined;
+  if (policy !== undefined && 4 * countStoredNumbers(input.X) >= policy.minBytes) {
+    const { spillMatrix } = await import('#node-lazy/apps/api/inputs/matrix-spill');
+    spilled = await spillMatrix(session, input.X, { ...planned.plan, policy });
+  }
+  // After a spill only labels are left to copy, and an abort would leak the file.
+  return runCooperatively(
+    copyLabelledMatrix(host, input, { ...planned, spilled }),
+    spilled ? undefined : signal,
+  );
+}

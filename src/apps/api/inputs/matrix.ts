@@ -1,0 +1,149 @@
+// The matrices of callers, dense and sparse: their shapes, rows and cells. matrix-copy.ts copies them into a host.
+import { configError } from '../../../base/errors.ts';
+import { copyArray } from './caller-arrays.ts';
+import { upTo } from '../../../base/lists.ts';
+
+/** A dense matrix as a list of rows. */
+export type Matrix = readonly ArrayLike<number>[];
+
+/** A matrix in compressed sparse row (CSR) format. Column indices ascend within each row. */
+export type SparseMatrix = {
+  /** Number of columns. */
+  readonly columns: number;
+  /** Offset of each row's first entry, followed by the number of entries (SciPy's `indptr`). */
+  readonly rowStart: ArrayLike<number>;
+  /** Column of each entry, from 0. */
+  readonly index: ArrayLike<number>;
+  /** The value of each entry. */
+  readonly value: ArrayLike<number>;
+};
+
+/** A dense matrix in one row-major array. */
+export type FlatMatrix = {
+  /** The values, row after row. */
+  readonly data: ArrayLike<number>;
+  /** The numbers of rows and columns. */
+  readonly shape: readonly [rows: number, columns: number];
+};
+
+/** A numeric feature matrix: dense, flat or sparse. */
+export type Numbers = Matrix | SparseMatrix | FlatMatrix;
+
+export const isSparse = (X: Numbers): X is SparseMatrix => 'rowStart' in X;
+export const isFlat = (X: Numbers): X is FlatMatrix => 'shape' in X;
+
+export function countMatrixRows(X: Numbers): number {
+  if (isFlat(X)) return X.shape[0];
+  return isSparse(X) ? X.rowStart.length - 1 : X.length;
+}
+
+export function countMatrixColumns(X: Numbers): number {
+  if (isFlat(X)) return X.shape[1];
+  return isSparse(X) ? X.columns : (X[0]?.length ?? 0);
+}
+
+export function takeRows(X: Numbers, rows: readonly number[]): Matrix | SparseMatrix {
+  if (!isSparse(X)) {
+    if (isFlat(X)) checkFlatLength(X);
+    return rows.map((row) => (isFlat(X) ? viewFlatRow(X, row) : X[row]!));
+  }
+  const rowStart = [0];
+  const entries: number[] = [];
+  for (const row of rows) {
+    for (let at = X.rowStart[row]!; at < X.rowStart[row + 1]!; at++) entries.push(at);
+    rowStart.push(entries.length);
+  }
+  const take = (cells: ArrayLike<number>) => entries.map((at) => cells[at]!);
+  return { columns: X.columns, rowStart, index: take(X.index), value: take(X.value) };
+}
+
+/** Reads single cells of X, before it is checked. `candidates`: the columns that may have a value in most rows. */
+export function createCellReader(X: Numbers) {
+  if (!isSparse(X)) {
+    const columns = countMatrixColumns(X);
+    const readCell = (row: number, column: number) => {
+      const cell: unknown = isFlat(X) ? X.data[row * columns + column] : X[row]?.[column];
+      return typeof cell === 'number' ? cell : NaN;
+    };
+    return { candidates: upTo(columns), readCell };
+  }
+  const { rowStart, index, value } = X;
+  const listColumns = (row: number) =>
+    Array.prototype.slice.call(index, rowStart[row], rowStart[row + 1]) as number[];
+  const readCell = (row: number, column: number) => {
+    let [low = 0, high = 0] = [rowStart[row], rowStart[row + 1]];
+    while (low < high) {
+      const middle = Math.floor((low + high) / 2);
+      if (index[middle] === column) return value[middle] ?? NaN;
+      if (index[middle]! < column) low = middle + 1;
+      else high = middle;
+    }
+    return 0;
+  };
+  const candidates = [...new Set([...listColumns(0), ...listColumns(countMatrixRows(X) - 1)])];
+  return { candidates: candidates.sort((a, b) => a - b), readCell };
+}
+
+/** @throws ERR_CONFIG unless the rows have as many columns as the model */
+export function checkColumns(X: Numbers, columns: number): void {
+  if (countMatrixRows(X) === 0 || countMatrixColumns(X) === columns) return;
+  throw configError(
+    `X must have the ${columns} columns of the training data`,
+    countMatrixColumns(X),
+  );
+}
+
+function checkFlatLength({ data, shape: [rows, columns] }: FlatMatrix): void {
+  if (data.length === rows * columns) return;
+  throw configError(`data must have ${rows} × ${columns} numbers, its shape`, data.length);
+}
+
+/** A row of a flat matrix, without a copy if it is a typed array. */
+function viewFlatRow({ data, shape: [, columns] }: FlatMatrix, row: number): ArrayLike<number> {
+  const [from, to] = [row * columns, (row + 1) * columns];
+  return ArrayBuffer.isView(data)
+    ? (data as Float64Array).subarray(from, to)
+    : (Array.prototype.slice.call(data, from, to) as number[]);
+}
+
+/** @throws ERR_CONFIG unless X has the numbers that its shape says */
+export function checkShape(X: Numbers): void {
+  const [rows, columns] = [countMatrixRows(X), countMatrixColumns(X)];
+  if (isFlat(X)) checkFlatLength(X);
+  if (!(rows > 0 && columns > 0)) {
+    throw configError('X must have rows and columns', `${rows} × ${columns}`);
+  }
+  if (!isSparse(X)) return;
+  const { rowStart, index, value } = X;
+  const nonzeros = rowStart[rows] ?? 0;
+  if (rowStart[0] !== 0) throw configError('rowStart[0] must be 0', rowStart[0]);
+  if (index.length !== nonzeros || value.length !== nonzeros) {
+    const rule = `index and value must have ${nonzeros} entries, the last of rowStart`;
+    throw configError(rule, `${index.length} and ${value.length}`);
+  }
+}
+
+/** The count of numbers that X stores. */
+export const countStoredNumbers = (X: Numbers): number =>
+  isSparse(X) ? 2 * X.index.length : countMatrixRows(X) * countMatrixColumns(X);
+
+export function copyMatrix(X: Numbers): Numbers {
+  if (isFlat(X)) return { data: copyArray(X.data), shape: [...X.shape] };
+  if (!isSparse(X)) return X.map(copyArray);
+  const [rowStart, index, value] = [X.rowStart, X.index, X.value].map(copyArray);
+  return { columns: X.columns, rowStart: rowStart!, index: index!, value: value! };
+}
+
+/** Splits a flat array into rows of `columns` numbers, without copying. */
+export function splitRows<Row extends Float32Array | Float64Array>(
+  values: Row,
+  columns: number,
+): Row[] {
+  return Array.from(
+    { length: values.length / columns },
+    (_, i) => values.subarray(i * columns, (i + 1) * columns) as Row,
+  );
+}
+
+export const toFloat32 = (values: Float32Array | Float64Array): Float32Array =>
+  values instanceof Float32Array ? values : Float32Array.from(values);

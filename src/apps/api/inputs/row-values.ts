@@ -1,0 +1,178 @@
+// Sample weights, groups and times that accompany rows without being features. Callers pass them as lists or name a
+// column. Folds and pipelines attach them to the rows that they hand on, so they reach `fit` and `score` also through a
+// user's own estimator.
+import { configError } from '../../../base/errors.ts';
+import { DAY_MS } from '../../../base/format-day.ts';
+import { trimZeroFraction } from '../../../data/cells/categories.ts';
+import { parseDate } from '../../../data/cells/dates.ts';
+import { isCell, toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
+import { formatPlainCell } from '../../../data/convert/tables/cells.ts';
+import { takeValues } from './pack-rows.ts';
+import { openList } from '../tables/sources.ts';
+import { isPlain } from '../../../data/cells/records.ts';
+import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
+import { isDataTable } from '../tables/data-table.ts';
+
+/** A non-negative weight for each row. */
+export type WeightList = object & ArrayLike<number | bigint | DriverValue>;
+
+type ValueList = ArrayLike<string | number | bigint | DriverValue>;
+
+/** The sample weights of a call. */
+export type WeightOptions = {
+  /** The column with each row's weight, or a list of these weights. A row of weight 2 counts as two rows. */
+  readonly sampleWeight?: string | WeightList | undefined;
+};
+
+/** Rows that depend on each other, and that splits must therefore not divide at random. */
+export type DependenceOptions = {
+  /**
+   * Keeps the rows of a group, such as one patient's, on the same side of every split. Either the column with each row's
+   * group, which is then not a feature, or a list with each row's group.
+   */
+  readonly groups?: string | ValueList;
+  /** @deprecated Use `groups`. */
+  readonly group?: string | ValueList;
+  /** Trains on the past and evaluates on the future: the column with the time of each row, or a list of these times. */
+  readonly time?: string | ValueList;
+};
+
+export type RowValues = {
+  readonly weights?: Float64Array | undefined;
+  readonly groups?: Int32Array | undefined;
+  readonly times?: Float64Array | undefined;
+};
+
+const toCells = (list: ArrayLike<unknown>) => {
+  const { read } = openList(list);
+  return Array.from({ length: list.length }, (_, row) => toCell(read(row)));
+};
+
+/** @throws ERR_CONFIG for a missing or negative weight */
+export function parseWeights(list: ArrayLike<unknown>): Float64Array {
+  const { read } = openList(list);
+  const weights = new Float64Array(list.length);
+  for (let row = 0; row < weights.length; row++) {
+    const cell = toCell(read(row));
+    weights[row] = toNumber(cell);
+    if (isWeight(weights[row]!)) continue;
+    throw configError(`the sample weight of row ${row} must be a non-negative number`, cell);
+  }
+  return weights;
+}
+
+/** Numbers the groups in order of appearance. @throws ERR_CONFIG for a row without one */
+function parseGroups(list: ArrayLike<unknown>): Int32Array {
+  const numbers = new Map<string, number>();
+  return Int32Array.from(toCells(list), (value, row) => {
+    if (value === null || value === undefined || !isCell(value)) {
+      throw configError('groups must have a string or a number for each row', `none in row ${row}`);
+    }
+    const name = trimZeroFraction(formatPlainCell(value, '.'));
+    numbers.set(name, numbers.get(name) ?? numbers.size);
+    return numbers.get(name)!;
+  });
+}
+
+/** Days and months above 12 decide their order in a column, as in a file. Without any, the day comes first. */
+function inferDayFirst(values: readonly unknown[], fallback = true): boolean {
+  let votes = 0;
+  for (const value of values) {
+    const [, first = 0, second = 0] =
+      (typeof value === 'string' && /\b(\d\d?)[-/](\d\d?)[-/]\d/.exec(value)) || [];
+    votes += Number(Number(first) > 12) - Number(Number(second) > 12);
+  }
+  return votes === 0 ? fallback : votes > 0;
+}
+
+/** A number as it is, and a date as milliseconds since 1970. A text without an offset is in UTC, as in a file. */
+function toTimestamp(value: unknown, dayFirst: boolean): number {
+  const number = toNumber(value);
+  if (typeof value !== 'string' || !Number.isNaN(number)) return number;
+  const days = parseDate(value.trim(), { dayFirst });
+  return Number.isNaN(days) ? Date.parse(value) : days * DAY_MS;
+}
+
+function parseTimes(list: ArrayLike<unknown>, preferred: boolean | undefined): Float64Array {
+  const values = toCells(list);
+  const dayFirst = inferDayFirst(values, preferred);
+  return Float64Array.from(values, (value) => {
+    const timestamp = toTimestamp(value, dayFirst);
+    if (Number.isFinite(timestamp)) return timestamp;
+    throw configError('time must have a number, a Date or YYYY-MM-DD for each row', value);
+  });
+}
+
+/**
+ * Parses the values that options give. `readColumn` returns a named column, or undefined to leave it to the loader.
+ * `dayFirst`: the estimator's `table.dayFirst`. @throws ERR_CONFIG
+ */
+export function parseRowValues(
+  options: WeightOptions & DependenceOptions & { readonly dayFirst?: boolean | undefined },
+  readColumn?: (name: string, option: string) => ArrayLike<unknown> | undefined,
+): RowValues {
+  const [weights, groups, times] = (['sampleWeight', 'groups', 'time'] as const).map((option) => {
+    const source = options[option] ?? undefined;
+    if (typeof source === 'string') return readColumn?.(source, option);
+    if (source === undefined || typeof source.length === 'number') return source;
+    throw configError(
+      `${option} must name a column, or be a list with a value for each row`,
+      source,
+    );
+  });
+  return {
+    ...(weights && { weights: parseWeights(weights) }),
+    ...(groups && { groups: parseGroups(groups) }),
+    ...(times && { times: parseTimes(times, options.dayFirst) }),
+  };
+}
+
+/** @throws ERR_CONFIG unless each list has a value for every row */
+export function checkRowCount({ weights, groups, times }: RowValues, rows: number): void {
+  for (const [option, list] of Object.entries({
+    sampleWeight: weights,
+    groups,
+    time: times,
+  })) {
+    if (list && list.length !== rows)
+      throw configError(`${option} must have ${rows} values`, list.length);
+  }
+}
+
+export const hasRowValues = (values: RowValues = {}): boolean =>
+  Object.values(values).some((list) => list !== undefined);
+
+export const takeRowValues = (
+  { weights, groups, times }: RowValues,
+  rows: Int32Array,
+): RowValues => ({
+  ...(weights && { weights: takeValues(weights, rows) }),
+  ...(groups && { groups: rows.map((row) => groups[row]!) }),
+  ...(times && { times: takeValues(times, rows) }),
+});
+
+const attached = new WeakMap<
+  object,
+  RowValues & { readonly rows: readonly unknown[] | undefined }
+>();
+
+/**
+ * Returns a shallow copy of a list, a matrix or an object of columns that carries `values`. The original may be the
+ * caller's, and stays as it is.
+ */
+export function attachRowValues<T>(X: T, values: RowValues): T {
+  if (!hasRowValues(values) || typeof X !== 'object' || X === null) return X;
+  const rows = Array.isArray(X) ? (X as readonly unknown[]) : undefined;
+  const copy = rows?.slice() ?? (isDataTable(X) ? X.drop() : isPlain(X) ? { ...X } : X);
+  attached.set(copy, { ...values, rows });
+  return copy as T;
+}
+
+/** The values that `X` carries; none if a user's code has since added, removed or reordered its rows. */
+export function findRowValues(X: unknown): RowValues {
+  const { rows, ...values } = attached.get(X as object) ?? {};
+  const list = X as readonly unknown[];
+  const isIntact =
+    !rows || (rows.length === list.length && rows.every((row, i) => row === list[i]));
+  return isIntact ? values : {};
+}

@@ -1,0 +1,165 @@
+// Selects rows and columns of the lists and matrices that splits, folds and pipelines work on.
+import type { Row } from '../../../models/anywhere/cells.ts';
+import { lookUpColumn, toRecord } from '../../../data/cells/records.ts';
+import { isRecord, toCell, toNumber } from '../../../data/cells/values.ts';
+import { configError } from '../../../base/errors.ts';
+import { isNumberArray } from './caller-arrays.ts';
+import { packRows, takeValues } from './pack-rows.ts';
+import { openList } from '../tables/sources.ts';
+import type { LabelList } from './labels.ts';
+import { countMatrixRows, takeRows, type Numbers, isFlat, isSparse } from './matrix.ts';
+import { isRows, type AnyRow, isMatrix } from './rows.ts';
+import {
+  checkRowCount,
+  findRowValues,
+  parseRowValues,
+  type RowValues,
+  attachRowValues,
+} from './row-values.ts';
+import { upTo } from '../../../base/lists.ts';
+import type { RoleColumns } from '../estimators/estimator-info.ts';
+import { warnOnce } from '../options/resolve-options.ts';
+import { attempt } from '../../../base/attempt.ts';
+import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
+import { isDataTable, tableInternals, type DataTable } from '../tables/data-table.ts';
+
+export type Data = Numbers | readonly AnyRow[] | DataTable;
+export type Target = string | LabelList;
+
+export const countRows = (X: Data) => (isDataTable(X) || isRows(X) ? X.length : countMatrixRows(X));
+
+/** Values of a column, or the given list. */
+export function readValues<T>(
+  X: Data,
+  source: string | ArrayLike<T>,
+  option: string,
+): readonly unknown[] {
+  const n = countRows(X);
+  if (typeof source !== 'string') {
+    if (source.length !== n) throw configError(`${option} must have ${n} values`, source.length);
+    return Array.from(source, toCell);
+  }
+  if (isDataTable(X)) return X.column(source);
+  if (!isRows(X)) throw configError(`${option} must have a value for each row`, source);
+  const values = X.map((row) => lookUpColumn(row as Row, source));
+  if (values.every((value) => value === undefined)) {
+    throw configError(`${option} must name a column of the rows`, source);
+  }
+  return values;
+}
+
+/** The weights, groups and times of the rows: those that options give, and else those that the rows carry. @throws ERR_CONFIG */
+export function readRowValues(X: Data, options: Parameters<typeof parseRowValues>[0]): RowValues {
+  const values = parseRowValues(options, (name, option) => readValues(X, name, option));
+  checkRowCount(values, countRows(X));
+  return { ...findRowValues(X), ...values };
+}
+
+export const hasColumn = (X: unknown, name: unknown): name is string =>
+  typeof name === 'string' &&
+  (isDataTable(X)
+    ? X.columns.includes(name)
+    : Array.isArray(X) &&
+      isRows(X) &&
+      X.some((row) => isRecord(row) && lookUpColumn(row, name) !== undefined));
+
+/** Unlike `isMatrix`, this takes anything, as users' own pipeline steps may. */
+const isNumbers = (X: unknown): X is Numbers => attempt(() => isMatrix(X)) === true;
+
+/** True if an option names a column by its number. */
+export const isPosition = (name: unknown): boolean =>
+  (typeof name === 'string' || typeof name === 'number') && /^\d+$/.test(String(name));
+
+/** True if a list or a matrix lacks a column. The columns of other tables are not known before they are read. */
+export const lacksColumn = (X: unknown, name: unknown): boolean =>
+  !isPosition(name) &&
+  (isNumbers(X) || ((Array.isArray(X) || isDataTable(X)) && !hasColumn(X, name)));
+
+/** Attaches the values of a transformer's input to its output, unless it has changed the number of rows. */
+export function carryRowValues<T>(output: T, values: RowValues): T {
+  const rows =
+    Array.isArray(output) || isDataTable(output) || isNumbers(output)
+      ? countRows(output as Data)
+      : undefined;
+  if (rows === undefined || Object.values(values).every((list) => !list || list.length === rows))
+    return attachRowValues(output, values);
+  warnOnce(
+    'a step of the pipeline changes the number of rows, so their weights, groups and times do not reach the model',
+    'ROW_VALUES',
+  );
+  return output;
+}
+
+function readMatrixColumn(X: Numbers, column: number): readonly unknown[] {
+  return upTo(countRows(X)).map((row) => {
+    if (isFlat(X)) return X.data[row * X.shape[1] + column];
+    if (!isSparse(X)) return X[row]![column];
+    for (let entry = X.rowStart[row]!; entry < X.rowStart[row + 1]!; entry++) {
+      if (X.index[entry] === column) return X.value[entry];
+    }
+    return 0;
+  });
+}
+
+/**
+ * The weights and groups in the columns that an estimator's options name. Its fit reports invalid ones, so here an invalid
+ * weight is 0, and a row without a group stands alone.
+ */
+export function readRoleColumns(X: unknown, { weights, group }: RoleColumns = {}): RowValues {
+  const read = (name: unknown) => {
+    if (hasColumn(X, name)) return readValues(X as Data, name, name);
+    return isPosition(name) && isNumbers(X) ? readMatrixColumn(X, Number(name)) : undefined;
+  };
+  const sampleWeight = read(weights)?.map((cell) =>
+    isWeight(toNumber(cell)) ? toNumber(cell) : 0,
+  );
+  const groups = read(group)?.map((cell, row) => cell ?? `\0${row}`) as string[] | undefined;
+  return parseRowValues({
+    ...(sampleWeight?.some(Boolean) && { sampleWeight }),
+    ...(groups && { groups }),
+  });
+}
+
+/** Removes a column from a row. The column may be nested, as in `size.width`. */
+function omitColumn(row: Row, column: string): Row {
+  const others = Object.entries(toRecord(row)).filter(([name]) => name !== column);
+  return Object.fromEntries(
+    others.map(([name, cell]: [string, unknown]) => {
+      const isParent = isRecord(cell) && column.startsWith(`${name}.`);
+      return [name, isParent ? omitColumn(cell as Row, column.slice(name.length + 1)) : cell];
+    }),
+  ) as Row;
+}
+
+/** The rows without those of `columns` that they have. */
+export function omitColumns<T>(X: T, columns: readonly unknown[]): T {
+  const present = columns.filter((name) => hasColumn(X, name));
+  if (present.length === 0) return X;
+  return isDataTable(X)
+    ? (X.drop(present) as T)
+    : ((X as Row[]).map((row) => present.reduce(omitColumn, row)) as T);
+}
+
+function selectLabels(y: Target | undefined, rows: Int32Array) {
+  if (typeof y !== 'object') return y;
+  const { read } = openList(y);
+  const labels = Array<unknown>(rows.length);
+  for (let i = 0; i < rows.length; i++) labels[i] = read(rows[i]!);
+  return labels as LabelList;
+}
+
+export const selectRows = (X: Data, y: Target | undefined, rows: Int32Array) => ({
+  X: (isDataTable(X)
+    ? tableInternals.get(X)!.take(rows)
+    : isRows(X)
+      ? Array.from(rows, (row) => X[row]!)
+      : takeRows(X, Array.from(rows))) as Data,
+  y: selectLabels(y, rows),
+});
+
+/** Like `selectRows`, but typed arrays stay typed arrays. Undefined for other data. */
+export function selectPackedRows(X: Data, y: Target | undefined, rows: Int32Array) {
+  const packed = isDataTable(X) || isRows(X) ? undefined : packRows(X, rows);
+  const isTyped = typeof y === 'object' && isNumberArray(y);
+  return packed && { X: packed, y: isTyped ? takeValues(y, rows) : selectLabels(y, rows) };
+}

@@ -1,0 +1,336 @@
+// Metric functions for lists of true and predicted values. They equal scikit-learn's, and use the code behind `score` and
+// `report` of fitted models.
+import { configError } from '../../../base/errors.ts';
+import { upTo } from '../../../base/lists.ts';
+import { runToCompletion } from '../../../base/steps.ts';
+import { splitScoresByClass } from '../../../models/metrics/classes.ts';
+import { evaluateNumbers } from '../../../models/metrics/numbers.ts';
+import { rankInSteps } from '../../../models/metrics/ranking.ts';
+import type * as reports from '../../../models/metrics/report.ts';
+import { summarizeWeights } from '../../../models/metrics/weights.ts';
+import type { LabelList, NumberList } from '../inputs/labels.ts';
+import {
+  encodePredictions,
+  encodeScores,
+  encodeNumbers,
+  resolveClassOptions,
+  resolveMetricOptions,
+  type ClassMetricOptions,
+  type ClassScores,
+  type MetricOptions,
+  sortLabelsOption,
+} from './inputs.ts';
+import {
+  averageClasses,
+  averageTerms,
+  reportClasses,
+  type AverageOptions,
+  type PerClassOptions,
+} from './averages.ts';
+import { warnOnce } from '../options/resolve-options.ts';
+import { limits } from '../../../base/limits.ts';
+import { toPublicResult, type RegressionReport } from '../results.ts';
+import { averageOutputs, type Outputs, type TrueOutputs } from './outputs.ts';
+
+export type {
+  AverageOptions,
+  PerClassOptions,
+  ClassMetricOptions,
+  ClassScores,
+  MetricOptions,
+  Outputs,
+};
+
+/** Options of `rocAucScore` and `averagePrecisionScore`. */
+export type RankingMetricOptions = ClassMetricOptions & {
+  /** With more than two classes: their mean, or the mean weighted by their numbers of rows. Default: `'macro'`. */
+  readonly average?: 'macro' | 'weighted';
+  /** Classes are always compared one-vs-rest. */
+  readonly multiClass?: 'ovr';
+};
+
+/**
+ * The number of rows for each true class (the row of the matrix) and predicted class (its column). `normalize` divides
+ * by the sum of the row (`'true'`), of the column (`'pred'`) or of `'all'`.
+ * @throws ERR_CONFIG for more than 5,000 classes
+ */
+export function confusionMatrix(
+  actual: LabelList,
+  predicted: LabelList,
+  options: Omit<ClassMetricOptions, 'positive' | 'posLabel'> & {
+    readonly normalize?: 'true' | 'pred' | 'all' | null;
+  } = {},
+): number[][] {
+  const { listed, truth, best, weights } = encodePredictions(
+    actual,
+    predicted,
+    resolveClassOptions('confusionMatrix', options, { normalize: true }),
+  );
+  if (listed > limits.confusionClasses)
+    throw configError(
+      `a confusion matrix may have at most ${limits.confusionClasses} classes`,
+      listed,
+    );
+  const matrix = upTo(listed).map(() => Array<number>(listed).fill(0));
+  truth.forEach((label, row) => {
+    if (label < listed && best[row]! < listed) matrix[label]![best[row]!]! += weights?.[row] ?? 1;
+  });
+  return options.normalize ? normalizeCounts(matrix, options.normalize) : matrix;
+}
+
+function normalizeCounts(matrix: readonly number[][], by: string): number[][] {
+  if (!['true', 'pred', 'all'].includes(by))
+    throw configError("normalize must be 'true', 'pred' or 'all'", by);
+  const findGroup = (i: number, j: number) => (by === 'true' ? i : by === 'pred' ? j : 0);
+  const sums = new Float64Array(matrix.length);
+  matrix.forEach((row, i) => row.forEach((count, j) => (sums[findGroup(i, j)]! += count)));
+  return matrix.map((row, i) => row.map((count, j) => count && count / sums[findGroup(i, j)]!));
+}
+
+/** The fraction of rows that are classified correctly. */
+export function accuracyScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: MetricOptions = {},
+): number {
+  return reportClasses(
+    encodePredictions(actual, predicted, resolveMetricOptions('accuracyScore', options)),
+  ).accuracy;
+}
+
+/** The mean recall of the classes. */
+export function balancedAccuracyScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: MetricOptions = {},
+): number {
+  return reportClasses(
+    encodePredictions(actual, predicted, resolveMetricOptions('balancedAccuracyScore', options)),
+  ).balancedAccuracy;
+}
+
+/** Precision: TP / (TP + FP). A class that is never predicted scores 0. */
+export function precisionScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: PerClassOptions,
+): number[];
+export function precisionScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options?: AverageOptions,
+): number;
+export function precisionScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: AverageOptions | PerClassOptions = {},
+): number | number[] {
+  return averageClasses(
+    { caller: 'precisionScore', rate: 'precision' },
+    [actual, predicted],
+    options,
+  );
+}
+
+/** Recall: TP / (TP + FN). */
+export function recallScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: PerClassOptions,
+): number[];
+export function recallScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options?: AverageOptions,
+): number;
+export function recallScore(
+  actual: LabelList,
+  predicted: LabelList,
+  options: AverageOptions | PerClassOptions = {},
+): number | number[] {
+  return averageClasses({ caller: 'recallScore', rate: 'recall' }, [actual, predicted], options);
+}
+
+/** The F1 score: the harmonic mean of precision and recall. */
+export function f1Score(
+  actual: LabelList,
+  predicted: LabelList,
+  options: PerClassOptions,
+): number[];
+export function f1Score(actual: LabelList, predicted: LabelList, options?: AverageOptions): number;
+export function f1Score(
+  actual: LabelList,
+  predicted: LabelList,
+  options: AverageOptions | PerClassOptions = {},
+): number | number[] {
+  return averageClasses({ caller: 'f1Score', rate: 'f1' }, [actual, predicted], options);
+}
+
+/** The ranking metric of the positive class; with more classes, the mean of each class against the rest. */
+function rankClasses(
+  metric: 'auc' | 'averagePrecision',
+  [actual, scores]: readonly [LabelList, ClassScores],
+  given: RankingMetricOptions,
+): number {
+  const [caller, rule] =
+    metric === 'auc'
+      ? (['rocAucScore', 'greater'] as const)
+      : (['averagePrecisionScore', 'one'] as const);
+  const { average = 'macro', ...options } = resolveClassOptions(caller, sortLabelsOption(given), {
+    average: true,
+    ...(given.multiClass === 'ovr' && { multiClass: true }),
+  });
+  const { values, ...rows } = encodeScores(actual, scores, { ...options, caller, rule });
+  if (rows.wanted < 0 && !['macro', 'weighted'].includes(average)) {
+    warnOnce(`${caller} has no average ${average}, and uses macro: it also has weighted`);
+  }
+  const terms = (rows.wanted >= 0 ? [rows.wanted] : upTo(rows.classes.length)).map((k) => {
+    const [positives, negatives] = splitScoresByClass({ ...rows, scores: values }, k)!;
+    const { total } = summarizeWeights(positives.weights, positives.scores.length);
+    const ranking = runToCompletion(rankInSteps(positives, negatives));
+    const oneSided = { auc: NaN, averagePrecision: Number(total > 0) };
+    return { value: (ranking ?? oneSided)[metric], weight: average === 'weighted' ? total : 1 };
+  });
+  return averageTerms(terms);
+}
+
+/**
+ * The area under the ROC curve; with more than two classes, the one-vs-rest mean. Scores need not be probabilities. NaN
+ * if a class has no rows.
+ * @example rocAucScore(yTest, await model.predictProba(XTest), { classes: model.classes });
+ */
+export function rocAucScore(
+  actual: LabelList,
+  scores: ClassScores,
+  options: RankingMetricOptions = {},
+): number {
+  return rankClasses('auc', [actual, scores], options);
+}
+
+/** Average precision, which summarizes the precision-recall curve; with more than two classes, the one-vs-rest mean. */
+export function averagePrecisionScore(
+  actual: LabelList,
+  scores: ClassScores,
+  options: RankingMetricOptions = {},
+): number {
+  return rankClasses('averagePrecision', [actual, scores], options);
+}
+
+function reportProbabilities(
+  caller: string,
+  [actual, scores]: readonly [LabelList, ClassScores],
+  options: ClassMetricOptions,
+): reports.ClassificationReport {
+  const { values, ...rows } = encodeScores(actual, scores, {
+    ...resolveClassOptions(caller, sortLabelsOption(options)),
+    caller,
+    rule: 'greater',
+  });
+  const invalid = values.find((value) => value < 0 || value > 1);
+  if (invalid !== undefined) throw configError('a probability must be from 0 to 1', invalid);
+  return reportClasses({ ...rows, best: rows.truth, probabilities: values });
+}
+
+/** The mean cross-entropy of predicted probabilities. Lower is better. */
+export function logLoss(
+  actual: LabelList,
+  probabilities: ClassScores,
+  options: ClassMetricOptions = {},
+): number {
+  return reportProbabilities('logLoss', [actual, probabilities], options).logLoss!;
+}
+
+/** The Brier score: the mean squared error of predicted probabilities. Lower is better. */
+export function brierScore(
+  actual: LabelList,
+  probabilities: ClassScores,
+  options: ClassMetricOptions = {},
+): number {
+  return reportProbabilities('brierScore', [actual, probabilities], options).brier!;
+}
+
+function reportNumbers(
+  caller: string,
+  [actual, predicted]: readonly [NumberList, ArrayLike<number>],
+  options: MetricOptions,
+): reports.RegressionReport {
+  const { truth, values, weights } = encodeNumbers(caller, [actual, predicted], options);
+  return evaluateNumbers(truth, values, { weights })!;
+}
+
+/**
+ * RMSE, MAE, R², and the errors in each decile of the true values.
+ * @example const report = regressionReport(yTest, await model.predict(XTest));
+ */
+export function regressionReport(
+  actual: NumberList,
+  predicted: ArrayLike<number>,
+  options: MetricOptions = {},
+): RegressionReport {
+  const report = reportNumbers('regressionReport', [actual, predicted], options);
+  return toPublicResult('report', report) as RegressionReport;
+}
+
+/** The root mean squared error (RMSE). */
+export function rootMeanSquaredError(
+  actual: TrueOutputs,
+  predicted: Outputs,
+  options: MetricOptions = {},
+): number {
+  return averageOutputs(
+    [actual, predicted],
+    options,
+    (column) => reportNumbers('rootMeanSquaredError', column, options).rmse,
+  );
+}
+
+/** The mean squared error (MSE). */
+export function meanSquaredError(
+  actual: TrueOutputs,
+  predicted: Outputs,
+  options: MetricOptions = {},
+): number {
+  return averageOutputs(
+    [actual, predicted],
+    options,
+    (column) => reportNumbers('meanSquaredError', column, options).rmse ** 2,
+  );
+}
+
+/** The mean absolute error (MAE). */
+export function meanAbsoluteError(
+  actual: TrueOutputs,
+  predicted: Outputs,
+  options: MetricOptions = {},
+): number {
+  return averageOutputs(
+    [actual, predicted],
+    options,
+    (column) => reportNumbers('meanAbsoluteError', column, options).meanAbsoluteError,
+  );
+}
+
+/** The median absolute error. */
+export function medianAbsoluteError(
+  actual: TrueOutputs,
+  predicted: Outputs,
+  options: MetricOptions = {},
+): number {
+  return averageOutputs(
+    [actual, predicted],
+    options,
+    (column) => reportNumbers('medianAbsoluteError', column, options).medianAbsoluteError,
+  );
+}
+
+/** The coefficient of determination R². If all true values are equal, it is 1 for exact predictions and else 0. NaN for one row. */
+export function r2Score(
+  actual: TrueOutputs,
+  predicted: Outputs,
+  options: MetricOptions = {},
+): number {
+  return averageOutputs([actual, predicted], options, (column) => {
+    const { rows, r2, rmse } = reportNumbers('r2Score', column, options);
+    return rows < 2 ? NaN : (r2 ?? Number(rmse === 0));
+  });
+}

@@ -1,0 +1,39 @@
+// Regression metrics of several outputs: the uniform average of the metric of each column, as in scikit-learn.
+import { configError } from '../../../base/errors.ts';
+import { sumBy, upTo } from '../../../base/lists.ts';
+import { isList } from '../../../data/cells/values.ts';
+import type { NumberList } from '../inputs/labels.ts';
+import type { MetricOptions } from './inputs.ts';
+
+/** A value or a row of outputs for each sample. A regression metric is the mean over the columns. */
+export type Outputs<Value = number> = ArrayLike<Value | ArrayLike<number>>;
+
+/** True values, which may be missing. */
+export type TrueOutputs = NumberList | Outputs<NumberList[number]>;
+
+type Rows = readonly ArrayLike<number>[];
+
+/** @throws ERR_CONFIG for matrices of different shapes */
+export function averageOutputs(
+  lists: readonly [TrueOutputs, Outputs],
+  options: MetricOptions & { readonly multioutput?: unknown },
+  score: (column: readonly [NumberList, ArrayLike<number>]) => number,
+): number {
+  const matrices = lists as readonly [Rows, Rows];
+  if (!matrices.every((rows) => isList(rows?.[0]))) return score(lists as never);
+  if ((options.multioutput ?? 'uniform_average') !== 'uniform_average')
+    throw configError(
+      'multioutput must be uniform_average: score each column for other averages',
+      options.multioutput,
+    );
+  const width = matrices[0][0]!.length;
+  const readColumn = (rows: Rows, j: number) =>
+    rows.map((row, i) => {
+      if (row?.length === width) return row[j]!;
+      throw configError(`row ${i} must have ${width} numbers`, row);
+    });
+  return (
+    sumBy(upTo(width), (j) => score([readColumn(matrices[0], j), readColumn(matrices[1], j)])) /
+    width
+  );
+}

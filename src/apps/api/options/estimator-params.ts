@@ -1,0 +1,203 @@
+// The options of an estimator class: how they are checked, translated for the model, merged and restored.
+import {
+  renamedInputOptions,
+  renamedTextOptions,
+  upgradeKeys,
+} from '../../../base/compat/flags.ts';
+import {
+  downgradeParams,
+  listRenamedOptions,
+  toStoredOptions,
+  upgradeParams,
+} from '../../../base/compat/options.ts';
+import { checkOptions } from '../../../models/core/check-option.ts';
+import {
+  camelCase,
+  toModelOptions,
+  toOptionSpecs,
+  type OptionTable,
+} from '../../../models/core/options.ts';
+import type { OperatingPoint } from '../../../models/metrics/positive-class.ts';
+import { fitOptionKeys } from '../estimators/estimator.ts';
+import type { Fitted } from '../fitted/fitted.ts';
+import { resolveSynonyms, toOptionValues } from './option-values.ts';
+import {
+  copyOptions,
+  rejectUnknownOptions,
+  checkKeys,
+  toKeyTree,
+  warnOnce,
+  type KeyTree,
+} from './resolve-options.ts';
+import { findAdvice } from './option-advice.ts';
+import { configError, SystemError } from '../../../base/errors.ts';
+import { runTable } from '../../../models/core/run-options.ts';
+import { describeFix, fixedOptionError, isAccepted, listFixedOptions } from './fixed-options.ts';
+
+type Params = Readonly<Record<string, unknown>>;
+
+/** The model that a class trains. */
+export type ModelSpec = {
+  readonly name: string;
+  readonly table: OptionTable;
+  /** Valid options that are not in the table. */
+  readonly more?: KeyTree;
+};
+
+/** What sets a class apart from others of the same model. */
+export type ClassSpec<Options = never> = {
+  readonly name: string;
+  /** Classes from before version 1.0 also take the released option names, and only warn about unknown options. */
+  readonly status?: 'released' | 'deprecated';
+  /** The task that the class selects. */
+  readonly task?: string | undefined;
+  /** The class's own options, which are checked like a model's. Their defaults are not filled in. */
+  readonly options?: OptionTable;
+  /** For its own options that are another way to set one of the model: the name of that one. */
+  readonly counterparts?: Readonly<Record<string, string>>;
+  /** Further keys, whose values `toModelOptions` gets as they are, `null` included. */
+  readonly keys?: readonly string[];
+  /** Options of the model that the class does not take. */
+  readonly omits?: readonly string[];
+  /** Returns all options for the model. Keys that the model lacks are ignored. */
+  readonly toModelOptions?: (options: Options) => object;
+  /** The inverse, for a loaded model. Keys that the class lacks are dropped. */
+  readonly fromModelOptions?: (saved: Params, fitted: Fitted) => object;
+  /** Other models that the class trains, and that `load` therefore opens with it. */
+  readonly otherModels?: readonly string[];
+};
+
+const filterKeys = <T>(object: Readonly<Record<string, T>>, keeps: (name: string) => boolean) =>
+  Object.fromEntries(Object.entries(object).filter(([name]) => keeps(name)));
+
+const toParams = ({ task: _, ...options }: Params): Params =>
+  Object.fromEntries(Object.entries(options).map(([name, value]) => [camelCase(name), value]));
+
+/** The saved options of a model, by their names in the library. */
+function readSavedParams({ options, training, facts }: Fitted): Params {
+  const { seed } = training;
+  const point = facts['operatingPoint'] as OperatingPoint | undefined;
+  return {
+    ...toParams(options),
+    ...(seed !== undefined && { randomState: seed }),
+    ...(point && { positive: point.label, threshold: point.threshold }),
+  };
+}
+
+/** Adds the names and values that releases gave a loaded model. `weights` must keep its released meaning. */
+function addReleasedParams(params: Params, { model, options }: Fitted): Params {
+  const renamed = listRenamedOptions(model);
+  return {
+    ...filterKeys(params, (name) => !(name in renamed)),
+    ...downgradeParams(model, params),
+    ...filterKeys(toParams(toStoredOptions(model, options)), (name) => name in renamed),
+  };
+}
+
+/** Maps the other names that a class has for an option to its standard name. */
+function listOtherNames(model: ModelSpec, { status, counterparts }: ClassSpec) {
+  // `balanced: false` leaves `classWeight` as it is.
+  const { balanced: _, ...released } = status ? listRenamedOptions(model.name) : {};
+  return new Map(
+    Object.entries({
+      epochs: 'maxIter',
+      nJobs: 'threads',
+      ...counterparts,
+      ...renamedTextOptions,
+      ...released,
+    }),
+  );
+}
+
+/** Reports an option that has different values under two of its names. @throws ERR_CONFIG */
+function checkConflicts(
+  { name, status }: ClassSpec,
+  params: Params,
+  otherNames: Map<string, string>,
+) {
+  for (const [other, standard] of status === 'deprecated' ? [] : otherNames) {
+    const values = [params[other], params[standard]];
+    if (values.includes(undefined) || values[0] === values[1]) continue;
+    // scikit-learn's `learningRate` names a schedule.
+    if (other === 'learningRateInit' && typeof values[1] === 'string') continue;
+    const text = `${name} got both ${standard} and ${other}, which set the same option: remove one`;
+    if (status === undefined) throw new SystemError('ERR_CONFIG', text);
+    warnOnce(text);
+  }
+}
+
+/** Drops the accepted values of `listFixedOptions`. A released class warns about the others, as unknown options. */
+function dropFixedOptions(
+  model: ModelSpec,
+  spec: ClassSpec,
+  params: Params,
+  keys: KeyTree,
+): Params {
+  const rules = listFixedOptions(model.name);
+  return filterKeys(params, (name) => {
+    const rule = rules.get(name);
+    if (rule && isAccepted(rule, params[name])) return false;
+    if (!rule || spec.status !== undefined || name in keys) return true;
+    throw fixedOptionError(`${name} of ${spec.name}`, rule, params[name]);
+  });
+}
+
+export function createParamRules(model: ModelSpec, spec: ClassSpec) {
+  const { options: own = {}, omits = [], keys: raw = [], task } = spec;
+  const isStrict = spec.status === undefined;
+  const table = {
+    ...filterKeys(model.table, (name) => !omits.includes(name) && !(isStrict && name === 'task')),
+    ...own,
+  };
+  const keys = { ...toKeyTree([...Object.keys(table), ...raw]), ...model.more, ...fitOptionKeys };
+  const has = (name: string) => Object.hasOwn(keys, name);
+  const specs = toOptionSpecs(filterKeys({ ...runTable, ...table }, (name) => !raw.includes(name)));
+  const otherNames = listOtherNames(model, spec);
+  const toStandardName = (name: string) => otherNames.get(name) ?? name;
+  function advise(name: string) {
+    const fixed = listFixedOptions(model.name);
+    if (fixed.has(name)) return describeFix(fixed.get(name)!);
+    const camel = camelCase(name.replaceAll('_', '-'));
+    const standard = [camel, listRenamedOptions(model.name)[camel] ?? ''].find(
+      (key) => has(key) || fixed.has(key),
+    );
+    return standard ? `did you mean ${standard}?` : findAdvice(name, Object.keys(keys));
+  }
+  return {
+    has,
+    toStandardName,
+    /** The options for the model. @throws ERR_CONFIG */
+    resolve(params: object): Params {
+      if (isStrict && (typeof params !== 'object' || params === null || Array.isArray(params)))
+        throw configError(`${spec.name} takes its options by name, in one object`, params);
+      const renamed = upgradeKeys(
+        isStrict ? params : upgradeParams(model.name, params),
+        renamedInputOptions,
+      );
+      const upgraded = dropFixedOptions(model, spec, renamed as Params, keys);
+      if (isStrict) rejectUnknownOptions(spec.name, upgraded, keys, advise);
+      else checkKeys(model.name, upgraded, keys, advise);
+      checkConflicts(spec, params as Params, otherNames);
+      // JavaScript cannot tell the count 1 from the fraction 1.0.
+      if (upgraded['maxFeatures'] === 1 && spec.status !== 'deprecated' && !('tries' in params))
+        warnOnce("maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'");
+      const values = toOptionValues(specs, resolveSynonyms(upgraded));
+      checkOptions(toOptionSpecs(own), toModelOptions(own, values));
+      return copyOptions(params, {
+        ...(spec.toModelOptions?.(values as never) ?? values),
+        ...(task && { task }),
+      });
+    },
+    /** A change replaces an option under all of its names. */
+    merge(params: object, changes: object): object {
+      const changed = Object.keys(changes).map(toStandardName);
+      const keeps = (name: string) => name in changes || !changed.includes(toStandardName(name));
+      return { ...filterKeys(params as Params, keeps), ...changes };
+    },
+    restore(fitted: Fitted): object {
+      const saved = readSavedParams(fitted);
+      const params = filterKeys({ ...(spec.fromModelOptions?.(saved, fitted) ?? saved) }, has);
+      return isStrict ? params : addReleasedParams(params, fitted);
+    },
+  };
+}

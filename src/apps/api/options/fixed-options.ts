@@ -1,0 +1,129 @@
+// Parameters of scikit-learn and XGBoost that are not options here. An estimator accepts, and ignores, the values that state
+// what it does anyway, or that only select an implementation. For any other value, the table has the fix.
+import { configError } from '../../../base/errors.ts';
+
+/** `Number` stands for every number. */
+type Rule = readonly [accepted: readonly unknown[], fix?: string];
+type Rules = Readonly<Record<string, Rule>>;
+
+const anyFlag = [[true, false]] as const;
+const anyNumber = [[Number]] as const;
+const limitForest = 'limit the trees with minSamplesLeaf or maxDepth';
+const limitBoosting = 'limit the trees with minChildWeight, gamma, maxDepth or maxLeaves';
+const bootstrapped = 'every tree gets a full bootstrap sample';
+const sampleColumns = 'use colsampleBytree, a fraction of the features';
+const listCategories = 'strings are categorical already; list other columns in table.categorical';
+const euclidean = 'distances are Euclidean';
+const penalizeFactors = 'use lambda, which applies to both factors';
+
+const common = { warmStart: [[false]] } as const;
+
+const leastSquares = {
+  copyX: anyFlag,
+  positive: [[false], 'coefficients cannot be constrained'],
+  precompute: [[true, false, 'auto']],
+  selection: [['cyclic', 'random']],
+} as const;
+
+const rulesByModel = {
+  'random-forest': {
+    bootstrap: [[true], bootstrapped],
+    ccpAlpha: [[0], limitForest],
+    criterion: [['gini', 'squared_error', 'friedman_mse']],
+    maxLeafNodes: [[null], limitForest],
+    maxSamples: [[null, 1], bootstrapped],
+    minImpurityDecrease: [[0], limitForest],
+    minWeightFractionLeaf: [[0], limitForest],
+    oobScore: anyFlag,
+  },
+  boosting: {
+    baseScore: [[null], 'the initial score is estimated from the labels'],
+    booster: [['gbtree']],
+    categoricalFeatures: [[null, 'from_dtype'], listCategories],
+    ccpAlpha: [[0], limitBoosting],
+    colsampleBylevel: [[1], sampleColumns],
+    colsampleBynode: [[1], sampleColumns],
+    criterion: [['friedman_mse', 'squared_error']],
+    device: [['cpu']],
+    enableCategorical: anyFlag,
+    growPolicy: [['lossguide'], 'trees grow best first, up to maxDepth and maxLeaves'],
+    importanceType: [['total_gain']],
+    maxBin: [[255, 256]],
+    maxBins: [[255]],
+    maxDeltaStep: [[0], 'shrink the leaves with regLambda'],
+    maxFeatures: [[null, 1], sampleColumns],
+    minImpurityDecrease: [[0], limitBoosting],
+    minSamplesSplit: [[2], limitBoosting],
+    minWeightFractionLeaf: [[0], limitBoosting],
+    missing: [[NaN, null], 'replace that value by NaN, or list it in table.missingValues'],
+    numClass: anyNumber,
+    numParallelTree: [[1]],
+    treeMethod: [['auto', 'hist', 'approx', 'exact']],
+    useLabelEncoder: anyFlag,
+    verbosity: anyNumber,
+  },
+  neighbours: {
+    algorithm: [['auto', 'ball_tree', 'kd_tree', 'brute']],
+    leafSize: anyNumber,
+    metric: [['euclidean', 'minkowski', 'l2'], euclidean],
+    p: [[2], euclidean],
+  },
+  dnn: { beta1: [[0.9]], beta2: [[0.999]], epsilon: [[1e-8]], shuffle: [[true]] },
+  lasso: leastSquares,
+  'elastic-net': leastSquares,
+  svm: {
+    cacheSize: anyNumber,
+    coef0: [[0], 'the kernels are linear and rbf'],
+    decisionFunctionShape: [['ovr']],
+    degree: [[3], 'the kernels are linear and rbf'],
+    maxIter: [[-1]],
+    shrinking: anyFlag,
+  },
+  kmeans: { algorithm: [['lloyd', 'elkan', 'auto']], copyX: anyFlag },
+  pca: {
+    iteratedPower: [['auto', Number]],
+    nOversamples: anyNumber,
+    svdSolver: [['auto', 'full', 'covariance_eigh', 'arpack', 'randomized']],
+  },
+  nmf: { alphaH: [[0, 'same'], penalizeFactors], alphaW: [[0], penalizeFactors], shuffle: anyFlag },
+  'sparse-coding': {
+    fitAlgorithm: [['lars', 'cd']],
+    positiveCode: [[false], 'use nonNegative'],
+    positiveDict: [[false], 'use nonNegative'],
+  },
+  lda: {
+    learningDecay: anyNumber,
+    learningMethod: [['batch', 'online']],
+    learningOffset: anyNumber,
+  },
+} as const satisfies Record<string, Rules>;
+
+type Accepted<Value> = Value extends NumberConstructor ? number : Value;
+/** Leaves out names that are real options elsewhere, so that a list of different estimators still has a common type. */
+type ToOptions<Table> = {
+  readonly [Name in Exclude<keyof Table, 'maxIter' | 'maxLeafNodes'>]?: Table[Name] extends Rule
+    ? Accepted<Table[Name][0][number]>
+    : never;
+};
+
+/** Parameters of scikit-learn and XGBoost that a model accepts, and that have no effect. */
+export type FixedOptions<Model extends keyof typeof rulesByModel> = ToOptions<
+  (typeof rulesByModel)[Model]
+>;
+
+/** The rules of a model, by parameter. */
+export const listFixedOptions = (model: string): ReadonlyMap<string, Rule> =>
+  new Map(Object.entries<Rule>({ ...common, ...(rulesByModel as Record<string, Rules>)[model] }));
+
+export const isAccepted = ([accepted]: Rule, value: unknown): boolean =>
+  value === undefined ||
+  accepted.includes(value) ||
+  (typeof value === 'number' && accepted.includes(Number));
+
+export const describeFix = ([, fix]: Rule): string => (fix ? `remove it; ${fix}` : 'remove it');
+
+/** The error for a value that is not accepted. */
+export function fixedOptionError(name: string, rule: Rule, value: unknown): Error {
+  const values = rule[0].map((each) => (each === Number ? 'a number' : String(each)));
+  return configError(`${name} must be ${values.join(' or ')} (${describeFix(rule)})`, value);
+}

@@ -1,0 +1,70 @@
+// Translates scikit-learn's hyperparameters of linear models to the options of the models that linear-models.ts trains.
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import type { ModelOptions } from '../../../models/core/options.ts';
+import { sumGivenWeights } from '../../../models/core/sample-weights.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+
+/** The kind of regularization. `null` and `'none'` turn it off. */
+export type Penalty = 'l1' | 'l2' | 'elasticnet' | 'none' | null;
+
+type PenaltyOptions = {
+  readonly penalty?: Penalty;
+  readonly l1Ratio?: number;
+  readonly C?: number;
+  readonly tol?: number;
+};
+
+/** Stands for no regularization, and keeps the optimum finite if the classes are separable. */
+const unregularizedC = 1e12;
+/** With so weak a penalty, the duality gap overstates the error by far. */
+const unregularizedTol = 1e-4;
+
+/** `penalty` as `l1Ratio` and `C`. @throws ERR_CONFIG */
+export function resolvePenalty({
+  penalty,
+  l1Ratio,
+  C,
+  tol = unregularizedTol,
+}: PenaltyOptions): Omit<PenaltyOptions, 'penalty'> {
+  if (penalty === null || penalty === 'none' || C === Infinity)
+    return { C: unregularizedC, l1Ratio: 0, tol };
+  if (penalty === 'elasticnet' && l1Ratio === undefined)
+    throwConfigError("penalty: 'elasticnet' needs l1Ratio, such as 0.5");
+  if (penalty === undefined || penalty === 'elasticnet') return {};
+  if (penalty !== 'l1' && penalty !== 'l2')
+    throw configError("penalty must be 'l1', 'l2', 'elasticnet' or null", penalty);
+  const implied = Number(penalty === 'l1');
+  if ((l1Ratio ?? implied) === implied) return { l1Ratio: implied };
+  return throwConfigError(
+    `penalty: '${penalty}' contradicts l1Ratio: ${l1Ratio}: use penalty: 'elasticnet'`,
+  );
+}
+
+/** C = 1, unless an option or the tf-idf trial has set the regularization strength. */
+export const addDefaultC = (_: Samples, options: ModelOptions): ModelOptions =>
+  (options['lambda'] ?? options['lambda-ratio']) !== undefined || Number(options['path']) > 0
+    ? options
+    : { C: 1, ...options };
+
+/** Unlike a given alpha, the default leaves a table standardized. */
+export const addDefaultAlpha = (_: Samples, { alpha = 1 }: ModelOptions): ModelOptions => ({
+  alpha,
+});
+
+/** Ridge's alpha is relative to the sum of the squared errors, and that of elastic-net to their mean. */
+export const convertRidgeAlpha = (data: Samples, { alpha = 1 }: ModelOptions): ModelOptions => ({
+  alpha: Number(alpha) / sumGivenWeights(data),
+  'ridge-alpha': alpha,
+});
+
+/** The loss for a Tweedie power. @throws ERR_CONFIG */
+export function resolvePower(power = 0) {
+  const loss = ['squared_error', 'poisson', 'gamma'][power];
+  if (loss !== undefined) return { loss, power: undefined };
+  if (power > 1 && power < 2) return { loss: 'tweedie', power };
+  throw configError('power must be 0, or from 1 to 2', power);
+}
+
+/** The inverse of `resolvePower`; undefined for other losses. */
+export const readPower = ({ loss, power }: Readonly<Record<string, unknown>>): unknown =>
+  ({ squared_error: 0, poisson: 1, gamma: 2, tweedie: power })[String(loss)];

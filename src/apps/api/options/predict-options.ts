@@ -1,0 +1,11 @@
+// The options of predictions.
+import type { OptionKeys } from './resolve-options.ts';
+import type { RowChecks } from '../fitted/strict.ts';
+
+/** Options of a prediction for many rows. */
+export type PredictOptions = RowChecks & {
+  /** With `false`, the input arrays are not copied, and must not change until the call has settled. Default: as in the estimator. */
+  readonly copy?: boolean;
+};
+
+export const predictOptionKeys: OptionKeys<PredictOptions> = { strict: true, copy: true };

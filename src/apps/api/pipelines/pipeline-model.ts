@@ -1,0 +1,253 @@
+// A fitted pipeline, and its saved form: a directory with an ordinary saved model for each part.
+//
+//   pipeline.json   { "format": 1, "target": the label column, if it was given by name }
+//   step/           the transformer
+//   model/          the final model, or another pipeline
+import {
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  readFileSync,
+  renameSync,
+  rmSync,
+  writeFileSync,
+} from 'node:fs';
+import { join } from 'node:path';
+import { configError, SystemError } from '../../../base/errors.ts';
+import type { Metrics } from '../../../models/core/options.ts';
+import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import { findFitted } from '../fitted/fitted.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import { withRowList, withScoringValues } from '../inputs/row-list.ts';
+import {
+  readValues,
+  type Data,
+  carryRowValues,
+  hasColumn,
+  readRoleColumns,
+} from '../inputs/selection.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import type { RoleColumns } from '../estimators/estimator-info.ts';
+import { checkExtraArguments, declareNoOptions } from '../options/resolve-options.ts';
+import { captureLabels } from '../inputs/capture-input.ts';
+import {
+  addRenamedMembers,
+  findClassifierMember,
+  renamedMembers,
+} from '../../../base/compat/members.ts';
+
+/** The fitted last part of a pipeline. */
+export type FinalModel<Output, Y, P> = {
+  predict(X: Output): Promise<P[]>;
+  score(X: Output, y?: Y): Promise<Metrics>;
+};
+
+type PipelineCard = { readonly format: number; readonly target?: string | undefined };
+
+const cardName = 'pipeline.json';
+const format = 1;
+/** The parts are written here first, so that a failed save leaves the previous pipeline as it was. */
+const stagingName = '.pipeline.partial';
+
+export const readLabelColumn = (X: unknown, name: string) =>
+  readValues(X as Data, name, 'y') as LabelList;
+
+type FittedSteps = readonly (readonly [name: string, model: object])[];
+
+/** The steps of the models that a pipeline of named steps has fitted. */
+export const fittedSteps = new WeakMap<object, FittedSteps>();
+
+/** A fitted pipeline. It transforms rows, and passes them to its final model. */
+export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
+  /** The fitted transformer. */
+  readonly step: { transform(X: Input): Promise<unknown> };
+  /** The fitted final model. `instanceof` gives its class, such as `ClassificationModel`. */
+  readonly model: FinalModel<unknown, Y, P>;
+  readonly #target: string | undefined;
+
+  constructor(
+    step: PipelineModel<Input>['step'],
+    model: FinalModel<unknown, Y, P>,
+    target?: string,
+  ) {
+    this.step = step;
+    this.model = model;
+    this.#target = target;
+  }
+
+  /** The prediction of the final model for every row. */
+  readonly predict: (X: Input) => Promise<P[]> = async (X, ...extra: unknown[]) => {
+    checkExtraArguments('predict', extra);
+    return this.model.predict(await this.step.transform(X));
+  };
+
+  /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
+  readonly score = async (X: Input, y?: Y, options: WeightOptions = {}): Promise<Metrics> => {
+    const target = y === undefined || y === this.#target ? this.#target : undefined;
+    const { group } = (this.model as { readonly params?: RoleColumns }).params ?? {};
+    const given = captureLabels(y);
+    const scoreRows = (all: unknown) =>
+      withScoringValues(all as Input, options, async (rows, values) => {
+        const labels = target === undefined ? given : (readLabelColumn(rows, target) as Y);
+        const carried = {
+          ...values,
+          ...(hasColumn(rows, group) && readRoleColumns(rows, { group })),
+        };
+        return this.model.score(carryRowValues(await this.step.transform(rows), carried), labels);
+      });
+    return target === undefined ? scoreRows(X) : withRowList(X, undefined, scoreRows);
+  };
+
+  /** The names and the fitted steps, in order. Names are not saved: after `load` they are `step` and `model`, as for `pipeline()`. */
+  get steps(): FittedSteps {
+    return (
+      fittedSteps.get(this) ?? [
+        ['step', this.step],
+        ['model', this.model],
+      ]
+    );
+  }
+
+  /** The fitted steps by name. `instanceof` gives the class of one. */
+  get namedSteps(): Readonly<Record<string, object>> {
+    return Object.fromEntries(this.steps);
+  }
+
+  /** Passes rows through all steps. @throws ERR_CONFIG unless the final model is a transformer */
+  transform(X: Input): Promise<ArrayLike<number>[]> {
+    return this.#callFinal('transform', X, 'transformer');
+  }
+
+  /** The class labels, in the order of the predicted probabilities. Empty unless the final model is a classifier. */
+  get classes(): readonly P[] {
+    return (this.model as { readonly classes?: readonly P[] }).classes ?? [];
+  }
+
+  /** Class probabilities of every row. @throws ERR_CONFIG unless the final model is a classifier */
+  predictProba(X: Input): Promise<number[][]> {
+    return this.#callFinal('predictProba', X);
+  }
+
+  /** The prediction for one row, computed synchronously. @throws ERR_CONFIG unless every transformer has `transformOne` */
+  predictOne(row: object): P {
+    return this.#predictRow('predict', row) as P;
+  }
+
+  /** Class probabilities of one row, computed synchronously. @throws as `predictOne` */
+  predictProbaOne(row: object): number[] {
+    return this.#predictRow('predictProba', row) as number[];
+  }
+
+  #predictRow(name: string, row: object): unknown {
+    const call = (part: object, key: string, input: unknown): unknown => {
+      const method: unknown = Reflect.get(part, key);
+      if (typeof method === 'function') return method.call(part, input);
+      throw new SystemError(
+        'ERR_CONFIG',
+        `a step of this pipeline has no ${key}: use await model.${name}([row])`,
+      );
+    };
+    return call(this.model, `${name}One`, call(this.step, 'transformOne', row));
+  }
+
+  /** @deprecated Use `predictProba`. */
+  declare readonly predictProbabilities: PipelineModel<Input>['predictProba'];
+
+  /** The raw scores of the final classifier for every row. @throws ERR_CONFIG if it has none */
+  decisionFunction<Score extends number | number[] = number>(X: Input): Promise<Score[]> {
+    return this.#callFinal('decisionFunction', X);
+  }
+
+  async #callFinal<T>(name: string, X: Input, kind = 'classifier'): Promise<T> {
+    const method = findClassifierMember(this.model, name);
+    if (typeof method !== 'function')
+      throw configError(`${name} needs a pipeline that ends in a ${kind}`, 'another model');
+    return method.call(this.model, await this.step.transform(X)) as Promise<T>;
+  }
+
+  /** The hyperparameters of both parts, with the prefixes `step.` and `model.`. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** The hyperparameters of all steps: as `name__option` if the steps have names, or else a copy of `params`. */
+  getParams(): Hyperparameters {
+    const estimator: { readonly params: Hyperparameters; getParams?(): Hyperparameters } =
+      getEstimator(this);
+    return estimator.getParams?.() ?? { ...estimator.params };
+  }
+
+  /** Returns an unfitted pipeline with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<PipelineModel<Input, Y, P>> {
+    return getEstimator<PipelineModel<Input, Y, P>>(this).clone(changes);
+  }
+
+  /**
+   * Saves both parts in a directory, from which `load` reads them.
+   * @throws ERR_CONFIG if a part is not a model of the library, or the directory holds other files
+   */
+  async save(directory: string): Promise<void> {
+    const parts = Object.entries({ step: this.step, model: this.model } as Record<string, object>);
+    for (const [name, part] of parts) {
+      if (findFitted(part) !== undefined || part instanceof PipelineModel) continue;
+      throw configError('save needs a pipeline of models of the library', `your own ${name}`);
+    }
+    const staging = prepareDirectory(directory);
+    try {
+      for (const [name, part] of parts) await (part as PipelineModel).save(join(staging, name));
+      rmSync(join(directory, cardName), { force: true });
+      for (const [name] of parts) {
+        rmSync(join(directory, name), { recursive: true, force: true });
+        renameSync(join(staging, name), join(directory, name));
+      }
+      const card: PipelineCard = { format, target: this.#target };
+      writeFileSync(join(directory, cardName), `${JSON.stringify(card)}\n`);
+    } finally {
+      rmSync(staging, { recursive: true, force: true });
+    }
+  }
+}
+
+declareNoOptions(PipelineModel, [
+  'predictOne',
+  'predictProbaOne',
+  'predictProba',
+  'decisionFunction',
+  'transform',
+  'save',
+]);
+addRenamedMembers(PipelineModel, renamedMembers.PipelineModel);
+
+/** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */
+function prepareDirectory(directory: string): string {
+  try {
+    mkdirSync(directory, { recursive: true });
+  } catch (cause) {
+    if (cause instanceof SystemError) throw cause;
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${directory} cannot be created: ${(cause as Error).message}`,
+    );
+  }
+  const names = readdirSync(directory);
+  if (names.length > 0 && !names.includes(cardName) && !names.includes(stagingName)) {
+    throw configError(`${directory} must be empty, or hold a pipeline to replace`, names[0]);
+  }
+  const staging = join(directory, stagingName);
+  rmSync(staging, { recursive: true, force: true });
+  return staging;
+}
+
+/** The card of a saved pipeline; undefined if the directory holds none. @throws ERR_CHECKPOINT */
+export function readPipelineCard(directory: string): PipelineCard | undefined {
+  const path = join(directory, cardName);
+  if (!existsSync(path)) return undefined;
+  try {
+    const card = JSON.parse(readFileSync(path, 'utf8')) as PipelineCard;
+    if (card.format === format) return card;
+  } catch {
+    // Reported below.
+  }
+  const rule = `${path} is corrupt, or was written by a newer version`;
+  throw new SystemError('ERR_CHECKPOINT', `${rule}\nsave the pipeline again, or update perpetuum`);
+}

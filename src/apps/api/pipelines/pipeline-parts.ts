@@ -1,0 +1,184 @@
+// Fits and clones a pipeline of two parts, a transformer and an estimator. Longer pipelines nest these.
+import { configError } from '../../../base/errors.ts';
+import {
+  estimatorInfos,
+  snapshotEstimator,
+  type RoleColumns,
+} from '../estimators/estimator-info.ts';
+import { registerEstimator } from '../fitted/fitted-params.ts';
+import { PipelineModel, readLabelColumn } from './pipeline-model.ts';
+import { withRowList } from '../inputs/row-list.ts';
+import {
+  readValidationRows,
+  type FitCallOptions,
+  resolveFitOptions,
+} from '../estimators/validation-rows.ts';
+import {
+  carryRowValues,
+  hasColumn,
+  isPosition,
+  lacksColumn,
+  omitColumns,
+  readRoleColumns,
+  readValues,
+  type Data,
+} from '../inputs/selection.ts';
+import { attachRowValues, findRowValues, parseRowValues } from '../inputs/row-values.ts';
+import { captureData, captureInput, captureLabels } from '../inputs/capture-input.ts';
+
+/** A part of a pipeline. A user's own part may lack `params` and `clone`. */
+export type Part = { readonly params?: object; clone?(changes: never): Part; fit?: unknown };
+type Parts = Readonly<Record<'step' | 'model', Part>>;
+
+export type Chain = {
+  readonly params: object;
+  clone(changes?: object): Chain;
+  fit(X: unknown, y: unknown, options?: FitCallOptions): Promise<PipelineModel>;
+};
+
+const partNames = ['step', 'model'] as const;
+
+/** Splits `step.nComponents` into the part and its option. @throws ERR_CONFIG for another prefix */
+function splitName(name: string): readonly [keyof Parts, string] {
+  const part = partNames.find((prefix) => name.startsWith(`${prefix}.`));
+  if (part !== undefined) return [part, name.slice(part.length + 1)];
+  throw configError('an option of a pipeline must begin with "step." or "model."', name);
+}
+
+/** @throws ERR_CONFIG if there are changes, and the part has no `clone` */
+export function clonePart(
+  name: string,
+  part: Part,
+  changes: readonly (readonly [string, unknown])[],
+): Part {
+  if (changes.length === 0) return snapshotEstimator(part);
+  const cloned = part.clone?.(Object.fromEntries(changes) as never);
+  if (cloned !== undefined) return cloned;
+  throw configError(`the ${name} of the pipeline needs a clone method to change`, changes[0]![0]);
+}
+
+function cloneParts(parts: Parts, changes: object): Parts {
+  const named = Object.entries(changes).map(
+    ([name, value]) => [...splitName(name), value] as const,
+  );
+  const clone = (name: keyof Parts) => {
+    const own = named.filter(([part]) => part === name).map(([, ...entry]) => entry);
+    return clonePart(name, parts[name], own);
+  };
+  return { step: clone('step'), model: clone('model') };
+}
+
+type Fittable<Model> = { fit(X: unknown, y?: unknown, options?: FitCallOptions): Promise<Model> };
+
+/** The transformer reads the rows twice. A transformer of the user's may take any input, which is passed on as it is. */
+const withRows = <T>(parts: Parts, X: unknown, use: (rows: unknown) => Promise<T>) =>
+  estimatorInfos.has(parts.step) ? withRowList(X, undefined, use) : use(X);
+
+/** The columns with weights and groups that a part names. A position refers to the part's own input, so it is left out. */
+function findNamedColumns(part: Part): RoleColumns {
+  const columns = Object.entries(estimatorInfos.get(part)?.columns ?? {});
+  return Object.fromEntries(columns.filter(([, name]) => name !== undefined && !isPosition(name)));
+}
+
+/**
+ * Takes the final model's weights, groups and times out of the rows, because the transformer's output has none of their
+ * columns. A user's transformer gets the rows as they are, since it may pass the columns on.
+ */
+function separateRowValues(parts: Parts, X: unknown, options: FitCallOptions) {
+  const { weights, group } = findNamedColumns(parts.model);
+  const readColumn = (name: string, option: string) => readValues(X as Data, name, option);
+  const given = { ...findRowValues(X), ...parseRowValues(options, readColumn) };
+  const hidden = estimatorInfos.has(parts.step) ? [weights, group] : [];
+  const { weights: stepWeights } = findNamedColumns(parts.step);
+  const names = [...hidden, options.sampleWeight, options.groups].filter(
+    (name) => name !== stepWeights,
+  );
+  /** The values for the output of the transformer, without those of columns that it still has. */
+  const selectValues = (output: unknown) => {
+    const isLost = (name: unknown): name is string =>
+      hasColumn(X, name) && lacksColumn(output, name);
+    const lost = {
+      ...(isLost(weights) && { sampleWeight: weights }),
+      ...(isLost(group) && { groups: group }),
+    };
+    return { ...parseRowValues(lost, readColumn), ...given };
+  };
+  return { features: omitColumns(X, names), given, selectValues };
+}
+
+/** The second parameter of a user's transformer may be a setting with a default value, which labels must not replace. */
+const fitStep = <Model>(step: Fittable<Model>, X: unknown, labels: unknown) =>
+  estimatorInfos.has(step) || step.fit.length >= 2 ? step.fit(X, labels) : step.fit(X);
+
+async function fitParts(parts: Parts, X: unknown, y: unknown, options: FitCallOptions) {
+  // The library's transformers would learn from the label column, and their output has no columns by name.
+  const target = typeof y === 'string' && estimatorInfos.has(parts.step) ? y : undefined;
+  const labels = target === undefined ? y : readLabelColumn(X, target);
+  const { given, selectValues, ...separated } = separateRowValues(parts, X, options);
+  const features = attachRowValues(omitColumns(separated.features, [target]), given);
+  const step = await fitStep(parts.step as Fittable<PipelineModel['step']>, features, labels);
+  const rows = readValidationRows(options, y);
+  const validation =
+    rows &&
+    (await withRows(parts, rows.X, async (held) => ({
+      X: carryRowValues((await step.transform(held)) as object, {
+        ...readRoleColumns(held, findNamedColumns(parts.model)),
+        ...findRowValues(held),
+      }),
+      y:
+        target !== undefined && typeof rows.y === 'string' ? readLabelColumn(held, rows.y) : rows.y,
+    })));
+  const final = parts.model as Fittable<PipelineModel['model']>;
+  const output = await step.transform(features);
+  const model = await final.fit(
+    carryRowValues(output, selectValues(output)),
+    labels,
+    ...(validation ? [{ validation }] : []),
+  );
+  return new PipelineModel(step, model, target);
+}
+
+/** The pipeline of two estimators. */
+export function createPipeline(parts: Parts): Chain {
+  const listParams = () =>
+    partNames.flatMap((part) =>
+      Object.entries(parts[part].params ?? {}).map(([name, value]: [string, unknown]) => [
+        `${part}.${name}`,
+        value,
+      ]),
+    );
+  const created: Chain = {
+    get params() {
+      return Object.fromEntries(listParams()) as object;
+    },
+    clone: (changes = {}) => createPipeline(cloneParts(parts, changes)),
+    async fit(X, y, options) {
+      // A user's own transformer gets its input as it is.
+      const copying = estimatorInfos.has(parts.step) ? parts.step.params : { copy: false };
+      const call = resolveFitOptions(options);
+      const [labels, given] = [captureLabels(y), readValidationRows(call, y)];
+      const validation = given && captureInput(given, copying);
+      const current = cloneParts(parts, {});
+      const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });
+      return registerEstimator(
+        await withRows(parts, captureData(X, copying), fit),
+        createPipeline(current),
+      );
+    },
+  };
+  const infos = { step: estimatorInfos.get(parts.step), model: estimatorInfos.get(parts.model) };
+  estimatorInfos.set(created, {
+    // A user's own part may not be safe to fit several times at once.
+    prefixes: partNames.some((part) => !infos[part]?.prefixes.length)
+      ? []
+      : partNames.flatMap((part) => infos[part]!.prefixes.map((prefix) => `${part}.${prefix}`)),
+    columns: findNamedColumns(parts.model),
+    positiveOption: infos.model?.positiveOption && `model.${infos.model.positiveOption}`,
+    snapshot: () => created.clone(),
+    findOption(name) {
+      const [part, option] = splitName(name);
+      return infos[part]?.findOption(option);
+    },
+  });
+  return created;
+}

@@ -1,0 +1,142 @@
+// A fitted scaler, and its saved form: a `pca` model whose components are the axes, so that any reader of saved models
+// computes the same map in float32. The card's free-form `training` has the exact statistics, for `load`.
+import { configError, throwConfigError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import { readDenseRows } from '../inputs/dense-rows.ts';
+import { registerFitted, saveFitted, type Fitted } from '../fitted/fitted.ts';
+import { checkColumns } from '../inputs/matrix.ts';
+import { withRowList } from '../inputs/row-list.ts';
+import { isMatrix, type AnyData } from '../inputs/rows.ts';
+import type { Data } from '../inputs/selection.ts';
+
+export type ColumnStatistics = Readonly<Record<'mean' | 'variance' | 'min' | 'max', number>>;
+
+/** A column becomes (x − origin) / unit + shift. `scale` is scikit-learn's attribute. */
+export type ColumnMap = Readonly<Record<'origin' | 'unit' | 'shift' | 'scale', number>>;
+
+export type ScalerState = {
+  readonly name: 'StandardScaler' | 'MinMaxScaler';
+  readonly params: object;
+  /** Undefined for a matrix. */
+  readonly names: readonly string[] | undefined;
+  readonly columns: readonly (ColumnStatistics & ColumnMap)[];
+};
+
+const scaleCell = (x: number, { origin, unit, shift }: ColumnMap) => (x - origin) / unit + shift;
+const restoreCell = (z: number, { origin, unit, shift }: ColumnMap) => (z - shift) * unit + origin;
+
+function toProjection(scaler: ScalerState): Fitted {
+  const { columns } = scaler;
+  const d = columns.length;
+  const variances = columns.map(({ variance, unit }) => variance / unit ** 2);
+  return {
+    model: 'pca',
+    facts: {
+      classes: [],
+      features: d,
+      base: 0,
+      scale: 1,
+      storage: 'f32',
+      columnNames: [],
+      components: d,
+      variances,
+    },
+    // The d × d matrix is built only for saving.
+    get tensors() {
+      const axes = new Float32Array(d * d);
+      for (let j = 0; j < d; j++) axes[j * d + j] = 1;
+      return [
+        { name: 'components', shape: [d, d], values: axes },
+        {
+          name: 'means',
+          shape: [d],
+          values: Float32Array.from(columns, ({ origin, unit, shift }) => origin - shift * unit),
+        },
+        { name: 'scales', shape: [d], values: Float32Array.from(columns, ({ unit }) => 1 / unit) },
+      ];
+    },
+    options: {},
+    summary: {
+      objective: 0,
+      metrics: {},
+      converged: true,
+      gap: 0,
+      tol: null,
+      tolerance: null,
+      nIter: 1,
+      passes: 1,
+      clocks: 0,
+      notes: [],
+    },
+    training: { scaler },
+  };
+}
+
+/** A fitted `StandardScaler` or `MinMaxScaler`. Missing values stay missing, as NaN. */
+export class ScalerModel {
+  /** The training mean of each column. */
+  readonly mean: readonly number[];
+  /** The population variance of each column. */
+  readonly var: readonly number[];
+  /** What `StandardScaler` divides each column by, or `MinMaxScaler` multiplies it by. */
+  readonly scale: readonly number[];
+  /** The training minimum of each column. */
+  readonly dataMin: readonly number[];
+  /** The training maximum of each column. */
+  readonly dataMax: readonly number[];
+  /** Names of the columns; `x0`, `x1`, … for a matrix. */
+  readonly featureNamesIn: readonly string[];
+  /** Number of columns. */
+  readonly nFeaturesIn: number;
+  readonly #state: ScalerState;
+  readonly #fitted: Fitted;
+
+  constructor(state: ScalerState) {
+    const { columns, names } = state;
+    this.mean = columns.map(({ mean }) => mean);
+    this.var = columns.map(({ variance }) => variance);
+    this.scale = columns.map(({ scale }) => scale);
+    this.dataMin = columns.map(({ min }) => min);
+    this.dataMax = columns.map(({ max }) => max);
+    this.featureNamesIn = names ?? columns.map((_, j) => `x${j}`);
+    this.nFeaturesIn = columns.length;
+    this.#state = state;
+    this.#fitted = registerFitted(this, toProjection(state));
+  }
+
+  /** Scales the rows. @throws ERR_CONFIG unless they have the columns of the training data */
+  transform(X: AnyData): Promise<number[][]> {
+    return withRowList(X, undefined, (rows) => this.#mapCells(rows, scaleCell));
+  }
+
+  /** Scales one row synchronously. */
+  transformOne(row: object): number[] {
+    return this.#mapCells([row] as Data, scaleCell)[0]!;
+  }
+
+  /** Returns scaled rows to their original units. */
+  inverseTransform(X: AnyData): Promise<number[][]> {
+    return withRowList(X, undefined, (rows) => this.#mapCells(rows, restoreCell));
+  }
+
+  #mapCells(data: Data, map: typeof scaleCell): number[][] {
+    const { name, names, columns } = this.#state;
+    if (names === undefined && !isMatrix(data))
+      throw configError(
+        `this ${name} was fitted to a matrix: X must be rows of numbers`,
+        'a table',
+      );
+    const rows = readDenseRows(name, data, names);
+    checkColumns(rows, columns.length);
+    return rows.map((row) => row.map((cell, j) => map(cell, columns[j]!)));
+  }
+
+  /** Saves the scaler in a directory, from which `load` reads it. @throws ERR_CONFIG for more than 4,096 columns */
+  async save(directory: string): Promise<void> {
+    if (this.nFeaturesIn > limits.savedScalerColumns) {
+      const rule = `a saved scaler may have at most ${limits.savedScalerColumns} columns, got ${this.nFeaturesIn}`;
+      throwConfigError(`${rule}\nremove the scaler, and pass standardize: true to the estimator`);
+    }
+    await saveFitted(directory, this.#fitted);
+  }
+}

@@ -1,0 +1,209 @@
+// Cross-validation of estimators: their scores, or their out-of-fold predictions.
+//
+//     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
+import { configError } from '../../../base/errors.ts';
+import { estimatorInfos, setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
+import {
+  createFolds,
+  foldKeys,
+  type Estimator,
+  type Evaluated,
+  type FoldOptions,
+  type FittedFold,
+} from './folds.ts';
+import { indexLabels, type ClassLabel, type LabelList } from '../inputs/labels.ts';
+import type { Numbers } from '../inputs/matrix.ts';
+import { rejectUnknownOptions, resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
+import { withRowList } from '../inputs/row-list.ts';
+import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
+import {
+  callMethod,
+  listScores,
+  resolveScoring,
+  scoreFold,
+  type Scorer,
+  type Scoring,
+  type Scorings,
+} from './scoring.ts';
+import { countRows, type Target } from '../inputs/selection.ts';
+import { captureForEstimator } from '../inputs/capture-input.ts';
+import { toThreadCount } from '../options/option-values.ts';
+import { tabulateFolds, type FoldColumns } from './scoring-columns.ts';
+
+/** Options of `crossValidate`. */
+export type CrossValidateOptions<Fitted = never, Row = never> = FoldOptions & {
+  /** Further metrics: names such as `'f1'`, or a function whose result is listed as `score`. */
+  readonly scoring?: Scorings<Fitted, Row>;
+  /** Also scores the training rows, as `trainScore` and so on. */
+  readonly returnTrainScore?: boolean;
+  /** Keeps the model of each fold, as `estimator`. */
+  readonly returnEstimator?: boolean;
+};
+
+/** Options of `crossValScore`. */
+export type CrossValScoreOptions<Fitted = never, Row = never> = FoldOptions & {
+  /**
+   * A metric's name, such as `'roc_auc'`, or a function. A name with `neg_` gives the negated loss. Default: accuracy for
+   * classifiers, R² for regressors.
+   */
+  readonly scoring?: string | Scorer<Fitted, Row>;
+};
+
+/** Options of `crossValPredict`. */
+export type CrossValPredictOptions<Method = 'predict'> = FoldOptions & {
+  /** The method of the fitted models to call: `'predict'`, `'predictProba'` or `'decisionFunction'`. Default: `'predict'`. */
+  readonly method?: Method;
+};
+
+/** Fits a model to each fold in turn, and passes it to `use` with the fold's test rows. */
+async function mapFolds<Params, Fitted extends Evaluated, T>(
+  {
+    model: given,
+    X,
+    y,
+  }: {
+    readonly model: Estimator<Params, Fitted>;
+    readonly X: unknown;
+    readonly y: Target | undefined;
+  },
+  options: FoldOptions & { readonly scoring?: unknown },
+  use: (fold: FittedFold<Fitted>) => Promise<T>,
+) {
+  const { signal } = options;
+  const model = snapshotEstimator(given);
+  const [data, labels] = captureForEstimator(model, X, y);
+  const folds = await withRowList(data, signal, (rows) =>
+    createFolds(model, { X: rows, y: labels }, options),
+  );
+  const threads = toThreadCount(options.nJobs);
+  const settings = { ...setInAllParts(model, { signal, threads }), ...folds.settings };
+  const estimator = Object.keys(settings).length > 0 ? model.clone(settings as Params) : model;
+  // A user's estimator, pipeline step or scorer gets lists of rows.
+  const isPrivate =
+    estimatorInfos.get(model)?.prefixes[0] === '' &&
+    listScores(options.scoring as Scoring).every(({ metric }) => typeof metric !== 'function');
+  const results: T[] = [];
+  for (const fold of folds.splits.keys()) {
+    results.push(await use(await folds.fit(estimator, fold, folds.select(fold, isPrivate))));
+  }
+  return { folds, results };
+}
+
+/** The metrics that `score` of a fitted model returns. */
+type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
+
+/**
+ * Evaluates an estimator by k-fold cross-validation, and returns the metrics of each fold. `y` is the name of the label
+ * column, or a label for each row. Folds are stratified by class, and metrics are weighted if the fit is.
+ * The list also has scikit-learn's columns, such as `testScore`, `testAccuracy` and `fitTime`.
+ * @example const scores = await crossValidate(new LogisticRegression(), customers, 'churned', { cv: 10 });
+ */
+export async function crossValidate<
+  Params,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: CrossValidateOptions<NoInfer<Fitted>, R> = {},
+): Promise<ScoresOf<Fitted>[] & FoldColumns & { readonly estimator?: Fitted[] }> {
+  const resolved = resolveCallOptions(
+    'crossValidate',
+    options as CrossValidateOptions<Evaluated, unknown>,
+    { ...foldKeys, scoring: true, returnTrainScore: true, returnEstimator: true },
+  );
+  const models: Fitted[] = [];
+  const { results } = await mapFolds({ model, X, y }, resolved, (fold) => {
+    if (resolved.returnEstimator) models.push(fold.fitted);
+    return scoreFold(fold, resolved);
+  });
+  const list = tabulateFolds(results, resolved.scoring);
+  for (const { key, metric } of listScores(resolved.scoring)) {
+    if (list.some((metrics) => key in metrics)) continue;
+    warnOnce(
+      `crossValidate has no metric ${String(metric)} here: it reports ${Object.keys(list[0]!).join(', ')}`,
+    );
+  }
+  if (resolved.returnEstimator) Object.defineProperty(list, 'estimator', { value: models });
+  return list as never;
+}
+
+/**
+ * Like `crossValidate`, but returns one score for each fold: NaN if it is undefined there, as AUC is for a single class.
+ * @example const scores = await crossValScore(new LogisticRegression(), X, y, { cv: 5, scoring: 'roc_auc' });
+ * @throws ERR_CONFIG for an unknown option or metric
+ */
+export async function crossValScore<
+  Params,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: CrossValScoreOptions<NoInfer<Fitted>, R> = {},
+): Promise<number[]> {
+  rejectUnknownOptions('crossValScore', options, { ...foldKeys, scoring: true });
+  resolveScoring(options.scoring);
+  const { scoring } = options as CrossValScoreOptions<Evaluated, unknown>;
+  const { results } = await mapFolds({ model, X, y }, options, (fold) =>
+    scoreFold(fold, { scoring }),
+  );
+  return tabulateFolds(results, scoring).testScore;
+}
+
+/** What a method of a fitted model returns for one row. */
+type RowResult<Method> = Method extends (X: never) => Promise<readonly (infer P)[]> ? P : never;
+
+/**
+ * Out-of-fold predictions: each row is predicted by the model of the fold that did not train on it. Probabilities are in
+ * the order of the sorted classes. With `time`, rows that no fold tests, such as the earliest, get `undefined`.
+ * @example const predicted = await crossValPredict(new LogisticRegression(), customers, 'churned');
+ */
+export async function crossValPredict<
+  Params,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+  Method extends 'predict' | 'predictProba' | 'decisionFunction' | 'predictProbabilities' =
+    'predict',
+>(
+  model: Estimator<Params, Fitted>,
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: CrossValPredictOptions<Method> = {},
+): Promise<RowResult<Fitted[Method & keyof Fitted]>[]> {
+  const resolved = resolveCallOptions(
+    'crossValPredict',
+    options as CrossValPredictOptions<string>,
+    { ...foldKeys, method: true },
+  );
+  const { method = 'predict' } = resolved;
+  const { folds, results } = await mapFolds(
+    { model, X, y },
+    resolved,
+    async ({ fitted, test }) => ({
+      rows: await callMethod(fitted, method, test.X),
+      classes: (fitted as { readonly classes?: readonly ClassLabel[] }).classes ?? [],
+    }),
+  );
+  // The training rows of a fold may lack a class.
+  const allClasses = indexLabels(results.flatMap(({ classes }) => classes)).classes.map(String);
+  const predictions = Array.from<unknown>({ length: countRows(folds.features) });
+  results.forEach(({ rows, classes }, fold) => {
+    const columns = allClasses.map((name) => classes.map(String).indexOf(name));
+    const hasColumns = /^predict_?proba/i.test(method) && classes.length > 0;
+    folds.splits[fold]!.holdout.forEach((row, i) => {
+      if (predictions[row] !== undefined)
+        throw configError(
+          'crossValPredict needs test sets that do not overlap',
+          `row ${row} twice`,
+        );
+      predictions[row] = hasColumns ? columns.map((k) => (rows[i] as number[])[k] ?? 0) : rows[i];
+    });
+  });
+  return predictions as never;
+}

@@ -1,0 +1,229 @@
+// The folds of cross-validations and searches. The rows of each fold carry their weights, groups and times (row-values.ts).
+import { SystemError } from '../../../base/errors.ts';
+import { lookUpColumn } from '../../../data/cells/records.ts';
+import type { Row } from '../../../models/anywhere/cells.ts';
+import type { Metrics } from '../../../models/core/options.ts';
+import { formatRowCount } from '../../../models/metrics/format.ts';
+import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
+import { createCrossValidationSplits } from '../../../models/splits/splitter.ts';
+import { estimatorInfos } from '../estimators/estimator-info.ts';
+import type { FitOptions } from '../estimators/estimator.ts';
+import { isMissing, indexLabels, type Labels } from '../inputs/labels.ts';
+import { warnOnce, type CallKeys } from '../options/resolve-options.ts';
+import {
+  attachRowValues,
+  takeRowValues,
+  type WeightList,
+  type WeightOptions,
+  type RowValues,
+} from '../inputs/row-values.ts';
+import { isRows } from '../inputs/rows.ts';
+import {
+  countRows,
+  omitColumns,
+  readRoleColumns,
+  readRowValues,
+  readValues,
+  selectPackedRows,
+  selectRows,
+  type Data,
+  type Target,
+} from '../inputs/selection.ts';
+import { isFoldSource, readSplits, type FoldSource } from './split-lists.ts';
+import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { isNumberArray } from '../inputs/caller-arrays.ts';
+import { markCaptured } from '../inputs/capture-input.ts';
+import { choosePositiveClass } from '../../../models/metrics/positive-class.ts';
+import { isList } from '../../../data/cells/values.ts';
+import { isDataTable } from '../tables/data-table.ts';
+
+/** An estimator that can be cross-validated and tuned: a class of the library except `MatrixFactorization`, a pipeline, or your own object. */
+export type Estimator<Params, Fitted extends Evaluated> = {
+  /** The estimator's options. */
+  readonly params: Params;
+  /** Returns a new estimator with the same options, except for `changes`. */
+  clone(changes?: Params): Estimator<Params, Fitted>;
+  /** Fits a model, which must have a `score` method. */
+  fit(X: never, y: never): Promise<Fitted>;
+};
+
+/** A fitted model that can be evaluated. */
+export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
+
+/** Options of a cross-validation. By default, weights and groups are those that the estimator's options name. */
+export type FoldOptions = SplitRules &
+  WeightOptions & {
+    /** Number of folds, a splitter such as `KFold`, or a `[train, test]` pair of row indices for each fold. Default: 5. */
+    readonly cv?: number | FoldSource;
+    /** Prints a line to standard error after each fit. */
+    readonly verbose?: boolean | number;
+    /** @deprecated Use `cv`. */
+    readonly folds?: number;
+    /** Number of threads; -1: one per core. Default: the estimator's. */
+    readonly nJobs?: number;
+    /** Cancels the fits, and the call then rejects with ERR_ABORTED. */
+    readonly signal?: AbortSignal;
+  };
+
+export const foldKeys: CallKeys<FoldOptions> = {
+  ...splitKeys,
+  sampleWeight: true,
+  cv: true,
+  verbose: true,
+  nJobs: true,
+  signal: true,
+};
+
+type LabelValues = readonly unknown[] | Float64Array;
+
+/** The labels that stratify the folds. */
+function readLabels(X: Data, y: Target | undefined): LabelValues | undefined {
+  if (typeof y === 'string' && isDataTable(X)) return X.column(y);
+  if (typeof y === 'string' && isRows(X)) return X.map((row) => lookUpColumn(row as Row, y));
+  if (typeof y !== 'object') return undefined;
+  return isNumberArray(y) && y.length === countRows(X) ? y : readValues(X, y, 'y');
+}
+
+/** The error for a fold that leaves one class to train on, though the labels have more; undefined for other folds. */
+function explainSingleClass(labels: LabelValues, { train, holdout }: Split, fold: number) {
+  const listLabels = (rows: Int32Array) =>
+    Array.from(rows, (row) => labels[row]).flatMap((label) =>
+      isMissing(label) ? [] : [String(label)],
+    );
+  const [only, ...others] = new Set(listLabels(train));
+  const tested = listLabels(holdout);
+  const absent = tested.find((label) => label !== only);
+  if (only === undefined || others.length > 0 || absent === undefined) return undefined;
+  const rows = formatRowCount(tested.filter((label) => label === absent).length);
+  const rule = `fold ${fold} leaves only the class "${only}" to train on: it holds out the ${rows} of "${absent}"`;
+  const remedy = `add rows of "${absent}", so that each fold has some to train on`;
+  return new SystemError('ERR_DATA', `${rule}\n${remedy}`);
+}
+
+/**
+ * The positive class of all rows, if the classifier of some fold would take the other one, because that is rarer in its
+ * rows. The average precisions of the folds would then be those of different classes.
+ */
+function findCommonPositive(labels: LabelValues, splits: readonly Split[], { weights }: RowValues) {
+  const all = new Set<unknown>();
+  for (let row = 0; row < labels.length; row++) all.add(labels[row]);
+  const distinct = [...all].filter((label) => !isMissing(label));
+  if (distinct.length !== 2) return undefined;
+  const { classes } = indexLabels(distinct as Labels);
+  const [first, second] = classes;
+  const counts = [undefined, ...splits.map(({ train }) => train)].map((rows) => {
+    const sums: [number, number] = [0, 0];
+    for (let i = 0, { length } = rows ?? labels; i < length; i++) {
+      const row = rows ? rows[i]! : i;
+      if (labels[row] === first) sums[0] += weights?.[row] ?? 1;
+      else if (labels[row] === second) sums[1] += weights?.[row] ?? 1;
+    }
+    return sums.slice(0, classes.length);
+  });
+  const choices = counts.map((rows) => choosePositiveClass(classes.map(String), rows));
+  return new Set(choices).size > 1 && counts.flat().every(Boolean)
+    ? classes[choices[0]!]
+    : undefined;
+}
+
+function createSplits(
+  X: Data,
+  attributes: RowAttributes & RowValues,
+  options: FoldOptions,
+): readonly Split[] {
+  const cv = options.cv ?? 5;
+  if (isFoldSource(cv)) {
+    if ((options.time ?? options.gap ?? options.shuffle) !== undefined)
+      warnOnce('time, gap and shuffle affect the folds only if cv is a number');
+    return readSplits(cv, X, attributes);
+  }
+  // Releases ignored `cv`, so another kind of object is only a warning.
+  const isIgnored = typeof cv === 'object';
+  if (isIgnored)
+    warnOnce('cv is ignored: it must be a number of folds, a splitter, or [train, test] pairs');
+  return createCrossValidationSplits(attributes, {
+    ...toSplitterOptions(options, attributes),
+    folds: isIgnored ? 5 : cv,
+  });
+}
+
+/** The rows and labels of one side of a split. */
+export type Part = ReturnType<typeof selectRows>;
+
+/** A model of the training rows of a fold. `positive`: the positive class that the estimator's options name. */
+export type FittedFold<Fitted> = {
+  readonly fitted: Fitted;
+  readonly fitTime: number;
+  readonly test: Part;
+  readonly positive: unknown;
+  /** The training rows, with their weights for scoring. */
+  selectTrain(): Part;
+};
+
+/** The folds of a cross-validation. `features`: all rows, without columns that only the options name. */
+export function createFolds(
+  estimator: { readonly params: unknown },
+  { X, y }: { readonly X: Data; readonly y: Target | undefined },
+  options: FoldOptions,
+) {
+  const { groups, sampleWeight, signal } = options;
+  const labels = readLabels(X, y);
+  const params = (estimator.params ?? {}) as FitOptions & { readonly group?: unknown };
+  const { columns = { group: params.group }, positiveOption } = estimatorInfos.get(estimator) ?? {};
+  const given = readRowValues(X, {
+    ...options,
+    sampleWeight:
+      sampleWeight ?? (isList(columns.weights) ? (columns.weights as WeightList) : undefined),
+    dayFirst: params.table?.dayFirst,
+  });
+  const values = { ...readRoleColumns(X, estimatorInfos.get(estimator)?.columns), ...given };
+  const splits = createSplits(X, { rows: countRows(X), labels, ...values }, options);
+  const features = omitColumns(
+    X,
+    [groups, sampleWeight].filter((name) => !Object.values(columns).includes(name)),
+  );
+  const select = (rows: Int32Array, carried: typeof values, isPrivate: boolean): Part => {
+    const packed = isPrivate ? selectPackedRows(features, y, rows) : undefined;
+    const part = packed ?? selectRows(features, y, rows);
+    const carrier = attachRowValues(part.X, takeRowValues(carried, rows));
+    if (packed) markCaptured(carrier);
+    return { ...part, X: carrier };
+  };
+  const named = positiveOption && (params as Readonly<Record<string, unknown>>)[positiveOption];
+  const positive =
+    positiveOption && labels && named === undefined
+      ? findCommonPositive(labels, splits, values)
+      : undefined;
+  return {
+    splits,
+    /** Options for the estimators of all folds. */
+    settings: positive === undefined ? {} : { [positiveOption!]: positive },
+    features: attachRowValues(features, given),
+    /** Copies the rows of a fold. A fit reads the columns that its estimator names by itself. `isPrivate`: no user's code gets them. */
+    select: (fold: number, isPrivate = false) => ({
+      train: select(splits[fold]!.train, given, isPrivate),
+      test: select(splits[fold]!.holdout, values, isPrivate),
+    }),
+    /** Fits a model to the training rows of a fold. */
+    async fit<Fitted>(
+      model: { fit(X: never, y: never): Promise<Fitted> },
+      fold: number,
+      { train, test }: Readonly<Record<'train' | 'test', Part>>,
+    ): Promise<FittedFold<Fitted>> {
+      if (signal?.aborted) throw new SystemError('ERR_ABORTED', 'the cross-validation was aborted');
+      const startMs = performance.now();
+      const fitted = await model.fit(train.X as never, train.y as never).catch((error: unknown) => {
+        const isDataError = error instanceof SystemError && error.code === 'ERR_DATA';
+        throw (
+          (isDataError && labels && explainSingleClass(labels, splits[fold]!, fold + 1)) || error
+        );
+      });
+      const fitTime = (performance.now() - startMs) / 1000;
+      if (options.verbose)
+        // oxlint-disable-next-line no-console -- the caller asked for it, and browsers have no stderr
+        console.error(`Fold ${fold + 1}/${splits.length}: ${fitTime.toFixed(2)} s`);
+      const selectTrain = () => select(splits[fold]!.train, values, false);
+      return { fitted, fitTime, test, selectTrain, positive: named };
+    },
+  };
+}

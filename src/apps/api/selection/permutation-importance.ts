@@ -1,0 +1,128 @@
+// Permutation importance by any score, for any fitted model or pipeline: the shuffles of `explain`, scored like a fold.
+import { upTo } from '../../../base/lists.ts';
+import { toRecord } from '../../../data/cells/records.ts';
+import { drawShuffles } from '../../../models/explain/sample.ts';
+import { signedScore } from '../../../models/metrics/compare.ts';
+import { captureForEstimator } from '../inputs/capture-input.ts';
+import { listColumnNames, readDenseRows } from '../inputs/dense-rows.ts';
+import { checkCount } from '../fitted/explain-request.ts';
+import { getEstimator } from '../fitted/fitted-params.ts';
+import { findFitted } from '../fitted/fitted.ts';
+import type { Evaluated } from './folds.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
+import { withRowList } from '../inputs/row-list.ts';
+import { attachRowValues, type WeightOptions } from '../inputs/row-values.ts';
+import type { AnyData, AnyRow } from '../inputs/rows.ts';
+import { summarizeScores } from './scoring-columns.ts';
+import { chooseScore, resolveScoring, scorePart, type Scorer, type Scoring } from './scoring.ts';
+import {
+  countRows,
+  hasColumn,
+  omitColumns,
+  readRowValues,
+  readValues,
+  type Data,
+} from '../inputs/selection.ts';
+
+/** Options of `permutationImportance`. */
+export type PermutationImportanceOptions<Fitted = never> = WeightOptions & {
+  /** A metric's name, or a function. Default: accuracy for classifiers, R² for regressors. */
+  readonly scoring?: string | Scorer<Fitted, never>;
+  /** Number of shuffles of each feature. Default: 5. */
+  readonly nRepeats?: number;
+  /** Random seed. Default: 1. */
+  readonly randomState?: number;
+  /** Has no effect: predictions use the model's threads. */
+  readonly nJobs?: number;
+};
+
+/** How much worse the score is when a feature is shuffled. */
+export type PermutationImportances = {
+  /** The features, in the order of the other lists: all columns of a matrix, or the model's `featureNamesIn` of a table. */
+  readonly featureNames: readonly string[];
+  /** Features × repeats. */
+  readonly importances: number[][];
+  /** The mean of each feature. */
+  readonly importancesMean: number[];
+  /** The standard deviation of each feature. */
+  readonly importancesStd: number[];
+};
+
+const keys: OptionKeys<PermutationImportanceOptions> = {
+  scoring: true,
+  nRepeats: true,
+  randomState: true,
+  nJobs: true,
+  sampleWeight: true,
+};
+
+type Feature = { readonly name: string; reorder(order: ArrayLike<number>): Data };
+
+function listFeatures(model: object, X: Data, excluded: readonly unknown[]): Feature[] {
+  const columns = listColumnNames(X);
+  if (columns === undefined) {
+    const rows = readDenseRows('permutationImportance', X);
+    return upTo(rows[0]!.length).map((j) => ({
+      name: `x${j}`,
+      reorder: (order) => rows.map((row, i) => row.with(j, rows[order[i]!]![j]!)),
+    }));
+  }
+  const { featureNamesIn: used } = model as { readonly featureNamesIn?: readonly string[] };
+  const names = used?.every((name) => hasColumn(X, name))
+    ? used
+    : columns.filter((name) => !excluded.includes(name));
+  const rows = [...(X as Iterable<AnyRow>)];
+  return names.map((name) => ({
+    name,
+    reorder(order) {
+      const cells = readValues(rows, name, name);
+      return omitColumns(rows, [name]).map((row, i) => ({
+        ...toRecord(row),
+        [name]: cells[order[i]!],
+      }));
+    },
+  }));
+}
+
+/**
+ * Shuffles each feature in turn, and measures how much worse a fitted model scores. It uses all rows; `model.explain` takes a sample.
+ * @example const { importancesMean } = await permutationImportance(model, XTest, yTest, { nRepeats: 10 });
+ * @throws ERR_CONFIG for an unknown option or metric, or a sparse matrix
+ */
+export async function permutationImportance<Fitted extends Evaluated>(
+  model: Fitted,
+  X: AnyData,
+  y?: string | LabelList,
+  options: PermutationImportanceOptions<NoInfer<Fitted>> = {},
+): Promise<PermutationImportances> {
+  rejectUnknownOptions('permutationImportance', options, keys);
+  const { nRepeats: repeats = 5, randomState: seed = 1, sampleWeight } = options;
+  checkCount('nRepeats', repeats);
+  resolveScoring(options.scoring);
+  const scoring = options.scoring as Scoring;
+  const positive = findFitted(model) && getEstimator(model).params['positive'];
+  const [data, target] = captureForEstimator({}, X, y ?? undefined);
+  return withRowList(data, undefined, async (rows) => {
+    const values = readRowValues(rows, { sampleWeight });
+    const score = (part: Data) =>
+      scorePart(model, { X: attachRowValues(part, values), y: target }, { scoring, positive });
+    const baseline = await score(rows);
+    const { key } = chooseScore([baseline], scoring);
+    const features = listFeatures(model, rows, [target, sampleWeight]);
+    const importances = features.map((): number[] => []);
+    for (const [column, feature] of features.entries()) {
+      for (const order of drawShuffles(countRows(rows), { seed, column, repeats }))
+        importances[column]!.push(
+          signedScore(baseline, key) - signedScore(await score(feature.reorder(order)), key),
+        );
+    }
+    const summaries = importances.map(summarizeScores);
+    return {
+      featureNames: features.map(({ name }) => name),
+      importances,
+      importancesMean: summaries.map(({ mean }) => mean),
+      importancesStd: summaries.map(({ std }) => std),
+    };
+  });
+}

@@ -1,0 +1,228 @@
+// Scores the test rows of a fold, and resolves the option `scoring` of cross-validations and searches.
+import { toMetricKey } from '../../../models/core/metrics.ts';
+import { configError } from '../../../base/errors.ts';
+import type { Metrics } from '../../../models/core/options.ts';
+import type { Evaluated, FittedFold, Part } from './folds.ts';
+import type { AnyLabel } from '../inputs/labels.ts';
+import {
+  f1Score,
+  meanSquaredError,
+  precisionScore,
+  recallScore,
+  rocAucScore,
+  type AverageOptions,
+  type MetricOptions,
+} from '../metrics/metrics.ts';
+import { jaccardScore, matthewsCorrcoef } from '../metrics/classification.ts';
+import { adjustedRandScore, normalizedMutualInfoScore } from '../metrics/partitions.ts';
+import {
+  explainedVarianceScore,
+  maxError,
+  meanAbsolutePercentageError,
+  meanSquaredLogError,
+  rootMeanSquaredLogError,
+} from '../metrics/regression.ts';
+import { camelCase } from '../../../base/name-case.ts';
+import { chooseSearchMetric } from '../../../models/search/metric.ts';
+import { findRowValues } from '../inputs/row-values.ts';
+import { readValues } from '../inputs/selection.ts';
+
+/** A custom score; higher is better. It gets the fitted model, and the test rows of a fold with their labels and weights. */
+export type Scorer<Fitted, Row> = {
+  score(model: Fitted, X: Row[], y: AnyLabel[], options: MetricOptions): number | Promise<number>;
+}['score'];
+
+/** One metric, a list of names, or metrics under names of your choice. */
+export type Scorings<Fitted, Row> =
+  | string
+  | Scorer<Fitted, Row>
+  | readonly string[]
+  | Readonly<Record<string, string | Scorer<Fitted, Row>>>;
+
+export type Scoring = Scorings<Evaluated, unknown> | undefined;
+
+/** `name`: as the caller wrote it. `key`: in the metrics of a fold. `sign`: -1 for a negated loss, such as `neg_log_loss`. */
+export type NamedScore = { readonly name: string; readonly key: string; readonly sign: number };
+
+/** The key of the one metric that `scoring` selects, if any. @throws ERR_CONFIG */
+export function resolveScoring(scoring: unknown): string | undefined {
+  if (scoring === undefined || scoring === null) return undefined;
+  if (typeof scoring === 'string') return toMetricKey(scoring);
+  if (typeof scoring === 'function') return 'score';
+  throw configError("scoring must be a metric's name or a function", scoring);
+}
+
+/** The metrics that `scoring` selects. */
+export function listScores(
+  scoring: Scoring,
+): (NamedScore & { readonly metric: string | Scorer<Evaluated, unknown> })[] {
+  const entries =
+    typeof scoring === 'object' && !Array.isArray(scoring)
+      ? Object.entries({ ...scoring } as Record<string, string>)
+      : ([scoring ?? []].flat() as string[]).map(
+          (metric) => [typeof metric === 'function' ? 'score' : String(metric), metric] as const,
+        );
+  return entries.map(([name, metric]) =>
+    typeof metric === 'function'
+      ? // The suffix keeps a function named `loss` from being minimized.
+        { name, metric, key: name === 'score' ? name : `${name}Score`, sign: 1 }
+      : {
+          name,
+          metric,
+          key: toMetricKey(String(metric)),
+          sign: /^neg[-_A-Z]/.test(metric) ? -1 : 1,
+        },
+  );
+}
+
+/** The first metric of `scoring`, by default that of scikit-learn's `score`. @throws ERR_CONFIG if no fold has it */
+export function chooseScore(folds: readonly Metrics[], scoring: Scoring): NamedScore {
+  const all = Object.fromEntries(folds.flatMap((metrics) => Object.entries(metrics)));
+  const [first] = listScores(scoring);
+  const by = first?.key ?? ('r2' in all ? 'r2' : undefined);
+  return {
+    name: 'score',
+    sign: 1,
+    ...first,
+    key: chooseSearchMetric([all], { space: {}, by, byOption: 'scoring' }),
+  };
+}
+
+type Predicting = { predict(X: unknown): Promise<number[]>; readonly classes: readonly AnyLabel[] };
+
+/** Options of `makeScorer`. Any others are passed to the metric. */
+export type ScorerOptions = Readonly<Record<string, unknown>> & {
+  /** `false` negates the metric. Default: true. */
+  readonly greaterIsBetter?: boolean;
+  /** The model's method whose result the metric gets. Of two probabilities, it gets that of `posLabel`, or else the second. Default: `'predict'`. */
+  readonly responseMethod?: 'predict' | 'predictProba' | 'decisionFunction';
+};
+
+/** Calls a method of a fitted model, named in camel case or snake case. @throws ERR_CONFIG */
+export function callMethod(model: object, name: string, X: unknown): Promise<unknown[]> {
+  const method: unknown =
+    Reflect.get(model, name) ?? Reflect.get(model, camelCase(name.replaceAll('_', '-')));
+  if (typeof method === 'function') return method.call(model, X) as Promise<unknown[]>;
+  throw configError(
+    'method must be a method of the fitted model, such as predict or predictProba',
+    name,
+  );
+}
+
+/**
+ * Turns a metric function into a value for `scoring`.
+ * @example await crossValScore(new LogisticRegression(), X, y, { scoring: makeScorer(fbetaScore, { beta: 2 }) });
+ */
+export function makeScorer(
+  metric: (actual: never, predicted: never, options: never) => number,
+  options: ScorerOptions = {},
+): Scorer<object, unknown> {
+  const { greaterIsBetter = true, responseMethod = 'predict', ...fixed } = options;
+  return async (model, X, y, weights) => {
+    let predicted = await callMethod(model, responseMethod, X);
+    const { classes } = model as Partial<Predicting>;
+    if (classes?.length === 2) {
+      const isFirst = classes[0] === (fixed['posLabel'] ?? fixed['positive']);
+      if (/proba/i.test(responseMethod))
+        predicted = predicted.map((row) => (row as number[])[isFirst ? 0 : 1]);
+      else if (isFirst && responseMethod !== 'predict')
+        predicted = predicted.map((score) => -(score as number));
+    }
+    return (
+      (greaterIsBetter ? 1 : -1) *
+      metric(y as never, predicted as never, { ...weights, ...fixed } as never)
+    );
+  };
+}
+
+const predictionMetrics = new Map(
+  Object.entries({
+    meanSquaredError,
+    meanSquaredLogError,
+    rootMeanSquaredLogError,
+    meanAbsolutePercentageError,
+    maxError,
+    explainedVariance: explainedVarianceScore,
+    matthewsCorrcoef,
+    adjustedRandScore,
+    normalizedMutualInfoScore,
+    vMeasureScore: normalizedMutualInfoScore,
+  }),
+);
+
+/** The scorer of a metric that `score` does not report, such as `f1` or `recallMacro`. */
+function findScorer(key: string, positive: unknown): Scorer<Predicting, unknown> | undefined {
+  if (predictionMetrics.has(key)) return makeScorer(predictionMetrics.get(key)!);
+  if (key === 'rocAucOvrWeighted') {
+    return (model, ...rows) =>
+      makeScorer(rocAucScore, {
+        responseMethod: 'predictProba',
+        average: 'weighted',
+        classes: model.classes,
+      })(model, ...rows);
+  }
+  const [, name, average] =
+    /^(f1|precision|recall|jaccard)(Macro|Micro|Weighted)?$/.exec(key) ?? [];
+  const metric = {
+    f1: f1Score,
+    precision: precisionScore,
+    recall: recallScore,
+    jaccard: jaccardScore,
+  }[name as 'f1'];
+  return (
+    metric &&
+    (async (model, X, y, options) => {
+      const which =
+        average === undefined
+          ? { classes: model.classes, positive }
+          : { average: average.toLowerCase() };
+      return metric(y, await model.predict(X), { ...options, ...which } as AverageOptions);
+    })
+  );
+}
+
+/** The metrics of `score`, and those that `scoring` adds. A model knows the name of its label column. */
+export async function scorePart(
+  fitted: Evaluated,
+  { X, y }: Part,
+  { scoring, positive }: { readonly scoring: Scoring; readonly positive: unknown },
+): Promise<Metrics> {
+  let metrics = await fitted.score(X as never, (typeof y === 'string' ? undefined : y) as never);
+  for (const { key, metric } of listScores(scoring)) {
+    const scorer =
+      typeof metric === 'function' ? metric : !(key in metrics) && findScorer(key, positive);
+    if (!scorer) continue;
+    const labels = (y === undefined ? [] : readValues(X, y, 'y')) as AnyLabel[];
+    const { weights } = findRowValues(X);
+    const score = await scorer(fitted as never, X as unknown[], labels, {
+      ...(weights && { sampleWeight: weights }),
+    });
+    if (typeof score !== 'number') throw configError('scoring must return a number', score);
+    metrics = { ...metrics, [key]: score };
+  }
+  return metrics;
+}
+
+/** The metrics of a fold, and its times in seconds. */
+export type FoldResult = {
+  readonly test: Metrics;
+  readonly train: Metrics | undefined;
+  readonly fitTime: number;
+  readonly scoreTime: number;
+};
+
+export async function scoreFold(
+  { fitted, fitTime, positive, ...parts }: FittedFold<Evaluated>,
+  {
+    scoring,
+    returnTrainScore,
+  }: { readonly scoring?: Scoring; readonly returnTrainScore?: boolean },
+): Promise<FoldResult> {
+  const startMs = performance.now();
+  const test = await scorePart(fitted, parts.test, { scoring, positive });
+  const scoreTime = (performance.now() - startMs) / 1000;
+  const train = returnTrainScore
+    ? await scorePart(fitted, parts.selectTrain(), { scoring, positive })
+    : undefined;
+  return { test, train, fitTime, scoreTime };
+}

@@ -1,0 +1,300 @@
+// Hyperparameter search with estimators. A trial is an ordinary `fit` and `score` on the rows of a fold, so pipelines
+// and users' estimators can be searched, too. src/models/search decides which trials run.
+import { parseBudget } from '../../../base/seconds.ts';
+import { checkThreads, defaultThreads } from '../../../base/threads.ts';
+import {
+  listUnionCandidates,
+  resolveSpace,
+  type SearchMethod,
+  type SearchRange,
+  type Space,
+} from '../../../models/search/space.ts';
+import {
+  planLanes,
+  reportDivergence,
+  tune,
+  type CandidateResult,
+} from '../../../models/search/tune.ts';
+import { estimatorInfos, setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
+import { createInputCache } from '../inputs/input-cache.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import type { Numbers } from '../inputs/matrix.ts';
+import type { AnyRow, ColumnOf, Table } from '../inputs/rows.ts';
+import { withRowList } from '../inputs/row-list.ts';
+import { countRows, type Data, type Target } from '../inputs/selection.ts';
+import {
+  createFolds,
+  foldKeys,
+  type Estimator,
+  type Evaluated,
+  type FoldOptions,
+} from './folds.ts';
+import { configError } from '../../../base/errors.ts';
+import { tabulateCandidates } from './scoring-columns.ts';
+import {
+  listScores,
+  scoreFold,
+  type FoldResult,
+  type NamedScore,
+  type Scorings,
+} from './scoring.ts';
+import { resolveCallOptions, type CallKeys } from '../options/resolve-options.ts';
+import { captureForEstimator } from '../inputs/capture-input.ts';
+import { toThreadCount } from '../options/option-values.ts';
+import { toPublicResult, type SearchResult } from '../results.ts';
+
+/** The values to try for each option. */
+export type Grid<Params> = { readonly [Name in keyof Params]?: readonly Params[Name][] };
+
+/** The values to draw from for each option: a list, or for numbers a range. */
+export type SearchSpace<Params> = {
+  readonly [Name in keyof Params]?:
+    | readonly Params[Name][]
+    | (number extends Params[Name] ? SearchRange : never);
+};
+
+/** Options of `gridSearch`. */
+export type GridOptions<Fitted = never, Row = never> = FoldOptions & {
+  /**
+   * The metric that compares the candidates: a name such as `'roc_auc'`, `'f1'` or `'rmse'`, or a function whose result is
+   * listed as the metric `score`. Losses and errors are minimized. Default: accuracy for classifiers; R² for regressors,
+   * or their loss if it is not the squared error.
+   * @example scoring: async (model, X, y) => f1Score(y, await model.predict(X))
+   */
+  readonly scoring?: Scorings<Fitted, Row>;
+  /** Also scores the training rows, for `cvResults.meanTrainScore`. */
+  readonly returnTrainScore?: boolean;
+  /** @deprecated Use `scoring`. */
+  readonly by?: string;
+  /** Time after which no further trial starts: seconds, or a string such as `'10m'`. The final refit is not included. */
+  readonly budget?: number | string;
+  /** Number of threads that the trials share. Default: the estimator's `threads`, or one per core. */
+  readonly threads?: number;
+  /** Called when a candidate has been evaluated on one more fold. */
+  onResult?(result: CandidateResult<Readonly<Record<string, unknown>>>): void;
+};
+
+/** Options of `randomSearch` and `halvingSearch`. */
+export type SearchOptions<Fitted = never, Row = never> = GridOptions<Fitted, Row> & {
+  /**
+   * Number of candidates to draw. Default: 20. With a `budget`, `randomSearch` draws up to 1000. If the space has only
+   * lists, `halvingSearch` takes all combinations.
+   */
+  readonly nIter?: number;
+  /** @deprecated Use `nIter`. */
+  readonly trials?: number;
+};
+
+type AnyEstimator = Estimator<object, Evaluated>;
+type AnyOptions = SearchOptions<Evaluated, unknown>;
+
+/** A rough size of the rows in a host's memory. */
+function estimateBytes(X: Data): number {
+  if ('rowStart' in X) return 8 * X.index.length;
+  if ('shape' in X) return 4 * X.shape[0] * X.shape[1];
+  const [first = []] = X as readonly (object | string)[];
+  return 4 * countRows(X) * (typeof first === 'string' ? first : Object.keys(first)).length;
+}
+
+/** How many trials run at once, and the options that give a trial its threads. A user's estimator runs alone. */
+function planTrials(model: AnyEstimator, X: Data, trials: number, options: AnyOptions) {
+  const { prefixes = [] } = estimatorInfos.get(model) ?? {};
+  const params = model.params as Readonly<Record<string, number | undefined>>;
+  const [own] = prefixes.flatMap(
+    (prefix) => params[`${prefix}threads`] ?? toThreadCount(params[`${prefix}nJobs`]) ?? [],
+  );
+  const threads = checkThreads(
+    options.threads ?? toThreadCount(options.nJobs) ?? own ?? defaultThreads(),
+  );
+  const { lanes, threadsPerLane } = planLanes(threads, trials, estimateBytes(X));
+  const { signal } = options;
+  return {
+    lanes: prefixes.length === 0 ? 1 : lanes,
+    settings: setInAllParts(model, { threads: threadsPerLane, signal }),
+    refitSettings: setInAllParts(model, { signal }),
+  };
+}
+
+export const gridKeys: CallKeys<GridOptions> = {
+  ...foldKeys,
+  scoring: true,
+  returnTrainScore: true,
+  budget: true,
+  threads: true,
+  onResult: true,
+};
+
+export const searchKeys: CallKeys<SearchOptions> = { ...gridKeys, nIter: true };
+
+type SearchCall = {
+  readonly model: AnyEstimator;
+  readonly space: object;
+  /** Only the classes set it: the released functions always return a model. */
+  readonly refit?: boolean | string | undefined;
+  readonly X: unknown;
+  readonly y: Target | undefined;
+};
+
+/** A stream or columns become a list of rows first. */
+export async function search<Params, Fitted>(
+  method: SearchMethod,
+  call: SearchCall,
+  options: SearchOptions<Fitted, never>,
+) {
+  const model = snapshotEstimator(call.model);
+  const [data, y] = captureForEstimator(model, call.X, call.y);
+  return withRowList(data, options.signal, (X) =>
+    searchRows<Params, Fitted>(method, { ...call, model, X, y }, options),
+  );
+}
+
+/** A space, or a list of them. @throws ERR_CONFIG */
+function readSpaces(model: AnyEstimator, spaces: object): Space[] {
+  return [spaces].flat().map((space: unknown) => {
+    if (typeof space !== 'object' || space === null)
+      throw configError('a grid must be an object, as in { maxDepth: [4, 8] }', space);
+    const lists = Object.entries(space).map(([name, values]: [string, unknown]) => [
+      name,
+      values instanceof Set ? [...values] : values,
+    ]);
+    return resolveSpace(Object.fromEntries(lists) as Space, (name) =>
+      estimatorInfos.get(model)?.findOption(name),
+    );
+  });
+}
+
+/** The metric that compares the candidates, if the options name one. @throws ERR_CONFIG */
+function chooseDecisiveScore(scores: readonly NamedScore[], refit: boolean | string = true) {
+  if (typeof refit === 'boolean') return scores[0];
+  const named = scores.find(({ name }) => name === refit);
+  if (named) return named;
+  throw configError('refit must be true, false, or the name of a metric in scoring', refit);
+}
+
+async function searchRows<Params, Fitted>(
+  method: SearchMethod,
+  { model, y, ...call }: SearchCall,
+  given: SearchOptions<Fitted, never>,
+): Promise<SearchResult<Params, Fitted>> {
+  const X = call.X as Data;
+  const keys = (method === 'grid' ? gridKeys : searchKeys) as typeof searchKeys;
+  const options = resolveCallOptions(`${method}Search`, given as AnyOptions, keys);
+  const { nIter: trials } = options;
+  const scores = listScores(options.scoring);
+  const decisive = chooseDecisiveScore(scores, call.refit);
+  const seed = options.randomState ?? 1;
+  // The released option is a key of the metrics as it stands, which a user's estimator may spell in any way.
+  const by = given.by ?? decisive?.key;
+  const sampling = { method, trials, seed, budgetSeconds: parseBudget('budget', options.budget) };
+  const { candidates, space } = listUnionCandidates(readSpaces(model, call.space), sampling);
+  const trialsByCandidate = new Map(candidates.map((params) => [params, [] as FoldResult[]]));
+  const folds = createFolds(model, { X, y }, options);
+  const trialCount = candidates.length * folds.splits.length;
+  const { lanes, settings, refitSettings } = planTrials(model, X, trialCount, options);
+  const register = createInputCache();
+  const selected: ReturnType<typeof folds.select>[] = [];
+  const summary = await tune(candidates, {
+    ...sampling,
+    space,
+    by,
+    byOption: 'scoring',
+    folds: folds.splits.length,
+    lanes,
+    async runTrial(params, fold) {
+      if (selected[fold] === undefined) {
+        selected[fold] = folds.select(fold);
+        Object.values(selected[fold]).forEach(register);
+      }
+      const estimator = model.clone({ ...settings, ...folds.settings, ...params });
+      const fitted = await folds.fit(estimator, fold, selected[fold]).catch(reportDivergence);
+      if (typeof fitted === 'string') return fitted;
+      const trial = await scoreFold(fitted, options);
+      trialsByCandidate.get(params)![fold] = trial;
+      return trial.test;
+    },
+    onResult: (result) => options.onResult?.(result),
+  });
+  // Frees the copies of the folds for the final fit.
+  selected.length = 0;
+  const winner = model.clone({ ...refitSettings, ...summary.bestParams });
+  const best =
+    call.refit === false ? undefined : await winner.fit(folds.features as never, y as never);
+  const { cvResults, bestParams } = summary;
+  const main = { name: 'score', key: summary.scoring, sign: decisive?.sign ?? 1 };
+  const result = toPublicResult('search', { bestEstimator: best, ...summary });
+  tabulateCandidates(
+    result.cvResults as typeof cvResults,
+    cvResults.map(({ params }) => trialsByCandidate.get(params)!),
+    [...scores, main],
+  );
+  Object.defineProperty(result, 'bestIndex', {
+    value: cvResults.findIndex(({ params }) => params === bestParams),
+  });
+  // The released `score` is never negated.
+  return Object.assign(result, { bestScore: main.sign * summary.bestScore }) as SearchResult<
+    Params,
+    Fitted
+  >;
+}
+
+/**
+ * Cross-validates every combination of the listed values, and fits the best one to all rows.
+ * @example const { bestEstimator, bestParams } = await gridSearch(new RandomForestClassifier(), { maxDepth: [4, 6, 8] }, customers, 'churned');
+ * @throws ERR_CONFIG for a grid without values, or a metric that cannot compare all candidates
+ */
+export function gridSearch<
+  Params extends object,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  grid: Grid<NoInfer<Params>> | readonly Grid<NoInfer<Params>>[],
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: GridOptions<NoInfer<Fitted>, R> = {},
+): Promise<SearchResult<Params, Fitted>> {
+  return search('grid', { model, space: grid, X, y }, options);
+}
+
+/**
+ * Cross-validates random draws from lists and ranges, and fits the best one to all rows. The same seed gives the same
+ * candidates.
+ * @example await randomSearch(new LogisticRegression(), { C: { min: 0.01, max: 100, log: true } }, customers, 'churned');
+ * @throws ERR_CONFIG for an invalid range, or a metric that cannot compare all candidates
+ */
+export function randomSearch<
+  Params extends object,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  space: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: SearchOptions<NoInfer<Fitted>, R> = {},
+): Promise<SearchResult<Params, Fitted>> {
+  return search('random', { model, space, X, y }, options);
+}
+
+/**
+ * Successive halving: evaluates all candidates on the first fold, the better half on the second, and so on. Fits the
+ * best one to all rows. It needs about two fits per candidate.
+ * @example await halvingSearch(new RandomForestClassifier(), { maxDepth: { min: 2, max: 10 } }, customers, 'churned', { nIter: 8 });
+ * @throws ERR_CONFIG for an invalid range, or a metric that cannot compare all candidates
+ */
+export function halvingSearch<
+  Params extends object,
+  Fitted extends Evaluated,
+  R extends AnyRow,
+  const T extends string,
+>(
+  model: Estimator<Params, Fitted>,
+  space: SearchSpace<NoInfer<Params>> | readonly SearchSpace<NoInfer<Params>>[],
+  X: Numbers | Table<R> | readonly string[],
+  y?: ColumnOf<R, T> | LabelList,
+  options: SearchOptions<NoInfer<Fitted>, R> = {},
+): Promise<SearchResult<Params, Fitted>> {
+  return search('halving', { model, space, X, y }, options);
+}

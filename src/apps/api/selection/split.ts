@@ -1,0 +1,147 @@
+// Splits rows into a training set and a test set, by the rules of the command line's `--test 20%`.
+import { configError } from '../../../base/errors.ts';
+import type { Matrix, Numbers, SparseMatrix } from '../inputs/matrix.ts';
+import { toNamedTuple } from '../named-tuple.ts';
+import { isMatrix } from '../inputs/rows.ts';
+import {
+  countRows,
+  readValues,
+  selectRows,
+  type Data,
+  readRowValues,
+} from '../inputs/selection.ts';
+import { createHoldoutSplit } from '../../../models/splits/splitter.ts';
+import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { resolveCallOptions, warnOnce, type CallKeys } from '../options/resolve-options.ts';
+import { isDataTable, type DataTable } from '../tables/data-table.ts';
+import { isList } from '../../../data/cells/values.ts';
+
+/** Options of `trainTestSplit`. */
+export type SplitOptions = SplitRules & {
+  /** Size of the test set: a fraction between 0 and 1, or a number of rows from 2. With `groups` or `time` it is approximate. Default: 0.2. */
+  readonly testSize?: number;
+  /** The same for the training set, in place of `testSize`. */
+  readonly trainSize?: number;
+  /**
+   * Keeps the class proportions in both sets: the name of the label column, or a label for each row. `false` turns
+   * this off. Default: `y`, if it is given. Ignored with `time`, and if most labels are distinct.
+   */
+  readonly stratify?: string | ArrayLike<unknown> | false;
+};
+
+/** Some rows of the data: a list for a list or a flat matrix, and otherwise the same kind of data. */
+type Subset<X> = X extends readonly (infer Row)[]
+  ? Row[]
+  : X extends SparseMatrix | AnyTable
+    ? X
+    : Matrix;
+
+type Splittable = Numbers | readonly unknown[] | AnyTable;
+type AnyTable = Pick<DataTable, 'columns' | 'dtypes'>;
+
+const keys: CallKeys<SplitOptions> = {
+  ...splitKeys,
+  testSize: true,
+  trainSize: true,
+  stratify: true,
+};
+
+/** @throws ERR_CONFIG unless it is a fraction or a number of rows */
+function resolveTestShare(options: SplitOptions, rows: number): number {
+  const [testSize, trainSize] = [options.testSize, options.trainSize].map((size) =>
+    Number.isInteger(size) && size! > 1 && size! < rows ? size! / rows : size,
+  );
+  const isFraction = (size = NaN) => size > 0 && size < 1;
+  // 1 − 0.7 must give the split of 0.3.
+  const rest = isFraction(trainSize) ? Number((1 - trainSize!).toPrecision(14)) : undefined;
+  const share = testSize ?? rest ?? 0.2;
+  if (trainSize !== undefined && !(Math.abs(share - (rest ?? NaN)) < 1e-12)) {
+    warnOnce(
+      'trainTestSplit ignores trainSize: it must be a fraction or a number of rows, and complement testSize',
+    );
+  }
+  if (isFraction(share)) return share;
+  throw configError(
+    `testSize must be between 0 and 1, or a number of rows from 2 to ${rows - 1}`,
+    share,
+  );
+}
+
+/**
+ * Splits rows at random into a training set and a test set. Both keep the order of the rows.
+ * @example const { train, test } = trainTestSplit(customers, { stratify: 'churned', testSize: 0.25 });
+ */
+export function trainTestSplit<X extends Splittable>(
+  X: X,
+  options?: SplitOptions & { readonly length?: never },
+): { train: Subset<X>; test: Subset<X> } & readonly [Subset<X>, Subset<X>];
+/**
+ * Splits rows and their labels into a training set and a test set, stratified by class.
+ * @example const { XTrain, XTest, yTrain, yTest } = trainTestSplit(X, y, { randomState: 7 });
+ */
+export function trainTestSplit<X extends Splittable, L>(
+  X: X,
+  y: object & ArrayLike<L>,
+  options?: SplitOptions,
+): { XTrain: Subset<X>; XTest: Subset<X>; yTrain: L[]; yTest: L[] } & readonly [
+  Subset<X>,
+  Subset<X>,
+  L[],
+  L[],
+];
+/**
+ * Also splits further lists, such as weights, and returns the training and test parts of each in turn.
+ * @example const [XTrain, XTest, yTrain, yTest, wTrain, wTest] = trainTestSplit(X, y, weights);
+ */
+export function trainTestSplit<X extends Splittable, L, W>(
+  X: X,
+  y: object & ArrayLike<L>,
+  list: object & ArrayLike<W>,
+  ...listsAndOptions: (ArrayLike<unknown> | SplitOptions)[]
+): readonly [Subset<X>, Subset<X>, L[], L[], W[], W[], ...unknown[][]];
+export function trainTestSplit(
+  X: Data,
+  second: ArrayLike<unknown> | SplitOptions = {},
+  ...rest: unknown[]
+): object {
+  if (typeof second !== 'object') {
+    throw configError(
+      'the second argument must be the labels, or options such as stratify',
+      second,
+    );
+  }
+  const lists = rest.filter((list) => isList(list) || isDataTable(list)) as unknown as Data[];
+  const [y, given] =
+    'length' in second ? [second, (rest[lists.length] ?? {}) as SplitOptions] : [undefined, second];
+  const options = resolveCallOptions('trainTestSplit', given, keys);
+  if (!Array.isArray(X) && !isDataTable(X) && !isMatrix(X)) {
+    throw configError(
+      'trainTestSplit needs a list of rows or a matrix, or a table from readTable',
+      'then' in X ? 'a Promise: await it first' : 'a stream or columns',
+    );
+  }
+  const rows = countRows(X);
+  if (y !== undefined && y.length !== rows)
+    throw configError(`y must have ${rows} values`, y.length);
+  const { stratify = y ?? false } = options;
+  const share = resolveTestShare(options, rows);
+  const labels = stratify === false ? undefined : readValues(X, stratify, 'stratify');
+  const values = readRowValues(X, { ...options, sampleWeight: undefined });
+  const split = createHoldoutSplit(
+    { rows, labels, ...values },
+    { ...toSplitterOptions(options, values), share },
+  );
+  const train = selectRows(X, y as never, split.train);
+  const test = selectRows(X, y as never, split.holdout);
+  if (y === undefined) return toNamedTuple({ train: train.X, test: test.X });
+  const parts = lists.flatMap((list) => {
+    const { length } = list as ArrayLike<unknown>;
+    if (length !== rows) throw configError(`each list must have ${rows} values`, length);
+    return [split.train, split.holdout].map((side) =>
+      isDataTable(list)
+        ? selectRows(list, undefined, side).X
+        : Array.from(side, (row) => (list as ArrayLike<unknown>)[row]),
+    );
+  });
+  return toNamedTuple({ XTrain: train.X, XTest: test.X, yTrain: train.y, yTest: test.y }, parts);
+}

@@ -1,0 +1,252 @@
+// scikit-learn's splitter classes, as front ends of src/models/splits.
+import { configError } from '../../../base/errors.ts';
+import { upTo } from '../../../base/lists.ts';
+import { isList } from '../../../data/cells/values.ts';
+import type { Split } from '../../../models/splits/attributes.ts';
+import { createCrossValidationSplits } from '../../../models/splits/splitter.ts';
+import { splitByTime } from '../../../models/splits/times.ts';
+import { checkCount } from '../fitted/explain-request.ts';
+import { rejectUnknownOptions, warnOnce, type KeyTree } from '../options/resolve-options.ts';
+import type { DependenceOptions } from '../inputs/row-values.ts';
+import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
+import { createPrng } from '../../../base/prng.ts';
+
+/** Options of `KFold` and its stratified and grouped variants. */
+export type KFoldOptions = {
+  /** Number of folds. Default: 5. */
+  readonly nSplits?: number;
+  /** Shuffles the rows first. Groups are always assigned by size and seed. Default: false. */
+  readonly shuffle?: boolean;
+  /** Random seed. Default: 1. */
+  readonly randomState?: number | null;
+};
+
+/** Options of `TimeSeriesSplit`. */
+export type TimeSeriesSplitOptions = {
+  /** Number of folds. Default: 5. */
+  readonly nSplits?: number;
+  /** Number of rows in each test set. Default: rows / (nSplits + 1), rounded down. */
+  readonly testSize?: number | null;
+  /** Maximum number of training rows; the latest are kept. Default: no limit. */
+  readonly maxTrainSize?: number | null;
+  /** Number of rows before each test set that are not trained on. Default: 0. */
+  readonly gap?: number;
+};
+
+type Labels = string | ArrayLike<unknown> | null | undefined;
+type Groups = DependenceOptions['groups'];
+
+/** Divides rows into folds. Pass it as `cv`, or loop over `split`. */
+export interface Splitter {
+  /** Number of folds. */
+  readonly nSplits: number;
+  /** Returns `nSplits`. */
+  getNSplits(): number;
+  /** The row indices of each fold, ascending. `y` and `groups` are lists, or names of columns. */
+  split(
+    X: object,
+    y?: Labels,
+    groups?: Groups | { readonly groups: Groups },
+  ): [train: number[], test: number[]][];
+}
+
+type SplitterClass<Options> = new (options?: Options | number) => Splitter;
+type SplitInput = {
+  readonly X: Data;
+  readonly y: Labels;
+  readonly groups: Int32Array | undefined;
+  readonly folds: number;
+};
+
+function defineSplitter<Options extends { readonly nSplits?: number }>(
+  { name, keys, isGrouped = false }: { name: string; keys: KeyTree; isGrouped?: boolean },
+  createSplits: (input: SplitInput, options: Options) => readonly Split[],
+): SplitterClass<Options> {
+  class NamedSplitter implements Splitter {
+    readonly nSplits: number;
+    readonly #options: Options;
+
+    constructor(options?: Options | number, more?: Options) {
+      this.#options = {
+        ...(typeof options === 'object' ? options : { nSplits: options }),
+        ...more,
+      } as Options;
+      rejectUnknownOptions(name, this.#options, { nSplits: true, ...keys });
+      this.nSplits = this.#options.nSplits ?? 5;
+      if (!Number.isInteger(this.nSplits) || this.nSplits < 2)
+        throw configError(`nSplits of ${name} must be an integer of at least 2`, this.nSplits);
+    }
+
+    getNSplits(): number {
+      return this.nSplits;
+    }
+
+    split(...[rows, y, third]: Parameters<Splitter['split']>): [number[], number[]][] {
+      const X = rows as Data;
+      if (typeof X !== 'object' || X === null || !(countRows(X) >= 0))
+        throw configError(
+          `${name}.split needs a list of rows, a matrix or a table from readTable`,
+          X,
+        );
+      const given = typeof third === 'string' || isList(third) ? { groups: third } : { ...third };
+      const { groups } = readRowValues(X, given as DependenceOptions);
+      if (isGrouped && !groups)
+        throw configError(
+          `${name} needs groups, as in split(X, y, groups) or { cv, groups }`,
+          'none',
+        );
+      if (groups && !isGrouped)
+        warnOnce(`${name} ignores groups: use GroupKFold to keep them intact`);
+      const input = { X, y, groups: isGrouped ? groups : undefined, folds: this.nSplits };
+      return createSplits(input, this.#options).map(({ train, holdout }) => [
+        [...train],
+        [...holdout],
+      ]);
+    }
+  }
+  return Object.defineProperty(NamedSplitter, 'name', { value: name });
+}
+
+/** Names the classes so that they sort in order of appearance, which gives scikit-learn's unshuffled folds. */
+function readClasses(name: string, { X, y }: SplitInput): string[] {
+  if (!y) throw configError(`${name} needs the labels, as in split(X, y)`, 'none');
+  const codes = new Map<string, string>();
+  const classes = readValues(X, y, 'y')
+    .map(String)
+    .map((label) => {
+      if (!codes.has(label)) codes.set(label, String(codes.size).padStart(10, '0'));
+      return codes.get(label)!;
+    });
+  if (codes.size <= classes.length / 2) return classes;
+  throw configError(
+    `${name} needs class labels (for regression, use KFold or GroupKFold)`,
+    `${codes.size} distinct values in ${classes.length} rows`,
+  );
+}
+
+const defineKFold = (name: string, { isStratified = false, isGrouped = false } = {}) =>
+  defineSplitter<KFoldOptions>(
+    { name, isGrouped, keys: { shuffle: true, randomState: true } },
+    (input, { shuffle = false, randomState }) =>
+      createCrossValidationSplits(
+        {
+          rows: countRows(input.X),
+          groups: input.groups,
+          labels: isStratified ? readClasses(name, input) : undefined,
+        },
+        { folds: input.folds, shuffle, seed: randomState ?? 1 },
+      ),
+  );
+
+/**
+ * K-fold splits: consecutive rows, unless `shuffle` is set.
+ * @example const folds = new KFold({ nSplits: 3, shuffle: true }).split(X);
+ */
+export const KFold: SplitterClass<KFoldOptions> = defineKFold('KFold');
+
+/**
+ * K-fold splits that keep the class proportions.
+ * @example await crossValScore(new LogisticRegression(), X, y, { cv: new StratifiedKFold({ shuffle: true }) });
+ */
+export const StratifiedKFold: SplitterClass<KFoldOptions> = defineKFold('StratifiedKFold', {
+  isStratified: true,
+});
+
+/**
+ * K-fold splits that keep the rows of a group in one fold.
+ * @example await crossValScore(new Ridge(), customers, 'months', { cv: new GroupKFold({ nSplits: 3 }), groups: 'plan' });
+ */
+export const GroupKFold: SplitterClass<KFoldOptions> = defineKFold('GroupKFold', {
+  isGrouped: true,
+});
+
+/**
+ * Like `GroupKFold`, and keeps the class proportions as far as the groups allow.
+ * @example const folds = new StratifiedGroupKFold({ nSplits: 3 }).split(customers, 'churned', 'plan');
+ */
+export const StratifiedGroupKFold: SplitterClass<KFoldOptions> = defineKFold(
+  'StratifiedGroupKFold',
+  { isStratified: true, isGrouped: true },
+);
+
+/**
+ * Splits rows that are in time order: each fold trains on the rows before its test set.
+ * @example await crossValScore(new Ridge(), X, y, { cv: new TimeSeriesSplit({ nSplits: 4, gap: 7 }) });
+ */
+export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
+  defineSplitter<TimeSeriesSplitOptions>(
+    { name: 'TimeSeriesSplit', keys: { testSize: true, maxTrainSize: true, gap: true } },
+    ({ X, folds }, { testSize, maxTrainSize, gap = 0 }) => {
+      const rows = countRows(X);
+      const size = testSize ?? Math.max(1, Math.floor(rows / (folds + 1)));
+      checkCount('testSize', size);
+      checkCount('maxTrainSize', maxTrainSize ?? 1);
+      if (rows <= folds * size)
+        throw configError(
+          `TimeSeriesSplit needs more than nSplits × testSize = ${folds * size} rows`,
+          rows,
+        );
+      const attributes = { rows, times: upTo(rows) };
+      return upTo(folds).map((part) => {
+        const trainEnd = rows - 1 - (folds - part) * size;
+        const { train, holdout } = splitByTime(attributes, {
+          trainEnd,
+          testEnd: trainEnd + size,
+          gap,
+          part,
+          seed: 1,
+        });
+        return { train: train.slice(-(maxTrainSize ?? rows)), holdout };
+      });
+    },
+  );
+
+/** Options of `RepeatedKFold` and `RepeatedStratifiedKFold`. */
+export type RepeatedKFoldOptions = Omit<KFoldOptions, 'shuffle'> & {
+  /** Number of repetitions. Default: 10. */
+  readonly nRepeats?: number;
+};
+
+function defineRepeated(
+  Base: SplitterClass<KFoldOptions>,
+): new (options?: RepeatedKFoldOptions) => Splitter {
+  const name = `Repeated${Base.name}`;
+  class Repeated implements Splitter {
+    readonly nSplits: number;
+    readonly #repeats: readonly Splitter[];
+
+    constructor(options: RepeatedKFoldOptions = {}) {
+      if (typeof options !== 'object')
+        throw configError(`${name} takes options, as in { nSplits: 5, nRepeats: 3 }`, options);
+      rejectUnknownOptions(name, options, { nSplits: true, nRepeats: true, randomState: true });
+      const { nSplits = 5, nRepeats = 10, randomState } = options;
+      checkCount('nRepeats', nRepeats);
+      const prng = createPrng(randomState ?? 1);
+      this.#repeats = upTo(nRepeats).map(
+        () => new Base({ nSplits, shuffle: true, randomState: prng.uint32() >>> 1 }),
+      );
+      this.nSplits = nSplits * nRepeats;
+    }
+
+    getNSplits(): number {
+      return this.nSplits;
+    }
+
+    split(...data: Parameters<Splitter['split']>): [number[], number[]][] {
+      return this.#repeats.flatMap((splitter) => splitter.split(...data));
+    }
+  }
+  return Object.defineProperty(Repeated, 'name', { value: name });
+}
+
+/**
+ * Repeats `KFold`, with another shuffle each time.
+ * @example const folds = new RepeatedKFold({ nSplits: 3, nRepeats: 2 }).split(X);
+ */
+export const RepeatedKFold = defineRepeated(KFold);
+
+/**
+ * Repeats `StratifiedKFold`, with another shuffle each time.
+ * @example const folds = new RepeatedStratifiedKFold({ nSplits: 3, nRepeats: 2 }).split(customers, 'churned');
+ */
+export const RepeatedStratifiedKFold = defineRepeated(StratifiedKFold);

@@ -1,0 +1,152 @@
+// `readTable`: reads files into a `DataTable`, on the library's threads.
+import { fileURLToPath } from 'node:url';
+import { configError, SystemError } from '../../../base/errors.ts';
+import { didYouMean } from '../../../base/suggest.ts';
+import type { LoadNote } from '../../../data/tasks.ts';
+import { withLoaders } from '../../../jobs/input.ts';
+import { withRemote } from '../../../jobs/job-files.ts';
+import type { JobHooks } from '../../../jobs/job.ts';
+import type { Row } from '../../../models/anywhere/cells.ts';
+import { camelCase } from '../../../models/core/options.ts';
+import { runOnSharedHost } from '../estimators/estimator.ts';
+import { rewordError, toLibraryWording } from '../options/option-names.ts';
+import type { DataTable } from './data-table.ts';
+
+/** Options of `readTable`. By default, the format and its dialect are detected from the contents. */
+export type ReadTableOptions = {
+  /** The only columns to read. */
+  readonly columns?: readonly string[];
+  /** Columns whose values stay strings, spelled as in the file. */
+  readonly stringColumns?: readonly string[];
+  /** The format of a text file. */
+  readonly format?: 'csv' | 'libsvm';
+  /** The character between the cells of a line; `' '` stands for any run of spaces. */
+  readonly delimiter?: string;
+  /** Whether the first line has the column names. Without them, the columns are named `'0'`, `'1'`, … */
+  readonly header?: boolean;
+  /** The encoding of a text file, such as `'windows-1252'`. */
+  readonly encoding?: string;
+  /** The sheet of a workbook: its name, or its number from 1. Default: the first. */
+  readonly sheet?: string | number;
+  /** The decimal separator of ambiguous numbers. */
+  readonly decimal?: ',' | '.';
+  /** Whether ambiguous dates have the day first: 04/03/2001 is then the 4th of March. */
+  readonly dayFirst?: boolean;
+  /** Further codes for missing values, such as -999. */
+  readonly missingValues?: readonly (string | number)[];
+  /** The maximum size of the table, in bytes. Default: 2 GiB. */
+  readonly memory?: number;
+  /** Number of threads. Default: all cores. */
+  readonly threads?: number;
+  /** Cancels the call, which then rejects with ERR_ABORTED. */
+  readonly signal?: AbortSignal;
+};
+
+type Rule = readonly [expected: string, test: (value: unknown) => boolean];
+
+const isString = (value: unknown) => typeof value === 'string';
+const isCount = (value: unknown) => Number.isInteger(value) && Number(value) > 0;
+const oneOf = (...choices: unknown[]): Rule => [
+  choices.map((choice) => JSON.stringify(choice)).join(' or '),
+  (value) => choices.includes(value),
+];
+const columnList: Rule = [
+  'a list of column names',
+  (value) => Array.isArray(value) && value.every(isString),
+];
+
+const rules: Readonly<Record<keyof ReadTableOptions, Rule>> = {
+  columns: columnList,
+  stringColumns: columnList,
+  format: ['"csv" or "libsvm" (other formats are always detected)', oneOf('csv', 'libsvm')[1]],
+  delimiter: ['one character', isString],
+  header: oneOf(true, false),
+  encoding: ['the name of an encoding', isString],
+  sheet: ['a name, or a number from 1', (value) => isString(value) || isCount(value)],
+  decimal: oneOf(',', '.'),
+  dayFirst: oneOf(true, false),
+  missingValues: ['a list of strings or numbers', Array.isArray],
+  memory: ['a number of bytes', (value) => typeof value === 'number' && value > 0],
+  threads: ['a positive integer', isCount],
+  signal: ['an AbortSignal', (value) => value instanceof AbortSignal],
+};
+
+const pandasNames = new Map([
+  ['sep', 'delimiter'],
+  ['usecols', 'columns'],
+  ['dtype', 'stringColumns'],
+  ['naValues', 'missingValues'],
+  ['sheetName', 'sheet'],
+]);
+
+/** @throws ERR_CONFIG for an unknown option, or an invalid value */
+function checkReadOptions(options: unknown): void {
+  if (typeof options !== 'object' || options === null)
+    throw configError(
+      'the second argument of readTable must be its options; pass several paths as a list',
+      options,
+    );
+  const known = Object.keys(rules);
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined) continue;
+    if (!known.includes(name)) {
+      const meant = pandasNames.get(camelCase(name.replaceAll('_', '-')));
+      const hint = meant === undefined ? didYouMean(name, known) : `; use ${meant}`;
+      throw new SystemError(
+        'ERR_CONFIG',
+        `readTable has no option ${name}${hint}\nit has ${known.join(', ')}`,
+      );
+    }
+    const [expected, test] = rules[name as keyof ReadTableOptions];
+    if (!test(value)) throw configError(`readTable: ${name} must be ${expected}`, value);
+  }
+}
+
+function toPath(source: unknown): string {
+  const path = source instanceof URL ? source.href : source;
+  if (typeof path === 'string' && /^[^\n]+$/.test(path))
+    return path.startsWith('file://') ? fileURLToPath(path) : path;
+  throw configError('readTable takes a path, a URL or a list of them', source);
+}
+
+/** The options that `fit` nests in `table` are at the top level here. */
+const reword = (text: string) =>
+  toLibraryWording(text).replace(/\btable\.(decimal|dayFirst|missingValues|columns)\b/g, '$1');
+
+/**
+ * Reads a table into memory: CSV, Parquet, Arrow, Excel, JSON, NumPy, ARFF or LibSVM, compressed or not. `source` is a
+ * file, a folder of parts, a glob pattern, an `https://` or `s3://` URL, or a list of these. `R` declares the type of the
+ * rows, and is not checked. For data that does not fit in memory, use `train`.
+ * @example const { train, test } = trainTestSplit(await readTable('customers.parquet'));
+ * @throws ERR_DATA for a file that is unreadable or no table, ERR_CONFIG for invalid options, ERR_LIMIT beyond `memory`
+ */
+export async function readTable<R extends object = Row>(
+  source: string | URL | readonly (string | URL)[],
+  options: ReadTableOptions = {},
+): Promise<DataTable<NoInfer<R>>> {
+  checkReadOptions(options);
+  const patterns = [source].flat().map(toPath);
+  const { expandWildcard, readTableFiles } = await import('../../../data/read/read-files.ts');
+  const { createDataTable } = await import('./table-view.ts');
+  const paths = (await Promise.all(patterns.map(expandWildcard))).flat();
+  const notes: string[] = [];
+  const onNote = ({ text, doubt }: LoadNote) => void (doubt && notes.push(text));
+  const contents = await runOnSharedHost('fit', options, undefined, (host, { signal }) =>
+    withRemote(paths, { signal }, (rename, hooks: Pick<JobHooks, 'signal' | 'remote'>) => {
+      const names = paths.map((path) => rename(path));
+      const reading = { ...options, ...hooks, sheet: options.sheet?.toString(), onNote };
+      return withLoaders(
+        host,
+        (pool) => readTableFiles(names, reading, { arena: host.arena, pool }),
+        names,
+      );
+    }),
+  ).catch((error: unknown) => {
+    throw rewordError(error, reword);
+  });
+  const table = createDataTable({
+    ...contents,
+    warnings: [...notes, ...contents.warnings].map(reword),
+  });
+  return (options.columns ? table.select(options.columns) : table) as unknown as DataTable<R>;
+}

@@ -1,0 +1,124 @@
+// Jobs over files: the commands of the command line, as functions.
+import { hostname } from 'node:os';
+import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
+import type { Watcher } from '../../../jobs/launcher/watcher.ts';
+import { trainJob } from '../../../jobs/train.ts';
+import { findPackageFiles } from '../../../base/package-files.ts';
+import { exitCodeOf, toFault } from '../../../base/errors.ts';
+import { isProgramPath } from '../../../base/program-path.ts';
+import { withCallbacks } from '../hosts/callbacks.ts';
+import { runOnSharedHost } from '../estimators/estimator.ts';
+import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
+import { toLibraryWording } from '../options/option-names.ts';
+import { createTrainJob } from './train-job.ts';
+import type { TrainCallOptions } from './train-options.ts';
+import { checkExtraArguments } from '../options/resolve-options.ts';
+import { resolveTrainOptions } from './train-option-keys.ts';
+import { toPublicResult, type TrainResult } from '../results.ts';
+import { getTrainedModel } from '../../../base/compat/results.ts';
+
+/** Converts messages of a job from names of the command line to names of the library. */
+function translateEvent(event: JobEvent): JobEvent {
+  const hasText = event.kind === 'warning' || event.kind === 'facts';
+  return hasText ? { ...event, text: toLibraryWording(event.text) } : event;
+}
+
+type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
+
+/** Opens the log of a run, like `--log`. */
+async function openLog(
+  directory: string,
+  { job, hooks }: Run,
+  hosts: readonly { readonly rank: number; readonly host: string }[],
+): Promise<Watcher> {
+  const { openRunLog } = await import('../../../tools/dashboard/run-directory.ts');
+  const { watchRun } = await import('../../../tools/dashboard/run-lines.ts');
+  const runInfo = { job, hosts, startedAt: new Date().toISOString() };
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  const log = await openRunLog({ directory, facts: runInfo, rank: 0, logs: 1, warn });
+  return watchRun({ runInfo, listeners: [log], nowMs: () => performance.now() });
+}
+
+async function trainOnThreads(request: TrainCallOptions, { job, hooks }: Run): Promise<TrainDone> {
+  // These options need threads of their own: the shared ones do not check, record or have another timeout.
+  if (job.check === true || (request.record ?? request.pushTimeout) !== undefined) {
+    await findPackageFiles();
+    return trainJob(job, hooks);
+  }
+  const { threads, consistency, model } = job;
+  const hostRequest = {
+    threads,
+    reproducible: consistency === 'bsp',
+    isCustomProgram: isProgramPath(model),
+  };
+  return sharedHostPool.use({ ...hostRequest, job: 'fit' }, hooks.signal, (host) =>
+    trainJob(job, { ...hooks, makeHost: () => host }),
+  );
+}
+
+async function trainHere(request: TrainCallOptions, run: Run): Promise<TrainDone> {
+  if (request.log === undefined) return trainOnThreads(request, run);
+  const { job, hooks } = run;
+  const watcher = await openLog(request.log, run, [{ rank: 0, host: hostname() }]);
+  const onEvent: JobHooks['onEvent'] = (event) => {
+    watcher.event(0, event);
+    hooks.onEvent(event);
+  };
+  try {
+    const watched = { job: { ...job, watched: true }, hooks: { ...hooks, onEvent } };
+    const result = await trainOnThreads(request, watched);
+    await watcher.end({ exitCode: 0, done: { command: 'train', result } });
+    return result;
+  } catch (thrown) {
+    const fault = toFault(thrown);
+    await watcher.end({ exitCode: exitCodeOf(fault.code), fault });
+    throw thrown;
+  }
+}
+
+async function launchTraining(request: TrainCallOptions, run: Run): Promise<TrainDone> {
+  const { planLaunch, trainOnHosts } = await import('./train-hosts.ts');
+  const plan = planLaunch(request);
+  const hosts = plan.ranks.map(({ rank, host }) => ({ rank, host }));
+  const watcher = request.log === undefined ? undefined : await openLog(request.log, run, hosts);
+  const job = { ...run.job, ...(watcher && { watched: true }) };
+  return trainOnHosts(request, { ...run, plan, job, watcher });
+}
+
+/**
+ * Trains a model on files, like `perpetuum train`. It runs on threads of this process, without blocking its event loop,
+ * or with `hosts` on several processes or machines.
+ * @example const done = await train({ model: 'boosting', data: 'churn.csv', label: 'churned', out: 'model' });
+ * @throws SystemError; match its `code`.
+ */
+export async function train(options: TrainCallOptions): Promise<TrainResult> {
+  const request = resolveTrainOptions(options);
+  return withCallbacks(request.signal, async (signal, call) => {
+    const onEvent = (event: JobEvent) =>
+      call(() => options.onEvent?.(toPublicResult('event', translateEvent(event), request.model)));
+    const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
+    const result = await (request.hosts === undefined
+      ? trainHere(request, run)
+      : launchTraining(request, run));
+    return toPublicResult('training', result, getTrainedModel(result));
+  });
+}
+
+/**
+ * Converts a saved model to the format of another program, or a model of another program to a saved model, like
+ * `perpetuum convert`.
+ *
+ *     await convert('boosted', 'boosted.json');     // for XGBoost
+ *     await convert('lightgbm.txt', 'taken-over');  // for load('taken-over')
+ *
+ * @throws ERR_CONFIG, or ERR_DATA for a file that is not a supported model
+ */
+export function convert(from: string, to: string): Promise<void>;
+export async function convert(from: string, to: string, ...extra: unknown[]): Promise<void> {
+  checkExtraArguments('convert', extra);
+  const { convertJob } = await import('../../../jobs/convert.ts');
+  await runOnSharedHost('predict', { threads: 1 }, undefined, (host, { signal }) => {
+    const hooks = { signal, onEvent: () => undefined, makeHost: () => host };
+    return convertJob({ command: 'convert', from, to }, hooks);
+  });
+}
