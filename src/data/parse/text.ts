@@ -32,6 +32,9 @@ function classifyCodePoint(code: number): number {
   return /[\p{L}\p{M}\p{N}]/u.test(text) ? text.toLowerCase().codePointAt(0)! : ALONE + code;
 }
 
+/** The roles of all code points. A thread classifies them once, which takes longer than loading a small table. */
+let letterRoles: Uint32Array | undefined;
+
 /** Puts words, one a line, into the table. */
 function intern(thread: LoaderThread, table: number, words: string): void {
   const text = Buffer.from(words === '' ? '' : `${words}\n`);
@@ -66,7 +69,8 @@ export function createWordTable(thread: LoaderThread, task: LexiconTask): number
   };
   u32.set(Object.values(header), table / 4);
   kernels.bytes_zero(slots * 4, header.slots);
-  for (let c = 0; c < LETTERS; c++) u32[header.letters / 4 + c] = classifyCodePoint(c);
+  letterRoles ??= new Uint32Array(LETTERS).map((_, code) => classifyCodePoint(code));
+  u32.set(letterRoles, header.letters / 4);
   intern(thread, table, task.stop);
   u32[table / 4 + 10] = u32[table / 4] ?? 0;
   intern(thread, table, task.keep);
