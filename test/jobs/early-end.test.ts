@@ -53,7 +53,7 @@ longTest('--deadline marks the result as stopped early and exits with 124', asyn
   const args = ['train', 'mlr', 'examples/data/digits.csv.gz', '--solver', 'sgd'];
   const ended = await start([...args, '--passes', '1000000', '--deadline', '10']).ended;
   assert.is(ended.code, 124, ended.err);
-  assert.match(ended.out, /stopped early +by --deadline after \d+ (epochs|iterations)/);
+  assert.match(ended.out, /Stopped by --deadline after \d+ (epochs|iterations)/);
   assert.match(ended.err, /ERR_DEADLINE --deadline 10 s passed while training/);
 });
 
@@ -170,7 +170,17 @@ longTest('SIGUSR1 and SIGUSR2 neither start the debugger nor stop the run', asyn
 
 longTest('SIGUSR1 during host startup does not start the debugger', async () => {
   if (!existsSync('/proc/self')) return;
-  const run = startScript(built('cli.js'), ['train', 'mlr', a9a, '--json', '--tolerance', '0']);
+  // With a memory limit, even a small job gets a host process.
+  const run = startScript(built('cli.js'), [
+    'train',
+    'mlr',
+    a9a,
+    '--json',
+    '--tol',
+    '0',
+    '--memory',
+    '2G',
+  ]);
   // The time between Node's own listener (a bit of SigCgt) and that of Perpetuum.
   const caught = (pid: number) => {
     const status = readFileSync(`/proc/${pid}/status`, 'utf8');

@@ -69,7 +69,8 @@ longTest(
       assert.is(trained.code, 0, trained.err);
       const done = lastEvent(trained);
       checkDone(done);
-      assert.equal([done['model'], done['converged'], done['threads']], ['mlr', true, 2]);
+      // A job this small does not use the second thread.
+      assert.equal([done['model'], done['converged'], done['threads']], ['mlr', true, 1]);
       const { accuracy } = done['metrics'] as { accuracy: number };
       assert.ok(accuracy > 0.845, `accuracy ${accuracy}`);
       const events = lines(trained.out).map((line) => JSON.parse(line) as { event: string });

@@ -63,7 +63,10 @@ const breaches: readonly (readonly [string, string])[] = [
     '8 bytes behind an array of ctx.array, which has 12 bytes',
   ],
   ['kernels.f32_scale(12, 2, b)', '8 bytes behind buffer "b", which has 40 bytes'],
-  ['kernels.f32_scale(1, 2, scratch.at + scratch.bytes)', '4 bytes behind the scratch'],
+  [
+    'kernels.f32_scale(1, 2, scratch.at + scratch.bytes)',
+    "4 bytes behind the thread's scratch memory",
+  ],
   ['kernels.f32_scale(9, 2, w.at)', '4 bytes behind the rows of table "w" that a push reads'],
   [
     'kernels.f32_axpy(1, 1, scratch.at, w.at + 20)',

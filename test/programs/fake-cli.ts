@@ -11,7 +11,7 @@ const lda: ModelInfo = {
   summary: 'topics of documents',
   defaultPasses: 100,
   options: [
-    { name: 'topics', type: 'integer', default: 100, minimum: 2, help: 'topics' },
+    { name: 'n-components', type: 'integer', default: 100, minimum: 2, help: 'topics' },
     { name: 'optimize-interval', type: 'integer', default: 0, minimum: 0, help: 'passes' },
     ...(['page', 'title'] as const).map((name) => ({
       ...({ name, type: 'text', placeholder: 'TEXT' } as const),

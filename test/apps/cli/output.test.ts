@@ -83,7 +83,7 @@ longTest('an unwritable temporary file is reported with the cause', async () => 
       [
         'ulimit -f 20 && "$@"',
         ['lda', data, '--spill', folder],
-        'LIMIT .*: documents .* ulimit -f',
+        'LIMIT .*: data cannot be written.* ulimit -f',
       ],
       ['"$@"', ['lda', data, '--spill', join(data, 'x')], 'CONFIG --spill .* a file, not a folder'],
       [`ulimit -f 20 && "$@" < ${data}`, ['mlr', '-'], 'LIMIT a temporary file .* ulimit -f'],

@@ -137,7 +137,7 @@ const ends: readonly (readonly [string, number, string])[] = [
   [
     'train mlr endless --deadline 4',
     124,
-    'ERR_DEADLINE --deadline 4 s passed while training, at clo',
+    'ERR_DEADLINE --deadline 4 s passed while training, at epoch 3/10',
   ],
   ['train mlr loading --deadline 4', 124, 'while loading, 500.0 kB of 1.0 MB read'],
   ['train mlr deaf --deadline 4', 124, 'at epoch 2/10, objective 0.5'],

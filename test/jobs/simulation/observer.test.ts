@@ -71,7 +71,7 @@ longTest('simulate: the objective tracks the global model from start to finish',
     const [first, last] = [objectives[0], objectives.at(-1)];
     // Two classes and weights of 0.
     assert.ok(Math.abs((first?.objective ?? 0) - Math.LN2) < 1e-6, `${first?.objective}`);
-    assert.equal({ ...last }, { seconds, clocks, objective });
+    assert.equal({ ...last }, { seconds, clocks, objective, clocksMean: clocks });
     const had = objectives.find((each) => each.objective <= done.target!);
     assert.is(secondsToObjective === null, had === undefined);
     assert.ok((secondsToObjective ?? 0) <= (had?.seconds ?? 0));

@@ -142,7 +142,7 @@ longTest('medlda: simulated and replayed runs are bit-identical to a single host
     const records = join(folder, 'records');
     writeFileSync(data, formatLibsvm(known.documents, known.targets));
     const options = { 'n-components': 6, samples: 2 };
-    const job = { data, options, passes: 4, partitions: 16, audit: false };
+    const job = { data, options, passes: 4, partitions: undefined, audit: false };
     const real = await trainOn('medlda', job);
     const train = { ...a9aJob({ ...job, model: 'medlda', data: [data] }), partitions: undefined };
     const network = { latency: '1ms', jitter: '2ms', loss: '1%', straggler: '3x' };

@@ -177,7 +177,7 @@ async function trainSgd(session: Session, request: Request): Promise<FitResult> 
     gap: null,
     tolerance: null,
     converged: null,
-    metrics: { trainAccuracy: 1 - measured.wrong / data.rows },
+    metrics: { trainAccuracy: (data.rows - measured.wrong) / data.rows },
   };
 }
 

@@ -120,9 +120,9 @@ export async function computeLinearAccuracy(
   { hasIntercept, ...addresses }: WeightAddresses & { readonly hasIntercept: boolean },
   errors?: number,
 ): Promise<number> {
-  if (errors !== undefined && data.weights === undefined) return 1 - errors / data.rows;
+  if (errors !== undefined && data.weights === undefined) return (data.rows - errors) / data.rows;
   const { columns: features, classes } = data;
   const softmax = layOutWeights(session, addresses, { features, classes, intercept: hasIntercept });
   const { wrong } = await evaluateSoftmax(session, data, softmax);
-  return 1 - wrong / data.rows;
+  return (data.rows - wrong) / data.rows;
 }
