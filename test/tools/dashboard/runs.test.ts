@@ -72,7 +72,7 @@ test('diff reports that a run was killed, and after how long', () =>
   withFolder(async (folder) => {
     const [log, whole] = [join(folder, 'killed'), join(folder, 'whole')];
     const slow = ['train', built('straggling-program.js'), digits, '--threads', '2'];
-    const { child, ended } = start([...slow, '--log', log]);
+    const { child, ended } = start([...slow, '--max-iter', '400', '--log', log]);
     const events = join(log, 'events.jsonl');
     const hasTrained = () =>
       existsSync(events) && readFileSync(events, 'utf8').includes('"progress"');
@@ -80,13 +80,13 @@ test('diff reports that a run was killed, and after how long', () =>
     const running = await perpetuum([...slow, '--passes', '1', '--log', whole]);
     assert.is(running.code, 0, running.err);
     const meanwhile = await runDiff(log, whole);
-    assert.match(meanwhile('end')?.[0] ?? '', /^still running after \d+(\.\d)?\u00a0s$/);
+    assert.match(meanwhile('end')?.[0] ?? '', /^still running after \d+\.\d\u00a0s$/);
     const hosts = listChildProcesses(child.pid!);
     child.kill('SIGKILL');
     await ended;
     for (const pid of hosts) assert.ok(await isGone(pid));
     const after = await runDiff(log, whole);
-    assert.match(after('end')?.[0] ?? '', /^was killed after \d+(\.\d)?\u00a0s$/);
+    assert.match(after('end')?.[0] ?? '', /^was killed after \d+\.\d\u00a0s$/);
   }));
 
 test('train() of the library writes the same log', () =>
