@@ -87,7 +87,12 @@ longTest('an unwritable temporary file is reported with the cause', async () => 
       ],
       ['"$@"', ['lda', data, '--spill', join(data, 'x')], 'CONFIG --spill .* a file, not a folder'],
       [`ulimit -f 20 && "$@" < ${data}`, ['mlr', '-'], 'LIMIT a temporary file .* ulimit -f'],
-      [`TMPDIR=/none "$@" < ${data}`, ['mlr', '-'], 'CONFIG a temporary .* /none .* not exist'],
+      // Root could create a folder that is merely missing.
+      [
+        `TMPDIR=${data}/none "$@" < ${data}`,
+        ['mlr', '-'],
+        'CONFIG a temporary .*/none .* a file, not a folder',
+      ],
     ] as const;
     for (const [line, args, wanted] of cases) {
       const { code, err } = await shell(line, ['train', ...args, ...quick]);
