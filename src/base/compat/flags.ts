@@ -37,18 +37,25 @@ export const renamedJobFields = {
   input: { table, corpus: renamedTextOptions },
 } as const;
 
+/** `minDocuments` is always a count and `maxShare` a fraction, whereas `minDf` and `maxDf` can be either. */
+function upgradeTextValue(name: string, value: unknown): unknown {
+  if (typeof value !== 'number') return value;
+  if (name === 'maxShare') return Math.min(1, value);
+  return name === 'minDocuments' ? Math.ceil(value) : value;
+}
+
 /** Gives keys their standard names, in a copy if any changes. If an option has both names, the released one wins. */
-export function upgradeKeys<T>(options: T, renames: Renames): T {
+export function upgradeKeys<T>(options: T, renames: Renames, convert = upgradeTextValue): T {
   if (typeof options !== 'object' || options === null) return options;
   let upgraded: Record<string, unknown> | undefined;
   for (const [name, standard] of Object.entries(renames)) {
     const value: unknown = Reflect.get(options, name);
     if (value === undefined) continue;
     if (typeof standard === 'string') {
-      upgraded = { ...(upgraded ?? options), [standard]: value };
+      upgraded = { ...(upgraded ?? options), [standard]: convert(name, value) };
       delete upgraded[name];
     } else {
-      const nested = upgradeKeys(value, standard);
+      const nested = upgradeKeys(value, standard, convert);
       if (nested !== value) upgraded = { ...(upgraded ?? options), [name]: nested };
     }
   }

@@ -255,7 +255,8 @@ export function downgradeJob<J extends Job>(job: J): J {
 export function upgradeJob<J extends Job>(job: J): J {
   const { model, options, typed, search } = job;
   return {
-    ...upgradeKeys(job, renamedJobFields),
+    // `downgradeJob` renames keys, and leaves their values as they are.
+    ...upgradeKeys(job, renamedJobFields, (_, value) => value),
     options: upgradeOptions(model, options),
     ...(typed && {
       typed: typed.map((name) => upgradeName(model, lookUp(renamedFlags['*'], name) ?? name)),

@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
+  Lda,
   Boosting,
   BoostingRegressor,
   close,
@@ -219,6 +220,14 @@ test.after(close);
 test('a grid may list its values in a Set', async () => {
   const grid = { lambda: new Set([10, 1e-6]) } as never;
   assert.equal((await gridSearch(lasso, grid, asMatrix(small), small)).params, { lambda: 1e-6 });
+});
+
+test('maxShare is never a count, and minDocuments never a fraction', async () => {
+  const texts = ['river bank', 'river boat', 'river fish', 'river bank'];
+  for (const bounds of [{ minDocuments: 1, maxShare: 2 }, { minDocuments: 0.5 }]) {
+    const { vocabulary } = await new Lda({ ...one, topics: 2, passes: 1, ...bounds }).fit(texts);
+    assert.equal([...vocabulary].sort(), ['bank', 'boat', 'fish', 'river']);
+  }
 });
 
 test.run();
