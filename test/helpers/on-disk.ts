@@ -10,7 +10,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import type { JobEvent } from '../../src/jobs/job.ts';
@@ -93,7 +93,10 @@ export function createDiskFixture() {
     rmSync(folder, { recursive: true, force: true });
   });
 
-  /** Temporary files, with those that this process has open although they have no name. */
+  /**
+   * The folders of spill files, including those of files that are unlinked but still open. A new file briefly has both a
+   * name and a descriptor, and counts once.
+   */
   function filesLeft(): readonly string[] {
     if (!existsSync(descriptors)) return listLeftovers(disk);
     const open = readdirSync(descriptors).flatMap((name) => {
@@ -103,7 +106,10 @@ export function createDiskFixture() {
         return []; // The one that listed them is closed.
       }
     });
-    return [...listLeftovers(disk), ...open.filter((path) => path.startsWith(disk))];
+    const openFolders = open
+      .filter((path) => path.startsWith(disk + sep))
+      .map((path) => relative(disk, path).split(sep)[0]!.replace(' (deleted)', ''));
+    return [...new Set([...listLeftovers(disk), ...openFolders])];
   }
 
   /**
