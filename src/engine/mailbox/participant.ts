@@ -139,7 +139,7 @@ function createRouterParticipant(
     memory: arena.u8,
     spaces: createSpaces(arena, plan),
     withLock: (kind, copy) => (plan.pipeline === 0 ? copy() : actor.lock[kind](copy)),
-    tableCount: plan.tables.length,
+    tables: plan.tables,
     workers: Array.from({ length: plan.workers }, (_, worker) => ({
       inbox: openInbox<Assignment>(worker),
       messages: openOutgoing<WorkerMessage>(worker),

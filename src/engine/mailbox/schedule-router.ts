@@ -44,8 +44,8 @@ type RouterPorts = {
   /** The host's memory. `spaces` has the addresses of buffers and tables in it. */
   readonly memory: Uint8Array;
   readonly spaces: Spaces;
-  /** Number of tables. Tables come first in `spaces`, and `bytesSent` has a counter for each. */
-  readonly tableCount: number;
+  /** Tables come first in `spaces`, and `bytesSent` has a counter for each. */
+  readonly tables: readonly { readonly rowBytes: number }[];
   /** The rings of this host's workers. */
   readonly workers: readonly {
     readonly inbox: Sender<Assignment>;
@@ -96,7 +96,7 @@ export class ScheduleRouter {
 
   constructor(ports: RouterPorts) {
     this.#ports = ports;
-    this.bytesSent = new Array<number>(ports.tableCount).fill(0);
+    this.bytesSent = ports.tables.map(() => 0);
     const { cluster, workers, scheduler } = ports;
     this.#exchange = new CollectiveExchange({
       memory: ports.memory,
@@ -336,11 +336,12 @@ export class ScheduleRouter {
       const whole = { at, space, offset, bytes: totalBytes };
       this.#countSent(whole, tree?.copies ?? ranks.length);
       for (let done = 0; done < whole.bytes;) {
-        const bytes = Math.min(whole.bytes - done, limits.wireBytes - packet.bytes);
-        packet.parts.push({ at: at + done, space, offset: offset + done, bytes });
+        const rest = { space, offset: offset + done, bytes: whole.bytes - done };
+        const bytes = this.#countFittingBytes(rest, limits.wireBytes - packet.bytes);
+        if (bytes > 0) packet.parts.push({ at: at + done, space, offset: offset + done, bytes });
         packet.bytes += bytes;
         done += bytes;
-        if (packet.bytes < limits.wireBytes) continue;
+        if (done === whole.bytes) break;
         while (!hasCapacity()) yield;
         send();
       }
@@ -348,6 +349,14 @@ export class ScheduleRouter {
     if (packet.bytes === 0) return;
     while (!hasCapacity()) yield;
     send();
+  }
+
+  /** A packet ends between the rows of a table, which may change before the next one. Only a longer row is split. */
+  #countFittingBytes({ space, offset, bytes }: SpaceRange, freeBytes: number): number {
+    if (bytes <= freeBytes) return bytes;
+    const rowBytes = this.#ports.tables[space]?.rowBytes ?? 1;
+    if (rowBytes > limits.wireBytes) return freeBytes;
+    return Math.max(0, freeBytes - ((offset + freeBytes) % rowBytes));
   }
 
   #countSent({ space, bytes }: SpaceRange, times: number): void {

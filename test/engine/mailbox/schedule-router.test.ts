@@ -18,7 +18,7 @@ const hosts = [
 ];
 
 /** A relay on `rank` of three hosts, or of the first `size`; its outputs are in the lists. */
-function open(rank: number, size = 3, waitForLock = (_memory: Uint8Array) => {}) {
+function open(rank: number, size = 3, waitForLock = (_memory: Uint8Array) => {}, rowBytes = 1) {
   const memory = new Uint8Array(4 * limits.wireBytes);
   const own = hosts[rank]!;
   const messages = Array.from({ length: own.last - own.first }, (): WorkerMessage[] => []);
@@ -66,7 +66,7 @@ function open(rank: number, size = 3, waitForLock = (_memory: Uint8Array) => {})
       },
       dropPiece: (space) => void moved.push(`${space} leaves after ${sent.length} packets`),
     },
-    tableCount: 1,
+    tables: [{ rowBytes }],
     raiseSignal: () => undefined,
     workers: messages.map((list, worker) => ({
       messages: { take: () => list.shift() },
@@ -112,6 +112,19 @@ test('router: never sends a row that the scheduler has half folded', () => {
   orders.push({ kind: 'shared', to: -1, ranges: [0, 0, 0, 4] });
   relay.pump();
   assert.equal([...sent[0]!.payload], [2, 2, 2, 2]);
+});
+
+test('router: splits a row between packets only if it is longer than a packet', () => {
+  const listPacketBytes = (rowBytes: number, rows: number) => {
+    const { relay, orders, sent } = open(0, 2, undefined, rowBytes);
+    orders.push({ kind: 'shared', to: -1, ranges: [1000, 1, 0, 8, 0, 0, 0, rows * rowBytes] });
+    relay.pump();
+    return sent.map(({ payload }) => payload.length);
+  };
+  const full = limits.wireBytes;
+  assert.equal(listPacketBytes(400_000, 5), [800_008, 800_000, 400_000]);
+  assert.equal(listPacketBytes(full, 2), [8, full, full]);
+  assert.equal(listPacketBytes(full + 4, 1), [full, 12]);
 });
 
 test('router: sends shared data before the work, to the host of the worker', () => {
