@@ -272,6 +272,20 @@ test('comparison: runs with different lambda are ranked by score, not objective'
   assert.match(toPlainText(describeComparison(given)), /^b is better/);
 });
 
+test('comparison: settings have their standard names, and penalties are recognized by them', () => {
+  const runs = [1, 2].map((seed) => {
+    const options = { trees: 10 * seed, lambda: seed };
+    const begin = { ...createBeginLine(even), model: 'boosting', seed, options };
+    return { name: `${seed}`, run: Run.of([begin, ...createLogLines(even).slice(1)]) };
+  });
+  const names = findDifferences(runs).map(({ name }) => name);
+  assert.equal(names, ['random-state', 'n-estimators', 'reg-lambda']);
+  assert.match(
+    toPlainText(describeComparison(runs)),
+    'different reg-lambda have different objectives',
+  );
+});
+
 test('metrics: the list omits counters and puts rarely reported metrics last', () => {
   const steps = Array.from({ length: 9 }, (_, i) => ({
     at: i,

@@ -1,4 +1,5 @@
 // Compares several runs: which settings differ, and which run is first to reach an objective that all of them reach.
+import { upgradeOptions } from '../../../base/compat/options.ts';
 import type { RunStartLine } from '../log-line.ts';
 import { isHigherBetter, listMetrics } from './progress.ts';
 import { metricName } from '../../../models/metrics/progress.ts';
@@ -9,7 +10,7 @@ import type { Sentence } from './sentence.ts';
 
 type NamedRun = { readonly name: string; readonly run: Run };
 
-/** Settings by their names on the command line. */
+/** Settings by their names on the command line. Logs store the names from before version 1.0. */
 export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<string, string> {
   if (begin === undefined) return new Map();
   const { model, data, consistency, staleness, threads, hosts, seed, passes, tolerance } = begin;
@@ -20,10 +21,10 @@ export function listSettings(begin: RunStartLine | undefined): ReadonlyMap<strin
     threads,
     consistency,
     staleness,
-    seed,
-    ...begin.options,
-    passes: passes ?? 'default',
-    tolerance: tolerance ?? 'default',
+    'random-state': seed,
+    ...upgradeOptions(model, begin.options),
+    'max-iter': passes ?? 'default',
+    tol: tolerance ?? 'default',
   };
   return new Map(Object.entries(all).map(([name, value]) => [name, String(value)]));
 }
@@ -69,7 +70,7 @@ export function commonMetric(runs: readonly NamedRun[]): string | undefined {
 }
 
 /** Options that change the terms of an objective, so that its values cannot be compared. */
-const penalties = /^(lambda|alpha|l1|l2|ridge|mixing|weight-?decay)/i;
+const penalties = /^(c$|reg-|lambda|alpha|l1|l2|ridge|mixing|weight-?decay)|-prior$/i;
 
 /** Time at which the first clock ended. Comparisons start here, to leave out start-up and loading. */
 export const firstClockTime = ({ steps }: Run): number => steps[0]?.at ?? 0;
