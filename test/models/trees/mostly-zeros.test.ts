@@ -38,6 +38,30 @@ test('boosting: sparse and dense storage give the same trees', async () => {
   }
 });
 
+test('boosting: sparse bins replace dense ones that do not fit, with the same trees', () =>
+  withHost(1, async (host) => {
+    const denser = values.map((_, i) =>
+      Array.from({ length: 600 }, (_, j) => ((i + j) % 6 === 0 ? 1 + prng.below(4) : 0)),
+    );
+    const data = placeSamples(host.arena, {
+      ...samples,
+      values: denser,
+      columns: 600,
+      storage: 'csr',
+    });
+    const train = async (freeBytes: number) => {
+      const session = { ...createTestSession(host), countFreeBytes: () => freeBytes };
+      const request = createTrainRequest('boosting', data, { 'n-estimators': 3 });
+      const mark = host.arena.mark();
+      const hash = hashTensors(host, await boosting.train(session, request));
+      return { hash, bytes: host.arena.mark() - mark };
+    };
+    const [dense, sparse] = [await train(Infinity), await train(0)];
+    assert.is(sparse.hash, dense.hash);
+    // 240,000 cells of 1 byte, or 40,000 entries of 4.
+    assert.ok(dense.bytes - sparse.bytes > 70_000, `${dense.bytes} and ${sparse.bytes} bytes`);
+  }));
+
 test('random-forest: sparse and dense storage are equally accurate, on any threads', async () => {
   const hashes = new Set<string>();
   for (const threads of [1, 2]) {

@@ -38,6 +38,11 @@ export function unpackBytes(data: Samples, extra: number): number {
   return align(2 * (data.columns + 16) * 4 + extra, 16);
 }
 
-/** True if a list of the nonzero values is smaller than one byte per cell. It is then also faster to sum. */
-export const isMostlyZeros = ({ storage, rows, columns, nonzeros }: Samples): boolean =>
-  storage === 'csr' && columns < 2 ** 24 && 8 * nonzeros < rows * columns;
+/** True if a list of the nonzero values, at `entryBytes` each, is smaller than one byte per cell. */
+export const areEntriesSmaller = (
+  { storage, rows, columns, nonzeros }: Samples,
+  entryBytes = 4,
+): boolean => storage === 'csr' && columns < 2 ** 24 && entryBytes * nonzeros < rows * columns;
+
+/** True if a list of the nonzero values is also faster to sum. */
+export const isMostlyZeros = (data: Samples): boolean => areEntriesSmaller(data, 8);

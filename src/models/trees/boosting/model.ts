@@ -14,22 +14,21 @@ import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { withFeatureStats } from '../../core/feature-stats.ts';
 import { labellingForTask } from '../../core/labels.ts';
 import type { Session } from '../../core/model.ts';
-import { isMostlyZeros } from '../../core/parallel/rows.ts';
 import { weightsInMemory } from '../../core/sample-weights.ts';
 import { lockStepUnusedOptions } from '../../core/unused.ts';
-import { binnedBytes } from '../bins.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees } from '../stored.ts';
 import { treeWeights } from '../table.ts';
 import { trainIntervalBounds } from './interval-bounds.ts';
 import { resolveLossName } from './loss.ts';
+import { estimateBoostingBytes } from './memory.ts';
 import { options } from './options.ts';
-import { chooseGroupWidth, prepareBoosting } from './prepare.ts';
+import { prepareBoosting } from './prepare.ts';
 import { chooseShape } from './shape.ts';
 import { createTrainer } from './trainer.ts';
 import { resolveEarlyStopping, tunesRounds, tuneTrees } from './trials.ts';
-import { countOutputs, estimateRoundCost } from './worker-group.ts';
+import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 export const boosting = defineModel({
@@ -100,16 +99,7 @@ export const boosting = defineModel({
       hosts,
       estimateRoundCost(data, countCells(data), chooseShape(data, given)),
     ),
-  needs(estimate) {
-    const { rows, columns } = estimate.data;
-    const outputs = countOutputs(estimate.data);
-    const binned = binnedBytes(estimate, {
-      width: chooseGroupWidth(columns),
-      sparse: isMostlyZeros(estimate.data),
-    });
-    // Besides the bins: scores, gradients and a row order for each output, and scratch memory for partitioning.
-    return binned + rows * (16 * outputs + 5);
-  },
+  needs: estimateBoostingBytes,
   state: validateStoredTrees,
   // The trees of the classes alternate, so their number is fixed.
   axes: () => ({ remap: remapTrees, fixedClasses: true, sharedParameters: 'added trees' }),

@@ -5,7 +5,6 @@ import { stopMetric } from '../../core/holdout.ts';
 import { requireClasses, resolveTask } from '../../core/labels.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import type { OptionValues } from '../../core/options.ts';
-import { isMostlyZeros } from '../../core/parallel/rows.ts';
 import { checkInterval } from '../../core/regression-loss.ts';
 import { readExposures } from '../../core/row-columns.ts';
 import { checkShape } from '../../core/warm-start-checks.ts';
@@ -17,15 +16,11 @@ import { parseInteractions, parseMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
 import { createHistogramLayout } from './layout.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
+import { chooseGroupWidth, usesSparseBins } from './memory.ts';
 import type { options, Options } from './options.ts';
 import { chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
 import { choosePatience, countMaxRounds, planTrials, tunesRounds } from './trials.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
-
-/** Maximum number of interleaved columns: a cache line. */
-const widthMax = 64;
-export const chooseGroupWidth = (columns: number) =>
-  Math.ceil(columns / Math.ceil(columns / widthMax));
 
 /** The loss to minimize. @throws ERR_CONFIG if `from`, the model of a warm start, has a different loss */
 async function resolveLoss(
@@ -106,7 +101,7 @@ export async function prepareBoosting(
     ...holdout,
     width,
     levels: turns * countOutputs(data) * shape.depth,
-    sparse: isMostlyZeros(data),
+    sparse: await usesSparseBins(session, data),
   });
   const { binned, columns } = table;
   const { arena } = session.host;
