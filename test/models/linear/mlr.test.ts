@@ -97,6 +97,14 @@ const ways = [
   [2, 'descent'],
 ] as const;
 
+test('dual ascent converges when its steps are below the precision of the intercept', () =>
+  withHost(1, async (host) => {
+    const samples = randomSamples({ storage: 'f32', classes: 2, columns: 3, rows: 43, seed: 5 });
+    const ask = { lambda: 0.1, intercept: true, method: 'ascent', passes: 100 } as const;
+    const { outcome } = await solve(host, samples, ask);
+    assert.ok(outcome.converged, `gap ${outcome.gap}`);
+  }));
+
 for (const storage of ['u8', 'f32', 'csr'] as const) {
   for (const intercept of [true, false]) {
     test(`batch: reaches the same optimum as Newton's method (${storage}, intercept ${intercept})`, async () => {
@@ -378,7 +386,7 @@ longTest('sgd: columns of any scale are learned as well as scaled ones', async (
     seed: 17,
   });
   const ask = { lambda: 1e-4, intercept: true };
-  const options = { ...ask, solver: 'sgd', 'batch-size': 32 };
+  const options = { lambda: ask.lambda, solver: 'sgd', 'batch-size': 32 };
   for (const change of [
     [
       [1, 0],
@@ -400,7 +408,7 @@ longTest('sgd: columns of any scale are learned as well as scaled ones', async (
     ],
   ] as const) {
     const data = moved(samples, change);
-    const least = (await reaches(data, ask, change.join(' '))).objective;
+    const least = optimum(createProblem(data, ask)).value;
     await withHost(2, async (host) => {
       const request = createTrainRequest('mlr', placeSamples(host.arena, data), options, {
         passes: 20,

@@ -110,6 +110,10 @@ function recordAdvance(
   const decay =
     rowGaps < state.rowGaps ? (rowGaps / state.rowGaps) ** (0.7 / (passes - cursor.passes)) : 1;
   const value = Math.min(state.primal, Math.max(advance.value, state.dual));
+  // A single replica infers Σ β from its f32 intercepts, which lose the smallest steps. If Σ β seems stuck, the
+  // multiplier updates would move the intercepts for ever, so it is measured.
+  const isStuck = imbalance.some((sum, k) => sum !== 0 && sum === cursor.imbalance[k]);
+  if (isStuck) cursor.nextCheck = passes;
   Object.assign(cursor, {
     passes,
     limit,
