@@ -4,11 +4,18 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
+import { noFaults } from '../../src/engine/simulator/faults.ts';
+import { netTrain } from '../../src/models/nets/program.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
 import { longTest } from '../helpers/long.ts';
+import { parseTrainJob } from '../helpers/resumed.ts';
 import { runLine } from '../helpers/run-line.ts';
+import { trainSimulated } from '../helpers/simulate.ts';
 import { smallData } from '../helpers/small-data.ts';
+
+// Training and `evaluate` must round alike, whatever kernels each would choose.
+process.env['PERPETUUM_KERNELS'] = 'release';
 
 const { texts, broad } = smallData('test-report');
 
@@ -63,7 +70,26 @@ check(longTest, 'mlr --passes 2', broad, broad);
 check(longTest, 'svm --label kind --calibration-folds 2');
 check(longTest, 'boosting --label size --trees 3');
 check(longTest, 'neighbours --label kind');
-check(longTest, 'dnn --label kind,flag --passes 2');
+check(test, 'dnn --label kind,flag --passes 2');
+
+test('--test scores the saved network if the hosts’ copies of the best epoch differ', () =>
+  withFolder(async (folder) => {
+    writeTables(folder);
+    const files = `${folder}/train.csv --test ${folder}/test.csv --out ${folder}/model`;
+    const options = '--hidden-layer-sizes 16 --learning-rate 0.2 --max-iter 6 --partitions 3';
+    const job = parseTrainJob(`dnn ${files} --label kind --validation-fraction 0.3 ${options}`);
+    const trained = await trainSimulated(job, hosts, noFaults, (program, rank) => ({
+      ...program,
+      push(ctx, work) {
+        // Stands for an update that reaches one host before it copies the weights.
+        if (program.name === netTrain.name && rank === 1)
+          ctx.arena.f32[ctx.buffer('best') / 4]! += 1;
+        return program.push(ctx, work);
+      },
+    }));
+    const { done } = await runLine(folder, 'evaluate @model @test.csv');
+    assert.equal(trained.done.test?.metrics, 'metrics' in done && done.metrics);
+  }));
 
 test('--test counts train/test overlap across three hosts', () =>
   withFolder(async (folder) => {

@@ -23,10 +23,11 @@ import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../core/size-estimate.ts';
 import type { Metrics } from '../core/options.ts';
 import { mergeTargets } from '../core/targets.ts';
-import { bufferAddress, lockStep, run } from '../core/run.ts';
+import { lockStep, run } from '../core/run.ts';
 import { momentBytes } from '../core/parallel/moments.ts';
 import { countLocalMembers } from './worker-group.ts';
-import { estimateStepNs, tableBytes } from './network.ts';
+import { estimateStepNs } from './network.ts';
+import { countPasses, createLossReader, locateBestWeights } from './best-pass.ts';
 import type { Augmentation } from './augmentation.ts';
 import {
   chooseBatchSize,
@@ -36,7 +37,7 @@ import {
   trialHoldoutShare,
   type NetOptionValues,
 } from './options.ts';
-import { netTrain, passClocks } from './program.ts';
+import { netTrain } from './program.ts';
 import { planLocalSteps } from './rounds.ts';
 import { computeScaling, computeTargetStats } from './scaling.ts';
 import {
@@ -49,9 +50,9 @@ import {
 import { loadCustomKernels } from './custom-kernels.ts';
 import { countRowGroups, layOutActivations } from './activations.ts';
 import { evaluateNet } from './predict.ts';
-import { findBestPass, findPlateauPass, lossTable } from './pass-loss.ts';
+import { findBestPass, findPlateauPass } from './pass-loss.ts';
 import { dropObsoleteParts } from './obsolete-parts.ts';
-import { countSteps, layerTableName, type NetOptions } from './state.ts';
+import { countSteps, type NetOptions } from './state.ts';
 import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { createWarmStartRows, exportWeights } from './tensors.ts';
 import { planDutyCycle } from './duty-cycle.ts';
@@ -176,35 +177,6 @@ async function createFacts(
   if (saved.outputs !== facts.outputs) checkShape(from, 'loss', facts.loss);
   // A network that centres its columns cannot read sparse rows, however many columns the batch adds.
   return { ...facts, mean, deviation, sparse: facts.sparse && saved.sparse };
-}
-
-/** Returns a function that reads the recorded losses of a pass; undefined if passes were not evaluated. */
-function createLossReader({ host }: Session, { plan }: RunResult) {
-  const scores = plan.tables.find(({ name }) => name === lossTable);
-  if (scores === undefined) return undefined;
-  return (pass: number) => {
-    const from = (scores.at + pass * scores.rowBytes) / 4;
-    return host.arena.i32.subarray(from, from + scores.columns);
-  };
-}
-
-const countPasses = ({ clocks, plan: { data } }: RunResult, options: NetOptions): number =>
-  Math.floor(clocks / passClocks({ data, options }));
-
-/** Addresses of the best pass's weights: in the tables if it was the last one, else in the copy. */
-function locateBestWeights(
-  session: Session,
-  runResult: RunResult,
-  options: NetOptions,
-): readonly number[] {
-  const { tables } = runResult.plan;
-  const layers = options.net.layers.map((_, l) => {
-    return tables.find(({ name }) => name === layerTableName(l))?.at ?? 0;
-  });
-  const losses = createLossReader(session, runResult);
-  const passes = countPasses(runResult, options);
-  if (losses === undefined || findBestPass(losses, passes, options) === passes - 1) return layers;
-  return layers.map((_, l) => bufferAddress(runResult, 'best') + tableBytes(options.net, l));
 }
 
 /** The objective that the header of this file states. */
@@ -498,7 +470,7 @@ export async function trainNet(
     : baseOptions;
   const runResult = await start(options);
   const passes = countPasses(runResult, options);
-  const addresses = locateBestWeights(session, runResult, options);
+  const addresses = await locateBestWeights(session, runResult, options);
   const scales = [
     { name: 'means', shape: [data.columns], at: scaling.means },
     { name: 'scales', shape: [data.columns], at: scaling.scales },
