@@ -58,7 +58,7 @@ test('auto: subsampling returns the requested rows in every storage format', asy
   });
 });
 
-longTest('auto: selects and saves a tree model for XOR data', async () => {
+longTest('auto: selects and saves the best model for XOR data', async () => {
   const lines = Array.from({ length: 300 }, () => {
     const [x = 0, z = 0] = draw(2);
     return `${x},${z},${x > 0.5 === z > 0.5 ? 'same' : 'other'}`;
@@ -75,10 +75,14 @@ longTest('auto: selects and saves a tree model for XOR data', async () => {
   });
   assert.ok((done.metrics['heldOutAccuracy'] ?? 0) > 0.9, JSON.stringify(done.metrics));
   const card = JSON.parse(readFileSync(join(out, 'model.json'), 'utf8')) as { model: string };
-  assert.match(card.model, /^(random-forest|boosting)$/);
   const compared = told.filter((line) => line.startsWith('log loss '));
   assert.ok(compared.length >= 4 && compared.some((line) => line.includes('svm')), told.join('\n'));
-  assert.match(told.at(-1) ?? '', /^selected: (random-forest|boosting)/);
+  const [best = ''] = compared
+    .filter((line) => line.includes('(3 folds'))
+    .sort((a, b) => Number(a.split(' ')[2]) - Number(b.split(' ')[2]));
+  assert.match(best, `)  ${card.model}`);
+  assert.match(card.model, /^(random-forest|boosting|dnn)$/);
+  assert.match(told.at(-1) ?? '', `selected: ${card.model}`);
   const model = (await load(out)) as { predictOne(row: object): unknown };
   assert.is(model.predictOne({ x: 0.9, z: 0.9 }), 'same');
   assert.is(model.predictOne({ x: 0.9, z: 0.1 }), 'other');

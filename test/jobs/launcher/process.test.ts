@@ -223,7 +223,11 @@ longTest('ssh: the package is unpacked in a private folder, used and removed', (
     run.child.kill('SIGINT');
     const { code, err } = await run.ended;
     assert.is(code, 130, err);
-    words(err, '"host":"127.0.0.3","rankZero":{"host":"127.0.0.2",', '"bind":"127.0.0.3"');
+    words(
+      err,
+      '"host":"127.0.0.3","hostsHere":1,"rankZero":{"host":"127.0.0.2",',
+      '"bind":"127.0.0.3"',
+    );
     await noOrphan(run, 4);
     assert.equal(listLeftovers(folder), []);
   }),
