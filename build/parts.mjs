@@ -104,13 +104,13 @@ function assignFiles(chunks, entries) {
   const files = new Map();
   for (const entry of entries) {
     const { first, others, alone } = groupChunks(chunks, entry);
-    const places = {};
+    const partFiles = {};
     for (const names of others.filter(({ length }) => length > 0)) {
       const file = `${entry.out}.${hashText(names.join())}.cjs`;
       files.set(file, { names });
-      for (const name of names) places[`./${name}`] = `./${file}`;
+      for (const name of names) partFiles[`./${name}`] = `./${file}`;
     }
-    files.set(`${entry.out}.cjs`, { names: first, places });
+    files.set(`${entry.out}.cjs`, { names: first, partFiles });
     for (const name of alone) files.set(name, { names: [name] });
   }
   return files;
@@ -151,7 +151,7 @@ const chunkImports = (chunks, files) => ({
       return { contents: `const {${names}} = __part("./${name}"); export {${names}};` };
     });
     onLoad({ filter: /.*/, namespace: 'output' }, ({ path: file }) => {
-      const { names: chunkNames, places } = files.get(file);
+      const { names: chunkNames, partFiles } = files.get(file);
       const all = chunkNames.map((name, i) => {
         const names = chunks.get(name).exports;
         const imports = names.map((item) => `${item} as ${item}_${i}`).join();
@@ -160,10 +160,10 @@ const chunkImports = (chunks, files) => ({
       });
       const imports = all.map(([line]) => line).join('');
       const parts = `__exports.parts = {${all.map(([, part]) => part).join()}};`;
-      if (places === undefined) return { contents: imports + parts };
+      if (partFiles === undefined) return { contents: imports + parts };
       const entry = `Object.assign(__exports, __exports.parts["./${file}"]());`;
       return {
-        contents: `${imports}${parts}${entry}__exports.places = ${JSON.stringify(places)};`,
+        contents: `${imports}${parts}${entry}__exports.partFiles = ${JSON.stringify(partFiles)};`,
       };
     });
   },

@@ -27,7 +27,7 @@ type BundleFunction = (
 type BundleExports = {
   readonly parts: Readonly<Record<string, () => object>>;
   /** Maps a part to the file that contains it, where their names differ. Only the entry file has this map. */
-  readonly places?: Readonly<Record<string, string>>;
+  readonly partFiles?: Readonly<Record<string, string>>;
 };
 
 /** Matches the temporary folder that a host gets over ssh: see src/jobs/launcher/remote/bootstrap.ts. */
@@ -87,7 +87,7 @@ export function loadCompiled<Exports>(
   const part = (name: string): unknown => {
     const start = entry?.parts[name];
     if (start !== undefined) return start();
-    const fileName = entry?.places?.[name] ?? name;
+    const fileName = entry?.partFiles?.[name] ?? name;
     const bundle = files.get(fileName) ?? run(fileURLToPath(new URL(fileName, file)), '');
     files.set(fileName, bundle);
     return bundle.parts[name]?.();

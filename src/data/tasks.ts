@@ -313,21 +313,21 @@ export type ParseTask = {
 
 /**
  * The distinct labels of a block. `texts` has them in index order, one per line; no label contains a line feed.
- * `places` has the task-relative line and the column of each label's first occurrence. This is one string and one
+ * `positions` has the task-relative line and the column of each label's first occurrence. This is one string and one
  * array, because thousands of small objects per block would stall the receiving thread.
  */
-export type BlockLabels = { readonly texts: string; readonly places: Int32Array };
+export type BlockLabels = { readonly texts: string; readonly positions: Int32Array };
 
-export function splitLabelTexts({ texts, places }: BlockLabels): string[] {
-  return places.length === 0 ? [] : texts.split('\n');
+export function splitLabelTexts({ texts, positions }: BlockLabels): string[] {
+  return positions.length === 0 ? [] : texts.split('\n');
 }
 
 /** Column statistics of one chunk (table/column-stats.ts), and its distinct texts. */
 export type ChunkProfile = {
   readonly facts: Uint8Array;
-  /** Distinct texts, one per line. `places` has each text's column, and its count in that column. */
+  /** Distinct texts, one per line. `columnCounts` has each text's column, and its count in that column. */
   readonly texts: string;
-  readonly places: Int32Array;
+  readonly columnCounts: Int32Array;
   /** For each column, its first non-numeric text, with the line relative to the task's first line. */
   readonly firstNonNumeric: Map<number, { readonly line: number; readonly text: string }>;
 };

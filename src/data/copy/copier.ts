@@ -35,18 +35,20 @@ function unmatchedRowsError(path: string, rows: number, predictions: number): Sy
 
 /** The columns to read from a file, and a function that makes the kept columns of them. */
 function planColumns(source: Source, fields: readonly KeptField[]) {
-  const places = fields.map(({ name }) => locateColumn(source, name));
+  const locations = fields.map(({ name }) => locateColumn(source, name));
   const wanted = [
-    ...new Set(places.flatMap((place) => (place && 'column' in place ? [place.column] : []))),
+    ...new Set(
+      locations.flatMap((location) => (location && 'column' in location ? [location.column] : [])),
+    ),
   ];
   const select = ({ rows, columns }: ExactRows) =>
-    places.map((place, i) => {
-      if (place === undefined || 'value' in place)
-        return new Array<unknown>(rows).fill(place?.value ?? null);
-      let values = columns[wanted.indexOf(place.column)]!;
-      for (const member of place.members)
+    locations.map((location, i) => {
+      if (location === undefined || 'value' in location)
+        return new Array<unknown>(rows).fill(location?.value ?? null);
+      let values = columns[wanted.indexOf(location.column)]!;
+      for (const member of location.members)
         values = values.map((value) => (value as Record<string, unknown> | null)?.[member] ?? null);
-      return castValues({ ...fields[i]!, type: place.type, values }, fields[i]!.type);
+      return castValues({ ...fields[i]!, type: location.type, values }, fields[i]!.type);
     });
   return { wanted, select };
 }

@@ -294,7 +294,7 @@ export async function distinctLabels(
     for (const [i, text] of blockLabels.entries()) {
       texts.add(text);
       if (texts.size <= limits.classesMax) continue;
-      const [line = 0, column = 1] = labels.places.subarray(2 * i, 2 * i + 2);
+      const [line = 0, column = 1] = labels.positions.subarray(2 * i, 2 * i + 2);
       throw positionedError(
         block.path,
         block.firstLine + line,
@@ -313,6 +313,6 @@ export function collectLabels(
   path: string,
 ): Promise<Set<string>> {
   const texts = [...new Set(names)].filter((name) => name !== undefined);
-  const labels = { texts: texts.join('\n'), places: new Int32Array(2 * texts.length) };
+  const labels = { texts: texts.join('\n'), positions: new Int32Array(2 * texts.length) };
   return distinctLabels([{ labels, path, firstLine: 1 }]);
 }

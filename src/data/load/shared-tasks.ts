@@ -3,7 +3,7 @@ import { hostPartitionRange } from '../../base/world.ts';
 import type { Session } from './session.ts';
 import { deserialize, serialize } from 'node:v8';
 import { assert } from '../../base/assert.ts';
-import type { TaskFailure, ParseResult, ParseTask } from '../tasks.ts';
+import type { ChunkProfile, TaskFailure, ParseResult, ParseTask } from '../tasks.ts';
 import { minBy, sumBy, upTo, findIndices } from '../../base/lists.ts';
 
 type TaskOutcome = ParseResult | TaskFailure;
@@ -34,7 +34,7 @@ export function assignHosts(
 /** Drops the distinct texts of a profile, which are merged separately: distinct-values.ts. */
 function omitDistinctTexts(outcome: TaskOutcome): TaskOutcome {
   if (outcome.kind === 'failure') return outcome;
-  const none = { texts: '', places: new Int32Array(0) };
+  const none: Partial<ChunkProfile> = { texts: '', columnCounts: new Int32Array(0) };
   const pieces = outcome.pieces.map((block) =>
     block.profile ? { ...block, profile: { ...block.profile, ...none } } : block,
   );

@@ -3,5 +3,5 @@ import type { ChunkProfile } from '../tasks.ts';
 
 /** The column statistics that a task has accumulated so far. */
 export type ProfileAccumulator = Pick<ChunkProfile, 'facts' | 'firstNonNumeric'> & {
-  readonly textCounts: Pick<ChunkProfile, 'texts' | 'places'>[];
+  readonly textCounts: Pick<ChunkProfile, 'texts' | 'columnCounts'>[];
 };

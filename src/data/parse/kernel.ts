@@ -156,16 +156,16 @@ export function readLabels(lines: LineBatch): BlockLabels {
   const { u32, labels, bytes, scratch } = lines.thread;
   const keepsQuotes = ['csv', 'libsvm'].includes(lines.task.rules.kind);
   const count = u32[labels / 4] ?? 0;
-  const places = new Int32Array(2 * count);
+  const positions = new Int32Array(2 * count);
   const texts = Array.from({ length: count }, (_, i) => {
     const entry = (labels + LABEL_ENTRIES + i * LABEL_ENTRY_BYTES) / 4;
     const at = u32[entry] ?? 0;
     const end = at + (u32[entry + 1] ?? 0);
-    places.set([lines.done.lines + (u32[entry + 2] ?? 0), computeColumn(lines, at)], 2 * i);
+    positions.set([lines.done.lines + (u32[entry + 2] ?? 0), computeColumn(lines, at)], 2 * i);
     const raw = bytes.toString('utf8', at - scratch, end - scratch);
     return keepsQuotes && raw.startsWith('"') ? raw.slice(1, -1).replaceAll('""', '"').trim() : raw;
   });
-  return { texts: texts.join('\n'), places };
+  return { texts: texts.join('\n'), positions };
 }
 
 /** Addresses of a kernel's output in scratch. */
@@ -202,7 +202,7 @@ export const emptyParsedBlock: ParsedBlock = {
   ...denseBlock({ rows: 0, target: 0, x: 0 }),
   isStored: false,
   storage: 'u8',
-  labels: { texts: '', places: new Int32Array(0) },
+  labels: { texts: '', positions: new Int32Array(0) },
   lowest: 0,
   highest: 0,
   lowestItem: 0,

@@ -52,7 +52,7 @@ function collectTexts(
   thread: LoaderThread,
   stats: number,
   texts: number,
-): Pick<ChunkProfile, 'texts' | 'places'> {
+): Pick<ChunkProfile, 'texts' | 'columnCounts'> {
   const { u32 } = thread;
   const from = (texts + TEXT_BYTES) / 4;
   const entries = u32.slice(from, from + ((u32[texts / 4] ?? 0) * TEXT_BYTES) / 4);
@@ -80,10 +80,10 @@ function collectTexts(
       ? readScratchText(thread, at, entries[entry + 1]!)
       : formatValue(thread, at, type);
   });
-  const places = Int32Array.from(
+  const columnCounts = Int32Array.from(
     reported.flatMap((entry) => [entries[entry + 4] ?? 0, readCount(entry)]),
   );
-  return { texts: words.join('\n'), places };
+  return { texts: words.join('\n'), columnCounts };
 }
 
 /** The date or text in a row of a field, with its line. */
@@ -135,7 +135,7 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
       firstNonNumeric.set(field, readFirstText(batch, field, u32[record + statsWord.firstText]!));
     }
     const listed = collectTexts(thread, origin, buffers.texts);
-    if (listed.places.length > 0) textCounts.push(listed);
+    if (listed.columnCounts.length > 0) textCounts.push(listed);
   }
   done.rows += rows;
 }
@@ -152,7 +152,12 @@ export function toProfileBlock(
   rows: number,
 ): ParsedBlock {
   const texts = textCounts.map((part) => part.texts).join('\n');
-  const all = textCounts.map((part) => part.places);
-  const profile = { facts: stats, texts, places: concatArrays(all, Int32Array), firstNonNumeric };
+  const all = textCounts.map((part) => part.columnCounts);
+  const profile = {
+    facts: stats,
+    texts,
+    columnCounts: concatArrays(all, Int32Array),
+    firstNonNumeric,
+  };
   return { ...emptyParsedBlock, rows, profile };
 }

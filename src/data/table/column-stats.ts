@@ -277,11 +277,11 @@ export function mergeColumnStats(
   const columns = listNamedColumns(shape).map((column) =>
     decodeColumnStats({ ...column, rows, odd: odds.get(column.at) }, total),
   );
-  for (const { texts, places } of profiles) {
-    if (places.length === 0) continue;
+  for (const { texts, columnCounts } of profiles) {
+    if (columnCounts.length === 0) continue;
     for (const [i, text] of texts.split('\n').entries()) {
-      const known = columns[places[2 * i] ?? 0]?.texts;
-      if (known !== undefined) incrementCount(known, text, places[2 * i + 1]);
+      const known = columns[columnCounts[2 * i] ?? 0]?.texts;
+      if (known !== undefined) incrementCount(known, text, columnCounts[2 * i + 1]);
     }
   }
   return columns;

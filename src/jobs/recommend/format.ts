@@ -102,18 +102,23 @@ function* formatCsv(
 
 function tabulateLists({ lists, getItemId }: ListBatch, isSimilar: boolean): TypedRows {
   const getId = cacheItems(getItemId);
-  const [owners, known, places, ids, scores]: [string[], boolean[], number[], string[], number[]] =
-    [[], [], [], [], []];
+  const [owners, known, ranks, ids, scores]: [string[], boolean[], number[], string[], number[]] = [
+    [],
+    [],
+    [],
+    [],
+    [],
+  ];
   for (const { of, items } of lists) {
     for (const [i, { item, score }] of items.entries()) {
       owners.push('like' in of ? of.like : of.user);
       known.push('known' in of && of.known);
-      places.push(i + 1);
+      ranks.push(i + 1);
       ids.push(getId(item));
       scores.push(score);
     }
   }
-  const columns = [owners, ...(isSimilar ? [] : [known]), places, ids, scores];
+  const columns = [owners, ...(isSimilar ? [] : [known]), ranks, ids, scores];
   return {
     rows: owners.length,
     fields: listFields(isSimilar),

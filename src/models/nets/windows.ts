@@ -75,11 +75,11 @@ function computeWorkLayout(window: Window, units: number) {
   const weights = across * down * image.channels;
   const row = ((width - 1) * stride + across) * image.channels * 4;
   const images = imagesPerCopy(window) * ((height - 1) * stride + down) * row;
-  const places = gemmWorkBytes;
-  const products = places + 4 * (depth + 4);
+  const offsets = gemmWorkBytes;
+  const products = offsets + 4 * (depth + 4);
   const panels = products + strips * 32 * Math.ceil(weights / 8);
   const copies = panels + panelBytes(depth, units);
-  return { places, products, panels, images: copies, bytes: copies + images + 16 };
+  return { offsets, products, panels, images: copies, bytes: copies + images + 16 };
 }
 
 export const windowWorkBytes = (window: Window, units: number): number =>
@@ -88,7 +88,7 @@ export const windowWorkBytes = (window: Window, units: number): number =>
 /** Writes the record that assembly/nets/windows.ts reads. */
 export function windowRecord(window: Window, units: number): Int32Array {
   const { image, pixelBytes, across, down, stride, left, top, width, height } = window;
-  const { places, products, panels, images } = computeWorkLayout(window, units);
+  const { offsets, products, panels, images } = computeWorkLayout(window, units);
   const sampleBytes = align(image.width * image.height * pixelBytes, 16);
   return Int32Array.of(
     image.channels,
@@ -104,7 +104,7 @@ export function windowRecord(window: Window, units: number): Int32Array {
     width,
     height,
     imagesPerCopy(window),
-    places,
+    offsets,
     products,
     panels,
     images,

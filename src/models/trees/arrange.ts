@@ -38,7 +38,7 @@ type Arrangement = {
   readonly partitions: number;
   readonly validation?: Samples | undefined;
   readonly heldOut?: number;
-  /** For rankings: the number of top places that count. */
+  /** For rankings: the number of top positions that count. */
   readonly top: number | undefined;
 };
 

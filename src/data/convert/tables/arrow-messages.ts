@@ -2,7 +2,7 @@
 //
 //   message   0xFFFFFFFF │ i32 size │ header │ body
 //   stream    schema │ dictionaries and record batches │ end
-//   file      ARROW1 │ stream │ footer: the schema and the places of the messages │ i32 size │ ARROW1
+//   file      ARROW1 │ stream │ footer: the schema and the offsets of the messages │ i32 size │ ARROW1
 import { readExactly, type ByteReader } from '../../../base/files/bytes.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { ArrowField } from '../../cells/arrow-types.ts';

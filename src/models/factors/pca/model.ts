@@ -87,7 +87,7 @@ async function prepareColumns(session: Session, { data, from, options: { standar
     means: allocateFloats(arena, means),
     origin: hasOffsets ? allocateFloats(arena, means) : 0,
   };
-  return { total, columnVariances, places: addresses, stats: { means, deviations, scales } };
+  return { total, columnVariances, addresses, stats: { means, deviations, scales } };
 }
 
 type PcaFacts = WhitenFacts & { readonly components: number; readonly features: number };
@@ -143,12 +143,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
     ? 0
     : resolveDirectionCount(data, { option: 'n-components', requested, usual: defaultComponents });
   if (from !== undefined) checkShape(from, 'components', componentCount, 'n-components');
-  const {
-    total,
-    columnVariances,
-    places: addresses,
-    stats,
-  } = await prepareColumns(session, request);
+  const { total, columnVariances, addresses, stats } = await prepareColumns(session, request);
   const initialVectors = from === undefined ? 0 : tensorAddress(from, 'components');
   const search = { initialVectors, ...limits, seed, partitions, ...addresses };
   const biasFactor = (data.rows - 1) / data.rows;
