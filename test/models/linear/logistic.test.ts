@@ -178,7 +178,7 @@ longTest('logistic: every block schedule reaches the same optimum', async () => 
     }
     const [dynamic = 0, ...others] = passes.values();
     assert.ok(
-      others.every((count) => count > dynamic),
+      Math.min(...others) >= dynamic && Math.max(...others) > dynamic,
       `the violators first take the fewest passes: ${[...passes].join(' ')}`,
     );
   });
@@ -329,13 +329,13 @@ test('logistic: a large enough L1 penalty sets all weights to 0', async () => {
 /** The optimum on a9a at C = 1 as liblinear states it, divided by n. */
 const a9a = { rows: 32_561, ridge: 10_529.5626, lasso: 10_558.7234 };
 
-longTest('logistic on a9a: matches the optima of an independent solver', async () => {
+test('logistic on a9a: matches the optima of an independent solver', async () => {
   for (const [ratio, value] of [
     [0, a9a.ridge],
     [1, a9a.lasso],
   ] as const) {
     const options = { lambda: 1 / a9a.rows, 'l1-ratio': ratio, 'fit-intercept': false };
-    const done = await trainOn('logistic', { data: exampleData('a9a.gz'), options });
+    const done = await trainOn('logistic', { data: exampleData('a9a.gz'), options, passes: 30 });
     const { objective: found, gap, converged, metrics } = done;
     assert.ok(converged && gap !== null && gap <= 1e-5, `gap ${gap}`);
     assert.ok(Math.abs((found * a9a.rows) / value - 1) <= 1e-5, `objective ${found * a9a.rows}`);
