@@ -8,6 +8,7 @@ import { weightOf } from '../../core/sample-weights.ts';
 import { solveMargin, type MarginProblem } from './solve.ts';
 import { planFolds, writeFoldMask } from '../../core/inner-splits.ts';
 import { type ClassWeights, computeRowCosts } from '../shared/class-weights.ts';
+import { countPrimalPartitions } from '../solvers/primal/solve.ts';
 import { computeMachineScores, scoreStride } from './scores.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 
@@ -78,8 +79,11 @@ export async function fitScoreMap(
     onProgress: () => undefined,
     onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
   };
+  // Several hosts fit the map on the partitions of the features. A host that resumes their job must do the same.
+  const hasMovedToOneHost = session.world.size === 1 && (session.checkpointer?.hosts ?? 1) > 1;
   const fitResult = await model.train(silent, {
     ...common,
+    partitions: request.partitions ?? (hasMovedToOneHost ? countPrimalPartitions(data) : undefined),
     test: undefined,
     passes: undefined,
     tolerance: undefined,
