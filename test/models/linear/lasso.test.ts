@@ -344,10 +344,16 @@ longTest('lasso: converges if the support exceeds the working set', async () => 
     await withHost(2, async (host) => {
       for (const kind of [kinds[0]!, kinds[2]!]) {
         const label = `${storage} ${JSON.stringify(kind)}`;
-        const { alpha, ...rest } = kind;
+        const { alpha, intercept, ...rest } = kind;
         const model = alpha === 1 ? 'lasso' : 'elastic-net';
         const few = { 'alpha-ratio': 0.01, 'working-set': 8 };
-        const options = { ...few, ...rest, 'l1-ratio': alpha, model } as const;
+        const options = {
+          ...few,
+          ...rest,
+          'fit-intercept': intercept,
+          ...(alpha < 1 && { 'l1-ratio': alpha }),
+          model,
+        } as const;
         const { outcome, facts, hash } = await fit(host, data, options, { partitions: 3 });
         const problem = createLassoProblem(data, {
           ...kind,
@@ -368,7 +374,7 @@ longTest('lasso: converges if the support exceeds the working set', async () => 
         close(swept.facts.path[i]!['error']!, error!, 1e-4 * error!, `${storage}: error of λ ${i}`);
       });
       const ridge = { model: 'elastic-net', 'l1-ratio': 0, alpha: 1, 'working-set': 8 } as const;
-      await rejects(fit(host, data, ridge), 'ERR_CONFIG');
+      assert.ok((await fit(host, data, ridge)).outcome.converged, 'ridge needs no working set');
     });
   }
 });
