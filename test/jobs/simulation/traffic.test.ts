@@ -10,6 +10,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { scanHosts } from '../../../src/models/core/parallel/host-scan.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { measureHostTraffic } from '../../helpers/host-traffic.ts';
+import { writeRatings } from '../../helpers/large-rows.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 import { fakeWorlds } from '../../helpers/worlds.ts';
 
@@ -31,6 +32,14 @@ test('kmeans on 64 hosts: no host exceeds twice the mean traffic, and all get th
     assert.ok(ratio <= 2, `${ratio}`);
     assert.ok(results[0]!.clusters);
     assert.equal(results[63]!.clusters, results[0]!.clusters);
+  }));
+
+test('mf on more hosts than its data has blocks: every host takes part in the rotation', () =>
+  withFolder(async (folder) => {
+    const path = writeRatings(folder, { ratings: 8000, users: 200, items: 800 });
+    const job = parseTrainJob(`mf ${path} --solver sgd --n-components 64 --max-iter 6`);
+    const { bytes } = await measureHostTraffic(job, 11);
+    assert.ok(Math.min(...bytes) > sumBy(bytes) / 11 / 2, bytes.join(' '));
   }));
 
 function createCountedWorlds(size: number) {

@@ -97,11 +97,20 @@ export function countCacheBlocks(ratings: number): number {
   return grid;
 }
 
-/** The shape of the grid. G depends only on the data, so the result is the same for any number of workers. */
+export const maxBlocks = 256;
+
+/** The default G. It follows the data and not the threads, but every host gets a part of the users. */
+export const chooseBlocks = (ratings: number, hosts = 1): number =>
+  Math.max(
+    countCacheBlocks(ratings),
+    countGridPartitions({ entries: ratings }),
+    Math.min(hosts, maxBlocks),
+  );
+
 export function mfShape(setup: SizeInputs): MfShape {
   const { count, items } = getRatings(setup);
   const { blocks, rank, bias } = setup.options;
-  let grid = blocks || Math.max(countCacheBlocks(count), countGridPartitions({ entries: count }));
+  let grid = blocks || chooseBlocks(count);
   while (items / grid > maxPartItems / 2) grid *= 2;
   const skip = bias ? 2 : 0;
   const lanes = rank + skip;

@@ -20,7 +20,7 @@ import { choiceRank } from './choice-sizes.ts';
 import { packCounts, packRatedUsers } from './counts.ts';
 import { gatherFromShards } from './gather.ts';
 import { loadWarmStartRows } from './initial-rows.ts';
-import { readResult, type Side } from './layout.ts';
+import { chooseBlocks, readResult, type Side } from './layout.ts';
 import { checkShape } from '../../core/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/fit-result.ts';
@@ -112,7 +112,10 @@ function createBaseFacts(
 
 async function trainBatch(session: Session, request: MfRequest) {
   const { data, test, seed, audit, from } = request;
-  const blocks = request.options.blocks || (await findSavedGrid(session, data.count));
+  const blocks =
+    request.options.blocks ||
+    (await findSavedGrid(session, data.count)) ||
+    chooseBlocks(data.count, session.world.size);
   const config = resolveSolverConfig({ ...request, options: { ...request.options, blocks } });
   const { solver, options: baseOptions } = config;
   if (from === undefined) warnIfRatingsEqual(session, data, baseOptions.implicit);

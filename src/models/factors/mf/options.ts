@@ -11,7 +11,7 @@ import {
   type OptionValues,
 } from '../../core/options.ts';
 import type { TrainRequest } from '../../core/model.ts';
-import type { MfOptions } from './layout.ts';
+import { maxBlocks, type MfOptions } from './layout.ts';
 import { getMfFacts } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
 import { lockStepOnly, type Unused } from '../../core/unused.ts';
@@ -91,7 +91,7 @@ export const options = {
   ),
   blocks: integer(
     'sgd: size of the block grid, which also limits the number of threads; 0: automatic',
-    { default: 0, min: 0, max: 256 },
+    { default: 0, min: 0, max: maxBlocks },
   ),
 };
 
