@@ -43,7 +43,8 @@ const beside: Readonly<Record<string, ModelOptions>> = {
 /** The largest value of an option's range; with the long suites the smallest, too. */
 function listRangeEnds({ name, minimum, maximum, exclusive, type }: OptionSpec): readonly number[] {
   assert.ok(minimum !== undefined && maximum !== undefined, `--${name} has a range`);
-  const least = exclusive === true ? (type === 'integer' ? 1 : Number.MIN_VALUE) : 0;
+  const step = type === 'integer' ? 1 : Math.abs(minimum) * Number.EPSILON || Number.MIN_VALUE;
+  const least = exclusive === true ? step : 0;
   return all ? [minimum + least, maximum] : [maximum];
 }
 

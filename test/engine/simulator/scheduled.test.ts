@@ -36,7 +36,11 @@ const canaries: readonly (readonly [string, FaultInjection, RegExp])[] = [
   ['a flush is answered early', { meddle: planted.flushesEarly }, /does not see the token/],
   ['deltas are folded twice', { meddle: planted.foldsTwice }, /partials: the scheduler at/],
   ['workers are swapped', { meddle: planted.swapsWorkers }, /partials: pull gets/],
-  ['frames are not sent again', { createSession: planted.resendsNothing }, /no event is left/],
+  [
+    'frames are not sent again',
+    { createSession: planted.resendsNothing },
+    /no event is left|at most \d+ events/,
+  ],
   [
     'a packet is delivered twice',
     { createSession: deliversTwice },

@@ -82,7 +82,7 @@ const lines = [
   `svr ${numbers} --lambda 0.005 --loss squared --epsilon 100`,
   `svm ${three} --lambda 0.005 --multi-class one-vs-rest`,
   `mlr ${three} --lambda 0.005 --no-intercept`,
-  `mlr ${two} --lambda 0.005`,
+  `mlr ${two} --lambda 0.005 --method ascent`,
   mlr,
 ];
 
@@ -110,7 +110,9 @@ const serialLines = [
 for (const line of some(serialLines, 4)) {
   test(`dual: one replica of ${line.replace(`${folder}/`, '')} resumes bit-identically on any host`, async () => {
     const serial = `${line} --partitions 1`;
-    const { done, states, programs } = await traceSolvers(serial, [1, 1]);
+    // On several hosts, logistic starts with Newton's method.
+    const hosts = line.startsWith('logistic') ? [1] : [1, 1];
+    const { done, states, programs } = await traceSolvers(serial, hosts);
     assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
     for (const threads of [[2], [1, 2]]) {
