@@ -1,8 +1,13 @@
 // Thresholds of k-means, neighbours, factor models and networks.
 import { upTo } from '../../../src/base/lists.ts';
+import { minPartitions } from '../../../src/base/world.ts';
 import { sparseBytes } from '../../../src/models/clusters/assignment.ts';
 import { minTextColumns } from '../../../src/models/clusters/kmeans.ts';
 import { sameUnitMin } from '../../../src/models/core/parallel/moments.ts';
+import {
+  gridEntries,
+  partitionEntries,
+} from '../../../src/models/core/parallel/partition-count.ts';
 import { chooseRowPartitions } from '../../../src/models/core/parallel/single-host.ts';
 import { minFmHoldoutRows } from '../../../src/models/factors/fm/options.ts';
 import { minPilotRatings } from '../../../src/models/factors/mf/rows/layout.ts';
@@ -119,6 +124,24 @@ export const otherThresholds: readonly Threshold[] = [
     name: 'mf with ALS, ratings: without or with a pilot run',
     limit: minPilotRatings,
     measure: (rows) => measureLoss('mf --solver als --rank 4', 'rmse', drawRatings(rows)),
+  },
+  {
+    name: 'mf, ratings: a grid of 8 or of 16 blocks a side',
+    limit: 16 ** 3 * gridEntries,
+    measure: (rows) =>
+      measureLoss('mf --solver sgd --n-components 4 --max-iter 5', 'rmse', drawRatings(rows)),
+    isLong: true,
+  },
+  {
+    name: 'kmeans, rows of 64 values: the fewest partitions or twice as many',
+    limit: (2 * minPartitions * partitionEntries.min) / 64,
+    measure: (rows) =>
+      measureLoss(
+        'kmeans --n-clusters 4 --label y',
+        'inertia',
+        drawDense({ rows, columns: 64, classes: 4 }),
+      ),
+    isLong: true,
   },
   {
     name: 'fm, rows: a fixed number of epochs or a trial run',

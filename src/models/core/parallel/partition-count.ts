@@ -21,7 +21,12 @@ export const roundPartitions = (count: number, min: number): number =>
  * Entries of a partition: `min` outweigh the call of a task, and `perColumn` the vector that it clears and adds. Wide data
  * is split anyway from `wide` on. The driver adds up all results, so a partition also has `perPartition` for each other one.
  */
-const partitionEntries = { min: 2 ** 18, perColumn: 512, wide: 2 ** 23, perPartition: 2 ** 11 };
+export const partitionEntries = {
+  min: 2 ** 18,
+  perColumn: 512,
+  wide: 2 ** 23,
+  perPartition: 2 ** 11,
+};
 
 /** For solvers that sum over rows. A mini-batch is divided among all partitions, so it gets the fewest. */
 export function countRowPartitions(
@@ -35,12 +40,15 @@ export function countRowPartitions(
   return roundPartitions(count, minPartitions);
 }
 
+/** A grid of side G needs G³ times this many entries. */
+export const gridEntries = 2 ** 11;
+
 /**
  * The side G of a rotation's grid: 16 from 8 million entries on, 32 from 67 million, 64 from 537 million. It grows slowly,
  * because a pass has G² blocks and G barriers, and reads each parameter G times.
  */
 export const countGridPartitions = ({ entries }: Pick<DataSize, 'entries'>): number =>
-  roundPartitions(Math.cbrt(entries / 2 ** 11), 8);
+  roundPartitions(Math.cbrt(entries / gridEntries), 8);
 
 export const measureData = (data: Dataset): DataSize => ({
   entries: countEntries(data),
