@@ -55,6 +55,8 @@ function runsHere(command: Command): boolean {
   const { line, words, piped } = command;
   if (!all && starts(command)) return false;
   if (words.some(isAddress)) return false;
+  // It needs the reader's Git history: test/tools/profiler/against.test.ts has one.
+  if (words.includes('--against')) return false;
   if (words[0] === 'launch') return words.includes('--local');
   return (piped || line.startsWith('perpetuum ')) && !words.includes('--master');
 }

@@ -84,7 +84,7 @@ test('--test scores the saved network if the hosts’ copies of the best epoch d
         // Stands for an update that reaches one host before it copies the weights.
         if (program.name === netTrain.name && rank === 1)
           ctx.arena.f32[ctx.buffer('best') / 4]! += 1;
-        return program.push(ctx, work);
+        return program.push(ctx, work) as unknown;
       },
     }));
     const { done } = await runLine(folder, 'evaluate @model @test.csv');
