@@ -56,7 +56,7 @@ function drawLegend({ soft, hues }, index) {
   const at = (row) => [left - 16, top + 22 * row + 10];
   const labels = [
     'measured, wall time',
-    'measured, processor time',
+    'bound, from CPU time',
     'simulated',
     'diagonal: ideal',
   ];
