@@ -113,7 +113,7 @@ function recordAdvance(
   // A single replica infers Σ β from its f32 intercepts, which lose the smallest steps. If Σ β seems stuck, the
   // multiplier updates would move the intercepts for ever, so it is measured.
   const isStuck = imbalance.some((sum, k) => sum !== 0 && sum === cursor.imbalance[k]);
-  if (isStuck) cursor.nextCheck = passes;
+  if (isStuck && rowGaps <= cursor.threshold) cursor.nextCheck = passes;
   Object.assign(cursor, {
     passes,
     limit,
