@@ -71,7 +71,7 @@ const runModel =
       options: options && `\`${options}\``,
       train: done.seconds.train,
       wall,
-      loss: done.test!.metrics['logLoss']!,
+      loss: done.metrics['logLoss']!,
       bytesSent: sumBy(done.links, (link) => link.bytesSent + link.bytesReceived),
     };
   };
