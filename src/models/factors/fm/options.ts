@@ -37,7 +37,7 @@ export const fmOptions = {
   }),
   learningRate: number('AdaGrad learning rate; divided by the root mean square of ‖x‖', {
     default: 0.25,
-    min: 1e-9,
+    min: 1e-20,
     max: 1000,
   }),
   batchSize: integer('mini-batch size, summed over all partitions', {
