@@ -68,12 +68,12 @@ export const exemptions: readonly Entry[] = [
 /** Combinations that a model refuses by design. These cells run, and must end with ERR_CONFIG. */
 export const refusals: readonly Entry[] = [
   {
-    cells: /(--updates independent|--method ascent).*: (the )?weight/,
-    reason: 'these solvers take no sample weights; the default solvers do',
+    cells: /--updates independent.*: (the )?weight/,
+    reason: 'this solver takes no sample weights; the default solvers do',
   },
   {
-    cells: /(--method ascent|--kernel rbf).*: (hosts [23]|.* three hosts)/,
-    reason: 'these solvers need all rows on one host',
+    cells: /--kernel rbf.*: (hosts [23]|.* three hosts)/,
+    reason: 'this solver needs all rows on one host',
   },
   {
     cells:
