@@ -54,12 +54,7 @@ function drawPanel({ ink, soft, line, hues }, index, { job, two, eight, predicte
 function drawLegend({ soft, hues }, index) {
   const [left, top] = locatePanel(index);
   const at = (row) => [left - 16, top + 22 * row + 10];
-  const labels = [
-    'measured, wall time',
-    'bound, from CPU time',
-    'simulated',
-    'diagonal: ideal',
-  ];
+  const labels = ['measured, wall time', 'bound, from CPU time', 'simulated', 'diagonal: ideal'];
   return [
     dots([at(0)], { fill: hues[1], size: 7, opacity: 1 }),
     square(at(1), hues[2]),
