@@ -69,9 +69,13 @@ export function createOrderPicker(
       };
       const maxCount = bounds === undefined ? Math.min(count, size) : size;
       returned.splice(0, maxCount).forEach(add);
-      let fresh = maxCount - taken.size;
-      if (bounds !== undefined) fresh = taken.size > 0 ? 0 : nextBlock(bounds);
-      for (let i = 0; i < fresh && passesLeft > 0; i++) add(next());
+      // The result is empty only if all variables are in flight, so that asking again gives the same answer.
+      for (let tries = 0; tries <= inFlight.size; tries++) {
+        let fresh = maxCount - taken.size;
+        if (bounds !== undefined) fresh = taken.size > 0 ? 0 : nextBlock(bounds);
+        for (let i = 0; i < fresh && passesLeft > 0; i++) add(next());
+        if (taken.size > 0) break;
+      }
       return Int32Array.from(taken);
     },
     putBack(variables) {

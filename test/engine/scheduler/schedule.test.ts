@@ -206,7 +206,7 @@ const runs = fc.record({
   seed: fc.integer({ min: 1, max: 1e6 }),
 });
 
-test('T11: no two variables in flight have |corr| ≥ ρ, for any kind, depth and schedulers', () => {
+test('no two variables in flight have |corr| ≥ ρ, for any kind, depth and schedulers', () => {
   fc.assert(
     fc.property(runs, fc.integer({ min: 1, max: 4 }), (run, most) => {
       const schedulers = Math.min(most, run.variables);
@@ -236,6 +236,24 @@ test('T11: no two variables in flight have |corr| ≥ ρ, for any kind, depth an
     }),
     { numRuns: 300 },
   );
+});
+
+for (const kind of ['static', 'cyclic'] as const) {
+  test(`${kind}: a variable that is still in flight on its next turn does not block the others`, () => {
+    const schedule = createSchedule({ kind, variables: 3, phaseSize: 1, depth: 1 });
+    const prng = createPrng(1);
+    assert.equal([...schedule.next(prng)!.picked], [0]);
+    for (const expected of [1, 2, 1, 2]) {
+      const phase = schedule.next(prng);
+      assert.equal(phase && [...phase.picked], [expected]);
+      schedule.done(phase!.number, Float64Array.of(1));
+    }
+  });
+}
+
+test('static: next() needs no correlation that candidates() did not ask for', () => {
+  const run = { variables: 4, phaseSize: 1, depth: 2, groups: 2, seed: 137383, schedulers: 1 };
+  assert.is(drive({ ...run, kind: 'static', phases: 40 }, () => undefined).visited.size, 4);
 });
 
 for (const kind of kinds) {
