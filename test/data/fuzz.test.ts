@@ -21,7 +21,7 @@ const numRuns = all ? 5000 : 50;
 const allowed = ['none', 'ERR_DATA', 'ERR_LIMIT', 'ERR_CONFIG'];
 /** file:line:column, or a file that is wrong as a whole. */
 const located =
-  /^(fuzz\.(data|y):\d+:\d+: .+; found .+|fuzz\.data: (this (is|user-item matrix) .+; .+|.*(all files|the training data)))/s;
+  /^(fuzz\.(data|y):\d+:\d+: .+; found .+|fuzz\.data: ((this (is|user-item matrix)|the compressed file is) .+; .+|.*(all files|the training data)))/s;
 
 const MTX = '%%MatrixMarket matrix coordinate real general\n';
 const ARRAY = '%%MatrixMarket matrix array integer general\n';
@@ -116,7 +116,7 @@ for (const [format, text] of Object.entries(seeds)) {
       fc.asyncProperty(random, chunk, (bytes, chunkBytes) =>
         check(bytes, format, chunkBytes, false),
       ),
-      { numRuns },
+      { numRuns, examples: [[Uint8Array.of(0x1f, 0x8b), 7]] },
     );
   });
 }
