@@ -62,6 +62,7 @@ export function rows_add_revised(
   alpha: f32, clock: i32, stateBytes: i32, count: i32, rowBytes: i32,
   rows: usize, deltas: usize, base: usize, states: usize,
 ): i32 {
+  const alphas = f32x4.splat(alpha), one = f32x4.splat(1);
   for (let i = 0; i < count; i++) {
     const number = load<i32>(rows + (<usize>i << 2));
     const row = base + <usize>number * <usize>rowBytes;
@@ -69,23 +70,20 @@ export function rows_add_revised(
     const sums = state + 16, old = sums + rowBytes, z = old + rowBytes, zMax = z + rowBytes;
     if (clock + 1 > load<i32>(state)) {
       store<i32>(state, clock + 1);
-      memory.copy(old, sums, rowBytes);
+      for (let at: usize = 0; at < <usize>rowBytes; at += 16) v128.store(old + at, v128.load(sums + at));
     }
-    for (let at: usize = 0; at < <usize>rowBytes; at += 4) {
-      const d = load<f32>(deltas + at);
-      if (d == 0) continue;
-      const sum = load<f32>(sums + at);
-      const b = sum - load<f32>(old + at);
-      const before = load<f32>(zMax + at);
-      const revised = load<f32>(z + at) + d * d + 2 * d * b;
-      const after = max(before, revised);
-      const oldRate = alpha / sqrt<f32>(1 + before), rate = alpha / sqrt<f32>(1 + after);
-      const value = load<f32>(row + at) + rate * d - (oldRate - rate) * b;
-      if (!isFinite(value) || !isFinite(revised)) return number;
-      store<f32>(row + at, value);
-      store<f32>(sums + at, sum + d);
-      store<f32>(z + at, revised);
-      store<f32>(zMax + at, after);
+    for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
+      const d = v128.load(deltas + at), sum = v128.load(sums + at), b = f32x4.sub(sum, v128.load(old + at));
+      const revised = f32x4.add(f32x4.add(v128.load(z + at), f32x4.mul(d, d)), f32x4.mul(f32x4.add(d, d), b));
+      const before = v128.load(zMax + at), after = f32x4.pmax(before, revised);
+      const oldRate = f32x4.div(alphas, f32x4.sqrt(f32x4.add(one, before))), rate = f32x4.div(alphas, f32x4.sqrt(f32x4.add(one, after)));
+      const stepped = f32x4.sub(f32x4.add(v128.load(row + at), f32x4.mul(rate, d)), f32x4.mul(f32x4.sub(oldRate, rate), b));
+      const value = v128.bitselect(v128.load(row + at), stepped, f32x4.eq(d, f32x4.splat(0)));
+      if (v128.any_true(v128.or(f32x4.sub(value, value), f32x4.sub(revised, revised)))) return number;
+      v128.store(row + at, value);
+      v128.store(sums + at, f32x4.add(sum, d));
+      v128.store(z + at, revised);
+      v128.store(zMax + at, after);
     }
     deltas += rowBytes;
   }

@@ -5,10 +5,16 @@ const shrink = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x)
 
 /** One weight after its gradients, from 0. */
 export function optimize(
-  { kind, learningRate: rate, l1 = 0, l2 = 0 }: Optimizer,
+  {
+    kind,
+    learningRate: rate,
+    l1 = 0,
+    l2 = 0,
+    initialAccumulator = 0.1,
+  }: Optimizer & { kind: 'sgd' | 'adagrad' | 'ftrl' | 'adam' },
   gradients: readonly number[],
 ) {
-  let [w, n, z, m, v] = [0, 0.1, 0, 0, 0];
+  let [w, n, z, m, v] = [0, initialAccumulator, 0, 0, 0];
   for (const [i, raw] of gradients.entries()) {
     const g = kind === 'ftrl' ? raw : raw + l2 * w;
     z += g - ((Math.sqrt(n + g * g) - Math.sqrt(n)) / rate) * w;

@@ -5,7 +5,7 @@ import type { Optimizer, TablePlan, TableSpec } from './types.ts';
 const defaults = { l1: 0, l2: 0, initialAccumulator: 0.1, beta1: 0.9, beta2: 0.999, epsilon: 1e-8 };
 
 /** Copies of a row that each optimizer keeps as state. */
-const stateRows = { sgd: 0, adagrad: 1, ftrl: 2, adam: 2 };
+const stateRows = { sgd: 0, adagrad: 1, ftrl: 2, adam: 2, adarevision: 4 };
 
 type Rule = readonly [description: string, accepts: (value: number) => boolean];
 const positive: Rule = ['> 0', (value) => value > 0];
@@ -37,6 +37,11 @@ export function findOptimizerProblem({ optimizer, reducer }: TableSpec): string 
   if (!Object.hasOwn(stateRows, optimizer?.kind)) {
     return `optimizer must be { kind, learningRate }, with a kind of ${Object.keys(stateRows).join(', ')}`;
   }
+  if (
+    optimizer.kind === 'adarevision' &&
+    (optimizer.l1 || optimizer.l2 || optimizer.initialAccumulator)
+  )
+    return 'adarevision takes only a learningRate: add penalties to the gradients';
   const { kind: _, ...settings } = withDefaults(optimizer);
   for (const [name, value] of Object.entries(settings)) {
     const rule = rules.get(name);
@@ -48,18 +53,23 @@ export function findOptimizerProblem({ optimizer, reducer }: TableSpec): string 
   return undefined;
 }
 
-export const countStateBytes = ({ kind }: Optimizer, rowBytes: number): number =>
-  stateRows[kind] * rowBytes + (kind === 'adam' ? 16 : 0);
+export const countStateBytes = (kind: Optimizer['kind'], rowBytes: number): number =>
+  stateRows[kind] * rowBytes + (kind === 'adam' || kind === 'adarevision' ? 16 : 0);
 
 /** True if the table's deltas are gradients. They mean nothing to a copy of a row, which changes only by its owner's values. */
 export const hasOptimizer = ({ reducer }: TablePlan): boolean =>
   typeof reducer?.how === 'object' && 'kind' in reducer.how;
 
 /** Returns the update of a table, with the arguments and result of a reducer. */
-export function bindOptimizer(kernels: Kernels, table: TablePlan, optimizer: Optimizer) {
+export function bindOptimizer(
+  kernels: Kernels,
+  table: TablePlan,
+  optimizer: Optimizer,
+  clock: number,
+) {
   const { kind, learningRate, l1, l2, initialAccumulator, beta1, beta2, epsilon } =
     withDefaults(optimizer);
-  const { state } = table.reducer!;
+  const { state, stateBytes } = table.reducer!;
   return (count: number, rows: number, gradients: number): number => {
     const common = [
       count,
@@ -80,6 +90,11 @@ export function bindOptimizer(kernels: Kernels, table: TablePlan, optimizer: Opt
         return kernels.optimize_ftrl(...common, state, initialAccumulator);
       case 'adam':
         return kernels.optimize_adam(...common, state, beta1, beta2, epsilon);
+      case 'adarevision': {
+        // The kernel takes negative gradients, and is symmetric in their sign.
+        const head = [-learningRate, clock, stateBytes, count, table.rowBytes] as const;
+        return kernels.rows_add_revised(...head, rows, gradients, table.at, state);
+      }
     }
   };
 }

@@ -43,8 +43,8 @@ export function planReducer(
 ): ReducerPlan | undefined {
   const { optimizer, reducer: rule = optimizer } = spec;
   if (rule === undefined || rule === 'replace') return undefined;
-  const revisionBytes = typeof rule === 'object' && 'adaRevision' in rule ? 16 + 4 * rowBytes : 0;
-  const stateBytes = optimizer ? countStateBytes(optimizer, rowBytes) : revisionBytes;
+  const kind = typeof rule === 'object' && 'adaRevision' in rule ? 'adarevision' : optimizer?.kind;
+  const stateBytes = kind ? countStateBytes(kind, rowBytes) : 0;
   if (stateBytes === 0) return { how: rule, own: ownedRows, state: 0, stateBytes };
   const bytes = (ownedRows.last - ownedRows.first) * stateBytes;
   const at = arena.allocate(bytes);
@@ -64,7 +64,7 @@ function bindReducer(ctx: FoldContext, table: TablePlan, plan: ReducerPlan, cloc
   if (rule === 'nonnegative') {
     return (count, rows, deltas) => kernels.rows_add_nonnegative(count, rowBytes, rows, deltas, at);
   }
-  if ('kind' in rule) return bindOptimizer(kernels, table, rule);
+  if ('kind' in rule) return bindOptimizer(kernels, table, rule, clock);
   if ('softThreshold' in rule) {
     const { softThreshold: threshold } = rule;
     return (count, rows, deltas) =>

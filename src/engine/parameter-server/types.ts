@@ -82,8 +82,8 @@ export type Initial =
  * stays on the row's owner: it is checkpointed, but neither sent to readers nor saved with the model.
  */
 export type Optimizer = {
-  /** The update rule. AdaGrad keeps one number per parameter; FTRL-Proximal and Adam keep two. */
-  readonly kind: 'sgd' | 'adagrad' | 'ftrl' | 'adam';
+  /** The update rule. AdaGrad keeps one number per parameter; FTRL-Proximal and Adam keep two, AdaRevision four. */
+  readonly kind: 'sgd' | 'adagrad' | 'ftrl' | 'adam' | 'adarevision';
   /** The learning rate. */
   readonly learningRate: number;
   /** L1 penalty, applied by soft thresholding; default 0. In FTRL, both penalties apply to the sum of all gradients. */

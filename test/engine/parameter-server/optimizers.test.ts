@@ -22,7 +22,7 @@ function createTable(spec: Partial<TableSpec>) {
     log,
     inc: (row: number, values: ArrayLike<number>) =>
       arena.f32.set(values, log.range(tables[0]!, row, 1) / 4),
-    fold: () => foldLog(place, tables, log, { share: wholeTable, clock: 0 }),
+    fold: (clock = 0) => foldLog(place, tables, log, { share: wholeTable, clock }),
     read: (row: number) => denseRow(arena, tables[0]!, row),
   };
 }
@@ -67,6 +67,21 @@ for (const kind of ['sgd', 'adagrad', 'ftrl', 'adam'] as const) {
   });
 }
 
+test('adarevision takes one AdaGrad step for the sum of the gradients of a clock', () => {
+  const { inc, fold, read } = createTable({
+    columns: 5,
+    optimizer: { kind: 'adarevision', learningRate: 0.1 },
+  });
+  const gradient = [1, -2, 0, 0.5, 3];
+  for (const _ of upTo(8)) inc(1, gradient);
+  for (const clock of upTo(3)) fold(clock);
+  gradient.forEach((g, j) => {
+    const adagrad = { kind: 'adagrad', learningRate: 0.1, initialAccumulator: 1 } as const;
+    const expected = optimize(adagrad, [8 * g, 8 * g, 8 * g]);
+    assert.ok(Math.abs(read(1)[j]! - expected) < 1e-6, `${read(1)[j]}, expected ${expected}`);
+  });
+});
+
 test('ftrl starts from the initial values', () => {
   const { tables, inc, fold, read } = createTable({
     columns: 2,
@@ -88,6 +103,7 @@ test('an invalid optimizer is rejected with an explanation', () => {
     [{ optimizer: { kind: 'adam' } }, /learningRate must be a number > 0/],
     [{ optimizer: { ...sgd, lambda: 1 } }, /has no lambda/],
     [{ optimizer: { ...sgd, beta2: 1 } }, /beta2 must be/],
+    [{ optimizer: { ...sgd, kind: 'adarevision', l2: 1 } }, /only a learningRate/],
     [{ optimizer: sgd, type: 'i32' }, /requires f32/],
     [{ optimizer: sgd, layout: 'sparse' }, /requires dense/],
     [{ optimizer: sgd, reducer: 'nonnegative' }, /either/],
