@@ -112,35 +112,58 @@ function differentiateLogLoss(classes: i32, label: i32, scores: usize): f64 {
 /** The curvature that the intercept's Newton steps start with. It keeps the first steps of a batch short. */
 const PRIOR_CURVATURE: f32 = 8;
 
+/** Returns ⟨u + shift, s⟩. */
+function scoreSharedFactors(rankBytes: usize, u: usize, shift: usize, sums: usize): f32 {
+  let score: f32 = 0;
+  for (let f: usize = 0; f < rankBytes; f += 4) score += (load<f32>(u + f) + load<f32>(shift + f)) * load<f32>(sums + f);
+  return score;
+}
+
+/** A normalized step: shift ← shift − step · s / (1 + max(‖s‖², meanNorm)). Then adds u to s. Returns the earlier ‖s‖². */
+function stepSharedFactors(rankBytes: usize, step: f32, meanNorm: f32, u: usize, shift: usize, sums: usize): f32 {
+  let norm: f32 = 0;
+  for (let f: usize = 0; f < rankBytes; f += 4) norm += load<f32>(sums + f) * load<f32>(sums + f);
+  step /= 1 + max(norm, meanNorm);
+  for (let f: usize = 0; f < rankBytes; f += 4) {
+    const s = load<f32>(sums + f);
+    store<f32>(shift + f, load<f32>(shift + f) - step * s);
+    store<f32>(sums + f, s + load<f32>(u + f));
+  }
+  return norm;
+}
+
 /**
  * Adds the gradient of a CSR batch to `gradient` and `interceptGradient`. Numeric labels count as (y − mean) / deviation.
  * `penalties` (fm_penalties) are multiplied by the root mean square of the residuals so far.
  *
  * A private copy of the intercept takes a Newton step after every row. So an error that all rows share goes to the
  * intercept alone. Otherwise every feature would correct it at once, and large or stale batches would overshoot.
+ * The shared factors u do the same for the factors: they belong to a feature that is 1 in every row, and add ⟨u, s⟩ to
+ * the score. `sharedRate` scales their steps; 0 turns them off. `intercept` holds b for each output, then u for each.
  *
- * `totals`, 4 × f64: adds the loss and weight of the training rows, then of the held-out rows (`isHeldOut`), which have
- * no gradient. `work`: outputs × (rank + 3) floats.
+ * `totals`, 7 × f64: adds the loss and weight of the training rows, then of the held-out rows (`isHeldOut`), which have
+ * no gradient. Then writes the batch's curvature by the score, the part of it that the private intercept leaves to the
+ * features, and the mean of ‖s‖². `work`: outputs × (2 rank + 3) floats.
  */
 export function fm_gradient(
-  rows: i32, rank: i32, classes: i32, rowBytes: i32, mean: f64, deviation: f64, seed: u32, held: f64,
+  rows: i32, rank: i32, classes: i32, rowBytes: i32, mean: f64, deviation: f64, seed: u32, held: f64, sharedRate: f32,
   rowStart: usize, position: usize, value: usize, target: usize, weight: usize, penalties: usize,
   table: usize, intercept: usize, gradient: usize, interceptGradient: usize, totals: usize, work: usize,
 ): void {
   const outputBytes = <usize>select<i32>(classes, 1, classes > 2) << 2, rankBytes = <usize>rank << 2;
-  const shifts = work + outputBytes, curvatures = shifts + outputBytes, sums = curvatures + outputBytes;
-  let squares: f32 = 0, seen: f32 = 0;
-  for (let k: usize = 0; k < outputBytes; k += 4) {
-    store<f32>(shifts + k, 0);
-    store<f32>(curvatures + k, PRIOR_CURVATURE);
-  }
+  const curvatures = work + outputBytes, shifts = curvatures + outputBytes, sharedShifts = shifts + outputBytes;
+  const sums = sharedShifts + outputBytes * rank, shared = intercept + outputBytes;
+  let squares: f32 = 0, seen: f32 = 0, norms: f32 = 0;
+  for (let at = shifts; at < sums; at += 4) store<f32>(at, 0);
+  for (let k: usize = 0; k < outputBytes; k += 4) store<f32>(curvatures + k, PRIOR_CURVATURE);
   for (let i = 0; i < rows; i++, rowStart += 4, target += 4) {
     const first = load<usize>(rowStart) << 2, end = (load<usize>(rowStart, 4) << 2) - first;
     // The store only keeps the compiler from removing the loads.
     store<i32>(work, preloadRow(end, position + first, rowBytes, table, gradient));
     const c: f32 = weight ? load<f32>(weight + (<usize>i << 2)) : 1;
     for (let k: usize = 0; k < outputBytes; k += 4) {
-      const score = scoreRow(end, position + first, value + first, rankBytes, rowBytes, table + k * (rank + 1), sums + k * rank);
+      let score = scoreRow(end, position + first, value + first, rankBytes, rowBytes, table + k * (rank + 1), sums + k * rank);
+      if (sharedRate > 0) score += scoreSharedFactors(rankBytes, shared + k * rank, sharedShifts + k * rank, sums + k * rank);
       store<f32>(work + k, score + load<f32>(intercept + k) + load<f32>(shifts + k));
     }
     let loss: f64;
@@ -154,20 +177,66 @@ export function fm_gradient(
     store<f64>(total, load<f64>(total, 8) + <f64>c, 8);
     if (isHeld || c == 0) continue;
     for (let k: usize = 0; k < outputBytes; k += 4, seen += c) squares += c * load<f32>(work + k) * load<f32>(work + k);
-    const noise = sqrt(squares / seen);
+    const noise = sqrt(squares / seen), meanNorm = norms / seen;
     for (let k: usize = 0; k < outputBytes; k += 4) {
       const residual = load<f32>(work + k), offset = k * (rank + 1);
       const curvature = load<f32>(curvatures + k) + (classes ? c * abs(residual) * (1 - abs(residual)) : c);
       store<f32>(curvatures + k, curvature);
-      store<f32>(shifts + k, load<f32>(shifts + k) - (c * residual) / curvature);
+      const step = (c * residual) / curvature, at = k * rank;
+      store<f32>(shifts + k, load<f32>(shifts + k) - step);
+      if (sharedRate > 0) {
+        // The second term keeps a row of great weight from overshooting.
+        const sharedStep = (c * residual) / (curvature / sharedRate + c);
+        norms += c * stepSharedFactors(rankBytes, sharedStep, meanNorm, shared + at, sharedShifts + at, sums + at);
+      }
       addRowGradient(
         end, position + first, value + first, rankBytes, rowBytes, table + offset, sums + k * rank,
         c * residual, noise, penalties, gradient + offset,
       );
     }
   }
+  // The log loss has no curvature at confident mistakes; the squared residuals stand in for it.
+  let highest = classes ? squares / <f32>(outputBytes >> 2) : <f32>0;
   for (let k: usize = 0; k < outputBytes; k += 4) {
-    store<f32>(interceptGradient + k, load<f32>(interceptGradient + k) - load<f32>(shifts + k) * load<f32>(curvatures + k));
+    const curvature = load<f32>(curvatures + k), first = outputBytes + k * rank;
+    highest = max(highest, curvature - PRIOR_CURVATURE);
+    store<f32>(interceptGradient + k, load<f32>(interceptGradient + k) - load<f32>(shifts + k) * curvature);
+    for (let at = first; sharedRate > 0 && at < first + rankBytes; at += 4) {
+      store<f32>(interceptGradient + at, load<f32>(interceptGradient + at) - (load<f32>(shifts + at) * curvature) / sharedRate);
+    }
+  }
+  store<f64>(totals, highest, 32);
+  store<f64>(totals, (highest * PRIOR_CURVATURE) / (highest + PRIOR_CURVATURE), 40);
+  store<f64>(totals, seen > 0 ? norms / seen : 0, 48);
+}
+
+/**
+ * Divides the gradients of `count` features: those of the weights by max(1, n · linear), and those of the factors by
+ * max(1, n · factors). n is the feature's i32 in `counts`.
+ */
+export function fm_damp(
+  count: i32, rank: i32, outputs: i32, rowBytes: i32, linear: f32, factors: f32, features: usize, counts: usize, gradient: usize,
+): void {
+  const larger = max(linear, factors);
+  for (let i = 0; i < count; i++, features += 4, gradient += rowBytes) {
+    const n = <f32>load<i32>(counts + (load<usize>(features) << 2));
+    if (n * larger <= 1) continue;
+    const scale = <f32>1 / max<f32>(1, n * factors);
+    for (let k = 0, at = gradient; k < outputs; k++, at += 4) {
+      for (let f = 0; f < rank; f++, at += 4) store<f32>(at, scale * load<f32>(at));
+      store<f32>(at, load<f32>(at) / max<f32>(1, n * linear));
+    }
+  }
+}
+
+/** Moves the shared factors' part of the score into the weights of `rows` table rows: w_j ← w_j + ⟨u, v_j⟩. */
+export function fm_fold_shared(rows: i32, rank: i32, outputs: i32, rowBytes: i32, shared: usize, table: usize): void {
+  for (let i = 0; i < rows; i++, table += rowBytes) {
+    for (let k = 0, at = table, u = shared; k < outputs; k++, at += 4) {
+      let product: f32 = 0;
+      for (let f = 0; f < rank; f++, at += 4, u += 4) product += load<f32>(u) * load<f32>(at);
+      store<f32>(at, load<f32>(at) + product);
+    }
   }
 }
 

@@ -255,6 +255,7 @@ export const kernelArguments = {
   sparse_rest: ['d', 'offsets', 'usual', 'cells', 'total'],
   sparse_column: ['count', 'rows', 'starts', 'entries', 'column', 'usual', 'codes'],
   sparse_turn: ['n', 'starts', 'entries', 'd', 'columnStarts', 'rows', 'bins'],
+  fm_fold_shared: ['rows', 'rank', 'outputs', 'rowBytes', 'shared', 'table'],
   fm_penalties: ['count', 'root', 'constant', 'linear', 'features', 'counts', 'out'],
   fm_count: ['storage', 'count', 'd', 'scale', 'directory', 'counts', 'work'],
   fm_clear_unseen: ['rows', 'rowBytes', 'counts', 'table'],

@@ -12,6 +12,7 @@ import { throwWarmStartError } from '../../core/warm-start-checks.ts';
 import { estimateStandardizeBytes } from '../../linear/shared/scaled-rows.ts';
 import { fetchRows } from './fetch-rows.ts';
 import {
+  affordsRevision,
   chooseCacheRows,
   countBatchEntries,
   countRowBytes,
@@ -43,13 +44,18 @@ function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOp
   const cached = chooseCacheRows(data, options, { hosts, staleness: 1 });
   // Own rows have an optimizer state, and copies of other hosts' rows have pending gradients.
   const tableRows = 2 * (columns / hosts + (hosts === 1 ? 0 : (cached ?? columns)));
+  const revisionRows = affordsRevision(data, options) ? (4 * columns) / hosts : 0;
   const entries = countBatchEntries(data, options);
   const batchRows = 2 * Math.min(entries, threads * columns);
   const indexBytes = (hosts === 1 ? 4 : 16) * columns + 16 * entries;
   const scalingBytes = estimateStandardizeBytes(data, {
     standardize: options.standardize !== false,
   });
-  return (tableRows + batchRows) * countRowBytes(data, options) + indexBytes + scalingBytes;
+  return (
+    (tableRows + revisionRows + batchRows) * countRowBytes(data, options) +
+    indexBytes +
+    scalingBytes
+  );
 }
 
 export const fm = defineModel({

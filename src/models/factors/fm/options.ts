@@ -80,6 +80,10 @@ export const chooseBatchSize = ({ rows }: Samples, { batchSize }: FmOptions): nu
 export const countBatchEntries = (data: Samples, options: FmOptions): number =>
   Math.ceil((chooseBatchSize(data, options) * countEntries(data)) / data.rows);
 
+/** True if the table is no larger than a mini-batch, so that the optimizer state of AdaRevision costs little. */
+export const affordsRevision = (data: Samples, options: FmOptions): boolean =>
+  data.columns <= countBatchEntries(data, options);
+
 export const countRowBytes = (data: Samples, { nComponents }: FmOptions): number =>
   align(4 * countOutputs(data) * (nComponents + 1), 16);
 

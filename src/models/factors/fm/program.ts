@@ -4,6 +4,7 @@ import { encodeHoldout, type Holdout } from '../../core/inner-splits.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import { defineSamples } from '../../custom/define.ts';
 import type { Sums } from '../../custom/sums.ts';
+import { chooseDamping, chooseSharedRate, type Staleness } from './staleness.ts';
 import { countOutputs, type FmFacts } from './stored.ts';
 
 export type FmSettings = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> & {
@@ -17,10 +18,14 @@ export type FmSettings = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> & {
   /** The arguments of `fm_penalties`. */
   readonly penalty: Readonly<Record<'root' | 'constant' | 'linear' | 'counts', number>>;
   readonly holdout: Holdout;
+  /** The mean of ‖x‖². */
+  readonly squaredNorm: number;
+  readonly affordsRevision: boolean;
   readonly cacheRows: number | undefined;
 };
 
-const getSettings = ({ options }: { readonly options: object }) => options as FmSettings;
+const getSettings = ({ options }: { readonly options: object }) =>
+  options as FmSettings & Staleness;
 
 const adagrad = (learningRate: number, initialAccumulator = 1) =>
   ({ kind: 'adagrad', learningRate, initialAccumulator }) as const;
@@ -35,9 +40,10 @@ export const fmProgram = defineSamples({
   tables(setup) {
     const { rank, learningRate, interceptRate, initialScale, initialIntercept, cacheRows } =
       getSettings(setup);
+    const { batchSize, delay, affordsRevision } = getSettings(setup);
     const outputs = countOutputs(setup.data);
     // Starting from a batch's typical curvature keeps the intercept's stale steps from oscillating.
-    const curvature = getSettings(setup).batchSize * (setup.data.classes.length > 0 ? 0.05 : 1);
+    const curvature = (1 + delay) * batchSize * (setup.data.classes.length > 0 ? 0.05 : 1);
     const uniform = Array.from({ length: outputs * (rank + 1) }, (_, column) =>
       column % (rank + 1) < rank ? initialScale : 0,
     );
@@ -47,7 +53,10 @@ export const fmProgram = defineSamples({
         rows: setup.data.columns,
         columns: uniform.length,
         access: 'rows',
-        optimizer: adagrad(learningRate),
+        optimizer:
+          affordsRevision && setup.partitions > 1
+            ? { kind: 'adarevision', learningRate }
+            : adagrad(learningRate),
         encoding: 'bf16',
         initial: { uniform },
         ...(cacheRows !== undefined && { cacheRows }),
@@ -55,22 +64,24 @@ export const fmProgram = defineSamples({
       {
         name: 'intercept',
         rows: 1,
-        columns: outputs,
+        columns: uniform.length,
         optimizer: adagrad(interceptRate, 1 + curvature ** 2),
-        initial: () => initialIntercept,
+        initial: () => uniform.map((_, column) => initialIntercept[column] ?? 0),
       },
     ];
   },
   reads: 'features',
   push(ctx) {
-    const { rank, mean, deviation, penalty, holdout } = getSettings(ctx);
+    const settings = getSettings(ctx);
+    const { rank, mean, deviation, penalty, holdout } = settings;
+    const outputs = countOutputs(ctx.data);
     const { root, constant, linear, counts } = penalty;
     const batch = ctx.batch();
     const { features, featureCount } = batch;
     const [embeddings, intercept] = [ctx.table('embeddings'), ctx.table('intercept')];
     const [penalties, totals] = [
       ctx.array('f32', 2 * featureCount).byteOffset,
-      ctx.array('f64', 4),
+      ctx.array('f64', 7),
     ];
     ctx.kernels.fm_penalties(featureCount, root, constant, linear, features, counts, penalties);
     const operands = {
@@ -85,10 +96,25 @@ export const fmProgram = defineSamples({
       gradient: embeddings.incRows(features, featureCount),
       interceptGradient: intercept.incRange(0, 1),
       totals,
-      work: ctx.array('f32', intercept.columns * (rank + 3)),
+      work: ctx.array('f32', outputs * (2 * rank + 3)),
+      sharedRate: chooseSharedRate(settings),
       ...encodeHoldout(holdout, ctx.seed, batch.first),
     };
     callKernel(ctx, 'fm_gradient', operands, batch);
+    if (settings.unseenBatches > 0 && featureCount > 0) {
+      const rowLength = ctx.arena.i32[batch.rowStart / 4 + batch.rows]! / batch.rows;
+      const damping = chooseDamping(
+        settings,
+        { rows: ctx.data.rows, rowLength },
+        totals.subarray(4),
+      );
+      callKernel(
+        ctx,
+        'fm_damp',
+        { ...damping, count: featureCount, outputs, features, counts },
+        operands,
+      );
+    }
     const [loss = 0, rows = 0, heldOutLoss = 0, heldOutRows = 0] = totals;
     ctx.sum({ loss, rows, heldOutLoss, heldOutRows });
   },

@@ -17,6 +17,7 @@ import { withInitialRows } from '../../store/initial-rows.ts';
 import { arrangeRows } from '../../trees/arrange.ts';
 import type { FeatureCounts } from './counts.ts';
 import {
+  affordsRevision,
   chooseBatchSize,
   chooseCacheRows,
   chooseHeldOut,
@@ -26,6 +27,7 @@ import {
 import { chooseParallelism, planClocks } from './parallelism.ts';
 import { fmProgram, hasStalled, type FmSettings } from './program.ts';
 import { measureLabels, prepareFeatures, withScaling } from './scaling.ts';
+import { estimateStaleness } from './staleness.ts';
 import { countOutputs } from './stored.ts';
 
 async function chooseSettings(
@@ -43,6 +45,8 @@ async function chooseSettings(
     ...(await measureLabels(session, request)),
     rank,
     passes,
+    squaredNorm,
+    affordsRevision: affordsRevision(data, options),
     batchSize: chooseBatchSize(data, options),
     learningRate: learningRate / norm,
     interceptRate: learningRate,
@@ -103,7 +107,11 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
   const { batchSize, ...parallelism } = await planClocks(session, request, options);
   const runOptions = {
     data,
-    options: { ...options, batchSize },
+    options: {
+      ...options,
+      batchSize,
+      ...estimateStaleness(parallelism.partitions, session.world.size, policy),
+    },
     seed,
     audit,
     policy,
@@ -157,7 +165,7 @@ async function fit(
   return { ...(await train(data, { passes: trial.bestPasses })), heldOutLoss: trial.heldOutLoss };
 }
 
-/** Rows that are cleared between two turns of the event loop. */
+/** Rows that are packed between two turns of the event loop. */
 const stepRows = 2 ** 16;
 
 /** Turns the tables into tensors. Features that never occurred lose their random factors. */
@@ -170,17 +178,15 @@ function* packTables(
   const [embeddings, intercept] = [plan.tables[0]!, plan.tables[1]!];
   const { at, rows, rowBytes, cache } = embeddings;
   const { first, last } = cache?.own ?? { first: 0, last: rows };
-  for (let row = first; row < last && from === undefined; row += stepRows) {
-    const count = Math.min(stepRows, last - row);
-    session.host.kernels.fm_clear_unseen(
-      count,
-      rowBytes,
-      penalty.counts + 4 * row,
-      at + row * rowBytes,
-    );
+  const { kernels } = session.host;
+  const outputs = countOutputs(data);
+  for (let row = first; row < last; row += stepRows) {
+    const [count, table] = [Math.min(stepRows, last - row), at + row * rowBytes];
+    if (from === undefined)
+      kernels.fm_clear_unseen(count, rowBytes, penalty.counts + 4 * row, table);
+    kernels.fm_fold_shared(count, rank, outputs, rowBytes, intercept.at + 4 * outputs, table);
     yield;
   }
-  const outputs = countOutputs(data);
   return [
     { ...(yield* denseTensor(session, embeddings)), shape: [rows, outputs, rank + 1] },
     { name: 'intercept', shape: [outputs], at: intercept.at },
