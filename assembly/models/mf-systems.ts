@@ -158,12 +158,12 @@ export function subtractRows(m: i32, bytes: usize, ids: usize, rows: usize, d: u
 
 /**
  * Adds a tile of 4 × 4 elements at H, or 4 × 8 if `isWide`: Σ s uᵀ over the rows from x to `end`, with s at x and u
- * `apart` bytes after it. With `hasGradient`, it also adds Σ y_j u to four numbers at g.
+ * `distance` bytes after it. With `hasGradient`, it also adds Σ y_j u to four numbers at g.
  */
 // @ts-ignore: decorator
 @inline
 function addTile(
-  isWide: bool, hasGradient: bool, x: usize, end: usize, bytes: usize, apart: usize, H: usize, stride: usize, y: usize, g: usize,
+  isWide: bool, hasGradient: bool, x: usize, end: usize, bytes: usize, distance: usize, H: usize, stride: usize, y: usize, g: usize,
 ): void {
   const h1 = H + stride, h2 = h1 + stride, h3 = h2 + stride;
   let a0 = v128.load(H), a1 = v128.load(h1), a2 = v128.load(h2), a3 = v128.load(h3);
@@ -171,7 +171,7 @@ function addTile(
   let b2 = isWide ? v128.load(h2, 16) : a0, b3 = isWide ? v128.load(h3, 16) : a0;
   let gradient = hasGradient ? v128.load(g) : a0;
   do {
-    const u = v128.load(x + apart), v = isWide ? v128.load(x + apart, 16) : u;
+    const u = v128.load(x + distance), v = isWide ? v128.load(x + distance, 16) : u;
     let s = v128.load32_splat(x);
     a0 = madd(s, u, a0);
     if (isWide) b0 = madd(s, v, b0);
@@ -204,14 +204,14 @@ function addTile(
 export function addMoments(m: i32, bytes: usize, x: usize, H: usize, stride: usize, y: usize, g: usize): void {
   const end = x + <usize>m * bytes;
   for (let i: usize = 0; i < bytes; i += 16, x += 16, H += (stride << 2) + 16) {
-    let apart = (bytes - i) & 16;
-    if (apart && g) addTile(false, true, x, end, bytes, 0, H, stride, y, g + i);
-    else if (apart) addTile(false, false, x, end, bytes, 0, H, stride, 0, 0);
+    let distance = (bytes - i) & 16;
+    if (distance && g) addTile(false, true, x, end, bytes, 0, H, stride, y, g + i);
+    else if (distance) addTile(false, false, x, end, bytes, 0, H, stride, 0, 0);
     else if (g) {
       addTile(true, true, x, end, bytes, 0, H, stride, y, g + i);
-      apart = 32;
+      distance = 32;
     }
-    for (; i + apart < bytes; apart += 32) addTile(true, false, x, end, bytes, apart, H + apart, stride, 0, 0);
+    for (; i + distance < bytes; distance += 32) addTile(true, false, x, end, bytes, distance, H + distance, stride, 0, 0);
   }
 }
 

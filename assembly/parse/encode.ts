@@ -207,14 +207,14 @@ function readClasses(
   }
 }
 
-/** Writes each row's position among the kept rows to `places`, or −1. Counts the others in the state. Returns the kept. */
-function numberRows(rows: i32, labelled: bool, label: usize, target: usize, effects: usize, state: usize, places: usize): i32 {
+/** Writes each row's position among the kept rows to `keptIndex`, or −1. Counts the others in the state. Returns the kept. */
+function numberRows(rows: i32, labelled: bool, label: usize, target: usize, effects: usize, state: usize, keptIndex: usize): i32 {
   let kept = 0, unlabelled = 0, incomplete = 0;
   for (let row = 0; row < rows; row++) {
     let all: i32 = load<u8>(effects + row);
     const lacksLabel = label != 0 ? isNaN(load<f64>(label + (<usize>row << 3))) : load<i32>(target + (<usize>row << 2)) < 0;
     if (labelled && lacksLabel) all |= UNLABELLED;
-    store<i32>(places + (<usize>row << 2), all == 0 ? kept++ : -1);
+    store<i32>(keptIndex + (<usize>row << 2), all == 0 ? kept++ : -1);
     unlabelled += i32((all & (UNLABELLED | NOT_DATA)) == UNLABELLED);
     incomplete += i32(all == INCOMPLETE);
   }
@@ -224,7 +224,7 @@ function numberRows(rows: i32, labelled: bool, label: usize, target: usize, effe
 }
 
 /** Checks that a record's values fit an f32, and adds those of kept rows to its tally. */
-function tallyValues(rows: i32, column: usize, field: i32, places: usize, state: usize, tally: usize): void {
+function tallyValues(rows: i32, column: usize, field: i32, keptIndex: usize, state: usize, tally: usize): void {
   const values: usize = load<u32>(tally, VALUES);
   let sum: f64 = 0, count = 0, least: f64 = Infinity, largest: f64 = -Infinity;
   for (let row = 0; row < rows; row++) {
@@ -233,7 +233,7 @@ function tallyValues(rows: i32, column: usize, field: i32, places: usize, state:
       if (value != value) continue;
       if (!isFiniteF32(<f32>value)) return failInRow(state, LARGE_NUMBER, column, row, field);
     }
-    if (load<i32>(places + (<usize>row << 2)) < 0) continue;
+    if (load<i32>(keptIndex + (<usize>row << 2)) < 0) continue;
     sum += value;
     count++;
     if (value < least) least = value;
@@ -271,24 +271,24 @@ function areBytes(rows: i32, values: usize): bool {
 }
 
 /** Copies an 8-byte element of each kept row to its place. */
-function copyKept(rows: i32, places: usize, from: usize, to: usize): void {
+function copyKept(rows: i32, keptIndex: usize, from: usize, to: usize): void {
   for (let row = 0; row < rows; row++) {
-    const place = load<i32>(places + (<usize>row << 2));
+    const place = load<i32>(keptIndex + (<usize>row << 2));
     if (place >= 0) store<u64>(to + (<usize>place << 3), load<u64>(from + (<usize>row << 3)));
   }
 }
 
-function writeIds(rows: i32, places: usize, column: usize, to: usize): void {
+function writeIds(rows: i32, keptIndex: usize, column: usize, to: usize): void {
   for (let row = 0; row < rows; row++) {
-    const place = load<i32>(places + (<usize>row << 2));
+    const place = load<i32>(keptIndex + (<usize>row << 2));
     if (place >= 0) store<u64>(to + (<usize>place << 3), load<u64>(locateRowEntry(column, row)));
   }
 }
 
-/** Moves the classes of kept rows to their places, or writes the numbers at `label` there. */
-function writeTargets(rows: i32, places: usize, label: usize, target: usize): void {
+/** Moves the classes of kept rows to their new positions, or writes the numbers at `label` there. */
+function writeTargets(rows: i32, keptIndex: usize, label: usize, target: usize): void {
   for (let row = 0; row < rows; row++) {
-    const place = load<i32>(places + (<usize>row << 2)), to = target + (<usize>place << 2);
+    const place = load<i32>(keptIndex + (<usize>row << 2)), to = target + (<usize>place << 2);
     if (place < 0) continue;
     if (label != 0) store<f32>(to, <f32>load<f64>(label + (<usize>row << 3)));
     else store<i32>(to, load<i32>(target + (<usize>row << 2)));
@@ -296,10 +296,10 @@ function writeTargets(rows: i32, places: usize, label: usize, target: usize): vo
 }
 
 /** Writes a record's values in rows [row, last). */
-function writeDenseColumn(row: i32, last: i32, places: usize, step: usize, tally: usize, stride: i32, x: usize): void {
+function writeDenseColumn(row: i32, last: i32, keptIndex: usize, step: usize, tally: usize, stride: i32, x: usize): void {
   const values: usize = load<u32>(tally, VALUES), outputs: usize = load<u32>(tally, OUTPUTS);
-  const to = load<i32>(step, 4), indicator = load<i32>(step, 12), start = load<i32>(places + (<usize>row << 2));
-  const areAllKept = start >= 0 && load<i32>(places + (<usize>(last - 1) << 2)) - start == last - 1 - row;
+  const to = load<i32>(step, 4), indicator = load<i32>(step, 12), start = load<i32>(keptIndex + (<usize>row << 2));
+  const areAllKept = start >= 0 && load<i32>(keptIndex + (<usize>(last - 1) << 2)) - start == last - 1 - row;
   if (areAllKept && indicator < 0) {
     const rowBytes = <usize>stride << 2, end = values + (<usize>last << 3);
     let from = values + (<usize>row << 3), at = x + <usize>start * rowBytes;
@@ -313,7 +313,7 @@ function writeDenseColumn(row: i32, last: i32, places: usize, step: usize, tally
     return;
   }
   for (; row < last; row++) {
-    const place = load<i32>(places + (<usize>row << 2)), out = outputs == 0 ? to : load<i32>(outputs + (<usize>row << 2));
+    const place = load<i32>(keptIndex + (<usize>row << 2)), out = outputs == 0 ? to : load<i32>(outputs + (<usize>row << 2));
     if ((place | out) < 0) continue;
     const v = <f32>load<f64>(values + (<usize>row << 3)), first = x + (<usize>place * stride << 2);
     store<f32>(first + (<usize>out << 2), v);
@@ -324,7 +324,7 @@ function writeDenseColumn(row: i32, last: i32, places: usize, step: usize, tally
 /** Dense rows are written in blocks that stay in the cache while one column after the other is filled. */
 const BLOCK_ROWS: i32 = 256;
 
-function writeDenseRows(rows: i32, fields: i32, plan: usize, tallies: usize, places: usize, stride: i32, x: usize): void {
+function writeDenseRows(rows: i32, fields: i32, plan: usize, tallies: usize, keptIndex: usize, stride: i32, x: usize): void {
   for (let first = 0; first < rows; first += BLOCK_ROWS) {
     const last = min(first + BLOCK_ROWS, rows);
     // No earlier row has its place here.
@@ -332,7 +332,7 @@ function writeDenseRows(rows: i32, fields: i32, plan: usize, tallies: usize, pla
     for (let field = 0; field < fields; field++) {
       for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
         const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY;
-        if (load<u32>(tally, VALUES) != 0 && load<i32>(step) != AS_NUMBER_LABEL) writeDenseColumn(first, last, places, step, tally, stride, x);
+        if (load<u32>(tally, VALUES) != 0 && load<i32>(step) != AS_NUMBER_LABEL) writeDenseColumn(first, last, keptIndex, step, tally, stride, x);
       }
     }
   }
@@ -357,13 +357,13 @@ function mapWords(step: usize, n: i32, count: i32, index: usize, x: usize): i32 
 
 /** Writes the kept rows, with entries in the order of the fields. Returns the number of entries, or −1 if they do not fit. */
 function writeSparseRows(
-  rows: i32, fields: i32, records: i32, columns: usize, plan: usize, tallies: usize, places: usize, thread: i32, state: usize,
+  rows: i32, fields: i32, records: i32, columns: usize, plan: usize, tallies: usize, keptIndex: usize, thread: i32, state: usize,
   entriesMax: i32, rowStart: usize, index: usize, x: usize,
 ): i32 {
   let n = 0;
   store<i32>(rowStart, 0);
   for (let row = 0; row < rows; row++) {
-    const place = load<i32>(places + (<usize>row << 2));
+    const place = load<i32>(keptIndex + (<usize>row << 2));
     if (place < 0) continue;
     if (n + 2 * records > entriesMax) return -1;
     for (let field = 0; field < fields; field++) {
@@ -413,7 +413,7 @@ export function table_encode(
   tallies: usize, target: usize, rowStart: usize, index: usize, x: usize, ids: usize, exact: usize, exactFrom: i32, exactCount: i32,
 ): i32 {
   const meanings = work, arrays = meanings + <usize>(rows + 1) * MEANING, recordBytes = <usize>((rows + 1) & ~1) * WORK;
-  const places = arrays + <usize>records * recordBytes, effects = places + (<usize>rows << 2);
+  const keptIndex = arrays + <usize>records * recordBytes, effects = keptIndex + (<usize>rows << 2);
   let label: usize = 0, bytesOnly = true;
   fail(state, 0, 0, rows, 0);
   store<i32>(state, 0, NOTES);
@@ -436,23 +436,23 @@ export function table_encode(
       if (operation == AS_NUMBER_LABEL) label = load<u32>(tally, VALUES);
     }
   }
-  const kept = numberRows(rows, labelled != 0, label, target, effects, state, places);
-  writeTargets(rows, places, label, target);
+  const kept = numberRows(rows, labelled != 0, label, target, effects, state, keptIndex);
+  writeTargets(rows, keptIndex, label, target);
   for (let i = 0; i < exactCount * kept; i++) store<f64>(exact + (<usize>i << 3), NaN);
-  if (label != 0 && exactCount != 0) copyKept(rows, places, label, exact);
+  if (label != 0 && exactCount != 0) copyKept(rows, keptIndex, label, exact);
   for (let field = 0, column = columns; field < fields; field++, column += COLUMN_BYTES) {
     for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
       const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY, to = load<i32>(step, 4);
       const values: usize = load<u32>(tally, VALUES);
       if (load<i32>(step) == AS_ID) {
-        if (load<i32>(step, 8) & 1) writeIds(rows, places, column, ids);
-        if (load<i32>(step, 8) & 2) writeIds(rows, places, column, ids + (<usize>rows << 3));
+        if (load<i32>(step, 8) & 1) writeIds(rows, keptIndex, column, ids);
+        if (load<i32>(step, 8) & 2) writeIds(rows, keptIndex, column, ids + (<usize>rows << 3));
       }
       if (values == 0) continue;
       const isTallied = to >= 0 || values == label;
-      if (isTallied && (kept < rows || !tallyAllValues(rows, tally))) tallyValues(rows, column, field, places, state, tally);
+      if (isTallied && (kept < rows || !tallyAllValues(rows, tally))) tallyValues(rows, column, field, keptIndex, state, tally);
       if (load<i32>(step) == AS_NUMBER_LABEL) continue;
-      if (<u32>(to - exactFrom) < <u32>exactCount) copyKept(rows, places, values, exact + (<usize>((to - exactFrom) * kept) << 3));
+      if (<u32>(to - exactFrom) < <u32>exactCount) copyKept(rows, keptIndex, values, exact + (<usize>((to - exactFrom) * kept) << 3));
       bytesOnly = bytesOnly && areBytes(rows, values);
     }
   }
@@ -460,8 +460,8 @@ export function table_encode(
     store<i32>(state, findLine(lines, load<i32>(state, 8)), 8);
     return load<i32>(state);
   }
-  if (stride != 0) writeDenseRows(rows, fields, plan, tallies, places, stride, x);
-  const n = stride != 0 ? 0 : writeSparseRows(rows, fields, records, columns, plan, tallies, places, thread, state, entriesMax, rowStart, index, x);
+  if (stride != 0) writeDenseRows(rows, fields, plan, tallies, keptIndex, stride, x);
+  const n = stride != 0 ? 0 : writeSparseRows(rows, fields, records, columns, plan, tallies, keptIndex, thread, state, entriesMax, rowStart, index, x);
   if (n < 0) return OUTPUT_FULL;
   store<i32>(state, i32(bytesOnly), 44);
   return finish(state, 0, kept, n);

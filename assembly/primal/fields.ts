@@ -1,11 +1,11 @@
 // Bounds of the entries at each position of sparse rows, from which src/models/linear/solvers/primal/fields.ts finds
 // one-hot fields.
 
-/** Widens the intervals [low[i], high[i]] to contain x[i], for n i32. `high` lies `apart` bytes after `low`. */
+/** Widens the intervals [low[i], high[i]] to contain x[i], for n i32. `high` lies `distance` bytes after `low`. */
 // @ts-ignore: decorator
 @inline
-function widenBounds(n: i32, x: usize, low: usize, apart: usize): void {
-  const bytes = <usize>n << 2, high = low + apart;
+function widenBounds(n: i32, x: usize, low: usize, distance: usize): void {
+  const bytes = <usize>n << 2, high = low + distance;
   let at: usize = 0;
   for (; at + 16 <= bytes; at += 16) {
     const four = v128.load(x + at);
@@ -26,16 +26,16 @@ function widenBounds(n: i32, x: usize, low: usize, apart: usize): void {
  *   rows aligned at the start  rows aligned at the end
  */
 export function fields_bound(count: i32, size: i32, directory: usize, bounds: usize): i32 {
-  const line = <usize>size << 2, apart = (line << 2) + 4;
+  const line = <usize>size << 2, distance = (line << 2) + 4;
   for (let i = 0; i < count; i++, directory += 16) {
     const columns = load<usize>(directory), values = load<usize>(directory, 4), n = load<i32>(directory, 8);
     if (n > size) return 0;
     const aligned = bounds + line * 3 - (<usize>n << 2);
-    widenBounds(n, columns, bounds, apart);
-    widenBounds(n, values, bounds + line, apart);
-    widenBounds(n, columns, aligned, apart);
-    widenBounds(n, values, aligned + line, apart);
-    widenBounds(1, directory + 8, bounds + (line << 2), apart);
+    widenBounds(n, columns, bounds, distance);
+    widenBounds(n, values, bounds + line, distance);
+    widenBounds(n, columns, aligned, distance);
+    widenBounds(n, values, aligned + line, distance);
+    widenBounds(1, directory + 8, bounds + (line << 2), distance);
   }
   return 1;
 }
