@@ -69,7 +69,7 @@ longTest('package: npx works in a built clone, even if it was first run before t
   assert.equal([after.code, after.out], [0, 'built models\n'], after.err);
 });
 
-longTest('package: the tarball contains the CLI, library, kernels and demo data', () => {
+function describeTarball() {
   const { code, out, err } = run(
     'npm',
     ['pack', '--dry-run', '--json', '--ignore-scripts'],
@@ -80,7 +80,11 @@ longTest('package: the tarball contains the CLI, library, kernels and demo data'
     files: { path: string; mode: number }[];
     unpackedSize: number;
   }[];
-  const paths = packed?.files.map(({ path }) => path) ?? [];
+  return packed!;
+}
+
+longTest('package: the tarball contains the CLI, library, kernels and demo data', () => {
+  const paths = describeTarball().files.map(({ path }) => path);
   const needed = ['build/dist/cli.js', 'build/dist/host-actor.cjs'];
   needed.push(
     command,
@@ -95,8 +99,11 @@ longTest('package: the tarball contains the CLI, library, kernels and demo data'
     /^(test|bench\/(?!results\/.*\.md$)|src\/(?!toolchain\/perpetuum))/.test(path),
   );
   assert.equal(foreign, []);
-  // Functions in the cloud are deployed with it.
-  const mebibytes = (packed?.unpackedSize ?? Infinity) / 2 ** 20;
+});
+
+// Serverless functions are deployed with the package.
+longTest('package: the installed size is within its budget', () => {
+  const mebibytes = describeTarball().unpackedSize / 2 ** 20;
   assert.ok(mebibytes <= 11.33, `${mebibytes.toFixed(1)} MiB`);
 });
 
