@@ -5,8 +5,8 @@ import { foldRecord } from '../parameter-server/fold.ts';
 import { intersectRanges, subtractRange } from '../parameter-server/row-lists.ts';
 import { planSweep } from '../parameter-server/sweep.ts';
 import type { RowRange } from '../parameter-server/types.ts';
-import { markRecordRows } from '../parameter-server/wire/deltas.ts';
-import { claimSlots, foldSlots } from '../parameter-server/wire/slots.ts';
+import { markRecordRows } from '#node/engine/parameter-server/wire/deltas';
+import { claimSlots, foldSlots } from '#node/engine/parameter-server/wire/slots';
 import { createCacheLookup, createFoldContext, type ActorContext } from './context.ts';
 import { findOwnedRows } from './plan.ts';
 

@@ -59,3 +59,7 @@ export const { exchangeKnownSizes } =
   stubModule<typeof import('../../../engine/collectives/compression.ts')>();
 export const { createRowCache } =
   stubModule<typeof import('../../../engine/parameter-server/row-cache.ts')>();
+export const { markRecordRows } =
+  stubModule<typeof import('../../../engine/parameter-server/wire/deltas.ts')>();
+export const { claimSlots, foldSlots } =
+  stubModule<typeof import('../../../engine/parameter-server/wire/slots.ts')>();
