@@ -9,7 +9,7 @@ import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { Job, JobEvent, JobHooks, TrainDone, TrainJob } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { createMemory } from '../../../src/engine/memory/arena.ts';
-import { compileKernels } from '../../../src/engine/memory/kernels.ts';
+import { chooseVariant, compileKernels } from '../../../src/engine/memory/kernels.ts';
 import type { Metrics } from '../../../src/models/core/options.ts';
 import { createInlineHost } from '../../../src/jobs/inline-host.ts';
 import { trainable } from '../../helpers/registry.ts';
@@ -28,6 +28,8 @@ const kernels = compileKernels('release');
 const memory = createMemory(limits.memoryBytes);
 export const makeHost: NonNullable<JobHooks['makeHost']> = (options) =>
   createInlineHost(options, memory, kernels);
+/** Predictions use the library's kernels, because other rounding can end an iterative encoder a pass earlier. */
+const predictionKernels = compileKernels(chooseVariant({ reproducible: false }));
 export const quietHooks: JobHooks = {
   signal: new AbortController().signal,
   onEvent: () => undefined,
@@ -154,7 +156,11 @@ export async function predict(
   let text = '';
   const onEvent = (event: JobEvent) => void (event.kind === 'output' && (text += event.text));
   const job = parseJob(`predict ${directory} ${writeRows(variant, rows)} --as jsonl --threads 1`);
-  await runJob(job, { ...quietHooks, onEvent });
+  await runJob(job, {
+    ...quietHooks,
+    onEvent,
+    makeHost: (options) => createInlineHost(options, memory, predictionKernels),
+  });
   const lines = text
     .trim()
     .split('\n')
