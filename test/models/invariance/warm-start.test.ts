@@ -97,13 +97,13 @@ function hasStepSize(variant: Variant): boolean {
   return hasOption(variant, 'learning-rate') && solver === 'sgd' && !isImplicit(variant);
 }
 
-/** Added trees and hidden layers apply to all categories, and no row of the batch holds them back on an absent one. */
+/** Added trees, hidden layers and interactions apply to all categories, and no row of the batch holds them back on an absent one. */
 const warnsOfAbsentCategory = ({ model, layout }: Variant) =>
-  ['boosting', 'dnn'].includes(model.name) && layout !== 'sparse';
+  ['boosting', 'dnn', 'fm'].includes(model.name) && layout !== 'sparse';
 
 /** These variants forget more than half of what they knew, so the warning is all that they promise. */
 const forgetful =
-  /^(boosting multiclass table --class-weight balanced|dnn multiclass table --(no-standardize|optimizer adarevision))$/;
+  /^(boosting multiclass table --class-weight balanced|fm multiclass table --no-standardize|dnn multiclass table --(no-standardize|optimizer adarevision))$/;
 
 registerProperties([
   ...batches.map(createUpdateProperty),

@@ -34,9 +34,13 @@ function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
       `pass --n-components ${rank}`,
     );
   const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
+  const sharedParameters = 'updated factors of the other columns';
   return classes.length > 2
-    ? { tensors: { ...scaling, embeddings: { column: 0, class: 1 }, intercept: { class: 0 } } }
-    : { tensors: { ...scaling, embeddings: { column: 0 } }, fixedClasses: true };
+    ? {
+        tensors: { ...scaling, embeddings: { column: 0, class: 1 }, intercept: { class: 0 } },
+        sharedParameters,
+      }
+    : { tensors: { ...scaling, embeddings: { column: 0 } }, fixedClasses: true, sharedParameters };
 }
 
 function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOptions): number {
