@@ -16,13 +16,13 @@
 // If not all partitions fit in memory, they are added in batches, and the sums persist between calls. `stage` is BEGINS
 // for the first call, ENDS for the last, 0 in between, and BEGINS | ENDS for a single call.
 //
-// `descriptors` describes each partition with 8 i32: rows, stride, place, starts, entries (columns.ts), x, rowStart, byRow.
+// `places` describes each partition with 8 i32: rows, stride, place, starts, entries (columns.ts), x, rowStart, byRow.
 // An entry of byRow has 8 bytes: the slot, counted from the first new one, and the value as f32.
 import { gemm, gemm_pack } from '../linalg/gemm';
 import { f64_add_floats } from '../linalg/products';
 import { high64, low64 } from '../simd';
 
-const DESCRIPTOR_BYTES: usize = 32;
+const PLACES_BYTES: usize = 32;
 /** Number of data rows that are multiplied at once. */
 const CHUNK_ROWS: i32 = 256;
 /** BEGINS: the sums start at 0. ENDS: the result is written. */
@@ -32,20 +32,20 @@ const ENDS: i32 = 2;
 /** Address of a column's element in `starts`. */
 // @ts-ignore: decorator
 @inline
-function startAddress(descriptors: usize, column: usize): usize {
-  return load<usize>(descriptors, 12) + (<usize>load<u32>(load<usize>(descriptors, 8) + (column << 2)) << 2);
+function startAddress(places: usize, column: usize): usize {
+  return load<usize>(places, 12) + (<usize>load<u32>(load<usize>(places, 8) + (column << 2)) << 2);
 }
 
 /**
  * Groups the entries of `count` new columns by row, with ascending slots in each row. list: the columns of the new
  * slots. cursor: scratch of rows + 1 i32. Returns the number of entries.
  */
-export function gram_compact(count: i32, list: usize, descriptors: usize, cursor: usize): i32 {
-  const rows = load<i32>(descriptors);
-  const entries = load<usize>(descriptors, 16), rowStart = load<usize>(descriptors, 24), byRow = load<usize>(descriptors, 28);
+export function gram_compact(count: i32, list: usize, places: usize, cursor: usize): i32 {
+  const rows = load<i32>(places);
+  const entries = load<usize>(places, 16), rowStart = load<usize>(places, 24), byRow = load<usize>(places, 28);
   memory.fill(rowStart, 0, (<usize>rows + 1) << 2);
   for (let c: usize = 0; c < <usize>count; c++) {
-    const cell = startAddress(descriptors, <usize>load<u32>(list + (c << 2)));
+    const cell = startAddress(places, <usize>load<u32>(list + (c << 2)));
     const end = entries + (<usize>load<u32>(cell, 4) << 3);
     for (let at = entries + (<usize>load<u32>(cell) << 3); at < end; at += 8) {
       const row = rowStart + (<usize>load<u32>(at) << 2);
@@ -59,7 +59,7 @@ export function gram_compact(count: i32, list: usize, descriptors: usize, cursor
     store<i32>(cursor + i, sum);
   }
   for (let c: usize = 0; c < <usize>count; c++) {
-    const cell = startAddress(descriptors, <usize>load<u32>(list + (c << 2)));
+    const cell = startAddress(places, <usize>load<u32>(list + (c << 2)));
     const end = entries + (<usize>load<u32>(cell, 4) << 3);
     for (let at = entries + (<usize>load<u32>(cell) << 3); at < end; at += 8) {
       const row = cursor + (<usize>load<u32>(at) << 2);
@@ -118,13 +118,13 @@ function addEntries(at: usize, end: usize, firstSlot: i32, rowStart: usize, byRo
  *   sums                     count f64 for each row, rounded up to a multiple of 4
  */
 export function gram_sparse(
-  partitions: i32, descriptors: usize, weights: usize, first: i32, last: i32, base: i32, count: i32, total: f64,
+  partitions: i32, places: usize, weights: usize, first: i32, last: i32, base: i32, count: i32, total: f64,
   list: usize, centres: usize, scales: usize, out: usize, sums: usize, stage: i32,
 ): void {
   const sumBytes = <usize>((count + 3) & ~3) << 3;
   if (stage & BEGINS) memory.fill(sums, 0, <usize>(last - first) * sumBytes);
   for (let p: usize = 0; p < <usize>partitions; p++) {
-    const entry = descriptors + p * DESCRIPTOR_BYTES, rows = load<i32>(entry), entries = load<usize>(entry, 16);
+    const entry = places + p * PLACES_BYTES, rows = load<i32>(entry), entries = load<usize>(entry, 16);
     const rowStart = load<usize>(entry, 24), byRow = load<usize>(entry, 28), w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
     const tiles = 1 + load<i32>(rowStart + (<usize>rows << 2)) / TILE, size = (rows + tiles - 1) / tiles;
     for (let row = 0; row < rows; row += size) {
@@ -182,7 +182,7 @@ function shift(rows: i32, x: usize, m: f64, t: f64, to: usize): void {
  * 4. work: as in src/models/core/work-sizes.ts.
  */
 export function gram_dense(
-  partitions: i32, descriptors: usize, weights: usize, first: i32, last: i32, base: i32, count: i32,
+  partitions: i32, places: usize, weights: usize, first: i32, last: i32, base: i32, count: i32,
   list: usize, centres: usize, scales: usize, out: usize, sums: usize, stage: i32, work: usize,
 ): void {
   const rows = last - first, firstSlot = max(0, first - base) & ~7, width = count - firstSlot;
@@ -191,7 +191,7 @@ export function gram_dense(
   const panels = eight + 8 * chunk, gemmWork = panels + <usize>((width + 7) & ~7) * chunk;
   if (stage & BEGINS) memory.fill(sums, 0, 2 * <usize>rows * rowBytes);
   for (let p: usize = 0; p < <usize>partitions; p++) {
-    const entry = descriptors + p * DESCRIPTOR_BYTES, partitionRows = load<i32>(entry);
+    const entry = places + p * PLACES_BYTES, partitionRows = load<i32>(entry);
     const bytes = <usize>load<i32>(entry, 4) << 2, x = load<usize>(entry, 20);
     const w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
     for (let i = 0; i < partitionRows; i += CHUNK_ROWS) {

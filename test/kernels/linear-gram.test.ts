@@ -79,7 +79,7 @@ onEveryBuild(
           });
           const lines = sizes.map((rows, p) => placePartition(lab, x[p]!, rows, dense));
           const weightsAt = w.map((values) => (weighted ? lab.input(values) : 0));
-          const descriptors = lab.input(Int32Array.from(lines.flat()));
+          const places = lab.input(Int32Array.from(lines.flat()));
           const slots = [lab.input(list), lab.input(means), lab.input(scales)] as const;
           const count = columns - base;
           const cursor = lab.output((sizes[1]! + 1) * 4);
@@ -88,14 +88,14 @@ onEveryBuild(
           const sums = lab.output(gramSumsBytes(columns, count));
           if (!dense) {
             sizes.forEach((_, p) => {
-              kernels.gram_compact(count, slots[0] + base * 4, descriptors + 32 * p, cursor);
+              kernels.gram_compact(count, slots[0] + base * 4, places + 32 * p, cursor);
             });
           }
           const weights = weighted ? lab.input(Int32Array.from(weightsAt)) : 0;
           /** Adds partitions from `from` on; stage 1 begins the sums, 2 ends them. */
           const add = (from: number, partitions: number, stage: number) => {
             const masks = weights && weights + 4 * from;
-            const some = [partitions, descriptors + 32 * from, masks] as const;
+            const some = [partitions, places + 32 * from, masks] as const;
             for (const { first, last } of [0, 1].flatMap((own) => [
               ...assignGramRows(columns, own, 2),
             ])) {

@@ -79,7 +79,7 @@ export const kernelArguments = {
   dual_shuffle: ['storage', 'count', 'seed', 'batch'],
   dual_copy: ['rows', 'count', 'fromStride', 'from', 'toStride', 'to'],
   dual_change: ['rows', 'width', 'inverse', 'stepSizes', 'start', 'copy'],
-  gram_compact: ['count', 'list', 'descriptors', 'cursor'],
+  gram_compact: ['count', 'list', 'places', 'cursor'],
   gram_place: ['base', 'count', 'stride', 'part', 'G'],
   block_violation: ['count', 'g', 'u', 'l1', 'units'],
   block_active: ['count', 'g', 'u', 'l1', 'list'],

@@ -46,11 +46,11 @@ const descriptorBytes = 32;
  */
 function countGramEntries(
   data: MemoryReader,
-  at: { partitions: number; descriptors: number; first: number; last: number; list: number },
+  at: { partitions: number; places: number; first: number; last: number; list: number },
 ) {
   let [slotEntries, products] = [0, 0];
   for (let p = 0; p < at.partitions; p++) {
-    const descriptor = at.descriptors + p * descriptorBytes;
+    const descriptor = at.places + p * descriptorBytes;
     const rows = data.i32(descriptor);
     const [map, starts] = [data.address(descriptor + 8), data.address(descriptor + 12)];
     const rowStart = data.address(descriptor + 24);
@@ -88,15 +88,15 @@ export const linearCosts: Costs = {
   columns_moments_dense: ({ columns, rows, weights }) => {
     return { bytes: 4 * columns * rows, operations: (weights ? 6 : 4) * columns * rows };
   },
-  gram_compact({ count, list, descriptors }, data) {
-    const [map, starts] = [data.address(descriptors + 8), data.address(descriptors + 12)];
+  gram_compact({ count, list, places }, data) {
+    const [map, starts] = [data.address(places + 8), data.address(places + 12)];
     const entries = estimateEntries(data, { count, list, map, starts });
-    return { bytes: 24 * entries + 8 * data.i32(descriptors), operations: 0, loads: 2 * entries };
+    return { bytes: 24 * entries + 8 * data.i32(places), operations: 0, loads: 2 * entries };
   },
-  gram_sparse({ partitions, descriptors, first, last, list, count }, data) {
+  gram_sparse({ partitions, places, first, last, list, count }, data) {
     const { own: slotEntries, products } = countGramEntries(data, {
       partitions,
-      descriptors,
+      places,
       first,
       last,
       list,
@@ -106,9 +106,9 @@ export const linearCosts: Costs = {
     const bytes = 8 * (slotEntries + needed) + 4 * (last - first) * count;
     return { bytes, operations: 2 * needed, loads: slotEntries };
   },
-  gram_dense({ partitions, descriptors, first, last, count }, data) {
+  gram_dense({ partitions, places, first, last, count }, data) {
     let rows = 0;
-    for (let p = 0; p < partitions; p++) rows += data.i32(descriptors + p * descriptorBytes);
+    for (let p = 0; p < partitions; p++) rows += data.i32(places + p * descriptorBytes);
     const cells = (last - first) * count;
     return { bytes: 4 * (rows * count + cells), operations: 2 * rows * cells };
   },

@@ -99,18 +99,18 @@ export function readSlots(
 /** Rearranges one partition's entries of the new slots by row. */
 export function compactColumns(
   ctx: GramContext,
-  { descriptors, columns }: { readonly descriptors: number; readonly columns: Columns },
+  { places, columns }: { readonly places: number; readonly columns: Columns },
   { base, count, slots }: NewSlots & { readonly slots: Slots },
 ): void {
   if (columns.dense) return;
-  const cursor = readAddress(ctx.arena, descriptors + 24) + (columns.rows + 1) * 4;
+  const cursor = readAddress(ctx.arena, places + 24) + (columns.rows + 1) * 4;
   ctx.poll();
-  ctx.kernels.gram_compact(count, slots.list + base * 4, descriptors, cursor);
+  ctx.kernels.gram_compact(count, slots.list + base * 4, places, cursor);
 }
 
 export type GramRowsArgs = NewSlots & {
   /** Address and count of this host's entries in the table of column addresses, one per partition. */
-  readonly descriptors: number;
+  readonly places: number;
   readonly partitions: number;
   /** Address of an i32 array that points to each partition's row weights (f64). 0 if all weights are 1. */
   readonly weights: number;
@@ -135,15 +135,11 @@ const stage = { begins: 1, ends: 2 } as const;
 /** Multiply-adds for a row of G. For sparse columns it is an estimate that assumes evenly spread entries. */
 function estimateRowProducts(
   { arena }: GramContext,
-  { descriptors, partitions, dense, total, count }: GramRowsArgs,
+  { places, partitions, dense, total, count }: GramRowsArgs,
 ): number {
   if (dense) return total * count;
   let entries = 0;
-  for (
-    let at = descriptors;
-    at < descriptors + partitions * addressEntryBytes;
-    at += addressEntryBytes
-  ) {
+  for (let at = places; at < places + partitions * addressEntryBytes; at += addressEntryBytes) {
     entries += arena.i32[(readAddress(arena, at + 24) + 4 * arena.i32[at / 4]!) / 4]!;
   }
   return entries ** 2 / (total * count);
@@ -151,7 +147,7 @@ function estimateRowProducts(
 
 /** Rows of the new columns of G, summed over this host's partitions. */
 export function computeGramRows(ctx: GramContext, args: GramRowsArgs): void {
-  const { base, count, descriptors, partitions, weights, slots, rows, dense } = args;
+  const { base, count, places, partitions, weights, slots, rows, dense } = args;
   const { at: scratch } = ctx.scratch;
   const { sums, isFirst, isLast } = args.batch ?? { sums: 0, isFirst: true, isLast: true };
   const stageFlags = (isFirst ? stage.begins : 0) + (isLast ? stage.ends : 0);
@@ -162,7 +158,7 @@ export function computeGramRows(ctx: GramContext, args: GramRowsArgs): void {
     const callArgs = {
       ...slots,
       partitions,
-      descriptors,
+      places,
       weights,
       first: k,
       last: Math.min(k + step, rows.last),

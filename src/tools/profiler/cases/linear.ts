@@ -53,7 +53,7 @@ function moments(lab: KernelLab, elements: number) {
     last: count,
     base: 0,
     count,
-    descriptors: lab.integers(8, (i) => [stride, stride, 0, 0, 0, x][i] ?? 0),
+    places: lab.integers(8, (i) => [stride, stride, 0, 0, 0, x][i] ?? 0),
     list: lab.integers(count, (k) => k),
     centres: vector(0),
     scales: vector(1),

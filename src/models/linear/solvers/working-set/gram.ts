@@ -38,7 +38,7 @@ const countBatches = ({ hostPartitions, loaders }: Driver['shape']) =>
   loaders === 0 ? 1 : Math.ceil(hostPartitions / loaders);
 
 const compactSlots = lassoSolver.task('compact', readsSlots, (ctx, { index: p }, call) => {
-  const partition = { descriptors: locateAddresses(ctx, p), columns: readPartitionColumns(ctx, p) };
+  const partition = { places: locateAddresses(ctx, p), columns: readPartitionColumns(ctx, p) };
   compactColumns(ctx, partition, { ...call, slots: locateSlots(ctx.buffers) });
 });
 
@@ -58,13 +58,13 @@ const loadSlots = lassoSolver.workerTask('load', readsSlots, (ctx, _, call) => {
 /** The partitions that are in memory, with the addresses of their columns. */
 function describeBatch(ctx: Worker, { host, batch }: { host: Range; batch: number }, slots: Slots) {
   const { shape, buffers } = ctx;
-  if (shape.loaders === 0) return { ...host, slots, descriptors: locateAddresses(ctx, host.first) };
+  if (shape.loaders === 0) return { ...host, slots, places: locateAddresses(ctx, host.first) };
   const first = Math.min(host.last, host.first + batch * shape.loaders);
   return {
     first,
     last: Math.min(host.last, first + shape.loaders),
     slots: { ...slots, list: getDiskColumnState(ctx).buffer.numbers },
-    descriptors: buffers.loaded.byteOffset,
+    places: buffers.loaded.byteOffset,
     batch: {
       sums: buffers.gramSums.byteOffset,
       isFirst: batch === 0,
