@@ -63,10 +63,6 @@ export const exemptions: readonly Entry[] = [
     cells: /^nmf .*--lambda.*: weights ×/,
     reason: 'a given λ is relative to the weighted sum of errors',
   },
-  {
-    cells: /^nmf unsupervised table --init random: warm start with fewer categories/,
-    reason: 'the objective is not convex, and these saved parts lead to a worse stationary point',
-  },
 ];
 
 /** Combinations that a model refuses by design. These cells run, and must end with ERR_CONFIG. */

@@ -103,7 +103,7 @@ const warnsOfAbsentCategory = ({ model, layout }: Variant) =>
 
 /** These variants forget more than half of what they knew, so the warning is all that they promise. */
 const forgetful =
-  /^(boosting multiclass table --class-weight balanced|fm multiclass table --no-standardize|dnn multiclass table --(no-standardize|optimizer adarevision))$/;
+  /^(boosting multiclass table --class-weight balanced|dnn multiclass table --(no-standardize|optimizer adarevision))$/;
 
 registerProperties([
   ...batches.map(createUpdateProperty),
