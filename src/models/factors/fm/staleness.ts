@@ -14,7 +14,7 @@ export type Staleness = {
   readonly unseenBatches: number;
 };
 
-/** Reads seldom use more of a large or unlimited staleness bound. */
+/** Keeps the steps from vanishing under a large or unlimited staleness bound. */
 const maxDelay = 4;
 
 /** Threads read their host's tables directly. Rows of other hosts are prefetched half the staleness bound ahead. */
