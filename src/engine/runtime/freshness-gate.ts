@@ -14,7 +14,7 @@ import {
 } from '../parameter-server/freshness.ts';
 import type { RequestDecision } from './record/worker-log.ts';
 import { checkRows } from '../parameter-server/read-copies.ts';
-import { createPrefetcher, type Prefetcher } from './prefetcher.ts';
+import { createPrefetcher, type Prefetcher } from '#node/engine/runtime/prefetcher';
 import { anyAge, createRemoteRows, isEager, isOnDemand, requiredRowClock } from './remote-rows.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';

@@ -1,9 +1,15 @@
 // Functions that have nothing to do in a browser, which is a single host and has no `--check`.
 import { unchecked, type BoundsChecker } from '../../../engine/runtime/bounds.ts';
+import type { Prefetcher } from '../../../engine/runtime/prefetcher.ts';
 import type * as ratings from '../../../models/factors/mf/redistribute.ts';
 import type * as forest from '../../../models/trees/forest/replicate.ts';
 
 export const createBoundsChecker = (): BoundsChecker => unchecked;
+
+export const createPrefetcher = (): Prefetcher => ({
+  prefetch: () => undefined,
+  hasArrived: () => true,
+});
 
 export const replicateBins: typeof forest.replicateBins = (_session, _data, local) =>
   Promise.resolve(local);
