@@ -32,6 +32,7 @@ const pinnedCells = [
   'dnn multiclass sparse: warm start with fewer classes',
   'dnn multiclass table --validation-fraction 0.2 --eval-metric accuracy: hosts 1, threads 1, sorted',
   'elastic-net regression sparse: warm start with another order',
+  'fm multiclass table --no-standardize: warm start keeps what the batch lacks',
   'lasso regression mixed: weight 2 equals the row twice',
   'mf regression ratings --solver als --no-continuation: hosts 1, threads 1, disk, warmStart',
   'nmf unsupervised mixed: weight 2 equals the row twice',

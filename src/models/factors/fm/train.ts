@@ -28,7 +28,20 @@ import { chooseParallelism, planClocks } from './parallelism.ts';
 import { fmProgram, hasStalled, type FmSettings } from './program.ts';
 import { measureLabels, prepareFeatures, withScaling } from './scaling.ts';
 import { estimateStaleness } from './staleness.ts';
-import { countOutputs } from './stored.ts';
+import { countOutputs, type FmFacts } from './stored.ts';
+
+const getSeenWeight = ({ from }: FmRequest) =>
+  Math.max(0, Number((from?.facts as FmFacts | undefined)?.seenWeight) || 0);
+
+/**
+ * The factor of the learning rate in a warm start. AdaGrad's accumulators are not saved, and its steps would have fallen
+ * as 1 / √t: this is their sum over the batch, relative to a fresh start. Earlier rows count at most as much as the batch,
+ * so that a small batch can still learn its new features.
+ */
+function computeRateDecay(request: FmRequest): number {
+  const earlier = Math.min(1, getSeenWeight(request) / weightOf(request.data));
+  return Math.fround(Math.sqrt(earlier + 1) - Math.sqrt(earlier));
+}
 
 async function chooseSettings(
   session: Session,
@@ -48,7 +61,7 @@ async function chooseSettings(
     squaredNorm,
     affordsRevision: affordsRevision(data, options),
     batchSize: chooseBatchSize(data, options),
-    learningRate: learningRate / norm,
+    learningRate: (computeRateDecay(request) * learningRate) / norm,
     interceptRate: learningRate,
     initialScale: 0.1 / norm,
     penalty: {
@@ -206,7 +219,13 @@ export async function trainFm(session: Session, request: FmRequest): Promise<Fit
   const { rank, mean, deviation } = settings;
   return {
     ...result,
-    facts: { task, rank, mean, deviation },
+    facts: {
+      task,
+      rank,
+      mean,
+      deviation,
+      seenWeight: Math.fround(getSeenWeight(request) + weightOf(request.data)),
+    },
     tensors: [...tables, ...scaling],
     metrics: heldOutLoss === undefined ? {} : { heldOutLoss },
   };
