@@ -13,8 +13,6 @@ export type TensorAxes = {
   readonly initial?: number;
   /** A column that is 0 in all rows of the batch gets its saved values back after training. */
   readonly keepsAbsent?: boolean;
-  /** With `keepsAbsent`, for a matrix whose rows have a length of at most 1: the other columns shrink to keep it so. */
-  readonly isNormalized?: boolean;
   /**
    * For the biases of a softmax: absent classes get the probability 0 during training. Otherwise the layers that all
    * classes share would learn to avoid them.

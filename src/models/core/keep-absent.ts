@@ -23,21 +23,21 @@ function* pairTensors(
     const saved = findTensor(from, tensor.name);
     if (axis === undefined || String(saved?.shape) !== String(tensor.shape)) continue;
     const values = { before: viewFloats(arena, saved!), after: viewFloats(arena, tensor) };
-    yield { name: tensor.name, ...values, ...splitShape(tensor.shape, axis) };
+    yield { ...values, ...splitShape(tensor.shape, axis) };
   }
 }
 
-/** Shrinks the values of a row that are not `absent` until its length is at most 1. */
-function limitLength(row: Float32Array, absent: Uint8Array): void {
-  const sumSquares = (flag: number) =>
-    row.reduce((sum, value, j) => (absent[j] === flag ? sum + value * value : sum), 0);
-  const [absentSquares, trainedSquares] = [sumSquares(1), sumSquares(0)];
-  if (absentSquares === 0 || trainedSquares === 0 || absentSquares + trainedSquares <= 1) return;
-  const factor = Math.sqrt(Math.max(0, 1 - absentSquares) / trainedSquares);
-  row.forEach((value, j) => (row[j] = absent[j] === 1 ? value : value * factor));
+/** A byte for each column: 1 if it is 0 in all rows of all hosts. */
+export async function findAbsentColumns(session: Session, data: Samples): Promise<Uint8Array> {
+  const { arena } = session.host;
+  const mark = arena.mark();
+  const { squares } = await computeMoments(session, data);
+  const absent = new Uint8Array(data.columns).map((_, j) => Number(squares(j) === 0));
+  arena.release(mark);
+  return absent;
 }
 
-/** Restores the columns that are 0 in all rows of all hosts. */
+/** Restores the columns that the batch lacks. */
 export async function keepAbsentColumns(
   session: Session,
   update: Update,
@@ -47,22 +47,14 @@ export async function keepAbsentColumns(
   const pick = ({ column, keepsAbsent }: TensorAxes) => (keepsAbsent === true ? column : undefined);
   const pairs = [...pairTensors(arena, update, axes, pick)];
   if (pairs.length === 0) return;
-  const mark = arena.mark();
-  const moments = await computeMoments(session, data);
   const centre = findTensor(update.from, axes.centre ?? '');
-  const absent = new Uint8Array(data.columns).map((_, j) =>
-    Number(
-      moments.squares(j) === 0 && (centre === undefined || arena.f32[centre.at / 4 + j] === 0),
-    ),
+  const absent = (await findAbsentColumns(session, data)).map((flag, j) =>
+    centre === undefined || arena.f32[centre.at / 4 + j] === 0 ? flag : 0,
   );
-  arena.release(mark);
   if (!absent.includes(1)) return;
-  for (const { name, before, after, outer, length, inner } of pairs) {
+  for (const { before, after, length, inner } of pairs) {
     for (let at = 0; at < after.length; at++) {
       if (absent[Math.floor(at / inner) % length] === 1) after[at] = before[at]!;
-    }
-    for (let row = 0; row < outer && axes.tensors?.[name]?.isNormalized === true; row++) {
-      limitLength(after.subarray(row * length, (row + 1) * length), absent);
     }
   }
 }

@@ -1,10 +1,26 @@
 // A model is updated with a later batch that has other categories, words, users, items or classes.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { drawRows, drawTestRows, drawTrainingRows, sortRows, type Row } from './datasets.ts';
-import { fit, formatWarmStart, predict, takesWarmStart } from './jobs.ts';
+import {
+  evaluate,
+  fit,
+  formatWarmStart,
+  predict,
+  readCard,
+  takesWarmStart,
+  type Fit,
+} from './jobs.ts';
 import { registerProperties, type Property } from './table.ts';
-import { assertAsGood, assertIdentical, estimateError, measureLoss } from './tolerances.ts';
+import {
+  assertAsGood,
+  assertIdentical,
+  assertSameMetrics,
+  estimateError,
+  measureLoss,
+} from './tolerances.ts';
 import { hasOption, isImplicit, predictsCodes, variants, type Variant } from './variants.ts';
 
 type Batch = {
@@ -105,6 +121,16 @@ const warnsOfAbsentCategory = ({ model, layout }: Variant) =>
 const forgetful =
   /^(boosting multiclass table --class-weight balanced|dnn multiclass table --(no-standardize|optimizer adarevision))$/;
 
+/** The rows of a model's only tensor. */
+function readComponents({ directory }: Fit): number[][] {
+  const file = readFileSync(join(directory, 'weights.safetensors'));
+  const values = [
+    ...new Float32Array(new Uint8Array(file.subarray(8 + file.readUInt32LE())).buffer),
+  ];
+  const { features } = readCard(directory).facts;
+  return Array.from({ length: values.length / features }, () => values.splice(0, features));
+}
+
 registerProperties([
   ...batches.map(createUpdateProperty),
   // A new class takes probability from the others.
@@ -138,6 +164,31 @@ registerProperties([
     },
   },
 ]);
+
+for (const variant of variants.filter(({ name }) =>
+  /^(nmf|sparse-coding) unsupervised table( --(init random|solver multiplicative))?$/.test(name),
+)) {
+  test(`${variant.name}: a warm start without a category reports the error of the model that it saves`, async () => {
+    const rows = drawRows(variant, { seed: 3, groups: [2, 3] });
+    const { updated } = await update(variant, rows);
+    assertSameMetrics(updated.result.metrics, await evaluate(updated, rows), 'the saved model');
+  });
+
+  test(`${variant.name}: a warm start keeps the components of a category that the batch lacks`, async () => {
+    const { first, updated } = await update(
+      variant,
+      drawRows(variant, { seed: 3, groups: [2, 3] }),
+    );
+    const [before, after] = [readComponents(first), readComponents(updated)];
+    const north = 3;
+    assert.ok(before.some((row) => row[north] !== 0));
+    before.forEach((row, t) => {
+      assert.is(after[t]![north], row[north]);
+      const growth = Math.hypot(...after[t]!) / Math.hypot(...row);
+      assert.ok(row[north] === 0 || growth < 1 + 1e-5, `component ${t} has grown by ${growth}`);
+    });
+  });
+}
 
 test('a warm-started forest with no trees to add warns that it ignores the batch', async () => {
   const forest = variants.find(({ model }) => model.name === 'random-forest')!;

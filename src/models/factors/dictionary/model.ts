@@ -188,7 +188,7 @@ export const sparseCoding = defineModel({
     stored.count('nonzeros', 1);
     stored.floats('dictionary', [atoms, features]);
   },
-  axes: () => ({ tensors: { dictionary: { column: 1, keepsAbsent: true, isNormalized: true } } }),
+  axes: () => ({ tensors: { dictionary: { column: 1 } } }),
   sampleWeights: { scale: 'given' },
   train: trainRows,
   ...defineCoding({ name: 'atom', count: 'atoms', tensor: 'dictionary', solve: computeCodes }),

@@ -10,6 +10,7 @@ import { computeLocalFeatureStats } from '../../core/feature-stats.ts';
 import { paddedWidth } from '../products.ts';
 import type { FactorizeOptions } from './layout.ts';
 import { factorizeRows } from './program.ts';
+import { prepareWarmStart } from './warm-start.ts';
 
 /** Maximum number of columns named in a message. */
 const maxNamedColumns = 5;
@@ -40,8 +41,12 @@ type FactorizeRequest = Omit<RunOptions, 'data' | 'options'> & {
 
 /** Factorizes the rows. With 0 passes it only computes their codes. @throws ERR_DATA */
 export async function factorize(session: Session, data: Samples, request: FactorizeRequest) {
-  const { rank } = request.options;
-  const runResult = await run(session, factorizeRows, { ...request, data });
+  const { rank, fresh, passes: maxPasses } = request.options;
+  const options =
+    fresh || maxPasses === 0
+      ? request.options
+      : await prepareWarmStart(session, data, request.options);
+  const runResult = await run(session, factorizeRows, { ...request, options, data });
   const results = viewBufferF64(session, runResult, 'results').slice(0, rank + 6);
   const [objective = NaN, passes = 0, improvement = 0, loss = NaN, squares = NaN] = results;
   checkObjective(session, data, objective);

@@ -3,6 +3,7 @@ import { align } from '../../../engine/memory/address.ts';
 import { viewRecord } from '../../core/solver/buffers.ts';
 import { call } from '../../core/parallel/call.ts';
 import { packFactor } from '../products.ts';
+import { holdAbsentColumns } from './absent-columns.ts';
 import { chooseSweeps, locateSums } from './layout.ts';
 import type { Driver } from './solver.ts';
 
@@ -38,36 +39,6 @@ export function initializeFactors(ctx: Driver, mean: number): void {
   }
 }
 
-/**
- * For a warm start under the divergence: returns a function to call after an update of H. It restores the columns that
- * the batch lacks, and their share of each part. The saved model will have them, so the codes must pay for them during
- * training, too. Rescaling the other columns gives the best update among those that keep the part's sum.
- */
-function holdAbsentColumns(ctx: Driver, products: number): () => void {
-  const { d, k, width } = ctx.shape;
-  const { f64 } = ctx.arena;
-  const H = ctx.buffers.V;
-  const before = H.slice();
-  const isPresent = new Uint8Array(d);
-  for (let j = 0; j < d; j++) {
-    for (let t = 0; t < k && !isPresent[j]; t++)
-      isPresent[j] = Number(f64[products / 8 + j * width + t] !== 0);
-  }
-  return () => {
-    for (let t = 0; t < k; t++) {
-      let [absent, present, updated] = [0, 0, 0];
-      for (let j = 0, at = t; j < d; j++, at += width) {
-        if (isPresent[j]) present += before[at]!;
-        else absent += before[at]!;
-        updated += H[at]!;
-      }
-      for (let j = 0, at = t; j < d && absent > 0; j++, at += width) {
-        H[at] = isPresent[j] && updated > 0 ? (H[at]! * present) / updated : before[at]!;
-      }
-    }
-  };
-}
-
 /** Returns the operations on H. */
 export function createColumnUpdater(ctx: Driver) {
   const { kernels, options, buffers } = ctx;
@@ -77,6 +48,7 @@ export function createColumnUpdater(ctx: Driver) {
   const { scratch, totals } = buffers;
   const [V, gram, work] = [buffers.V.byteOffset, buffers.gram.byteOffset, scratch.byteOffset];
   const ones = buffers.ones.fill(1).byteOffset;
+  const held = options.absent === undefined ? undefined : holdAbsentColumns(ctx, options.absent);
   return {
     /** Computes the arrays for the next pass; returns the penalty of H. */
     prepare(isFinal: boolean): number {
@@ -101,14 +73,14 @@ export function createColumnUpdater(ctx: Driver) {
     update(sums: Float64Array): void {
       const { sizes, moments, products } = locateSums(sums.byteOffset, width);
       if (isDivergence) {
-        const restore = options.fresh ? undefined : holdAbsentColumns(ctx, products);
         kernels.divergence_columns(d, width, l1, l2, products, sizes, V);
-        restore?.();
+        held?.restoreSums();
         return;
       }
       const A = ctx.buffers.products.byteOffset;
       kernels.basis_floats(d, width, ones, width * 8, products, A);
       kernels.basis_floats(width, width, ones, width * 8, moments, gram);
+      if (held) return held.descend(l1, l2);
       const nonnegative = signed ? 0 : 1;
       if (atoms) {
         call(ctx, 'atoms_descend', { d, k, width, S: gram, nonnegative, sweeps: 3, A, V });

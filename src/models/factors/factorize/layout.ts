@@ -25,6 +25,8 @@ export type FactorizeOptions = {
   readonly first: number;
   /** True if the initial H does not come from a model, and must be scaled to the data. */
   readonly fresh: boolean;
+  /** For a warm start: address of a byte for each column, 1 if the batch lacks it (absent-columns.ts). */
+  readonly absent?: number;
   /** Replaces the zeros of the initial H by the mean of the data. */
   readonly fillsZeros?: boolean;
   /** Maximum number of passes. 0: H stays fixed, and only the codes of the rows are computed. */

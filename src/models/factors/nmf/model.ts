@@ -159,27 +159,6 @@ const computeErrorMetric = (loss: NmfFacts['loss'], lossValue: number, squares: 
 
 type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
-/**
- * Copies the parts at `at`, and gives each column that is 0 in all of them the mean of its part. A new category starts
- * with such a column, and a multiplicative update cannot leave 0.
- */
-function seedNewColumns(
-  { host: { arena } }: Session,
-  at: number,
-  { rank, columns }: { readonly rank: number; readonly columns: number },
-): number {
-  const copy = arena.allocate(rank * columns * 4);
-  arena.f32.copyWithin(copy / 4, at / 4, at / 4 + rank * columns);
-  const parts = Array.from({ length: rank }, (_, t) =>
-    arena.f32.subarray(copy / 4 + t * columns, copy / 4 + (t + 1) * columns),
-  );
-  const means = parts.map((part) => part.reduce((sum, value) => sum + value, 0) / columns);
-  for (let j = 0; j < columns; j++) {
-    if (parts.every((part) => part[j] === 0)) parts.forEach((part, t) => (part[j] = means[t]!));
-  }
-  return copy;
-}
-
 async function trainRows(session: Session, request: Request): Promise<FitResult> {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
@@ -188,8 +167,6 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
   if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
   const fresh = from === undefined;
   let first = fresh ? 0 : tensorAddress(from, 'parts');
-  if (!fresh && (solver === 'multiplicative' || loss === 'kullback-leibler'))
-    first = seedNewColumns(session, first, { rank, columns: data.columns });
   if (fresh && modelOptions.init !== 'random')
     first = await initializeNndsvd(session, data, { rank, seed, partitions });
   const usesDefaultStop = request.tolerance === undefined && loss === 'frobenius';
@@ -262,7 +239,7 @@ export const nmf = defineModel({
     stored.numbers('shares');
     stored.floats('parts', [rank, features]);
   },
-  axes: () => ({ tensors: { parts: { column: 1, keepsAbsent: true } } }),
+  axes: () => ({ tensors: { parts: { column: 1 } } }),
   sampleWeights: { scale: 'given' },
   train: trainRows,
   ...defineCoding({ name: 'part', count: 'rank', tensor: 'parts', solve: computeCodes }),
