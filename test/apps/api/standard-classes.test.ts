@@ -209,6 +209,22 @@ test('crossValScore and GridSearchCV negate a loss whose name begins with neg_',
   assert.ok((await search.score(X, z)).rmse > 0);
 });
 
+test('GridSearchCV rejects a misspelled key of a released class, and gridSearch only warns', async () => {
+  const lasso = new Lasso({ ...one, alpha: 0.1 });
+  const searches = [
+    new library.GridSearchCV(lasso, { alpah: [1, 2] } as never),
+    new library.GridSearchCV(library.makePipeline(new library.StandardScaler(), lasso), {
+      lasso__alpah: [1, 2],
+    } as never),
+  ];
+  for (const search of searches) {
+    const outcome = await search.fit(X, z).then(() => 'accepted', String);
+    assert.match(outcome, 'has no option alpah: did you mean alpha?');
+  }
+  const { cvResults } = await gridSearch(lasso, { alpah: [1, 2] } as never, X, z, { cv: 2 });
+  assert.is(cvResults.length, 2);
+});
+
 test('makePipeline chains several transformers, and can be saved and loaded', () =>
   withFolder(async (folder) => {
     const [first, second] = [

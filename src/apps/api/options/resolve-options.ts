@@ -61,8 +61,21 @@ function listUnknownKeys(
   });
 }
 
+let isStrict = false;
+
+/** Runs a synchronous action in which unknown keys are errors, even in released classes. */
+export function withStrictKeys<Result>(action: () => Result): Result {
+  isStrict = true;
+  try {
+    return action();
+  } finally {
+    isStrict = false;
+  }
+}
+
 /** Warns once about each unknown key. */
 export function checkKeys(caller: string, options: unknown, keys: KeyTree, advise?: Advise): void {
+  if (isStrict) return rejectUnknownOptions(caller, options, keys, advise);
   for (const [name, hint] of listUnknownKeys(options, keys, advise)) {
     warnOnce(`${caller} has no option ${name}, which is ignored: ${hint}`);
   }

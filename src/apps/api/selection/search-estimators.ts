@@ -72,7 +72,7 @@ function createFit<Params, Fitted>(
     rejectUnknownOptions(`${name}.fit`, call, { groups: true, sampleWeight: true, time: true });
     const result = await search(
       kind,
-      { model: estimator as never, space, X, y, refit },
+      { model: estimator as never, space, X, y, refit, isStrict: true },
       {
         ...options,
         ...call,

@@ -38,7 +38,7 @@ import {
   type NamedScore,
   type Scorings,
 } from './scoring.ts';
-import { resolveCallOptions, type CallKeys } from '../options/resolve-options.ts';
+import { resolveCallOptions, withStrictKeys, type CallKeys } from '../options/resolve-options.ts';
 import { captureForEstimator } from '../inputs/capture-input.ts';
 import { toThreadCount } from '../options/option-values.ts';
 import { toPublicResult, type SearchResult } from '../results.ts';
@@ -131,6 +131,8 @@ type SearchCall = {
   readonly space: object;
   /** Only the classes set it: the released functions always return a model. */
   readonly refit?: boolean | string | undefined;
+  /** Rejects unknown keys that a released estimator would only warn about. */
+  readonly isStrict?: boolean;
   readonly X: unknown;
   readonly y: Target | undefined;
 };
@@ -205,7 +207,8 @@ async function searchRows<Params, Fitted>(
         selected[fold] = folds.select(fold);
         Object.values(selected[fold]).forEach(register);
       }
-      const estimator = model.clone({ ...settings, ...folds.settings, ...params });
+      const clone = () => model.clone({ ...settings, ...folds.settings, ...params });
+      const estimator = call.isStrict ? withStrictKeys(clone) : clone();
       const fitted = await folds.fit(estimator, fold, selected[fold]).catch(reportDivergence);
       if (typeof fitted === 'string') return fitted;
       const trial = await scoreFold(fitted, options);
