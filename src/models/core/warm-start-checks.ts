@@ -22,12 +22,12 @@ export function checkWarmStart(
     const rule = 'multi-target models do not support warm start';
     throwWarmStartError(rule, 'remove --warm-start, or use one model per target');
   }
+  const why = refuseWarmStart?.(options);
+  if (why !== undefined) throwWarmStartError(why, 'use the same setting, or remove --warm-start');
   if (from.model !== name) {
     const rule = `${name} can only continue from a ${name} model, got ${from.model}`;
     throwWarmStartError(rule, `train ${from.model}, or pass a ${name} model`);
   }
-  const why = refuseWarmStart?.(options);
-  if (why !== undefined) throwWarmStartError(why, 'use the same setting, or remove --warm-start');
 }
 
 /** Options that determine the shape of the model must have the same values as in the first training. */

@@ -53,7 +53,7 @@ export async function writeModelPage(request: ModelPageRequest): Promise<string>
   requireSingleTarget(card.facts, '--page');
   checkColumns(card, modelDirectory);
   if (containsTrainingRows(card) && !isConfirmed) {
-    const rule = `--page: a ${card.model} model contains training rows, and so would the page`;
+    const rule = `--page: this ${card.model} model contains training rows, and so would the page`;
     throw new SystemError('ERR_CONFIG', `${rule}; add --yes to write it anyway`);
   }
   // Checked here: otherwise only the readers of the page would learn that its model cannot be opened.
