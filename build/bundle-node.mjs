@@ -33,40 +33,40 @@ const roles = ['worker', 'scheduler', 'mailbox'];
 /** The first file of each role's thread. */
 const threadEntry = join(root, 'actors/thread.ts');
 
-/** Modules that few runs need. They stay separate files in the library, too. */
+/** Modules that few programs need, and that are slow to load: they decompress data, or import large modules. */
 const lazyModules = [
+  'src/data/convert/compression/xz.ts',
+  'src/data/convert/compression/zstd.ts',
   'src/data/convert/convert.ts',
   'src/data/convert/tables/arrow.ts',
   'src/data/convert/tables/parquet.ts',
+  'src/data/copy/arrow.ts',
+  'src/data/copy/parquet.ts',
   'src/data/images/decode.ts',
   'src/data/loader-pool.ts',
   'src/engine/runtime/meter/thread-meter.ts',
   'src/engine/supervisor/meters.ts',
+  'src/engine/supervisor/thread-stack.ts',
+  'src/jobs/writers/arrow.ts',
+  'src/jobs/writers/parquet.ts',
   'src/models/topics/shared/page/html.ts',
   'src/models/explain/page/html.ts',
   'src/models/metrics/page/html.ts',
 ].map(resolveSource);
 
 /**
- * The library has a class for every model and reads all formats, so it always needs the modules that the command
- * imports lazily. Each dynamic import would split it into more files, and Node takes 1 ms to link each.
+ * The library has a class for every model, so it needs most of what the command imports lazily. Each dynamic import
+ * would split it into more files, and Node takes 1 ms to link each.
  */
-const eagerLibraryPlugin = {
+export const eagerLibraryPlugin = {
   name: 'eager-library',
   setup({ onLoad }) {
-    const importers = [
-      'src/models/registry.ts',
-      'src/data/load-samples.ts',
-      'src/jobs/input.ts',
-      'src/jobs/train.ts',
-      'src/jobs/saved-model.ts',
-    ].map(resolveSource);
-    onLoad({ filter: /\.ts$/ }, ({ path }) =>
-      importers.includes(path)
-        ? hoistDynamicImports(path, (specifier) =>
-            lazyModules.includes(resolveImport(specifier, path)),
-          )
-        : undefined,
+    const isSource = (specifier) => specifier.startsWith('#') || specifier.endsWith('.ts');
+    onLoad({ filter: /\.ts$/, namespace: 'file' }, ({ path }) =>
+      hoistDynamicImports(
+        path,
+        (specifier) => !isSource(specifier) || lazyModules.includes(resolveImport(specifier, path)),
+      ),
     );
   },
 };
@@ -75,7 +75,7 @@ const eagerLibraryPlugin = {
  * Sources that each become a file of their own: CommonJS without `require`, which programs, threads and bundlers can
  * include.
  */
-const shared = [
+export const shared = [
   'src/data/images/codecs.ts',
   'src/data/convert/tables/arrow-packages.ts',
   'src/data/convert/tables/parquet-packages.ts',
@@ -115,7 +115,7 @@ function buildActor(options, role) {
  * `common`: esbuild options from `createNodeOptions`. `modules`: ES modules to bundle besides the command. Without
  * modules, the folder has only what the command needs for text tables.
  */
-export async function bundleNode(common, modules) {
+export async function bundleNode(common, modules, modulePlugins = []) {
   const commonJs = asCommonJs(common);
   const partOptions = { ...commonJs, plugins: [...common.plugins, externalSharedPlugin] };
   const [programHash, threadsHash] = await buildParts(partOptions, [program, threads]);
@@ -138,7 +138,7 @@ export async function bundleNode(common, modules) {
       ...asEsModule(withHashes(common)),
       entryPoints: modules,
       splitting: true,
-      plugins: [eagerLibraryPlugin, ...common.plugins, externalSharedPlugin],
+      plugins: [...common.plugins, ...modulePlugins, externalSharedPlugin],
     }),
     build({
       ...common,

@@ -2,9 +2,9 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
+import { writeArchives } from './archives.mjs';
 import { bundleNode, library } from './bundle-node.mjs';
 import { listEntries, listExamples } from './bundle.mjs';
-import { writeEmbedded } from './embedded.mjs';
 import { asEsModule, createNodeOptions } from './node-options.mjs';
 import { root, setupTests } from './setup.mjs';
 
@@ -24,7 +24,7 @@ export async function bundleTests(isSelected = () => true) {
   rmSync(outdir, { recursive: true, force: true });
   const options = createNodeOptions(outdir);
   await bundleNode({ ...options, sourcemap: true }, testEntries);
-  await writeEmbedded(options);
+  await writeArchives(options);
 }
 
 /** Names of the test files, such as `data-fuzz`. */

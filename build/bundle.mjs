@@ -3,15 +3,15 @@
 //   build/dist       the command, the library and the actors, with their dependencies, so that installing the package
 //                    installs nothing else; anywhere*.js and tab.js are for browsers
 //   build/examples   the examples as JavaScript, for users without TypeScript
-import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { bundleNode, library } from './bundle-node.mjs';
-import { writeEmbedded } from './embedded.mjs';
+import { writeArchives } from './archives.mjs';
+import { bundleNode, eagerLibraryPlugin, library, shared } from './bundle-node.mjs';
 import { createNodeOptions } from './node-options.mjs';
 import { recordPackages, writeNotices } from './notices.mjs';
-import { compress } from './packed.mjs';
 import { root } from './setup.mjs';
+import { shortenLocalNames } from './shorten-locals.mjs';
 import { bundleTab, writeTablePage } from './tab.mjs';
 
 const dist = join(root, 'build/dist');
@@ -57,27 +57,28 @@ async function writeExamples() {
   await build({ outdir, entryPoints: listExamples(), format: 'esm' });
 }
 
-/** Compresses the kernels that only `train --check` and custom programs need. */
-function packRareKernels() {
-  for (const name of ['kernels.debug', 'frozen.release']) {
-    const path = join(root, `build/wasm/${name}.wasm`);
-    if (existsSync(path)) writeFileSync(`${path}.br`, compress(readFileSync(path)));
-  }
-}
-
 /** Bundles the command alone, as fast as possible: for the first training in a clone. */
 export function bundleCliOnly() {
   rmSync(dist, { recursive: true, force: true });
   return bundleNode(createNodeOptions(dist), []);
 }
 
-export async function bundleProgram() {
-  packRareKernels();
+/** `quality`: of the compression (packed.mjs). */
+export async function bundleProgram(quality) {
   rmSync(dist, { recursive: true, force: true });
   const options = createNodeOptions(dist);
   options.plugins.push(recordPackages);
-  await bundleNode({ ...options, sourcemap: true }, library);
-  await Promise.all([writeEmbedded(options), bundleAnywhere(), bundleTab(dist), writeTablePage()]);
+  await bundleNode({ ...options, sourcemap: true }, library, [eagerLibraryPlugin]);
+  // The shared files are minified already. Another pass would drop the list from which Node learns their exports.
+  const isShared = (name) => shared.some(({ out }) => name === `${out}.cjs`);
+  const scripts = readdirSync(dist).filter((name) => /\.c?js$/.test(name) && !isShared(name));
+  await Promise.all(scripts.map((name) => shortenLocalNames(join(dist, name))));
+  await Promise.all([
+    writeArchives(options, quality),
+    bundleAnywhere(),
+    bundleTab(dist),
+    writeTablePage(),
+  ]);
   // Node can also `require` ES modules, but TypeScript needs a file of the caller's kind.
   for (const name of ['index', 'tab', ...Object.keys(anywhere)]) {
     const text = `module.exports = require('./${name}.js');\n`;

@@ -4,6 +4,7 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { readCatalogue } from './catalogue.mjs';
+import { pruneDeclarations } from './prune-declarations.mjs';
 import { resolveImport, root } from './setup.mjs';
 
 const from = join(root, 'build/types/src');
@@ -77,28 +78,35 @@ const makeImportsRelative = (text, file) =>
     return `./${relative(dirname(file), target).replaceAll('\\', '/')}`;
   });
 
-function copyWithImports(file, seen) {
-  if (seen.has(file)) return;
-  seen.add(file);
-  const emitted = makeImportsRelative(readFileSync(file, 'utf8'), file);
-  const declaresContext = file === join(from, 'engine/program/program.d.ts');
-  const text = declaresContext ? hideInternalKernels(emitted) : emitted;
-  const copy = join(to, relative(from, file));
-  mkdirSync(dirname(copy), { recursive: true });
-  writeFileSync(copy, text);
-  for (const [, path] of text.matchAll(/(?:from |import\()['"](\.[^'"]+)\.ts['"]/g)) {
-    copyWithImports(join(dirname(file), `${path}.d.ts`), seen);
-  }
+/** Reads an emitted declaration file by its path in the package. */
+function readEmitted(path) {
+  const file = join(from, relative(to, path));
+  const text = makeImportsRelative(readFileSync(file, 'utf8'), file);
+  return file === join(from, 'engine/program/program.d.ts') ? hideInternalKernels(text) : text;
 }
 
-/** `entries`: the package's entry points, as paths relative to `src`. */
-export function declarePackage(entries) {
+/** Replaces the package's declarations with `entries` and the files that they import. Returns their paths. */
+function writeWithImports(entries, read) {
   rmSync(to, { recursive: true, force: true });
-  const seen = new Set();
-  for (const name of entries) {
-    copyWithImports(join(from, `${name}.d.ts`), seen);
-    const text = `export * from './${basename(name)}.js';\n`;
-    writeFileSync(join(to, `${name}.d.mts`), text);
+  const files = new Set(entries);
+  for (const file of files) {
+    const text = read(file);
+    mkdirSync(dirname(file), { recursive: true });
+    writeFileSync(file, text);
+    for (const [, path] of text.matchAll(/(?:from |import\()['"](\.[^'"]+)\.ts['"]/g)) {
+      files.add(join(dirname(file), `${path}.d.ts`));
+    }
+  }
+  return [...files];
+}
+
+/** `names`: the package's entry points, as paths relative to `src`. */
+export function declarePackage(names) {
+  const entries = names.map((name) => join(to, `${name}.d.ts`));
+  const pruned = pruneDeclarations(to, writeWithImports(entries, readEmitted), entries);
+  writeWithImports(entries, (file) => pruned.get(file));
+  for (const name of names) {
+    writeFileSync(join(to, `${name}.d.mts`), `export * from './${basename(name)}.js';\n`);
   }
   writeFileSync(join(to, 'package.json'), '{ "type": "commonjs" }\n');
 }

@@ -3,13 +3,14 @@ import { writeApiReference } from './api-reference.mjs';
 import { bundleProgram } from './bundle.mjs';
 import { declareGlobals, declarePackage, describeOptions } from './declarations.mjs';
 import { buildKernels } from './kernels.mjs';
+import { qualities } from './packed.mjs';
 import { writeReference } from './reference.mjs';
 import { runTool } from './setup.mjs';
 
 /** `isSelected` filters the kernel files. */
 export async function buildPackage(isSelected) {
   await buildKernels(isSelected);
-  await bundleProgram();
+  await bundleProgram(qualities.small);
   // Only writes the declarations; `npm test` checks the types.
   process.exitCode = runTool('node_modules/typescript/bin/tsc', ['-p', '.', '--noCheck']);
   await describeOptions();

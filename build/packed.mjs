@@ -7,15 +7,19 @@ import { root } from './setup.mjs';
 
 const cache = join(root, 'node_modules/.cache/perpetuum');
 
-/** Brotli, cached by content: it would be a third of every build, and its inputs seldom change. */
-export function compress(bytes) {
-  const cached = join(cache, `${createHash('sha256').update(bytes).digest('hex')}.br`);
-  if (existsSync(cached)) return readFileSync(cached);
+/** Brotli's quality for the package. Development builds use `fast`, which is many times faster and a fifth larger. */
+export const qualities = { fast: 5, small: 10 };
+
+/** Brotli. At high quality it would be most of a build, so the result is cached by content. */
+export function compress(bytes, quality = qualities.fast) {
   // The largest window lets similar files in a row take little more than one of them.
   const params = {
-    [constants.BROTLI_PARAM_QUALITY]: 10,
+    [constants.BROTLI_PARAM_QUALITY]: quality,
     [constants.BROTLI_PARAM_LGWIN]: constants.BROTLI_MAX_WINDOW_BITS,
   };
+  if (quality === qualities.fast) return brotliCompressSync(bytes, { params });
+  const cached = join(cache, `${createHash('sha256').update(bytes).digest('hex')}.br`);
+  if (existsSync(cached)) return readFileSync(cached);
   const compressed = brotliCompressSync(bytes, { params });
   const temporary = join(cache, randomUUID());
   mkdirSync(cache, { recursive: true });
@@ -24,7 +28,7 @@ export function compress(bytes) {
   return compressed;
 }
 
-export const pack = (bytes) => compress(bytes).toString('base64');
+export const pack = (bytes) => compress(bytes, qualities.small).toString('base64');
 
 /** esbuild: an imported WebAssembly module is its bytes. */
 export const packedWasm = {

@@ -3,12 +3,17 @@
 //
 // Each file has its cache beside it. The cache's name includes the source hash, the V8 version and the kind of process,
 // since V8 rejects a cache made with other flags. No cache is written in a read-only or temporary folder.
+//
+// An installed package has the files in one archive. Each is cached when it is first extracted, so later starts
+// decompress nothing.
 import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
+import { basename } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { Script } from 'node:vm';
 import { SystemError } from './errors.ts';
 import { makeTempName } from './files/temp-name.ts';
+import { openPackageArchive, type PackageArchive } from './package-archive.ts';
 
 type Compiled<Exports> = {
   readonly exports: Exports;
@@ -51,15 +56,32 @@ const createLazyRequire = (require: NodeJS.Require) => (name: string) => {
   });
 };
 
-/** The text of a part. @throws ERR_CONFIG if a build or an update has removed it from under a running program */
-function readPartSource(path: string): string {
+function writeCache(path: string, contents: Buffer): void {
   try {
-    return readFileSync(path, 'latin1');
-  } catch (cause) {
-    if ((cause as NodeJS.ErrnoException).code !== 'ENOENT') throw cause;
-    const rule = `${path} no longer exists: perpetuum was rebuilt or updated during this run`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nrun the command again`, { cause });
+    const tempPath = makeTempName(path);
+    writeFileSync(tempPath, contents);
+    renameSync(tempPath, path);
+  } catch {
+    // Ignore write errors: a cache only speeds up the next start.
   }
+}
+
+/** Reads the files of a bundle. @throws ERR_CONFIG if a build or an update has removed one from under a running program */
+function createSourceReader(archiveUrl: URL): (path: string, version: string) => string {
+  let archive: PackageArchive | undefined;
+  return (path, version) => {
+    const cachePath = `${path}.${version}source`;
+    const found = [path, cachePath].find((candidate) => existsSync(candidate));
+    if (found !== undefined) return readFileSync(found, 'latin1');
+    if (existsSync(archiveUrl)) archive ??= openPackageArchive(readFileSync(archiveUrl));
+    const source = archive?.read(basename(path));
+    if (source === undefined) {
+      const rule = `${path} no longer exists: perpetuum was rebuilt or updated during this run`;
+      throw new SystemError('ERR_CONFIG', `${rule}\nrun the command again`);
+    }
+    writeCache(cachePath, source);
+    return source.toString('latin1');
+  };
 }
 
 /** `hash`: hash of the source, since V8 itself checks only its length. `processKind`: the kind of process that runs it. */
@@ -70,11 +92,12 @@ export function loadCompiled<Exports>(
 ): Compiled<Exports> {
   const require = createRequire(file);
   const lazyRequire = createLazyRequire(require);
+  const readSource = createSourceReader(new URL('./code.archive', file));
   const uncached: { readonly cachePath: string; readonly script: Script }[] = [];
   const run = (path: string, version: string) => {
     const cachePath = `${path}.${version}${processKind}.${process.versions.v8}.${process.arch}`;
     const cachedData = existsSync(cachePath) ? readFileSync(cachePath) : undefined;
-    const script = new Script(readPartSource(path), {
+    const script = new Script(readSource(path, version), {
       filename: path,
       ...(cachedData && { cachedData }),
     });
@@ -100,13 +123,7 @@ export function loadCompiled<Exports>(
     exports,
     keep() {
       for (const { cachePath, script } of uncached) {
-        try {
-          const tempPath = makeTempName(cachePath);
-          writeFileSync(tempPath, script.createCachedData());
-          renameSync(tempPath, cachePath);
-        } catch {
-          // Ignore write errors: the cache only speeds up the next start.
-        }
+        writeCache(cachePath, script.createCachedData());
       }
     },
   };

@@ -1,6 +1,4 @@
-// The module that the build writes beside the code (build/embedded.mjs).
+// The module that the build writes beside the code (build/archives.mjs).
 
-export function has(path: string): boolean;
-
-/** Reads an embedded file by its path relative to the code; undefined if it is not embedded. */
-export function read(path: string): Buffer | undefined;
+/** Archives (package-archive.ts) in base64. Their files are named by paths relative to the code. */
+export const archives: readonly string[];

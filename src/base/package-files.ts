@@ -1,13 +1,14 @@
 // Files that the code reads or runs by name: kernels, and the entry points of threads. They are at fixed paths
-// relative to the code. A bundler that inlines the library does not copy these files, but it does follow imports. So
-// the fallback is a module with copies of them, embedded.js.
+// relative to the code; an installed package has its kernels in an archive instead. A bundler that inlines the library
+// copies neither, but it does follow imports. So the fallback is a module with archives of both, embedded.js.
 import { existsSync, readFileSync } from 'node:fs';
-import { brotliDecompressSync } from 'node:zlib';
 import { SystemError } from './errors.ts';
+import { openPackageArchive, type PackageArchive } from './package-archive.ts';
 
-type Embedded = typeof import('./embedded.js');
+let embedded: readonly PackageArchive[] | undefined;
+let kernels: PackageArchive | undefined;
 
-let embedded: Embedded | undefined;
+const openBase64 = (text: string) => openPackageArchive(Buffer.from(text, 'base64'));
 
 /** URL of a file beside this code. Undefined if it is missing, or in a CommonJS bundle, which has no import.meta. */
 function findSibling(path: string): URL | undefined {
@@ -27,8 +28,8 @@ function missingFileError(path: string, cause?: unknown): SystemError {
 export function findPackageFiles(): Promise<void> | undefined {
   if (embedded !== undefined || findSibling('./worker-actor.cjs') !== undefined) return undefined;
   return import('./embedded.js').then(
-    (loaded) => {
-      embedded = loaded;
+    ({ archives }) => {
+      embedded = archives.map(openBase64);
     },
     (error: unknown) => {
       throw missingFileError('embedded.js', error);
@@ -36,28 +37,26 @@ export function findPackageFiles(): Promise<void> | undefined {
   );
 }
 
-function readEmbedded(path: string): Buffer {
-  const copy = embedded?.read(path);
-  if (copy === undefined) throw missingFileError(path);
-  return copy;
+/** The archive that contains a file. */
+function findArchive(path: string): PackageArchive | undefined {
+  if (embedded !== undefined) return embedded.find((archive) => archive.has(path));
+  // This module is one string literal. It is read as text, because callers cannot wait for an import.
+  const url = findSibling('./kernel-archive.js');
+  if (url !== undefined) kernels ??= openBase64(readFileSync(url, 'latin1').split("'")[1]!);
+  return kernels?.has(path) === true ? kernels : undefined;
 }
-
-/** Files that few runs need are compressed in the package. */
-const findCompressed = (path: string) => findSibling(`${path}.br`);
 
 /** True if the package has this optional file. */
 export function hasPackageFile(path: string): boolean {
-  return (findSibling(path) ?? findCompressed(path)) !== undefined || embedded?.has(path) === true;
+  return (findSibling(path) ?? findArchive(path)) !== undefined;
 }
 
 /** The contents of a file by its path relative to the code. @throws ERR_CONFIG when it is missing. */
 export function readPackageFile(path: string): Buffer {
   const url = findSibling(path);
-  if (url !== undefined) return readFileSync(url);
-  const compressed = findCompressed(path);
-  return compressed === undefined
-    ? readEmbedded(path)
-    : brotliDecompressSync(readFileSync(compressed));
+  const contents = url === undefined ? findArchive(path)?.read(path) : readFileSync(url);
+  if (contents === undefined) throw missingFileError(path);
+  return contents;
 }
 
 /** URL of a file that a process runs, for which a copy in a bundle is of no use. @throws ERR_CONFIG when it is missing. */
@@ -74,5 +73,5 @@ export function threadEntry(path: string): {
 } {
   const url = findSibling(path);
   if (url !== undefined) return { entry: url, eval: false };
-  return { entry: readEmbedded(path).toString(), eval: true };
+  return { entry: readPackageFile(path).toString(), eval: true };
 }

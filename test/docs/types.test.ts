@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { packageFolder, withFolder } from '../helpers/command.ts';
+import { longTest } from '../helpers/long.ts';
 import { findPrograms, readPages, type Page } from '../helpers/manual.ts';
 import { joinProgram } from '../helpers/manual-files.ts';
 
@@ -95,7 +96,8 @@ const settings = {
   exclude: [],
 };
 
-test('docs: programs of the manual and of earlier releases compile', () =>
+/** Returns the compiler's errors. */
+const compilePrograms = (config: object) =>
   withFolder((folder) => {
     // Kernels below docs/kernels are AssemblyScript.
     const pages = readPages().filter(({ path }) => !path.startsWith('docs/kernels/'));
@@ -108,16 +110,31 @@ test('docs: programs of the manual and of earlier releases compile', () =>
     ];
     assert.ok(files.length > 60, `${files.length} programs`);
     writeFileSync(join(folder, 'package.json'), '{ "type": "module" }');
-    writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(settings));
+    writeFileSync(join(folder, 'tsconfig.json'), JSON.stringify(config));
     for (const [name, code] of files) writeFileSync(join(folder, name), code);
     const compiler = join(packageFolder, 'node_modules/typescript/bin/tsc');
     const { stdout } = spawnSync(process.execPath, [compiler, '-p', '.', '--pretty', 'false'], {
       cwd: folder,
       encoding: 'utf8',
     });
-    // The sources are checked with settings of their own.
-    const wrong = stdout.split('\n').filter((line) => /^[^.\s]/.test(line));
-    assert.equal(wrong, []);
-  }));
+    return stdout.split('\n').filter((line) => /^\S/.test(line));
+  });
+
+test('docs: programs of the manual and of earlier releases compile', async () => {
+  // The sources are checked with settings of their own.
+  const errors = (await compilePrograms(settings)).filter((line) => !line.startsWith('.'));
+  assert.equal(errors, []);
+});
+
+longTest('docs: those programs compile against the shipped declarations', async () => {
+  const paths = {
+    perpetuum: [join(packageFolder, 'build/types/package/index.d.mts')],
+    'perpetuum/*': ['models', 'apps'].map((group) =>
+      join(packageFolder, 'build/types/package', group, '*/index.d.mts'),
+    ),
+  };
+  const compilerOptions = { ...settings.compilerOptions, skipLibCheck: false, paths };
+  assert.equal(await compilePrograms({ ...settings, compilerOptions, include: ['*.ts'] }), []);
+});
 
 test.run();

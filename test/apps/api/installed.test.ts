@@ -7,6 +7,7 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
+  rmSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -86,6 +87,40 @@ function run(cwd: string, command: string, ...args: string[]): string {
 
 const node = (cwd: string, ...args: string[]) => run(cwd, process.execPath, ...args);
 const npmInstall = ['install', '--no-audit', '--no-fund', '--loglevel=error'];
+
+test('the shipped files train from their archives, and extract their code only once', () =>
+  withFolder((folder) => {
+    const listing = run(packageFolder, 'npm', 'pack', '--dry-run', '--json', '--ignore-scripts');
+    const [{ files }] = JSON.parse(listing) as [{ files: { path: string }[] }];
+    for (const { path } of files) cpSync(join(packageFolder, path), join(folder, path));
+    for (const path of ['build/wasm/kernels.release.wasm', 'build/dist/program.cjs']) {
+      assert.not(existsSync(join(folder, path)), path);
+    }
+    const train = (cwd: string) => {
+      const line = 'train logistic examples/data/a9a.t.gz --n-jobs 2 --check --json';
+      const events = node(cwd, 'build/perpetuum.mjs', ...line.split(' '));
+      return /"event":"done".*"objective":([^,]+)/.exec(events)![1];
+    };
+    const expected = train(packageFolder);
+    assert.is(train(folder), expected);
+    rmSync(join(folder, 'build/dist/code.archive'));
+    assert.is(train(folder), expected);
+  }));
+
+test('every lazily imported chunk of the built library loads', () => {
+  const chunks = readdirSync(join(packageFolder, 'build/dist')).filter((name) =>
+    /-[A-Z\d]{8}\.js$/.test(name),
+  );
+  assert.ok(chunks.some((name) => name.startsWith('parquet-')));
+  const script = chunks.map((name) => `import './build/dist/${name}';`).join('');
+  node(packageFolder, '--input-type=module', '--eval', script);
+});
+
+test('the built library keeps the names of its functions and classes', () => {
+  const script = `const { KMeans, PipelineModel, trainTestSplit } = require('perpetuum');
+    console.log(KMeans.name, PipelineModel.name, trainTestSplit.name)`;
+  assert.match(node(packageFolder, '--eval', script), /^KMeans _*PipelineModel trainTestSplit/);
+});
 
 const typed = `
 import { Lasso, type LassoModel } from 'perpetuum';

@@ -89,7 +89,8 @@ longTest('package: the tarball contains the CLI, library, kernels and demo data'
   needed.push(
     command,
     'build/dist/worker-actor.cjs',
-    'build/wasm/kernels.release.wasm',
+    'build/dist/code.archive',
+    'build/dist/kernel-archive.js',
     'examples/data/sotu.tsv.gz',
     'examples/data/a9a.gz',
     'LICENSE',

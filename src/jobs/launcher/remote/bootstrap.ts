@@ -46,7 +46,7 @@ export const remoteCommand = `node -e '${program}'`;
 
 /** True for files of the package that are sent to other hosts: not tests and source maps. */
 function isShipped(name: string): boolean {
-  return /\.c?js$/.test(name) && !/\.(test|bench)\.js$/.test(name);
+  return /\.(c?js|archive)$/.test(name) && !/\.(test|bench)\.js$/.test(name);
 }
 
 function u32(value: number): Buffer {
@@ -71,7 +71,7 @@ export function packCode(hostEntry: URL): Buffer {
         .filter(isShipped)
         .map((name) => [`build/dist/${name}`, join(dist, name)]),
       ...readdirSync(wasm)
-        .filter((name) => /\.wasm(\.br)?$/.test(name))
+        .filter((name) => name.endsWith('.wasm'))
         .map((name) => [`build/wasm/${name}`, join(wasm, name)]),
     ] as readonly (readonly [string, string])[];
     const bodies = files.map(([, path]) => readFileSync(path));
