@@ -129,12 +129,15 @@ checkTiers(allNames);
 const names = sortByDuration(allNames.filter(isSelected));
 await build(names);
 takeChildCpuSeconds();
+// These long cases need every core to finish within their time limits.
+const runsAlone = (name) => options.all && name === 'jobs-gigabytes';
 const jobs = [
   ...listChecks().map((check) => () => runCheck(...check)),
-  ...names.map((name) => () => runFile(name)),
+  ...names.filter((name) => !runsAlone(name)).map((name) => () => runFile(name)),
 ];
 // One more process than there are cores, at most four: some files wait for most of their time.
 await runConcurrently(jobs, Math.min(4, availableParallelism() + 1));
+for (const name of names.filter(runsAlone)) await runFile(name);
 if (options.record) recordDurations(allNames, durations);
 if (!options.only && !options.engine && !options.rest && names.length < allNames.length) {
   console.log(`${allNames.length - names.length} slower files are left to npm run test:full`);
