@@ -22,6 +22,7 @@ const models: Readonly<Record<string, Case>> = {
   mlr: { options: ['--passes', '8', '--lambda', '1e-3'], error: 0.005 },
   lasso: { options: ['--lambda', '1e-2'], error: 0.005 },
   svm: { options: ['--loss', 'squared', '--lambda', '1e-3'], error: 0.005 },
+  boosting: { options: ['--n-estimators', '2'], error: 0.001 },
   dnn: { options: ['--layers', '4', '--passes', '1'], error: 0.05 },
   // With other activations the optimum that so few channels find depends on the order of the rows.
   cnn: {
@@ -47,6 +48,7 @@ const areSums = ['kmeans', 'nmf', 'sparse-coding'];
 
 type Done = {
   readonly objective: number;
+  readonly hosts?: number;
   readonly memoryBytesMax: number;
   readonly metrics: { readonly trainRmse: number };
 };
@@ -109,9 +111,11 @@ for (const { gigabytes, rows, which } of sizes) {
           // A network that has seen a row 50 times is not the one that has seen 50 copies of it.
           const least = networks.includes(model) ? 0 : 1 - error;
           assert.ok(least < ratio && ratio < 1 + error, `${model}: ${ratio} times the objective`);
-          assert.ok(found.memoryBytesMax < limitBytes, `${model}: ${found.memoryBytesMax} bytes`);
+          const bytes = (found.hosts ?? 1) * found.memoryBytesMax;
+          assert.ok(bytes < limitBytes, `${model}: ${bytes} bytes`);
         }
-        // Trees keep a byte for each column of each row: 5 GB and more.
+        if (which.includes('boosting')) return;
+        // Trees keep 4 bytes for each nonzero value: over 8 GB.
         const refused = await perpetuum(['train', 'boosting', all, '--memory', '4G']);
         assert.match(refused.err, /ERR_LIMIT .* boosting would need at least \d+\.\d GB/);
       }),
