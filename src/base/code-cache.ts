@@ -56,10 +56,10 @@ const createLazyRequire = (require: NodeJS.Require) => (name: string) => {
   });
 };
 
-function writeCache(path: string, contents: Buffer): void {
+function writeCache(path: string, createContents: () => Buffer): void {
   try {
     const tempPath = makeTempName(path);
-    writeFileSync(tempPath, contents);
+    writeFileSync(tempPath, createContents());
     renameSync(tempPath, path);
   } catch {
     // Ignore write errors: a cache only speeds up the next start.
@@ -70,16 +70,18 @@ function writeCache(path: string, contents: Buffer): void {
 function createSourceReader(archiveUrl: URL): (path: string, version: string) => string {
   let archive: PackageArchive | undefined;
   return (path, version) => {
+    if (existsSync(path)) return readFileSync(path, 'latin1');
     const cachePath = `${path}.${version}source`;
-    const found = [path, cachePath].find((candidate) => existsSync(candidate));
-    if (found !== undefined) return readFileSync(found, 'latin1');
+    const cached = existsSync(cachePath) ? readFileSync(cachePath, 'latin1') : '';
+    // A power loss can leave the cache incomplete. A whole file ends with the link to its source map.
+    if (cached.endsWith('.map\n')) return cached;
     if (existsSync(archiveUrl)) archive ??= openPackageArchive(readFileSync(archiveUrl));
     const source = archive?.read(basename(path));
     if (source === undefined) {
       const rule = `${path} no longer exists: perpetuum was rebuilt or updated during this run`;
       throw new SystemError('ERR_CONFIG', `${rule}\nrun the command again`);
     }
-    writeCache(cachePath, source);
+    writeCache(cachePath, () => source);
     return source.toString('latin1');
   };
 }
@@ -123,7 +125,7 @@ export function loadCompiled<Exports>(
     exports,
     keep() {
       for (const { cachePath, script } of uncached) {
-        writeCache(cachePath, script.createCachedData());
+        writeCache(cachePath, () => script.createCachedData());
       }
     },
   };

@@ -8,6 +8,7 @@ import {
   readFileSync,
   renameSync,
   rmSync,
+  truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
@@ -103,7 +104,11 @@ test('the shipped files train from their archives, and extract their code only o
     };
     const expected = train(packageFolder);
     assert.is(train(folder), expected);
-    rmSync(join(folder, 'build/dist/code.archive'));
+    const dist = join(folder, 'build/dist');
+    const extracted = readdirSync(dist).find((name) => /^program\.cjs.*source$/.test(name))!;
+    truncateSync(join(dist, extracted), 100);
+    assert.is(train(folder), expected, 'a truncated file is extracted again');
+    rmSync(join(dist, 'code.archive'));
     assert.is(train(folder), expected);
   }));
 
