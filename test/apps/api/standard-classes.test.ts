@@ -215,7 +215,7 @@ test('GridSearchCV rejects a misspelled key of a released class, and gridSearch 
     new library.GridSearchCV(lasso, { alpah: [1, 2] } as never),
     new library.GridSearchCV(library.makePipeline(new library.StandardScaler(), lasso), {
       lasso__alpah: [1, 2],
-    } as never),
+    }),
   ];
   for (const search of searches) {
     const outcome = await search.fit(X, z).then(() => 'accepted', String);
