@@ -6,14 +6,14 @@ import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { arch, cpus, platform } from 'node:os';
 import { dirname, join, parse } from 'node:path';
 import { parseArgs } from 'node:util';
-import { resultPath } from './bench-results.mjs';
+import { resultPath } from './docs/bench-results.mjs';
 import { nodeOptions, root, setup } from './setup.mjs';
 
 setup();
 if (!process.argv.includes('--no-build')) {
-  const { buildKernels } = await import('./kernels.mjs');
-  const { bundleProgram } = await import('./bundle.mjs');
-  const { bundleTests } = await import('./bundle-tests.mjs');
+  const { buildKernels } = await import('./kernels/modules.mjs');
+  const { bundleProgram } = await import('./bundles/dist.mjs');
+  const { bundleTests } = await import('./tests/bundle.mjs');
   await buildKernels();
   await bundleProgram();
   await bundleTests(() => false);

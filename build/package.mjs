@@ -1,10 +1,10 @@
 // Everything that the package has: kernels, bundles and type declarations.
-import { writeApiReference } from './api-reference.mjs';
-import { bundleProgram } from './bundle.mjs';
-import { declareGlobals, declarePackage, describeOptions } from './declarations.mjs';
-import { buildKernels } from './kernels.mjs';
-import { qualities } from './packed.mjs';
-import { writeReference } from './reference.mjs';
+import { writeApiReference } from './docs/api-reference.mjs';
+import { bundleProgram } from './bundles/dist.mjs';
+import { declareGlobals, declarePackage, describeOptions } from './bundles/declarations.mjs';
+import { buildKernels } from './kernels/modules.mjs';
+import { qualities } from './bundles/packed.mjs';
+import { writeReference } from './docs/reference.mjs';
 import { runTool } from './setup.mjs';
 
 /** `isSelected` filters the kernel files. */

@@ -30,7 +30,7 @@ if (isPublished) {
 } else if (!isBuilt && hasTools && !(command === 'exec' && isStarting())) {
   // npm has just installed the locked packages.
   if (['install', 'ci'].includes(command)) markInstalled();
-  const { isPlain } = await import('./kernels.mjs');
+  const { isPlain } = await import('./kernels/modules.mjs');
   const { buildPackage } = await import('./package.mjs');
   // The published package has all variants of the kernels. Compiling one takes half a minute, so an installation from
   // git makes do with the plain one.

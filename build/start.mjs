@@ -25,8 +25,8 @@ function run(...args) {
 }
 
 setup();
-const { buildFirstKernels, buildKernels } = await import('./kernels.mjs');
-const { bundleCliOnly, bundleProgram } = await import('./bundle.mjs');
+const { buildFirstKernels, buildKernels } = await import('./kernels/modules.mjs');
+const { bundleCliOnly, bundleProgram } = await import('./bundles/dist.mjs');
 if (!existsSync(join(root, 'build/page/index.html'))) {
   await Promise.all([buildFirstKernels(), bundleCliOnly()]);
 }

@@ -11,8 +11,8 @@ import { availableParallelism } from 'node:os';
 import { basename, join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root, setup, setupDrivers, setupTests } from './setup.mjs';
-import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './test-process.mjs';
-import { checkTiers, isQuick, recordDurations, sortByDuration } from './test-tiers.mjs';
+import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './tests/process.mjs';
+import { checkTiers, isQuick, recordDurations, sortByDuration } from './tests/tiers.mjs';
 
 const fileTimeoutMs = 420_000;
 
@@ -35,10 +35,10 @@ if (!options.all) delete process.env.NODE_EXTRA_CA_CERTS;
 setup();
 setupTests();
 if (options.all) setupDrivers();
-const { buildKernels } = await import('./kernels.mjs');
-const { bundleProgram } = await import('./bundle.mjs');
-const { bundleTests, bundleUnitTests, listTests } = await import('./bundle-tests.mjs');
-const { importSource } = await import('./import-source.mjs');
+const { buildKernels } = await import('./kernels/modules.mjs');
+const { bundleProgram } = await import('./bundles/dist.mjs');
+const { bundleTests, bundleUnitTests, listTests } = await import('./tests/bundle.mjs');
+const { importSource } = await import('./bundles/import-source.mjs');
 const { v8Flags } = await importSource(join(root, 'src/jobs/launcher/fork-host.ts'));
 
 function isSelected(name) {

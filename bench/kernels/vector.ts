@@ -1,8 +1,8 @@
 // Dense dot and axpy, in the first cache and from memory; exp; and the ladder from loop to f32_dot.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { variants } from '../../build/compile-kernel.mjs';
-import { compile } from '../../build/kernels.mjs';
+import { variants } from '../../build/kernels/compile.mjs';
+import { compile } from '../../build/kernels/modules.mjs';
 import { parameter, type Case } from '../bench.ts';
 import { f32, kernels, memory, copyToMemory, sequence, series } from './memory.ts';
 

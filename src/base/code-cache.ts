@@ -1,4 +1,4 @@
-// Loads the bundled program with V8's code cache, because compiling takes longer than a small job. build/parts.mjs
+// Loads the bundled program with V8's code cache, because compiling takes longer than a small job. build/bundles/parts.mjs
 // writes the bundle as CommonJS wrapped in functions. Dynamically imported parts are loaded on demand.
 //
 // Each file has its cache beside it. The cache's name includes the source hash, the V8 version and the kind of process,

@@ -1,5 +1,5 @@
 // The archives in which the package stores its kernels and the code of its processes and threads. The files of an
-// archive are similar, so they are compressed together: build/archives.mjs writes it.
+// archive are similar, so they are compressed together: build/bundles/embedded.mjs writes it.
 //
 //   one line of JSON, [[name, bytes], …]  │  the files' contents, concatenated, as one Brotli stream
 

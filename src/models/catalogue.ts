@@ -1,4 +1,4 @@
-// Names, options and summaries of all models, for the command line. The build (build/catalogue.mjs) replaces this
+// Names, options and summaries of all models, for the command line. The build (build/bundles/catalogue.mjs) replaces this
 // module with its value, so that a command can read them without loading any model's code.
 import { auto } from './auto/model.ts';
 import type { AnyModel } from './registry.ts';

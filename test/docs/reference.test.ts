@@ -21,10 +21,10 @@ function assertUpToDate(script: string): void {
 }
 
 test('reference: documented options, errors and limits match the code', () =>
-  assertUpToDate('build/reference.mjs'));
+  assertUpToDate('build/docs/reference.mjs'));
 
 test('reference: the API page matches the declarations, and every export has a doc comment', () =>
-  assertUpToDate('build/api-reference.mjs'));
+  assertUpToDate('build/docs/api-reference.mjs'));
 
 test('reference: every exported value is either on the API page or among the deprecated names', () => {
   const page = readFileSync(join(packageFolder, 'docs/reference/api.md'), 'utf8');

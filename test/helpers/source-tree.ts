@@ -83,7 +83,7 @@ export function listImports(file: SourceFile): readonly Import[] {
   for (const [, to = ''] of file.text.matchAll(dynamic))
     found.push({ to, typeOnly: false, late: true });
   return found.map(({ to, ...how }) => {
-    // The file as text: see build/page-text.mjs.
+    // The file as text: see build/bundles/page-text.mjs.
     const name = resolveSubpath(to.replace('?page', ''));
     const path = name.startsWith('.') ? posix.join(posix.dirname(file.path), name) : name;
     return { from: file.path, to: path, ...how };

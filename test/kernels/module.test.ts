@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { instantiateKernels } from '../../src/engine/memory/kernels.ts';
 import { kernelArguments } from '../../src/engine/memory/kernel-arguments.ts';
-import { checkModule } from '../../build/compile-kernel.mjs';
+import { checkModule } from '../../build/kernels/compile.mjs';
 import { variants } from '../helpers/lab.ts';
 
 const helper = (name: string) => `helpers/${name}`;

@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { readSignatures } from '../../build/kernel-signatures.mjs';
+import { readSignatures } from '../../build/kernels/signatures.mjs';
 import { createMemory } from '../../src/engine/memory/arena.ts';
 import { compileKernels, instantiateKernels } from '../../src/engine/memory/kernels.ts';
 import {
@@ -55,7 +55,7 @@ test('released kernels: a call reaches a kernel with the released parameters and
   const lines = [
     'Custom programs may call these kernels, which were changed or removed:',
     ...broken.map(({ release, text }) => `  ${text} (${release})`),
-    'Keep your change, run `node build/freeze-kernels.mjs`, and commit assembly/frozen.',
+    'Keep your change, run `node build/kernels/freeze.mjs`, and commit assembly/frozen.',
     'If you only renamed a parameter, restore its name instead. Do not edit released-kernels.txt.',
   ];
   assert.ok(broken.length === 0, lines.join('\n'));

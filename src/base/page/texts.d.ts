@@ -1,4 +1,4 @@
-// A `?page` import gives a page's script or style sheet as a string. build/page-text.mjs bundles and minifies it.
+// A `?page` import gives a page's script or style sheet as a string. build/bundles/page-text.mjs bundles and minifies it.
 declare module '*?page' {
   export const text: string;
 }

@@ -1,4 +1,4 @@
-// The type of `ctx.kernels` in the published declarations, where build/declarations.mjs puts it in place of `Kernels`.
+// The type of `ctx.kernels` in the published declarations, where build/bundles/declarations.mjs puts it in place of `Kernels`.
 import type { releasedArities } from './released-kernels.ts';
 
 /** The documented kernels. `n` counts elements, `a` is a scalar, and `x`, `y` and `out` are byte offsets. */

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { userVariants } from '../../../build/compile-kernel.mjs';
+import { userVariants } from '../../../build/kernels/compile.mjs';
 import { instantiateUserKernels } from '../../../src/engine/memory/user-kernels.ts';
 import { loadUserKernels } from '../../../src/engine/supervisor/user-kernels.ts';
 

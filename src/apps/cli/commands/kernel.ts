@@ -1,7 +1,7 @@
 // perpetuum kernel build: compiles the kernels of a program by the same rules as the package's own kernels.
 import { existsSync, rmSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { compileWith, userVariants } from '../../../../build/compile-kernel.mjs';
+import { compileWith, userVariants } from '../../../../build/kernels/compile.mjs';
 import { SystemError } from '../../../base/errors.ts';
 import { findCompiler } from '../../../tools/profiler/custom/compiler.ts';
 

@@ -4,7 +4,7 @@ import { readFileSync } from 'node:fs';
 import type { SourceMapPayload } from 'node:module';
 import { basename, dirname, join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { checkModule, userVariants } from '../../../../build/compile-kernel.mjs';
+import { checkModule, userVariants } from '../../../../build/kernels/compile.mjs';
 import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { findProjectFile } from '../../../base/project-file.ts';

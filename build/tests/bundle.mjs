@@ -2,11 +2,11 @@
 import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { writeArchives } from './archives.mjs';
-import { bundleNode, library } from './bundle-node.mjs';
-import { listEntries, listExamples } from './bundle.mjs';
-import { asEsModule, createNodeOptions } from './node-options.mjs';
-import { root, setupTests } from './setup.mjs';
+import { writeArchives } from '../bundles/embedded.mjs';
+import { bundleNode, library } from '../bundles/node.mjs';
+import { listEntries, listExamples } from '../bundles/dist.mjs';
+import { asEsModule, createNodeOptions } from '../bundles/node-options.mjs';
+import { root, setupTests } from '../setup.mjs';
 
 const outdir = join(root, 'build/test');
 

@@ -12,7 +12,7 @@ import { build } from 'esbuild';
 import { createHash } from 'node:crypto';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { basename, join, relative } from 'node:path';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 
 /** A chunk shared by at least this many dynamic imports goes into a common file. */
 const COMMON_CHUNK_MIN_USES = 6;

@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { brotliCompressSync, constants } from 'node:zlib';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 
 const cache = join(root, 'node_modules/.cache/perpetuum');
 

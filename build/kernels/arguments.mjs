@@ -2,8 +2,8 @@
 // has no names of arguments. Kernels that are called by name have files of their own: those of readers, and those of models.
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readSignatures } from './kernel-signatures.mjs';
-import { root } from './setup.mjs';
+import { readSignatures } from './signatures.mjs';
+import { root } from '../setup.mjs';
 
 const folder = join(root, 'assembly');
 const isReader = (source) => source.startsWith('parse/') && source !== 'parse/images';

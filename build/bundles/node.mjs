@@ -11,7 +11,7 @@ import { build } from 'esbuild';
 import { hoistDynamicImports } from './hoist-imports.mjs';
 import { asCommonJs, asEsModule } from './node-options.mjs';
 import { buildParts } from './parts.mjs';
-import { resolveImport, resolveSource, root } from './setup.mjs';
+import { resolveImport, resolveSource, root } from '../setup.mjs';
 
 const command = { in: join(root, 'src/apps/cli/main.ts'), out: 'cli' };
 const program = {

@@ -1,7 +1,7 @@
 // Reads the tables that the benchmarks write into bench/results.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 
 export const resultPath = (benchmark) => join(root, 'bench/results', `${benchmark}.md`);
 

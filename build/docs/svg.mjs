@@ -1,7 +1,7 @@
 // Drawing of the manual's charts as SVG, for light and for dark pages.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 
 export const width = 760;
 const themes = [

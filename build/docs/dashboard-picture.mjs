@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { crc32, deflateSync } from 'node:zlib';
 import { transform } from 'esbuild';
 import { PNG } from 'pngjs';
-import { root, setupTests } from './setup.mjs';
+import { root, setupTests } from '../setup.mjs';
 
 const colorsMax = 256;
 const splitChannels = (color) => [color >> 16, (color >> 8) & 255, color & 255];

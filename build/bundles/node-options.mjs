@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { catalogueData } from './catalogue.mjs';
 import { packedWasm } from './packed.mjs';
 import { packedPageText } from './page-text.mjs';
-import { defineVersion } from './setup.mjs';
+import { defineVersion } from '../setup.mjs';
 
 // The bundled CommonJS dependencies (piscina) still ask for `require` and `__dirname`. A bundler that
 // makes CommonJS of this again leaves nothing in import.meta, and has a `__filename`.

@@ -1,7 +1,7 @@
 // Decides which test files `npm test` runs, and in which order, from their recorded processor times.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 
 const path = join(root, 'test/durations.json');
 
@@ -47,7 +47,7 @@ const essential = [
 export function checkTiers(names) {
   const missing = essential.filter((name) => !names.includes(name));
   if (missing.length > 0)
-    throw new Error(`build/test-tiers.mjs: no test file ${missing.join(', ')}`);
+    throw new Error(`build/tests/tiers.mjs: no test file ${missing.join(', ')}`);
 }
 
 export const isQuick = (name) => (durations[name] ?? 0) <= unitSeconds || essential.includes(name);

@@ -2,7 +2,7 @@
 // model.
 import { join } from 'node:path';
 import { importSource } from './import-source.mjs';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 
 const source = join(root, 'src/models/catalogue.ts');
 let computed;

@@ -6,11 +6,11 @@
 import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { writeArchives } from './archives.mjs';
-import { bundleNode, eagerLibraryPlugin, library, shared } from './bundle-node.mjs';
+import { writeArchives } from './embedded.mjs';
+import { bundleNode, eagerLibraryPlugin, library, shared } from './node.mjs';
 import { createNodeOptions } from './node-options.mjs';
 import { recordPackages, writeNotices } from './notices.mjs';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 import { shortenLocalNames } from './shorten-locals.mjs';
 import { bundleTab, writeTablePage } from './tab.mjs';
 

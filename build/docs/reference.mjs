@@ -1,5 +1,5 @@
 // Writes options, errors and limits into the manual, from the code. `npm run build` writes it into the pages, and so
-// does `node build/reference.mjs`; with --check it only names the pages that would change.
+// does `node build/docs/reference.mjs`; with --check it only names the pages that would change.
 //
 //   <!-- options SUBJECT…: NAME… -->     a table of these options of models or of a command, by the texts of --help
 //   <!-- options SUBJECT… -->            a table of all other options, which no table of the page names
@@ -12,9 +12,9 @@
 // Existing links on the name of an option or command are preserved.
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { readCatalogue } from './catalogue.mjs';
-import { skipDynamicImports, importSource } from './import-source.mjs';
-import { root } from './setup.mjs';
+import { readCatalogue } from '../bundles/catalogue.mjs';
+import { skipDynamicImports, importSource } from '../bundles/import-source.mjs';
+import { root } from '../setup.mjs';
 
 const sources = [
   'src/apps/cli/arguments/commands.ts',

@@ -1,4 +1,4 @@
-// Reads the package's exports with the TypeScript compiler, as plain data for build/api-reference.mjs.
+// Reads the package's exports with the TypeScript compiler, as plain data for build/docs/api-reference.mjs.
 //
 //   Export   { name, aliases, entries, path, kind, doc, tags, signatures, bases, members }
 //   Member   { signatures, doc, tags }
@@ -8,8 +8,8 @@ import { readFileSync } from 'node:fs';
 import { join, relative } from 'node:path';
 import { SyntaxKind } from 'typescript/ast';
 import { API, SignatureKind, SymbolFlags, TypeFormatFlags } from 'typescript/sync';
-import { readCatalogue } from './catalogue.mjs';
-import { root } from './setup.mjs';
+import { readCatalogue } from '../bundles/catalogue.mjs';
+import { root } from '../setup.mjs';
 
 const formatFlags =
   TypeFormatFlags.NoTruncation |

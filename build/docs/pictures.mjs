@@ -1,6 +1,6 @@
-// node build/pictures.mjs: draws the pictures of the manual from models that it trains on examples/data, each for light and
-// for dark pages: docs/images/NAME.svg and NAME-dark.svg. `node build/pictures.mjs dashboard` draws that one alone, and
-// `node build/pictures.mjs map.csv` the map whose numbers `perpetuum report --only map --data map.csv` has written.
+// node build/docs/pictures.mjs: draws the pictures of the manual from models that it trains on examples/data, each for light and
+// for dark pages: docs/images/NAME.svg and NAME-dark.svg. `node build/docs/pictures.mjs dashboard` draws that one alone, and
+// `node build/docs/pictures.mjs map.csv` the map whose numbers `perpetuum report --only map --data map.csv` has written.
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
@@ -8,7 +8,7 @@ import { Boosting, BoostingRegressor, Cnn, Kmeans, Lda, Mf, Pca, close } from 'p
 import { dashboard } from './dashboard-picture.mjs';
 import { benchmarks } from './benchmarks-picture.mjs';
 import { scaleOut } from './scale-out-picture.mjs';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 import { dots, draw, lines, median, round, text, width } from './svg.mjs';
 
 const readExample = (name) => {

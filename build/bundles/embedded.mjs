@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { build } from 'esbuild';
 import { asCommonJs, embedded } from './node-options.mjs';
 import { compress } from './packed.mjs';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 
 /** `files`: pairs of a name and its contents. */
 function createArchive(files, quality) {

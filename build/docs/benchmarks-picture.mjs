@@ -2,7 +2,7 @@
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readResultRows, resultPath } from './bench-results.mjs';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 import { dots, draw, lines, median, text, width } from './svg.mjs';
 
 const [rowHeight, top, left, right] = [24, 66, 112, 610];

@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';
-import { root } from './setup.mjs';
+import { root } from '../setup.mjs';
 
 /** A test that fails may leave sockets open: its process gets this long to end after the summary. */
 const afterFailureMs = 3000;

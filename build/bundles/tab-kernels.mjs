@@ -3,7 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { deflateRawSync } from 'node:zlib';
 import { importSource } from './import-source.mjs';
-import { resolveSource, root } from './setup.mjs';
+import { resolveSource, root } from '../setup.mjs';
 
 /** Kernels for a memory that is not shared: they differ in the flags of the imported memory. */
 function unshareMemory(kernels) {

@@ -5,7 +5,7 @@ import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'nod
 import { basename, dirname, join, relative } from 'node:path';
 import { readCatalogue } from './catalogue.mjs';
 import { pruneDeclarations } from './prune-declarations.mjs';
-import { resolveImport, root } from './setup.mjs';
+import { resolveImport, root } from '../setup.mjs';
 
 const from = join(root, 'build/types/src');
 const to = join(root, 'build/types/package');

@@ -9,9 +9,9 @@ import {
   unoptimized,
   userVariants,
   variants,
-} from './compile-kernel.mjs';
-import { writeKernelArguments } from './kernel-arguments.mjs';
-import { root } from './setup.mjs';
+} from './compile.mjs';
+import { writeKernelArguments } from './arguments.mjs';
+import { root } from '../setup.mjs';
 
 /** Ignores the subfolder `frozen`, which shares no source with the other modules. */
 function newestMtime(folder) {

@@ -8,7 +8,7 @@ import { hoistDynamicImports } from './hoist-imports.mjs';
 import { importSource } from './import-source.mjs';
 import { recordPackages } from './notices.mjs';
 import { pageText } from './page-text.mjs';
-import { defineVersion, resolveSource, root } from './setup.mjs';
+import { defineVersion, resolveSource, root } from '../setup.mjs';
 import { embedKernels, kernelsPlaceholderPlugin } from './tab-kernels.mjs';
 
 const tab = resolveSource('src/apps/tab');
