@@ -9,9 +9,11 @@ permissions:
 jobs:
   test-all:
     runs-on: ubuntu-24.04
-    timeout-minutes: 350
+    timeout-minutes: 150
     steps:
       - uses: actions/checkout@v6
+        with:
+          fetch-depth: 0 # the frozen kernels are compiled from the release commits
       - uses: actions/setup-node@v6
         with:
           node-version: 24

@@ -1,11 +1,10 @@
 // Builds the kernels of the package and of the examples. compile-kernel.mjs explains and checks that a module owns no
 // state.
-import { existsSync, mkdirSync, readdirSync, renameSync, statSync, utimesSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, statSync, utimesSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import {
   compileUnchecked,
   compileWith,
-  frozenFlags,
   unoptimized,
   userVariants,
   variants,
@@ -74,10 +73,7 @@ export async function buildKernels(isSelected = () => true) {
       jobs.push(() => compile(join(root, file), output, flags));
     }
   }
-  const [frozen, frozenOutput] = [join(root, 'assembly/frozen'), join(out, 'frozen.release.wasm')];
-  if (!isDone(frozenOutput, newestMtime(frozen))) {
-    jobs.push(() => compile(join(frozen, 'index.ts'), frozenOutput, frozenFlags));
-  }
+  copyFileSync(join(root, 'build/kernels/frozen.wasm'), join(out, 'frozen.release.wasm'));
   const examples = join(root, 'examples');
   // Git keeps no empty folder: a clone may have no examples.
   const sources = existsSync(examples) ? readdirSync(examples) : [];

@@ -1,4 +1,5 @@
 // `ctx.kernels` of custom programs against every released signature.
+import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -12,6 +13,7 @@ import {
 import type { PublicKernels } from '../../src/engine/memory/public-signatures.ts';
 import { releasedArities } from '../../src/engine/memory/released-kernels.ts';
 import type { Kernels } from '../../src/engine/memory/signatures.ts';
+import { longTest } from '../helpers/long.ts';
 
 const read = (path: string) => readFileSync(new URL(`../../${path}`, import.meta.url), 'utf8');
 
@@ -26,7 +28,10 @@ const released = Array.from(
   }),
 );
 const current = readSignatures((path) => read(`assembly/${path}.ts`));
-const frozen = readSignatures((path) => read(`assembly/frozen/${path}.ts`));
+const stable = Array.from(
+  read('src/engine/memory/public-signatures.ts').matchAll(/readonly (\w+): (\(.*\)) =>/g),
+  ([, name, list]) => ({ name: name!, call: name + list!.replaceAll(': number', '') }),
+);
 
 const memory = createMemory(2 ** 21);
 const kernels = instantiateKernels(compileKernels('release'), memory);
@@ -42,23 +47,30 @@ function traceCalls(): Record<string, (...args: number[]) => unknown> {
   return instantiatePublicKernels(compileFrozenKernels(), { kernels: library, memory }, trace);
 }
 
-test('released kernels: a call reaches a kernel with the released parameters and types', () => {
+test('released kernels: a deprecated signature runs in the frozen module, and a stable one in the library', () => {
   const traced = traceCalls();
-  const texts = new Map([...current, ...frozen].map(({ name, text }) => [name, text]));
-  const latest = new Map(released.map((each) => [`${each.name} ${each.arity}`, each]));
-  const broken = [...latest.values()].filter(({ name, arity, text }) => {
-    const reached = [name, `${name}_${arity}`].some((each) => texts.has(each))
-      ? String(traced[name]!(...Array<number>(arity).fill(x)))
-      : '';
-    return texts.get(reached)?.replace(reached, name).replace(/\$\d+/g, '') !== text;
+  const { exports } = new WebAssembly.Instance(compileFrozenKernels(), { env: { memory } });
+  const broken = released.filter(({ name, arity, text }) => {
+    const reached = String(traced[name]!(...Array<number>(arity).fill(x)));
+    const frozen = exports[reached] as (() => number) | undefined;
+    if (frozen !== undefined) return frozen.length !== arity;
+    return (
+      !stable.some((each) => each.name === name) || !current.some((each) => each.text === text)
+    );
   });
-  const lines = [
-    'Custom programs may call these kernels, which were changed or removed:',
-    ...broken.map(({ release, text }) => `  ${text} (${release})`),
-    'Keep your change, run `node build/kernels/freeze.mjs`, and commit assembly/frozen.',
-    'If you only renamed a parameter, restore its name instead. Do not edit released-kernels.txt.',
-  ];
-  assert.ok(broken.length === 0, lines.join('\n'));
+  assert.equal(broken, []);
+  assert.equal(
+    stable.filter(({ name }) => name in exports),
+    [],
+  );
+});
+
+longTest('released kernels: the release commits compile to the committed frozen module', () => {
+  const { status, stderr } = spawnSync(process.execPath, ['build/kernels/freeze.mjs', '--check'], {
+    cwd: new URL('../../', import.meta.url),
+    encoding: 'utf8',
+  });
+  assert.is(status, 0, stderr);
 });
 
 test('released kernels: versions with the same number of arguments are told apart', () => {
@@ -94,16 +106,13 @@ test('released kernels: both signatures of one name compute their results', () =
   assert.equal([...values], [15_000, 290]);
 });
 
-test('released kernels: the manual lists the stable ones, and none of them is frozen', () => {
-  const declared = read('src/engine/memory/public-signatures.ts').matchAll(
-    /readonly (\w+): (\(.*\)) =>/g,
-  );
-  const stable = Array.from(declared, ([, name, list]) => name + list!.replaceAll(': number', ''));
+test('released kernels: the manual lists the stable ones', () => {
+  const calls = stable.map(({ call }) => call);
   const documented = read('docs/kernels/writing.md').match(/(?<=`)[fi]\d\d_\w+\(.*?\)/g);
-  assert.equal(documented?.sort(), stable.sort());
+  assert.equal(documented?.sort(), calls.sort());
   const live = current.map(({ name, parameters }) => `${name}(${parameters.join(', ')})`);
   assert.equal(
-    stable.filter((call) => !live.includes(call)),
+    calls.filter((call) => !live.includes(call)),
     [],
   );
 });

@@ -1,5 +1,5 @@
-// Builds `ctx.kernels` of custom programs: every released kernel, and no other. A released signature runs in the frozen
-// module (assembly/frozen) if that has it, and otherwise in the library's own.
+// Builds `ctx.kernels` of custom programs: every released kernel, and no other. The stable kernels are the library's own.
+// All deprecated ones run in the frozen module (build/kernels/freeze.mjs), so internal kernels are free to change.
 import { readPackageFile } from '../../base/package-files.ts';
 import type { MeterKernels } from './kernels.ts';
 import { userConstants } from './layout.ts';

@@ -3,7 +3,7 @@
 import { limits } from '../../../base/limits.ts';
 import { kernelArguments } from '../../memory/kernel-arguments.ts';
 
-/** Frozen kernels share the first slot. */
+/** Kernels that only the frozen module has share the first slot. */
 const builtInSlots = new Map(
   ['deprecated', ...Object.keys(kernelArguments)].map((name, slot) => [name, slot]),
 );
