@@ -5,8 +5,6 @@ import { stopSignals, warningSignals } from '../src/base/signals.ts';
 import type { StopSignal, WarningSignal } from '../src/base/signals.ts';
 import { startThread } from '../src/engine/supervisor/thread.ts';
 
-declare const PERPETUUM_PROGRAM: string;
-
 // Signals are ignored: only the process monitor decides when to stop, and with which exit code. Ctrl-C, a closed terminal and
 // a service manager all signal the whole process group.
 const names = [...Object.keys(stopSignals), ...warningSignals] as (StopSignal | WarningSignal)[];
@@ -18,11 +16,7 @@ if (process.send === undefined) {
 } else {
   const worker = startThread('worker');
   const program = new URL('./program.cjs', import.meta.url);
-  const { exports, keep } = loadCompiled<typeof import('./program.ts')>(
-    program,
-    PERPETUUM_PROGRAM,
-    'host',
-  );
-  process.once('exit', keep);
+  const { exports, keep } = loadCompiled<typeof import('./program.ts')>(program, 'host');
+  process.once('exit', () => keep());
   void exports.serveHost(worker);
 }

@@ -2,10 +2,8 @@
 // starting a process and its threads for each.
 import { loadCompiled } from '../src/base/code-cache.ts';
 
-declare const PERPETUUM_PROGRAM: string;
-
 const program = new URL('./program.cjs', import.meta.url);
-const { exports } = loadCompiled<typeof import('./program.ts')>(program, PERPETUUM_PROGRAM, 'host');
+const { exports } = loadCompiled<typeof import('./program.ts')>(program, 'host');
 void exports.serveLane();
 // The report's process has ended.
 process.on('disconnect', () => process.exit(1));

@@ -3,12 +3,10 @@ import { cachedDataVersionTag } from 'node:v8';
 import { loadCompiled } from '../src/base/code-cache.ts';
 import type { LoaderResult, LoaderTask } from '../src/data/tasks.ts';
 
-declare const PERPETUUM_THREADS: string;
-
 function loadCode() {
   const file = new URL('./threads.cjs', import.meta.url);
   const key = `worker.${cachedDataVersionTag()}`;
-  return loadCompiled<typeof import('./threads.ts')>(file, PERPETUUM_THREADS, key).exports.loader();
+  return loadCompiled<typeof import('./threads.ts')>(file, key).exports.loader();
 }
 let code: ReturnType<typeof loadCode> | undefined;
 

@@ -4,14 +4,8 @@ import { isMainThread, workerData } from 'node:worker_threads';
 import { loadCompiled } from '../src/base/code-cache.ts';
 import type { ThreadTask } from '../src/tools/profiler/serve.ts';
 
-declare const PERPETUUM_PROGRAM: string;
-
 const program = new URL('./program.cjs', import.meta.url);
-const { exports } = loadCompiled<typeof import('./program.ts')>(
-  program,
-  PERPETUUM_PROGRAM,
-  'profiler',
-);
+const { exports } = loadCompiled<typeof import('./program.ts')>(program, 'profiler');
 const entry = fileURLToPath(import.meta.url);
 void exports.profiling().then(({ runThread, serveProfiler }) => {
   if (isMainThread) serveProfiler(entry);

@@ -1,5 +1,5 @@
 // One module with all kernels. A kernel is a plain function of dimensions and byte offsets into the shared memory.
-// The module has no state: build/kernels/modules.mjs explains why, and checks it.
+// The module has no state: build/kernels/compile.mjs explains why, and checks it.
 export * from './linalg/vector';
 export * from './linalg/vector64';
 export * from './linalg/rows';

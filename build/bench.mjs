@@ -1,23 +1,20 @@
 // npm run bench [-- --only NAME] [--smoke]: runs each *.bench.ts in bench/, one at a time, in its own process. Prints
 // the tables and saves them, with a description of the machine, in bench/results/. Other options go to the benchmarks.
-// --no-build reuses the build of the previous run.
+// --no-build keeps the build of the previous run, even if sources have changed.
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, writeFileSync } from 'node:fs';
 import { arch, cpus, platform } from 'node:os';
 import { dirname, join, parse } from 'node:path';
 import { parseArgs } from 'node:util';
 import { resultPath } from './docs/bench-results.mjs';
-import { nodeOptions, root, setup } from './setup.mjs';
+import { nodeOptions, root, setup, setupTests } from './setup.mjs';
 
 setup();
-if (!process.argv.includes('--no-build')) {
-  const { buildKernels } = await import('./kernels/modules.mjs');
-  const { bundleProgram } = await import('./bundles/dist.mjs');
-  const { bundleTests } = await import('./tests/bundle.mjs');
-  await buildKernels();
-  await bundleProgram();
-  await bundleTests(() => false);
-}
+setupTests();
+const { buildKernels } = await import('./kernels/modules.mjs');
+const { bundlePackage } = await import('./bundles/dist.mjs');
+const { bundleTests } = await import('./tests/bundle.mjs');
+const { listBenchmarks } = await import('./tests/files.mjs');
 
 const onlyAt = process.argv.indexOf('--only');
 const only = (onlyAt > 0 && process.argv[onlyAt + 1]) || '';
@@ -55,16 +52,20 @@ function describeMachine() {
 }
 
 const machine = describeMachine();
-const files = readdirSync(join(root, 'bench'), { recursive: true }).filter(
-  (file) => file.endsWith('.bench.ts') && file.includes(only),
+const benchmarks = listBenchmarks().filter(({ path }) =>
+  path.slice('bench/'.length).includes(only),
 );
-if (files.length === 0) console.error(`no benchmark's name has "${only}" in it`);
-let failed = files.length === 0;
-for (const file of files.sort()) {
-  const name = nameResults(file.replace('.bench.ts', ''));
+if (benchmarks.length === 0) console.error(`no benchmark's name has "${only}" in it`);
+else if (!process.argv.includes('--no-build')) {
+  await buildKernels();
+  await bundlePackage();
+  await bundleTests({ benchmarks });
+}
+let failed = benchmarks.length === 0;
+for (const benchmark of benchmarks) {
+  const name = nameResults(benchmark.path.slice('bench/'.length, -'.bench.ts'.length));
   console.error(`${name} …`);
-  const built = file.replace(/\.ts$/, '.js').replaceAll(/[\\/]/g, '-');
-  const flags = [...nodeOptions, join(root, 'build/test', built)];
+  const flags = [...nodeOptions, join(root, 'build/test', `${benchmark.name}.js`)];
   const result = spawnSync(process.execPath, [...flags, ...options], {
     cwd: root,
     encoding: 'utf8',

@@ -1,27 +1,23 @@
-// Everything that the package has: kernels, bundles and type declarations.
-import { writeApiReference } from './docs/api-reference.mjs';
-import { bundleProgram } from './bundles/dist.mjs';
-import { declareGlobals, declarePackage, describeOptions } from './bundles/declarations.mjs';
+// Everything that the package has: kernels, bundles, type declarations and the generated parts of the manual.
+import { writeDeclarations } from './bundles/declarations.mjs';
+import { bundlePackage } from './bundles/dist.mjs';
+import { bundleInputs } from './bundles/node.mjs';
+import { hashInputs, listFiles, runStep } from './incremental.mjs';
 import { buildKernels } from './kernels/modules.mjs';
-import { qualities } from './bundles/packed.mjs';
-import { writeReference } from './docs/reference.mjs';
-import { runTool } from './setup.mjs';
 
-/** `isSelected` filters the kernel files. */
-export async function buildPackage(isSelected) {
-  await buildKernels(isSelected);
-  await bundleProgram(qualities.small);
-  // Only writes the declarations; `npm test` checks the types.
-  process.exitCode = runTool('node_modules/typescript/bin/tsc', ['-p', '.', '--noCheck']);
-  await describeOptions();
-  writeReference();
-  await writeApiReference();
-  declareGlobals();
-  declarePackage([
-    'index',
-    'models/anywhere/index',
-    'models/anywhere/nets',
-    'models/anywhere/tables',
-    'apps/tab/index',
-  ]);
+/** The pages are rewritten in place. As outputs, they make the step run again when they are edited. */
+const writeManual = () =>
+  runStep('manual', hashInputs([...bundleInputs, 'build/docs'], listFiles('docs')), async () => {
+    const { writeReference } = await import('./docs/reference.mjs');
+    const { writeApiReference } = await import('./docs/api-reference.mjs');
+    writeReference();
+    await writeApiReference();
+    return ['docs'];
+  });
+
+export async function buildPackage() {
+  await buildKernels();
+  await bundlePackage();
+  await writeDeclarations();
+  await writeManual();
 }

@@ -2,7 +2,7 @@
 // a clone has no build, but an installed package needs one.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { markInstalled, root, setup, startPidFile } from './setup.mjs';
+import { markInstalled, root, startPidFile } from './setup.mjs';
 
 /** True while `npm start` builds the rest of what `npx perpetuum` needs. */
 function isStarting() {
@@ -24,15 +24,9 @@ const hasTools = existsSync(join(root, 'node_modules/esbuild'));
 
 if (isPublished) {
   // An archive always has the current sources, whatever was built before.
-  setup();
-  const { buildPackage } = await import('./package.mjs');
-  await buildPackage();
+  await import('./build.mjs');
 } else if (!isBuilt && hasTools && !(command === 'exec' && isStarting())) {
   // npm has just installed the locked packages.
   if (['install', 'ci'].includes(command)) markInstalled();
-  const { isPlain } = await import('./kernels/modules.mjs');
-  const { buildPackage } = await import('./package.mjs');
-  // The published package has all variants of the kernels. Compiling one takes half a minute, so an installation from
-  // git makes do with the plain one.
-  await buildPackage(isPlain);
+  await import('./package.mjs').then(({ buildPackage }) => buildPackage());
 }

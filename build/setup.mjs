@@ -91,6 +91,8 @@ function install(folder) {
 }
 
 export function setup() {
+  // esbuild is written in Go, whose garbage collector would take a quarter of its time.
+  process.env.GOGC ??= '400';
   requireNode();
   install(root);
 }

@@ -5,9 +5,6 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root, setup, startPidFile } from './setup.mjs';
 
-// esbuild is written in Go, whose garbage collector would take a quarter of its time.
-process.env.GOGC ??= '400';
-
 const table = 'examples/data/customers.csv';
 const out = 'churn';
 
@@ -25,10 +22,11 @@ function run(...args) {
 }
 
 setup();
-const { buildFirstKernels, buildKernels } = await import('./kernels/modules.mjs');
-const { bundleCliOnly, bundleProgram } = await import('./bundles/dist.mjs');
+const { buildKernels } = await import('./kernels/modules.mjs');
+const { bundleCommandOnly, bundlePackage } = await import('./bundles/dist.mjs');
 if (!existsSync(join(root, 'build/page/index.html'))) {
-  await Promise.all([buildFirstKernels(), bundleCliOnly()]);
+  await buildKernels({ optimize: false });
+  await bundleCommandOnly();
 }
 run('train', 'auto', table, '--out', out);
 run('explain', out);
@@ -39,5 +37,5 @@ writeFileSync(startPidFile, String(process.pid));
 process.once('exit', () => rmSync(startPidFile, { force: true }));
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.once(signal, () => process.exit(1));
 await buildKernels();
-await bundleProgram();
+await bundlePackage();
 console.error('In a browser: open build/page/index.html, and drop your own table on it.');

@@ -1,16 +1,17 @@
 // Builds, then runs the static checks and a tier of the test files. Ends with the line `N passed, N failed`.
 //
-//   (no option)      static checks and the quick tier (test-tiers.mjs)
+//   (no option)      static checks and the quick tier (tests/tiers.mjs)
 //   --full           static checks and every file; with --rest, only the slower files
 //   --all            the same with the long cases
 //   --engine         the types and tests of src/engine
 //   --only A,B       the files with A or B in their names; builds only what they need
+//   --changed        likewise, the files that are closest to the uncommitted changes, or to those --since COMMIT
 //   --record         also writes the files' processor times to test/durations.json
-import { readdirSync } from 'node:fs';
 import { availableParallelism } from 'node:os';
-import { basename, join } from 'node:path';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { root, setup, setupDrivers, setupTests } from './setup.mjs';
+import { engineCheck, listChecks } from './tests/checks.mjs';
 import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './tests/process.mjs';
 import { checkTiers, isQuick, recordDurations, sortByDuration } from './tests/tiers.mjs';
 
@@ -24,6 +25,8 @@ const { values: options } = parseArgs({
     all: flag,
     engine: flag,
     record: flag,
+    changed: flag,
+    since: { type: 'string', default: 'HEAD' },
     only: { type: 'string' },
   },
 });
@@ -36,59 +39,39 @@ setup();
 setupTests();
 if (options.all) setupDrivers();
 const { buildKernels } = await import('./kernels/modules.mjs');
-const { bundleProgram } = await import('./bundles/dist.mjs');
-const { bundleTests, bundleUnitTests, listTests } = await import('./tests/bundle.mjs');
+const { bundlePackage } = await import('./bundles/dist.mjs');
+const { writeDeclarations } = await import('./bundles/declarations.mjs');
+const { bundleTests, listTestArguments } = await import('./tests/bundle.mjs');
+const { listChangedFiles, selectRelatedTests } = await import('./tests/changed.mjs');
+const { findNeeds, listBenchmarks, listTests } = await import('./tests/files.mjs');
 const { importSource } = await import('./bundles/import-source.mjs');
 const { v8Flags } = await importSource(join(root, 'src/jobs/launcher/fork-host.ts'));
 
+const isEditLoop = options.only !== undefined || options.changed;
+
 function isSelected(name) {
-  if (options.only) return options.only.split(',').some((part) => part && name.includes(part));
+  if (isEditLoop) return options.only.split(',').some((part) => part && name.includes(part));
   if (options.engine) return name.startsWith('engine-');
   if (options.rest) return !isQuick(name);
   return options.full || options.all || isQuick(name);
 }
 
-async function build(names) {
-  const isNamed = (file) => names.includes(file.replace('.test.js', ''));
-  if (options.all) {
-    // The long cases install the package, which has declarations.
-    await import('./build.mjs');
-    return bundleTests(isNamed);
-  }
-  await buildKernels();
-  const needs = options.only
-    ? await bundleUnitTests(isNamed)
-    : { program: !options.engine, actors: true };
-  if (needs.program) await bundleProgram();
-  if (needs.actors) await bundleTests(isNamed);
+function selectTests(tests) {
+  if (!options.changed) return tests.filter(({ name }) => isSelected(name));
+  return selectRelatedTests(listChangedFiles(options.since), tests);
 }
 
-function listChecks() {
-  const tool = (script) => join(root, 'node_modules', script);
-  const checkTypes = (name, ...projects) => [name, [tool('typescript/bin/tsc'), '-b', ...projects]];
-  const engine = checkTypes(
-    'types of the engine with base alone (tsc)',
-    'src/engine/tsconfig.alone.json',
-  );
-  if (options.only || options.rest) return [];
-  if (options.engine) return [engine];
-  const pages = readdirSync(join(root, 'src'), { recursive: true })
-    .filter((path) => basename(path) === 'tsconfig.json')
-    .map((path) => join('src', path));
-  return [
-    checkTypes(
-      'types of the sources, the pages and the tests, each alone (tsc)',
-      '.',
-      ...pages,
-      'test',
-    ),
-    engine,
-    ['format (oxfmt)', [tool('oxfmt/bin/oxfmt'), '--check', '.']],
-    [
-      'lint (oxlint, type-aware)',
-      [tool('oxlint/bin/oxlint'), '--type-aware', '--max-warnings', '0'],
-    ],
-  ];
+function selectChecks() {
+  if (isEditLoop || options.rest) return [];
+  return options.engine ? [engineCheck] : listChecks();
+}
+
+async function build(tests) {
+  const needs = findNeeds(tests);
+  await buildKernels({ optimize: !isEditLoop || options.all || needs.optimizedKernels });
+  if (needs.dist) await bundlePackage();
+  if (needs.declarations || options.all) await writeDeclarations();
+  await bundleTests({ tests, benchmarks: needs.benchmarks ? listBenchmarks() : [] });
 }
 
 const totals = { passed: 0, failed: 0, skipped: 0 };
@@ -101,8 +84,9 @@ async function runCheck(name, arguments_) {
   totals[failed ? 'failed' : 'passed'] += 1;
 }
 
-async function runFile(name) {
-  const arguments_ = [...v8Flags, join(root, 'build/test', `${name}.test.js`)];
+async function runFile(test) {
+  const { name } = test;
+  const arguments_ = [...v8Flags, ...listTestArguments(test)];
   const result = await (options.all
     ? runNode(name, arguments_, 20 * fileTimeoutMs, { TEST_ALL: '1' })
     : runNode(name, arguments_, fileTimeoutMs));
@@ -112,7 +96,7 @@ async function runFile(name) {
   const head = `${counts.failed > 0 ? 'FAIL' : 'ok  '} ${name} ${counts.passed} passed`;
   const skipped = counts.skipped > 0 ? `, ${counts.skipped} skipped` : '';
   console.log(`${head}${skipped} ${result.seconds.toFixed(1)} s`);
-  for (const line of result.output.match(/^SKIPPED.*$/gm) ?? []) console.log(`     ${line}`);
+  for (const line of result.output.match(/^(SKIPPED|SEED).*$/gm) ?? []) console.log(`     ${line}`);
   if (counts.failed > 0) console.log(mapToSources(result.output), `exit ${result.code}`);
 }
 
@@ -124,23 +108,29 @@ async function runConcurrently(jobs, width) {
   await Promise.all(runners);
 }
 
-const allNames = listTests();
+const allTests = listTests();
+const allNames = allTests.map(({ name }) => name);
 checkTiers(allNames);
-const names = sortByDuration(allNames.filter(isSelected));
-await build(names);
+const tests = sortByDuration(selectTests(allTests));
+if (tests.length === 0) {
+  console.log(options.changed ? 'no change affects a test file' : 'no test file has such a name');
+  console.log('0 passed, 0 failed');
+  process.exit(options.changed ? 0 : 1);
+}
+await build(tests);
 takeChildCpuSeconds();
 // These long cases need every core to finish within their time limits.
-const runsAlone = (name) => options.all && name === 'jobs-gigabytes';
+const runsAlone = ({ name }) => options.all && name === 'jobs-gigabytes';
 const jobs = [
-  ...listChecks().map((check) => () => runCheck(...check)),
-  ...names.filter((name) => !runsAlone(name)).map((name) => () => runFile(name)),
+  ...selectChecks().map((check) => () => runCheck(...check)),
+  ...tests.filter((test) => !runsAlone(test)).map((test) => () => runFile(test)),
 ];
 // One more process than there are cores, at most four: some files wait for most of their time.
 await runConcurrently(jobs, Math.min(4, availableParallelism() + 1));
-for (const name of names.filter(runsAlone)) await runFile(name);
+for (const test of tests.filter(runsAlone)) await runFile(test);
 if (options.record) recordDurations(allNames, durations);
-if (!options.only && !options.engine && !options.rest && names.length < allNames.length) {
-  console.log(`${allNames.length - names.length} slower files are left to npm run test:full`);
+if (!isEditLoop && !options.engine && !options.rest && tests.length < allNames.length) {
+  console.log(`${allNames.length - tests.length} slower files are left to npm run test:full`);
 }
 if (totals.skipped > 0) console.log(`${totals.skipped} skipped: long cases of npm run test:all`);
 console.log(`${totals.passed} passed, ${totals.failed} failed`);

@@ -1,8 +1,7 @@
 // Dense dot and axpy, in the first cache and from memory; exp; and the ladder from loop to f32_dot.
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { variants } from '../../build/kernels/compile.mjs';
-import { compile } from '../../build/kernels/modules.mjs';
+import { compileWith, variants } from '../../build/kernels/compile.mjs';
 import { parameter, type Case } from '../bench.ts';
 import { f32, kernels, memory, copyToMemory, sequence, series } from './memory.ts';
 
@@ -43,7 +42,9 @@ for (const name of series) {
   const output = resolvePath(`../bench/ladder.${name}.wasm`);
   // The module shares its memory with the package's kernels, and must not overwrite their constants.
   const flags = [...variants[name], '--memoryBase', String(32 * 1024)];
-  await compile(resolvePath('../../assembly/bench/ladder.ts'), output, flags);
+  const source = 'assembly/bench/ladder.ts';
+  const cwd = resolvePath('../../');
+  await compileWith('node_modules/assemblyscript/bin/asc.js', { source, output, flags, cwd });
   const module = new WebAssembly.Module(readFileSync(output));
   const { exports } = new WebAssembly.Instance(module, { env: { memory } });
   ladders.set(name, exports as Ladder);

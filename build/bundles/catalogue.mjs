@@ -5,17 +5,17 @@ import { importSource } from './import-source.mjs';
 import { root } from '../setup.mjs';
 
 const source = join(root, 'src/models/catalogue.ts');
-let computed;
+let loaded;
 
 /** The models' names, summaries and options. */
-export const readCatalogue = async () => (await importSource(source)).catalogue;
+export const readCatalogue = async () => (await (loaded ??= importSource(source))).catalogue;
 
 /** `keys`: the only fields to keep, at any depth; all by default. */
 const createPlugin = (keys) => ({
   name: 'catalogue-data',
   setup({ onLoad }) {
     onLoad({ filter: /[\\/]src[\\/]models[\\/]catalogue\.ts$/ }, async () => {
-      const data = await (computed ??= readCatalogue());
+      const data = await readCatalogue();
       const text = JSON.stringify(data, keys);
       return { contents: `export const catalogue = JSON.parse(${JSON.stringify(text)});` };
     });

@@ -4,8 +4,9 @@
 import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, dirname, join, relative } from 'node:path';
 import { readCatalogue } from './catalogue.mjs';
-import { pruneDeclarations } from './prune-declarations.mjs';
-import { resolveImport, root } from '../setup.mjs';
+import { bundleInputs } from './node.mjs';
+import { hashInputs, runStep } from '../incremental.mjs';
+import { resolveImport, root, runTool } from '../setup.mjs';
 
 const from = join(root, 'build/types/src');
 const to = join(root, 'build/types/package');
@@ -33,7 +34,7 @@ function commentOptions(text, models) {
   );
 }
 
-export async function describeOptions() {
+async function describeOptions() {
   const models = await readCatalogue();
   for (const name of readdirSync(join(from, 'models'), { recursive: true })) {
     if (!name.endsWith('.d.ts')) continue;
@@ -55,7 +56,7 @@ const globals = `declare global {
 }
 `;
 
-export function declareGlobals() {
+function declareGlobals() {
   const index = join(from, 'index.d.ts');
   const text = readFileSync(index, 'utf8');
   if (!text.includes(globals)) writeFileSync(index, text + globals);
@@ -85,28 +86,40 @@ function readEmitted(path) {
   return file === join(from, 'engine/program/program.d.ts') ? hideInternalKernels(text) : text;
 }
 
-/** Replaces the package's declarations with `entries` and the files that they import. Returns their paths. */
-function writeWithImports(entries, read) {
+/** Replaces the package's declarations with `entries` and the files that they import. */
+function writeWithImports(entries) {
   rmSync(to, { recursive: true, force: true });
   const files = new Set(entries);
   for (const file of files) {
-    const text = read(file);
+    const text = readEmitted(file);
     mkdirSync(dirname(file), { recursive: true });
     writeFileSync(file, text);
     for (const [, path] of text.matchAll(/(?:from |import\()['"](\.[^'"]+)\.ts['"]/g)) {
       files.add(join(dirname(file), `${path}.d.ts`));
     }
   }
-  return [...files];
 }
 
-/** `names`: the package's entry points, as paths relative to `src`. */
-export function declarePackage(names) {
-  const entries = names.map((name) => join(to, `${name}.d.ts`));
-  const pruned = pruneDeclarations(to, writeWithImports(entries, readEmitted), entries);
-  writeWithImports(entries, (file) => pruned.get(file));
-  for (const name of names) {
-    writeFileSync(join(to, `${name}.d.mts`), `export * from './${basename(name)}.js';\n`);
-  }
-  writeFileSync(join(to, 'package.json'), '{ "type": "commonjs" }\n');
-}
+/** The package's entry points, as paths relative to `src`. */
+const entryNames = [
+  'index',
+  'models/anywhere/index',
+  'models/anywhere/nets',
+  'models/anywhere/tables',
+  'apps/tab/index',
+];
+
+export const writeDeclarations = () =>
+  runStep('declarations', hashInputs(bundleInputs), async () => {
+    // `npm test` checks the types.
+    const status = runTool('node_modules/typescript/bin/tsc', ['-p', '.', '--noCheck']);
+    if (status !== 0) throw new Error('tsc could not write the declarations');
+    await describeOptions();
+    declareGlobals();
+    writeWithImports(entryNames.map((name) => join(to, `${name}.d.ts`)));
+    for (const name of entryNames) {
+      writeFileSync(join(to, `${name}.d.mts`), `export * from './${basename(name)}.js';\n`);
+    }
+    writeFileSync(join(to, 'package.json'), '{ "type": "commonjs" }\n');
+    return ['build/types/package'];
+  });

@@ -3,15 +3,17 @@
 //   build/dist       the command, the library and the actors, with their dependencies, so that installing the package
 //                    installs nothing else; anywhere*.js and tab.js are for browsers
 //   build/examples   the examples as JavaScript, for users without TypeScript
-import { existsSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+//   build/page       the page that trains on a dropped table
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { writeArchives } from './embedded.mjs';
-import { bundleNode, eagerLibraryPlugin, library, shared } from './node.mjs';
-import { createNodeOptions } from './node-options.mjs';
-import { recordPackages, writeNotices } from './notices.mjs';
+import { hashInputs, listFiles, runStep } from '../incremental.mjs';
 import { root } from '../setup.mjs';
-import { shortenLocalNames } from './shorten-locals.mjs';
+import { bundleCommonJsLibrary, writeCommonJsCopy } from './commonjs.mjs';
+import { writeEmbedded } from './embedded.mjs';
+import { createNodeOptions } from './node-options.mjs';
+import { bundleCommand, bundleInputs, bundleLibrary } from './node.mjs';
+import { recordPackages, writeNotices } from './notices.mjs';
 import { bundleTab, writeTablePage } from './tab.mjs';
 
 const dist = join(root, 'build/dist');
@@ -23,24 +25,14 @@ const anywhere = {
   'anywhere-tables': 'src/models/anywhere/tables.ts',
 };
 
-/** Lists the sources in a folder, recursively; `data/fuzz.test.ts` becomes `data-fuzz.test.js`. */
-export function listEntries(folder, suffix) {
-  if (!existsSync(join(root, folder))) return [];
-  return readdirSync(join(root, folder), { recursive: true })
-    .filter((name) => name.endsWith(suffix) && !name.includes('node_modules'))
-    .map((name) => ({
-      in: join(root, folder, name),
-      out: name.replace(/\.ts$/, '').replaceAll(/[\\/]/g, '-'),
-    }));
-}
-
 export const listExamples = () =>
-  listEntries('examples', '.ts').filter(({ out }) => !out.endsWith('.kernel'));
+  listFiles('examples').filter((path) => /(?<!\.kernel)\.ts$/.test(path));
 
 /** Writes each entry point as one small file, which a page can load as it is. */
 const bundleAnywhere = () =>
   build({
-    entryPoints: Object.entries(anywhere).map(([out, path]) => ({ in: join(root, path), out })),
+    absWorkingDir: root,
+    entryPoints: anywhere,
     outdir: dist,
     bundle: true,
     minify: true,
@@ -50,40 +42,38 @@ const bundleAnywhere = () =>
     logLevel: 'warning',
   });
 
-/** Writes the examples as JavaScript. */
-async function writeExamples() {
-  const outdir = join(root, 'build/examples');
-  rmSync(outdir, { recursive: true, force: true });
-  await build({ outdir, entryPoints: listExamples(), format: 'esm' });
-}
+const writeExamples = () =>
+  build({
+    absWorkingDir: root,
+    entryPoints: listExamples(),
+    outdir: 'build/examples',
+    format: 'esm',
+  });
 
-/** Bundles the command alone, as fast as possible: for the first training in a clone. */
-export function bundleCliOnly() {
-  rmSync(dist, { recursive: true, force: true });
-  return bundleNode(createNodeOptions(dist), []);
-}
+/** Bundles the command alone, for the first training in a clone. */
+export const bundleCommandOnly = () => bundleCommand(createNodeOptions(dist));
 
-/** `quality`: of the compression (packed.mjs). */
-export async function bundleProgram(quality) {
-  rmSync(dist, { recursive: true, force: true });
-  const options = createNodeOptions(dist);
-  options.plugins.push(recordPackages);
-  await bundleNode({ ...options, sourcemap: true }, library, [eagerLibraryPlugin]);
-  // The shared files are minified already. Another pass would drop the list from which Node learns their exports.
-  const isShared = (name) => shared.some(({ out }) => name === `${out}.cjs`);
-  const scripts = readdirSync(dist).filter((name) => /\.c?js$/.test(name) && !isShared(name));
-  await Promise.all(scripts.map((name) => shortenLocalNames(join(dist, name))));
-  await Promise.all([
-    writeArchives(options, quality),
-    bundleAnywhere(),
-    bundleTab(dist),
-    writeTablePage(),
-  ]);
-  // Node can also `require` ES modules, but TypeScript needs a file of the caller's kind.
-  for (const name of ['index', 'tab', ...Object.keys(anywhere)]) {
-    const text = `module.exports = require('./${name}.js');\n`;
-    writeFileSync(join(dist, `${name}.cjs`), text);
-  }
-  writeNotices(join(dist, 'THIRD-PARTY.txt'));
-  await writeExamples();
+export function bundlePackage() {
+  const kernels = listFiles('build/wasm').filter((path) => path.endsWith('.wasm'));
+  return runStep('dist', hashInputs([...bundleInputs, ...kernels, 'examples']), async () => {
+    const outputs = ['build/dist', 'build/examples', 'build/page'];
+    for (const path of outputs) rmSync(join(root, path), { recursive: true, force: true });
+    const options = createNodeOptions(dist);
+    const recording = { ...options, plugins: [...options.plugins, recordPackages] };
+    await Promise.all([
+      bundleCommand(recording),
+      bundleLibrary(recording),
+      bundleCommonJsLibrary(options),
+      writeEmbedded(options),
+      bundleAnywhere(),
+      bundleTab(dist),
+      writeTablePage(),
+      writeExamples(),
+    ]);
+    await Promise.all(
+      ['tab', ...Object.keys(anywhere)].map((name) => writeCommonJsCopy(join(dist, name))),
+    );
+    writeNotices(join(dist, 'THIRD-PARTY.txt'));
+    return outputs;
+  });
 }

@@ -1,59 +1,42 @@
-// Writes the archives that src/base/package-archive.ts reads. The package ships them instead of their files (see
-// `files` in package.json); a clone has both, and uses the files.
-//
-//   code.archive        the code of processes and threads (parts.mjs)
-//   kernel-archive.js   the kernels
-//   embedded.js         threads and kernels for programs that bundle the library: bundlers follow imports, and nothing else
-import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+// Writes embedded.js: copies of the kernels and of the threads' code, for programs that bundle the library. Bundlers
+// follow imports, and copy no other files. src/base/package-files.ts reads it.
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { brotliCompressSync, constants } from 'node:zlib';
 import { build } from 'esbuild';
-import { asCommonJs, embedded } from './node-options.mjs';
-import { compress } from './packed.mjs';
 import { root } from '../setup.mjs';
+import { asCommonJs, embedded } from './node-options.mjs';
 
-/** `files`: pairs of a name and its contents. */
-function createArchive(files, quality) {
-  const index = JSON.stringify(files.map(([name, contents]) => [name, contents.length]));
-  const contents = Buffer.concat(files.map(([, bytes]) => bytes));
-  return Buffer.concat([Buffer.from(`${index}\n`), compress(contents, quality)]);
-}
+const kernels = ['kernels.release', 'kernels.relaxed', 'kernels.debug', 'frozen.release'];
 
-const roles = ['worker', 'scheduler'];
+/** Higher qualities take many times longer. */
+const params = { [constants.BROTLI_PARAM_QUALITY]: 5 };
 
-/**
- * Embedded actors have no files beside them, so they contain everything that they import. They differ only in their last
- * line, and so compress to the size of one.
- */
-async function bundleActors(options) {
-  const lines = roles.map((role) => `export { serve as ${role} } from './actors/${role}.ts';`);
+/** An embedded thread has no files beside it, so it contains all that it imports. A bundle runs on one host. */
+async function bundleThreads(options) {
+  const lines = ['worker', 'scheduler'].map(
+    (role) => `export { serve as ${role} } from './actors/${role}.ts';`,
+  );
   const { outputFiles } = await build({
     ...asCommonJs(options),
     stdin: { contents: lines.join('\n'), resolveDir: root },
-    minify: true,
+    sourcemap: false,
     write: false,
   });
-  return roles.map((role) => [
-    `./${role}-actor.cjs`,
-    Buffer.from(`${outputFiles[0].text}module.exports.${role}();`),
-  ]);
+  return outputFiles[0].contents;
 }
 
-/** `options`: those of esbuild for the folder. `quality`: of the compression (packed.mjs). */
-export async function writeArchives(options, quality) {
-  const { outdir } = options;
-  const read = (path) => [path, readFileSync(join(outdir, path))];
-  const toLiteral = (files) => `'${createArchive(files, quality).toString('base64')}'`;
-  const code = readdirSync(outdir).filter((name) => /^(part|program|threads)\b.*\.cjs$/.test(name));
-  writeFileSync(join(outdir, 'code.archive'), createArchive(code.map(read), quality));
-  // An installation from git builds only some variants.
-  const kernels = ['kernels.release', 'kernels.relaxed', 'frozen.release', 'kernels.debug']
-    .map((name) => `../wasm/${name}.wasm`)
-    .filter((path) => existsSync(join(outdir, path)));
-  writeFileSync(
-    join(outdir, 'kernel-archive.js'),
-    `export default ${toLiteral(kernels.map(read))};\n`,
+/** `options`: from `createNodeOptions`. */
+export async function writeEmbedded(options) {
+  const files = [
+    ['./threads.cjs', await bundleThreads(options)],
+    ...kernels
+      .map((name) => `../wasm/${name}.wasm`)
+      .map((path) => [path, readFileSync(join(options.outdir, path))]),
+  ];
+  const lines = files.map(
+    ([path, bytes]) =>
+      `  '${path}': '${brotliCompressSync(bytes, { params }).toString('base64')}',\n`,
   );
-  const actors = toLiteral(await bundleActors(options));
-  const text = `import kernels from './kernel-archive.js';\nexport const archives = [kernels, ${actors}];\n`;
-  writeFileSync(join(outdir, embedded), text);
+  writeFileSync(join(options.outdir, embedded), `export const files = {\n${lines.join('')}};\n`);
 }

@@ -1,9 +1,8 @@
 // The esbuild options that all bundles for Node share.
 import { readFileSync } from 'node:fs';
 import { catalogueData } from './catalogue.mjs';
-import { packedWasm } from './packed.mjs';
-import { packedPageText } from './page-text.mjs';
-import { defineVersion } from '../setup.mjs';
+import { pageText } from './page-text.mjs';
+import { defineVersion, root } from '../setup.mjs';
 
 // The bundled CommonJS dependencies (piscina) still ask for `require` and `__dirname`. A bundler that
 // makes CommonJS of this again leaves nothing in import.meta, and has a `__filename`.
@@ -48,23 +47,25 @@ const parquetDeltaPlugin = {
 
 export function createNodeOptions(outdir) {
   return {
+    absWorkingDir: root,
     outdir,
     bundle: true,
     platform: 'node',
     target: 'node20',
+    sourcemap: true,
     sourcesContent: false,
-    // Every thread parses its bundle again.
+    // Every thread keeps the text of its bundle in memory. Names stay as they are, for stacks and profiles.
     minifyWhitespace: true,
-    minifySyntax: true,
     lineLimit: 200,
     // If a package has both, ES modules, whose unused parts can be left out.
     mainFields: ['module', 'main'],
+    loader: { '.wasm': 'binary' },
     define: defineVersion(),
     // Optional native helper of piscina for `nice` values, which are never set here: left out.
     external: ['@napi-rs/nice', 'esbuild', 'assemblyscript', 'typescript', embedded],
     logLevel: 'warning',
     legalComments: 'none',
-    plugins: [packedPageText, catalogueData, packedWasm, onlyLz4Plugin, parquetDeltaPlugin],
+    plugins: [pageText, catalogueData, onlyLz4Plugin, parquetDeltaPlugin],
   };
 }
 

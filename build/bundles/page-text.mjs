@@ -1,47 +1,40 @@
 // esbuild: `import { text } from './client.ts?page'` is that file as a text that goes into an HTML page: with its
-// imports, minified, for browsers. Pages are compressed in code that only Node runs.
+// imports, minified, for browsers.
 import { build } from 'esbuild';
-import { dirname, resolve } from 'node:path';
+import { dirname, relative, resolve } from 'node:path';
+import { root } from '../setup.mjs';
 import { recordPackages } from './notices.mjs';
-import { pack } from './packed.mjs';
 
-const plain = (text) => `export const text = ${JSON.stringify(text)};`;
+async function bundlePage(path) {
+  const { outputFiles } = await build({
+    entryPoints: [path],
+    bundle: true,
+    minify: true,
+    write: false,
+    outdir: '.',
+    platform: 'browser',
+    format: 'iife',
+    target: 'es2022',
+    legalComments: 'none',
+    plugins: [recordPackages],
+  });
+  return { contents: `export const text = ${JSON.stringify(outputFiles[0].text.trim())};` };
+}
 
-const packed = (text) =>
-  [
-    "import { brotliDecompressSync } from 'node:zlib';",
-    `const packed = Buffer.from('${pack(Buffer.from(text))}', 'base64');`,
-    'export const text = brotliDecompressSync(packed).toString();',
-  ].join('\n');
+/** Several bundles contain the same pages. */
+const pages = new Map();
 
-const createPlugin = (toModule) => ({
+export const pageText = {
   name: 'page-text',
   setup({ onResolve, onLoad }) {
+    // A module's path appears in the bundle, so it is relative.
     onResolve({ filter: /\?page$/ }, ({ path, importer }) => ({
-      path: resolve(dirname(importer), path.replace(/\?page$/, '')),
+      path: relative(root, resolve(dirname(importer), path.replace(/\?page$/, ''))),
       namespace: 'page-text',
     }));
-    onLoad({ filter: /.*/, namespace: 'page-text' }, async ({ path }) => {
-      const { outputFiles, metafile } = await build({
-        entryPoints: [path],
-        bundle: true,
-        minify: true,
-        write: false,
-        metafile: true,
-        outdir: '.',
-        platform: 'browser',
-        format: 'iife',
-        target: 'es2022',
-        legalComments: 'none',
-        plugins: [recordPackages],
-      });
-      return {
-        contents: toModule(outputFiles[0].text.trim()),
-        watchFiles: Object.keys(metafile.inputs).map((name) => resolve(name)),
-      };
+    onLoad({ filter: /.*/, namespace: 'page-text' }, ({ path }) => {
+      if (!pages.has(path)) pages.set(path, bundlePage(resolve(root, path)));
+      return pages.get(path);
     });
   },
-});
-
-export const pageText = createPlugin(plain);
-export const packedPageText = createPlugin(packed);
+};

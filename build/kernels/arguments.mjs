@@ -1,8 +1,9 @@
 // Writes names and arguments of the kernels, read from the sources that assembly/index.ts exports: the compiled module
 // has no names of arguments. Kernels that are called by name have files of their own: those of readers, and those of models.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { readSignatures } from './signatures.mjs';
+import { writeIfChanged } from '../incremental.mjs';
 import { root } from '../setup.mjs';
 
 const folder = join(root, 'assembly');
@@ -14,8 +15,7 @@ const isNamed = (source, count) =>
 
 function writeTable(file, lines) {
   const path = join(root, 'src/engine/memory', file);
-  const text = [...lines, '} as const;\n'].join('\n');
-  if (!existsSync(path) || readFileSync(path, 'utf8') !== text) writeFileSync(path, text);
+  writeIfChanged(path, [...lines, '} as const;\n'].join('\n'));
 }
 
 export function writeKernelArguments() {

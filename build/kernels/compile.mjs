@@ -43,10 +43,11 @@ export const userVariants = {
   debug: [...variants.debug, ...userMemoryBase],
 };
 
-/** Compiles an AssemblyScript file to `output`, with the compiler `asc`. */
-export async function compileUnchecked(asc, { source, output, flags, cwd }) {
+/** Compiles an AssemblyScript file to `output` and its text beside it; rejects a module that fails the check. */
+export async function compileWith(asc, { source, output, flags, cwd }) {
+  const text = output.replace(/\.wasm$/, '.wat');
   const code = await new Promise((resolve, reject) => {
-    const child = spawn(process.execPath, [asc, source, '-o', output, ...flags], {
+    const child = spawn(process.execPath, [asc, source, '-o', output, '-t', text, ...flags], {
       cwd,
       stdio: ['ignore', 'inherit', 'inherit'],
     });
@@ -54,12 +55,6 @@ export async function compileUnchecked(asc, { source, output, flags, cwd }) {
     child.on('exit', resolve);
   });
   if (code !== 0) throw new Error(`${source}: the kernel compiler failed`);
-}
-
-/** Compiles an AssemblyScript file to `output` and its text beside it; rejects a module that fails the check. */
-export async function compileWith(asc, { source, output, flags, cwd }) {
-  const text = output.replace(/\.wasm$/, '.wat');
-  await compileUnchecked(asc, { source, output, flags: ['-t', text, ...flags], cwd });
   checkModule(readFileSync(text, 'utf8'), source);
 }
 

@@ -1,89 +1,91 @@
-// Builds the kernels of the package and of the examples. compile-kernel.mjs explains and checks that a module owns no
-// state.
-import { copyFileSync, existsSync, mkdirSync, readdirSync, renameSync, statSync, utimesSync } from 'node:fs';
+// Builds the kernel modules of the package and of the examples into build/wasm. A module is compiled only if the cache
+// has none for its sources and flags.
+import { mkdirSync, readFileSync } from 'node:fs';
+import { availableParallelism } from 'node:os';
 import { basename, join } from 'node:path';
-import {
-  compileUnchecked,
-  compileWith,
-  unoptimized,
-  userVariants,
-  variants,
-} from './compile.mjs';
-import { writeKernelArguments } from './arguments.mjs';
+import { collectImports } from '../imports.mjs';
+import { hashInputs, listFiles, runStep, writeIfChanged } from '../incremental.mjs';
 import { root } from '../setup.mjs';
-
-/** Ignores the subfolder `frozen`, which shares no source with the other modules. */
-function newestMtime(folder) {
-  return Math.max(
-    ...readdirSync(folder, { recursive: true })
-      .filter((name) => !name.startsWith('frozen'))
-      .map((name) => statSync(join(folder, name)).mtimeMs),
-  );
-}
-
-const asc = join(root, 'node_modules/assemblyscript/bin/asc.js');
-
-/** Compiles with the packages of the project. */
-export const compile = (source, output, flags) =>
-  compileWith(asc, { source, output, flags, cwd: root });
+import { writeKernelArguments } from './arguments.mjs';
+import { readCached, writeCached } from './cache.mjs';
+import { unoptimized, userVariants, variants } from './compile.mjs';
 
 const out = join(root, 'build/wasm');
-const isNewer = (output, since) => existsSync(output) && statSync(output).mtimeMs > since;
+const mainSource = 'assembly/index.ts';
+const compilerFiles = [
+  'node_modules/assemblyscript/package.json',
+  'build/kernels/compile.mjs',
+  'build/kernels/compile-task.mjs',
+];
 
-/** Kernel modules: for training and prediction, for `perpetuum profile`, and for Parquet files. */
-const modules = {
-  kernels: { file: 'assembly/index.ts', builds: Object.keys(variants) },
-  limits: { file: 'assembly/profile/limits.ts', builds: ['release', 'relaxed'] },
-  pages: { file: 'assembly/pages/index.ts', builds: ['release'] },
-};
-
-/** Files of the one variant that runs everywhere: without fused multiply-add, and without assertions. */
-export const isPlain = (file) => !/\.(relaxed|debug)\./.test(file);
-
-/**
- * Compiles the kernels of runs for the first training in a clone. The file counts as older than its sources, so the next
- * build replaces it by an optimized and checked one.
- */
-export async function buildFirstKernels() {
-  writeKernelArguments();
-  mkdirSync(out, { recursive: true });
-  const releasePath = join(out, 'kernels.release.wasm');
-  if (isNewer(releasePath, newestMtime(join(root, 'assembly')))) return;
-  console.error('compiling the kernels …');
-  const source = join(root, modules.kernels.file);
-  const output = join(out, 'kernels.first.wasm');
-  await compileUnchecked(asc, { source, output, flags: unoptimized, cwd: root });
-  utimesSync(output, 0, 0);
-  renameSync(output, releasePath);
+function defineModule(name, source, flags) {
+  const key = hashInputs([...compilerFiles, ...collectImports([source])], flags);
+  return { name, source, flags, key };
 }
 
+const defineVariants = (name, source, names) =>
+  names.map((variant) => defineModule(`${name}.${variant}`, source, variants[variant]));
+
+/** The modules for training and prediction, for `perpetuum profile`, for Parquet files, and of the examples. */
+const listModules = () => [
+  ...defineVariants('kernels', mainSource, Object.keys(variants)),
+  ...defineVariants('limits', 'assembly/profile/limits.ts', ['release', 'relaxed']),
+  ...defineVariants('pages', 'assembly/pages/index.ts', ['release']),
+  ...listFiles('examples')
+    .filter((path) => path.endsWith('.kernel.ts'))
+    .map((path) => defineModule(basename(path, '.ts'), path, userVariants.release)),
+];
+
+async function startCompilers() {
+  console.error('compiling kernels …');
+  const { Piscina } = await import('piscina');
+  return new Piscina({
+    filename: new URL('./compile-task.mjs', import.meta.url).href,
+    name: 'compileModule',
+    minThreads: 0,
+    maxThreads: Math.min(availableParallelism(), 4),
+    idleTimeout: 1000,
+    atomics: 'disabled',
+  });
+}
+
+let compilers;
+const compilations = new Map();
+
+async function compile(module) {
+  const files = await (await (compilers ??= startCompilers())).run(module);
+  writeCached(module.key, files);
+  return files;
+}
+
+function loadModule(module) {
+  const { key } = module;
+  if (!compilations.has(key)) compilations.set(key, readCached(key) ?? compile(module));
+  return compilations.get(key);
+}
+
+const writeModule = (module) =>
+  runStep(module.name, module.key, async () =>
+    Object.entries(await loadModule(module)).map(([extension, contents]) => {
+      const path = `build/wasm/${module.name}.${extension}`;
+      writeIfChanged(join(root, path), contents);
+      return path;
+    }),
+  );
+
 /**
- * Builds the kernels of the package and of the examples, or some files; skips outputs that are newer than their source.
+ * `optimize: false` does not wait for the optimizer: one unoptimized module, which gives the results of the release
+ * variant, stands in for the variants that are not in the cache. The next full build replaces it.
  */
-export async function buildKernels(isSelected = () => true) {
+export async function buildKernels({ optimize = true } = {}) {
   writeKernelArguments();
   mkdirSync(out, { recursive: true });
-  const changed = newestMtime(join(root, 'assembly'));
-  const jobs = [];
-  const isDone = (output, since) => !isSelected(basename(output)) || isNewer(output, since);
-  for (const [variant, flags] of Object.entries(variants)) {
-    for (const [name, { file, builds }] of Object.entries(modules)) {
-      const output = join(out, `${name}.${variant}.wasm`);
-      if (!builds.includes(variant) || isDone(output, changed)) continue;
-      jobs.push(() => compile(join(root, file), output, flags));
-    }
-  }
-  copyFileSync(join(root, 'build/kernels/frozen.wasm'), join(out, 'frozen.release.wasm'));
-  const examples = join(root, 'examples');
-  // Git keeps no empty folder: a clone may have no examples.
-  const sources = existsSync(examples) ? readdirSync(examples) : [];
-  for (const name of sources.filter((file) => file.endsWith('.kernel.ts'))) {
-    const input = join(examples, name);
-    const output = join(out, basename(name, '.ts') + '.wasm');
-    if (isDone(output, statSync(input).mtimeMs)) continue;
-    jobs.push(() => compile(input, output, userVariants.release));
-  }
-  const countText = `${jobs.length} kernel ${jobs.length === 1 ? 'module' : 'modules'}`;
-  if (jobs.length > 0) console.error(`compiling ${countText} …`);
-  await Promise.all(jobs.map((job) => job()));
+  const frozen = readFileSync(join(root, 'build/kernels/frozen.wasm'));
+  writeIfChanged(join(out, 'frozen.release.wasm'), frozen);
+  const modules = listModules().map((module) =>
+    optimize || module.source !== mainSource || readCached(module.key) !== undefined
+      ? module
+      : defineModule(module.name, mainSource, unoptimized),
+  );
+  await Promise.all(modules.map(writeModule));
 }

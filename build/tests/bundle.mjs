@@ -1,60 +1,65 @@
-// Bundles build/test: the sources of the package, with the tests and benchmarks as further entries.
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+// Bundles build/test: the command and the actors, with the selected tests and benchmarks and their programs beside them.
+//
+// The tests of a top-level folder share one bundle, since each would otherwise have its own copy of the library. A
+// process still evaluates only one of them: `node build/test/data.test.js data-fuzz`.
+import { rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
-import { writeArchives } from '../bundles/embedded.mjs';
-import { bundleNode, library } from '../bundles/node.mjs';
-import { listEntries, listExamples } from '../bundles/dist.mjs';
 import { asEsModule, createNodeOptions } from '../bundles/node-options.mjs';
-import { root, setupTests } from '../setup.mjs';
+import { bundleCommand, bundleInputs, bundleLibrary, withSeparateFiles } from '../bundles/node.mjs';
+import { hashInputs, runStep } from '../incremental.mjs';
+import { root } from '../setup.mjs';
+import { collectHelpers, findPrograms, readWithHelpers } from './files.mjs';
 
 const outdir = join(root, 'build/test');
+const options = createNodeOptions(outdir);
 
-/** `isSelected` filters tests by file name. */
-export async function bundleTests(isSelected = () => true) {
-  setupTests();
-  const testEntries = [
-    ...library,
-    ...listEntries('test', '.test.ts').filter(({ out }) => isSelected(`${out}.js`)),
-    ...listEntries('test/programs', '.ts'),
-    ...listEntries('bench', '.bench.ts'),
-    ...listEntries('bench/programs', '.ts'),
-    ...listExamples(),
-  ];
-  rmSync(outdir, { recursive: true, force: true });
-  const options = createNodeOptions(outdir);
-  await bundleNode({ ...options, sourcemap: true }, testEntries);
-  await writeArchives(options);
+/** A bundle loads the compilers that any of its tests imports, so such tests get their own. */
+function nameBundle(test) {
+  const importsCompiler = /from '(assemblyscript|esbuild|typescript)\b/.test(
+    readWithHelpers([test]),
+  );
+  return `${importsCompiler ? test.name : test.name.split('-')[0]}.test`;
 }
 
-/** Names of the test files, such as `data-fuzz`. */
-export const listTests = () =>
-  listEntries('test', '.test.ts').map(({ out }) => out.replace(/\.test$/, ''));
+/** Node's arguments that run a bundled test file. */
+export const listTestArguments = (test) => [join(outdir, `${nameBundle(test)}.js`), test.name];
 
-/** Code that starts a thread, a process or a test program names a file beside itself, or the folder of such files. */
-const siblingPattern = /\.cjs\b|["`]\.\/(\$\{|[\w-]+\.js)|build\/test/;
-/** Tests name the built package by its files, or import it by its name. */
-const packagePattern = /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum/;
+/** esbuild: the entry point `tests:BUNDLE` imports the test that the command line names. */
+const createEntryPlugin = (tests) => ({
+  name: 'test-entries',
+  setup({ onResolve, onLoad }) {
+    onResolve({ filter: /^tests:/ }, ({ path }) => ({ path: path.slice(6), namespace: 'tests' }));
+    onLoad({ filter: /./, namespace: 'tests' }, (entry) => {
+      const loaders = tests
+        .filter(({ bundle }) => bundle === entry.path)
+        .map(({ name, path }) => `'${name}': () => import('./${path}')`);
+      return { contents: `await { ${loaders.join()} }[process.argv[2]]();`, resolveDir: root };
+    });
+  },
+});
 
-/**
- * Bundles each test as one file, which takes a fraction of a second. Returns what else the tests need: the `actors`
- * of `bundleTests`, and the `program` of `bundleProgram`.
- */
-export async function bundleUnitTests(isSelected) {
-  const { outputFiles, metafile } = await build({
-    ...asEsModule(createNodeOptions(outdir)),
-    entryPoints: listEntries('test', '.test.ts').filter(({ out }) => isSelected(`${out}.js`)),
-    sourcemap: true,
-    metafile: true,
-    write: false,
+/** `tests` and `benchmarks`: from files.mjs. */
+export async function bundleTests({ tests = [], benchmarks = [] }) {
+  const sourceKey = hashInputs([...bundleInputs, 'build/tests', 'test/package-lock.json']);
+  await runStep('test-actors', sourceKey, async () => {
+    rmSync(outdir, { recursive: true, force: true });
+    await bundleCommand(options);
+    return ['build/test'];
   });
-  const program = Object.keys(metafile.inputs)
-    .filter((path) => /^test\/(?!.*node_modules)/.test(path))
-    .some((path) => packagePattern.test(readFileSync(join(root, path), 'utf8')));
-  const actors = outputFiles.some(
-    ({ path, text }) => path.endsWith('.js') && siblingPattern.test(text),
-  );
-  mkdirSync(outdir, { recursive: true });
-  for (const { path, contents } of outputFiles) writeFileSync(path, contents);
-  return { program, actors };
+  const programs = [...benchmarks, ...findPrograms([...tests, ...benchmarks])];
+  const sources = [...tests, ...programs];
+  await runStep('tests', hashInputs(collectHelpers(sources), sourceKey), async () => {
+    const bundled = tests.map((test) => ({ ...test, bundle: nameBundle(test) }));
+    const entryPoints = Object.fromEntries([
+      ...bundled.map(({ bundle }) => [bundle, `tests:${bundle}`]),
+      ...programs.map(({ name, path }) => [name, path]),
+    ]);
+    const plugins = [...options.plugins, createEntryPlugin(bundled)];
+    await Promise.all([
+      build({ ...asEsModule(withSeparateFiles({ ...options, plugins })), entryPoints }),
+      readWithHelpers(sources).includes('index.js') && bundleLibrary(options),
+    ]);
+    return ['index', ...Object.keys(entryPoints)].map((name) => `build/test/${name}.js`);
+  });
 }

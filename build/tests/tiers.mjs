@@ -53,8 +53,8 @@ export function checkTiers(names) {
 export const isQuick = (name) => (durations[name] ?? 0) <= unitSeconds || essential.includes(name);
 
 /** The longest files start first, so that all processes end at about the same time. */
-export const sortByDuration = (names) =>
-  names.toSorted((a, b) => (durations[b] ?? 0) - (durations[a] ?? 0) || (a < b ? -1 : 1));
+export const sortByDuration = (tests) =>
+  tests.toSorted((a, b) => (durations[b.name] ?? 0) - (durations[a.name] ?? 0));
 
 /** Merges measured times into the record, and drops files that no longer exist. */
 export function recordDurations(names, measured) {

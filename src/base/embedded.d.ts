@@ -1,4 +1,4 @@
 // The module that the build writes beside the code (build/bundles/embedded.mjs).
 
-/** Archives (package-archive.ts) in base64. Their files are named by paths relative to the code. */
-export const archives: readonly string[];
+/** Files by their paths relative to the code: compressed with Brotli, in base64. */
+export const files: Readonly<Record<string, string>>;

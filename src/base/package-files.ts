@@ -1,19 +1,18 @@
 // Files that the code reads or runs by name: kernels, and the entry points of threads. They are at fixed paths
-// relative to the code; an installed package has its kernels in an archive instead. A bundler that inlines the library
-// copies neither, but it does follow imports. So the fallback is a module with archives of both, embedded.js.
+// relative to the code. A bundler that inlines the library copies none of them, but it does follow imports. So a bundle
+// takes them from the module embedded.js, and never from the folders around it.
 import { existsSync, readFileSync } from 'node:fs';
 import { SystemError } from './errors.ts';
-import { openPackageArchive, type PackageArchive } from './package-archive.ts';
 
-let embedded: readonly PackageArchive[] | undefined;
-let kernels: PackageArchive | undefined;
+let embedded: Readonly<Record<string, string>> | undefined;
+let isInPackage: boolean | undefined;
 
-const openBase64 = (text: string) => openPackageArchive(Buffer.from(text, 'base64'));
-
-/** URL of a file beside this code. Undefined if it is missing, or in a CommonJS bundle, which has no import.meta. */
+/** URL of a file of the package. Undefined if it is missing, or if this code is part of another program's bundle. */
 function findSibling(path: string): URL | undefined {
+  // A CommonJS bundle has no import.meta.
   const here = import.meta.url as string | undefined;
-  const url = here === undefined ? undefined : new URL(path, here);
+  isInPackage ??= here !== undefined && existsSync(new URL('./worker-actor.cjs', here));
+  const url = isInPackage ? new URL(path, here) : undefined;
   return url !== undefined && existsSync(url) ? url : undefined;
 }
 
@@ -28,8 +27,8 @@ function missingFileError(path: string, cause?: unknown): SystemError {
 export function findPackageFiles(): Promise<void> | undefined {
   if (embedded !== undefined || findSibling('./worker-actor.cjs') !== undefined) return undefined;
   return import('./embedded.js').then(
-    ({ archives }) => {
-      embedded = archives.map(openBase64);
+    ({ files }) => {
+      embedded = files;
     },
     (error: unknown) => {
       throw missingFileError('embedded.js', error);
@@ -37,26 +36,20 @@ export function findPackageFiles(): Promise<void> | undefined {
   );
 }
 
-/** The archive that contains a file. */
-function findArchive(path: string): PackageArchive | undefined {
-  if (embedded !== undefined) return embedded.find((archive) => archive.has(path));
-  // This module is one string literal. It is read as text, because callers cannot wait for an import.
-  const url = findSibling('./kernel-archive.js');
-  if (url !== undefined) kernels ??= openBase64(readFileSync(url, 'latin1').split("'")[1]!);
-  return kernels?.has(path) === true ? kernels : undefined;
-}
-
 /** True if the package has this optional file. */
 export function hasPackageFile(path: string): boolean {
-  return (findSibling(path) ?? findArchive(path)) !== undefined;
+  return (findSibling(path) ?? embedded?.[path]) !== undefined;
 }
 
 /** The contents of a file by its path relative to the code. @throws ERR_CONFIG when it is missing. */
 export function readPackageFile(path: string): Buffer {
   const url = findSibling(path);
-  const contents = url === undefined ? findArchive(path)?.read(path) : readFileSync(url);
-  if (contents === undefined) throw missingFileError(path);
-  return contents;
+  if (url !== undefined) return readFileSync(url);
+  const compressed = embedded?.[path];
+  if (compressed === undefined) throw missingFileError(path);
+  // Not imported: only bundles should load zlib.
+  const { brotliDecompressSync } = process.getBuiltinModule('node:zlib');
+  return brotliDecompressSync(Buffer.from(compressed, 'base64'));
 }
 
 /** URL of a file that a process runs, for which a copy in a bundle is of no use. @throws ERR_CONFIG when it is missing. */
@@ -67,11 +60,13 @@ export function requirePackageFile(path: string): URL {
 }
 
 /** Code that a thread runs: a file, or a program as text. @throws ERR_CONFIG when it is missing. */
-export function threadEntry(path: string): {
+export function threadEntry(role: string): {
   readonly entry: URL | string;
   readonly eval: boolean;
 } {
-  const url = findSibling(path);
-  if (url !== undefined) return { entry: url, eval: false };
-  return { entry: readPackageFile(path).toString(), eval: true };
+  if (embedded === undefined) {
+    return { entry: requirePackageFile(`./${role}-actor.cjs`), eval: false };
+  }
+  const code = readPackageFile('./threads.cjs').toString();
+  return { entry: `${code}module.exports.${role}();`, eval: true };
 }

@@ -21,8 +21,8 @@ type Import = {
 
 export const root = dirname(dirname(dirname(fileURLToPath(import.meta.url))));
 
-const generated = ['bench', 'dist', 'examples', 'site', 'test', 'types', 'wasm'].map((name) =>
-  join(root, 'build', name),
+const generated = ['bench', 'dist', 'examples', 'site', 'stamps', 'test', 'types', 'wasm'].map(
+  (name) => join(root, 'build', name),
 );
 const skipped = new Set(
   ['.', 'test', 'test/drivers']

@@ -12,8 +12,6 @@ import { preforkHosts, forkHost } from '../../jobs/launcher/fork-host.ts';
 // Long commands handle these signals (src/jobs/launcher/terminal.ts).
 for (const name of warningSignals) process.on(name, () => undefined);
 
-declare const PERPETUUM_PROGRAM: string;
-
 /** Commands that need a host process. */
 const hostedCommands = [
   'train',
@@ -54,8 +52,9 @@ function estimateHostCount(): number {
 const preforked = preforkHosts(() => forkHost(hostEntry), estimateHostCount());
 const program = loadCompiled<typeof import('../../../actors/program.ts')>(
   new URL('./program.cjs', import.meta.url),
-  PERPETUUM_PROGRAM,
   isSmall ? 'job' : 'guardian',
 );
-process.once('exit', program.keep);
+/** After a success, this is one of few names: a command, or a built-in model. */
+const task = /^[a-z-]+$/.exec(command === 'train' ? String(model) : command)?.[0];
+process.once('exit', (code) => program.keep(code === 0 ? task : undefined));
 await program.exports.runProcess({ argv, hostEntry, ahead: preforked, variables: process.env });

@@ -28,7 +28,7 @@ declare module '@jsquash/webp/codec/dec/webp_dec.js' {
   export { open as default };
 }
 
-/** The bytes of the WebAssembly modules: build/bundles/packed.mjs. */
+/** The bytes of the WebAssembly modules, which the build bundles. */
 declare module '@jsquash/jpeg/codec/dec/mozjpeg_dec.wasm' {
   const bytes: Uint8Array;
   export { bytes as default };

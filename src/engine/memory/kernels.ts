@@ -22,7 +22,7 @@ const RELAXED_PROBE = Uint8Array.of(
 const hasRelaxedSimd = () => (isProbeValid ??= WebAssembly.validate(RELAXED_PROBE));
 let isProbeValid: boolean | undefined;
 
-/** Some variants are missing in an installation from git, and in bundled programs. */
+/** Browsers have only the release variant. */
 const hasVariant = (variant: KernelVariant) => hasPackageFile(variantPath(variant));
 
 /**

@@ -1,5 +1,4 @@
 // Finds where a thread is stuck in an endless loop. The thread cannot answer, so V8's debugger pauses it.
-import { Session } from 'node:inspector';
 
 /** Timeout for pausing the thread: a busy machine may be slow to do so. */
 const timeoutMs = 2000;
@@ -24,6 +23,8 @@ type DebuggerMessage =
 
 /** The stack of a thread, written like the stack of an error; '' if the thread does not stop. */
 export function captureStack(threadId: number): Promise<string> {
+  // Not imported: the library must also load in builds of Node.js without the inspector.
+  const { Session } = process.getBuiltinModule('node:inspector');
   const session = new Session();
   const urls = new Map<string, string>();
   let sessionId: string | undefined;

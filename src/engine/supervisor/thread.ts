@@ -9,7 +9,7 @@ export type Role = 'worker' | 'scheduler' | 'mailbox';
 let spare: Thread | undefined;
 
 export function startThread(role: Role, options: WorkerOptions = {}): Thread {
-  const { entry, ...entryOptions } = threadEntry(`./${role}-actor.cjs`);
+  const { entry, ...entryOptions } = threadEntry(role);
   // The name of the thread's code cache. Passing it saves each thread from loading node:v8.
   const workerData = cachedDataVersionTag();
   return new Thread(entry, {

@@ -1,4 +1,4 @@
-// The packages that encode Parquet and Arrow. They are built into a separate file that all bundles share (build/bundles/node.mjs).
+// The packages that encode Parquet and Arrow. They are built into a separate file that is loaded on demand (build/bundles/node.mjs).
 export { ByteWriter } from 'hyparquet-writer/src/bytewriter.js';
 export { ParquetWriter } from 'hyparquet-writer/src/parquet-writer.js';
 export {

@@ -7,19 +7,17 @@ import {
   readdirSync,
   readFileSync,
   renameSync,
-  rmSync,
-  truncateSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { built, packageFolder, startScript, withFolder } from '../../helpers/command.ts';
+import { packageFolder, startScript, withFolder } from '../../helpers/command.ts';
 import { all } from '../../helpers/long.ts';
 
 const program = `
-import { Lasso, load, train } from ${JSON.stringify(built('index.js'))};
+import { Lasso, load, train } from ${JSON.stringify(join(packageFolder, 'build/dist/index.js'))};
 const [, , data, out] = process.argv;
 async function main() {
   if (out !== undefined) {
@@ -36,9 +34,14 @@ main();
 `;
 
 for (const format of ['esm', 'cjs'] as const) {
-  test(`a bundle uses its embedded kernels and worker code (${format})`, async () => {
+  test(`a bundle uses only its embedded kernels and worker code (${format})`, async () => {
     await withFolder(async (folder) => {
-      const outfile = join(folder, format === 'esm' ? 'program.mjs' : 'program.cjs');
+      // Where the package has its kernels, relative to its code.
+      mkdirSync(join(folder, 'wasm'));
+      for (const variant of ['release', 'relaxed']) {
+        writeFileSync(join(folder, `wasm/kernels.${variant}.wasm`), 'not a kernel');
+      }
+      const outfile = join(folder, 'app', format === 'esm' ? 'program.mjs' : 'program.cjs');
       const stdin = { contents: program, resolveDir: folder };
       const { warnings } = await build({
         stdin,
@@ -89,14 +92,17 @@ function run(cwd: string, command: string, ...args: string[]): string {
 const node = (cwd: string, ...args: string[]) => run(cwd, process.execPath, ...args);
 const npmInstall = ['install', '--no-audit', '--no-fund', '--loglevel=error'];
 
-test('the shipped files train from their archives, and extract their code only once', () =>
+test('the shipped files replace those of an earlier release, and a run adds only code caches', () =>
   withFolder((folder) => {
     const listing = run(packageFolder, 'npm', 'pack', '--dry-run', '--json', '--ignore-scripts');
     const [{ files }] = JSON.parse(listing) as [{ files: { path: string }[] }];
-    for (const { path } of files) cpSync(join(packageFolder, path), join(folder, path));
-    for (const path of ['build/wasm/kernels.release.wasm', 'build/dist/program.cjs']) {
-      assert.not(existsSync(join(folder, path)), path);
+    for (const path of ['wasm/kernels.debug.wasm', 'dist/program.cjs', 'dist/threads.cjs']) {
+      cpSync(join(packageFolder, 'LICENSE'), join(folder, 'build', path));
     }
+    for (const { path } of files) cpSync(join(packageFolder, path), join(folder, path));
+    const listCode = () =>
+      readdirSync(join(folder, 'build/dist')).filter((name) => !name.includes(process.versions.v8));
+    const shipped = listCode();
     const train = (cwd: string) => {
       const line = 'train logistic examples/data/a9a.t.gz --n-jobs 2 --check --json';
       const events = node(cwd, 'build/perpetuum.mjs', ...line.split(' '));
@@ -104,27 +110,36 @@ test('the shipped files train from their archives, and extract their code only o
     };
     const expected = train(packageFolder);
     assert.is(train(folder), expected);
-    const dist = join(folder, 'build/dist');
-    const extracted = readdirSync(dist).find((name) => /^program\.cjs.*source$/.test(name))!;
-    truncateSync(join(dist, extracted), 100);
-    assert.is(train(folder), expected, 'a truncated file is extracted again');
-    rmSync(join(dist, 'code.archive'));
-    assert.is(train(folder), expected);
+    assert.equal(listCode(), shipped);
   }));
 
-test('every lazily imported chunk of the built library loads', () => {
-  const chunks = readdirSync(join(packageFolder, 'build/dist')).filter((name) =>
-    /-[A-Z\d]{8}\.js$/.test(name),
-  );
-  assert.ok(chunks.some((name) => name.startsWith('parquet-')));
-  const script = chunks.map((name) => `import './build/dist/${name}';`).join('');
-  node(packageFolder, '--input-type=module', '--eval', script);
+test('every entry point is CommonJS for a loader that cannot require ES modules', () => {
+  const script = `for (const name of ['tab', 'anywhere/nets', 'anywhere/tables']) require('perpetuum/' + name);
+    const { LinearRegression } = require('perpetuum');
+    new LinearRegression().fit([[0], [1], [2]], [0, 2, 4]).then(({ coef }) =>
+      console.log(typeof require('perpetuum/anywhere').open, coef[0].toFixed(2)))`;
+  const flags = ['--no-experimental-require-module', '--eval'];
+  assert.is(node(packageFolder, ...flags, script), 'function 2.00\n');
+});
+
+test('require and import share one instance of the library', () => {
+  const script = `import('perpetuum').then(({ Ridge }) => console.log(Ridge === require('perpetuum').Ridge))`;
+  assert.is(node(packageFolder, '--eval', script), 'true\n');
+});
+
+test('the shipped code contains no path of the machine that built it', () => {
+  const dist = join(packageFolder, 'build/dist');
+  const hasPath = (name: string) =>
+    /\.c?js$/.test(name) && readFileSync(join(dist, name)).includes(join(packageFolder, 'src'));
+  assert.equal(readdirSync(dist).filter(hasPath), []);
 });
 
 test('the built library keeps the names of its functions and classes', () => {
   const script = `const { KMeans, PipelineModel, trainTestSplit } = require('perpetuum');
     console.log(KMeans.name, PipelineModel.name, trainTestSplit.name)`;
   assert.match(node(packageFolder, '--eval', script), /^KMeans _*PipelineModel trainTestSplit/);
+  // A local function, which a minifier would rename.
+  assert.ok(readFileSync(join(packageFolder, 'build/dist/threads.cjs')).includes('runThenSave'));
 });
 
 const typed = `
@@ -135,6 +150,32 @@ async function main(): Promise<void> {
 }
 void main();
 `;
+
+/** Trains on threads, whose results come from another realm than Jest's, as do Node's errors. */
+const jestJob = `
+const { readFileSync } = require('node:fs');
+const { close, train } = require('perpetuum');
+module.exports = async () => {
+  const data = 'node_modules/perpetuum/examples/data/a9a.t.gz';
+  await train({ model: 'boosting', data, nJobs: 2, options: { nEstimators: 3 }, out: 'trees' });
+  const missing = await train({ model: 'logistic', data: 'none.csv' }).catch(({ message }) => message);
+  await close();
+  return [missing, readFileSync('trees/weights.safetensors', 'base64')];
+};
+`;
+
+function testJest(folder: string): void {
+  const project = installArchive(folder, 'jest@30');
+  writeFileSync(join(project, 'job.js'), jestJob);
+  const expected = node(
+    project,
+    '--eval',
+    "require('./job.js')().then(JSON.stringify).then(console.log)",
+  );
+  const text = `test('job', () => expect(require('./job.js')()).resolves.toEqual(${expected}), 120000);`;
+  writeFileSync(join(project, 'job.test.js'), text);
+  node(project, 'node_modules/jest/bin/jest.js', '--no-watchman');
+}
 
 /** Creates a project that has the packed archive and `tools` installed. */
 function installArchive(folder: string, ...tools: string[]): string {
@@ -210,6 +251,7 @@ function testInstalled(): Promise<void> {
 }
 
 if (all) {
+  test('the library gives the same results in Jest as in Node', () => withFolder(testJest));
   test('every example runs against an installed copy', () => withFolder(testExamples));
   test(
     'the installed tarball works with the CLI, ESM, CommonJS, tsx, Deno, Bun and Vite',

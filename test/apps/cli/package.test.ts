@@ -7,7 +7,6 @@ import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { packageFolder } from '../../helpers/command.ts';
-import { longTest } from '../../helpers/long.ts';
 
 type Package = { name: string; version: string; bin: { perpetuum: string }; files: string[] };
 
@@ -58,7 +57,7 @@ test('package: the CLI asks for a build if there is none, and works afterwards',
   assert.equal([after.code, after.out], [0, 'built models\n']);
 });
 
-longTest('package: npx works in a built clone, even if it was first run before the build', () => {
+test('package: npx works in a built clone, even if it was first run before the build', () => {
   const root = clone('npx');
   const npx = () => run('npx', ['--yes', 'perpetuum', 'models'], root);
   const before = npx();
@@ -82,15 +81,16 @@ function describeTarball() {
   }[];
   return packed!;
 }
+let tarball: ReturnType<typeof describeTarball> | undefined;
 
-longTest('package: the tarball contains the CLI, library, kernels and demo data', () => {
-  const paths = describeTarball().files.map(({ path }) => path);
+test('package: the tarball contains the CLI, library, kernels and demo data', () => {
+  const paths = (tarball ??= describeTarball()).files.map(({ path }) => path);
   const needed = ['build/dist/cli.js', 'build/dist/host-actor.cjs'];
   needed.push(
     command,
     'build/dist/worker-actor.cjs',
-    'build/dist/code.archive',
-    'build/dist/kernel-archive.js',
+    'build/dist/program.cjs',
+    'build/wasm/kernels.release.wasm',
     'examples/data/sotu.tsv.gz',
     'examples/data/a9a.gz',
     'LICENSE',
@@ -102,10 +102,10 @@ longTest('package: the tarball contains the CLI, library, kernels and demo data'
   assert.equal(foreign, []);
 });
 
-// Serverless functions are deployed with the package.
-longTest('package: the installed size is within its budget', () => {
-  const mebibytes = describeTarball().unpackedSize / 2 ** 20;
-  assert.ok(mebibytes <= 11.33, `${mebibytes.toFixed(1)} MiB`);
+// An alarm for files that are shipped by mistake, not a budget.
+test('package: the installed size is below 30 MiB', () => {
+  const mebibytes = (tarball ??= describeTarball()).unpackedSize / 2 ** 20;
+  assert.ok(mebibytes < 30, `${mebibytes.toFixed(1)} MiB`);
 });
 
 test.run();

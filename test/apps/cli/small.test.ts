@@ -113,24 +113,22 @@ test('small: deadlines, usage errors and failures end the run as in other jobs',
   assert.match(wrong.stderr, /ERR_DATA .*wrong\.csv:2/);
 });
 
-/** Source files of models in the code that a command reads. */
+type Coverage = {
+  result: { functions: { functionName: string; ranges: { count: number }[] }[] }[];
+};
+
+/** Source files of models that a command evaluates. In the bundle, each is a function that is named after its path. */
 function listLoadedModelFiles(...args: string[]): readonly string[] {
-  const [hook, list] = [join(folder, 'hook.cjs'), join(folder, 'read.txt')];
-  const text = `const fs = require('node:fs'), { readFileSync } = fs, read = [];
-fs.readFileSync = (path, ...how) => (read.push(String(path)), readFileSync(path, ...how));
-process.on('exit', () => fs.writeFileSync(${JSON.stringify(list)}, read.join('\\n')));`;
-  writeFileSync(hook, text);
-  const run = spawnSync(process.execPath, ['--require', hook, command, ...args]);
+  const reports = mkdtempSync(join(folder, 'coverage-'));
+  const env = { ...process.env, NODE_V8_COVERAGE: reports };
+  const run = spawnSync(process.execPath, [command, ...args], { env });
   assert.is(run.status, 0, String(run.stderr));
-  const code = readFileSync(list, 'utf8')
-    .split('\n')
-    .filter((path) => path.endsWith('.cjs'));
-  const sources = code.flatMap((path) => {
-    return (JSON.parse(readFileSync(`${path}.map`, 'utf8')) as { sources: string[] }).sources;
-  });
-  return sources.flatMap(
-    (source) => /src\/models\/(?!metrics|anywhere)(.*)/.exec(source)?.[1] ?? [],
-  );
+  return readdirSync(reports)
+    .flatMap((name) => (JSON.parse(readFileSync(join(reports, name), 'utf8')) as Coverage).result)
+    .flatMap(({ functions }) => functions.filter(({ ranges }) => ranges[0]!.count > 0))
+    .flatMap(
+      ({ functionName }) => /^src\/models\/(?!metrics|anywhere)(.*)/.exec(functionName)?.[1] ?? [],
+    );
 }
 
 test('small: a command loads only the code of its model', () => {
@@ -158,45 +156,57 @@ test('small: the V8 code cache is saved, and reused only for identical source', 
   const own = mkdtempSync(join(tmpdir(), 'perpetuum-compiled-'));
   const path = join(own, 'program.cjs');
   const url = pathToFileURL(path);
-  const program = (value: number) =>
-    `(function (exports, require, file, load) { exports.now = () => ${value}; return exports; })`;
-  const run = (hash: string) => {
-    const { exports, keep } = loadCompiled<{ now(): number }>(url, hash);
+  const program = (value: number, hash: string) =>
+    `(function (module) { module.exports.now = () => ${value}; })\n// ${hash}\n`;
+  const run = () => {
+    const { exports, keep } = loadCompiled<{ now(): number }>(url, 'job');
     const value = exports.now();
     keep();
     return value;
   };
-  writeFileSync(path, program(1));
-  assert.is(run('first'), 1);
+  writeFileSync(path, program(1, 'first'));
+  assert.is(run(), 1);
   const kept = readdirSync(own).filter((name) => name.includes('first'));
   assert.is(kept.length, 1, 'a copy is there');
-  assert.is(run('first'), 1, 'and runs');
-  writeFileSync(path, program(2));
-  assert.is(run('second'), 2, 'another text of the same length');
+  assert.is(run(), 1, 'and runs');
+  writeFileSync(path, program(2, 'other'));
+  assert.is(run(), 2, 'another text of the same length');
   // A copy that is damaged, or of another V8, is not used.
   copyFileSync(path, join(own, kept[0] ?? ''));
-  writeFileSync(path, program(3));
-  assert.is(run('first'), 3);
+  writeFileSync(path, program(3, 'first'));
+  assert.is(run(), 3);
   rmSync(own, { recursive: true });
 });
 
-test('small: a chunk removed by a concurrent build is reported with a remedy', async () => {
-  const own = mkdtempSync(join(tmpdir(), 'perpetuum-rebuilt-'));
+test('small: only the first run of a task adds its functions to the code cache', () => {
+  const own = mkdtempSync(join(folder, 'tasks-'));
   const path = join(own, 'program.cjs');
-  const later =
-    "exports.later = () => load('./part.0123.cjs'); exports.parts = {}; return exports;";
-  writeFileSync(path, `(function (exports, require, file, load) { ${later} })`);
-  type Program = { later(): Promise<unknown> };
-  const { exports } = loadCompiled<Program>(pathToFileURL(path), 'hash');
-  const thrown = await exports.later().then(
-    () => assert.unreachable('there is no such part'),
-    (error: Error & { readonly code: string }) => `${error.code} ${error.message}`,
+  writeFileSync(
+    path,
+    '(function (module) { module.exports = [() => 0, () => 1, () => 2]; })\n// hash\n',
   );
-  assert.match(
-    String(thrown),
-    /^ERR_CONFIG .*part\.0123\.cjs no longer exists: .*\nrun the command again$/,
+  const [first, second, repeated] = ['lasso', 'svm', 'lasso'].map((task, i) => {
+    const { exports, keep } = loadCompiled<(() => number)[]>(pathToFileURL(path), 'job');
+    exports[i]!();
+    keep(task);
+    return statSync(
+      join(
+        own,
+        readdirSync(own).find((name) => name.endsWith(process.arch))!,
+      ),
+    ).size;
+  });
+  assert.ok(second! > first!, `${first} and ${second} bytes`);
+  assert.is(repeated, second);
+});
+
+test('small: a script removed by a concurrent build is reported with a remedy', () => {
+  assert.throws(
+    () => loadCompiled(pathToFileURL(join(folder, 'threads.cjs')), 'job'),
+    (error: Error & { readonly code: string }) =>
+      error.code === 'ERR_CONFIG' &&
+      /threads\.cjs no longer exists: .*\nrun the command again$/.test(error.message),
   );
-  rmSync(own, { recursive: true });
 });
 
 test('small: no code cache is written to a temporary host folder', () => {
@@ -204,8 +214,8 @@ test('small: no code cache is written to a temporary host folder', () => {
   const dist = join(own, 'build/dist');
   mkdirSync(dist, { recursive: true });
   const path = join(dist, 'program.cjs');
-  writeFileSync(path, '(function (exports) { return exports; })');
-  loadCompiled(pathToFileURL(path), 'hash').keep();
+  writeFileSync(path, '(function () {})\n// hash\n');
+  loadCompiled(pathToFileURL(path), 'job').keep();
   assert.equal(readdirSync(dist), ['program.cjs']);
   rmSync(own, { recursive: true });
 });

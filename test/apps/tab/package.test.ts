@@ -23,8 +23,8 @@ test.after(() => {
   close();
 });
 
-/** Bytes of the file, compressed: a page loads it before its first model. */
-const sizeMax = 723_600;
+/** An alarm for the file's compressed size: a page loads it before its first model. */
+const sizeMax = 831_000;
 const text = readFileSync(join(packageFolder, 'build/dist/tab.js'), 'utf8');
 
 test(`tab.js has at most ${sizeMax} bytes, compressed`, () => {

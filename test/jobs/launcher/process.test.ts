@@ -218,7 +218,7 @@ longTest('ssh: the package is unpacked in a private folder, used and removed', (
     for (const name of folders) {
       assert.is(statSync(join(folder, name)).mode & 0o777, 0o700);
       assert.ok(existsSync(join(folder, name, 'build/dist/relay-actor.js')));
-      assert.not(existsSync(join(folder, name, 'build/dist/tidy.test.js')));
+      assert.not(existsSync(join(folder, name, 'build/dist/jobs.test.js')));
     }
     run.child.kill('SIGINT');
     const { code, err } = await run.ended;

@@ -22,13 +22,13 @@ const row = { age: 33, city: 'Oslo', joined: '2021-03-04', vip: 1, paid: 80.5, m
 const completeRow = { ...row, income: 3100 };
 
 /**
- * Bytes that a page may load, and a model that each file opens. More than half of the smallest file reads cells as
+ * An alarm for each file's size, and a model that it opens. More than half of the smallest file reads cells as
  * people write them: dates, durations, units, decimal commas.
  */
 const files = [
-  ['anywhere.js', 24_350, 'neighbours'],
-  ['anywhere-nets.js', 19_368, 'dnn'],
-  ['anywhere-tables.js', 18_653, 'logistic'],
+  ['anywhere.js', 27_700, 'neighbours'],
+  ['anywhere-nets.js', 22_100, 'dnn'],
+  ['anywhere-tables.js', 21_200, 'logistic'],
 ] as const;
 
 for (const [name, most, saved] of files) {

@@ -1,4 +1,4 @@
-// build/bundles/packed.mjs bundles a WebAssembly module as its bytes.
+// The build bundles a WebAssembly module as its bytes.
 declare module '*/pages.release.wasm' {
   const bytes: Uint8Array<ArrayBuffer>;
   export { bytes as default };

@@ -1,4 +1,4 @@
-// The Parquet packages and page decoders. They are built into a separate file that all bundles share (build/bundles/node.mjs).
+// The Parquet packages and page decoders. They are built into a separate file that is loaded on demand (build/bundles/node.mjs).
 export { parquetMetadata, parquetSchema } from 'hyparquet';
 export { parquetHeader } from 'hyparquet/src/column.js';
 export { convert, DEFAULT_PARSERS } from 'hyparquet/src/convert.js';

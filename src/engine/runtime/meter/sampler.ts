@@ -2,7 +2,7 @@
 // functions. So it starts during the thread's first wait, or once the thread has worked long enough to justify the
 // cost. Until then the thread's track shows the activities that it reports itself. A long run is sampled in segments,
 // each merged before the next begins, which bounds the memory. With too many samples the sampling rate is halved.
-import { Session, type Profiler } from 'node:inspector';
+import type { Profiler } from 'node:inspector';
 import { limits } from '../../../base/limits.ts';
 import { Stacks } from './stacks.ts';
 import type { Samples } from './thread-profile.ts';
@@ -42,6 +42,8 @@ const minIntervalMs = 1;
 
 /** Starts V8's profiler on this thread; `begin` and `stop` enclose a segment. */
 function startProfiler() {
+  // Not imported: the library must also load in builds of Node.js without the inspector.
+  const { Session } = process.getBuiltinModule('node:inspector');
   const session = new Session();
   session.connect();
   const post = (method: string, parameters?: object): unknown => {

@@ -46,7 +46,7 @@ export const remoteCommand = `node -e '${program}'`;
 
 /** True for files of the package that are sent to other hosts: not tests and source maps. */
 function isShipped(name: string): boolean {
-  return /\.(c?js|archive)$/.test(name) && !/\.(test|bench)\.js$/.test(name);
+  return /\.c?js$/.test(name) && !/\.(test|bench)\.js$/.test(name);
 }
 
 function u32(value: number): Buffer {

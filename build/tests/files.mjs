@@ -1,0 +1,61 @@
+// The test files, and what each needs of the build, judged by its text and that of its helpers.
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { listExamples } from '../bundles/dist.mjs';
+import { collectImports } from '../imports.mjs';
+import { listFiles } from '../incremental.mjs';
+import { root } from '../setup.mjs';
+
+/** The sources below a folder. A name joins subfolders with hyphens: test/data/fuzz.test.ts is `data-fuzz`. */
+const nameSources = (folder, suffix, paths = listFiles(folder)) =>
+  paths
+    .filter((path) => path.endsWith(suffix))
+    .map((path) => ({
+      path,
+      name: path.slice(folder.length + 1, -suffix.length).replaceAll('/', '-'),
+    }));
+
+export const listTests = () => nameSources('test', '.test.ts');
+
+/** Programs that tests and benchmarks start or import by the name of their bundle. */
+export const listPrograms = () => [
+  ...nameSources('test/programs', '.ts'),
+  ...nameSources('bench/programs', '.ts'),
+  ...nameSources('examples', '.ts', listExamples()),
+];
+
+export const listBenchmarks = () =>
+  nameSources('bench', '.ts').filter(({ name }) => name.endsWith('.bench'));
+
+/** The paths of these sources and of their helpers: all that they import from outside of src. */
+export const collectHelpers = (sources) =>
+  collectImports(
+    sources.map(({ path }) => path),
+    (path) => !path.startsWith('src/'),
+  );
+
+const read = (path) => readFileSync(join(root, path), 'utf8');
+
+export const readWithHelpers = (sources) => collectHelpers(sources).map(read).join('\n');
+
+/** The programs that these sources name, directly or through other programs. */
+export function findPrograms(sources) {
+  const text = readWithHelpers(sources);
+  const found = listPrograms().filter(
+    ({ path, name }) =>
+      text.includes(name.replace(/-program$/, '')) && !sources.some((each) => each.path === path),
+  );
+  return found.length === 0 ? [] : [...found, ...findPrograms([...sources, ...found])];
+}
+
+export function findNeeds(tests) {
+  const text = readWithHelpers(tests);
+  const isAboutKernels = ({ name, path }) =>
+    /kernel|^tools-profiler/.test(name) || /onEveryBuild|'(debug|relaxed)'/.test(read(path));
+  return {
+    optimizedKernels: tests.some(isAboutKernels),
+    dist: /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum|'npm'/.test(text),
+    declarations: text.includes('build/types/package'),
+    benchmarks: text.includes('.bench.js'),
+  };
+}
