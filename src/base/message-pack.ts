@@ -52,7 +52,9 @@ codec.register({
   encode(value) {
     if (value instanceof ArrayBuffer) return tagged(buffer, new Uint8Array(value));
     if (!ArrayBuffer.isView(value) || value instanceof Uint8Array) return null;
-    const type = arrays.findIndex((each) => value instanceof each);
+    // By name, since the array may be of another realm, as in Jest.
+    const name = (value as Int32Array)[Symbol.toStringTag];
+    const type = arrays.findIndex((each) => each.name === name);
     if (type < 0) return null;
     return tagged(type, new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
   },
@@ -86,7 +88,8 @@ codec.register({
   encode(value) {
     if (typeof value !== 'object' || value === null || Array.isArray(value)) return null;
     const type = Object.getPrototypeOf(value) as { constructor?: { name?: string } } | null;
-    if (type === null || type === Object.prototype || ArrayBuffer.isView(value)) return null;
+    const isPlain = type === null || Object.getPrototypeOf(type) === null;
+    if (isPlain || ArrayBuffer.isView(value)) return null;
     if (Object.keys(value).length > 0) return null;
     const rule = 'the return values of push and schedule must be plain data';
     const actual = type.constructor?.name ?? 'an object';

@@ -1,4 +1,5 @@
 // Values that programs send arrive unchanged: one rule for threads and hosts.
+import { runInNewContext } from 'node:vm';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
@@ -72,5 +73,10 @@ for (const [name, value] of [
     }
   });
 }
+
+test('values of another realm keep their types', () => {
+  const value: unknown = runInNewContext('({ weights: Float32Array.of(1.5), empty: {} })');
+  assert.equal(cloneValue(value), { weights: Float32Array.of(1.5), empty: {} });
+});
 
 test.run();
