@@ -1,6 +1,13 @@
 // The package's declarations for TypeScript: its exports and their members, read by the compiler itself.
 import { join } from 'node:path';
-import { API, SignatureKind, SymbolFlags, type Checker, type Type } from 'typescript/sync';
+import {
+  API,
+  SignatureKind,
+  SymbolFlags,
+  type Checker,
+  type Project,
+  type Type,
+} from 'typescript/sync';
 import { packageFolder } from './command.ts';
 
 /** Members that every value has, and private ones. */
@@ -21,34 +28,38 @@ function classifyType(checker: Checker, type: Type): string {
   return checker.getSignaturesOfType(type, SignatureKind.Call).length > 0 ? 'function' : 'value';
 }
 
-/** Lines as `Lasso class` and `LassoFitOptions.lambda?`, of what a module such as `src/index.ts` exports. */
-export function declaredLines(entry: string): readonly string[] {
+function listExports(project: Project, entry: string): readonly string[] {
+  const file = project.program.getSourceFile(join(packageFolder, entry))!;
+  const { checker } = project;
+  const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(file)!);
+  return exported.flatMap((symbol) => {
+    const isAlias = (symbol.flags & SymbolFlags.Alias) !== 0;
+    const real = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
+    const isValue = (real.flags & SymbolFlags.Value) !== 0;
+    const kind = isValue ? classifyType(checker, checker.getTypeOfSymbol(real)) : 'type';
+    const members = listMembers(checker, checker.getDeclaredTypeOfSymbol(real));
+    const lines = members.flatMap(({ member, name }) => {
+      // Options for reading tables are an object of their own.
+      if (symbol.name !== 'FitOptions' || member.name !== 'table') return [name];
+      const type = checker.getNonNullableType(checker.getTypeOfSymbol(member));
+      const inner = listMembers(checker, type);
+      return [name, ...inner.map((each) => `${member.name}.${each.name}`)];
+    });
+    const kinds = isValue && (real.flags & SymbolFlags.Type) !== 0 ? [kind, 'type'] : [kind];
+    return [
+      ...kinds.map((each) => `${symbol.name} ${each}`),
+      ...lines.map((line) => `${symbol.name}.${line}`),
+    ];
+  });
+}
+
+/** For each module such as `src/index.ts`, lines as `Lasso class` and `LassoFitOptions.lambda?` of what it exports. */
+export function declaredLines(entries: readonly string[]): ReadonlyMap<string, readonly string[]> {
   const api = new API({ cwd: packageFolder });
   try {
     const snapshot = api.createSnapshot({ openProjects: [join(packageFolder, 'tsconfig.json')] });
     const [project] = snapshot.getProjects();
-    const file = project!.program.getSourceFile(join(packageFolder, entry))!;
-    const { checker } = project!;
-    const exported = checker.getExportsOfModule(checker.getSymbolAtLocation(file)!);
-    return exported.flatMap((symbol) => {
-      const isAlias = (symbol.flags & SymbolFlags.Alias) !== 0;
-      const real = isAlias ? checker.getAliasedSymbol(symbol) : symbol;
-      const isValue = (real.flags & SymbolFlags.Value) !== 0;
-      const kind = isValue ? classifyType(checker, checker.getTypeOfSymbol(real)) : 'type';
-      const members = listMembers(checker, checker.getDeclaredTypeOfSymbol(real));
-      const lines = members.flatMap(({ member, name }) => {
-        // Options for reading tables are an object of their own.
-        const table = symbol.name === 'FitOptions' && member.name === 'table';
-        const type = checker.getNonNullableType(checker.getTypeOfSymbol(member));
-        const inner = table ? listMembers(checker, type) : [];
-        return [name, ...inner.map((each) => `${member.name}.${each.name}`)];
-      });
-      const kinds = isValue && (real.flags & SymbolFlags.Type) !== 0 ? [kind, 'type'] : [kind];
-      return [
-        ...kinds.map((each) => `${symbol.name} ${each}`),
-        ...lines.map((line) => `${symbol.name}.${line}`),
-      ];
-    });
+    return new Map(entries.map((entry) => [entry, listExports(project!, entry)]));
   } finally {
     api.close();
   }

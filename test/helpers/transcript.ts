@@ -10,11 +10,14 @@ import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
-import { isSmallJob } from '../../src/apps/cli/small-job.ts';
 import { formatResult, formatResultJson } from '../../src/apps/cli/result.ts';
+import { limits } from '../../src/base/limits.ts';
+import { createMemory } from '../../src/engine/memory/arena.ts';
+import { compileKernels, type KernelVariant } from '../../src/engine/memory/kernels.ts';
+import type { HostOptions } from '../../src/engine/supervisor/host.ts';
 import { load } from '../../src/index.ts';
 import type { Row } from '../../src/index.ts';
-import type { JobEvent } from '../../src/jobs/job.ts';
+import type { Job, JobEvent } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from './registry.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';
@@ -35,7 +38,23 @@ export function readTranscript(text: string): readonly Exchange[] {
     });
 }
 
-/** Output of a command. Small jobs run in this thread, as on the command line. */
+const idleMemories: WebAssembly.Memory[] = [];
+const modules = new Map<KernelVariant, WebAssembly.Module>();
+
+/** Jobs reuse memories and kernels, which take longer to set up than a job takes to run. */
+function makeHost(options: HostOptions) {
+  const { variant } = options;
+  if (!modules.has(variant)) modules.set(variant, compileKernels(variant));
+  const memory = idleMemories.pop() ?? createMemory(limits.memoryBytes);
+  const close = () => Promise.resolve(void idleMemories.push(memory));
+  return Object.assign(createInlineHost(options, memory, modules.get(variant)), { close });
+}
+
+const usesCustomProgram = (job: Job) =>
+  'modelDirectory' in job &&
+  readFileSync(join(job.modelDirectory, 'model.json'), 'utf8').includes('"program"');
+
+/** Output of a command. Built-in models run in this thread, like the command line's small jobs. */
 async function printed(words: readonly string[]): Promise<string> {
   const request = parseCommandLine(words, trainable);
   if (request.kind !== 'job' || request.watch !== undefined) {
@@ -47,7 +66,7 @@ async function printed(words: readonly string[]): Promise<string> {
     onEvent(event: JobEvent) {
       if (event.kind === 'output') text += event.text;
     },
-    ...(isSmallJob(request) && { makeHost: createInlineHost }),
+    ...(!usesCustomProgram(request.job) && { makeHost }),
   };
   const job = { ...request.job, threads: 1 } as typeof request.job;
   const done = await runJob(job, hooks);

@@ -51,7 +51,8 @@ function hold(
   upgrade = (line: string) => nowOptional.get(line) ?? line,
 ): void {
   today.set(subject, found);
-  const missing = (released.get(subject) ?? []).filter((line) => !found.includes(upgrade(line)));
+  const present = new Set(found);
+  const missing = (released.get(subject) ?? []).filter((line) => !present.has(upgrade(line)));
   assert.equal(missing, [], `${subject}: programs rely on these`);
 }
 
@@ -99,18 +100,20 @@ function holdOptions(subject: string, scope: AliasScope): void {
   });
 }
 
-test('interface: released exports and their members still exist', () =>
-  hold('exports', declaredLines('src/index.ts')));
-
 const entryPoints = {
   anywhere: 'src/models/anywhere/index.ts',
   'anywhere/nets': 'src/models/anywhere/nets.ts',
   'anywhere/tables': 'src/models/anywhere/tables.ts',
   tab: 'src/apps/tab/index.ts',
 };
+const declared = declaredLines(['src/index.ts', ...Object.values(entryPoints)]);
+
+test('interface: released exports and their members still exist', () =>
+  hold('exports', declared.get('src/index.ts')!));
+
 for (const [name, path] of Object.entries(entryPoints)) {
   test(`interface: perpetuum/${name} keeps its released exports`, () => {
-    const lines = declaredLines(path);
+    const lines = declared.get(path)!;
     // The members of classes in a browser are those of Node.
     const own = name === 'tab' ? lines.filter((line) => !line.includes('.')) : lines;
     hold(`exports of perpetuum/${name}`, own);
