@@ -10,6 +10,7 @@ import {
   readdirSync,
   readFileSync,
   rmSync,
+  symlinkSync,
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -19,12 +20,18 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
-import { readStates, writeState, type SavedState } from '../../src/jobs/checkpoint/files.ts';
+import {
+  isState,
+  readStates,
+  writeState,
+  type SavedState,
+} from '../../src/jobs/checkpoint/files.ts';
 import { decodeSnapshot } from '../../src/jobs/checkpoint/snapshot-codec.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import type { SavedRun } from '../../src/models/core/model.ts';
 import { writeCheckpointData } from '../helpers/checkpoint-data.ts';
 import { packageFolder } from '../helpers/command.ts';
+import { trainWithCheckpoints, withLargeStates } from '../helpers/large-states.ts';
 import { checkMigration, findLegacyState } from '../helpers/migrated.ts';
 import { releases } from '../helpers/releases.ts';
 import { parseTrainJob, takeAllCheckpoints, trainOnSite } from '../helpers/resumed.ts';
@@ -33,6 +40,8 @@ type StoredRun = {
   readonly line: string;
   /** Threads of each host that wrote the checkpoint. */
   readonly threads: readonly number[];
+  /** Written by real hosts, with the shards of sharded tables in files. */
+  readonly realHosts?: true;
   /** Number of one-vs-rest classes. */
   readonly problems?: number;
   /** The fraction of the checkpoints after which the run was interrupted. Default: a half. */
@@ -48,6 +57,9 @@ const work = mkdtempSync(join(tmpdir(), 'perpetuum-checkpoints-'));
 const directory = join(work, 'state');
 test.before(() => {
   writeCheckpointData(work);
+  cpSync(join(releases, 'd6218617/checkpoints/optimizer.mjs'), join(work, 'optimizer.mjs'));
+  mkdirSync(join(work, 'node_modules'));
+  symlinkSync(packageFolder, join(work, 'node_modules/perpetuum'));
   process.chdir(work);
 });
 test.before.each(() => rmSync(directory, { recursive: true, force: true }));
@@ -61,15 +73,16 @@ const createJob = (line: string, everyMs: number) => ({
   checkpoint: { directory, everyMs, fresh: false },
 });
 
+const readHooks = { onSkip: () => undefined, replace: () => Promise.resolve(false) };
+
 /** The header that --checkpoint writes for a run. */
 async function captureHeader({ line, threads }: StoredRun) {
   let state: SavedState | undefined;
   const onTrained = async () => {
-    const hooks = { onSkip: () => undefined, replace: () => Promise.resolve(false) };
     // Checkpoints are written and replaced in the background.
     while (state === undefined) {
       await setTimeout(20);
-      [state] = await readStates(directory, hooks).catch(() => []);
+      [state] = await readStates(directory, readHooks).catch(() => []);
     }
   };
   await trainOnSite(createJob(line, 0), { threads }, (rank) => (rank === 0 ? { onTrained } : {}));
@@ -77,8 +90,26 @@ async function captureHeader({ line, threads }: StoredRun) {
   return header;
 }
 
+/** Copies the first checkpoint of a run, with the files of its shards. Only real hosts write those. */
+async function storeRealRun(folder: string, stored: StoredRun): Promise<StoredRun> {
+  rmSync(folder, { recursive: true, force: true });
+  const onEvent = () => {
+    const state = existsSync(directory) && readdirSync(directory).find(isState);
+    if (!state || existsSync(folder)) return;
+    for (const name of [state, state.replace('.state', '.parts')])
+      if (existsSync(join(directory, name)))
+        cpSync(join(directory, name), join(folder, name), { recursive: true });
+  };
+  const { objective } = await withLargeStates(() =>
+    trainWithCheckpoints(directory, stored.line, stored.threads, onEvent),
+  );
+  const [state] = await readStates(folder, readHooks);
+  return { ...stored, program: state!.program, objective };
+}
+
 /** Writes what an interruption leaves: the last checkpoint of each stage so far. */
 async function storeRun(folder: string, stored: StoredRun): Promise<StoredRun> {
+  if (stored.realHosts) return storeRealRun(folder, stored);
   const { done, states } = await takeAllCheckpoints(stored.line, stored);
   assert.ok(states.length > 0, 'the run writes checkpoints');
   const header = await captureHeader(stored);
@@ -113,7 +144,11 @@ for (const release of readdirSync(releases)) {
       const resumed = events.filter(
         (event) => event.kind === 'facts' && event.text.startsWith('resuming '),
       );
-      assert.is(resumed.length, readdirSync(join(folder, name)).length, 'stages that were resumed');
+      assert.is(
+        resumed.length,
+        readdirSync(join(folder, name)).filter(isState).length,
+        'stages that were resumed',
+      );
       const legacy = await findLegacyState(join(folder, name));
       if (legacy) return checkMigration(legacy, { done, events }, runs[name]!);
       const error = Math.abs(done.objective / objective - 1);

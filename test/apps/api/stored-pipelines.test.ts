@@ -2,7 +2,19 @@
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { close, Lasso, load, Logistic, Pca, pipeline, PipelineModel } from '../../../src/index.ts';
+import {
+  close,
+  Lasso,
+  load,
+  Logistic,
+  LogisticRegression,
+  PCA,
+  Pca,
+  Pipeline,
+  pipeline,
+  PipelineModel,
+  StandardScaler,
+} from '../../../src/index.ts';
 import { releases } from '../../helpers/releases.ts';
 import { assertTranscriptMatches } from '../../helpers/transcript.ts';
 
@@ -17,6 +29,12 @@ const fits = {
   classifier: () => pipeline(createPca(3), new Logistic()).fit(rows, 'churned'),
   nested: () =>
     pipeline(createPca(4), pipeline(createPca(2), new Lasso({ lambda: 0.01 }))).fit(rows, 'age'),
+  named: () =>
+    new Pipeline([
+      ['pca', new PCA({ nComponents: 3, threads: 1 })],
+      ['scaler', new StandardScaler()],
+      ['classifier', new LogisticRegression()],
+    ]).fit(rows, 'churned'),
 };
 
 async function describePredictions(directory: string): Promise<string> {
