@@ -1,6 +1,6 @@
 // What the library's own layers need from a program or its context, beyond the public types.
 import type { Kernels } from '../memory/signatures.ts';
-import type { Context, TableSpec } from './program.ts';
+import type { Context } from './program.ts';
 
 // A registered symbol, since a user's module may import another copy of the library than the thread that runs it.
 const kernelsKey = Symbol.for('perpetuum.kernels');
@@ -10,6 +10,3 @@ export const withInternalKernels = (kernels: Kernels): object => ({ [kernelsKey]
 /** All kernels. In a custom program, `ctx.kernels` has only the released ones. */
 export const getInternalKernels = (ctx: Context<unknown>): Kernels =>
   Reflect.get(ctx, kernelsKey) as Kernels;
-
-/** Initializers that only this thread has, such as those of a warm start. Workers load the program without them. */
-export const localInitializers = new WeakSet<NonNullable<TableSpec['initial']>>();

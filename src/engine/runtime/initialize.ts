@@ -1,4 +1,4 @@
-// Initializes the tables of a run. A host's workers fill a table in parallel if they can compute its values on their own;
+// Initializes the tables of a run. A host's workers fill a table in parallel if its values are uniform random numbers;
 // otherwise the planning thread fills it.
 import { fillTable } from '../parameter-server/initial.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';

@@ -15,7 +15,6 @@ import { splitRange, type Range } from '../../base/ranges.ts';
 import { planBoard } from './scheduled/board.ts';
 import { planScratch, type ScratchPlan } from './scratch.ts';
 import { allocateLogs } from '../parameter-server/delta-log.ts';
-import { localInitializers } from '../program/internals.ts';
 import { fillTable } from '../parameter-server/initial.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
 import { countClocks, requireList } from '../program/module.ts';
@@ -459,14 +458,13 @@ function planLogs(arena: Arena, plan: RunPlan, declared: number | undefined): Ru
 }
 
 /**
- * Tables with declared rows are the large ones. A function that does not take the row's generator may keep state between its
- * calls, so one thread calls it for all rows in order.
+ * Tables with declared rows are the large ones. A function may keep state between its calls, so one thread calls it for all
+ * rows in order.
  */
 const listUnfilled = (specs: readonly TableSpec[]): readonly number[] =>
-  specs.flatMap(({ access, initial }, id) => {
-    if (access !== 'rows' || initial === undefined || localInitializers.has(initial)) return [];
-    return typeof initial === 'function' && initial.length < 2 ? [] : [id];
-  });
+  specs.flatMap(({ access, initial }, id) =>
+    access === 'rows' && typeof initial === 'object' ? [id] : [],
+  );
 
 /** Allocates tables, buffers and logs in the arena and writes down where they are. */
 function allocatePlan(

@@ -1,5 +1,4 @@
 // Initialises a program's tables with the rows of a trained model.
-import { localInitializers } from '../../engine/program/internals.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 
 /** Maps a table's name to a function that returns its initial rows. */
@@ -7,7 +6,6 @@ export type InitialRows = Readonly<Record<string, (row: number) => ArrayLike<num
 
 /** A copy of the program in which the tables named in `rows` start with those rows. */
 export function withInitialRows(program: AnyProgram, rows: InitialRows): AnyProgram {
-  for (const initial of Object.values(rows)) localInitializers.add(initial);
   return {
     ...program,
     tables: (setup) =>
