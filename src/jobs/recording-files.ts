@@ -10,6 +10,8 @@ import { toWriteError } from '../base/files/failure.ts';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
 import type { RunRecording } from '../engine/runtime/record/run-recording.ts';
 
+declare const PERPETUUM_VERSION: string;
+
 /** Format version of record.json. */
 const formatVersion = 1;
 
@@ -114,6 +116,13 @@ async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {
       throw recordingError(path, 'cannot be read: it is missing, or not a recording', cause);
     },
   );
+  // The logs follow the engine's messages and clocks, which change between versions.
+  const { version = PERPETUUM_VERSION } = parsed;
+  if (version !== PERPETUUM_VERSION) {
+    const rule = `${path} was recorded by version ${version}, and this is ${PERPETUUM_VERSION}`;
+    const remedy = `replay it with perpetuum ${version}, or record the run again`;
+    throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
+  }
   if (parsed.format !== formatVersion) {
     throw recordingError(path, `must have format ${formatVersion}, got ${String(parsed.format)}`);
   }
@@ -136,7 +145,7 @@ async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {
   return { ...saved, runs };
 }
 
-/** The recordings of all hosts of a run, by rank. @throws ERR_DATA when one is missing or changed. */
+/** The recordings of all hosts of a run, by rank. @throws ERR_DATA when one is missing or changed, ERR_CHECKPOINT for another version. */
 export async function loadRecordings<Job>(
   directory: string,
 ): Promise<readonly HostRecording<Job>[]> {

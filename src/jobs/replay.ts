@@ -21,8 +21,6 @@ import { defaultSendOptions } from '../engine/runtime/plan.ts';
 import type { JobHooks, ReplayDone, ReplayJob, TrainDone, TrainJob } from './job.ts';
 import { trainJob } from './train.ts';
 
-declare const PERPETUUM_VERSION: string;
-
 type Recordings = readonly HostRecording<TrainJob>[];
 
 /** The recorded variant of the kernels. @throws ERR_CONFIG if this machine does not support it */
@@ -128,10 +126,6 @@ export async function replayJob(job: ReplayJob, hooks: JobHooks): Promise<Replay
   const records = await loadRecordings<TrainJob>(job.directory);
   const [first] = records;
   if (first === undefined) throw new SystemError('ERR_INTERNAL', 'a record has hosts');
-  if (first.version !== PERPETUUM_VERSION) {
-    const text = `recorded by version ${first.version}, replayed by ${PERPETUUM_VERSION}`;
-    hooks.onEvent({ kind: 'warning', text });
-  }
   await checkFiles(first);
   const runs = records.flatMap((record) => record.runs);
   const scheduled = runs.some((run) => run.kind === 'plain' && run.scheduled);

@@ -49,7 +49,7 @@ export const errorMeanings: Readonly<Record<ErrorCode, Meaning>> = {
       'model, report it',
   },
   ERR_CHECKPOINT: {
-    when: 'a saved model or checkpoint is missing, corrupt or from another version',
+    when: 'a saved model or checkpoint is missing, corrupt or from another version; a recording is from another version',
     remedy: 'retrain and save the model; --fresh discards checkpoints',
   },
   ERR_DEADLINE: {
