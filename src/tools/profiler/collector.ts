@@ -19,6 +19,8 @@ import type { MachineLimits } from './rates.ts';
 
 declare const PERPETUUM_VERSION: string;
 
+const pageName = 'index.html';
+
 type CollectorOptions = {
   /** The output directory, as the user named it. */
   readonly directory: string;
@@ -36,7 +38,7 @@ async function writeFiles(
   const tracks = buildTracks(threads, hosts);
   const exporter = `perpetuum ${PERPETUUM_VERSION}`;
   const files = {
-    'index.html': profilePage({ model, profile, tracks }),
+    [pageName]: profilePage({ model, profile, tracks }),
     'threads.cpuprofile': JSON.stringify(toCpuProfile(tracks)),
     'threads.speedscope.json': JSON.stringify(toSpeedscope(tracks, model, exporter)),
   };
@@ -85,7 +87,7 @@ export async function createProfileCollector(options: CollectorOptions): Promise
     async end() {
       if (threads.length === 0) return warn('no profile: the run did not finish');
       const profile = buildProfile(threads, hosts, machine);
-      print(profileText(profile), profile);
+      print(`${profileText(profile)}\nFlame graph: ${join(directory, pageName)}\n`, profile);
       await writeFiles(options, profile, threads);
     },
   };
