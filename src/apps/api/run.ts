@@ -3,6 +3,7 @@
 //     const model = await run(program, { data: rows, target: 'price' });        // in this thread
 //     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
+import { withCallerStack } from './caller-stack.ts';
 import { upgradeProgram } from '../../base/compat/programs.ts';
 import { fileURLToPath } from 'node:url';
 import { renamedInputOptions, upgradeKeys } from '../../base/compat/flags.ts';
@@ -238,7 +239,14 @@ function extractTables({ tensors }: Fitted): TrainedTables {
  * functions cannot be sent to threads. A program that is named by its module runs on all cores; each thread loads
  * the module. The result is the same. @throws ERR_CONFIG for invalid data or options; errors of the program
  */
-export async function run(program: ProgramOrModule, runOptions: RunOptions): Promise<ProgramModel> {
+export function run(program: ProgramOrModule, runOptions: RunOptions): Promise<ProgramModel> {
+  return withCallerStack(() => trainProgram(program, runOptions));
+}
+
+async function trainProgram(
+  program: ProgramOrModule,
+  runOptions: RunOptions,
+): Promise<ProgramModel> {
   const {
     data,
     target,

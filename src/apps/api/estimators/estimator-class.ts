@@ -1,4 +1,5 @@
 // Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
+import { withCallerStack } from '../caller-stack.ts';
 import { runTable } from '../../../models/core/run-options.ts';
 import type { OptionTable } from '../../../models/core/options.ts';
 import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
@@ -131,7 +132,8 @@ export function createEstimatorClass<
           const extra = data.slice(fit.length);
           for (const argument of extra) check(argument, {});
           checkExtraArguments(name, extra);
-          return registerEstimator(await fit(...data), new Estimator(omitTransient(params)));
+          const fitted = await withCallerStack(() => fit(...data));
+          return registerEstimator(fitted, new Estimator(omitTransient(params)));
         };
         Object.assign(this, { [name]: method });
       }

@@ -1,4 +1,5 @@
 // `fitTransform` and `fitPredict`: a fit, followed by a method of the model on the same rows.
+import { withCallerStack } from '../caller-stack.ts';
 import { captureData } from '../inputs/capture-input.ts';
 import type { FitOptions } from './estimator.ts';
 import { withRowList } from '../inputs/row-list.ts';
@@ -11,7 +12,9 @@ export const fitAndApply =
     options: FitOptions,
   ) =>
   (X: unknown, y: never, call: never): Promise<object> =>
-    withRowList(captureData(X, options), options.signal, async (rows) => {
-      const model = await fit(rows as never, y, call);
-      return (model as Record<typeof method, (X: unknown) => Promise<object>>)[method](rows);
-    });
+    withCallerStack(() =>
+      withRowList(captureData(X, options), options.signal, async (rows) => {
+        const model = await fit(rows as never, y, call);
+        return (model as Record<typeof method, (X: unknown) => Promise<object>>)[method](rows);
+      }),
+    );

@@ -1,4 +1,5 @@
 // Fits and clones a pipeline of two parts, a transformer and an estimator. Longer pipelines nest these.
+import { withCallerStack } from '../caller-stack.ts';
 import { configError } from '../../../base/errors.ts';
 import {
   estimatorInfos,
@@ -161,7 +162,7 @@ export function createPipeline(parts: Parts): Chain {
       const current = cloneParts(parts, {});
       const fit = (rows: unknown) => fitParts(current, rows, labels, { ...call, validation });
       return registerEstimator(
-        await withRows(parts, captureData(X, copying), fit),
+        await withCallerStack(() => withRows(parts, captureData(X, copying), fit)),
         createPipeline(current),
       );
     },

@@ -1,4 +1,5 @@
 // StandardScaler and MinMaxScaler. They work in float64 on the calling thread.
+import { withCallerStack } from '../caller-stack.ts';
 import { configError } from '../../../base/errors.ts';
 import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
 import { listColumnNames, readDenseRows } from '../inputs/dense-rows.ts';
@@ -8,11 +9,11 @@ import { fitAndApply } from '../estimators/fit-and-apply.ts';
 import { resolveWeightOptions } from '../estimators/fit-roles.ts';
 import { registerEstimator } from '../fitted/fitted-params.ts';
 import type { Fitted } from '../fitted/fitted.ts';
-import { checkShape } from '../inputs/matrix.ts';
+import { checkShape, type Numbers } from '../inputs/matrix.ts';
 import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
 import { withRowList } from '../inputs/row-list.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
-import type { AnyData } from '../inputs/rows.ts';
+import type { AnyData, AnyRow } from '../inputs/rows.ts';
 import {
   ScalerModel,
   type ColumnMap,
@@ -108,7 +109,7 @@ function defineScaler<Params extends object>(
 
     fit(X: AnyData, y?: unknown, options?: WeightOptions): Promise<ScalerModel> {
       const { params } = this;
-      return withRowList(X, undefined, (data) => {
+      const fitRows = (data: Numbers | readonly AnyRow[]) => {
         const { sampleWeight } = {
           ...resolveWeightOptions('fit', options ?? (y as WeightOptions | undefined)),
         };
@@ -126,7 +127,8 @@ function defineScaler<Params extends object>(
           new ScalerModel({ name, params, names, columns }),
           new Estimator(params),
         );
-      });
+      };
+      return withCallerStack(() => withRowList(X, undefined, fitRows));
     }
 
     fitTransform(X: AnyData, y: never, options: never): Promise<number[][]> {

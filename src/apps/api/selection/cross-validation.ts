@@ -1,6 +1,7 @@
 // Cross-validation of estimators: their scores, or their out-of-fold predictions.
 //
 //     const scores = await crossValidate(new LogisticRegression({ C: 0.1 }), rows, 'churned');
+import { withCallerStack } from '../caller-stack.ts';
 import { configError } from '../../../base/errors.ts';
 import { estimatorInfos, setInAllParts, snapshotEstimator } from '../estimators/estimator-info.ts';
 import {
@@ -56,7 +57,7 @@ export type CrossValPredictOptions<Method = 'predict'> = FoldOptions & {
 };
 
 /** Fits a model to each fold in turn, and passes it to `use` with the fold's test rows. */
-async function mapFolds<Params, Fitted extends Evaluated, T>(
+async function fitFolds<Params, Fitted extends Evaluated, T>(
   {
     model: given,
     X,
@@ -88,6 +89,8 @@ async function mapFolds<Params, Fitted extends Evaluated, T>(
   }
   return { folds, results };
 }
+
+const mapFolds: typeof fitFolds = (...args) => withCallerStack(() => fitFolds(...args));
 
 /** The metrics that `score` of a fitted model returns. */
 type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;

@@ -1,5 +1,6 @@
 // Hyperparameter search with estimators. A trial is an ordinary `fit` and `score` on the rows of a fold, so pipelines
 // and users' estimators can be searched, too. src/models/search decides which trials run.
+import { withCallerStack } from '../caller-stack.ts';
 import { parseBudget } from '../../../base/seconds.ts';
 import { checkThreads, defaultThreads } from '../../../base/threads.ts';
 import {
@@ -145,8 +146,10 @@ export async function search<Params, Fitted>(
 ) {
   const model = snapshotEstimator(call.model);
   const [data, y] = captureForEstimator(model, call.X, call.y);
-  return withRowList(data, options.signal, (X) =>
-    searchRows<Params, Fitted>(method, { ...call, model, X, y }, options),
+  return withCallerStack(() =>
+    withRowList(data, options.signal, (X) =>
+      searchRows<Params, Fitted>(method, { ...call, model, X, y }, options),
+    ),
   );
 }
 

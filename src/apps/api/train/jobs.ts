@@ -1,4 +1,5 @@
 // Jobs over files: the commands of the command line, as functions.
+import { withCallerStack } from '../caller-stack.ts';
 import { hostname } from 'node:os';
 import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { Watcher } from '../../../jobs/launcher/watcher.ts';
@@ -93,15 +94,19 @@ async function launchTraining(request: TrainCallOptions, run: Run): Promise<Trai
  */
 export async function train(options: TrainCallOptions): Promise<TrainResult> {
   const request = resolveTrainOptions(options);
-  return withCallbacks(request.signal, async (signal, call) => {
-    const onEvent = (event: JobEvent) =>
-      call(() => options.onEvent?.(toPublicResult('event', translateEvent(event), request.model)));
-    const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
-    const result = await (request.hosts === undefined
-      ? trainHere(request, run)
-      : launchTraining(request, run));
-    return toPublicResult('training', result, getTrainedModel(result));
-  });
+  return withCallerStack(() =>
+    withCallbacks(request.signal, async (signal, call) => {
+      const onEvent = (event: JobEvent) =>
+        call(() =>
+          options.onEvent?.(toPublicResult('event', translateEvent(event), request.model)),
+        );
+      const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
+      const result = await (request.hosts === undefined
+        ? trainHere(request, run)
+        : launchTraining(request, run));
+      return toPublicResult('training', result, getTrainedModel(result));
+    }),
+  );
 }
 
 /**
