@@ -46,7 +46,8 @@ export async function loadCorpus(
 ): Promise<LoadedCorpus> {
   const { format, spill } = options;
   if (format !== undefined) requireFormat(format, FORMATS, 'corpora');
-  return withSession(host, options, async (session) => {
+  const legacyTypes = options.like?.legacyTypes ?? options.legacyTypes;
+  return withSession(host, { ...options, legacyTypes }, async (session) => {
     if (spill === undefined) return readCorpus(session, paths, options);
     return readCorpus(await session.spillTo(spill.directory), paths, options);
   });
@@ -117,6 +118,7 @@ async function probeCorpus(
     format,
     delimiter,
     header,
+    legacyTypes: session.legacyTypes,
     everyLine: like !== undefined && options.extend !== true,
   };
   const probes = await probeFiles(session, lines, { ...request, purpose: 'corpus' });
@@ -200,6 +202,7 @@ async function readCorpus(
   const corpus = {
     ...(await finishCorpus(session, input.probes[0], raw)),
     ...describeLabelColumn(input, options),
+    ...(session.legacyTypes && { legacyTypes: true as const }),
   };
   const hasSets = known === undefined ? areSets(corpus.classes) : known.sets === true;
   return baseOptions.several === true && hasSets ? { ...corpus, sets: true } : corpus;

@@ -197,7 +197,8 @@ export async function loadRatings(
 ): Promise<LoadedRatings> {
   const { like, extend } = options;
   if (like === undefined) return readFiles(paths, options, host, undefined);
-  const shifted = { ...options, labelOffset: like.labelOffset ?? 0 };
+  const legacyTypes = like.legacyTypes ?? options.legacyTypes;
+  const shifted = { ...options, legacyTypes, labelOffset: like.labelOffset ?? 0 };
   if (extend !== true) return readFiles(paths, shifted, host, like.columns);
   const batch = await readFiles(paths, { ...shifted, like: undefined }, host, like.columns);
   return extendRatings(host.arena, batch, like, await countRatings(host, batch));
@@ -235,17 +236,20 @@ async function readFiles(
   host: LoadHost,
   trainedColumns: RatingNames | undefined,
 ): Promise<LoadedRatings> {
-  const { delimiter, header, columns: roles, repeated, unknown } = options;
+  const { delimiter, header, columns: roles, repeated, unknown, legacyTypes } = options;
   // Accept the format csv as an alias: ratings are read as a table by default.
   const format = options.format === 'csv' ? 'ratings' : options.format;
   if (format !== undefined) requireFormat(format, ['ratings', 'mtx'], 'ratings');
   const hints = { roles, unknown, counts: repeated === 'sum', usual: trainedColumns };
-  const request = { purpose: 'ratings', format, delimiter, header, ...hints } as const;
+  const request = { purpose: 'ratings', format, delimiter, header, legacyTypes, ...hints } as const;
   return withSession(host, options, async (session) => {
     const probes = await probeFiles(session, paths, request);
     requireFormat(probes[0].format, ['ratings', 'mtx'], 'ratings');
     session.setTotalBytes(sumBy(probes, ({ bytes }) => bytes));
-    const ratings = await readProbed(session, probes, options);
+    const ratings = {
+      ...(await readProbed(session, probes, options)),
+      ...(legacyTypes && { legacyTypes }),
+    };
     if (!isSharded(session)) return ratings;
     const countsByHost = await session.comm.allGather(ratings.blocks.map(({ count }) => count));
     return { ...ratings, countsByHost };

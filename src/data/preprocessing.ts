@@ -20,11 +20,19 @@ type Variants = {
   >;
   readonly corpus: Pick<
     Corpus,
-    'words' | 'vocabulary' | 'base' | 'sets' | 'cut' | 'phrases' | 'labelColumn'
+    'words' | 'vocabulary' | 'base' | 'sets' | 'cut' | 'phrases' | 'labelColumn' | 'legacyTypes'
   > & { readonly classes?: readonly string[] };
   readonly ratings: Pick<
     Ratings,
-    'users' | 'items' | 'userBase' | 'itemBase' | 'userIds' | 'itemIds' | 'columns' | 'labelOffset'
+    | 'users'
+    | 'items'
+    | 'userBase'
+    | 'itemBase'
+    | 'userIds'
+    | 'itemIds'
+    | 'columns'
+    | 'labelOffset'
+    | 'legacyTypes'
   >;
 };
 
@@ -45,7 +53,8 @@ type SavedModelParts = {
 };
 
 function extractIds({ facts, tensors }: SavedModelParts['ratings']): Variants['ratings'] {
-  const { users, items, userBase, itemBase, columns, labelOffset } = facts as unknown as Ratings;
+  const { users, items, userBase, itemBase, columns, labelOffset, legacyTypes } =
+    facts as unknown as Ratings;
   const findIds = (name: 'userIds' | 'itemIds') => {
     const ids = tensors.find((tensor) => tensor.name === name);
     return ids && { [name]: { at: ids.at, bytes: ids.shape[0] ?? 0, table: 0 } };
@@ -58,6 +67,7 @@ function extractIds({ facts, tensors }: SavedModelParts['ratings']): Variants['r
     itemBase,
     ...(columns && { columns }),
     ...(labelOffset !== undefined && { labelOffset }),
+    ...(legacyTypes && { legacyTypes }),
     ...texts,
   };
 }

@@ -260,12 +260,14 @@ export function withExcerpts(
     readonly data: readonly string[];
     readonly input: InputOptions;
   },
+  loaded: Dataset,
 ): Session {
+  const legacyTypes = loaded.kind === 'corpus' && loaded.legacyTypes;
   const { host, signal } = session;
   const hooks = { signal, remote, onEvent: () => undefined };
   const excerpts = (documents: readonly number[]) =>
     withLoaders(host, async (pool) => {
-      const options = createCorpusOptions({ host, pool, hooks, input });
+      const options = { ...createCorpusOptions({ host, pool, hooks, input }), legacyTypes };
       const { loadExcerpts } = await import('../data/load-corpus.ts');
       return loadExcerpts(data, options, documents, { arena: host.arena, pool });
     });

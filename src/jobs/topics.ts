@@ -37,7 +37,7 @@ export function topicsJob(job: TopicsJob, hooks: JobHooks): Promise<JobDone> {
     };
     const data = (await readFilesForModel({ host, hooks: quiet, input }, paths, applied)) as Corpus;
     const reading = { data: paths, input, remote: hooks.remote };
-    const listing = await listWith(withExcerpts(session, reading), data);
+    const listing = await listWith(withExcerpts(session, reading, data), data);
     return { command: 'topics', model: trained.model, listing };
   };
   return withModel(job, hooks, list, predictsByRows);

@@ -105,10 +105,8 @@ async function fitAndEvaluate(
     byWork: job.byWork,
     countFreeBytes: () => countFreeBytes(host, job),
   };
-  const session = withRowReader(withExcerpts(baseSession, { ...job, remote: hooks.remote }), {
-    input: job.input,
-    data,
-  });
+  const excerpting = withExcerpts(baseSession, { ...job, remote: hooks.remote }, data);
+  const session = withRowReader(excerpting, { input: job.input, data });
   const saver = createModelSaver(job, { host, world }, allHooks);
   const request = createTrainingRequest({ job, world, model }, { data, test, validation, from });
   const trial = { model, request, heldBack: job.heldBack };

@@ -118,6 +118,7 @@ export function extendRatings<Data extends Ratings>(
     userBase: user.base,
     items: item.size,
     itemBase: item.base,
+    ...(saved.legacyTypes && { legacyTypes: true }),
     ...(user.texts && { userIds: user.texts }),
     ...(item.texts && { itemIds: item.texts }),
   };

@@ -296,6 +296,8 @@ export type Ratings = {
   readonly userBase: number;
   /** The numeric id of the first item. */
   readonly itemBase: number;
+  /** Parquet values are read as before version 1.0, for a model or checkpoint of that time. */
+  readonly legacyTypes?: true;
   /** The ids as texts; absent for small integer ids. If set, the corresponding base is 0 and unused. */
   readonly userIds?: IdTexts;
   /** The ids of the items, if they are strings. */
@@ -381,6 +383,8 @@ export type Corpus = {
   readonly wanted?: string;
   /** The table column that had the labels; `name` is '' if it has none. Later tables are read the same way. */
   readonly labelColumn?: { readonly name: string; readonly at: number; readonly columns: number };
+  /** Parquet values are read as before version 1.0, for a model or checkpoint of that time. */
+  readonly legacyTypes?: true;
   /** Multi-label: each class is a set of labels, such as "1,2". Later documents may have other sets. */
   readonly sets?: true;
   /** The documents on this host, in blocks. */

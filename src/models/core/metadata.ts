@@ -11,14 +11,16 @@ const corpusMetadata = (data: Corpus) => ({
   ...classMetadata(data),
   vocabulary: data.vocabulary,
   ...(data.cut && { cut: data.cut }),
+  ...(data.legacyTypes && { legacyTypes: true }),
 });
 
-const ratingMetadata = ({ users, items, userBase, itemBase, columns }: Ratings) => ({
+const ratingMetadata = ({ users, items, userBase, itemBase, columns, legacyTypes }: Ratings) => ({
   users,
   items,
   userBase,
   itemBase,
   ...(columns !== undefined && { columns }),
+  ...(legacyTypes && { legacyTypes }),
 });
 
 export function datasetMetadata(data: Dataset): Readonly<Record<string, unknown>> {

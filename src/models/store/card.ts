@@ -87,8 +87,12 @@ export function serializeCard(card: Omit<ModelCard, 'format'>): string {
 export const readCardOptions = ({ model, facts, options = {} }: ModelCard): ModelCard['options'] =>
   'program' in facts ? options : upgradeOptions(model, options);
 
-/** The facts of a card. For data without names, earlier releases recorded the weight column only as an option. */
-export function readCardMetadata({ facts, options }: ModelCard): Metadata {
+/** The facts of a card, with those that earlier releases left implicit. */
+export function readCardMetadata({ facts, options, version }: ModelCard): Metadata {
+  // Ratings and corpora have no schema with `logicalTypes`. As a fact, the mark survives saving by a later version.
+  const isRatingsOrCorpus = 'userBase' in facts || 'words' in facts;
+  if (isRatingsOrCorpus && version === '0.1.0') return { ...facts, legacyTypes: true };
+  // For data without names, the weight column was recorded only as an option.
   const name = options?.['weights'];
   const isComplete = ['schema', 'weightColumn', 'program'].some((fact) => fact in facts);
   if (isComplete || typeof name !== 'string' || name === options['exposure']) return facts;

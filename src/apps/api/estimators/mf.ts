@@ -316,7 +316,7 @@ function restoreIdTypes(all: IdMaps, saved: IdMaps, batch: IdMaps): IdMaps {
       const known = saved[side].rowOf(text) >= 0 ? saved[side] : batch[side];
       return known.idOf(known.rowOf(text));
     });
-    return ids ? createListedIdMap(ids) : all[side];
+    return ids ? createListedIdMap(ids, all[side].isRounded) : all[side];
   };
   return { users: restore('users'), items: restore('items') };
 }
@@ -336,7 +336,8 @@ async function fitMf(
     const saved = findWarmStart(params, mf.name);
     const mayShift = mode === 'mean' && explainOrigin(mf, options) === undefined;
     const offset = saved ? getLabelOffset(saved.facts) : mayShift ? 'fit' : 0;
-    const { data: copied, sides } = await loadRatings(session, arrays, { offset });
+    const warmStart = saved && idsByModel.get(saved)!;
+    const { data: copied, sides } = await loadRatings(session, arrays, { offset, warmStart });
     const mark = host.arena.mark();
     const mergeResult = mergePairs(host, { data: copied, mode });
     host.arena.release(mark);
@@ -350,7 +351,7 @@ async function fitMf(
     const fitted = extractFitted(session, outcome, { fit: params, options });
     return new MatrixFactorizationModel(
       fitted,
-      saved ? restoreIdTypes(readIdMaps(fitted), idsByModel.get(saved)!, sides) : sides,
+      warmStart ? restoreIdTypes(readIdMaps(fitted), warmStart, sides) : sides,
       params,
     );
   });

@@ -6,7 +6,7 @@ import { withRemote } from '../../../jobs/job-files.ts';
 import { readTrainAndTest, withLoaders } from '../../../jobs/input.ts';
 import { readForModel } from '../../../jobs/applied-model.ts';
 import type { Model, Session, TrainedModel } from '../../../models/core/model.ts';
-import type { Fitted } from '../fitted/fitted.ts';
+import { copyModelFromHost, type Fitted } from '../fitted/fitted.ts';
 import { loadInput } from './input-data.ts';
 import { readIdMaps } from '../../../models/factors/mf/ids.ts';
 
@@ -123,7 +123,12 @@ async function loadPairs(
     withRatings: true,
     copy: false,
   });
-  const { data } = await loadRatings(session, arrays, known && { known: readIdMaps(known.fitted) });
+  const warmStart =
+    from?.facts['legacyTypes'] === true
+      ? readIdMaps(copyModelFromHost(session.host, from))
+      : undefined;
+  const encoding = known ? { known: readIdMaps(known.fitted) } : { warmStart };
+  const { data } = await loadRatings(session, arrays, encoding);
   const { arena } = session.host;
   return { data: from ? extendRatings(arena, data, extractPreprocessing('ratings', from)) : data };
 }

@@ -9,7 +9,12 @@ import { fitRatingOffset } from '../../../data/preprocessing.ts';
 import { allocateIds } from '../../../data/load/ids.ts';
 import { maxIdSpan } from '../../../data/probe/id-span.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { checkId, createIntegerIdMap, createListedIdMap } from '../../../models/factors/mf/ids.ts';
+import {
+  checkId,
+  createIntegerIdMap,
+  createListedIdMap,
+  roundId,
+} from '../../../models/factors/mf/ids.ts';
 import type { Id, IdMap, IdMaps } from '../../../models/factors/mf/ids.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Session } from '../../../models/core/model.ts';
@@ -45,7 +50,7 @@ function findHighestIndex(ids: ArrayLike<unknown>, first: number, last: number):
 }
 
 /** The distinct user ids or item ids of all ratings. `side` says which, for messages. */
-function* indexIds(ids: ArrayLike<unknown>, side: string): Steps<IdMap> {
+function* indexIds(ids: ArrayLike<unknown>, side: string, isRounded = false): Steps<IdMap> {
   let highest = 0;
   yield* forEachRange(ids.length, idCost, (first, last) => {
     const highestIndex = findHighestIndex(ids, first, last);
@@ -64,11 +69,12 @@ function* indexIds(ids: ArrayLike<unknown>, side: string): Steps<IdMap> {
   const idByText = new Map<string, Id | bigint>();
   yield* forEachRange(ids.length, idCost, (first, last) => {
     for (let k = first; k < last; k++) {
-      const id = readId(ids, k, side);
+      const given = readId(ids, k, side);
+      const id = isRounded ? roundId(String(given)) : given;
       if (!idByText.has(String(id))) idByText.set(String(id), id);
     }
   });
-  return createListedIdMap([...idByText.values()]);
+  return createListedIdMap([...idByText.values()], isRounded);
 }
 
 /**
@@ -158,6 +164,8 @@ function* copyRatings(
 
 type RatingEncoding = {
   readonly known?: IdMaps;
+  /** The ids of a warm start's model. New ids are spelled like them. */
+  readonly warmStart?: IdMaps | undefined;
   /** Subtracted from the ratings. 'fit': one is chosen if they are far from 0. */
   readonly offset?: number | 'fit';
 };
@@ -166,13 +174,13 @@ type RatingEncoding = {
 export async function loadRatings(
   { host, signal }: Session,
   arrays: RatingArrays,
-  { known, offset = 0 }: RatingEncoding = {},
+  { known, warmStart, offset = 0 }: RatingEncoding = {},
 ) {
   checkLengths(arrays);
   function* load() {
     const sides = known ?? {
-      users: yield* indexIds(arrays.users, 'users'),
-      items: yield* indexIds(arrays.items, 'items'),
+      users: yield* indexIds(arrays.users, 'users', warmStart?.users.isRounded),
+      items: yield* indexIds(arrays.items, 'items', warmStart?.items.isRounded),
     };
     const mark = host.arena.mark();
     const data = yield* copyRatings(host.arena, arrays, sides, offset === 'fit' ? 0 : offset);

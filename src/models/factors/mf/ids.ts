@@ -13,6 +13,8 @@ export type IdMap = {
   /** All ids in the order of their rows; absent if they are the integers from `base` on. */
   readonly texts?: readonly string[];
   readonly base: number;
+  /** True if long integer ids are rounded to float64, as Parquet decimals were before version 1.0. */
+  readonly isRounded?: boolean;
   /** Row of an id; −1 if the id does not occur in the training data. */
   rowOf(id: Id | bigint): number;
   idOf(row: number): Id | bigint;
@@ -43,12 +45,24 @@ export function createIntegerIdMap(size: number, base = 0): IdMap {
   };
 }
 
+const isLongInteger = (text: string) => /^-?[1-9](\d{15,}|[.\d]*e\+\d+)$/.test(text);
+
+/** The text of an id in a map that `isRounded`. */
+export const roundId = (text: string): string =>
+  isLongInteger(text) ? String(Number(text)) : text;
+
+/** Other sources of old models kept all digits, so the ids themselves have to tell. */
+function areRounded(texts: readonly string[]): boolean {
+  const long = texts.filter((text) => isLongInteger(text) && !Number.isSafeInteger(Number(text)));
+  return long.length > 0 && long.every((text) => roundId(text) === text);
+}
+
 /** Ids in order of appearance. */
-export function createListedIdMap(ids: readonly (Id | bigint)[]): IdMap {
+export function createListedIdMap(ids: readonly (Id | bigint)[], isRounded = false): IdMap {
   const texts = ids.map(String);
   const rows = new Map(texts.map((text, row) => [text, row]));
-  const rowOf = (id: Id | bigint) => rows.get(String(id)) ?? -1;
-  return { size: ids.length, base: 0, texts, rowOf, idOf: (row) => ids[row] ?? row };
+  const rowOf = (id: Id | bigint) => rows.get(isRounded ? roundId(String(id)) : String(id)) ?? -1;
+  return { size: ids.length, base: 0, texts, isRounded, rowOf, idOf: (row) => ids[row] ?? row };
 }
 
 export type IdMaps = { readonly users: IdMap; readonly items: IdMap };
@@ -67,7 +81,8 @@ export function readIdMaps({ facts, tensors }: SavedIds): IdMaps {
   const readIdMap = (name: string, size: number, base: number): IdMap => {
     const bytes = tensors.find((tensor) => tensor.name === name)?.values;
     if (!(bytes instanceof Uint8Array)) return createIntegerIdMap(size, base);
-    return createListedIdMap(new TextDecoder().decode(bytes).split('\n').slice(0, size));
+    const texts = new TextDecoder().decode(bytes).split('\n').slice(0, size);
+    return createListedIdMap(texts, facts['legacyTypes'] === true && areRounded(texts));
   };
   return {
     users: readIdMap('userIds', users, userBase),

@@ -102,9 +102,10 @@ function createBaseFacts(
   { rank, bias }: Pick<MfFacts, 'rank' | 'bias'>,
   { implicit, mean }: { readonly implicit: boolean; readonly mean: number },
 ): MfFacts {
-  const { users, items, userBase, itemBase, labelOffset } = data;
+  const { users, items, userBase, itemBase, labelOffset, legacyTypes } = data;
   const [minimum, maximum] = implicit ? [0, 1] : findRange(data, from);
-  const facts = { mean, users, items, userBase, itemBase, minimum, maximum, rank, bias };
+  const ids = { users, items, userBase, itemBase, ...(legacyTypes && { legacyTypes }) };
+  const facts = { mean, ...ids, minimum, maximum, rank, bias };
   if (labelOffset === undefined) return facts;
   const scaling = { labelOffset, labelScale: maximum - minimum || 1 };
   return { ...shiftMfFacts(facts, labelOffset), ...scaling };

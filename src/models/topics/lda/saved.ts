@@ -34,6 +34,7 @@ export const corpusFacts = (data: Corpus) => ({
   classes: data.classes,
   vocabulary: data.vocabulary,
   ...(data.cut && { cut: data.cut }),
+  ...(data.legacyTypes && { legacyTypes: true }),
   ...(data.phrases && { phrases: data.phrases }),
   ...(data.labelColumn && { labelColumn: data.labelColumn }),
 });
