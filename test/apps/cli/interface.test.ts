@@ -93,6 +93,8 @@ function holdOptions(subject: string, scope: AliasScope): void {
   const stored = scope.model === 'boosting' ? describeEarlyStopping() : [];
   hold(subject, [...scope.options.flatMap(describeOption), ...stored], (line) => {
     if (stored.includes(line)) return line;
+    // Whether this flag names a column or a weighting depends on the data, so the parser does not decide it.
+    if (scope.model === 'neighbours' && /^--weights (choice|is|takes)/.test(line)) return line;
     const [flag = '', fact, ...value] = line.split(' ');
     const typed = value.length > 0 ? `${flag}=${value.join(' ')}` : flag;
     const [name, ...upgraded] = standardizeFlags([typed], scope).at(-1)!.split('=');
