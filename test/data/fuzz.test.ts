@@ -1,5 +1,5 @@
 // Fuzzing: any input either loads or fails with a data error, never an internal one.
-import { fc } from '../helpers/properties.ts';
+import { assertAsyncProperty, fc } from '../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { idxFile } from '../helpers/data-oracle.ts';
@@ -12,12 +12,11 @@ import {
   startHost,
   withChunks,
 } from '../helpers/loading.ts';
-import { all } from '../helpers/long.ts';
 
 const host = startHost(2);
 test.after(() => host.close());
 
-const numRuns = all ? 5000 : 50;
+const numRuns = 50;
 const allowed = ['none', 'ERR_DATA', 'ERR_LIMIT', 'ERR_CONFIG'];
 /** file:line:column, or a file that is wrong as a whole. */
 const located =
@@ -95,9 +94,9 @@ async function check(
 
 const chunk = fc.constantFrom(7, 64, 1000);
 for (const [format, text] of Object.entries(seeds)) {
-  test(`${format}: a mutated file loads or fails with a position (${numRuns} cases)`, async () => {
+  test(`${format}: a mutated file loads or fails with a position`, async () => {
     const encoding = format === 'idx' ? 'latin1' : 'utf8';
-    await fc.assert(
+    await assertAsyncProperty(
       fc.asyncProperty(edits, chunk, fc.boolean(), (changes, chunkBytes, gzip) =>
         check(Buffer.from(mutate(text, changes), encoding), format, chunkBytes, gzip),
       ),
@@ -105,14 +104,14 @@ for (const [format, text] of Object.entries(seeds)) {
     );
   });
 
-  test(`${format}: random bytes load or fail with a position (${numRuns} cases)`, async () => {
+  test(`${format}: random bytes load or fail with a position`, async () => {
     const random = fc.oneof(
       fc.uint8Array({ maxLength: 200 }),
       fc
         .string({ unit: fc.constantFrom(...'0123456789 :,.\n\r\t-+e"#'), maxLength: 200 })
         .map((text) => Buffer.from(text)),
     );
-    await fc.assert(
+    await assertAsyncProperty(
       fc.asyncProperty(random, chunk, (bytes, chunkBytes) =>
         check(bytes, format, chunkBytes, false),
       ),
@@ -121,8 +120,8 @@ for (const [format, text] of Object.entries(seeds)) {
   });
 }
 
-test(`plain and gzip give the same data or the same error, at any chunk size (${numRuns} cases)`, async () => {
-  await fc.assert(
+test('plain and gzip give the same data or the same error, at any chunk size', async () => {
+  await assertAsyncProperty(
     fc.asyncProperty(edits, chunk, chunk, async (changes, one, other) => {
       const text = mutate(seeds.libsvm.repeat(5), changes);
       const answer = async (content: string | Uint8Array, chunkBytes: number) => {

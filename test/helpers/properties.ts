@@ -1,7 +1,23 @@
-// Properties over random inputs. The inputs are the same on every run, and new ones with the long suites.
+// Properties over random inputs. The inputs of one seed are checked in every tier; fuzz.ts adds new seeds.
 import fc from 'fast-check';
-import { all } from './long.ts';
+import { fuzz, fuzzAsync } from './fuzz.ts';
 
-if (!all) fc.configureGlobal({ seed: 11 });
+const fixedSeed = 11;
+
+export function assertProperty<T>(property: fc.IProperty<T>, options: fc.Parameters<T> = {}): void {
+  fuzz({ seeds: 1, first: options.seed ?? fixedSeed, seconds: 0.5 }, (seed) => {
+    fc.assert(property, { ...options, seed });
+  });
+}
+
+/** Asynchronous properties use threads or files, so they get a larger budget. */
+export async function assertAsyncProperty<T>(
+  property: fc.IAsyncProperty<T>,
+  options: fc.Parameters<T> = {},
+): Promise<void> {
+  await fuzzAsync({ seeds: 1, first: options.seed ?? fixedSeed, seconds: 2 }, (seed) =>
+    fc.assert(property, { ...options, seed }),
+  );
+}
 
 export { fc };

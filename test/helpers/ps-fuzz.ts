@@ -200,7 +200,7 @@ function checkFault(plan: FuzzPlan, rank: number, host: SimulatedHost, dead: Rea
   return checkLoss(plan, { rank, fault, dead, waited: /clock \d+ of rank \d+/ });
 }
 
-export function fuzz(seed: number, options: FuzzOptions = {}): FuzzReport {
+export function fuzzCluster(seed: number, options: FuzzOptions = {}): FuzzReport {
   return runPlan(drawPlan(seed), options);
 }
 

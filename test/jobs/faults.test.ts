@@ -1,6 +1,5 @@
 // Fault injection: at a random moment a process is killed or paused, the network is partitioned, or the disk fills
 // up. The run resumes with other host and thread counts, repeats no checkpointed work, and produces the same model.
-// PERPETUUM_FAULTS sets the number of faults, PERPETUUM_FIRST_SEED the first seed.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -17,17 +16,13 @@ import {
   type ProcessResult,
 } from '../helpers/command.ts';
 import { listChildProcesses } from '../../src/tools/report/run-command.ts';
-import { createTestQueue } from '../helpers/concurrent-tests.ts';
+import { fuzzAsync } from '../helpers/fuzz.ts';
 import { createTestPrng } from '../helpers/lab.ts';
-import { all } from '../helpers/long.ts';
 import {
   whyNoIsolatedMachine,
   withIsolatedMachine,
   type IsolatedMachine,
 } from '../helpers/isolated-machine.ts';
-
-const faults = Number(process.env['PERPETUUM_FAULTS'] ?? (all ? 200 : 2));
-const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
 
 const [digits, a9a, sotu] = ['digits.csv.gz', 'a9a.gz', 'sotu.tsv.gz'].map((name) =>
   join(packageFolder, 'examples/data', name),
@@ -221,26 +216,25 @@ async function check(own: Case, place: TrainingSite): Promise<void> {
 const reason = whyNoIsolatedMachine();
 if (reason !== undefined) process.stdout.write(`SKIPPED cut links and full disks: ${reason}\n`);
 
-/** A training mostly waits for its fault to pass, or for a host to be given up. */
-const createFaultTest = createTestQueue(3);
-
-for (let seed = first; seed < first + faults; seed++) {
+async function checkSeed(seed: number): Promise<void> {
   const own = drawCase(seed);
   const { begins, goesOn, kind, victim, line, lastsMs, share } = own;
   const needsOwn = kind === 'cut' || kind === 'full';
-  if (needsOwn && reason !== undefined) continue;
+  if (needsOwn && reason !== undefined) return;
   const seconds = kind === 'kill' ? '' : ` for ${Math.round(lastsMs / 1000)} s`;
   const what = `${kind}${needsOwn ? '' : ` of a ${victim}`}${seconds} at ${Math.round(100 * share)}%`;
   const casts = [begins, goesOn].map(({ hosts, threads }) => `${hosts} × ${threads}`);
   const [model, , ...rest] = line.split(' ');
-  const meet = () =>
-    needsOwn
-      ? withIsolatedMachine((machine) => check(own, machine))
-      : withFolder((folder) => check(own, { folder, within: [] }));
-  test(
-    `recovers from fault ${seed}: ${what}, ${casts.join(', then ')}: ${[model, ...rest].join(' ')}`,
-    createFaultTest(meet),
+  process.stdout.write(
+    `fault ${seed}: ${what}, ${casts.join(', then ')}: ${[model, ...rest].join(' ')}\n`,
   );
+  if (needsOwn) await withIsolatedMachine((machine) => check(own, machine));
+  else await withFolder((folder) => check(own, { folder, within: [] }));
 }
+
+test('a training recovers from a random fault, and produces the same model', async () => {
+  // A training mostly waits for its fault to pass, or for a host to be given up.
+  await fuzzAsync({ seeds: 2, seconds: 90, concurrency: 3 }, checkSeed);
+});
 
 test.run();

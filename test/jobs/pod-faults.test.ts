@@ -1,6 +1,6 @@
 // A Kubernetes Job ends with the same model after any fault, at any time. Its pods are containers with the manifest's
 // command line and restart rules; states and model are saved in parts, in a shared folder or in a bucket.
-// Each Job meets four faults. PERPETUUM_FAULTS is their total number, PERPETUUM_FIRST_SEED the seed of the first Job.
+// Each Job meets four faults.
 import { existsSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
@@ -11,14 +11,11 @@ import { attempt } from '../../src/base/attempt.ts';
 import type { ModelCard } from '../../src/models/store/card.ts';
 import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { withFolder } from '../helpers/command.ts';
-import { createTestQueue } from '../helpers/concurrent-tests.ts';
+import { fuzzAsync } from '../helpers/fuzz.ts';
 import { createBucketVariables, serveFiles, type FileServer } from '../helpers/file-server.ts';
 import { canRunPods, startJob, type RunningJob } from '../helpers/job-controller.ts';
 import { createTestPrng } from '../helpers/lab.ts';
-import { all } from '../helpers/long.ts';
-
-const faults = Number(process.env['PERPETUUM_FAULTS'] ?? (all ? 100 : 0));
-const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
+import { longTest } from '../helpers/long.ts';
 
 const lines = ['mf ratings.csv --rank 8 --passes 5', 'lda texts.txt --topics 8 --passes 5'];
 
@@ -82,7 +79,6 @@ const podFaults = [
   'all pods lost',
 ] as const;
 const bucketFaults = ['bucket outage', 'bucket errors'] as const;
-const faultsPerJob = 4;
 
 function drawCase(seed: number) {
   const prng = createTestPrng(seed);
@@ -246,20 +242,22 @@ async function checkInBucket(drawn: Case, folder: string): Promise<void> {
 
 const canRun = canRunPods();
 if (!canRun) process.stdout.write('SKIPPED faults of pods: unshare makes no namespaces here\n');
-const enqueue = createTestQueue(4);
 
-for (let seed = first; canRun && seed < first + faults / faultsPerJob; seed++) {
+async function checkSeed(seed: number): Promise<void> {
   const drawn = drawCase(seed);
   const { hosts, isBucket, line, extra, planned } = drawn;
   const where = `${[line, ...extra].join(' ')}, ${hosts} pods, in a ${isBucket ? 'bucket' : 'folder'}`;
   const what = planned.map(({ kind, victim, moment }) => `${kind} (${victim}) ${moment}`);
   const run = (folder: string) =>
     isBucket ? checkInBucket(drawn, folder) : check(drawn, folder, openFolder(folder));
-  test(
-    `a Job recovers from pod faults ${seed}: ${where}: ${what.join(', ')}`,
-    enqueue(() => withFolder(run)),
-  );
+  process.stdout.write(`Job ${seed}: ${where}: ${what.join(', ')}\n`);
+  await withFolder(run);
 }
+
+longTest('pods: a Job recovers from random faults, and produces the same model', async () => {
+  // Consecutive seeds alternate between a folder and a bucket.
+  if (canRun) await fuzzAsync({ seeds: 2, seconds: 45, concurrency: 2 }, checkSeed);
+});
 
 test('pods: a fault-free Job saves sharded checkpoints and a sharded model', async () => {
   if (canRun) await trainReference({ line: lines[0]!, hosts: 2 });

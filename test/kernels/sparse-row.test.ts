@@ -1,5 +1,5 @@
 // assembly/linalg/sparse-row.ts against maps, on arbitrary rows.
-import { fc } from '../helpers/properties.ts';
+import { assertProperty, fc } from '../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -76,7 +76,7 @@ onEveryBuild('sparse_row_merge adds two rows and drops zeros (f32)', (lab) => {
       'values',
     );
   });
-  fc.assert(property, { seed, numRuns: 300 });
+  assertProperty(property, { seed, numRuns: 300 });
 });
 
 onEveryBuild('sparse_row_merge adds two rows and drops zeros (i32, wrapping)', (lab) => {
@@ -92,7 +92,7 @@ onEveryBuild('sparse_row_merge adds two rows and drops zeros (i32, wrapping)', (
       want.map(([, sum]) => sum.value),
     );
   });
-  fc.assert(property, { seed, numRuns: 300 });
+  assertProperty(property, { seed, numRuns: 300 });
 });
 
 onEveryBuild(
@@ -148,11 +148,11 @@ function checkSorted(lab: Lab, isFloat: boolean, entries: readonly Entry[]) {
 
 onEveryBuild('entries_sort sorts by column and sums duplicates (f32 and i32)', (lab) => {
   const reals = fc.property(arbitraryEntries(float), (entries) => checkSorted(lab, true, entries));
-  fc.assert(reals, { seed, numRuns: 300 });
+  assertProperty(reals, { seed, numRuns: 300 });
   const ints = fc.property(arbitraryEntries(integer), (entries) =>
     checkSorted(lab, false, entries),
   );
-  fc.assert(ints, { seed, numRuns: 300 });
+  assertProperty(ints, { seed, numRuns: 300 });
 });
 
 onEveryBuild('entries_sort handles lengths 0…67 and 5000, with and without duplicates', (lab) => {

@@ -1,6 +1,6 @@
 // State machines of the parameter server:
 // golden scenarios, and property tests against simple reference models.
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RowSet, type RowList } from '../../../src/engine/parameter-server/row-set.ts';
@@ -65,7 +65,7 @@ test('ps: RowSet behaves like a Set of numbers (property)', () => {
       assert.is(set.isEmpty(), model.size === 0);
     }
   };
-  fc.assert(fc.property(fc.array(action, { maxLength: 20 }), same), { seed: 1, numRuns: 300 });
+  assertProperty(fc.property(fc.array(action, { maxLength: 20 }), same), { seed: 1, numRuns: 300 });
 });
 
 test('ps: RowSet rejects out-of-range rows', () => {
@@ -94,7 +94,7 @@ test('ps: a vector clock tracks the minimum of its entries (property)', () => {
       }
     }
   };
-  fc.assert(fc.property(advances, same), { seed: 1, numRuns: 300 });
+  assertProperty(fc.property(advances, same), { seed: 1, numRuns: 300 });
 });
 
 test.run();

@@ -1,6 +1,6 @@
 // The outbox of a host: packets wait for the budget in order, and waiting senders are notified of free capacity.
 import { test } from 'uvu';
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import * as assert from 'uvu/assert';
 import { Outbox } from '../../../src/engine/mailbox/outbox.ts';
 import type { Network } from '../../../src/engine/transport/network.ts';
@@ -57,7 +57,7 @@ test('T17: traffic in any interval is at most the bandwidth budget plus one burs
   const packets = fc.array(fc.record({ waitMs: fc.nat(40), bytes: fc.nat(300) }), {
     minLength: 20,
   });
-  fc.assert(
+  assertProperty(
     fc.property(packets, (all) => {
       const at = { nowMs: 0 };
       const sent: { readonly ms: number; readonly bytes: number }[] = [];

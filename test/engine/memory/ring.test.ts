@@ -1,4 +1,4 @@
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import { Worker as Thread } from 'node:worker_threads';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -82,7 +82,7 @@ test('ring: behaves like a FIFO queue for any sequence of offers and takes', () 
   const sizes = fc.oneof(fc.nat(64), fc.nat(limits.messageBytesMax));
   const steps = fc.array(fc.oneof(sizes, fc.constant('take' as const)), { maxLength: 200 });
   const starts = fc.nat(2 ** 29 - 1).map((units) => units * 8);
-  fc.assert(
+  assertProperty(
     fc.property(starts, steps, (start, all) => {
       const { writer, reader } = ringFrom(start);
       const queue: Uint8Array[] = [];

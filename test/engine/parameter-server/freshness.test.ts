@@ -1,4 +1,4 @@
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import {
@@ -43,7 +43,7 @@ const policies = fc.record<Policy>({
 const clocks = fc.nat(1000);
 
 test('freshness: reads never block at clock 0 or with a single worker', () => {
-  fc.assert(
+  assertProperty(
     fc.property(policies, clocks, (policy, clock) => {
       assert.ok(mayRead(policy, 0, 0));
       assert.ok(mayRead(policy, clock, clock));
@@ -52,7 +52,7 @@ test('freshness: reads never block at clock 0 or with a single worker', () => {
 });
 
 test('freshness: an allowed read stays allowed when the slowest worker advances', () => {
-  fc.assert(
+  assertProperty(
     fc.property(policies, clocks, clocks, fc.nat(50), (policy, clock, minClock, more) => {
       if (mayRead(policy, clock, minClock)) assert.ok(mayRead(policy, clock, minClock + more));
     }),
@@ -60,7 +60,7 @@ test('freshness: an allowed read stays allowed when the slowest worker advances'
 });
 
 test('freshness: the required clock never decreases as the reader advances', () => {
-  fc.assert(
+  assertProperty(
     fc.property(policies, clocks, clocks, fc.nat(50), (policy, clock, minClock, more) => {
       if (mayRead(policy, clock + more, minClock)) assert.ok(mayRead(policy, clock, minClock));
     }),
@@ -68,7 +68,7 @@ test('freshness: the required clock never decreases as the reader advances', () 
 });
 
 test('freshness: more staleness never forbids a read', () => {
-  fc.assert(
+  assertProperty(
     fc.property(policies, clocks, clocks, fc.nat(20), (policy, clock, minClock, more) => {
       const looser = { ...policy, staleness: policy.staleness + more };
       if (mayRead(policy, clock, minClock)) assert.ok(mayRead(looser, clock, minClock));
@@ -78,7 +78,7 @@ test('freshness: more staleness never forbids a read', () => {
 
 test('freshness: the tightest policy allows a read exactly when every policy does', () => {
   const several = fc.array(policies, { minLength: 1, maxLength: 6 });
-  fc.assert(
+  assertProperty(
     fc.property(several, clocks, clocks, (all, clock, minClock) => {
       const everyone = all.every((policy) => mayRead(policy, clock, minClock));
       assert.is(mayRead(strictestPolicy(all), clock, minClock), everyone);
@@ -88,7 +88,7 @@ test('freshness: the tightest policy allows a read exactly when every policy doe
 });
 
 test('freshness: a read at a barrier requires all earlier clocks under every policy', () => {
-  fc.assert(
+  assertProperty(
     fc.property(policies, clocks, (policy, clock) => {
       assert.is(requiredClock(resolveReadPolicy(policy, true), clock), clock);
       assert.equal(resolveReadPolicy(policy, false), policy);

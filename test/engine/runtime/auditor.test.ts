@@ -1,4 +1,4 @@
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
@@ -46,7 +46,7 @@ for (const [name, policy, ledger, writer] of cases) {
 test('auditor: agrees with mayRead for any vector of clocks', () => {
   const policy = fc.constantFrom(bsp, ssp2, essp2, anything);
   const ledgers = fc.array(fc.nat(12), { minLength: 1, maxLength: 5 });
-  fc.assert(
+  assertProperty(
     fc.property(policy, fc.nat(12), ledgers, (rule, clock, ledger) => {
       const breach = findStalenessViolation(rule, { worker: 0, clock, ledger });
       assert.is(breach === undefined, mayRead(rule, clock, Math.min(...ledger)));

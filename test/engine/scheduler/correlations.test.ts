@@ -1,5 +1,5 @@
 // The correlation cache of a schedule is bounded and exact, and requests each entry once.
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createCorrelations } from '../../../src/engine/scheduler/correlations.ts';
@@ -32,7 +32,7 @@ test('correlations: the cache evicts the least recently used variables', () => {
 
 test('correlations: moments are requested only for new variables, and only once', () => {
   const group = Array.from({ length: 50 }, (_, j) => j % 7);
-  fc.assert(
+  assertProperty(
     fc.property(fc.array(fc.nat(49), { minLength: 1 }), fc.nat(1000), (draws, seed) => {
       const correlation = groupedCorrelations(group, seed);
       const correlations = createCorrelations({ threshold: 0.3, slots: 24 });

@@ -1,6 +1,6 @@
 // Schedules: the frequency of each variable, the separation of correlated ones, and the works in flight. Counted
 // from the outputs, with correlations that the test knows.
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { scheduleAliases } from '../../../src/base/compat/programs.ts';
@@ -20,7 +20,7 @@ const kinds: readonly ScheduleKind[] = ['dynamic', 'static', 'random', 'cyclic']
 
 test('weight tree: matches a plain array after any sequence of updates', () => {
   const change = fc.tuple(fc.nat(999), fc.integer({ min: 0, max: 9 }));
-  fc.assert(
+  assertProperty(
     fc.property(fc.integer({ min: 1, max: 1000 }), fc.array(change), (count, changes) => {
       const sums = createWeightTree(count, 'sum');
       const maxima = createWeightTree(count, 'max');
@@ -207,7 +207,7 @@ const runs = fc.record({
 });
 
 test('no two variables in flight have |corr| ≥ ρ, for any kind, depth and schedulers', () => {
-  fc.assert(
+  assertProperty(
     fc.property(runs, fc.integer({ min: 1, max: 4 }), (run, most) => {
       const schedulers = Math.min(most, run.variables);
       const phases: { phase: Phase; others: Phase[] }[] = [];
@@ -285,7 +285,7 @@ test('schedulers: phases rotate through the variable ranges', () => {
 
 test('static: blocks have roughly equal cost', () => {
   const costs = fc.array(fc.integer({ min: 0, max: 50 }), { minLength: 1, maxLength: 200 });
-  fc.assert(
+  assertProperty(
     fc.property(costs, fc.integer({ min: 1, max: 20 }), (cost, phaseSize) => {
       const bounds = computeBalancedBounds(
         { first: 0, last: cost.length },

@@ -1,10 +1,10 @@
 // The parameter server over simulated hosts: planted bugs that have to be found, and the same bits
-// on any number of hosts. The seeds of the fuzz are in sim-cluster-seeds-*.test.ts.
+// on any number of hosts. The seeds of the fuzz are in cluster-seeds.test.ts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseNetworkFaults } from '../../../src/engine/simulator/options.ts';
 import { deliversTwice, skipsOne } from '../../helpers/planted.ts';
-import { fuzz, runPlan, type FuzzOptions } from '../../helpers/ps-fuzz.ts';
+import { fuzzCluster, runPlan, type FuzzOptions } from '../../helpers/ps-fuzz.ts';
 import { drawPlan, type FuzzPlan } from '../../helpers/ps-plan.ts';
 import * as planted from '../../helpers/ps-planted.ts';
 import { all, longTest } from '../../helpers/long.ts';
@@ -12,8 +12,8 @@ import { all, longTest } from '../../helpers/long.ts';
 test('simulated cluster: the seed determines the trace', () => {
   const hashes = new Set<string>();
   for (let seed = 1; seed <= (all ? 8 : 3); seed++) {
-    const { hash, events } = fuzz(seed);
-    const again = fuzz(seed);
+    const { hash, events } = fuzzCluster(seed);
+    const again = fuzzCluster(seed);
     assert.is(again.hash, hash, `SEED=${seed}`);
     assert.is(again.events, events, `SEED=${seed}`);
     hashes.add(hash);
@@ -52,7 +52,7 @@ for (const [name, options, words] of canaries) {
     `simulated cluster: checkers detect an injected bug (${name})`,
     () => {
       for (let seed = 1; seed <= 300; seed++) {
-        if (fuzz(seed, options).findings.some((finding) => words.test(finding))) return;
+        if (fuzzCluster(seed, options).findings.some((finding) => words.test(finding))) return;
       }
       assert.unreachable('300 seeds, and nothing was found');
     },

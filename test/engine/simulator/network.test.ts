@@ -1,4 +1,4 @@
-// Storms: random faults over random packets, hundreds of seeds. A failure prints the command that repeats it.
+// Storms: random faults over random packets, hundreds of seeds.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { noFaults, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
@@ -7,23 +7,17 @@ import { createVirtualNetwork } from '../../../src/engine/simulator/virtual-netw
 import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
 import * as planted from '../../helpers/planted.ts';
 import { storm, type StormOptions } from '../../helpers/storm.ts';
-import { all } from '../../helpers/long.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 
-const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 100_000 : 200));
-const firstSeed = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
-const command = 'npm test -- --only simulator-network';
-
-test(`simulated network: delivery is exactly once and in order, or the peer is lost (${seeds} seeds)`, () => {
+test('simulated network: delivery is exactly once and in order, or the peer is lost', () => {
   const total = { packets: 0, losses: 0, reconnects: 0 };
-  for (let seed = firstSeed; seed < firstSeed + seeds; seed++) {
+  const seeds = fuzz({ seeds: 200 }, (seed) => {
     const { findings, packets, losses, reconnects, last } = storm(seed);
     total.packets += packets;
     total.losses += losses;
     total.reconnects += reconnects;
-    if (findings.length === 0) continue;
-    const again = `PERPETUUM_FIRST_SEED=${seed} PERPETUUM_SEEDS=1 ${command}`;
-    assert.unreachable([...last, `SEED=${seed}`, ...findings, again].join('\n'));
-  }
+    if (findings.length > 0) assert.unreachable([...last, ...findings].join('\n'));
+  });
   if (seeds < 100) return;
   assert.ok(total.packets > 50 * seeds, `packets arrive: ${total.packets}`);
   assert.ok(total.losses > seeds / 10, `hosts are lost: ${total.losses}`);

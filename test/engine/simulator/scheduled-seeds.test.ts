@@ -1,25 +1,18 @@
-// The seeds of the fuzz of scheduled programs. PERPETUUM_FIRST_SEED and PERPETUUM_SEEDS select them; a failure
-// prints the command that repeats it.
+// Fuzzes scheduled programs on simulated hosts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fuzzScheduled } from '../../helpers/scheduled-fuzz.ts';
-import { all } from '../../helpers/long.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 
-const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 20_000 : 100));
-const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
-const command = 'npm test -- --only simulator-scheduled-seeds';
-
-test(`simulated scheduled runs: partials arrive once and in order, with bit-identical results (${seeds} seeds)`, () => {
+test('simulated scheduled runs: partials arrive once and in order, with bit-identical results', () => {
   const total = { pulls: 0, finished: 0, faults: 0 };
-  for (let seed = first; seed < first + seeds; seed++) {
+  const seeds = fuzz({ seeds: 100 }, (seed) => {
     const { findings, pulls, finished, faults, last } = fuzzScheduled(seed);
     total.pulls += pulls;
     total.finished += finished;
     total.faults += faults;
-    if (findings.length === 0) continue;
-    const again = `PERPETUUM_FIRST_SEED=${seed} PERPETUUM_SEEDS=1 ${command}`;
-    assert.unreachable([...last(), `SEED=${seed}`, ...findings, again].join('\n'));
-  }
+    if (findings.length > 0) assert.unreachable([...last(), ...findings].join('\n'));
+  });
   if (seeds < 100) return;
   assert.ok(total.pulls > 4 * seeds, `partials are checked: ${total.pulls} clocks`);
   assert.ok(total.finished > 2 * seeds, `hosts finish: ${total.finished}`);

@@ -1,5 +1,5 @@
 // Scheduled programs over simulated hosts: partials that come late, are lost and sent again, or end
-// with their host; planted bugs that have to be found. More seeds are in sim-scheduled-seeds.
+// with their host; planted bugs that have to be found. More seeds are in scheduled-seeds.test.ts.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';

@@ -1,4 +1,4 @@
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { activity, type Activity } from '../../../src/engine/parameter-server/control.ts';
@@ -50,7 +50,7 @@ test('watchdog: reports the actor that has been stalled longest', () => {
 test('watchdog: never reports an actor that progresses within the timeout (property)', () => {
   const names = fc.constantFrom(...(Object.keys(activity) as Activity[]));
   const moves = fc.array(fc.tuple(names, fc.integer({ min: 1, max: 100 })), { maxLength: 60 });
-  fc.assert(
+  assertProperty(
     fc.property(moves, (history) => {
       const dog = new Watchdog(100);
       let nowMs = 0;

@@ -5,6 +5,7 @@ import { goldenFiles, runGolden } from '../../helpers/golden.ts';
 import { runChannel } from '../../helpers/session-channel.ts';
 
 import { createTextSession } from '../../helpers/session-text.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 import { all } from '../../helpers/long.ts';
 
 for (const file of goldenFiles('session')) {
@@ -13,16 +14,14 @@ for (const file of goldenFiles('session')) {
   });
 }
 
-const seeds = all ? 20_000 : 2000;
-
-test(`session: delivers exactly once and in order over an unreliable channel (${seeds} seeds)`, () => {
+test('session: delivers exactly once and in order over an unreliable channel', () => {
   let [delivered, cuts] = [0, 0];
-  for (let seed = 0; seed < seeds; seed++) {
+  const seeds = fuzz({ seeds: 2000, first: 0 }, (seed) => {
     const report = runChannel(seed, 30);
     assert.is(report.problem, undefined, report.problem);
     delivered += report.delivered;
     cuts += report.cuts;
-  }
+  });
   assert.is(delivered, seeds * 60);
   assert.ok(cuts > seeds, `${cuts} cuts`);
 });

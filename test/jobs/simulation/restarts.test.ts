@@ -1,25 +1,18 @@
-// Randomized restart tests. PERPETUUM_FIRST_SEED and PERPETUUM_SEEDS select the
-// seeds; a failure prints the command that reproduces it.
+// Randomized restart tests.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RestartMachine } from '../../../src/jobs/launcher/restart-machine.ts';
-import { all, some } from '../../helpers/long.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 import { fuzzRestarts, type Planted } from '../../helpers/restarts-fuzz.ts';
 
-const seeds = Number(process.env['PERPETUUM_SEEDS'] ?? (all ? 10_000 : 1000));
-const first = Number(process.env['PERPETUUM_FIRST_SEED'] ?? 1);
-const command = 'npm test -- --only simulation-restarts';
-
-test(`simulated launches: any kill gives the same result or an explained failure (${seeds} seeds)`, () => {
+test('simulated launches: any kill gives the same result or an explained failure', () => {
   const total = { restarts: 0, finished: 0 };
-  for (let seed = first; seed < first + seeds; seed++) {
+  const seeds = fuzz({ seeds: 1000 }, (seed) => {
     const { findings, restarts, code, trace } = fuzzRestarts(seed);
     total.restarts += restarts;
     if (code === 0) total.finished += 1;
-    if (findings.length === 0) continue;
-    const again = `PERPETUUM_FIRST_SEED=${seed} PERPETUUM_SEEDS=1 ${command}`;
-    assert.unreachable([...trace, ...findings, again].join('\n'));
-  }
+    if (findings.length > 0) assert.unreachable([...trace, ...findings].join('\n'));
+  });
   if (seeds < 100) return;
   assert.ok(total.restarts > seeds / 4, `launches begin again: ${total.restarts}`);
   assert.ok(total.finished > seeds / 4, `launches finish: ${total.finished}`);
@@ -57,7 +50,7 @@ const bugs: readonly (readonly [name: string, planted: Planted, words: RegExp])[
   ['an ignored signal', { machine: deaf }, /stopped (?:begins again|goes on)/],
 ];
 
-for (const [name, planted, words] of some(bugs, 2)) {
+for (const [name, planted, words] of bugs) {
   test(`simulated launches: an injected bug is detected (${name})`, () => {
     const isFound = (seed: number) =>
       fuzzRestarts(seed, planted).findings.some((line) => words.test(line));

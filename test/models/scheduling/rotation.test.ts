@@ -1,4 +1,4 @@
-import { fc } from '../../helpers/properties.ts';
+import { assertProperty, fc } from '../../helpers/properties.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findPartIndex, splitRange } from '../../../src/base/ranges.ts';
@@ -31,7 +31,7 @@ test('rotation: the blocks of a stratum share no part, and a pass visits each bl
 
 test('ranges: partOf is the inverse of rangeOf, and the ranges cover all', () => {
   const sizes = [fc.integer({ min: 0, max: 300 }), fc.integer({ min: 1, max: 40 })] as const;
-  fc.assert(
+  assertProperty(
     fc.property(...sizes, (count, parts) => {
       let next = 0;
       for (let part = 0; part < parts; part++) {
@@ -65,7 +65,7 @@ function bestLoad(costs: readonly number[], workers: number): number {
 
 test('balance: the maximum load is within 4/3 − 1/(3 workers) times the optimum', () => {
   const costs = fc.array(fc.integer({ min: 0, max: 30 }), { maxLength: 8 });
-  fc.assert(
+  assertProperty(
     fc.property(costs, fc.integer({ min: 1, max: 4 }), (all, workers) => {
       const shares = balance(all, workers, (cost) => cost);
       assert.is(shares.length, workers);
@@ -117,7 +117,7 @@ test('costs: block costs are estimated from worker timings, and balanced', () =>
 
 test('ranges: cover 0 … count in order, sizes differ by at most 1', () => {
   const counts = fc.nat(10_000);
-  fc.assert(
+  assertProperty(
     fc.property(counts, fc.integer({ min: 1, max: 64 }), (count, workers) => {
       let next = 0;
       const sizes = ranges(count, workers).map(({ first, last }, worker) => {

@@ -1,7 +1,0 @@
-// Part 4 of the seeds of the parameter server's fuzz.
-import { test } from 'uvu';
-import { testSeeds } from '../../helpers/ps-seeds.ts';
-
-testSeeds(4);
-
-test.run();
