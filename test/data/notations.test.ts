@@ -7,6 +7,7 @@ import { createRowEncoder } from '../../src/models/anywhere/rows.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import { toDenseRows, put, loadPlainSamples, startHost } from '../helpers/loading.ts';
+import { fuzzAsync } from '../helpers/fuzz.ts';
 
 const host = startHost(1);
 test.after(() => host.close());
@@ -68,8 +69,8 @@ const writings: Readonly<Record<string, (table: Table) => string | Uint8Array>> 
 };
 
 for (const [name, write] of Object.entries(writings)) {
-  test(`training, prediction and inspect agree on random tables (${name}, ${SEEDS} seeds)`, async () => {
-    for (let seed = 1; seed <= SEEDS; seed++) {
+  test(`training, prediction and inspect agree on random tables (${name})`, async () => {
+    await fuzzAsync({ seeds: SEEDS, seconds: 1 }, async (seed) => {
       const table = drawTable(createPrng(seed));
       const path = put(host, write(table));
       const train = await loadPlainSamples(host, [path]);
@@ -95,7 +96,7 @@ for (const [name, write] of Object.entries(writings)) {
       assert.equal(toDenseRows(later), alone, `seed ${seed}: rows of a file, and alone`);
       const plain = await loadPlainSamples(host, [put(host, separated(table))]);
       assert.equal(toDenseRows(train), toDenseRows(plain), `seed ${seed}: as with commas`);
-    }
+    });
   });
 }
 

@@ -14,6 +14,14 @@ import { longTest, some } from '../helpers/long.ts';
 const folder = join(packageFolder, 'examples');
 const examples = readdirSync(folder).filter((name) => /^\d.*(?<!\.kernel)\.ts$/.test(name));
 
+/** Bit-identity needs several clocks, but no convergence. */
+const shortened: Readonly<Record<string, readonly string[]>> = {
+  '07-admm.ts': ['--max-iter', '4'],
+  '09-word2vec.ts': ['--max-iter', '2'],
+  '10-factorization.ts': ['--max-iter', '4'],
+  '11-embeddings.ts': ['--max-iter', '3'],
+};
+
 test('examples are numbered consecutively from 01', () => {
   assert.ok(examples.length >= 4, examples.join(' '));
   examples.forEach((name, i) => assert.is(Number(name.slice(0, 2)), i + 1, name));
@@ -47,26 +55,23 @@ for (const name of examples) {
       const got = Number(/^ +objective +([\d.]+)$/m.exec(out)?.[1]);
       assert.ok(Math.abs(got / said - 1) <= 0.05, `header ${said}, printed ${got}`);
     });
-    (name.startsWith('07') ? longTest : test)(
-      `examples/${name}: is bit-identical on 1, 2 and 3 hosts`,
-      () =>
-        withFolder(async (place) => {
-          const [, program = '', file = ''] = command.split(' ');
-          const data = join(place, 'data.txt');
-          const text = file.endsWith('.gz') ? example(basename(file)) : readFileSync(file, 'utf8');
-          writeFileSync(data, text);
-          const words = ['train', program, data, '--consistency', 'bsp'];
-          const request = parseCommandLine(words, models);
-          assert.ok(request.kind === 'job' && request.job.command === 'train');
-          const found = [];
-          const casts = some([[2], [1, 1], [1, 1, 1]], 2);
-          for (const threads of casts) {
-            const { done } = await trainSimulated(request.job, threads, noFaults);
-            found.push([done.modelHash, done.objective]);
-          }
-          assert.equal(found, Array(casts.length).fill(found[0]));
-        }),
-    );
+    test(`examples/${name}: is bit-identical on 1, 2 and 3 hosts`, () =>
+      withFolder(async (place) => {
+        const [, program = '', file = ''] = command.split(' ');
+        const data = join(place, 'data.txt');
+        const text = file.endsWith('.gz') ? example(basename(file)) : readFileSync(file, 'utf8');
+        writeFileSync(data, text);
+        const words = ['train', program, data, '--consistency', 'bsp', ...(shortened[name] ?? [])];
+        const request = parseCommandLine(words, models);
+        assert.ok(request.kind === 'job' && request.job.command === 'train');
+        const found = [];
+        const casts = some([[2], [1, 1], [1, 1, 1]], 2);
+        for (const threads of casts) {
+          const { done } = await trainSimulated(request.job, threads, noFaults);
+          found.push([done.modelHash, done.objective]);
+        }
+        assert.equal(found, Array(casts.length).fill(found[0]));
+      }));
   }
 }
 

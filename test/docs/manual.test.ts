@@ -29,7 +29,12 @@ import {
   readPages,
 } from '../helpers/manual.ts';
 import type { Command, Page } from '../helpers/manual.ts';
-import { createPageFolder, joinProgram, ratings } from '../helpers/manual-files.ts';
+import {
+  createPageFolder,
+  joinProgram,
+  ratings,
+  sampleExampleData,
+} from '../helpers/manual-files.ts';
 import { all } from '../helpers/long.ts';
 import { trainShared } from '../helpers/models.ts';
 import { hasPathPrefix } from '../helpers/source-tree.ts';
@@ -125,6 +130,15 @@ function runProgram(own: string, code: string): Promise<Ended> {
   return run(['program.mjs'], own);
 }
 
+/** True if a page shows output that its commands have not printed yet. */
+function awaitsOutput(page: Page, results: ReadonlyMap<string, Ended>): boolean {
+  const printed = comparable([...results.values()].map(({ out }) => out).join(''), page);
+  return (
+    findOutputs(page).some((text) => !printed.includes(comparable(text, page))) ||
+    findCommands(page).inBlocks.some(({ line, prints }) => prints !== '' && !results.has(line))
+  );
+}
+
 /** The programs of a page, and its commands in their order. */
 async function follow(page: Page): Promise<void> {
   const own = createPageFolder(folder, page, 'commands');
@@ -138,8 +152,15 @@ async function follow(page: Page): Promise<void> {
     const wrong = await parseRequest(words).then(() => undefined, String);
     if (wrong !== undefined) misunderstood.push(`${page.path}: ${line}: ${wrong}`);
   }
+  // Only documented output needs all of the data, and programs that select rows by number.
+  const canShrink = !all && isManual(page) && !others.some((code) => code.includes('.slice('));
+  const shrinkData = () => {
+    if (canShrink && !awaitsOutput(page, results)) sampleExampleData(own);
+  };
+  shrinkData();
   for (const command of inBlocks.filter(runsHere)) {
     results.set(command.line, await runCommand(command, own, page));
+    shrinkData();
   }
   // Programs load what the commands have trained.
   if (others.length > 0) results.set('program', await runProgram(own, joinProgram(others)));

@@ -117,7 +117,9 @@ const files: Readonly<Record<string, string | Uint8Array>> = {
   'pipeline.onnx': onnxOfLine(),
   'images.gz': gzipSync(idxFile([60, 6, 6], Buffer.from(pixels))),
   'labels.gz': gzipSync(idxFile([60], Buffer.from(pixels.slice(0, 60).map((value) => value % 3)))),
-  'houses.csv': 'rooms,area,price\n' + lines(30, (i) => `${i % 5},${40 + i},${900 * i + 5e4}`),
+  'houses.csv':
+    'rooms,area,price\n' +
+    lines(30, (i) => `${i % 5},${40 + i},${900 * i + 5e4 + 1300 * ((i * i) % 11)}`),
   'survey.csv':
     'age,region,design_weight,voted\n' +
     lines(60, (i) => `${20 + i},r${i % 3},${1 + (i % 4) / 2},${(i * 7) % 60 > 25 ? 'yes' : 'no'}`),
@@ -190,6 +192,26 @@ export function createPageFolder(folder: string, page: Page, use: string): strin
     symlinkSync(join(packageFolder, compiler), join(own, compiler), 'junction');
   }
   return own;
+}
+
+let sampledTables: readonly (readonly [name: string, content: string | Uint8Array])[] | undefined;
+
+/** Replaces the larger example tables in a page's folder by every nth row. */
+export function sampleExampleData(pageFolder: string): void {
+  sampledTables ??= Object.entries({
+    'customers.csv': 5,
+    'diamonds.csv': 5,
+    'sotu.tsv.gz': 40,
+  }).map(([name, step]) => {
+    const isPacked = name.endsWith('.gz');
+    const rows = String(isPacked ? gunzipSync(plainExample(name)) : plainExample(name))
+      .trimEnd()
+      .split('\n');
+    const text = lines(Math.ceil(rows.length / step), (i) => rows[i * step]!);
+    return [name, isPacked ? gzipSync(text) : text];
+  });
+  for (const [name, content] of sampledTables)
+    writeFileSync(join(pageFolder, 'examples/data', name), content);
 }
 
 /** Replacement for `// …` in a list of people. */

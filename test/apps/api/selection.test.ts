@@ -20,7 +20,6 @@ import type { Estimator } from '../../../src/apps/api/selection/folds.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import type { Metrics } from '../../../src/models/core/options.ts';
 import { withFolder } from '../../helpers/command.ts';
-import { longTest } from '../../helpers/long.ts';
 
 const options = { threads: 2 };
 const prng = createPrng(8);
@@ -131,40 +130,37 @@ test('cross-validation passes the group column on to a ranker', async () => {
   );
 });
 
-longTest(
-  'sparse and flat rows have the same folds as lists; wrong options are refused',
-  async () => {
-    const X = rows.map(({ x, z }) => [x, z]);
-    const y = rows.map(({ kind }) => kind);
-    const sparse = {
-      columns: 2,
-      rowStart: X.map((_, i) => 2 * i).concat(2 * X.length),
-      index: X.flatMap(() => [0, 1]),
-      value: X.flat(),
-    };
-    const flat = { data: Float64Array.from(X.flat()), shape: [X.length, 2] as const };
-    const model = new Mlr(options);
-    const [a, b, c] = [X, sparse, flat].map((data) => crossValidate(model, data, y, { folds: 2 }));
-    const accuracies = async (
-      scores: Promise<readonly Readonly<Record<string, number>>[]> | undefined,
-    ) => (await scores)!.map(({ accuracy }) => accuracy);
-    assert.equal(await accuracies(b), await accuracies(a));
-    assert.equal(await accuracies(c), await accuracies(a));
-    const refused = async (body: () => Promise<unknown>) => body().then(() => 'nothing', String);
-    assert.match(
-      await refused(() => crossValidate(model, X, y, { folds: 1 })),
-      /folds must be an integer from 2/,
-    );
-    assert.match(
-      await refused(() => gridSearch(model, { lambda: [] }, X, y)),
-      /every hyperparameter in the grid/,
-    );
-    assert.match(
-      await refused(() => gridSearch(model, { lambda: [1] }, X, y, { by: 'beauty', folds: 2 })),
-      /scoring must be one of accuracy, .*logLoss.*, got beauty/,
-    );
-  },
-);
+test('sparse and flat rows have the same folds as lists; wrong options are refused', async () => {
+  const X = rows.map(({ x, z }) => [x, z]);
+  const y = rows.map(({ kind }) => kind);
+  const sparse = {
+    columns: 2,
+    rowStart: X.map((_, i) => 2 * i).concat(2 * X.length),
+    index: X.flatMap(() => [0, 1]),
+    value: X.flat(),
+  };
+  const flat = { data: Float64Array.from(X.flat()), shape: [X.length, 2] as const };
+  const model = new Mlr(options);
+  const [a, b, c] = [X, sparse, flat].map((data) => crossValidate(model, data, y, { folds: 2 }));
+  const accuracies = async (
+    scores: Promise<readonly Readonly<Record<string, number>>[]> | undefined,
+  ) => (await scores)!.map(({ accuracy }) => accuracy);
+  assert.equal(await accuracies(b), await accuracies(a));
+  assert.equal(await accuracies(c), await accuracies(a));
+  const refused = async (body: () => Promise<unknown>) => body().then(() => 'nothing', String);
+  assert.match(
+    await refused(() => crossValidate(model, X, y, { folds: 1 })),
+    /folds must be an integer from 2/,
+  );
+  assert.match(
+    await refused(() => gridSearch(model, { lambda: [] }, X, y)),
+    /every hyperparameter in the grid/,
+  );
+  assert.match(
+    await refused(() => gridSearch(model, { lambda: [1] }, X, y, { by: 'beauty', folds: 2 })),
+    /scoring must be one of accuracy, .*logLoss.*, got beauty/,
+  );
+});
 
 test('a pipeline classifies texts by their topics', async () => {
   const words = [

@@ -14,7 +14,7 @@ import type { AnyModel } from '../../../src/models/registry.ts';
 import { models } from '../../helpers/registry.ts';
 import { built, startScript } from '../../helpers/command.ts';
 import { trainOn } from '../../helpers/models.ts';
-import { all, longTest, some } from '../../helpers/long.ts';
+import { longTest, some } from '../../helpers/long.ts';
 
 const prng = createPrng(7);
 const X = Array.from({ length: 80 }, () => Array.from({ length: 6 }, () => prng.uniform()));
@@ -176,7 +176,7 @@ test('aborting after a fit has finished does not affect the model', async () => 
   assert.ok(error instanceof SystemError && error.code === 'ERR_ABORTED', String(error));
 });
 
-longTest('a fit is rejected with the error that a callback, or its promise, throws', async () => {
+test('a fit is rejected with the error that a callback, or its promise, throws', async () => {
   const own = new RangeError('of the caller');
   const fail = () => {
     throw own;
@@ -202,9 +202,10 @@ longTest('repeated fits leak neither memory nor handles', async () => {
   const fit = () => new Lasso({ lambda: 0.01, threads: 1, passes: 5 }).fit(X, y);
   const usedBytes = () => process.memoryUsage().rss;
   const handles = () => process.getActiveResourcesInfo().length;
-  for (let i = 0; i < 20; i++) await fit();
+  // The heaps and the optimized code grow for the first few hundred fits.
+  for (let i = 0; i < 700; i++) await fit();
   const before = { bytes: usedBytes(), handles: handles() };
-  const fits = all ? 1000 : 100;
+  const fits = 1000;
   for (let i = 0; i < fits; i++) await fit();
   const grown = usedBytes() - before.bytes;
   assert.ok(grown < 50 * 2 ** 20, `${grown} bytes more after ${fits} fits`);

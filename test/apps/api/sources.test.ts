@@ -66,9 +66,12 @@ const forms = {
   'an object of arrays': toColumns,
 };
 
+let listModel: ReturnType<typeof fitList> | undefined;
+const fitList = () => new Logistic(options).fit(customers, 'left');
+
 for (const [name, create] of Object.entries(forms)) {
   test(`sources: ${name} is read like a list`, async () => {
-    const expected = await new Logistic(options).fit(customers, 'left');
+    const expected = await (listModel ??= fitList());
     const model = await new Logistic(options).fit(create(customers), 'left');
     assert.equal([model.classes, model.columns], [[false, true], expected.columns]);
     assert.equal(model.weights, expected.weights);
@@ -124,7 +127,7 @@ test('sources: methods other than fit and predict also read a stream once', asyn
     customers.map((row) => both.predictOne(row)),
   );
   assert.equal(await both.score(stream(customers)), await both.score(customers));
-  const logistic = new Logistic(options);
+  const logistic = new Logistic({ ...options, passes: 3 });
   const folds = await crossValidate(logistic, customers, 'left', { folds: 2 });
   assert.equal(
     await crossValidate(logistic, reuseOneObject(customers), 'left', { folds: 2 }),

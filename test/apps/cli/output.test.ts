@@ -51,7 +51,7 @@ test('a reader closing the pipe early is not an error', async () => {
   assert.equal([code, err], [0, '']);
 });
 
-longTest('a partial write to --out fails, and leaves the old file or none', async () => {
+test('a partial write to --out fails, and leaves the old file or none', async () => {
   if (process.platform === 'win32') return void process.stdout.write('SKIPPED: no ulimit here\n');
   await withFolder(async (folder) => {
     const data = join(folder, 'rows.csv');

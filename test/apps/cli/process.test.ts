@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import { startScript } from '../../helpers/command.ts';
-import { longTest, some } from '../../helpers/long.ts';
+import { some } from '../../helpers/long.ts';
 
 const limitMs = 30_000;
 const file = (name: string) => fileURLToPath(new URL(`./${name}`, import.meta.url));
@@ -161,7 +161,7 @@ for (const [line, exitCode, words] of some(ends, 5)) {
   });
 }
 
-longTest('a host that dies during startup fails the run', async () => {
+test('a host that dies during startup fails the run', async () => {
   const { code, err } = await fake('train mlr good', { FAKE_HOST: 'dies' }).ended;
   assert.is(code, 1);
   const words = 'exited with code 7 while starting; last output: cannot load a library';
@@ -199,7 +199,7 @@ test('a second Ctrl-C kills an unresponsive host', async () => {
   await noOrphan(run.hostPid());
 });
 
-longTest('SIGTERM also ends a host that never responds', async () => {
+test('SIGTERM also ends a host that never responds', async () => {
   const run = fake('train mlr good', { FAKE_HOST: 'mute' });
   await run.seen('pid ');
   run.child.kill('SIGTERM');
@@ -273,7 +273,7 @@ test('help, version and models print to stdout and exit with 0 without a host', 
   }
 });
 
-longTest('an address space limit is reported with a remedy', async () => {
+test('an address space limit is reported with a remedy', async () => {
   if (process.platform !== 'linux') {
     process.stdout.write('SKIPPED a limit on address space: this system sets none\n');
     return;

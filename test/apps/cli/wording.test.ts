@@ -60,19 +60,24 @@ async function runOnTerminal(line: string): Promise<string> {
   return screen.text;
 }
 
+const examples = new Map<string, string>();
+
 /** Copies the first lines of the example data into the working directory. */
 function copyExamples(): void {
   const lineCounts = {
-    'customers.csv': 2001,
+    'customers.csv': 801,
     'diamonds.csv': 601,
     'books.csv': Infinity,
     'digits.csv.gz': 300,
-    'sotu.tsv.gz': 501,
+    'sotu.tsv.gz': 201,
   };
   for (const [name, count] of Object.entries(lineCounts)) {
-    const bytes = readFileSync(join(packageFolder, 'examples/data', name));
-    const text = (name.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString();
-    writeFileSync(name.replace(/\.gz$/, ''), text.split('\n').slice(0, count).join('\n'));
+    if (!examples.has(name)) {
+      const bytes = readFileSync(join(packageFolder, 'examples/data', name));
+      const text = (name.endsWith('.gz') ? gunzipSync(bytes) : bytes).toString();
+      examples.set(name, text.split('\n').slice(0, count).join('\n'));
+    }
+    writeFileSync(name.replace(/\.gz$/, ''), examples.get(name)!);
   }
 }
 

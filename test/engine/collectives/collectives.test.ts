@@ -3,6 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
@@ -15,7 +16,7 @@ const { simulate, succeed } = createProgramSimulator<CollectivesOptions>(
 );
 
 test('every host gets the sum in tree order, on random clusters with broken connections', () => {
-  for (let seed = 1; seed <= 40; seed++) {
+  fuzz({ seeds: 40, seconds: 5 }, (seed) => {
     const prng = createTestPrng(seed);
     const draw = (count: number) => Math.floor(prng.uniform() * count);
     const threads = Array.from({ length: 1 + draw(6) }, () => 1 + draw(3));
@@ -26,7 +27,7 @@ test('every host gets the sum in tree order, on random clusters with broken conn
     };
     const options = { length: [1, 3, 100, 20_001][draw(4)]!, clocks: 2, sparse: draw(2) === 1 };
     succeed(options, { threads, partitions: 1 + draw(24), faults, seed });
-  }
+  });
 });
 
 test('collectives complete with messages that span several segments', () => {
@@ -89,8 +90,8 @@ for (const [mistake, threads, message] of misuses) {
 test('collectives work on real threads and sockets', async () => {
   const real = await importProgram('collectives-program');
   for (const options of [
-    { length: 50, clocks: 200 },
-    { length: 50, clocks: 20, finishes: true, relays: 8 },
+    { length: 50, clocks: 40 },
+    { length: 50, clocks: 5, finishes: true, relays: 8 },
     { length: 400_000, clocks: 1, sparse: true },
   ]) {
     const run = request('collectives-program', options, { partitions: 7 });

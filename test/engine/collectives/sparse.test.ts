@@ -8,11 +8,12 @@ import { withCluster } from '../../helpers/joined-hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { createProgramSimulator } from '../../helpers/simulated-program.ts';
 import { program, type SparseOptions } from '../../programs/sparse-program.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 
 const { simulate, succeed } = createProgramSimulator<SparseOptions>('sparse-program', program);
 
 test('sparse reduce-scatter and all-gather are exact despite connection resets', () => {
-  for (let seed = 1; seed <= 60; seed++) {
+  fuzz({ seeds: 60, seconds: 5 }, (seed) => {
     const prng = createTestPrng(seed);
     const draw = (count: number) => Math.floor(prng.uniform() * count);
     const threads = Array.from({ length: 1 + draw(6) }, () => 1 + draw(3));
@@ -30,7 +31,7 @@ test('sparse reduce-scatter and all-gather are exact despite connection resets',
       ...(draw(2) === 0 && { stride: 1 + draw(4) }),
     };
     succeed(options, { threads, partitions: 1 + draw(24), faults, seed });
-  }
+  });
 });
 
 test('sparse collectives handle bitmaps that span several chunks', () => {

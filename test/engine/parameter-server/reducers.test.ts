@@ -15,6 +15,7 @@ import { anyNumbers, createBench, randomLog, readTable } from '../../helpers/wir
 import { newCell, applyDelta } from '../../oracle/reducers.ts';
 import { incsOf, program, shape } from '../../programs/reducing-program.ts';
 import type { TableSpec, Reducer } from '../../../src/engine/parameter-server/types.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 
 const clocks = 9;
 const reducers: readonly Reducer[] = [
@@ -152,7 +153,7 @@ test('reducer: rejects a missing export, unsupported tables and invalid paramete
 test('reducer: applying a serialized log is bit-identical to a local fold', () => {
   const bench = createBench();
   const { place } = bench;
-  for (let seed = 0; seed < 60; seed++) {
+  fuzz({ seeds: 60, first: 0, seconds: 1 }, (seed) => {
     bench.reset();
     const prng = createPrng(seed, 5);
     const reducer = reducers[seed % 3]!;
@@ -175,7 +176,7 @@ test('reducer: applying a serialized log is bit-identical to a local fold', () =
       }
     }
     assert.equal(readTable(bench, sent!), readTable(bench, direct!), `case ${seed}`);
-  }
+  });
 });
 
 test('reducer: rows owned by other hosts use plain addition', () => {

@@ -18,6 +18,7 @@ import { checkPayload, parseSections } from '../../../src/engine/parameter-serve
 import { setPayload } from '../../../src/engine/parameter-server/wire/set.ts';
 import { packLog, packValues } from '../../../src/engine/parameter-server/wire/values.ts';
 import { accumulate, createBench, readTables } from '../../helpers/wire.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 
 const bench = createBench();
 const { place, arena } = bench;
@@ -249,7 +250,7 @@ for (const layout of ['dense', 'sparse'] as const) {
 }
 
 test('wire: marks: takeTouched gives the rows of a range and clears them', () => {
-  for (let seed = 0; seed < 60; seed++) {
+  fuzz({ seeds: 60, first: 0, seconds: 1 }, (seed) => {
     bench.reset();
     const prng = createPrng(seed, 7);
     const rows = seed === 0 ? 400_000 : 1 + prng.below(300);
@@ -268,7 +269,7 @@ test('wire: marks: takeTouched gives the rows of a range and clears them', () =>
     assert.equal([...takeTouched(place, marks, { first, last })], want);
     before.fill(0, first, last);
     assert.equal(arena.u8.slice(marks, marks + rows), before);
-  }
+  });
 });
 
 test('wire: the error for a non-finite update names the table, row and clock', () => {

@@ -21,6 +21,7 @@ import {
   sameModels,
   wholeNumbers,
 } from '../../helpers/wire.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 
 const bench = createBench();
 const { place } = bench;
@@ -37,7 +38,7 @@ function listRemoteRanges(rows: number, rank: number, size: number): RowRange[] 
 }
 
 test('wire: accumulated deltas reproduce the log on another host', () => {
-  for (let seed = 0; seed < cases; seed++) {
+  fuzz({ seeds: cases, first: 0, seconds: 1 }, (seed) => {
     bench.reset();
     const prng = createPrng(seed, 1);
     const specs = randomSpecs(prng);
@@ -69,11 +70,11 @@ test('wire: accumulated deltas reproduce the log on another host', () => {
       for (let row = own[0]!.last; row < own[1]!.first; row++) want[id]![row]!.fill(0);
     }
     sameModels(readTables(bench, other), want, `case ${seed}`);
-  }
+  });
 });
 
 test('wire: applying a log packed by range is bit-identical to a local fold', () => {
-  for (let seed = 0; seed < cases; seed++) {
+  fuzz({ seeds: cases, first: 0, seconds: 1 }, (seed) => {
     bench.reset();
     const prng = createPrng(seed, 2);
     const specs = randomSpecs(prng);
@@ -98,7 +99,7 @@ test('wire: applying a log packed by range is bit-identical to a local fold', ()
     }
     sameModels(readTables(bench, direct), want, `case ${seed}: fold`);
     sameModels(readTables(bench, packed), want, `case ${seed}: packed`);
-  }
+  });
 });
 
 /** Fills tables with zeros plus the deltas of a random log. */
@@ -112,7 +113,7 @@ function fill(tables: readonly TablePlan[], prng: Prng, records = 30) {
 for (const encoding of ['f16', 'bf16'] as const) {
   test(`wire: ${encoding} rounding residuals are kept and sent by a full-precision flush`, () => {
     let rounded = 0;
-    for (let seed = 0; seed < cases; seed++) {
+    const seeds = fuzz({ seeds: cases, first: 0, seconds: 1 }, (seed) => {
       bench.reset();
       const prng = createPrng(seed, 3);
       const specs = randomSpecs(prng);
@@ -154,13 +155,13 @@ for (const encoding of ['f16', 'bf16'] as const) {
       sameModels(flush('full'), rest, `case ${seed}: the last cut`);
       sameModels(readTables(bench, deltas), emptyModel(deltas), `case ${seed}: empty`);
       sameModels(flush('full'), emptyModel(deltas), `case ${seed}: all marks are gone`);
-    }
-    assert.ok(rounded > 1000, `${rounded} values were rounded`);
+    });
+    if (seeds >= cases) assert.ok(rounded > 1000, `${rounded} values were rounded`);
   });
 }
 
 test('wire: received rows equal the values of the owner plus pending local deltas', () => {
-  for (let seed = 0; seed < 3 * cases; seed++) {
+  fuzz({ seeds: 3 * cases, first: 0, seconds: 1 }, (seed) => {
     bench.reset();
     const prng = createPrng(seed, 4);
     const specs = randomSpecs(prng);
@@ -231,7 +232,7 @@ test('wire: received rows equal the values of the owner plus pending local delta
       }
     }
     sameModels(readTables(bench, cache), want, `case ${seed}`);
-  }
+  });
 });
 test('wire: replayed deltas apply to an overlapping received range at every offset', () => {
   for (const columns of [3, 4]) {

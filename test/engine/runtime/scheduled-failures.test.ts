@@ -8,7 +8,7 @@ import { withNewCluster } from '../../helpers/joined-hosts.ts';
 import { importProgram, request } from '../../helpers/hosts.ts';
 import { startProxy } from '../../helpers/proxy.ts';
 import type { SharingOptions } from '../../programs/sharing-program.ts';
-import { longTest, some } from '../../helpers/long.ts';
+import { some } from '../../helpers/long.ts';
 
 /** Far longer than a run needs on a busy machine, but not endless. */
 const endMsMax = 20_000;
@@ -88,7 +88,7 @@ test('scheduled: a schedule that fails on rank 0 stops all hosts', async () => {
   check(one, 'ERR_PROGRAM', /^rank 0: schedule went wrong/);
 });
 
-longTest('scheduled: an abort on one host stops all hosts', async () => {
+test('scheduled: an abort on one host stops all hosts', async () => {
   const controller = new AbortController();
   const during = () => controller.abort();
   const [zero, one] = await runToFailures([1, 1], { during, signal: controller.signal });

@@ -84,7 +84,7 @@ for (const threads of [[2], [1, 1]]) {
   });
 }
 
-longTest('pipeline: reads of a very wide row are atomic', async () => {
+test('pipeline: reads of a very wide row are atomic', async () => {
   const { found } = await piped([3], { count, clocks: 30, depth: 5, columns: 200_000 });
   assert.is(found['total'], 30 * squares);
 });

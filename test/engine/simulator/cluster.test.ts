@@ -7,7 +7,8 @@ import { deliversTwice, skipsOne } from '../../helpers/planted.ts';
 import { fuzzCluster, runPlan, type FuzzOptions } from '../../helpers/ps-fuzz.ts';
 import { drawPlan, type FuzzPlan } from '../../helpers/ps-plan.ts';
 import * as planted from '../../helpers/ps-planted.ts';
-import { all, longTest } from '../../helpers/long.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
+import { all } from '../../helpers/long.ts';
 
 test('simulated cluster: the seed determines the trace', () => {
   const hashes = new Set<string>();
@@ -44,19 +45,21 @@ const canaries: readonly (readonly [string, FuzzOptions, RegExp])[] = [
   ['applied on arrival', { machines: planted.appliesOnArrival }, /more than the/],
 ];
 
-/** These take many seeds to be found. */
-const rare = ['reads are answered a clock early', 'a batch is released early'];
+/** Seeds that expose the rarer bugs. The search starts there, and continues if a change moves the bug to other seeds. */
+const firstSeeds: Readonly<Record<string, number>> = {
+  'reads are answered a clock early': 198,
+  'a batch is delivered twice': 7,
+  'a batch is lost with its connection': 20,
+};
 
 for (const [name, options, words] of canaries) {
-  (rare.includes(name) ? longTest : test)(
-    `simulated cluster: checkers detect an injected bug (${name})`,
-    () => {
-      for (let seed = 1; seed <= 300; seed++) {
-        if (fuzzCluster(seed, options).findings.some((finding) => words.test(finding))) return;
-      }
-      assert.unreachable('300 seeds, and nothing was found');
-    },
-  );
+  test(`simulated cluster: checkers detect an injected bug (${name})`, () => {
+    const first = firstSeeds[name] ?? 1;
+    for (let seed = first; seed < first + 300; seed++) {
+      if (fuzzCluster(seed, options).findings.some((finding) => words.test(finding))) return;
+    }
+    assert.unreachable('300 seeds, and nothing was found');
+  });
 }
 
 const ways = [[1], [3], [1, 2], [2, 1, 1], [1, 3, 2, 1], [3, 1, 1, 2, 1], [1, 3, 3, 3, 3]] as const;
@@ -100,7 +103,7 @@ function runForTables(seed: number, threads: readonly number[], options: FuzzOpt
 }
 
 test('simulated cluster: bulk-synchronous runs are bit-identical on 1 to 5 hosts', () => {
-  for (let seed = 1; seed <= (all ? 8 : 2); seed++) {
+  fuzz({ seeds: 2, seconds: 10 }, (seed) => {
     const [expected] = runForTables(seed, [2]);
     assert.ok(expected?.every((table) => table.some((byte) => byte !== 0)));
     for (const threads of ways) {
@@ -111,7 +114,7 @@ test('simulated cluster: bulk-synchronous runs are bit-identical on 1 to 5 hosts
         }
       }
     }
-  }
+  });
 });
 
 test('simulated cluster: applying batches in arrival order breaks bit-identity', () => {

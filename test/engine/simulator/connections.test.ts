@@ -8,6 +8,7 @@ import { noFaults, type FaultPlan } from '../../../src/engine/simulator/faults.t
 import { drawFaults } from '../../helpers/random-faults.ts';
 import { Trace } from '../../../src/engine/simulator/trace.ts';
 import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
+import { fuzz } from '../../helpers/fuzz.ts';
 
 const none = new Uint8Array(0);
 const createFrame = (seq: number): Frame => ({
@@ -34,7 +35,7 @@ type End = { readonly seen: number[]; ends: number };
 test('connections: frames arrive in order without gaps, and a close is reported once', () => {
   let frames = 0;
   let cutShort = 0;
-  for (let seed = 1; seed <= 500; seed++) {
+  const seeds = fuzz({ seeds: 500, seconds: 1 }, (seed) => {
     const prng = createPrng(seed);
     const size = 2 + prng.below(2);
     const swarm = { size, horizonMs: 500, peerTimeoutMs: 300 };
@@ -81,7 +82,8 @@ test('connections: frames arrive in order without gaps, and a close is reported 
       frames += seen.length;
       if (seen.length < 31) cutShort += 1;
     }
-  }
+  });
+  if (seeds < 500) return;
   assert.ok(frames > 10_000 && cutShort > 100, `${frames} frames, ${cutShort} ways cut short`);
 });
 

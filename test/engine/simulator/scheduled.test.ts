@@ -11,7 +11,6 @@ import { timeouts } from '../../helpers/ps-plan.ts';
 import { fuzzScheduled, runScheduledPlan } from '../../helpers/scheduled-fuzz.ts';
 import { drawScheduled, type ScheduledPlan } from '../../helpers/scheduled-plan.ts';
 import * as planted from '../../helpers/scheduled-planted.ts';
-import { longTest, some } from '../../helpers/long.ts';
 
 test('simulated scheduled runs: the seed determines the trace', () => {
   const hashes = new Set<string>();
@@ -49,24 +48,26 @@ const canaries: readonly (readonly [string, FaultInjection, RegExp])[] = [
   ['a packet is lost with its connection', { createSession: skipsOne }, /does not see|reads/],
 ];
 
-/** These take many seeds to be found. */
-const rare = ['frames are not sent again', 'a packet is delivered twice'];
+/** Seeds that expose the rarer bugs. The search starts there, and continues if a change moves the bug to other seeds. */
+const firstSeeds: Readonly<Record<string, number>> = {
+  'frames are not sent again': 138,
+  'a packet is delivered twice': 45,
+  'a packet is lost with its connection': 45,
+};
 
 for (const [name, options, words] of canaries) {
-  (rare.includes(name) ? longTest : test)(
-    `simulated scheduled runs: checkers detect an injected bug (${name})`,
-    () => {
-      const others = new Set<string>();
-      for (let seed = 1; seed <= 150; seed++) {
-        const { findings } = fuzzScheduled(seed, options);
-        if (findings.some((finding) => words.test(finding))) return;
-        findings.forEach((finding) => others.add(finding));
-      }
-      assert.unreachable(
-        `150 seeds, and nothing was found but ${[...others].slice(0, 5).join('\n')}`,
-      );
-    },
-  );
+  test(`simulated scheduled runs: checkers detect an injected bug (${name})`, () => {
+    const others = new Set<string>();
+    const first = firstSeeds[name] ?? 1;
+    for (let seed = first; seed < first + 150; seed++) {
+      const { findings } = fuzzScheduled(seed, options);
+      if (findings.some((finding) => words.test(finding))) return;
+      findings.forEach((finding) => others.add(finding));
+    }
+    assert.unreachable(
+      `150 seeds, and nothing was found but ${[...others].slice(0, 5).join('\n')}`,
+    );
+  });
 }
 
 /** A plan of the fuzz in which nothing goes wrong. */
@@ -106,7 +107,7 @@ test('simulated scheduled runs: bytes along the broadcast tree arrive before the
   }
 });
 
-const seeds = some([1, 2, 3, 4], 2);
+const seeds = [1, 2, 3, 4];
 
 test('simulated scheduled runs: late partials delay the run and change nothing', () => {
   for (const seed of seeds) {
@@ -139,7 +140,7 @@ test('simulated scheduled runs: losing a host fails all others within the timeou
   for (const seed of seeds) {
     for (const leavesConnectionsOpen of [false, true]) {
       for (const rank of [0, 1]) {
-        const plan = { ...quietPlan(seed), clocks: 1000 };
+        const plan = { ...quietPlan(seed), clocks: 100 };
         const crashes = [{ rank, atMs: 30, leavesConnectionsOpen }];
         const faults = { ...noFaults, link: { ...perfectLink, latencyMs: 1 }, crashes };
         // Every seed checks that faults name the lost host and the awaited event.

@@ -6,8 +6,12 @@ import * as assert from 'uvu/assert';
 import { suggestHints } from '../../../src/tools/profiler/custom/hints.ts';
 import type { SizeMeasurement } from '../../../src/tools/profiler/custom/measure.ts';
 import { profileFile, type FileProfile } from '../../../src/tools/profiler/custom/profile-file.ts';
+import { useBaselineCompiler } from '../../helpers/baseline-compiler.ts';
 import { built, packageFolder, startScript } from '../../helpers/command.ts';
 import { longTest } from '../../helpers/long.ts';
+
+// Kernels are timed in another process.
+useBaselineCompiler();
 
 // A folder with a compiler, which is looked for in the project of the file.
 const folder = mkdtempSync(join(packageFolder, 'build/test/kernels-'));

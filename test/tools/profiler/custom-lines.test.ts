@@ -6,7 +6,11 @@ import * as assert from 'uvu/assert';
 import { computeSiteShares } from '../../../src/tools/profiler/custom/lines.ts';
 import { profileFile } from '../../../src/tools/profiler/custom/profile-file.ts';
 import { opcodes } from '../../../src/engine/wasm/opcodes.ts';
+import { useBaselineCompiler } from '../../helpers/baseline-compiler.ts';
 import { packageFolder } from '../../helpers/command.ts';
+
+// Kernels are timed in another process.
+useBaselineCompiler();
 
 // A folder with a compiler, which is looked for in the project of the file.
 const folder = mkdtempSync(join(packageFolder, 'build/test/lines-'));

@@ -162,7 +162,7 @@ test('profile: samples resolve to function names and source files', () => {
   assert.is(find('f32_dot'), 'assembly/linalg/vector.ts');
 });
 
-longTest('profile: unprofiled runs call kernels without a wrapper', () => {
+test('profile: unprofiled runs call kernels without a wrapper', () => {
   const memory = new WebAssembly.Memory({ initial: 16, maximum: 65536, shared: true });
   const module = compileKernels('release');
   assert.match(String(instantiateKernels(module, memory).f32_dot), '[native code]');
