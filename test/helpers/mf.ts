@@ -9,7 +9,7 @@ import type {
   TrainOutcome,
   TrainRequest,
 } from '../../src/models/core/model.ts';
-import type { Host } from '../../src/engine/supervisor/host.ts';
+import type { JobHost } from '../../src/engine/supervisor/host.ts';
 import type { Factors, Triple } from '../oracle/factorization.ts';
 import { createTestPrng } from './lab.ts';
 import {
@@ -53,7 +53,7 @@ type Fitted = {
 
 /** `judge` is called while the model is in memory; `held` places the ratings that are held out. */
 export async function fit<Judged = undefined>(
-  host: Host,
+  host: JobHost,
   ratings: { train: readonly Triple[]; held?: readonly Triple[]; known?: Known },
   options: ModelOptions,
   ask: Partial<TrainRequest<Ratings>> = {},

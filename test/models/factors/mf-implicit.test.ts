@@ -7,49 +7,10 @@ import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { Mf } from '../../../src/apps/api/deprecated.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
-import { close, fit, assertNonIncreasing } from '../../helpers/mf.ts';
+import { fit } from '../../helpers/mf.ts';
 import { readTensor } from '../../helpers/models.ts';
 import { predicted, type Factors, type Triple } from '../../oracle/factorization.ts';
-import { implicitMinimum, implicitObjective } from '../../oracle/implicit.ts';
 import { longTest } from '../../helpers/long.ts';
-
-test('mf --implicit: the objective and optimum match a dense float64 reference', async () => {
-  await withHost(2, async (host) => {
-    const prng = createTestPrng(5);
-    const known = { users: 40, items: 25 };
-    const train: Triple[] = [];
-    for (let u = 0; u < known.users; u++) {
-      for (let i = 0; i < known.items; i++) {
-        const likes = u % 3 === i % 3 ? 0.6 : 0.1;
-        if (prng.uniform() < likes) train.push([u, i, prng.below(4)]);
-      }
-    }
-    for (const [rank, lambda, confidence, subspace] of [
-      [3, 0.5, 2, 0],
-      [6, 2, 10, 4],
-      [9, 1, 0.5, 8],
-    ] as const) {
-      const options = {
-        solver: 'als',
-        implicit: true,
-        'n-components': rank,
-        lambda,
-        confidence,
-        subspace,
-      };
-      const shape = { ...known, rank, lambda, confidence };
-      const ask = { passes: 800, tolerance: 1e-8 };
-      const fitted = await fit(host, { train, known }, options, ask);
-      const { outcome, factors, objectives } = fitted;
-      assert.is(factors.userBias.length, 0, 'no biases');
-      close(outcome.objective, implicitObjective(shape, train, factors), 1e-5, 'objective');
-      assertNonIncreasing(objectives, `rank ${rank}`);
-      const start = Float64Array.from({ length: 25 * rank }, () => prng.uniform() - 0.5);
-      const best = implicitMinimum(shape, train, start);
-      assert.ok(outcome.objective <= best * (1 + 2e-3), `${outcome.objective}, want ${best}`);
-    }
-  });
-});
 
 longTest(
   'mf: recommendations are scored against liked items, with a popularity baseline',

@@ -7,12 +7,7 @@ import { noisePenalty, penaltyForPass } from '../../../src/models/factors/mf/row
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { close, fit, assertNonIncreasing, plant } from '../../helpers/mf.ts';
-import {
-  alternatingLeastSquares,
-  objective,
-  rmse,
-  type Triple,
-} from '../../oracle/factorization.ts';
+import { objective, rmse, type Triple } from '../../oracle/factorization.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 const solvers = ['als', 'ccd'] as const;
@@ -53,31 +48,6 @@ for (const solver of some(solvers, 1)) {
       const train = Array.from({ length: 60 }, (_, i): Triple => [i % 10, Math.floor(i / 10), 3]);
       const { outcome } = await fit(host, { train, known: { users: 10, items: 6 } }, { solver });
       assert.equal([outcome.converged, outcome.objective], [true, 0]);
-    });
-  });
-
-  test(`mf ${solver}: reaches the objective of exact ALS in float64`, async () => {
-    await withHost(2, async (host) => {
-      for (const [seed, rank, lambda, subspace] of [
-        [1, 1, 0.05, 0],
-        [2, 3, 0.1, 0],
-        [3, 6, 0.05, 4],
-      ] as const) {
-        const { train, known } = plant({ users: 50, items: 30, share: 0.6 }, seed);
-        const options = { solver, 'n-components': rank, lambda, subspace, bias: false };
-        const ask = { passes: 600, tolerance: 1e-8 };
-        const { outcome } = await fit(host, { train, known }, options, ask);
-        const best = alternatingLeastSquares(
-          train,
-          { ...known, rank, lambda },
-          createTestPrng(seed),
-        );
-        const above = outcome.objective / best - 1;
-        assert.ok(above <= 1e-3, `rank ${rank}: ${above} above ${best}`);
-        assert.is(outcome.converged, true);
-        assert.is(outcome.tolerance, 1e-8);
-        assert.ok(outcome.passes < 600);
-      }
     });
   });
 

@@ -10,13 +10,7 @@ import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { close, fit as fitMf } from '../../helpers/mf.ts';
-import {
-  alternatingLeastSquares,
-  objective,
-  predicted,
-  rmse,
-  type Triple,
-} from '../../oracle/factorization.ts';
+import { objective, predicted, rmse, type Triple } from '../../oracle/factorization.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
 type Plant = { users: number; items: number; rank: number; noise: number; share: number };
@@ -125,31 +119,6 @@ test('mf: recovers planted factors, with a test error near the noise level', asy
   });
 });
 
-longTest('mf: the objective is within 1% of the ALS optimum', async () => {
-  await withHost(2, async (host) => {
-    for (const [seed, rank, lambda] of [
-      [1, 2, 0.05],
-      [2, 3, 0.1],
-      [3, 5, 0.2],
-    ] as const) {
-      const shape = { users: 50, items: 30, rank: 3, noise: 0.5, share: 0.7 };
-      const ratings = plant(shape, seed);
-      const options = { 'n-components': rank, lambda, shrinkage: 0, bias: false };
-      const { outcome } = await fit(host, ratings, options, { passes: 400 });
-      // Without biases sgd factorizes the difference to the mean.
-      const mean = meanRating(ratings.train);
-      const best = alternatingLeastSquares(
-        ratings.train.map(([user, item, rating]) => [user, item, rating - mean]),
-        { users: 50, items: 30, rank, lambda },
-        createTestPrng(seed),
-      );
-      const above = outcome.objective / best - 1;
-      assert.ok(above <= 0.01, `rank ${rank} lambda ${lambda}: ${above} above ${best}`);
-      assert.ok(above >= -0.01, `rank ${rank} lambda ${lambda}: the oracle missed: ${above}`);
-    }
-  });
-});
-
 test('mf: is bit-identical on 1, 2 and 4 threads, and differs by seed', async () => {
   const ratings = plant({ users: 200, items: 90, rank: 3, noise: 0.3, share: 0.4 }, 4);
   for (const bias of [true, false]) {
@@ -227,7 +196,7 @@ test('mf: predictions for an unknown user or item fall back to the known terms',
   });
 });
 
-longTest('mf: an ID without ratings falls back to the mean and the known bias', async () => {
+test('mf: an ID without ratings falls back to the mean and the known bias', async () => {
   await withHost(2, async (host) => {
     const all = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.6 }, 9);
     const train = all.train.filter(([user, item]) => user !== 7 && item !== 9);
@@ -246,7 +215,7 @@ longTest('mf: an ID without ratings falls back to the mean and the known bias', 
   });
 });
 
-longTest('mf: the default learning rate is halved until training stops diverging', async () => {
+test('mf: the default learning rate is halved until training stops diverging', async () => {
   await withHost(2, async (host) => {
     // One rating is 49 deviations from the others.
     const train = Array.from({ length: 2400 }, (_, k): Triple => {
@@ -264,20 +233,17 @@ longTest('mf: the default learning rate is halved until training stops diverging
   });
 });
 
-longTest(
-  'mf: adding 100 to the ratings does not change the RMSE, even without biases',
-  async () => {
-    await withHost(2, async (host) => {
-      const { train, held } = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.5 }, 6);
-      const far = (triples: readonly Triple[]) =>
-        triples.map(([user, item, rating]) => [user, item, 100 + rating] as const);
-      const options = { 'n-components': 4, bias: false };
-      const near = await fit(host, { train, held }, options);
-      const { outcome } = await fit(host, { train: far(train), held: far(held) }, options);
-      close(outcome.metrics['rmse'], near.outcome.metrics['rmse']!, 1e-3, 'rmse');
-    });
-  },
-);
+test('mf: adding 100 to the ratings does not change the RMSE, even without biases', async () => {
+  await withHost(2, async (host) => {
+    const { train, held } = plant({ users: 60, items: 40, rank: 2, noise: 0.2, share: 0.5 }, 6);
+    const far = (triples: readonly Triple[]) =>
+      triples.map(([user, item, rating]) => [user, item, 100 + rating] as const);
+    const options = { 'n-components': 4, bias: false };
+    const near = await fit(host, { train, held }, options);
+    const { outcome } = await fit(host, { train: far(train), held: far(held) }, options);
+    close(outcome.metrics['rmse'], near.outcome.metrics['rmse']!, 1e-3, 'rmse');
+  });
+});
 
 for (const solver of some(['als', 'sgd', 'ccd'], 1)) {
   test(`mf ${solver}: ratings times ten give predictions times ten`, async () => {

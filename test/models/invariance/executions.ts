@@ -7,6 +7,7 @@ import {
   takeAllCheckpoints,
   trainOnSite,
 } from '../../helpers/resumed.ts';
+import { makeHost } from '../../helpers/threadless.ts';
 import { drawRows, drawTestRows, drawTrainingRows, sortRows } from './datasets.ts';
 import { isListed, refusals } from './exemptions.ts';
 import {
@@ -15,7 +16,6 @@ import {
   fit,
   formatTraining,
   formatWarmStart,
-  makeHost,
   quietHooks,
   takesWarmStart,
   type Fit,

@@ -3,11 +3,14 @@ import { test } from 'uvu';
 import { checkExecution, plainExecution } from './executions.ts';
 import { registerProperties } from './table.ts';
 
-registerProperties([
-  {
-    name: 'sorted rows on three hosts',
-    check: (variant) => checkExecution(variant, { ...plainExecution, hosts: 3, sorted: true }),
-  },
-]);
+registerProperties(
+  [
+    {
+      name: 'sorted rows on three hosts',
+      check: (variant) => checkExecution(variant, { ...plainExecution, hosts: 3, sorted: true }),
+    },
+  ],
+  30,
+);
 
 test.run();

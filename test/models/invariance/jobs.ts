@@ -4,16 +4,14 @@ import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'no
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
-import { limits } from '../../../src/base/limits.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { Job, JobEvent, JobHooks, TrainDone, TrainJob } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
-import { createMemory } from '../../../src/engine/memory/arena.ts';
 import { chooseVariant, compileKernels } from '../../../src/engine/memory/kernels.ts';
 import type { Metrics } from '../../../src/models/core/options.ts';
-import { createInlineHost } from '../../../src/jobs/inline-host.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
+import { makeHost } from '../../helpers/threadless.ts';
 import { drawTrainingRows, formatRows, type Row } from './datasets.ts';
 import { hasOption, isClassifier, isImplicit, mergeOptions, type Variant } from './variants.ts';
 
@@ -23,11 +21,6 @@ test.after(() => rmSync(folder, { recursive: true }));
 let paths = 0;
 export const createPath = () => join(folder, `path-${paths++}`);
 
-/** One memory and one module serve all jobs, one after the other. */
-const kernels = compileKernels('release');
-const memory = createMemory(limits.memoryBytes);
-export const makeHost: NonNullable<JobHooks['makeHost']> = (options) =>
-  createInlineHost(options, memory, kernels);
 /** Predictions use the library's kernels, because other rounding can end an iterative encoder a pass earlier. */
 const predictionKernels = compileKernels(chooseVariant({ reproducible: false }));
 export const quietHooks: JobHooks = {
@@ -86,7 +79,7 @@ export function formatTraining(variant: Variant, { rows, options = '' }: Trainin
   return `${model.name} ${writeRows(variant, rows)} ${mergeOptions(...implied, variant.options, options)}`;
 }
 
-function parseJob(line: string): Job {
+export function parseJob(line: string): Job {
   const words = (line.match(/"[^"]*"|\S+/g) ?? []).map((word) => word.replaceAll('"', ''));
   const request = parseCommandLine(words, trainable);
   if (request.kind !== 'job') throw new Error(`not a job: ${line}`);
@@ -159,7 +152,7 @@ export async function predict(
   await runJob(job, {
     ...quietHooks,
     onEvent,
-    makeHost: (options) => createInlineHost(options, memory, predictionKernels),
+    makeHost: (options) => makeHost(options, predictionKernels),
   });
   const lines = text
     .trim()
@@ -168,7 +161,9 @@ export async function predict(
   return lines.map((line) => fromLine(target === undefined ? line : selectTarget(line, target)));
 }
 
-/** `perpetuum evaluate`. */
+const evaluations = new Map<string, Metrics>();
+
+/** `perpetuum evaluate`. Equal evaluations run once. */
 export async function evaluate(
   { variant, directory }: Fit,
   rows: readonly Row[],
@@ -176,9 +171,12 @@ export async function evaluate(
   const known = isImplicit(variant)
     ? `--exclude-known ${writeRows(variant, drawTrainingRows(variant))}`
     : '';
-  const job = parseJob(`evaluate ${directory} ${writeRows(variant, rows)} ${known} --threads 1`);
-  const done = await runJob(job, quietHooks);
-  return done.command === 'evaluate' ? done.metrics : {};
+  const line = `evaluate ${directory} ${writeRows(variant, rows)} ${known} --threads 1`;
+  if (!evaluations.has(line)) {
+    const done = await runJob(parseJob(line), quietHooks);
+    evaluations.set(line, done.command === 'evaluate' ? done.metrics : {});
+  }
+  return evaluations.get(line)!;
 }
 
 const parseOptions = (variant: Variant) =>

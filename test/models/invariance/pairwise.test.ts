@@ -5,6 +5,10 @@ import { listPairwiseCells } from './executions.ts';
 import { registerCells } from './table.ts';
 import { variants } from './variants.ts';
 
-registerCells(listPairwiseCells(variants.filter(({ model }) => model.purpose === 'column')));
+registerCells(
+  'all pairs',
+  listPairwiseCells(variants.filter(({ model }) => model.purpose === 'column')),
+  45,
+);
 
 test.run();

@@ -14,12 +14,12 @@ import type { TrainDone } from '../../../src/jobs/job.ts';
 import { createTrainingRequest, withLoadedTraining } from '../../../src/jobs/load.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
+import { makeHost } from '../../helpers/threadless.ts';
 import { drawRows, drawTestRows, drawTrainingRows, toVector, type Row } from './datasets.ts';
 import {
   evaluate,
   fit,
   formatTraining,
-  makeHost,
   predict,
   quietHooks,
   readCard,

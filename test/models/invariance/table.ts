@@ -1,14 +1,15 @@
 // The table of invariances: variants (variants.ts) × properties (the test files of this folder).
 //
 //   npm test -- --only invariance                              every model × property once, and a seeded sample
-//   npm test -- --only invariance --all                        every cell
-//   INVARIANCE='^svr .*: weight' npm test -- --only invariance   every cell whose name matches
+//   npm test -- --only invariance --all                        also random cells, within a time budget
+//   INVARIANCE='^svr .*: weight' npm test -- --only invariance   every cell whose name matches; '.' runs them all
 //
 // A cell is named `MODEL TASK LAYOUT OPTIONS: PROPERTY`. exemptions.ts lists the cells that cannot hold.
 import { createHash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { all } from '../../helpers/long.ts';
+import { fuzzAsync } from '../../helpers/fuzz.ts';
+import { longTest } from '../../helpers/long.ts';
 import { exemptions, isListed, refusals } from './exemptions.ts';
 import { variants, type Variant } from './variants.ts';
 
@@ -54,20 +55,34 @@ async function assertRefused(cell: Cell): Promise<void> {
   assert.is(code, 'ERR_CONFIG', 'the cell is listed in refusals');
 }
 
-/** Registers the cells of one property as tests. The first cell of each model always runs. */
-export function registerCells(cells: readonly Cell[]): void {
+const runCell = (cell: Cell) =>
+  isListed(refusals, cell.name) ? assertRefused(cell) : cell.check();
+
+/** Registers cells as tests. The first cell of each model always runs. `seconds` is the budget for unsampled cells. */
+export function registerCells(title: string, cells: readonly Cell[], seconds: number): void {
   const held = cells.filter((cell) => !isExempt(cell));
+  const others: Cell[] = [];
   for (const cell of held) {
     const { name, variant } = cell;
     const isFirst = held.find((other) => other.variant.model === variant.model) === cell;
-    const isSampled = all || isFirst || pinnedCells.includes(name) || hashName(name) < sampleShare;
-    if (selection === undefined ? !isSampled : !new RegExp(selection).test(name)) continue;
-    if (isListed(refusals, name)) test(name, () => assertRefused(cell));
-    else test(name, () => cell.check());
+    const isSampled = isFirst || pinnedCells.includes(name) || hashName(name) < sampleShare;
+    if (selection === undefined ? isSampled : new RegExp(selection).test(name))
+      test(name, () => runCell(cell));
+    else others.push(cell);
   }
+  if (selection !== undefined || others.length === 0) return;
+  longTest(`${title}: holds in random further cells`, async () => {
+    others.sort((a, b) => hashName(a.name) - hashName(b.name));
+    await fuzzAsync({ seeds: 0, seconds }, (seed) => {
+      const cell = others[seed % others.length]!;
+      return runCell(cell).catch((cause: unknown) => {
+        throw new Error(`${cell.name}: ${String(cause)}`, { cause });
+      });
+    });
+  });
 }
 
-export function registerProperties(properties: readonly Property[]): void {
+export function registerProperties(properties: readonly Property[], seconds = 6): void {
   for (const property of properties) {
     const cells = variants
       .filter((variant) => property.applies?.(variant) ?? true)
@@ -76,7 +91,7 @@ export function registerProperties(properties: readonly Property[]): void {
         variant,
         check: () => property.check(variant),
       }));
-    registerCells(cells);
+    registerCells(property.name, cells, seconds);
     test(`${property.name}: applies to some model`, () => assert.ok(cells.length > 0));
   }
 }

@@ -1,5 +1,4 @@
-// svm --kernel rbf learns nonlinear boundaries. With all rows as landmarks, it matches SVC of
-// scikit-learn 1.2.1.
+// The RBF kernel learns nonlinear boundaries. ../oracles/linear.test.ts checks its optimum.
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -7,32 +6,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { load } from '../../../src/apps/api/fitted/load.ts';
 import { Svm } from '../../../src/apps/api/deprecated.ts';
-import { svm } from '../../../src/models/linear/svm/model.ts';
-import { withHost } from '../../helpers/hosts.ts';
-import { placeSamples, createTrainRequest, createTestSession } from '../../helpers/models.ts';
-
-const rows = 80;
-const X = Array.from({ length: rows }, (_, i) =>
-  Array.from({ length: 3 }, (_, j) => Math.fround(((i * (17 + 8 * j) + 7 * j) % 97) / 97)),
-);
-const isFar = ([a = 0, b = 0]: readonly number[]) => (a - 0.5) ** 2 + (b - 0.5) ** 2 > 0.15;
-const targets = X.map((row, i) => Number(isFar(row) !== (i % 11 === 0)));
-
-test('svm --kernel rbf: reaches the optimum of SVC(C=1.25, gamma=4)', async () => {
-  for (const storage of ['f32', 'csr'] as const) {
-    await withHost(2, async (host) => {
-      const given = { storage, values: X, targets, columns: 3, classes: 2, scale: 1 };
-      const data = placeSamples(host.arena, given);
-      const options = { kernel: 'rbf', gamma: 4, lambda: 0.01, landmarks: rows };
-      const request = createTrainRequest('svm', data, options, { tolerance: 1e-5 });
-      const { objective, trained } = await svm.train(createTestSession(host), request);
-      const off = objective / 0.5430722461209682 - 1;
-      // A ten-thousandth is added to the kernel of each row with itself.
-      assert.ok(Math.abs(off) <= 1e-3, `${storage}: ${objective}`);
-      assert.is(trained.facts['landmarks'], rows);
-    });
-  }
-});
 
 const ring = Array.from({ length: 400 }, (_, i) => {
   const [angle, far] = [i * 2.4, i % 2 === 0];

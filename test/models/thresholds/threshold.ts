@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { withFolder } from '../../helpers/command.ts';
 import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
-import { makeHost } from '../invariance/jobs.ts';
+import { makeHost } from '../../helpers/threadless.ts';
 
 export type Threshold = {
   /** The model, what is counted, and the methods below and above the limit. */
