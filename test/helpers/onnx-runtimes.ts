@@ -1,8 +1,12 @@
 // ONNX Runtime, by the oldest version that docs/guide/import-and-export.md promises and by the newest.
+import { setFlagsFromString } from 'node:v8';
 import * as assert from 'uvu/assert';
 import { requirePackage } from './packages.ts';
 
 type Runtime = typeof import('onnxruntime-web');
+
+// Optimizing the runtimes' WebAssembly takes longer than running small models without it.
+setFlagsFromString('--wasm-tiering-budget=200000000');
 
 const names = ['onnxruntime-web-oldest', 'onnxruntime-web'];
 

@@ -16,6 +16,7 @@ const options: Readonly<Record<string, string>> = {
   pca: '--components 2 --passes 1',
   nmf: '--rank 2 --passes 1',
   'sparse-coding': '--atoms 4 --passes 1',
+  dml: '--rank 2 --pairs 500 --passes 1',
   lda: '--topics 3 --passes 1',
   medlda: '--topics 3 --passes 1',
 };

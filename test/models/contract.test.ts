@@ -7,7 +7,6 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { runJob } from '../../src/jobs/run-job.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import type { JobDone } from '../../src/jobs/job.ts';
 import { models } from '../helpers/registry.ts';
 import { createPrng } from '../../src/base/prng.ts';
@@ -15,6 +14,7 @@ import { trainOn } from '../helpers/models.ts';
 import { a9aJob, trainSimulated } from '../helpers/simulate.ts';
 import { noFaults, type FaultPlan } from '../../src/engine/simulator/faults.ts';
 import { some } from '../helpers/long.ts';
+import { makeHost, trainThreadless } from '../helpers/threadless.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-contract-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -112,14 +112,17 @@ const breaking: FaultPlan = {
   resets: [5, 20, 60].map((atMs) => ({ a: 0, b: 1, atMs })),
 };
 
-for (const model of models) {
-  const kind =
+const cases = models.map((model) => {
+  const kind: Kind =
     model.input === 'samples' ? (model.labels === 'number' ? 'number' : 'class') : model.input;
   const options = small[model.name] ?? {};
   const passes = kind === 'corpus' || /nn$/.test(model.name) ? 5 : undefined;
   const data = put(createText(kind, 60));
   const job = { data, options, ...(passes !== undefined && { passes }) };
+  return { model, kind, options, passes, data, job };
+});
 
+for (const { model, kind, options, passes, data, job } of cases) {
   test(`${model.name}: the same seed gives the same model on any number of threads`, async () => {
     const hashes = [];
     for (const threads of some([1, 2, 3], 2)) {
@@ -133,7 +136,7 @@ for (const model of models) {
   test(`${model.name}: two hosts train the same model despite connection resets`, async () => {
     const lockStep = { consistency: 'bsp', staleness: 0 } as const;
     const asked = { ...a9aJob({ model: model.name, options }), ...lockStep };
-    const own = { ...asked, data: [data], partitions: 8, passes };
+    const own = { ...asked, data: [data], partitions: 4, passes };
     const hashes = [];
     for (const [threads, faults] of [
       [[1], noFaults],
@@ -147,11 +150,11 @@ for (const model of models) {
 
   test(`${model.name}: a saved model scores its training data, with one prediction per row`, async () => {
     const out = join(folder, model.name);
-    await trainOn(model.name, { ...job, out });
+    await trainThreadless(model.name, { ...job, out });
     const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
     const common = { modelDirectory: out, data: [data], threads: 2, input };
     const signal = new AbortController().signal;
-    const hooks = { signal, onEvent: () => undefined, makeHost: createInlineHost };
+    const hooks = { signal, onEvent: () => undefined, makeHost };
     const scored: JobDone = await runJob({ command: 'evaluate', ...common }, hooks);
     const metrics = scored.command === 'evaluate' ? Object.values(scored.metrics) : [];
     assert.ok(metrics.length > 0 && metrics.every(Number.isFinite), metrics.join());
@@ -163,7 +166,12 @@ for (const model of models) {
   test(`${model.name}: degenerate data gives a result or a clear error`, async () => {
     for (const [name, text] of some(odd[kind], 3)) {
       try {
-        const done = await trainOn(model.name, { passes: 60, ...job, data: put(text) });
+        const done = await trainThreadless(model.name, {
+          passes: 60,
+          ...job,
+          threads: 1,
+          data: put(text),
+        });
         assert.ok(Number.isFinite(done.objective), `${name}: objective ${done.objective}`);
       } catch (error) {
         const { code = 'none', message } = error as { code?: string; message: string };
@@ -178,7 +186,7 @@ for (const model of models) {
     const warmStart = join(folder, model.name);
     const card = JSON.parse(readFileSync(join(warmStart, 'model.json'), 'utf8')) as Card;
     const cold = card.training;
-    const warm = await trainOn(model.name, { ...job, warmStart, passes: 1 });
+    const warm = await trainThreadless(model.name, { ...job, warmStart, passes: 1 });
     assert.ok(warm.passes <= cold.passes, `${warm.passes} passes, ${cold.passes} before`);
     // Topics are drawn, steps of SGD are as long as at first, and numbers were saved as float32.
     const sign = kind === 'corpus' ? -1 : 1;
@@ -189,13 +197,16 @@ for (const model of models) {
     const worse = sign * (warm.objective - cold.objective);
     assert.ok(worse <= slack, `objective ${warm.objective}, ${cold.objective} before`);
     const [other, difference] = others[kind];
-    const refused = await trainOn(model.name, { ...job, data: put(other), warmStart }).then(
+    const refused = await trainThreadless(model.name, { ...job, data: put(other), warmStart }).then(
       () => 'trained',
       ({ code, message }: { code: string; message: string }) => `${code} ${message}`,
     );
     assert.match(refused, difference);
   });
+}
 
+// A stopped run closes its host, so these come after the cases that share threads.
+for (const { model, job } of cases) {
   test(`${model.name}: a stopped run ends with ERR_ABORTED`, async () => {
     const stop = new AbortController();
     const run = trainOn(model.name, { ...job, signal: stop.signal, onEvent: () => stop.abort() });

@@ -10,7 +10,7 @@ import type { ModelOptions } from '../../src/models/core/options.ts';
 import { models, trainable } from '../helpers/registry.ts';
 import { toPageRequest } from '../../src/models/topics/shared/report/report.ts';
 import { smallRows } from '../../src/models/trees/boosting/options.ts';
-import { trainOn } from '../helpers/models.ts';
+import { trainThreadless } from '../helpers/threadless.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-defaults-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -175,8 +175,8 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
     { file: 'large', stated: 6, other: 5, beside: { 'n-estimators': 5 } },
   ],
   'boosting n-estimators': [
-    { file: 'many', stated: 500, other: 5, beside: { 'early-stopping': true } },
-    { file: 'many', stated: 200, other: 5, beside: { 'early-stopping': false } },
+    { file: 'many', stated: 500, other: 5, beside: { 'max-depth': 2, 'early-stopping': true } },
+    { file: 'many', stated: 200, other: 5, beside: { 'max-depth': 2, 'early-stopping': false } },
   ],
   'boosting min-child-weight': [
     { file: 'many', stated: 1, other: 0.1, beside: { 'n-estimators': 5 } },
@@ -207,11 +207,18 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'svm lambda': [{ file: 'class', stated: 1 / rows, other: 0.1 }],
   'svm loss': [
     { file: 'class', stated: 'squared_hinge', other: 'hinge' },
-    { file: 'class', stated: 'hinge', other: 'squared_hinge', beside: { kernel: 'rbf' } },
+    {
+      file: 'class',
+      stated: 'hinge',
+      other: 'squared_hinge',
+      beside: { kernel: 'rbf', gamma: 1, lambda: 0.01 },
+    },
   ],
   // With --cache-rows, the number of partitions does not depend on whether a batch size is given.
-  'fm batch-size': [{ file: 'class', stated: 32, other: 8, beside: { 'cache-rows': 9 } }],
-  'fm shuffle': [{ file: 'class', stated: true, other: false }],
+  'fm batch-size': [
+    { file: 'class', stated: 32, other: 8, passes: 2, beside: { 'cache-rows': 9 } },
+  ],
+  'fm shuffle': [{ file: 'class', stated: true, other: false, passes: 2 }],
   'fm validation-fraction': [{ file: 'noise', stated: 0, other: 0.3 }],
   'svr lambda': [
     {
@@ -270,7 +277,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   ],
   'cnn shift': [{ file: 'pixels', stated: 2, other: 1, passes: 2, beside: images }],
   'kmeans n-init': [
-    { file: 'class', stated: 1, other: 50, beside: { 'n-clusters': 12 } },
+    { file: 'class', stated: 1, other: 15, beside: { 'n-clusters': 12 } },
     { file: 'words', stated: 5, other: 1 },
   ],
   'pca n-components': [
@@ -279,10 +286,10 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   ],
   'dml n-components': [{ file: 'class', stated: 9, other: 2, beside: { pairs: 200 } }],
   'mf n-components': [
-    { file: 'ratings', stated: 32, other: 3 },
+    { file: 'ratings', stated: 32, other: 3, passes: 3 },
     { file: 'ratings', stated: 4, other: 2, beside: { implicit: true } },
   ],
-  'mf solver': [{ file: 'ratings', stated: 'sgd', other: 'als' }],
+  'mf solver': [{ file: 'ratings', stated: 'sgd', other: 'als', passes: 3 }],
   'mf lambda': [
     {
       file: 'ratings',
@@ -290,7 +297,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
       other: 0.5,
       beside: { solver: 'als', continuation: false },
     },
-    { file: 'ratings', stated: 0.02 * deviation(opinions), other: 0.5 },
+    { file: 'ratings', stated: 0.02 * deviation(opinions), other: 0.5, passes: 3 },
   ],
   'mf confidence': [
     {
@@ -300,7 +307,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
       beside: { solver: 'als', implicit: true },
     },
   ],
-  'mf learning-rate': [{ file: 'ratings', stated: 0.12, other: 0.01 }],
+  'mf learning-rate': [{ file: 'ratings', stated: 0.12, other: 0.01, passes: 3 }],
   'lda doc-topic-prior': [
     { file: 'texts', stated: 5, other: 0.1, passes: 5, beside: { 'n-components': 2 } },
   ],
@@ -345,7 +352,7 @@ for (const [title, cases] of Object.entries(stated)) {
       const objective = async (given: ModelOptions) => {
         const options = { ...beside, ...given };
         const asked = { data: files[file], options, audit: false, threads: 1 };
-        return (await trainOn(model, { ...asked, ...(passes && { passes }) })).objective;
+        return (await trainThreadless(model, { ...asked, ...(passes && { passes }) })).objective;
       };
       const [usual, same, different] = [
         await objective({}),
@@ -368,7 +375,7 @@ async function trainForMetadata(
   options: ModelOptions = {},
 ) {
   const out = join(folder, model);
-  await trainOn(model, { data: files[file], options, out });
+  await trainThreadless(model, { data: files[file], options, out });
   const card = JSON.parse(readFileSync(join(out, 'model.json'), 'utf8')) as { facts: Metadata };
   return card.facts;
 }
@@ -394,7 +401,8 @@ test('a saved model records the default penalty, neighbor count and code sparsit
 
 test('pairs without ratings default to implicit feedback with ALS', async () => {
   const objective = async (options: ModelOptions) =>
-    (await trainOn('mf', { data: files.pairs, options, audit: false, threads: 1 })).objective;
+    (await trainThreadless('mf', { data: files.pairs, options, audit: false, threads: 1 }))
+      .objective;
   assert.is(await objective({}), await objective({ implicit: true, solver: 'als' }));
 });
 

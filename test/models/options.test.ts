@@ -9,7 +9,7 @@ import { isInRange } from '../../src/models/core/check-option.ts';
 import type { ModelOptions, OptionSpec } from '../../src/models/core/options.ts';
 import { models } from '../helpers/registry.ts';
 import { createTestPrng } from '../helpers/lab.ts';
-import { trainOn } from '../helpers/models.ts';
+import { trainThreadless } from '../helpers/threadless.ts';
 import { all } from '../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-options-'));
@@ -48,7 +48,7 @@ function listRangeEnds({ name, minimum, maximum, exclusive, type }: OptionSpec):
   return all ? [minimum + least, maximum] : [maximum];
 }
 
-/** Options whose largest number is minutes of work for a machine, or nearly. */
+/** Options whose largest value takes too long for CI. */
 const slow = new Set(['dml --pairs', 'kmeans --n-init']);
 
 for (const model of models) {
@@ -62,8 +62,16 @@ for (const model of models) {
         const label = `${model.name} --${option.name} ${value}`;
         assert.ok(isInRange(option, value), label);
         const options = { ...beside[`${model.name} --${option.name}`], [option.name]: value };
-        const job = { data, format: formats[model.input], threads: 1, passes: 2, options };
-        const end = await trainOn(model.name, job).catch((error: unknown) => error);
+        // A grid of 256² blocks makes each pass take seconds.
+        const isLarge = label === 'mf --blocks 256';
+        const job = {
+          data,
+          format: formats[model.input],
+          threads: 1,
+          passes: isLarge ? 1 : 2,
+          options,
+        };
+        const end = await trainThreadless(model.name, job).catch((error: unknown) => error);
         if (end instanceof Error) {
           const { code } = end as { code?: string };
           const text = `${label}: ${code} ${end.message}`;

@@ -73,9 +73,13 @@ const divided = [
   ['mlr FILE --solver sgd', 'blobs.csv', '--consistency async --partitions 3', [1, 1]],
 ] as const;
 
+const references = new Map<string, Awaited<ReturnType<typeof train>>>();
+
 for (const [line, file, options, threads] of divided) {
   test(`row order: sorting does not hurt quality (${line}, ${file}, ${options}, threads ${threads.join()})`, async () => {
-    const plain = await train(line.replace('FILE', `mixed-${file}`));
+    const reference = line.replace('FILE', `mixed-${file}`);
+    const plain = references.get(reference) ?? (await train(reference));
+    references.set(reference, plain);
     const sorted = await train(`${line.replace('FILE', file)} ${options}`, [...threads]);
     const [expected, actual] = [plain, sorted].map(({ metrics }) => metrics['trainAccuracy']!);
     // Three standard errors of an accuracy on 600 rows.

@@ -56,7 +56,7 @@ const train = (line: string, ...tables: (readonly Row[])[]) =>
       const weights = 'w' in table[0]! ? ' --weights w' : '';
       await runLine(
         folder,
-        `train ${line.replace(/( |$)/, ' @rows.csv$1')}${weights} --out @model`,
+        `train ${line.replace(/( |$)/, ' @rows.csv$1')}${weights} --threads 1 --out @model`,
       );
       cards.push(JSON.parse(readFileSync(join(folder, 'model/model.json'), 'utf8')) as Card);
     }
@@ -64,9 +64,9 @@ const train = (line: string, ...tables: (readonly Row[])[]) =>
   });
 
 const lines = [
-  'lasso --label y --drop kind --interval 80',
-  'elastic-net --label y --drop kind --loss huber --folds 2 --path 3',
-  'svm --label kind --drop y --kernel rbf --landmarks 20',
+  'lasso --label y --drop kind --cross-validate 2 --interval 80',
+  'elastic-net --label y --drop kind --loss huber --folds 2 --path 3 --cross-validate 2',
+  'svm --label kind --drop y --kernel rbf --landmarks 20 --cross-validate 2',
   'logistic --label kind --drop y --cost fn=5,fp=1',
   'random-forest --label y --drop kind --trees 5 --interval 80',
   'boosting --label kind --drop y --trees 5',

@@ -38,7 +38,7 @@ function products(rows: readonly Pairs[], columns: number): number[][] {
     for (const [j, value] of row) x[j] = value;
     return x;
   });
-  return dense.map((a) => dense.map((b) => a.reduce((sum, x, j) => sum + x * b[j]!, 0)));
+  return rows.map((a) => dense.map((b) => a.reduce((sum, [j, x]) => sum + x * b[j]!, 0)));
 }
 
 /** The least objective there is: the largest dual value. */

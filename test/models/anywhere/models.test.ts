@@ -101,7 +101,7 @@ const isNear = (found: unknown, wanted: string, error: number) =>
 
 /** The model of a training, as a page would open it. */
 async function trained(words: string): Promise<RowModel> {
-  await answerTo(`$ perpetuum train ${words} --out model`);
+  await answerTo(`$ perpetuum train ${words} --partitions 2 --out model`);
   const card = JSON.parse(readFileSync('model/model.json', 'utf8')) as object;
   return openAny(card, readFileSync('model/weights.safetensors'));
 }
@@ -163,14 +163,14 @@ for (const words of classes) {
 }
 
 const numbers = [
-  'lasso --label paid',
+  'lasso --label paid --cross-validate 2',
   'svr --label paid --passes 3',
   'fm --label paid --passes 3',
   'random-forest --label paid --task regression --trees 9',
   'boosting --label paid --task regression --trees 9',
   'neighbours --label paid --task regression',
   'dnn --label paid --task regression --layers 4 --passes 5',
-  'lasso --label joined',
+  'lasso --label joined --cross-validate 2',
   'boosting --label joined --trees 9',
   'kmeans --clusters 4',
   'pca --components 3',

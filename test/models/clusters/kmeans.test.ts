@@ -181,7 +181,7 @@ test('sample weights are not reported as cluster sizes', async () => {
   assert.equal(await countClusterRows(rows), [30, 30]);
 });
 
-longTest('mini-batch inertia is close to full-batch inertia', async () => {
+test('mini-batch inertia is close to full-batch inertia', async () => {
   const X = drawRows(2000, 8, 20);
   const options = { clusters: 8, threads: 2 };
   const whole = await new Kmeans(options).fit(X);

@@ -1,5 +1,5 @@
 // mf on several hosts with sharded ratings: what travels, and the model of a single host.
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -21,8 +21,15 @@ import {
 } from '../../helpers/resumed.ts';
 
 const { folder, disk } = createDiskFixture();
-const names = writeRatings(join(folder, 'names.csv'), 'names');
-const held = writeRatings(join(folder, 'held.csv'), 'names');
+
+/** 3,000 ratings: four chunks, with some duplicate pairs. */
+function writeFewRatings(name: string): string {
+  const path = writeRatings(join(folder, name), 'names');
+  writeFileSync(path, `${readFileSync(path, 'utf8').split('\n', 3001).join('\n')}\n`);
+  return path;
+}
+
+const [names, held] = [writeFewRatings('names.csv'), writeFewRatings('held.csv')];
 
 test('rank 0 trains sgd alone if many items have few ratings each', () => {
   const choose = (count: number, items: number, options = {}, hosts = 2) =>

@@ -10,7 +10,6 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { pca } from '../../../src/models/factors/pca/model.ts';
 import { fitSamples } from '../../helpers/fit-cluster.ts';
 import { covariance, eigenpairs } from '../../oracle/eigen.ts';
-import { longTest } from '../../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-pca-'));
 test.after(async () => {
@@ -98,7 +97,7 @@ test('bytes, floats and sparse rows have the same components, on threads and hos
   }
 });
 
-longTest('standardization gives columns of different scales equal influence', async () => {
+test('standardization gives columns of different scales equal influence', async () => {
   const prng = createPrng(3);
   const X = Array.from({ length: 500 }, () => {
     const x = prng.uniform();

@@ -67,8 +67,11 @@ function readStep({ bytes }: { readonly bytes: Uint8Array }): number {
   return state.problems[0].merge.minStep;
 }
 
+const optima = new Map<string, TrainDone>();
+
 async function checkOptimum(line: string, { objective, gap, converged }: TrainDone) {
-  const best = await train(`${line} --tolerance 1e-6`, [1]);
+  const best = optima.get(line) ?? (await train(`${line} --tolerance 1e-6`, [1]));
+  optima.set(line, best);
   const above = 1 - best.objective / objective;
   assert.ok(converged, `gap ${gap}`);
   assert.ok(above > -1e-6 && above <= gap!, `${above} above the optimum, gap ${gap}`);

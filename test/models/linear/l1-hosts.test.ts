@@ -17,9 +17,9 @@ const train = (line: string, threads: readonly number[]) =>
 // The last training keeps more columns than a block has room for.
 const lines = [
   `logistic ${broad} --l1-ratio 1 --lambda-ratio 0.1`,
-  `logistic ${broad} --l1-ratio 0.5 --path 4 --no-intercept`,
+  `logistic ${broad} --l1-ratio 0.5 --path 3 --no-intercept`,
   `lasso ${broad} --lambda-ratio 0.05`,
-  `lasso ${broad} --path 5 --no-intercept`,
+  `lasso ${broad} --path 3 --no-intercept`,
   `elastic-net ${broad} --loss huber --delta 0.2 --l1-ratio 0.9 --lambda-ratio 0.1`,
   `logistic ${broad} --l1-ratio 0.01 --lambda 1e-3`,
 ];

@@ -75,7 +75,10 @@ test('elastic-net: is invariant to the unit of the target', async () => {
   await withHost(1, async (host) => {
     for (const ask of [{}, { cv: 4 }, { updates: 'independent' }]) {
       const options = { ...ask, model: 'elastic-net', 'l1-ratio': 0.5 } as const;
-      const [plain, scaled] = [await fit(host, data, options), await fit(host, dear, options)];
+      const [plain, scaled] = [
+        await fit(host, data, options, { partitions: 2 }),
+        await fit(host, dear, options, { partitions: 2 }),
+      ];
       const label = JSON.stringify(ask);
       assert.is(scaled.facts.nonzeros, plain.facts.nonzeros, label);
       plain.beta.forEach((b, j) => close(scaled.beta[j]! / 2 ** 17, b, 1e-3, `${label} ${j}`));

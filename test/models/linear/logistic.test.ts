@@ -213,7 +213,7 @@ test('logistic: rejects conflicting λ options, and a λ ratio without an L1 ter
   });
 });
 
-longTest('logistic: independent and joint updates give the same path', async () => {
+test('logistic: independent and joint updates give the same path', async () => {
   await withHost(2, async (host) => {
     const samples = randomSamples({ storage: 'f32', columns: 6, rows: 60, seed: 4 });
     const data = placeSamples(host.arena, samples);

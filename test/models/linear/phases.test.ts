@@ -89,7 +89,7 @@ for (const loss of ['square', 'logistic'] as const) {
           const design = createDesign(rows, 5, options);
           const { value } = optimum(design, 1e-9);
           const storage = i % 2 === 0 ? 'csr' : 'f32';
-          const plan = { damping: true, refresh: true };
+          const plan = { damping: true, refresh: true, partitions: 2 };
           const ask: PhasesTestOptions = { kind, storage, tolerance, passes: 20_000, ...plan };
           checkOptimal(design, drive(host, design, ask), value, `${kind} ${storage}`);
         }
@@ -143,7 +143,13 @@ for (const pipeline of [1, 2, 3]) {
         const design = createDesign(shapes.ar, 5, { loss, intercept: true });
         const { value } = optimum(design, 1e-9);
         for (const kind of ['dynamic', 'random'] as const) {
-          const plan = { phaseSize: 3, threshold: 0.4, damping: true, refresh: true };
+          const plan = {
+            phaseSize: 3,
+            threshold: 0.4,
+            damping: true,
+            refresh: true,
+            partitions: 2,
+          };
           const ask: PhasesTestOptions = { kind, pipeline, tolerance, passes: 20_000, ...plan };
           // Some reports come as late as the pipeline lets them, some at once.
           const solved = drive(host, design, { ...ask, late: pipeline });

@@ -55,38 +55,35 @@ function scaledRows({ values, scale, columns }: PlainSamples) {
 }
 
 for (const storage of storages) {
-  longTest(
-    `mlr --standardize: optimizes on scaled columns, and returns unscaled weights (${storage})`,
-    async () => {
-      for (const classes of [2, 3]) {
-        const samples = drawSamples(storage, classes);
-        const { rows, deviations } = scaledRows(samples);
-        const { targets, columns } = samples;
-        const problem = { rows, targets, columns, classes, intercept: true, lambda: 1e-2 };
-        const least = optimum(problem).value;
-        await withHost(2, async (host) => {
-          const options = { lambda: 1e-2, standardize: true };
-          const data = placeSamples(host.arena, samples);
-          const test = placeSamples(host.arena, samples);
-          const request = createTrainRequest('mlr', data, options, { test, tolerance: 1e-7 });
-          const outcome = await mlr.train(createTestSession(host), request);
-          const label = `K=${classes}: ${outcome.objective}, best ${least}`;
-          assert.ok(Math.abs(outcome.objective / least - 1) < 1e-6, label);
-          assert.is(outcome.metrics['accuracy'], outcome.metrics['trainAccuracy']);
-          const weights = [...readTensor(host, outcome, 'weights')];
-          const intercepts = [...readTensor(host, outcome, 'intercept')];
-          assert.ok(
-            weights.slice(-classes).every((w) => w === 0),
-            'a column that does not vary',
-          );
-          const back = weights.map((w, at) => w * deviations[Math.floor(at / classes)]!);
-          const own = objective(problem, [...back, ...intercepts]);
-          assert.ok(Math.abs(own / least - 1) < 1e-6, `${label}: in the data's units ${own}`);
-          assert.is((outcome.trained.facts as { storage: string }).storage, storage);
-        });
-      }
-    },
-  );
+  test(`mlr --standardize: optimizes on scaled columns, and returns unscaled weights (${storage})`, async () => {
+    for (const classes of [2, 3]) {
+      const samples = drawSamples(storage, classes);
+      const { rows, deviations } = scaledRows(samples);
+      const { targets, columns } = samples;
+      const problem = { rows, targets, columns, classes, intercept: true, lambda: 1e-2 };
+      const least = optimum(problem).value;
+      await withHost(2, async (host) => {
+        const options = { lambda: 1e-2, standardize: true };
+        const data = placeSamples(host.arena, samples);
+        const test = placeSamples(host.arena, samples);
+        const request = createTrainRequest('mlr', data, options, { test, tolerance: 1e-7 });
+        const outcome = await mlr.train(createTestSession(host), request);
+        const label = `K=${classes}: ${outcome.objective}, best ${least}`;
+        assert.ok(Math.abs(outcome.objective / least - 1) < 1e-6, label);
+        assert.is(outcome.metrics['accuracy'], outcome.metrics['trainAccuracy']);
+        const weights = [...readTensor(host, outcome, 'weights')];
+        const intercepts = [...readTensor(host, outcome, 'intercept')];
+        assert.ok(
+          weights.slice(-classes).every((w) => w === 0),
+          'a column that does not vary',
+        );
+        const back = weights.map((w, at) => w * deviations[Math.floor(at / classes)]!);
+        const own = objective(problem, [...back, ...intercepts]);
+        assert.ok(Math.abs(own / least - 1) < 1e-6, `${label}: in the data's units ${own}`);
+        assert.is((outcome.trained.facts as { storage: string }).storage, storage);
+      });
+    }
+  });
 }
 
 longTest(

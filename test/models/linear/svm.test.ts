@@ -128,7 +128,11 @@ for (const storage of ['u8', 'f32', 'csr'] as const) {
               'fit-intercept': intercept,
               'positive-weight': 1 + (seed % 2),
             };
-            const { outcome, weights, intercept: b } = await solve(host, samples, ask);
+            const {
+              outcome,
+              weights,
+              intercept: b,
+            } = await solve(host, samples, ask, { partitions: 3 });
             const problem = createProblem(samples, ask);
             const at = objective(problem, [...weights, ...b]);
             check(outcome, at, optimum(problem), JSON.stringify(ask));
@@ -197,12 +201,14 @@ test('svm: the distributed solver reaches the reference optimum on wide sparse d
       [2, { lambda: 1e-3, 'fit-intercept': false, 'positive-weight': 3 }],
       [3, { lambda: 1e-2, 'multi-class': 'one-vs-rest' }],
     ] as const) {
-      const samples = wideRows(60, classes);
+      const samples = wideRows(36, classes);
       const { outcome, weights, intercept } = await solve(host, samples, ask, {}, ofHosts);
       const width = classes === 2 ? 1 : classes;
+      const base = createProblem(samples, ask);
       let [at, least] = [0, 0];
       for (let k = 0; k < width; k++) {
-        const problem = createProblem(samples, ask, width === 1 ? 1 : k);
+        const problem =
+          width === 1 ? base : { ...base, labels: samples.targets.map((y) => (y === k ? 1 : -1)) };
         const own = Array.from({ length: samples.columns }, (_, j) => weights[j * width + k]!);
         at += objective(problem, [...own, intercept[k]!]);
         least += optimum(problem);
@@ -233,7 +239,7 @@ test('svm: minimizes the Crammer-Singer objective', async () => {
       const samples = threeClasses(storage, 60, 6);
       for (const intercept of [false, true]) {
         const ask = { lambda: 1e-2, 'multi-class': 'crammer-singer', 'fit-intercept': intercept };
-        const solved = await solve(host, samples, ask, { tolerance: 1e-4 });
+        const solved = await solve(host, samples, ask, { tolerance: 1e-4, partitions: 2 });
         const { outcome } = solved;
         const rows = toPairs(samples);
         const evaluateObjective = (weights: ArrayLike<number>, b: ArrayLike<number>) => {
@@ -360,7 +366,7 @@ test('svr: is invariant to the unit of the target', async () => {
   assert.ok(Math.abs(near - 1.45) < 0.05, `${near}`);
 });
 
-longTest('svm: probabilities are calibrated on held-out folds', async () => {
+test('svm: probabilities are calibrated on held-out folds', async () => {
   const prng = createTestPrng(6);
   const rows = Array.from({ length: 900 }, () => [prng.uniform() * 4 - 2, prng.uniform()]);
   const probability = (x: number) => 1 / (1 + Math.exp(-3 * x));

@@ -18,7 +18,7 @@ import {
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import { createPolicy } from '../../../src/engine/parameter-server/freshness.ts';
 import { packageFolder } from '../../helpers/command.ts';
-import { all, longTest, some } from '../../helpers/long.ts';
+import { all, some } from '../../helpers/long.ts';
 import { trainOn } from '../../helpers/models.ts';
 import { a9aJob, trainSimulated } from '../../helpers/simulate.ts';
 
@@ -166,7 +166,7 @@ test('dnn: supports custom layers', async () => {
   assert.ok(metrics['trainAccuracy']! > 0.97, `${metrics['trainAccuracy']}`);
 });
 
-longTest('dnn: every optimizer, schedule, activation and loss learns', async () => {
+test('dnn: every optimizer, schedule, activation and loss learns', async () => {
   const ways: readonly ModelOptions[] = [
     { optimizer: 'momentum', schedule: 'linear', activation: 'tanh', 'learning-rate': 0.2 },
     { optimizer: 'adarevision', 'learning-rate': 0.3, schedule: 'constant', 'n-iter-no-change': 0 },

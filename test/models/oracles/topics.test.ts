@@ -14,12 +14,13 @@ const oracleTest = defineFamily('topics');
 const documents = [
   [0, 0, 1],
   [0, 1],
-  [1, 2, 2],
+  [1, 11, 11],
 ];
 const labels = [0, 0, 1];
-const corpus = writeLines(['0 1:2 2:1', '0 1:1 2:1', '1 2:1 3:2'], 'svm');
+const corpus = writeLines(['0 1:2 2:1', '0 1:1 2:1', '1 2:1 12:2'], 'svm');
 const words = documents.flat();
-const priors = { words: 3, alpha: [0.8, 0.8], beta: 0.3 };
+// Unused words make the posterior sensitive to the size of the vocabulary.
+const priors = { words: 12, alpha: [0.8, 0.8], beta: 0.3 };
 const passes = 2000;
 const options = `--n-components 2 --doc-topic-prior 0.8 --topic-word-prior 0.3 --partitions 1 --max-iter ${passes}`;
 const assignments = upTo(2 ** words.length).map((code) => assignment(documents, 2, code));

@@ -19,27 +19,24 @@ const options = { 'n-components': 9, 'optimize-interval': 2, 'evaluate-interval'
 /** The option that makes n windows of the documents. */
 const windowOption = (n: number) => ({ window: (tokens * 16) / (n - 0.5) / 2 ** 20 });
 
-longTest(
-  'lda: the window count changes the sampling order, but keeps counts consistent',
-  async () => {
-    await withHost(2, async (host) => {
-      const hashes = new Set<string>();
-      for (const windows of [1, 2, 7, 12]) {
-        const fitted = await fitLda(
-          host,
-          known,
-          { ...options, ...windowOption(windows) },
-          { passes: 5 },
-        );
-        const want = computeLdaObjective(fitted, known);
-        const { objective } = fitted.outcome;
-        assert.ok(Math.abs(objective - want) < 1e-10 * Math.abs(want), `${windows}: ${objective}`);
-        hashes.add(fitted.hash);
-      }
-      assert.is(hashes.size, 4);
-    });
-  },
-);
+test('lda: the window count changes the sampling order, but keeps counts consistent', async () => {
+  await withHost(2, async (host) => {
+    const hashes = new Set<string>();
+    for (const windows of [1, 2, 7, 12]) {
+      const fitted = await fitLda(
+        host,
+        known,
+        { ...options, ...windowOption(windows) },
+        { passes: 5 },
+      );
+      const want = computeLdaObjective(fitted, known);
+      const { objective } = fitted.outcome;
+      assert.ok(Math.abs(objective - want) < 1e-10 * Math.abs(want), `${windows}: ${objective}`);
+      hashes.add(fitted.hash);
+    }
+    assert.is(hashes.size, 4);
+  });
+});
 
 longTest('lda: reaches the same likelihood with and without windows', async () => {
   await withHost(2, async (host) => {
@@ -65,7 +62,7 @@ longTest('lda: reaches the same likelihood with and without windows', async () =
   });
 });
 
-longTest('lda: a tiny window size is clamped to the smallest useful one', async () => {
+test('lda: a tiny window size is clamped to the smallest useful one', async () => {
   await withHost(2, async (host) => {
     const of = (window: number) => fitLda(host, known, { ...options, window }, { passes: 3 });
     // 8 parts have 20 documents each; a part's window has 4 bytes for each of 30 words.

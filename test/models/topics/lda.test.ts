@@ -6,7 +6,7 @@ import { withHost } from '../../helpers/hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { placeCorpus, plantTopics, samplers } from '../../helpers/lda.ts';
 import { fitLda, computeLdaObjective, type Fitted } from '../../helpers/lda-fits.ts';
-import { longTest, some } from '../../helpers/long.ts';
+import { some } from '../../helpers/long.ts';
 
 test('lda: the reported likelihood matches the saved counts, and no count is lost', async () => {
   await withHost(2, async (host) => {
@@ -129,34 +129,31 @@ test('lda: fitting the priors raises the likelihood, and gives rare topics a sma
   });
 });
 
-longTest(
-  'lda: auto uses Metropolis-Hastings only for long documents with many topics',
-  async () => {
-    const long = plantTopics(createTestPrng(3), { topics: 30, documents: 2, length: 3000 });
-    const short = plantTopics(createTestPrng(3), { topics: 30, documents: 60, length: 60 });
-    await withHost(1, async (host) => {
-      for (const [known, topics, alpha, sampler] of [
-        [long, 2000, 1, 'mh'],
-        [long, 2000, 0.001, 'exact'],
-        [long, 20, 1, 'exact'],
-        [short, 2000, 1, 'exact'],
-      ] as const) {
-        const hashes = new Map<string, string>();
-        for (const name of ['auto', ...samplers]) {
-          const { hash } = await fitLda(
-            host,
-            known,
-            { 'n-components': topics, 'doc-topic-prior': alpha, sampler: name },
-            { passes: 3 },
-          );
-          hashes.set(name, hash);
-        }
-        assert.is.not(hashes.get('exact'), hashes.get('mh'));
-        assert.is(hashes.get('auto'), hashes.get(sampler), `K=${topics} α=${alpha}`);
+test('lda: auto uses Metropolis-Hastings only for long documents with many topics', async () => {
+  const long = plantTopics(createTestPrng(3), { topics: 30, documents: 2, length: 3000 });
+  const short = plantTopics(createTestPrng(3), { topics: 30, documents: 60, length: 60 });
+  await withHost(1, async (host) => {
+    for (const [known, topics, alpha, sampler] of [
+      [long, 2000, 1, 'mh'],
+      [long, 2000, 0.001, 'exact'],
+      [long, 20, 1, 'exact'],
+      [short, 2000, 1, 'exact'],
+    ] as const) {
+      const hashes = new Map<string, string>();
+      for (const name of ['auto', ...samplers]) {
+        const { hash } = await fitLda(
+          host,
+          known,
+          { 'n-components': topics, 'doc-topic-prior': alpha, sampler: name },
+          { passes: 3 },
+        );
+        hashes.set(name, hash);
       }
-    });
-  },
-);
+      assert.is.not(hashes.get('exact'), hashes.get('mh'));
+      assert.is(hashes.get('auto'), hashes.get(sampler), `K=${topics} α=${alpha}`);
+    }
+  });
+});
 
 /** Documents of two topics each; topics share their words: each word is in two of them. */
 function plantShared(seed: number, sizes: { readonly documents: number; readonly topics: number }) {

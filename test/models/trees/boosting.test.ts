@@ -3,7 +3,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { Boosting, BoostingRegressor, close, RandomForestRegressor } from '../../../src/index.ts';
-import { longTest } from '../../helpers/long.ts';
 
 test.after(() => close());
 
@@ -59,7 +58,7 @@ test('an uninformative high-cardinality column does little harm', async () => {
   assert.ok(all < 1.02 * best, `${all} with the column, ${best} without`);
 });
 
-longTest('leaf-wise multiclass boosting reaches high accuracy and a low log loss', async () => {
+test('leaf-wise multiclass boosting reaches high accuracy and a low log loss', async () => {
   const options = { threads: 2, trees: 60, leaves: 12, depth: 10 };
   const model = await new Boosting(options).fit(without(known, 'price'), 'kind');
   const { accuracy = 0, logLoss = 9 } = await model.score(without(fresh, 'price'));
@@ -70,7 +69,7 @@ longTest('leaf-wise multiclass boosting reaches high accuracy and a low log loss
   });
 });
 
-longTest('quantile regression has the requested coverage across the feature range', async () => {
+test('quantile regression has the requested coverage across the feature range', async () => {
   const prng = createPrng(9);
   const drawRows = (count: number) =>
     Array.from({ length: count }, () => {
@@ -91,7 +90,7 @@ longTest('quantile regression has the requested coverage across the feature rang
   }
 });
 
-longTest('early stopping on a validation split prevents overfitting', async () => {
+test('early stopping on a validation split prevents overfitting', async () => {
   const prng = createPrng(5);
   const rows = Array.from({ length: 800 }, () => {
     const [a, b] = [prng.uniform(), prng.uniform()];
@@ -106,7 +105,7 @@ longTest('early stopping on a validation split prevents overfitting', async () =
   assert.ok(errors[0]!['rmse'] < errors[1]!['rmse'], JSON.stringify(errors));
 });
 
-longTest('a monotone constraint holds everywhere', async () => {
+test('a monotone constraint holds everywhere', async () => {
   const prng = createPrng(6);
   const rows = Array.from({ length: 600 }, () => {
     const [x, z] = [prng.below(40), prng.uniform()];
