@@ -1,7 +1,7 @@
 // Text of any size, made chunk by chunk and never held as a whole: rows of two classes, whose columns differ a
 // little, and ratings.
-import { closeSync, openSync, writeSync } from 'node:fs';
-import { join } from 'node:path';
+import { appendFileSync, closeSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { basename, dirname, join } from 'node:path';
 
 const linesAtOnce = 20_000;
 const [zero, blank, colon, point, lineFeed] = Buffer.from('0 :.\n') as unknown as number[];
@@ -52,21 +52,17 @@ function writeLines({ path, lines, lineBytes, line }: Writer): string {
 const countDigits = (integer: number): number =>
   integer < 10 ? 1 : 1 + countDigits((integer / 10) | 0);
 
-type Rows = Readonly<Record<'rows' | 'each' | 'columns', number>> & {
-  /** The same rows come again and again after so many. */
-  readonly distinct?: number;
-};
+type Rows = Readonly<Record<'rows' | 'each' | 'columns', number>>;
 
 /** Writes `rows` rows of libsvm with `each` numbers that are not 0, of `columns`; returns the path. */
-export function writeRows(folder: string, { rows, each, columns, distinct = rows }: Rows): string {
+export function writeRows(folder: string, { rows, each, columns }: Rows): string {
   const step = columns / each;
   const widths = Uint8Array.from({ length: columns + 1 }, (_, column) => countDigits(column));
   return writeLines({
     path: join(folder, `rows-${rows}.libsvm`),
     lines: rows,
     lineBytes: 3 + each * (7 + widths[columns]!),
-    line(text, i, from) {
-      const row = i % distinct;
+    line(text, row, from) {
       const label = hashBits(row, -1) & 1;
       let at = from;
       text[at++] = signs[label]!;
@@ -86,6 +82,14 @@ export function writeRows(folder: string, { rows, each, columns, distinct = rows
       return at;
     },
   });
+}
+
+/** Writes a file that repeats the given one, which must fit in memory; returns its path. */
+export function repeatFile(path: string, copies: number): string {
+  const bytes = readFileSync(path);
+  const repeated = join(dirname(path), `${copies}x-${basename(path)}`);
+  for (let copy = 0; copy < copies; copy++) appendFileSync(repeated, bytes);
+  return repeated;
 }
 
 /**

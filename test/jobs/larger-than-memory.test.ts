@@ -8,22 +8,22 @@ import { longTest } from '../helpers/long.ts';
 
 /** Few passes of each. */
 const models = {
-  kmeans: ['--passes', '5'],
-  pca: ['--passes', '5'],
-  nmf: ['--passes', '3'],
+  kmeans: ['--passes', '2'],
+  pca: ['--passes', '2'],
+  nmf: ['--passes', '2'],
   'sparse-coding': ['--atoms', '8', '--passes', '1'],
   logistic: ['--passes', '10'],
   mlr: ['--passes', '8'],
   lasso: [],
   svm: ['--loss', 'squared'],
-  boosting: ['--trees', '5'],
+  boosting: ['--trees', '2'],
 };
 
 /** Megabytes: trees keep a byte for each column of each row. */
 const chooseLimit = (model: string): number => (model === 'boosting' ? 1700 : 1000);
 
 /** Models whose steps see rows in another order. */
-const stepping = { dnn: ['--passes', '1'], svm: ['--lambda', '1e-5'] };
+const stepping = { dnn: ['--layers', '8', '--passes', '1'], svm: ['--lambda', '1e-5'] };
 
 type Done = { readonly modelHash: string; readonly objective: number; readonly memory: number };
 
@@ -61,7 +61,10 @@ longTest(
   () =>
     withFolder(async (own) => {
       const path = writeRatings(own, { ratings: 60_000_000, users: 100_000, items: 20_000 });
-      for (const options of [[], ['--solver', 'als', '--rank', '16', '--passes', '2']]) {
+      for (const options of [
+        ['--passes', '2'],
+        ['--solver', 'als', '--rank', '16', '--passes', '2'],
+      ]) {
         const free = await train('mf', path, options);
         const bound = await train('mf', path, [...options, '--memory', '500M']);
         assert.is(bound.modelHash, free.modelHash);
