@@ -109,7 +109,7 @@ longTest(
   },
 );
 
-longTest('digits: train and predict a CSV file; predictions on standard output', async () => {
+test('digits: train and predict a CSV file; predictions on standard output', async () => {
   await withFolder(async (folder) => {
     const model = join(folder, 'model');
     const words = ['--lambda', '1', '--out', model, '--json', '--quiet', '--consistency', 'bsp'];
@@ -152,8 +152,7 @@ test('ratings: train and evaluate mf from the command line', async () => {
 
 longTest('demo prints and saves its topics, and writes an HTML page', async () => {
   await withFolder(async (folder) => {
-    const passes = all ? [] : ['--passes', '30'];
-    const { code, out, err } = await perpetuum(['demo', '--out', 'm', ...passes], folder);
+    const { code, out, err } = await perpetuum(['demo', '--out', 'm'], folder);
     assert.is(code, 0, err);
     assert.match(out, /share +1790 ─+ 2020 +words\n/);
     // Spoken of in the Cold War and since, and not before.

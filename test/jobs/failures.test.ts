@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { isGone, lastEvent, perpetuum, start, withFolder } from '../helpers/command.ts';
 import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { exampleData } from '../helpers/models.ts';
-import { longTest, some } from '../helpers/long.ts';
+import { longTest } from '../helpers/long.ts';
 
 const a9a = exampleData('a9a.gz');
 
@@ -82,7 +82,7 @@ const failures: readonly (readonly [
   ],
 ];
 
-for (const [files, command, exitCode, words] of some(failures, 5)) {
+for (const [files, command, exitCode, words] of failures) {
   test(`perpetuum ${command}: exit ${exitCode} with ${words.source}`, async () => {
     await withFolder(async (folder) => {
       for (const [name, content] of Object.entries(files)) {

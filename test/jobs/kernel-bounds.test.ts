@@ -11,7 +11,6 @@ import type { TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { exampleData } from '../helpers/models.ts';
 import { a9aJob, policies, simulate } from '../helpers/simulate.ts';
-import { some } from '../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-bounds-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -74,7 +73,7 @@ const breaches: readonly (readonly [string, string])[] = [
   ],
 ];
 
-for (const [body, words] of some(breaches, 3)) {
+for (const [body, words] of breaches) {
   test(`bounds: ${body} is reported`, async () => {
     const { message } = await captureFailure(train({ model: writeProgram(body), options: {} }));
     assert.match(message, `a kernel wrote ${words}`);
@@ -148,7 +147,7 @@ const validPrograms = [
   ['nmf', { model: 'nmf', options: {}, data: digits }],
   ['mf', { model: 'mf', options: {}, data: [ratings] }],
 ] as const;
-for (const [name, job] of some(validPrograms, 2)) {
+for (const [name, job] of validPrograms) {
   test(`bounds: ${name} passes the check with an unchanged model`, async () => {
     const run = { ...job, consistency: 'bsp' as const, staleness: 0, passes: 2 };
     const [checked, free] = [await train(run), await train({ ...run, check: false })];

@@ -5,7 +5,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { contextAliases, programAliases } from '../../src/base/compat/programs.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
-import { some } from '../helpers/long.ts';
 import { resumeTraining, takeAllCheckpoints } from '../helpers/resumed.ts';
 
 /** Gradient steps with momentum: each partition keeps its velocity, and the last error of each of its rows. */
@@ -82,7 +81,7 @@ for (const [name, code] of Object.entries(programs)) {
         hashes.push(done.modelHash);
         // Several hosts end a run to save it, which takes a pass.
         assert.ok(states.length >= 2, `${states.length} states on ${place.threads.length} hosts`);
-        for (const state of some([states[0], states.at(-1)], 1)) {
+        for (const state of [states[0], states.at(-1)]) {
           for (const other of sites) {
             hashes.push((await resumeTraining(line, other, state!)).modelHash);
           }

@@ -13,7 +13,6 @@ import { trainJob } from '../../src/jobs/train.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { built } from '../helpers/command.ts';
 import { a9aJob, trainSimulated } from '../helpers/simulate.ts';
-import { some } from '../helpers/long.ts';
 import { readSafetensors } from '../oracle/safetensors.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-mistakes-'));
@@ -319,7 +318,7 @@ const failures: readonly (readonly [string, string, ErrorCode, ...(string | RegE
   ],
 ];
 
-for (const [what, text, code, ...words] of some(failures, 10)) {
+for (const [what, text, code, ...words] of failures) {
   test(`mistakes: ${what} fails with ${code}`, async () => {
     const error = await run(text).then(
       () => undefined,

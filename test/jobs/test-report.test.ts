@@ -68,8 +68,8 @@ check(test, 'random-forest --label kind --trees 3');
 check(test, 'medlda --topics 2 --passes 3', texts, texts);
 check(longTest, 'mlr --passes 2', broad, broad);
 check(longTest, 'svm --label kind --calibration-folds 2');
-check(longTest, 'boosting --label size --trees 3');
-check(longTest, 'neighbours --label kind');
+check(test, 'boosting --label size --trees 3');
+check(test, 'neighbours --label kind');
 check(test, 'dnn --label kind,flag --passes 2');
 
 test('--test scores the saved network if the hosts’ copies of the best epoch differ', () =>

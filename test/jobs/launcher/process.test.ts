@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { built, isGone, listLeftovers, withFolder } from '../../helpers/command.ts';
+import { built, freePort, isGone, listLeftovers, withFolder } from '../../helpers/command.ts';
 import { startLaunch, type Launch } from '../../helpers/launch.ts';
 import { longTest, some } from '../../helpers/long.ts';
 
@@ -75,7 +75,7 @@ test('--local assigns ranks and threads, prefixes output and prints one result',
   await noOrphan(run, 3);
 });
 
-longTest('--local 1 is a run of one host, as without launch', async () => {
+test('--local 1 is a run of one host, as without launch', async () => {
   const { code, err } = await startLaunch('launch --local 1 -- train mlr good').ended;
   assert.is(code, 0, err);
   assert.not(err.includes('place'), err);
@@ -99,7 +99,7 @@ const locally: readonly (readonly [string, number, string])[] = [
     'ERR_PEER_LOST rank 0 (localhost) is lost: its host process was killed by SIGKILL',
   ],
 ];
-for (const [line, exitCode, expected] of some(locally, 2)) {
+for (const [line, exitCode, expected] of locally) {
   test(`--local: ${line}: exit ${exitCode}, no process left`, async () => {
     const run = startLaunch(`launch --local 2 -- train mlr ${line}`);
     const { code, out, err } = await run.ended;
@@ -152,7 +152,7 @@ test('--local: Ctrl-C, a double Ctrl-C and SIGKILL of the launcher leave no orph
   await noOrphan(killed, 2);
 });
 
-longTest('--local: an expired deadline exits with 124', async () => {
+test('--local: an expired deadline exits with 124', async () => {
   const run = startLaunch('launch --local 2 -- train mlr deaf --deadline 1');
   const { code, err } = await run.ended;
   assert.is(code, 124, err);
@@ -338,7 +338,7 @@ const unreached: readonly (readonly [string, number, string])[] = [
     'ERR_PEER_LOST 127.0.0.3: the response is not from perpetuum',
   ],
 ];
-for (const [what, exitCode, expected] of some(unreached, 2)) {
+for (const [what, exitCode, expected] of unreached) {
   test(`ssh: ${expected}: exit ${exitCode}, the others are stopped`, () =>
     // `localSsh` needs its sh for any PATH.
     withRemote(onlyThird(what).replace('exec sh', 'exec /bin/sh'), async ({ folder, launch }) => {
@@ -351,7 +351,7 @@ for (const [what, exitCode, expected] of some(unreached, 2)) {
     }));
 }
 
-longTest('ssh: Ctrl-C while connecting exits with 130 and cleans up', () =>
+test('ssh: Ctrl-C while connecting exits with 130 and cleans up', () =>
   withRemote(
     onlyThird('echo $$ > "$FAKE_FOLDER/pid"; exec sleep 60'),
     async ({ folder, launch }) => {
@@ -363,8 +363,7 @@ longTest('ssh: Ctrl-C while connecting exits with 130 and cleans up', () =>
       for (const pid of run.pids()) assert.ok(await isGone(pid), `process ${pid}`);
       assert.equal(listLeftovers(folder), []);
     },
-  ),
-);
+  ));
 
 test('ssh: a missing ssh executable fails with ERR_CONFIG', async () => {
   const { code, err } = await startLaunch(`launch --ssh no-such-ssh ${hosts} -- train mlr good`)
@@ -399,8 +398,8 @@ test('hosts join through environment variables, and only rank 0 prints the resul
     await noOrphan(second);
   }));
 
-longTest('join options with a single rank run as one host', async () => {
-  const line = 'train mlr good --host-rank 0 --world-size 1 --master 127.0.0.1:4711';
+test('join options with a single rank run as one host', async () => {
+  const line = `train mlr good --host-rank 0 --world-size 1 --master 127.0.0.1:${await freePort()}`;
   const { code, err } = await startLaunch(line).ended;
   assert.is(code, 0, err);
   assert.not(err.includes('place'), 'a run of one host has no places');

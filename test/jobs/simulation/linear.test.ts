@@ -11,7 +11,6 @@ import type { ModelOptions } from '../../../src/models/core/options.ts';
 import { noFaults, perfectLink, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { a9aJob, trainSimulated } from '../../helpers/simulate.ts';
-import { some } from '../../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-linear-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -79,7 +78,7 @@ const cases: readonly (readonly [string, string, string, ModelOptions])[] = [
   ['logistic', 'sparse, L1', data.sparseClasses, { lambda: 0.01, 'l1-ratio': 1 }],
 ];
 
-for (const [model, what, path, options] of some(cases, 2)) {
+for (const [model, what, path, options] of cases) {
   test(`${model} on simulated hosts: late and lost partials change nothing (${what})`, async () => {
     const job = a9aJob({ model, data: [path], options, passes: undefined });
     const alone = await trainSimulated(job, [2], noFaults);

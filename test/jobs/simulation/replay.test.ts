@@ -56,7 +56,7 @@ test('replay: reproduces the model hash of each recorded two-thread run', async 
 longTest(
   'replay: reproduces every consistency policy on one host, with audited reads',
   async () => {
-    for (const policy of policies(all ? 'bsp ssp:1 async auto' : 'bsp async')) {
+    for (const policy of policies('bsp ssp:1 async auto')) {
       await withFolder(async (folder) => {
         const done = await record(folder, { ...policy, threads: 3, audit: true, passes: 1 });
         const again = await replay(folder);
@@ -119,7 +119,7 @@ test('replay: reproduces a neural network with local steps and mid-clock barrier
   });
 });
 
-longTest('replay: a scheduled program is run again', async () => {
+test('replay: a scheduled program is run again', async () => {
   await withFolder(async (folder) => {
     const done = await record(folder, { options: { solver: 'batch' }, passes: 3 });
     assert.is((await replay(folder)).modelHash, done.modelHash);
