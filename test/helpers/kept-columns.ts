@@ -42,7 +42,7 @@ export function useIdentityModel(): string {
         .map((i) => `${(i % 29) / 4},${(i % 29) / 4 + (i % 3) / 50}\n`)
         .join('')}`,
     );
-    await runOnHosts(folder, 'train lasso train.csv --label y --out m');
+    await runOnHosts(folder, 'train lasso train.csv --label y --out m --quiet');
   });
   test.after(() => rmSync(folder, { recursive: true }));
   return folder;

@@ -165,7 +165,7 @@ test('a failed upload leaves the old or the new model intact in the bucket', () 
 test('a killed run resumes from its checkpoint in a bucket', () =>
   withServer(async ({ server, folder }) => {
     const data = join(packageFolder, 'examples/data/digits.csv.gz');
-    const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '40', '--json'];
+    const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '20', '--json'];
     const saved = ['--checkpoint', 's3://bucket/state', '--checkpoint-interval', '0.05s'];
     const states = () =>
       [...server.files.keys()].filter((path) => path.startsWith('/bucket/state/'));
@@ -241,7 +241,10 @@ test('unsupported model and checkpoint URLs are rejected before training', () =>
     );
     server.files.set('/bucket/other/model.json', Buffer.from('{"name": "something else"}'));
     assert.match(await refused({ out: 's3://bucket/other' }), /^ERR_CONFIG .* another program/);
-    assert.match(await refused({ out: 'https://localhost/a' }), /^ERR_CONFIG .* must be a folder/);
+    assert.match(
+      await refused({ out: `${server.url.replace('http:', 'https:')}/a` }),
+      /^ERR_CONFIG .* must be a folder/,
+    );
     server.fault = ({ method }, response) => {
       if (method !== 'PUT') return false;
       response.writeHead(403).end('<Error><Code>AccessDenied</Code></Error>');

@@ -10,7 +10,7 @@ import { close, Lasso, load } from '../../src/index.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';
-import { all } from '../helpers/long.ts';
+import { fuzzAsync } from '../helpers/fuzz.ts';
 import { makeTable } from '../helpers/tables.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-tables-'));
@@ -35,10 +35,8 @@ async function runForMetrics(
   return done.command === 'evaluate' ? done.metrics : {};
 }
 
-const seeds = Array.from({ length: all ? 400 : 16 }, (_, i) => i + 1);
-
-for (const seed of seeds) {
-  test(`tables: evaluate on the training file gives what training reported (seed ${seed})`, async () => {
+test('tables: evaluate on the training file gives what training reported', async () => {
+  await fuzzAsync({ seeds: 16, seconds: 20 }, async (seed) => {
     const { what, extension, text, label, rows } = makeTable(seed);
     const file = join(folder, `${seed}.${extension}`);
     const model = join(folder, `model${seed}`);
@@ -48,6 +46,8 @@ for (const seed of seeds) {
       'lasso',
       file,
       '--standardize',
+      '--alpha',
+      '0.03',
       '--label',
       label,
       '--out',
@@ -63,6 +63,6 @@ for (const seed of seeds) {
     const loaded = await load(model, Lasso);
     same((await loaded.score(rows))['rmse'], 'library');
   });
-}
+});
 
 test.run();

@@ -9,7 +9,10 @@ import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { longTest } from '../helpers/long.ts';
 
 const data = join(packageFolder, 'examples/data/digits.csv.gz');
-const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '40', '--json'];
+const kmeans = ['train', 'kmeans', data, '--clusters', '30', '--json'];
+const line = [...kmeans, '--restarts', '16'];
+/** Outlasts the start of another process. */
+const longLine = [...kmeans, '--restarts', '40'];
 const often = ['--checkpoint', 'state', '--checkpoint-interval', '0.05s'];
 
 /** Oldest first. */
@@ -77,10 +80,10 @@ test('checkpoint: a run killed twice resumes with different thread counts', () =
 
 test('checkpoint: the folder is locked against other runs from the start', () =>
   withFolder(async (folder) => {
-    const first = start([...line, '--checkpoint', 'state'], folder);
+    const first = start([...longLine, '--checkpoint', 'state'], folder);
     const lock = join(folder, 'state', '.training.lock');
     while (!existsSync(lock)) await sleep(10);
-    const second = await perpetuum([...line, '--checkpoint', 'state', '--seed', '7'], folder);
+    const second = await perpetuum([...longLine, '--checkpoint', 'state', '--seed', '7'], folder);
     assert.is(second.code, 2);
     assert.match(second.err, /--checkpoint \S*state: in use by process \d+ on .*/);
     assert.is((await first.ended).code, 0);
@@ -128,7 +131,7 @@ test('checkpoint: SIGUSR1 writes one, and the run continues', () =>
   withFolder(async (folder) => {
     if (process.platform === 'win32') return;
     const rarely = ['--checkpoint', 'state', '--checkpoint-interval', '1h', '--threads', '1'];
-    const run = start([...line, ...rarely], folder);
+    const run = start([...longLine, ...rarely], folder);
     await run.waitForText('"clock"');
     assert.equal(listStates(folder), []);
     run.child.kill('SIGUSR1');

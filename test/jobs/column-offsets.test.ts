@@ -61,7 +61,7 @@ for (const data of ['named.csv', 'plain.csv', 'rows.svm', 'X.npy y.npy']) {
   test(
     `${data}: a column with a large offset is usable for training`,
     withFiles(async (run, folder) => {
-      await run(`train logistic ${data} --lambda 1e-4 --threads 1 --out m`);
+      await run(`train logistic ${data} --lambda 1e-4 --threads 1 --out m --quiet`);
       const { format, facts } = readCard(folder);
       assert.equal([format, listOffsets(facts)], [4, [{ column: 1, offset: BASE }]]);
       assert.equal(outputLines(await run(`predict m ${data}`)), labels);
@@ -74,7 +74,7 @@ for (const data of ['named.csv', 'plain.csv', 'rows.svm', 'X.npy y.npy']) {
 test(
   'distributed and out-of-core runs match the single-host model',
   withFiles(async (run, folder) => {
-    const train = 'train boosting named.csv --trees 3 --partitions 2 --threads 1 --out m';
+    const train = 'train boosting named.csv --trees 3 --partitions 2 --threads 1 --out m --quiet';
     const hashes = new Set<string>();
     for (const line of [train, `launch --local 2 -- ${train}`, `${train} --spill .`]) {
       await run(line);
@@ -88,7 +88,7 @@ test(
 test(
   'reconstructed rows keep their precision',
   withFiles(async (run) => {
-    await run('train pca plain.csv --components 3 --threads 1 --out m');
+    await run('train pca plain.csv --components 3 --threads 1 --out m --quiet');
     await run('predict m plain.csv --as csv --out codes.csv');
     const restored = outputLines(await run('predict m codes.csv --inverse --as csv')).slice(1);
     assert.equal(

@@ -93,8 +93,8 @@ test('holdout: out-of-core rows are evaluated like in-memory rows', async () => 
     });
   };
   for (const [line, share] of [
-    ['mlr sorted.csv --label label --test 20%', 0.2],
-    ['mlr sorted.csv --label label --cross-validate 3', 1],
+    ['mlr sorted.csv --lambda 1e-3 --label label --test 20%', 0.2],
+    ['mlr sorted.csv --lambda 1e-3 --label label --cross-validate 3', 1],
     ['random-forest sorted.csv --label label,side --trees 10 --test 20%', 0.2],
   ] as const) {
     const [here, filed] = [await accuracies(line), await accuracies(`${line} --spill ${folder}`)];
@@ -237,7 +237,7 @@ const lines: readonly (readonly [string, string])[] = [
   ['boosting numbers.csv --trees 10 --test 20%', 'meanAbsoluteError'],
   ['kmeans table.csv --drop label --clusters 2 --cross-validate 3', 'inertia'],
   ['pca table.csv --drop label --components 2 --test 20%', 'explained'],
-  ['dml table.csv --rank 2 --test 20%', 'accuracy'],
+  ['dml table.csv --rank 2 --passes 3 --test 20%', 'accuracy'],
   ['mf ratings.csv --solver als --rank 2 --test 20%', 'rmse'],
   ['lda texts.txt --topics 2 --passes 5 --test 20%', 'perplexity'],
 ];

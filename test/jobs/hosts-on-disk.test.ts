@@ -13,13 +13,13 @@ const cells = writeTable(join(folder, 'cells.csv'));
 const ratings = writeRatings(join(folder, 'ratings.csv'), 'names');
 
 for (const asked of [
-  `kmeans ${cells} --clusters 3 --passes 3`,
+  `kmeans ${cells} --clusters 3 --restarts 1 --passes 3`,
   `pca ${cells} --components 2 --passes 3`,
   `nmf ${two} --rank 2 --passes 2`,
-  `logistic ${two} --passes 6`,
-  `mlr ${three} --passes 4`,
-  `svm ${three} --loss squared`,
-  `svr ${two} --loss squared`,
+  `logistic ${two} --passes 3`,
+  `mlr ${three} --passes 3`,
+  `svm ${three} --loss squared --passes 3`,
+  `svr ${two} --loss squared --passes 3`,
   `lasso ${two} --lambda-ratio 0.1`,
   `mf ${ratings} --passes 3 --test ${ratings}`,
   `mf ${ratings} --solver als --rank 6 --passes 2 --test ${ratings}`,

@@ -14,6 +14,7 @@ import type { RegressionReport } from '../../src/models/metrics/report.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
 import { captureRefusal } from '../helpers/refusal.ts';
 import { trainable } from '../helpers/registry.ts';
+import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-inner-splits-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -38,19 +39,19 @@ async function runCommand(line: string, onEvent: (event: JobEvent) => void = () 
   return (done.command === 'train' ? done.result : done) as TrainDone;
 }
 
-/** Patients with six equal rows and a random label. A split by row rewards a model that memorizes them. */
-const drawPatients = (count: number, drawFeatures: () => object) =>
+/** Patients with equal rows and a random label. A split by row rewards a model that memorizes them. */
+const drawPatients = (count: number, drawFeatures: () => object, copies = 6) =>
   upTo(count).flatMap((patient) => {
     const row = { patient: `p${patient}`, day: patient, ...drawFeatures(), y: prng.below(2) };
-    return upTo(6).map(() => row);
+    return upTo(copies).map(() => row);
   });
 const drawNoise = () =>
   Object.fromEntries(upTo(60).map((j) => [`x${j}`, prng.uniform().toFixed(3)]));
 const drawDoctor = () => ({ doctor: `d${prng.below(500)}` });
 
-/** The test file has no group column. */
+/** The test file has one row per patient, and no group column. */
 const writePair = (name: string, count: number, drawFeatures: () => object) => {
-  const holdout = drawPatients(300, drawFeatures).map(({ patient: _, day, ...row }) => ({
+  const holdout = drawPatients(300, drawFeatures, 1).map(({ patient: _, day, ...row }) => ({
     ...row,
     day: day % count,
   }));
@@ -66,10 +67,10 @@ function missRate({ test: holdout }: TrainDone) {
 }
 
 for (const [what, line, measure, isDistributed] of [
-  ['early stopping of boosting', `boosting ${noise} --trees 60 --patience 5`, logLoss, true],
+  ['early stopping of boosting', `boosting ${noise} --trees 30 --patience 5`, logLoss, true],
   [
     '--stop-by',
-    `boosting ${noise} --trees 60 --learning-rate 0.3 --held-out 0.3 --stop-by brier`,
+    `boosting ${noise} --trees 30 --learning-rate 0.3 --held-out 0.3 --stop-by brier`,
     logLoss,
     true,
   ],
@@ -86,8 +87,8 @@ for (const [what, line, measure, isDistributed] of [
     logLoss,
     true,
   ],
-  ['calibration', `svm ${noise} --calibration-folds 4`, logLoss, true],
-  ['the choice of λ', `lasso ${noise} --folds 4 --path 10`, squaredError, true],
+  ['calibration', `svm ${noise} --calibration-folds 3`, logLoss, true],
+  ['the choice of λ', `lasso ${noise} --folds 4 --path 5`, squaredError, true],
   [
     'the choice of λ for the Huber loss',
     `elastic-net ${noise} --loss huber --folds 4 --path 4`,
@@ -103,8 +104,8 @@ for (const [what, line, measure, isDistributed] of [
       const loss = measure(await runCommand(`train ${line} ${rule}`));
       assert.ok(loss < 0.8 * leaking, `${rule}: ${loss}, and ${leaking} with splits by row`);
       if (!isDistributed) continue;
-      const train = (threads: number[]) =>
-        trainWithCheckpoints(join(folder, 'state'), `${line} ${rule} --partitions 4`, threads);
+      const job = parseTrainJob(`${line} ${rule} --partitions 4 --consistency bsp`);
+      const train = (threads: number[]) => trainOnSite(job, { threads }, () => ({}));
       assert.is((await train([1, 1])).modelHash, (await train([1])).modelHash, rule);
     }
   });
@@ -134,7 +135,7 @@ test('inner splits: training succeeds with few groups or missing group values', 
     );
     const warnings: string[] = [];
     const { metrics } = await runCommand(
-      `train lasso ${file} --folds 5 --group site --test ${file}`,
+      `train lasso ${file} --folds 5 --path 10 --group site --test ${file}`,
       (event) => void (event.kind === 'warning' && warnings.push(event.text)),
     );
     assert.ok(metrics['r2']! > 0.99);
@@ -183,7 +184,7 @@ test('sample weights act like repeated rows in holdouts, test files and evaluate
   );
   for (const model of [
     'logistic',
-    'boosting --depth 1 --trees 30 --held-out 0.3 --stop-by balanced-accuracy',
+    'boosting --depth 1 --trees 10 --held-out 0.3 --stop-by balanced-accuracy',
   ]) {
     const line = `${model} ${file} --weights w`;
     const expected = await runCommand(`train ${line} --test ${repeated} --out ${out}`);

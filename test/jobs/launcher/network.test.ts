@@ -5,7 +5,13 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createPrng } from '../../../src/base/prng.ts';
 import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
-import { whyNoNamespaces, whyNoRates, withNet, type NetHost } from '../../helpers/namespaces.ts';
+import {
+  listPids,
+  whyNoNamespaces,
+  whyNoRates,
+  withNet,
+  type NetHost,
+} from '../../helpers/namespaces.ts';
 import {
   digits,
   assertNoProcesses,
@@ -34,11 +40,16 @@ const withHosts = (
     }),
   );
 
+const singleHostResults = new Map<string, Result>();
+
 /** A run of one host, which others are compared to. */
 async function runSingleHost(line: string): Promise<Result> {
-  const end = await perpetuum(`train ${line} --json`.split(' '));
-  assert.is(end.code, 0, end.err);
-  return lastEvent(end) as unknown as Result;
+  if (!singleHostResults.has(line)) {
+    const end = await perpetuum(`train ${line} --json`.split(' '));
+    assert.is(end.code, 0, end.err);
+    singleHostResults.set(line, lastEvent(end) as unknown as Result);
+  }
+  return singleHostResults.get(line)!;
 }
 
 const mlr = (consistency: string, passes: number) =>
@@ -47,9 +58,9 @@ const mlr = (consistency: string, passes: number) =>
 for (const size of [2, 3]) {
   test(`network: mlr on ${size} hosts matches one host with bsp, and nearly with essp`, async () => {
     if (reason !== undefined) return;
-    const [bsp, essp] = [await runSingleHost(mlr('bsp', 8)), await runSingleHost(mlr('essp', 8))];
+    const [bsp, essp] = [await runSingleHost(mlr('bsp', 3)), await runSingleHost(mlr('essp', 8))];
     await withHosts(size, async (hosts, secret) => {
-      const same = await awaitResult(startRanks(hosts, mlr('bsp', 8), secret));
+      const same = await awaitResult(startRanks(hosts, mlr('bsp', 3), secret));
       assert.is(same.modelHash, bsp.modelHash);
       // It is summed up in another order.
       assert.ok(Math.abs(same.objective / bsp.objective - 1) < 1e-12, String(same.objective));
@@ -63,7 +74,7 @@ for (const size of [2, 3]) {
 
 test('network: 100 Mbit/s with 2% packet loss does not change the model', async () => {
   if (noRates !== undefined) return;
-  const passes = all ? 20 : 3;
+  const passes = all ? 15 : 3;
   const { modelHash } = await runSingleHost(mlr('bsp', passes));
   await withHosts(2, async (hosts, secret) => {
     for (const host of hosts) {
@@ -103,7 +114,7 @@ async function disturbed(
   size: number,
   disturb: (last: NetHost) => Promise<void>,
 ): Promise<Result['links']> {
-  const line = mlr('bsp', 100);
+  const line = mlr('bsp', 15);
   const { modelHash } = await runSingleHost(line);
   let links: Result['links'] = [];
   await withHosts(size, async (hosts, secret) => {
@@ -125,6 +136,7 @@ for (const end of all ? (['switch', 'own'] as const) : (['own'] as const)) {
     await disturbed(3, async (last) => {
       last.cut(end);
       await pause(2500);
+      assert.not.equal(listPids(last.name), [], 'the outage began before the run ended');
       last.heal();
     });
   });

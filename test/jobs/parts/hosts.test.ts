@@ -29,11 +29,11 @@ const labelled = 'events.csv --label clicked';
 const scoring = (data: string) => [`predict m ${data}`, `evaluate m ${data}`];
 
 const cases = [
-  [test, `boosting ${labelled}`, scoring('events.csv')],
-  [test, 'mf ratings.csv', ['recommend m --all-users --exclude-known ratings.csv']],
+  [test, `boosting ${labelled} --trees 10`, scoring('events.csv')],
+  [test, 'mf ratings.csv --passes 3', ['recommend m --all-users --exclude-known ratings.csv']],
   [
     longTest,
-    'mf ratings.csv',
+    'mf ratings.csv --passes 3',
     [...scoring('ratings.csv'), 'evaluate m ratings.csv --exclude-known ratings.csv'],
   ],
   [
@@ -64,7 +64,7 @@ for (const [define, training, lines] of cases) {
   define(`three hosts match one: train ${training}; ${lines.join('; ')}`, () =>
     withFolder(async (folder) => {
       for (const [name, text] of Object.entries(files)) writeFileSync(join(folder, name), text);
-      await runOnHosts(folder, `train ${training} --out m`);
+      await runOnHosts(folder, `train ${training} --out m --quiet`);
       for (const line of lines)
         assert.equal(await computeResult(folder, line, 3), await computeResult(folder, line, 1));
     }),
@@ -74,7 +74,7 @@ for (const [define, training, lines] of cases) {
 test('a host whose parts all lack a column of the model reads it as missing', () =>
   withFolder(async (folder) => {
     writeFileSync(join(folder, 'events.csv'), events);
-    await runOnHosts(folder, `train boosting ${labelled} --out m`);
+    await runOnHosts(folder, `train boosting ${labelled} --trees 10 --out m --quiet`);
     mkdirSync(join(folder, 'in'));
     for (const part of upTo(20)) {
       const rows = upTo(3).map((i) => ({

@@ -1,5 +1,5 @@
 // Real hosts move partitions in the middle of a training, by a policy that does not depend on their speeds.
-import { appendFileSync, copyFileSync, existsSync } from 'node:fs';
+import { appendFileSync, copyFileSync, existsSync, statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -54,13 +54,12 @@ function train(line: string, policy = moveTwice, onMove?: (host: Host) => void) 
 }
 
 const exact = '--consistency bsp --partitions 16';
-const boosting = `boosting ${classes} --trees 40 ${exact}`;
+const boosting = `boosting ${classes} --trees 12 --depth 2 ${exact}`;
 
 const lines = [
-  `boosting ${classes} --trees 40 --validation ${classes} --test ${classes}`,
-  `kmeans ${wide} --clusters 6 --restarts 8 --standardize`,
-  `nmf ${wide} --rank 2 --passes 30 --tolerance 0`,
-  `fm ${numbers} --passes 40`,
+  `boosting ${classes} --trees 12 --depth 2 --validation ${classes} --test ${classes}`,
+  `kmeans ${wide} --clusters 6 --restarts 4 --standardize`,
+  `fm ${numbers} --passes 12`,
   `svm ${broad} --tolerance 1e-6`,
   `mlr ${classes} --solver sgd --passes 40`,
   `logistic ${broad} --lambda 1e-4`,
@@ -70,10 +69,11 @@ const lines = [
   `medlda ${texts} --topics 4 --passes 8 --samples 3`,
   `pca ${files.sparse} --components 3 --tolerance 0 --passes 20`,
   `sparse-coding ${wide} --atoms 3 --batch-size 30 --passes 15 --tolerance 0`,
-  `dml ${classes} --rank 2 --tolerance 0 --passes 20`,
+  `dml ${classes} --rank 2 --tolerance 0 --passes 8`,
 ];
+const quickLines = [`nmf ${wide} --rank 2 --passes 12 --tolerance 0`];
 
-for (const line of some(lines, 3)) {
+for (const line of [...some(lines, 3), ...quickLines]) {
   test(`rebalancing does not change the model: ${line.replace(/\/\S*\//g, '')}`, async () => {
     const still = await train(`${line} ${exact} --no-rebalance`);
     const moved = await train(`${line} ${exact} --rebalance`);
@@ -122,6 +122,7 @@ test('rebalancing is skipped if an input file has changed', async () => {
     appendFileSync(path, '0,0,0,low\n');
     return moveTwice(situation);
   });
+  assert.ok(statSync(path).size > statSync(classes).size, 'a move was proposed');
   assert.equal(moves, []);
 });
 

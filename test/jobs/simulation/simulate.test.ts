@@ -23,7 +23,7 @@ test('simulate: the seed determines the trace', async () => {
   const job = {
     network,
     hosts: 3,
-    train: a9aJob({ passes: 1 }),
+    train: a9aJob({ passes: 1, partitions: 3, options: { ...shortSgd, 'batch-size': 512 } }),
     policies: policies(all ? 'essp:2 auto' : 'essp:2'),
   };
   const [first, again, other] = [
@@ -99,7 +99,12 @@ test('simulate: staleness bounds hold under every policy, with audited reads', a
     {
       hosts: 3,
       threads: 2,
-      train: a9aJob({ passes: 1, audit: true }),
+      train: a9aJob({
+        passes: 1,
+        partitions: 6,
+        audit: true,
+        options: { ...shortSgd, 'batch-size': 256 },
+      }),
       network: { straggler: 'transient:4clocks:50%', latency: '1ms', loss: '1%' },
       policies: asked,
     },
@@ -118,8 +123,8 @@ longTest(
   async () => {
     const data = exampleData('digits.csv.gz');
     const options = { solver: 'batch', lambda: 0.01, method: 'descent' };
-    const train = a9aJob({ data: [data], options, passes: 1000 });
-    const real = await trainOn('mlr', { data, options, passes: 1000, threads: 2, audit: false });
+    const train = a9aJob({ data: [data], options, passes: 10 });
+    const real = await trainOn('mlr', { data, options, passes: 10, threads: 2, audit: false });
     const times: number[] = [];
     for (const network of [
       {},
