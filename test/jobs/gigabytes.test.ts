@@ -28,7 +28,7 @@ const models: Readonly<Record<string, Case>> = {
   cnn: {
     options: [
       '--layers',
-      'conv 2 stride 4',
+      'conv 2 stride 2',
       '--activation',
       'tanh',
       '--shift',
@@ -64,9 +64,9 @@ async function train(model: string, path: string, options: readonly string[]): P
   return done;
 }
 
-/** On one copy, a network needs several passes to converge. */
+/** The same number of steps over one copy. */
 const onOneCopy = (model: string, options: readonly string[]) =>
-  networks.includes(model) ? [...options.slice(0, -1), '10'] : options;
+  networks.includes(model) ? [...options.slice(0, -1), String(copies)] : options;
 
 const shape = { each: 50, columns: 400 };
 const sizes = [
@@ -107,7 +107,7 @@ for (const { gigabytes, rows, which } of sizes) {
           const wanted = await train(model, one, onOneCopy(model, options));
           const found = await train(model, all, [...options, '--memory', '4G']);
           const ratio = found.objective / wanted.objective / (areSums.includes(model) ? copies : 1);
-          // A network that has seen a row 10 times is not the one that has seen 50 copies of it.
+          // A network that has seen a row 50 times is not the one that has seen 50 copies of it.
           const least = networks.includes(model) ? 0 : 1 - error;
           assert.ok(least < ratio && ratio < 1 + error, `${model}: ${ratio} times the objective`);
           const bytes = (found.hosts ?? 1) * found.memoryBytesMax;
