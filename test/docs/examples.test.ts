@@ -8,7 +8,7 @@ import { models } from '../helpers/registry.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { trainSimulated } from '../helpers/simulate.ts';
 import { example } from '../helpers/manual-files.ts';
-import { built, packageFolder, perpetuum, startScript, withFolder } from '../helpers/command.ts';
+import { packageFolder, perpetuum, startScript, withFolder } from '../helpers/command.ts';
 import { longTest, some } from '../helpers/long.ts';
 
 const folder = join(packageFolder, 'examples');
@@ -43,7 +43,10 @@ for (const name of examples) {
 
   if (line !== undefined) {
     test(`examples/${name}: prints "${line}"`, async () => {
-      const { code, out, err } = await startScript(built(name.replace('.ts', '.js')), []).ended;
+      const { code, out, err } = await startScript(
+        join(packageFolder, 'build/examples', name.replace('.ts', '.js')),
+        [],
+      ).ended;
       assert.equal([code, out, err], [0, `${line}\n`, '']);
     });
   } else if (command !== undefined) {

@@ -4,7 +4,6 @@
 //   PERPETUUM_FUZZ_SECONDS                  the budget of each loop, in any tier; 0 leaves only the fixed seeds
 //   PERPETUUM_FIRST_SEED, PERPETUUM_SEEDS   check exactly these seeds, without a budget
 import { randomInt } from 'node:crypto';
-import { basename } from 'node:path';
 import { all } from './long.ts';
 
 type FuzzOptions = {
@@ -27,7 +26,8 @@ function readSetting(name: string, isValid: (value: number) => boolean): number 
 const givenFirst = readSetting('PERPETUUM_FIRST_SEED', Number.isSafeInteger);
 const givenCount = readSetting('PERPETUUM_SEEDS', Number.isSafeInteger);
 const givenSeconds = readSetting('PERPETUUM_FUZZ_SECONDS', Number.isFinite);
-const file = basename(process.argv[1] ?? '').replace(/\.test\.\w+$/, '');
+/** The name of the test file: see build/tests/bundle.mjs. */
+const file = process.argv[2];
 
 const formatSettings = (first: number, count: number) =>
   `PERPETUUM_FIRST_SEED=${first} PERPETUUM_SEEDS=${count}`;
