@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { RestartMachine } from '../../../src/jobs/launcher/restart-machine.ts';
 import { fuzz } from '../../helpers/fuzz.ts';
+import { some } from '../../helpers/long.ts';
 import { fuzzRestarts, type Planted } from '../../helpers/restarts-fuzz.ts';
 
 test('simulated launches: any kill gives the same result or an explained failure', () => {
@@ -50,7 +51,7 @@ const bugs: readonly (readonly [name: string, planted: Planted, words: RegExp])[
   ['an ignored signal', { machine: deaf }, /stopped (?:begins again|goes on)/],
 ];
 
-for (const [name, planted, words] of bugs) {
+for (const [name, planted, words] of some(bugs, 2)) {
   test(`simulated launches: an injected bug is detected (${name})`, () => {
     const isFound = (seed: number) =>
       fuzzRestarts(seed, planted).findings.some((line) => words.test(line));
