@@ -51,7 +51,7 @@ function findAssignment(tensor: (name: string) => number[]): Documents {
 
 for (const sampler of ['exact', 'mh']) {
   oracleTest(
-    `lda --sampler ${sampler}: the mean log-likelihood of the chain is that of the posterior`,
+    `lda --sampler ${sampler}: the chain visits each log-likelihood with its posterior probability`,
     async () => {
       const model = await fitFile(
         `lda ${options} --sampler ${sampler} --evaluate-interval 1`,
@@ -61,13 +61,18 @@ for (const sampler of ['exact', 'mh']) {
       close(model.objective, perToken(findAssignment(model.tensor)), 1e-9, 'objective');
       const chain = model.progress.flatMap((values) => values['logLikelihood'] ?? []);
       assert.is(chain.length, passes);
-      const mean = dot(probabilities, assignments.map(perToken));
-      const variance = dot(
-        probabilities,
-        assignments.map((z) => (perToken(z) - mean) ** 2),
-      );
-      // Four standard errors, if every second pass is an independent draw.
-      close(sumBy(chain, Number) / passes, mean, 4 * Math.sqrt((2 * variance) / passes), 'mean');
+      const values = assignments.map(perToken);
+      for (const value of new Set(values)) {
+        const isEqual = (other: number) => Number(Math.abs(other - value) < 1e-9);
+        const expected = passes * dot(probabilities, values.map(isEqual));
+        // Four standard errors of a count, if every second pass is an independent draw.
+        close(
+          sumBy(chain, isEqual),
+          expected,
+          4 * Math.sqrt(2 * (expected + 1)),
+          `visits of ${value}`,
+        );
+      }
     },
   );
 }

@@ -100,7 +100,7 @@ for (const [options, expected] of Object.entries(cases)) {
       `boosting ${common} --n-estimators 4 --min-child-weight ${minChildWeight} ${options}`,
       rows,
     );
-    const scores = boost(4, expected).at(-1);
+    const scores = boost(4, expected)[3]!;
     allClose(
       (await model.predict()).flat(),
       scores.flatMap((z) => link(z)),
@@ -133,7 +133,7 @@ oracleTest('boosting: early stopping keeps the round with the least validation l
 });
 
 /** Keeps only x1, so that each of its five values is a leaf. Weights grow with the label. */
-const cells = numbers.map(({ x, y }) => ({ x: [x[1]!], y, w: y > 3 ? 3 : 1 }));
+const cells: readonly Row[] = numbers.map(({ x, y }) => ({ x: [x[1]!], y, w: y > 3 ? 3 : 1 }));
 const selectCell = (rows: readonly Row[], { x }: Row) => rows.filter((row) => row.x[0] === x[0]);
 
 oracleTest('boosting --quantile: minimizes the pinball loss of each leaf', async () => {
@@ -206,7 +206,7 @@ const forest = 'random-forest --n-estimators 400 --max-features all --min-sample
 oracleTest(
   'random-forest: predicts weighted means, and its out-of-bag error is the leave-one-out error',
   async () => {
-    for (const rows of [cells, cells.map((row) => ({ ...row, w: 1 }))]) {
+    for (const rows of [cells, cells.map((row): Row => ({ ...row, w: 1 }))]) {
       const model = await fit(forest, rows);
       const estimate = (known: readonly Row[], row: Row) =>
         average(selectCell(known, row), ({ y }) => y);
