@@ -230,7 +230,7 @@ async function check(drawn: Case, folder: string, storage: Storage): Promise<voi
   if (drawn.extra.includes('--log')) assert.ok(existsSync(join(folder, 'log', 'run.json')), log);
   totals.jobs += 1;
   totals.faults += struck;
-  totals.resumes += log.split('goes on').length - 1;
+  totals.resumes += log.split('resuming ').length - 1;
   totals.endsAfterSave += Number(log.includes('has already saved'));
   process.stdout.write(`passed so far: ${JSON.stringify(totals)}\n`);
 }
