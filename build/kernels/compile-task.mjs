@@ -8,7 +8,9 @@ export async function compileModule({ source, flags }) {
   const isChecked = !flags.includes('-O0');
   const files = { wat: '' };
   const outputs = ['-o', 'wasm', ...(isChecked ? ['-t', 'wat'] : [])];
-  const { error, stderr } = await asc.main([source, '--baseDir', root, ...outputs, ...flags], {
+  const stderr = asc.createMemoryStream();
+  const { error } = await asc.main([source, '--baseDir', root, ...outputs, ...flags], {
+    stderr,
     writeFile: (name, contents) => void (files[name] = contents),
   });
   if (error) throw new Error(`${source}: the kernel compiler failed\n${stderr.toString()}`);

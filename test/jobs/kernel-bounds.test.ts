@@ -1,14 +1,16 @@
 // --check: a kernel that writes outside its own memory ends the run, and the message names the location, the distance,
 // the worker and the clock. Correct programs have the same result with and without it.
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { appendFileSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { compileWith, userVariants } from '../../build/kernels/compile.mjs';
 import { close, train as trainFiles } from '../../src/index.ts';
 import { SystemError } from '../../src/base/errors.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
+import { packageFolder } from '../helpers/command.ts';
 import { exampleData } from '../helpers/models.ts';
 import { a9aJob, policies, simulate } from '../helpers/simulate.ts';
 
@@ -17,9 +19,11 @@ test.after(() => rmSync(folder, { recursive: true }));
 const data = join(folder, 'data.csv');
 writeFileSync(data, '1,a\n2,b\n3,a\n4,b\n');
 
+let programCount = 0;
+
 /** A program whose worker 1 does something at clock 2, with a table of 2 × 3 and a buffer. */
 function writeProgram(body: string, more = ''): string {
-  const path = join(folder, `program-${body.length}-${more.length}.mjs`);
+  const path = join(folder, `program-${programCount++}.mjs`);
   const text = `export const program = {
     name: 'own', start: () => undefined, clocks: () => 3,
     tables: () => [{ name: 'w', rows: 2, columns: 3 }],
@@ -89,9 +93,14 @@ test('bounds: a write to the static data segment is reported', async () => {
 });
 
 test('bounds: a failed assertion names its kernel', async () => {
-  const body = 'kernels.topics_fold(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0)';
-  const { message } = await captureFailure(train({ model: writeProgram(body), options: {} }));
-  assert.match(message, 'an assertion failed in the kernel topics_fold (worker 1 at clock 2)');
+  writeFileSync(join(folder, 'own.ts'), 'export function sample(n: i32): void { assert(n > 0); }');
+  const asc = join(packageFolder, 'node_modules/assemblyscript/bin/asc.js');
+  const output = join(folder, 'own.debug.wasm');
+  await compileWith(asc, { source: 'own.ts', output, flags: userVariants.debug, cwd: folder });
+  const model = writeProgram('ctx.userKernels.sample(0)');
+  appendFileSync(model, "export const kernels = './own.wasm';");
+  const { message } = await captureFailure(train({ model, options: {} }));
+  assert.match(message, 'an assertion failed in the kernel sample (worker 1 at clock 2)');
 });
 
 test('bounds: a buffer overrun in schedule is reported', async () => {
