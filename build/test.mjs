@@ -13,7 +13,7 @@ import { parseArgs } from 'node:util';
 import { root, setup, setupDrivers, setupTests } from './setup.mjs';
 import { engineCheck, listChecks } from './tests/checks.mjs';
 import { countTests, mapToSources, runNode, takeChildCpuSeconds } from './tests/process.mjs';
-import { checkTiers, isQuick, recordDurations, sortByDuration } from './tests/tiers.mjs';
+import { checkTiers, isQuick, recordDurations, runsAlone, sortByDuration } from './tests/tiers.mjs';
 
 const fileTimeoutMs = 420_000;
 
@@ -119,8 +119,6 @@ if (tests.length === 0) {
 }
 await build(tests);
 takeChildCpuSeconds();
-// These long cases need every core to finish within their time limits.
-const runsAlone = ({ name }) => options.all && name === 'jobs-gigabytes';
 const jobs = [
   ...selectChecks().map((check) => () => runCheck(...check)),
   ...tests.filter((test) => !runsAlone(test)).map((test) => () => runFile(test)),

@@ -45,16 +45,26 @@ const essential = [
 
 /** @throws if a name above is not that of a test file, so that a renamed file cannot drop out unnoticed */
 export function checkTiers(names) {
-  const missing = essential.filter((name) => !names.includes(name));
+  const missing = [...essential, ...longest, ...exclusive].filter((name) => !names.includes(name));
   if (missing.length > 0)
     throw new Error(`build/tests/tiers.mjs: no test file ${missing.join(', ')}`);
 }
 
 export const isQuick = (name) => (durations[name] ?? 0) <= unitSeconds || essential.includes(name);
 
+/** Files that are quick without their long cases, and take many minutes with them. */
+const longest = ['jobs-larger-than-memory', 'bench', 'apps-api-installed', 'docs-start'];
+
 /** The longest files start first, so that all processes end at about the same time. */
-export const sortByDuration = (tests) =>
-  tests.toSorted((a, b) => (durations[b.name] ?? 0) - (durations[a.name] ?? 0));
+export function sortByDuration(tests) {
+  const estimate = ({ name }) => (longest.includes(name) ? 1000 : (durations[name] ?? 0));
+  return tests.toSorted((a, b) => estimate(b) - estimate(a));
+}
+
+/** Files that need every core: to end within their time limits, or because the profiler repeats disturbed samples. */
+const exclusive = ['jobs-gigabytes', 'tools-profiler-custom-kernel'];
+
+export const runsAlone = ({ name }) => exclusive.includes(name);
 
 /** Merges measured times into the record, and drops files that no longer exist. */
 export function recordDurations(names, measured) {
