@@ -1,4 +1,4 @@
-// Decides which test files `npm test` runs, and in which order, from their recorded processor times.
+// Decides which test files `npm test` runs, and the order of all files.
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from '../setup.mjs';
@@ -11,46 +11,87 @@ const durations = JSON.parse(readFileSync(path, 'utf8'));
 /** Files up to this processor time are the unit tests. A new file counts as one until its time is recorded. */
 const unitSeconds = 1.5;
 
-/** Slower files that `npm test` runs too. */
-const essential = [
-  // The rules of the source tree.
-  'tidy',
-  'tidy-groups',
-  // Compatibility with releases.
-  'kernels-released',
-  'jobs-stored-models',
-  'jobs-stored-states',
-  'jobs-stored-checkpoints',
-  'apps-api-stored-pipelines',
-  'models-anywhere-recorded',
-  'apps-cli-interface',
-  'docs-types',
-  // Every model, from training to a saved file, on threads and on hosts.
-  'models-contract',
-  // The library's standard names and meanings.
-  'apps-api-scikit-learn',
-  'apps-api-standard-classes',
-  // The commands, as processes.
-  'apps-cli-new',
-  'apps-cli-output',
-  'apps-cli-process',
-  'apps-cli-status',
-  'jobs-end-to-end',
-  'tools-dashboard-runs',
-  'tools-profiler-kernels',
-  // Several hosts, started by the launcher.
-  'docs-hosts',
-  'jobs-launcher-process',
-];
+/** The other files of `npm test`, by what they protect. A name that ends in a hyphen stands for all that begin so. */
+const essential = Object.values({
+  'the rules of the source tree': ['tidy', 'tidy-groups'],
+  'compatibility with releases': [
+    'kernels-released',
+    'jobs-stored-',
+    'apps-api-stored-',
+    'models-anywhere-recorded',
+    'apps-cli-interface',
+    'docs-types',
+  ],
+  'every model: its result, and its contract on threads and hosts': [
+    'models-oracles-',
+    'models-contract',
+  ],
+  'warm starts, several targets and intervals': [
+    'apps-api-update',
+    'jobs-targets',
+    'models-trees-intervals',
+  ],
+  'imported and exported models': [
+    'models-interop-lightgbm',
+    'models-interop-onnx-nets',
+    'models-interop-onnx-read',
+  ],
+  'the parameter server': [
+    'engine-parameter-server-kinds',
+    'engine-parameter-server-prefetch',
+    'engine-parameter-server-reducers',
+    'engine-parameter-server-staleness',
+    'engine-parameter-server-wire-check',
+  ],
+  'the scheduler': [
+    'engine-scheduler-',
+    'engine-runtime-scheduled-shards',
+    'models-linear-lasso-hosts',
+  ],
+  'several hosts': ['docs-hosts', 'engine-simulator-network', 'engine-simulator-visibility'],
+  'readers and writers': [
+    'apps-api-read-table',
+    'data-columns-arrow',
+    'data-columns-ratings',
+    'data-convert-tables',
+    'data-convert-wrappings',
+    'data-errors',
+    'data-parts',
+    'data-ratings',
+    'data-remote-loading',
+    'data-table',
+    'data-texts',
+    'jobs-writers-formats',
+  ],
+  'the standard names and options of the library': [
+    'apps-api-scikit-learn',
+    'apps-api-standard-classes',
+    'apps-api-unknown-options',
+  ],
+  'the commands, as processes': [
+    'apps-cli-new',
+    'apps-cli-output',
+    'apps-cli-status',
+    'jobs-end-to-end',
+    'tools-dashboard-runs',
+    'tools-profiler-kernels',
+    'tools-profiler-runs',
+  ],
+}).flat();
 
-/** @throws if a name above is not that of a test file, so that a renamed file cannot drop out unnoticed */
+const matches = (name, entry) => (entry.endsWith('-') ? name.startsWith(entry) : name === entry);
+
+/** @throws if a name in this file is not that of a test file, so that a renamed file cannot drop out unnoticed */
 export function checkTiers(names) {
-  const missing = [...essential, ...longest, ...exclusive].filter((name) => !names.includes(name));
+  const missing = [...essential, ...longest, ...exclusive].filter(
+    (entry) => !names.some((name) => matches(name, entry)),
+  );
   if (missing.length > 0)
     throw new Error(`build/tests/tiers.mjs: no test file ${missing.join(', ')}`);
 }
 
-export const isQuick = (name) => (durations[name] ?? 0) <= unitSeconds || essential.includes(name);
+export const isQuick = (name) =>
+  (durations[name] ?? 0) <= unitSeconds || essential.some((entry) => matches(name, entry));
 
 /** Files that are quick without their long cases, and take many minutes with them. */
 const longest = ['jobs-larger-than-memory', 'bench', 'apps-api-installed', 'docs-start'];
