@@ -72,6 +72,8 @@ async function build(tests) {
   if (needs.dist) await bundlePackage();
   if (needs.declarations || options.all) await writeDeclarations();
   await bundleTests({ tests, benchmarks: needs.benchmarks ? listBenchmarks() : [] });
+  // Its process would hold gigabytes while the tests run.
+  await (await import('esbuild')).stop();
 }
 
 const totals = { passed: 0, failed: 0, skipped: 0 };

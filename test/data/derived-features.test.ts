@@ -96,6 +96,14 @@ test('two numbers in a cell are two columns', async () => {
   assert.match(JSON.stringify(columns?.[0]), /2 numbers per cell, one feature each/);
 });
 
+test('inspect counts a feature for missing categories only where there are some', async () => {
+  const cities = ['Oslo', 'Rome', ''];
+  const path = write((i) => ({ home: cities[i % 2]!, office: cities[i % 3]!, size: `${i % 5}.5` }));
+  const [home, office] = (await inspectFile(path, {}, host)).columns!;
+  assert.is(home!.use, 'one-hot, 2 features');
+  assert.is(office!.use, 'one-hot, 3 features, one for missing values');
+});
+
 test('match scores are split into two columns, but times of day are not', async () => {
   const score = await read((i) => ({ score: `${i % 30}:${(7 * i) % 11}`, size: `${i % 5}.5` }));
   assert.equal(score.columnNames, ['score 1', 'score 2', 'size']);

@@ -16,10 +16,9 @@ function encodeVlq(value: number): string {
   return text;
 }
 
-function decodeVlq(text: string): number {
-  const value = [...text].reduceRight((sum, digit) => sum * 32 + (digits.indexOf(digit) % 32), 0);
-  return value % 2 === 1 ? -(value - 1) / 2 : value / 2;
-}
+/** Decodes the VLQ of an absolute position, whose sign bit is 0. */
+const decodePosition = (text: string): number =>
+  [...text].reduceRight((sum, digit) => sum * 32 + (digits.indexOf(digit) % 32), 0) / 2;
 
 /** Converts DWARF rows to a source map. `codeAt` is the file offset of the code section. */
 function rowsToSourceMap(rows: readonly LineRow[], codeAt: number): SourceMapPayload {
@@ -54,7 +53,7 @@ const findCodeOffset = (bytes: Uint8Array) =>
 
 /** Shifts a map by `by` bytes. Positions are delta-encoded, so only the first one changes. */
 function shiftMap(map: SourceMapPayload, by: number): SourceMapPayload {
-  const shift = (first: string) => encodeVlq(decodeVlq(first) + by);
+  const shift = (first: string) => encodeVlq(decodePosition(first) + by);
   return { ...map, mappings: map.mappings.replace(/^[g-z0-9+/]*[A-Za-f]/, shift) };
 }
 
