@@ -42,19 +42,22 @@ export const readWithHelpers = (sources) => collectHelpers(sources).map(read).jo
 export function findPrograms(sources) {
   const text = readWithHelpers(sources);
   const found = listPrograms().filter(
-    ({ path, name }) =>
-      text.includes(name.replace(/-program$/, '')) && !sources.some((each) => each.path === path),
+    ({ path, name }) => text.includes(name) && !sources.some((each) => each.path === path),
   );
   return found.length === 0 ? [] : [...found, ...findPrograms([...sources, ...found])];
 }
 
+/** Tests name the package's files, import it, pack it, or open stored custom programs that import it. */
+const distPattern =
+  /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum|'npm'|\/releases\b/;
+
 export function findNeeds(tests) {
   const text = readWithHelpers(tests);
   const isAboutKernels = ({ name, path }) =>
-    /kernel|^tools-profiler/.test(name) || /onEveryBuild|'(debug|relaxed)'/.test(read(path));
+    /kernels|^tools-profiler/.test(name) || /onEveryBuild|'(debug|relaxed)'/.test(read(path));
   return {
     optimizedKernels: tests.some(isAboutKernels),
-    dist: /\bdist\b|build\/(page|examples)|perpetuum\.mjs|from \\?['"]perpetuum|'npm'/.test(text),
+    dist: distPattern.test(text),
     declarations: text.includes('build/types/package'),
     benchmarks: text.includes('.bench.js'),
   };
