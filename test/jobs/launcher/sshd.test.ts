@@ -2,7 +2,7 @@
 import { readdirSync } from 'node:fs';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { built, isGone, withFolder } from '../../helpers/command.ts';
+import { built, isGone, lastEvent, withFolder } from '../../helpers/command.ts';
 import { startLaunch, type Launch } from '../../helpers/launch.ts';
 import { until } from '../../helpers/meshes.ts';
 import { startSshd, whyNoSshd, type Sshd } from '../../helpers/sshd.ts';
@@ -44,10 +44,11 @@ function launch(ssh: string, line: string, script?: string, to = hosts): Launch 
 test('a job runs through a real sshd and leaves nothing behind', async () => {
   if (reason !== undefined) return;
   await withSshd(async ({ ssh, refused, unknown, tmp }) => {
-    const run = launch(ssh, 'train mlr alone');
+    const run = launch(ssh, 'train mlr alone --json');
     const { code, out, err } = await run.ended;
     assert.is(code, 0, err);
-    assert.ok(out.startsWith('mlr on 2 hosts × 1 thread'), out);
+    const done = lastEvent({ code, out, err });
+    assert.equal([done['model'], done['hosts'], done['threads']], ['mlr', 2, 1]);
     assert.ok(err.includes('"rank":0,"size":2,"host":"one"'), err);
     for (const pid of run.pids()) assert.ok(await isGone(pid), `process ${pid}`);
 
