@@ -1,5 +1,6 @@
 // Trainings on real hosts whose states count as large, and copies of their folder as it is when the hosts are killed.
-import { cpSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { cpSync, existsSync, promises, readdirSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
 import { basename, join } from 'node:path';
 import { limits } from '../../src/base/limits.ts';
 import { lockName } from '../../src/jobs/checkpoint/storage.ts';
@@ -46,23 +47,32 @@ export const trainWithCheckpoints = (
 const hasState = (folder: string) =>
   existsSync(folder) && readdirSync(folder).some((name) => name.endsWith('.state'));
 
-/** Trains to the end, and copies the states up to three times on the way, with files that are being written. */
+/**
+ * Trains to the end, and copies the folder up to three times: when a state has just been committed, and when the next is
+ * written but not yet committed. Polling would miss the states of a short training.
+ */
 export async function trainCopying(folder: string, line: string, threads: readonly number[]) {
   const state = join(folder, 'state');
   const copies: string[] = [];
   const copy = () => {
     if (!hasState(state) || copies.length === 3) return;
     const to = join(folder, `killed-${copies.length}`);
-    const filter = (path: string) => basename(path) !== lockName;
-    try {
-      cpSync(state, to, { recursive: true, filter });
-      copies.push(to);
-    } catch {
-      // A file went meanwhile: at another moment.
-      rmSync(to, { recursive: true, force: true });
-    }
+    cpSync(state, to, { recursive: true, filter: (path) => basename(path) !== lockName });
+    copies.push(to);
   };
-  const timer = setInterval(copy, 15);
-  const done = await trainWithCheckpoints(state, line, threads).finally(() => clearInterval(timer));
-  return { done, copies, isLeft: existsSync(state) };
+  const { rename } = promises;
+  promises.rename = async (from, to) => {
+    if (!String(to).endsWith('.state')) return rename(from, to);
+    copy();
+    await rename(from, to);
+    copy();
+  };
+  syncBuiltinESMExports();
+  try {
+    const done = await trainWithCheckpoints(state, line, threads);
+    return { done, copies, isLeft: existsSync(state) };
+  } finally {
+    promises.rename = rename;
+    syncBuiltinESMExports();
+  }
 }

@@ -87,7 +87,6 @@ for (const isAlone of [true, false]) {
   const who = isAlone ? 'rank 0 alone' : 'all hosts';
   test(`one partition: a checkpoint from ${who} resumes in the same mode to the same model`, () =>
     withFolder(async (folder) => {
-      // Many passes, so that a state is there when the folder is copied.
       const line = `mlr ${broadClasses} --lambda ${isAlone ? '1e-5 --tolerance 1e-9 --passes 60' : '2e-3'}`;
       const first = () => trainCopying(folder, `${line} --consistency bsp`, [1, 1, 1]);
       const { done, copies } = await (isAlone ? first() : onAllHosts(first));
