@@ -1,0 +1,161 @@
+// Drawn tables, whose true cells are known, lose no row and no value in readTable, train and predict --keep, in any
+// format and on one to three hosts. The files of a failed draw are left in place.
+import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { inspect, isDeepStrictEqual } from 'node:util';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { readTable } from '../../src/apps/api/tables/read-table.ts';
+import { createPrng, type Prng } from '../../src/base/prng.ts';
+import {
+  computeFee,
+  drawTable,
+  pick,
+  type Cell,
+  type Column,
+} from '../helpers/drawn-tables/content.ts';
+import { spellCell, writeTable, type Format } from '../helpers/drawn-tables/files.ts';
+import { fuzzAsync } from '../helpers/fuzz.ts';
+import { runInProcess } from '../helpers/jobs-in-process.ts';
+
+type Draw = {
+  readonly table: readonly Column[];
+  readonly format: Format;
+  readonly path: string;
+  readonly folder: string;
+  readonly hosts: number;
+};
+
+const isText = (format: Format) => format === 'csv' || format === 'xlsx';
+const findCells = ({ table }: Draw, wanted: string) =>
+  table.find(({ name }) => name === wanted)!.cells;
+/** JSON that omits its nulls has no trace of an empty column. */
+const listFilled = ({ table }: Draw) =>
+  table.filter(({ cells }) => cells.some((cell) => cell !== null));
+
+/** In text, a line break is read as a space, padding may be trimmed, and an empty string may be missing. */
+function listSpellings(text: string): Cell[] {
+  const line = text.replaceAll('\n', ' ');
+  return [line, line.trim() || null];
+}
+
+/** Text declares no types, so a string may also be read as the number, date or missing value that it spells. */
+function listInferredValues(text: string): unknown[] {
+  if (/^(NA|N\/A|null)$/i.test(text)) return [null];
+  if (/^\d{16,}$/.test(text)) return [BigInt(text)];
+  if (/^[1-9]\d*(\.\d+|e\d)?$/i.test(text)) return [Number(text)];
+  return /^\d+\/\d+\/\d+$/.test(text) ? [new Date(`${text} UTC`)] : [];
+}
+
+function assertSame(actual: unknown, expected: unknown, what: string) {
+  assertOneOf(actual, [expected], what);
+}
+
+function assertOneOf(actual: unknown, allowed: readonly unknown[], what: string) {
+  if (allowed.some((value) => isDeepStrictEqual(value, actual))) return;
+  throw new Error(`${what}: expected ${inspect(allowed[0])}, got ${inspect(actual)}`);
+}
+
+async function checkReadTable(draw: Draw, prng: Prng) {
+  const { format, path } = draw;
+  const strings = listFilled(draw).filter(({ type }) => type === 'string');
+  const isDeclared = isText(format) && prng.below(2) === 0;
+  const read = await readTable(path, {
+    threads: 1,
+    ...(isDeclared && { stringColumns: strings.map(({ name }) => name) }),
+  });
+  const listAllowed = (cell: Cell) => {
+    if (format === 'json' && cell instanceof Date) return [cell.toISOString()];
+    if (!isText(format) || typeof cell !== 'string') return [cell];
+    return [...listSpellings(cell), ...(isDeclared ? [] : listInferredValues(cell))];
+  };
+  assertSame(read.shape[0], findCells(draw, 'id').length, 'rows');
+  for (const { name, cells } of listFilled(draw)) {
+    const values = read.column(name);
+    cells.forEach((cell, row) => assertOneOf(values[row], listAllowed(cell), `${name}[${row}]`));
+  }
+}
+
+async function checkTrain(draw: Draw, prng: Prng) {
+  const { path, folder, hosts } = draw;
+  const features = pick(prng, [[], ['--drop', 'id'], ['--columns', 'weight']]);
+  const options = ['--label', 'fee', '--lambda', '0.5', '--out', join(folder, 'model')];
+  const { done } = await runInProcess(['train', 'lasso', path, ...options, ...features], hosts);
+  assert.ok(done.command === 'train');
+  const used = findCells(draw, 'fee').filter((fee) => fee !== null).length;
+  assertSame(done.result.training?.rows, used, 'rows');
+}
+
+async function checkPredict(draw: Draw, prng: Prng) {
+  const { format, path, folder, hosts } = draw;
+  const [model, out] = [join(folder, 'model'), join(folder, 'scores/')];
+  // The training has reported its failure.
+  if (!existsSync(model)) return;
+  const kept = listFilled(draw).filter(
+    ({ name }) => name === 'id' || (name !== 'fee' && prng.below(2) === 0),
+  );
+  const keep = kept.map(({ name }) => name).join();
+  await runInProcess(
+    ['predict', model, path, '--keep', keep, '--as', 'jsonl', '--out', out],
+    hosts,
+  );
+  const [marker, ...parts] = readdirSync(out).sort();
+  assertSame(marker, '_SUCCESS', 'the marker');
+  const rows = parts
+    .flatMap((name) => readFileSync(join(out, name), 'utf8').split('\n').slice(0, -1))
+    .map((line) => JSON.parse(line) as Record<string, unknown>);
+  const listAllowed = (cell: Cell) => {
+    if (cell === null) return [null];
+    if (cell instanceof Date) return [format === 'json' ? cell.toISOString() : spellCell(cell)];
+    if (format === 'xlsx' && typeof cell === 'boolean') return [spellCell(cell).toUpperCase()];
+    if (isText(format)) return listSpellings(spellCell(cell));
+    return [format === 'json' ? spellCell(cell) : cell];
+  };
+  const weights = findCells(draw, 'weight') as readonly number[];
+  assertSame(rows.length, weights.length, 'rows');
+  for (const [row, values] of rows.entries()) {
+    for (const { name, cells } of kept)
+      assertOneOf(values[name], listAllowed(cells[row]!), `${name}[${row}]`);
+    const [predicted, fee] = [Number(Object.values(values).at(-1)), computeFee(weights[row]!)];
+    assert.ok(
+      Math.abs(predicted - fee) < 3,
+      `prediction ${row}: expected ${fee}, got ${predicted}`,
+    );
+  }
+}
+
+const routes = { readTable: checkReadTable, train: checkTrain, predict: checkPredict };
+
+/** Returns a line for each route that fails. */
+async function checkDraw(seed: number): Promise<string[]> {
+  const prng = createPrng(seed);
+  const folder = mkdtempSync(join(tmpdir(), 'perpetuum-drawn-'));
+  const table = drawTable(prng);
+  const draw = {
+    table,
+    folder,
+    ...writeTable(prng, table, folder),
+    hosts: pick(prng, [1, 1, 2, 3]),
+  };
+  const failures: string[] = [];
+  for (const [stream, [route, check]] of Object.entries(routes).entries()) {
+    await check(draw, createPrng(seed, 1 + stream)).catch(({ message }: Error) => {
+      const place = `seed ${seed}, ${draw.format}, ${draw.hosts} hosts, ${draw.path}`;
+      failures.push(`${place}: ${route}: ${message.replaceAll(folder, '.').replaceAll('\n', ' ')}`);
+    });
+  }
+  if (failures.length === 0) rmSync(folder, { recursive: true });
+  return failures;
+}
+
+test('every row and value of a drawn table arrives in readTable, train and predict --keep', async () => {
+  const failures: string[] = [];
+  await fuzzAsync({ seeds: 60, seconds: 60 }, async (seed) =>
+    failures.push(...(await checkDraw(seed))),
+  );
+  for (const failure of failures) console.log(failure);
+  assert.is(failures.length, 0);
+});
+
+test.run();
