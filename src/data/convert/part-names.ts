@@ -13,7 +13,7 @@ import { compareText, type NamedFile } from './paths.ts';
 type Named = Pick<NamedFile, 'name'>;
 
 const COMPRESSION = /\.(gz|bz2|xz|zst)$/i;
-const TYPED_EXTENSION = /\.(parquet|parq|pq|arrows?|feather|ipc)$/i;
+const TYPED_EXTENSION = /\.(parquet|parq|pq|arrows?|feather|ipc|xlsx)$/i;
 const TEXT_EXTENSION = /\.(csv|tsv|json|jsonl|ndjson|libsvm)$/i;
 /** Parts of Hadoop, Glue, Hive and Redshift: part-r-00000, run-17-part-r-00000, 000000_0, 0000_part_00. */
 const BARE_PART = /^((run-\d+-)?part-([mr]-)?\d{5}|\d{6}_\d+(_copy_\d+)?|\w*\d{4}_part_\d+)$/;
@@ -23,6 +23,7 @@ const SERIAL = /[\da-f-]*\d[\da-f-]*/gi;
 const DATE_FOLDER = /(^|[/\\])(19|20)\d\d([-_.:T ]?\d\d|[-_/\\]\d\d?){0,5}Z?$/;
 const MARKER =
   /^(_(SUCCESS|temporary|(common_|spark_)?metadata|delta_log|(started|committed)_\w+)|.*\.crc|.*\$folder\$)$/;
+const LEFTOVER = /\.(_COPYING_|te?mp|inprogress)$/i;
 
 /** True for the bookkeeping files that writers put next to their parts. */
 export const isMarkerFile = (path: string): boolean => MARKER.test(basename(path));
@@ -31,6 +32,7 @@ export const isMarkerFile = (path: string): boolean => MARKER.test(basename(path
 export const isDataFile = ({ name }: Named): boolean =>
   !name.split('/').some((step) => /^[_.]/.test(step) && !isPartitionFolder(step)) &&
   !isMarkerFile(name) &&
+  !LEFTOVER.test(name) &&
   !/(^|\/)(readme[^/]*|licen[cs]e(\.\w+)?|manifest)$/i.test(name);
 
 /** True if the last step of a folder's path is a partition or a date. */
