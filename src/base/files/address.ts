@@ -1,10 +1,7 @@
 // Addresses are URLs given instead of paths: https://host/data.csv, s3://bucket/folder/data.csv. Their credentials are
 // removed from everything that is shown or written.
-import type { FileHandle } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { SystemError } from '../errors.ts';
-
-export type ScratchFile = { readonly place: string; readonly file: FileHandle };
 
 /** A file of a table. `inner`: its path below the folder that was named, if it was found in one. */
 export type PartFile = { readonly path: string; readonly inner?: string };

@@ -1,10 +1,7 @@
 // Keeps the batches of a program's table for the passes of a load: in shared memory up to a limit, and the rest in a
 // temporary file.
-import { dirname } from 'node:path';
-import type { ScratchFile } from '../../base/files/address.ts';
 import { readExactly, withBytes } from '../../base/files/bytes.ts';
-import { toTempFileError } from '#node/base/files/failure';
-import { createScratchFiles } from '../convert/scratch.ts';
+import { createScratchFiles, writeScratchBytes } from '../convert/scratch.ts';
 import type { ColumnBatch } from './batch.ts';
 import { packBatch, unpackBatch } from './pack.ts';
 
@@ -56,16 +53,14 @@ export function readStoredBatch({ location, bytes }: StoredBatch): ColumnBatch {
 export function createBatchStore({ memoryBytesMax = Infinity, directory }: StoreOptions = {}) {
   const scratch = createScratchFiles(directory);
   const batches: StoredBatch[] = [];
-  let spill: ScratchFile | undefined;
+  let spill: string | undefined;
   let [memoryBytes, fileBytes] = [0, 0];
   const append = async (rows: number, packed: ArrayBuffer) => {
     spill ??= await scratch.create();
-    const { place: path, file } = spill;
-    batches.push({ rows, bytes: packed.byteLength, location: { path, at: fileBytes } });
+    const at = fileBytes;
+    batches.push({ rows, bytes: packed.byteLength, location: { path: spill, at } });
     fileBytes += packed.byteLength;
-    await file.appendFile(new Uint8Array(packed)).catch((error: unknown) => {
-      throw toTempFileError(dirname(path), error);
-    });
+    await writeScratchBytes(spill, new Uint8Array(packed), at);
   };
   return {
     /**

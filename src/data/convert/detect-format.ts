@@ -67,7 +67,7 @@ export async function convertFile(
 ): Promise<void> {
   const { files, texts, control, opening } = session;
   const localPath = files.resolvePath(path);
-  const { place: to } = await files.scratch.create();
+  const to = await files.scratch.create();
   const text = texts.of(path);
   // Text that we have already rewritten is UTF-8, whatever the original encoding.
   const encoding = loadTextFlags(text.cell) & textFlag.plain ? 'utf-8' : opening.encoding;
@@ -90,7 +90,7 @@ export async function combineTexts(
   texts: TextFiles,
 ): Promise<void> {
   const { writeTexts } = await import('#node-lazy/data/convert/text-folder');
-  const { place: to } = await session.files.scratch.create();
+  const to = await session.files.scratch.create();
   const notes = await writeTexts(session, { path, to }, texts);
   redirect(session, path, to, { was: TEXT_FOLDER, content: 'table', names: true, notes });
 }
@@ -302,7 +302,7 @@ export async function receivePipe({ files, control, notify, given }: Session, pa
   if (stats?.isFile() === true || !isPipe(path, stats)) return;
   const to = await files.scratch.create();
   await copyPipe(path, { to, control, notify });
-  files.alias(path, to.place);
+  files.alias(path, to);
 }
 
 /**

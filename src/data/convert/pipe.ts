@@ -1,16 +1,14 @@
 // Copies a pipe or standard input to a temporary file, because the parsers read their input more than once.
 import { closeSync, constants, openSync, readSync, type Stats } from 'node:fs';
 import { Socket } from 'node:net';
-import { dirname } from 'node:path';
 import type { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isatty } from 'node:tty';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { isCancelled, abortedError } from '../parse/stream.ts';
-import { toTempFileError } from '../../base/files/failure.ts';
-import type { ScratchFile } from '../../base/files/address.ts';
 import type { LoadNote } from '../tasks.ts';
+import { writeScratchBytes } from './scratch.ts';
 
 const TICK_MS = 100;
 const FIRST_BYTES = 64 * 1024;
@@ -18,7 +16,7 @@ const FIRST_BYTES = 64 * 1024;
 const NOTICE_MS = 3_000;
 
 type ReceiveOptions = {
-  readonly to: ScratchFile;
+  readonly to: string;
   readonly control: SharedArrayBuffer;
   notify(note: LoadNote): void;
 };
@@ -92,9 +90,7 @@ export async function copyPipe(
   let bytes = 0;
   try {
     for await (const chunk of input as AsyncIterable<Buffer>) {
-      await to.file.appendFile(chunk).catch((cause: unknown) => {
-        throw toTempFileError(dirname(to.place), cause);
-      });
+      await writeScratchBytes(to, chunk, bytes);
       bytes += chunk.length;
       lastDataMs = performance.now();
     }

@@ -1,18 +1,37 @@
 // Temporary files of this process, for unpacked text and for files fetched from other hosts. Their folder is removed
-// when the load ends, or at the latest when the process exits.
-import { rmSync } from 'node:fs';
-import { mkdir, open, rm, type FileHandle } from 'node:fs/promises';
+// when the load ends, or at the latest when the process exits. A table may have one for each of its parts, so a file is
+// open only while it is read or written.
+import { rmSync, writeFileSync } from 'node:fs';
+import { mkdir, open, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
-import type { ScratchFile } from '../../base/files/address.ts';
+import { dirname, join, resolve } from 'node:path';
 import { makeTempFolder } from '../../base/temp-folders.ts';
 import { toTempFileError } from '#node/base/files/failure';
 
 const RM_OPTIONS = { recursive: true, force: true, maxRetries: 3 } as const;
 
+/** Writes to an existing temporary file, from offset `at` on. @throws ERR_LIMIT if the disk is full */
+export async function writeScratchBytes(
+  place: string,
+  bytes: Uint8Array,
+  at: number,
+): Promise<void> {
+  try {
+    const file = await open(place, 'r+');
+    try {
+      for (let done = 0; done < bytes.length;)
+        done += (await file.write(bytes, done, bytes.length - done, at + done)).bytesWritten;
+    } finally {
+      await file.close();
+    }
+  } catch (cause) {
+    throw toTempFileError(dirname(place), cause);
+  }
+}
+
 /** `parent`: the parent folder, created if needed. `tmpdir()` is called lazily, because browsers have none. */
 export function createScratchFiles(parent?: string) {
-  const files = new Map<string, FileHandle>();
+  const files = new Set<string>();
   let folder: Promise<string> | undefined;
   let created: string | undefined;
   let count = 0;
@@ -24,29 +43,25 @@ export function createScratchFiles(parent?: string) {
     return created;
   };
   return {
-    /** An empty file. @throws ERR_LIMIT when there is no space for it, ERR_CONFIG when it may not be created. */
-    async create(): Promise<ScratchFile> {
+    /** The path of an empty file. @throws ERR_LIMIT when there is no space for it, ERR_CONFIG when it may not be created. */
+    async create(): Promise<string> {
       const directory = parent ?? tmpdir();
       try {
         folder ??= makeFolder(directory);
         const place = join(await folder, String(count++));
-        const file = await open(place, 'wx+', 0o600);
-        files.set(place, file);
-        return { place, file };
+        // Synchronous, so that concurrent calls do not each hold a descriptor.
+        writeFileSync(place, '', { flag: 'wx', mode: 0o600 });
+        files.add(place);
+        return place;
       } catch (error) {
         throw toTempFileError(directory, error);
       }
     },
     /** Removes a file made by `create`; ignores any other path. */
     async drop(path: string) {
-      const file = files.get(path);
-      if (file === undefined) return;
-      files.delete(path);
-      await file.close();
-      await rm(path, RM_OPTIONS);
+      if (files.delete(path)) await rm(path, RM_OPTIONS);
     },
     async close() {
-      for (const file of files.values()) await file.close();
       files.clear();
       if (created === undefined) return;
       await rm(created, RM_OPTIONS);

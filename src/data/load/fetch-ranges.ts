@@ -1,11 +1,11 @@
 // Fetches the byte ranges that loader tasks read from a file at a URL, or on another host.
-import type { FileHandle } from 'node:fs/promises';
 import { SystemError } from '../../base/errors.ts';
 import type { RemoteFile } from '../../base/files/address.ts';
 import { withBytes } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { HostFile, World } from '../../base/world.ts';
 import type { LoaderTask } from '../tasks.ts';
+import { writeScratchBytes } from '../convert/scratch.ts';
 
 const LINE_FEED = 10;
 /** The last line of a chunk may run past the chunk. Its end is searched for in steps of this size. */
@@ -66,12 +66,12 @@ export async function fetchTaskBytes(
   }
 }
 
-/** Returns a function that copies a byte range from another host's file into `file`. Each range is copied once. */
+/** Returns a function that copies a byte range from another host's file to `place`. Each range is copied once. */
 export function createRangeFetcher(
   world: World,
   path: string,
   source: HostFile,
-  file: FileHandle,
+  place: string,
 ): RemoteFile['fetchRange'] {
   const copy = async (first: number, last: number) => {
     for (let from = first; from < last; from += limits.chunkBytes) {
@@ -81,7 +81,7 @@ export function createRangeFetcher(
         const rule = `${path}: the file changed while it was being read`;
         throw new SystemError('ERR_DATA', `${rule}; found ${chunk.length} bytes at ${from}`);
       }
-      await file.write(chunk, 0, chunk.length, from);
+      await writeScratchBytes(place, chunk, from);
     }
   };
   const fetched = new Map<string, Promise<void>>();

@@ -1,6 +1,6 @@
 // Maps the files of a load to local paths. A file that is at a URL, or on another host, is mirrored in a local sparse
 // file. Before a task runs, the bytes that it reads are fetched into that file.
-import { stat } from 'node:fs/promises';
+import { stat, truncate } from 'node:fs/promises';
 import type { SparseFile } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { HostFile, World } from '../../base/world.ts';
@@ -70,13 +70,13 @@ export function createFileResolver(world: World, { remote, folder }: FileResolve
     /** Redirects later reads of `path` to another host's file. */
     async mirror(path: string, bytes: number, from: HostFile) {
       if (sparse.get(resolvePath(path))?.remote === from.path) return;
-      const { place, file } = await scratch.create();
-      await file.truncate(bytes);
+      const place = await scratch.create();
+      await truncate(place, bytes);
       sparse.set(place, {
         place,
         bytes,
         remote: from.path,
-        fetchRange: createRangeFetcher(world, path, from, file),
+        fetchRange: createRangeFetcher(world, path, from, place),
       });
       aliases.set(path, place);
     },

@@ -1,21 +1,20 @@
 // Opens an s3:// address: an object or, if there is none of that name, the parts under a prefix or a wildcard. Parts
 // are sparse files in one temporary folder. No request is made for a part until its bytes are needed.
-import { mkdir, open, type FileHandle } from 'node:fs/promises';
+import { mkdir, open } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
-import type { RemoteFile, ScratchFile } from '../../base/files/address.ts';
+import type { RemoteFile } from '../../base/files/address.ts';
 import { sumBy } from '../../base/lists.ts';
-import { openConnection, type Connection } from './connection.ts';
+import type { Connection } from './connection.ts';
 import { ignoreRefusal, ResponseError } from './failure.ts';
 import { changedFileError, openRemoteFile } from './file.ts';
 import { splitAddress } from './listing.ts';
 import { describeRemoteLakeTable, listRemoteParts, type RemoteParts } from './parts.ts';
 
 type OpenContext = {
-  readonly signal: AbortSignal;
-  readonly to: ScratchFile;
-  /** Collects what the caller must close. */
-  readonly resources: (Connection | FileHandle)[];
+  readonly connect: (address: string) => Connection;
+  /** Path of an empty temporary file. */
+  readonly to: string;
 };
 
 type NamedFiles = readonly (readonly [name: string, file: RemoteFile])[];
@@ -23,19 +22,15 @@ type NamedFiles = readonly (readonly [name: string, file: RemoteFile])[];
 async function createPart(
   connect: () => Connection,
   { place, bytes }: Pick<RemoteFile, 'place' | 'bytes'>,
-  { resources }: OpenContext,
 ): Promise<RemoteFile> {
   const createEmpty = async () => {
     const created = await open(place, 'w', 0o600);
     await created.truncate(bytes).finally(() => created.close());
   };
   await createEmpty();
-  let handle: FileHandle | undefined;
   const openPart = async () => {
-    const [connection, file] = [connect(), await open(place, 'r+')];
-    resources.push(file);
-    handle = file;
-    const remote = await openRemoteFile(connection, { place, file });
+    const connection = connect();
+    const remote = await openRemoteFile(connection, place);
     if (remote.bytes !== bytes) throw changedFileError(connection.name);
     return remote;
   };
@@ -45,7 +40,6 @@ async function createPart(
     bytes,
     fetchRange: async (...range) => (await (opened ??= openPart())).fetchRange(...range),
     async evict() {
-      await handle?.close();
       opened = undefined;
       await createEmpty();
     },
@@ -53,17 +47,16 @@ async function createPart(
 }
 
 async function createFolder(
-  connection: Connection,
   address: string,
   { parts, warning }: RemoteParts,
   context: OpenContext,
 ): Promise<NamedFiles> {
-  const place = `${context.to.place}.parts`;
+  const place = `${context.to}.parts`;
   await mkdir(place);
   const files: [string, RemoteFile][] = [];
   for (const [i, { path, bytes }] of parts.entries()) {
     const part = { place: join(place, String(i).padStart(8, '0')), bytes };
-    files.push([path, await createPart(() => connection.openSibling(path), part, context)]);
+    files.push([path, await createPart(() => context.connect(path), part)]);
   }
   const fetchRange = async (first: number, last: number) => {
     let start = 0;
@@ -84,8 +77,7 @@ export async function openBucketAddress(
 ): Promise<NamedFiles> {
   const { bucket, key } = splitAddress(address);
   const isPrefix = /(^|\/)$/.test(key);
-  const connection = openConnection(isPrefix ? `${bucket}/${key}*` : address, context.signal);
-  context.resources.push(connection);
+  const connection = context.connect(isPrefix ? `${bucket}/${key}*` : address);
   const opening = isPrefix ? undefined : openRemoteFile(connection, context.to);
   const file = await opening?.catch(ignoreRefusal);
   // Some servers return an empty object for a folder.
@@ -98,7 +90,7 @@ export async function openBucketAddress(
     if (isPrefix || !(thrown.cause instanceof ResponseError)) throw thrown;
     return undefined;
   });
-  if (listed?.parts.length) return createFolder(connection, address, listed, context);
+  if (listed?.parts.length) return createFolder(address, listed, context);
   if (listed === undefined && opening !== undefined) return [[address, await opening]];
   const rule = `${address}: no data files were found, or all are empty`;
   throw new SystemError('ERR_DATA', `${rule}\ncheck the address`);

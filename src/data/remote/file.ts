@@ -1,20 +1,19 @@
 // Mirrors a remote file in a local sparse file. Parts are fetched on demand, several at a time. If the server does not
 // support range requests, the whole file is downloaded at once.
 import { createReadStream } from 'node:fs';
-import { rm, open } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { rm, truncate, writeFile } from 'node:fs/promises';
 import { pipeline } from 'node:stream/promises';
 import { createBrotliDecompress, createInflate, createInflateRaw } from 'node:zlib';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
 import { readFirstBytes } from '../../base/files/bytes.ts';
-import type { ScratchFile, RemoteFile } from '../../base/files/address.ts';
-import { toTempFileError } from '../../base/files/failure.ts';
+import type { RemoteFile } from '../../base/files/address.ts';
 import type { Connection, HttpReply } from './connection.ts';
 import type { RetryPolicy } from './retry.ts';
 import { toDamagedFileError } from '../convert/errors.ts';
 import { assertUnpackedSize } from '../convert/compression/size-limit.ts';
+import { writeScratchBytes } from '../convert/scratch.ts';
 
 /** The offset at which a response body starts, and the size of the whole file if the server reports it. */
 type Extent = { readonly first: number; readonly bytes: number | undefined };
@@ -39,21 +38,15 @@ const identifyVersion = ({ headers }: HttpReply, { bytes }: Extent): string =>
 const WRITE_BUFFER_BYTES = 1 << 20;
 
 /** A buffered sequential writer that starts at offset `first`. */
-function createWriter({ place, file }: ScratchFile, first: number) {
+function createWriter(place: string, first: number) {
   let chunks: Buffer[] = [];
   let pending = 0;
   let written = first;
   const flush = async () => {
     const bytes = Buffer.concat(chunks);
     [chunks, pending] = [[], 0];
-    for (let done = 0; done < bytes.length;) {
-      const { bytesWritten } = await file.write(bytes, done, bytes.length - done, written);
-      done += bytesWritten;
-      written += bytesWritten;
-    }
-  };
-  const rethrow = (cause: unknown) => {
-    throw toTempFileError(dirname(place), cause);
+    await writeScratchBytes(place, bytes, written);
+    written += bytes.length;
   };
   return {
     /** Byte at which the next chunk begins. */
@@ -61,9 +54,9 @@ function createWriter({ place, file }: ScratchFile, first: number) {
     async write(chunk: Buffer) {
       chunks.push(chunk);
       pending += chunk.length;
-      if (pending >= WRITE_BUFFER_BYTES) await flush().catch(rethrow);
+      if (pending >= WRITE_BUFFER_BYTES) await flush();
     },
-    flush: () => flush().catch(rethrow),
+    flush,
   };
 }
 
@@ -72,7 +65,7 @@ export function changedFileError(name: string): SystemError {
   return new SystemError('ERR_DATA', `${rule}\nretry once it is complete`);
 }
 
-type Download = { readonly from: Connection; readonly to: ScratchFile; readonly version: string };
+type Download = { readonly from: Connection; readonly to: string; readonly version: string };
 
 /** Downloads the bytes [first, last) to the same offsets in the file; by default to the end. Returns the end offset. */
 function fetchBytes({ from, to, version }: Download, first: number, last = Infinity) {
@@ -180,10 +173,10 @@ const needsDecoding = (encoding = ''): encoding is keyof typeof decoders =>
 async function decode(download: Download, encoding: keyof typeof decoders): Promise<number> {
   const { from, to } = download;
   const { at, write, flush } = createWriter(to, 0);
-  const place = `${to.place}.packed`;
-  const file = await open(place, 'wx', 0o600);
+  const place = `${to}.packed`;
+  await writeFile(place, '', { flag: 'wx', mode: 0o600 });
   try {
-    const size = await fetchBytes({ ...download, to: { place, file } }, 0);
+    const size = await fetchBytes({ ...download, to: place }, 0);
     await pipeline(createReadStream(place), decoders[encoding](place), async (chunks) => {
       for await (const chunk of chunks as AsyncIterable<Buffer>) {
         assertUnpackedSize(from.name, size, at() + chunk.length);
@@ -195,26 +188,29 @@ async function decode(download: Download, encoding: keyof typeof decoders): Prom
   } catch (error) {
     throw toDamagedFileError(from.name, error);
   } finally {
-    await file.close();
     await rm(place, { force: true });
   }
 }
 
-/** `usesRanges`: false to download the file at once, in one request. @throws ERR_DATA, ERR_CONFIG if it cannot be read */
+/** `to`: an existing file. `usesRanges`: false to download the file at once, in one request. @throws ERR_DATA, ERR_CONFIG if it cannot be read */
 export async function openRemoteFile(
   from: Connection,
-  to: ScratchFile,
+  to: string,
   usesRanges = true,
 ): Promise<RemoteFile> {
   const { bytes, hasRanges, version, encoding } = await probeServer(from);
   const download = { from, to, version };
   if (needsDecoding(encoding) && bytes !== 0) {
-    return { ...to, bytes: await decode(download, encoding), fetchRange: () => Promise.resolve() };
+    return {
+      place: to,
+      bytes: await decode(download, encoding),
+      fetchRange: () => Promise.resolve(),
+    };
   }
   if (usesRanges && hasRanges && bytes !== undefined) {
-    await to.file.truncate(bytes);
-    return { ...to, bytes, fetchRange: createPartFetcher(download) };
+    await truncate(to, bytes);
+    return { place: to, bytes, fetchRange: createPartFetcher(download) };
   }
   const all = bytes === 0 ? 0 : await fetchBytes(download, 0);
-  return { ...to, bytes: all, fetchRange: () => Promise.resolve() };
+  return { place: to, bytes: all, fetchRange: () => Promise.resolve() };
 }

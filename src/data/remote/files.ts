@@ -1,6 +1,5 @@
 // Opens the remote files of a job. All other code refers to such a file by its address without secrets.
 import { setMaxListeners } from 'node:events';
-import type { FileHandle } from 'node:fs/promises';
 import { createScratchFiles } from '../convert/scratch.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import { openBucketAddress } from './bucket.ts';
@@ -30,17 +29,23 @@ export async function openRemoteFiles(addresses: readonly string[], signal: Abor
   const either = AbortSignal.any([signal, closing.signal]);
   // Each request in flight listens to it.
   setMaxListeners(0, either);
-  const resources: (Connection | FileHandle)[] = [];
+  // Addresses share their sockets: a job may name thousands. Buckets may have certificates of their own.
+  const connections = new Map<boolean, Connection>();
+  const connect = (address: string) => {
+    const first = connections.get(isS3(address));
+    if (first !== undefined) return first.openSibling(address);
+    const connection = openConnection(address, either);
+    connections.set(isS3(address), connection);
+    return connection;
+  };
   const open = async ([address, name]: readonly [string, string]) => {
     const to = await scratch.create();
-    if (isS3(address)) return openBucketAddress(name, { signal: either, to, resources });
-    const connection = openConnection(address, either);
-    resources.push(connection);
-    return [[name, await openRemoteFile(connection, to)] as const];
+    if (isS3(address)) return openBucketAddress(name, { connect, to });
+    return [[name, await openRemoteFile(connect(address), to)] as const];
   };
   const close = async () => {
     closing.abort();
-    for (const resource of resources) await resource.close();
+    for (const connection of connections.values()) connection.close();
     await scratch.close();
   };
   const files = await awaitAllSettled([...names].map(open)).catch(async (error: unknown) => {

@@ -1,7 +1,7 @@
 // Remote folders: files under one address, which are read, written and removed one by one.
 import { createHash, getFips } from 'node:crypto';
 import { createReadStream } from 'node:fs';
-import { open, rm, stat } from 'node:fs/promises';
+import { rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
@@ -45,14 +45,10 @@ export function fetchFile(
 ): Promise<string> {
   return withConnection(address, name, async (connection) => {
     const localPath = join(folder, name);
-    const file = await open(localPath, 'w+', 0o600);
-    try {
-      const remote = await openRemoteFile(connection, { place: localPath, file }, usesRanges);
-      await remote.fetchRange(0, remote.bytes);
-      return localPath;
-    } finally {
-      await file.close();
-    }
+    await writeFile(localPath, '', { mode: 0o600 });
+    const remote = await openRemoteFile(connection, localPath, usesRanges);
+    await remote.fetchRange(0, remote.bytes);
+    return localPath;
   });
 }
 

@@ -1,22 +1,21 @@
 // Writes an output file to a bucket. It is collected on disk and sent in one request, so it appears whole or not at all.
-import { tmpdir } from 'node:os';
 import { SystemError } from '../../base/errors.ts';
 import type { AtomicFile } from '../../base/files/atomic-file.ts';
-import { toTempFileError } from '../../base/files/failure.ts';
 import { formatBytes } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
-import { createScratchFiles } from '../convert/scratch.ts';
+import { createScratchFiles, writeScratchBytes } from '../convert/scratch.ts';
 import { requireBucket, sendFile } from './folder.ts';
 
 /** @throws ERR_CONFIG, ERR_LIMIT */
 export async function openUpload(address: string): Promise<AtomicFile> {
   requireBucket(address);
   const scratch = createScratchFiles();
-  const { place, file } = await scratch.create();
+  const place = await scratch.create();
   const slash = address.lastIndexOf('/');
   let bytes = 0;
   return {
     async write(chunk) {
+      const at = bytes;
       bytes += Buffer.byteLength(chunk);
       if (bytes > limits.uploadBytesMax) {
         const rule = `${address} would exceed ${formatBytes(limits.uploadBytesMax)}, the limit of an upload`;
@@ -25,9 +24,7 @@ export async function openUpload(address: string): Promise<AtomicFile> {
           `${rule}\nwrite to a folder from more hosts or input files, or to a local disk`,
         );
       }
-      await file.writeFile(chunk).catch((cause: unknown) => {
-        throw toTempFileError(tmpdir(), cause);
-      });
+      await writeScratchBytes(place, typeof chunk === 'string' ? Buffer.from(chunk) : chunk, at);
     },
     finish: () => sendFile(address.slice(0, slash), address.slice(slash + 1), place),
     discard: () => scratch.close(),

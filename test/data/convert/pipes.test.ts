@@ -6,7 +6,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SystemError } from '../../../src/base/errors.ts';
 import { copyPipe } from '../../../src/data/convert/pipe.ts';
-import type { ScratchFile } from '../../../src/base/files/address.ts';
 import { CONTROL_BYTES, controlCell } from '../../../src/data/tasks.ts';
 import { captureLoadError, put, loadPlainSamples } from '../../helpers/loading.ts';
 import { closeHosts, host } from '../../helpers/ways.ts';
@@ -59,7 +58,7 @@ if (hasPipes) {
   test('pipes: an aborted load fails with ERR_ABORTED instead of blocking', async () => {
     const control = new SharedArrayBuffer(CONTROL_BYTES);
     new Int32Array(control)[controlCell.cancel] = 1;
-    const to = { place: '' } as ScratchFile;
+    const to = '';
     const waited = copyPipe(pipe(), { to, control, notify: () => undefined });
     assert.is(await waited.catch((error: SystemError) => error.code), 'ERR_ABORTED');
   });
