@@ -3,6 +3,7 @@
 import {
   BAD_COUNT, BAD_INDEX, BAD_TERMS, HIGH_INDEX, HIGH_WORD, LOW_INDEX, NO_COLON, OUTPUT_FULL,
   NUMBER, finish, isBlank, lineEnd, fail, skipBlanks, skipLine,
+  BLANK_LINES, COMMENT_LINES, countSkip,
 } from './codes';
 import { storeLabel } from './labels';
 import { readNumber } from './number';
@@ -51,6 +52,7 @@ export function parse_bags(
     if (comment) p = skipLine(p);
     let skip = lineEnd(p);
     if (skip != 0 && (comment || head != 0)) {
+      countSkip(state, comment ? COMMENT_LINES : BLANK_LINES);
       p += skip;
       line++;
       continue;

@@ -9,6 +9,7 @@
 //           64 f64 the last number read
 //           72 i32 unknown words      76 i32 bytes that are not UTF-8     128 … a word
 //           80 i32 notes: bits for texts that were not read literally
+//           96 … 4 × i32: counts of lines without a row, by reason; the caller clears them
 //
 // Every parse kernel reads whole lines: the byte before `end` is a line feed. No token contains a line feed. So a
 // scan that stops at line feeds never leaves the text, whatever its bytes are.
@@ -44,6 +45,13 @@ export const AMBIGUOUS_NUMBER: i32 = 40;
 
 export const NUMBER: usize = 64;
 export const NOTES: usize = 80;
+export const BLANK_LINES: usize = 96, COMMENT_LINES: usize = 100, HEADER_LINES: usize = 104, UNRATED_LINES: usize = 108;
+
+/** Counts a line that gives no row. A load fails if any line is neither a row nor counted. */
+@inline
+export function countSkip(state: usize, reason: usize): void {
+  store<i32>(state + reason, load<i32>(state + reason) + 1);
+}
 
 /** Records the error `code` for the byte at `at`, in line `line` and field `field`. Returns the code. */
 export function fail(state: usize, code: i32, at: usize, line: i32, field: i32): i32 {

@@ -3,6 +3,7 @@ import { findClosingQuote } from './cells';
 import {
   AFTER_QUOTE, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, FEW_FIELDS, LARGE_NUMBER,
   MANY_FIELDS, NOTES, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isBlank, lineEnd, fail,
+  BLANK_LINES, countSkip,
 } from './codes';
 import { storeLabel } from './labels';
 import { digitAfterZero, isFiniteF32, readNumber, parseShortNumber } from './number';
@@ -54,6 +55,7 @@ export function parse_csv(
     p = skipPadding(p, delimiter);
     const blank = lineEnd(p);
     if (blank != 0) {
+      countSkip(state, BLANK_LINES);
       p += blank;
       line++;
       continue;

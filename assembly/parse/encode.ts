@@ -4,7 +4,7 @@
 //   1. read      each record of the plan: cells ──▶ its values and output columns; effects on the rows
 //   2. number    the rows that are kept
 //   3. write     tallies, labels and ids; dense rows by column, or sparse rows by row
-import { EMPTY_FIELD, LARGE_NUMBER, NOTES, OUTPUT_FULL, fail, finish } from './codes';
+import { EMPTY_FIELD, LARGE_NUMBER, NOTES, OUTPUT_FULL, fail, finish, HEADER_LINES, countSkip } from './codes';
 import { increment, isMissingLabel } from './cells';
 import { COLUMN_BYTES, INSTANT_VALUES, countEntries, findLine, loadCells, loadValueType, locateEntry, locateRowEntry } from './columns';
 import { toLocalDays, extractDateParts } from './dates';
@@ -217,6 +217,7 @@ function numberRows(rows: i32, labelled: bool, label: usize, target: usize, effe
     store<i32>(keptIndex + (<usize>row << 2), all == 0 ? kept++ : -1);
     unlabelled += i32((all & (UNLABELLED | NOT_DATA)) == UNLABELLED);
     incomplete += i32(all == INCOMPLETE);
+    if ((all & NOT_DATA) != 0) countSkip(state, HEADER_LINES);
   }
   store<i32>(state, unlabelled, 28);
   store<i32>(state, incomplete, 36);

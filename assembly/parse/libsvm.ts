@@ -5,6 +5,7 @@ import {
   BAD_INDEX, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, HIGH_INDEX, DUPLICATE_INDEX, LARGE_NUMBER, LOW_INDEX, NOTES,
   NO_COLON, NO_LABEL, OUTPUT_FULL, NUMBER, finish, isBlank, lineEnd, fail, skipBlanks,
   skipLine,
+  BLANK_LINES, COMMENT_LINES, countSkip,
 } from './codes';
 import { storeLabel } from './labels';
 import { isFiniteF32, readNumber, subtractOffset } from './number';
@@ -129,6 +130,7 @@ export function parse_libsvm(
     let skip = lineEnd(p);
     if (skip != 0) {
       if (c != COMMENT) notes |= EMPTY_LINES;
+      countSkip(state, c == COMMENT ? COMMENT_LINES : BLANK_LINES);
       p += skip;
       line++;
       continue;

@@ -2,6 +2,7 @@
 import {
   BAD_NUMBER, DONE, EMPTY_FIELD, LARGE_NUMBER, MANY_FIELDS, OUTPUT_FULL, NUMBER, AMBIGUOUS_NUMBER, finish, isBlank,
   isComment, fail, skipBlanks, skipLine,
+  BLANK_LINES, COMMENT_LINES, UNRATED_LINES, countSkip,
 } from './codes';
 import { isMissing, findClosingQuote, unescapeQuotes } from './cells';
 import { skipPadding } from './csv';
@@ -130,6 +131,7 @@ export function parse_named_ratings(
   const width: usize = delimiter == COLON ? 2 : 1;
   for (; p < end; line++) {
     if (isComment(p, comment)) {
+      countSkip(state, COMMENT_LINES);
       p = skipLine(p) + 1;
       continue;
     }
@@ -199,7 +201,10 @@ export function parse_named_ratings(
       errorField = ctz(missing);
     }
     p++;
-    if (!filled || (code == DONE && isNaN(x))) continue;
+    if (!filled || (code == DONE && isNaN(x))) {
+      countSkip(state, filled ? UNRATED_LINES : BLANK_LINES);
+      continue;
+    }
     if (code != DONE) {
       incomplete += i32(code == EMPTY_FIELD);
       // Reports the first unreadable line if there is one, else the first line with a missing field.

@@ -3,6 +3,7 @@ import { toCount } from './bags';
 import {
   BAD_COUNT, BAD_ID, BAD_LABEL, BAD_NUMBER, DONE, EMPTY_FIELD, ID_RANGE, LARGE_ID, LARGE_NUMBER,
   MANY_ENTRIES, MANY_FIELDS, NUMBER, ROW_ORDER, finish, isBlank, lineEnd, fail, skipBlanks, skipLine,
+  BLANK_LINES, countSkip,
 } from './codes';
 import { storeLabel } from './labels';
 import { isFiniteF32, readNumber } from './number';
@@ -81,6 +82,7 @@ export function parse_ratings(
     p = skipBlanks(p);
     let skip = lineEnd(p);
     if (skip != 0) {
+      countSkip(state, BLANK_LINES);
       p += skip;
       line++;
       continue;

@@ -1,6 +1,6 @@
 // Splits lines of delimited text into typed columns (columns.ts). Plain numbers and ISO dates become values, and all
 // other cells entries of the column's dictionary, which point into the text.
-import { OPEN_QUOTE, finish, isComment, lineEnd, fail, skipLine } from './codes';
+import { OPEN_QUOTE, finish, isComment, lineEnd, fail, skipLine, BLANK_LINES, COMMENT_LINES, countSkip } from './codes';
 import {
   skipRowEnd, loadCellStart, loadCellEnd, trimCellStart, trimCellEnd, hashText, nextCell, setDelimiter, readCell, isSameText,
   isUnquoted, findTextEnd, trimmedEnd,
@@ -108,6 +108,7 @@ export function table_split(
     let first = p;
     while (load<u8>(first) == 32 || (load<u8>(first) == 9 && delimiter != 9)) first++;
     if (lineEnd(first) != 0 || isComment(first, comment)) {
+      countSkip(state, lineEnd(first) != 0 ? BLANK_LINES : COMMENT_LINES);
       p = skipLine(first) + 1;
       continue;
     }

@@ -5,6 +5,7 @@ import { loadCellStart, loadCellEnd, isMissing, readCell, packLowercase } from '
 import {
   BAD_COUNT, BAD_DATE, EMPTY_FIELD, FEW_FIELDS, MANY_FIELDS, NOTES, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isBlank,
   lineEnd, fail, skipBlanks, skipLine,
+  BLANK_LINES, countSkip,
 } from './codes';
 import { DAY_FIRST, MONTH_FIRST, YEAR, date_read, daysToYears } from './dates';
 import { storeLabel } from './labels';
@@ -101,6 +102,7 @@ export function parse_documents(
   for (; p < end; line++) {
     const blank = lineEnd(skipBlanks(p));
     if (blank != 0) {
+      countSkip(state, BLANK_LINES);
       p = skipLine(p) + 1;
       continue;
     }

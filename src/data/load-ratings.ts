@@ -23,18 +23,20 @@ import {
 } from './load/rating-plans.ts';
 import { withSession, type LoadHost, type Session } from './load/session.ts';
 import { mergeShardedPairs } from './load/sharded-pairs.ts';
-import { describeSpillFile, isSharded } from './load/shares.ts';
+import { checkLoadedRows, describeSpillFile, isSharded } from './load/shares.ts';
 import { describeMerge, type MergeMode } from './merge-pairs.ts';
 import { maxIdSpan } from './probe/id-span.ts';
 import { MIN_TIMESTAMP } from './probe/roles.ts';
 import type { Format, RatingsShape, Probes } from './probe/shapes.ts';
 import { resetSpillFile } from '../engine/dataset/spill/locations.ts';
+import { skipRows, type RowCounts } from '../base/row-counts.ts';
 
 export { readUserList } from './load/user-list.ts';
 export { findRoleCandidates, isOpinionName } from './probe/roles.ts';
 
 export type LoadedRatings = Ratings & {
   readonly format: Format;
+  readonly rowCounts: RowCounts;
   /** Notes on changes to the ratings. */
   readonly notes: readonly string[];
   readonly warnings: readonly string[];
@@ -84,6 +86,7 @@ async function readAll(
     kind: 'ratings',
     format,
     count,
+    rowCounts: parsed.rowCounts,
     users: user.size,
     userBase: user.base,
     items: item.size,
@@ -137,9 +140,10 @@ async function readMerged(
   }
   const { seen, merged } = paired;
   if (merged === undefined || mergeMode === undefined) return { ...data, seen };
-  const { repeated: _r, returned: _, ...ratings } = merged;
+  const { repeated, returned, ...ratings } = merged;
+  const rowCounts = skipRows(data.rowCounts, { mergedPair: repeated, returnedPurchase: returned });
   requireRows(ratings.count, probes[0].path);
-  return { ...data, ...ratings, seen, notes: describeMerge(merged, mergeMode) };
+  return { ...data, ...ratings, seen, rowCounts, notes: describeMerge(merged, mergeMode) };
 }
 
 /**
@@ -250,6 +254,12 @@ async function readFiles(
       ...(await readProbed(session, probes, options)),
       ...(legacyTypes && { legacyTypes }),
     };
+    await checkLoadedRows(
+      session,
+      paths[0]!,
+      ratings.rowCounts,
+      sumBy(ratings.blocks, ({ count }) => count),
+    );
     if (!isSharded(session)) return ratings;
     const countsByHost = await session.comm.allGather(ratings.blocks.map(({ count }) => count));
     return { ...ratings, countsByHost };

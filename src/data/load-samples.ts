@@ -29,6 +29,7 @@ import { warnOfNoEffect } from './convert/detect-format.ts';
 import { checkOffsetFormat, findLostDigits, subtractsOffsets } from './load/rounded-formats.ts';
 import type { ColumnTable } from './columns/store.ts';
 import { listOffsets } from './offsets/saved.ts';
+import { checkLoadedRows } from './load/shares.ts';
 
 export type { LoadHost, LoadOptions } from './load/session.ts';
 export type { Column, ColumnBatch } from './columns/batch.ts';
@@ -176,6 +177,12 @@ export async function loadSamplesInSession(
 ): Promise<LoadedSamples> {
   const { like, extend, labels, rowColumns = {} } = options;
   let read = warnOfMissingGroups(await readSamples(session, paths, options), options);
+  await checkLoadedRows(
+    session,
+    paths[0]!,
+    read.rowCounts,
+    sumBy(read.blocks, ({ rows }) => rows),
+  );
   if (like === undefined && read.schema !== undefined && !session.legacyTypes)
     read = { ...read, schema: { ...read.schema, logicalTypes: true } };
   const columnOffsets = like === undefined || read.schema !== undefined ? [] : listOffsets(like);

@@ -41,6 +41,7 @@ import type { PackedFormat } from '../base/packed-formats.ts';
 import type { NamedArguments, KernelName } from '../engine/memory/signatures.ts';
 import type { BlockStats, MergeResult, MergeOptions, RangeMerge } from './merge-pairs.ts';
 import { readerArguments } from '../engine/memory/reader-arguments.ts';
+import type { SkippedRows } from '../base/row-counts.ts';
 
 export type LoaderTask =
   | ProbeTask
@@ -374,9 +375,11 @@ export type ParseResult = {
   readonly kind: 'parsed';
   readonly lines: number;
   readonly rows: number;
+  /** Those of the `lines` that are not records. */
+  readonly blankLines: number;
+  readonly skipped: SkippedRows;
+  /** Entries or words that the model has no column for. */
   readonly dropped: number;
-  /** Rows of a table that are left out for missing cells. */
-  readonly incompleteRows: number;
   /** Number of rows added as mirror images of the file's entries, for a symmetric matrix. */
   readonly mirrored: number;
   /** Bit flags, defined by the kernel, for the kinds of cells that were not read literally. */

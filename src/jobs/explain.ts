@@ -7,6 +7,7 @@ import type { Explanation } from '../models/explain/explanation.ts';
 import { readFilesForModel, withModel, type AppliedModel } from './applied-model.ts';
 import type { ExplainJob, JobDone, JobHooks } from './job.ts';
 import { selectTableOptions } from './training-data.ts';
+import { pickRowCounts, type RowCounts } from '../base/row-counts.ts';
 
 /** The error for a model of texts or ratings: it points to `topics` or `recommend`. */
 function wrongCommandError(
@@ -29,7 +30,7 @@ export async function explainTrained(
     input: inputOptions,
   }: Omit<ExplainJob, 'command' | 'threads'>,
   hooks: JobHooks,
-): Promise<Explanation> {
+): Promise<{ readonly explanation: Explanation; readonly rowCounts?: RowCounts }> {
   const isSingleTarget = listTargetNames(saved.facts) === undefined;
   // With several targets, the label names the one to explain.
   const trained = isSingleTarget ? saved : selectTarget(saved, inputOptions.label).trained;
@@ -45,12 +46,17 @@ export async function explainTrained(
   };
   const data =
     paths.length > 0 ? await readFilesForModel(reading, paths, { model, trained }) : undefined;
-  return explainModel(session, { model, trained }, { ...ask, data: data as Samples | undefined });
+  const explanation = await explainModel(
+    session,
+    { model, trained },
+    { ...ask, data: data as Samples | undefined },
+  );
+  return { explanation, ...pickRowCounts(data) };
 }
 
 /** @throws ERR_CONFIG for a model without columns, and the errors of `explainModel` */
 export const explainJob = (job: ExplainJob, hooks: JobHooks): Promise<JobDone> =>
   withModel(job, hooks, async (applied) => {
-    const explanation = await explainTrained(applied, job, hooks);
-    return { command: 'explain', model: applied.trained.model, explanation };
+    const explained = await explainTrained(applied, job, hooks);
+    return { command: 'explain', model: applied.trained.model, ...explained };
   });

@@ -8,11 +8,15 @@ import type { FormatPool } from '../data/loader-pool.ts';
 export const inlineTasks = 64;
 const tasksPerThread = 4;
 
+type FormattedRows = { readonly text: Uint8Array | Promise<Uint8Array>; readonly rows: number };
+
 type FormatQueue = {
   /** Queues a task, or text that is already formatted. */
   readonly submit: (task: FormatTask | Uint8Array) => Promise<void>;
   /** Writes all that is pending. */
   readonly finish: () => Promise<void>;
+  /** The rows of the tasks whose text has been written. A task without fields is a header. */
+  readonly countRows: () => number;
   readonly close: () => Promise<void>;
 };
 
@@ -22,26 +26,34 @@ export function openFormatQueue(
   write: (bytes: Uint8Array) => Promise<void>,
 ): FormatQueue {
   const poolThreads = Math.min(threads, limits.formattersMax);
-  const pending: Promise<Uint8Array>[] = [];
+  const pending: FormattedRows[] = [];
   let pool: FormatPool | undefined;
-  let submitted = 0;
+  let [submitted, written] = [0, 0];
+  const writeRows = async ({ text, rows }: FormattedRows) => {
+    await write(await text);
+    written += rows;
+  };
   const finish = async () => {
-    while (pending.length > 0) await write(await pending.shift()!);
+    while (pending.length > 0) await writeRows(pending.shift()!);
   };
   return {
     async submit(task) {
       if (task instanceof Uint8Array) return finish().then(() => write(task));
-      if (threads === 1 || submitted++ < inlineTasks) return write(formatRows(task));
+      const rows = task.fields.length === 0 ? 0 : task.rows;
+      if (threads === 1 || submitted++ < inlineTasks)
+        return writeRows({ text: formatRows(task), rows });
       pool ??= (await import('../data/loader-pool.ts')).createFormatPool(poolThreads);
       const text = pool.run(task);
       // A failure is thrown when its turn comes.
       text.catch(() => undefined);
-      if (pending.push(text) > tasksPerThread * poolThreads) await write(await pending.shift()!);
+      if (pending.push({ text, rows }) > tasksPerThread * poolThreads)
+        await writeRows(pending.shift()!);
     },
     finish,
+    countRows: () => written,
     async close() {
       // piscina throws an uncaught error if a result arrives after the pool was destroyed.
-      await Promise.allSettled(pending);
+      await Promise.allSettled(pending.map(({ text }) => Promise.resolve(text)));
       await pool?.close();
     },
   };

@@ -36,6 +36,7 @@ import type { SearchSummary } from '../models/search/tune.ts';
 import type { SearchSpec } from './search/spec.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
 import type { JsonVersion } from '../base/compat/results.ts';
+import type { RowCounts } from '../base/row-counts.ts';
 
 export type InputOptions = FileFormatOptions & {
   /** CSV: name or number of the label column, or `last`. */
@@ -371,6 +372,8 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   readonly clusters?: readonly Cluster[];
   /** The components, for models that compute the share of each. */
   readonly factors?: readonly Factor[];
+  /** What became of the records of the training data. Absent if a custom program reads its files itself. */
+  readonly rowCounts?: RowCounts;
   /** The target and the feature columns. */
   readonly training?: DataSummary;
   /** If several models were tried: the best, with its options. */
@@ -437,7 +440,10 @@ export type ReplayDone = {
   readonly runs: { readonly replayed: number; readonly deterministic: number };
 };
 
-export type JobDone =
+/** `rowCounts`: of the data that a saved model was applied to. */
+export type JobDone = CommandResult & { readonly rowCounts?: RowCounts };
+
+type CommandResult =
   | { readonly command: 'inspect'; readonly files: readonly Inspection[] }
   | { readonly command: 'replay'; readonly result: ReplayDone }
   | { readonly command: 'simulate'; readonly result: SimulateDone }

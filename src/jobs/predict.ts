@@ -40,6 +40,7 @@ import { selectTableOptions } from './training-data.ts';
 import { predictsByRows } from './saved-model.ts';
 import { withSpillCleanup } from './spill.ts';
 import { extractPreprocessing, type Preprocessing } from '../data/preprocessing.ts';
+import { checkRowCounts, pickRowCounts } from '../base/row-counts.ts';
 
 /** The model and the data of a job. The kind of data is known only at run time, so it is typed `never`. */
 type Scored = Omit<AppliedModel, 'model'> & {
@@ -235,7 +236,15 @@ export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDo
           seen && (await model.ranking?.(session, trained, { data, seen: seen as never, top }));
         const metrics = { ...evaluation.metrics, ...ranked };
         const page = job.page && { page: job.page.file };
-        return { command: 'evaluate', model: trained.model, rows, ...evaluation, metrics, ...page };
+        return {
+          command: 'evaluate',
+          model: trained.model,
+          rows,
+          ...pickRowCounts(data),
+          ...evaluation,
+          metrics,
+          ...page,
+        };
       });
     });
   };
@@ -389,13 +398,15 @@ const readRows: ReadRows = async (job, { applied, hooks }, use) => {
     return use(data, async (own, share, sink) => {
       const format = { as, gzip: parseOutputName(job.out).gzip, threads: host.threads } as const;
       const layout = layOutPredictions({ as, raw, probabilities });
-      await withTableWriter(await openTableWriter(layout, format, sink), async (write) => {
+      const writer = await openTableWriter(layout, format, sink);
+      await withTableWriter(writer, async (write) => {
         const offset = share.data.kind === 'corpus' ? share.data.first : share.first;
         for await (const { predictions, names, first } of iteratePredictions(job, own, share)) {
           const kept = await readKept?.(offset + first, countPredictions(predictions));
           await write({ predictions, names: kept ? { kept } : names });
         }
       });
+      return writer.countRows();
     });
   }).finally(copier?.close);
 };
@@ -414,10 +425,8 @@ export function predictJob(job: PredictJob, hooks: JobHooks): Promise<JobDone> {
   if (out !== undefined && isFolderPath(out)) {
     return withPredictor(async (applied) => {
       const { predictParts } = await import('./parts/predict-parts.ts');
-      return {
-        ...done,
-        rows: await predictParts({ ...job, out }, { applied, hooks, read: readRows }),
-      };
+      const rowCounts = await predictParts({ ...job, out }, { applied, hooks, read: readRows });
+      return { ...done, rows: rowCounts.used, rowCounts };
     });
   }
   return withOutput(out, hooks, (sink) =>
@@ -425,13 +434,17 @@ export function predictJob(job: PredictJob, hooks: JobHooks): Promise<JobDone> {
       readRows(job, { applied, hooks }, async (data, write) => {
         const [share, rows] = [{ data, first: 0 }, countRecords(data)];
         if (previewRows === undefined) {
-          await write(applied, share, sink);
-          return { ...done, rows };
+          const written = await write(applied, share, sink);
+          return {
+            ...done,
+            rows,
+            rowCounts: checkRowCounts(job.data[0]!, data.rowCounts!, written),
+          };
         }
         const preview = createPreviewCollector(previewRows, applied.trained);
         for await (const { predictions, names, first } of iteratePredictions(job, applied, share))
           preview.add(predictions, names, first);
-        return { ...done, rows, preview: preview.end() };
+        return { ...done, rows, ...pickRowCounts(data), preview: preview.end() };
       }),
     ),
   );

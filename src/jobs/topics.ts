@@ -9,6 +9,7 @@ import {
 import { withExcerpts } from './input.ts';
 import type { JobDone, JobHooks, TopicsJob } from './job.ts';
 import { predictsByRows } from './saved-model.ts';
+import { pickRowCounts } from '../base/row-counts.ts';
 
 /** @throws ERR_CONFIG for a model without topics, and the errors of the model's `topics` */
 export function topicsJob(job: TopicsJob, hooks: JobHooks): Promise<JobDone> {
@@ -38,7 +39,7 @@ export function topicsJob(job: TopicsJob, hooks: JobHooks): Promise<JobDone> {
     const data = (await readFilesForModel({ host, hooks: quiet, input }, paths, applied)) as Corpus;
     const reading = { data: paths, input, remote: hooks.remote };
     const listing = await listWith(withExcerpts(session, reading, data), data);
-    return { command: 'topics', model: trained.model, listing };
+    return { command: 'topics', model: trained.model, listing, ...pickRowCounts(data) };
   };
   return withModel(job, hooks, list, predictsByRows);
 }

@@ -14,6 +14,7 @@ import type { JobHooks, TimeShares, TrainDone, Trained, TrainJob } from './job.t
 import { summarizeData } from './data-summary.ts';
 import type { Trainable } from './training-data.ts';
 import type { ModelSaver } from './model-saver.ts';
+import { pickRowCounts } from '../base/row-counts.ts';
 
 declare const PERPETUUM_VERSION: string;
 
@@ -121,6 +122,7 @@ async function summarizeResult(
     model: chosen === undefined ? job.model : 'auto',
     ...reported,
     ...end,
+    ...pickRowCounts(data),
     ...(dataSummary && { training: dataSummary }),
     ...(chosen && { bestModel: { model: job.model, options: chosen.options } }),
     ...(test && { test }),

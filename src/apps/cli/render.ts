@@ -13,6 +13,7 @@ import { wrapHanging, widthMax } from './results/text-layout.ts';
 import { formatResult, formatResultJson } from './result.ts';
 import { StatusLines } from './status-lines.ts';
 import { formatJsonLine } from './json-line.ts';
+import { formatRowCounts } from '../../base/row-counts.ts';
 
 export type Screen = {
   out(text: string): void;
@@ -213,6 +214,8 @@ export class Renderer {
 
   result(done: JobDone, job: Job): void {
     this.#end();
+    const { rowCounts } = done.command === 'train' ? done.result : done;
+    if (rowCounts && rowCounts.used < rowCounts.read) this.note(formatRowCounts(rowCounts));
     if (this.#view.json)
       for (const line of formatResultJson(done, this.#view.jsonVersion)) this.#out(line);
     else {

@@ -27,6 +27,7 @@ import { formatTraining } from './results/training.ts';
 import { formatWrittenFiles } from './results/written.ts';
 import { getTrainedModel, type JsonVersion } from '../../base/compat/results.ts';
 import { formatJsonLine } from './json-line.ts';
+import { pickRowCounts } from '../../base/row-counts.ts';
 
 const defaultStyle: OutputStyle = { width: 80, details: false };
 
@@ -141,7 +142,10 @@ export function formatResultJson(done: JobDone, jsonVersion?: JsonVersion): read
   return createResultEvents(done).map((event) => formatJsonLine(event, context));
 }
 
-/** The final events of a job. `predict` and `recommend` have none, since their output is the result. */
+const isStandardOutput = (out: string | null) =>
+  out === null || /^\/(dev\/stdout|(dev|proc\/self)\/fd\/1)$/.test(out);
+
+/** The final events of a job. `predict` and `recommend` have none if their rows go to standard output. */
 export function createResultEvents(done: JobDone): readonly object[] {
   switch (done.command) {
     case 'train':
@@ -152,8 +156,10 @@ export function createResultEvents(done: JobDone): readonly object[] {
       return [{ event: 'done', ...all }];
     }
     case 'predict':
-    case 'recommend':
-      return [];
+    case 'recommend': {
+      const { command: _, ...all } = done;
+      return isStandardOutput(done.out) ? [] : [{ event: 'done', ...all }];
+    }
     case 'inspect':
       return done.files.map((file) => ({ event: 'file', ...file }));
     case 'topics': {
@@ -167,13 +173,17 @@ export function createResultEvents(done: JobDone): readonly object[] {
         const { overTime } = done.listing.rows[i] ?? {};
         return { event: 'topic', ...detail, ...(overTime && { overTime }) };
       });
-      return [...rows, { event: 'done', model: done.model, ...all }];
+      return [...rows, { event: 'done', model: done.model, ...all, ...pickRowCounts(done) }];
     }
     case 'explain': {
       const { columns, clusters = [], ...all } = done.explanation;
       const rows = columns.map((column) => ({ event: 'column', ...column }));
       const clusterRows = clusters.map((cluster) => ({ event: 'cluster', ...cluster }));
-      return [...rows, ...clusterRows, { event: 'done', model: done.model, ...all }];
+      return [
+        ...rows,
+        ...clusterRows,
+        { event: 'done', model: done.model, ...all, ...pickRowCounts(done) },
+      ];
     }
     case 'replay':
       return [{ event: 'done', ...done.result }];

@@ -19,6 +19,7 @@ import { minBy, maxBy } from '../../base/lists.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 import { parseShare } from '../load/shares.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
+import { declareRows } from '../../base/row-counts.ts';
 
 const countCorpusDefaults = {
   unknown: 0,
@@ -203,6 +204,7 @@ async function loadTriples(context: LoadContext): Promise<RawCorpus> {
   }
   return {
     documents,
+    rowCounts: declareRows(documents),
     named: false,
     blocks: await buildDocuments(session, probe, { documents, columns }),
     base: shift?.column === 1 ? 0 : 1,

@@ -5,7 +5,7 @@ import type { Corpus, CorpusBlock } from '../../engine/dataset/dataset.ts';
 import { limits } from '../../base/limits.ts';
 import { distinctLabels, type ParsedFiles } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
-import { describeSpillFile, localRowRange } from '../load/shares.ts';
+import { checkLoadedRows, describeSpillFile, localRowRange } from '../load/shares.ts';
 import { sliceDocuments, sliceBlocks, type RawRows } from '../../engine/dataset/rows/slice.ts';
 import { sumBy } from '../../base/lists.ts';
 import {
@@ -16,6 +16,7 @@ import {
 } from '../load/classes.ts';
 import { concatArrays } from '../../base/concat.ts';
 import type { Format, Probe } from '../probe/shapes.ts';
+import type { RowCounts } from '../../base/row-counts.ts';
 
 /** A block as it was parsed; its offsets are 0 if it is on another host. */
 export type RawBlock = RawRows & {
@@ -39,7 +40,7 @@ type LabelOptions = {
 
 export async function labelBlocks(
   session: Session,
-  { pieces, rows }: ParsedFiles,
+  { pieces, rows, rowCounts }: ParsedFiles,
   { known, named, optional = false }: LabelOptions,
 ) {
   const texts = await distinctLabels(pieces).catch((thrown: unknown) => {
@@ -63,7 +64,7 @@ export async function labelBlocks(
     ...(usable && pickUnknownClasses(usable)),
     ...(!usable && { isLeftOut: true }),
   };
-  return { documents: rows, blocks, named, classes, warnings, ...labelling };
+  return { documents: rows, rowCounts, blocks, named, classes, warnings, ...labelling };
 }
 
 /** Selects this host's documents, and returns them with the index of the first one. */
@@ -149,6 +150,7 @@ type DerivedKeys =
   | 'spill';
 
 export type RawCorpus = Omit<Corpus, DerivedKeys> & {
+  readonly rowCounts: RowCounts;
   /** Blocks of all documents; the blocks of other hosts have offsets of 0. */
   readonly blocks: readonly RawBlock[];
   /** Id of the first vocabulary word in the blocks; 0 if `map` is set. */
@@ -202,6 +204,12 @@ export async function finishCorpus(
   const { spill } = session;
   const local = selectLocalDocuments(session, { ...raw, path });
   const { counts, blocks } = await finishBlocks(session, local.blocks, raw, path);
+  await checkLoadedRows(
+    session,
+    path,
+    raw.rowCounts,
+    sumBy(blocks, (block) => block.documents),
+  );
   const all = await session.comm.allGather(counts);
   const total = (name: keyof typeof counts) => sumBy(all, (host) => host[name]);
   const [originalTokens, tokens, empty] = [

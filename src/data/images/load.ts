@@ -23,6 +23,7 @@ import { countOccurrences, formatTruncatedList, sumBy, findIndices } from '../..
 import { buildSampleClassMap, pickUnknownClasses } from '../load/classes.ts';
 import { allocateExactLabels } from '../exact-labels.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
+import { declareRows, skipRows, type RowCounts } from '../../base/row-counts.ts';
 
 /** `named`: images listed in a table, loaded instead of the files under the paths. */
 type ImagesOptions = SamplesOptions & { readonly named?: readonly ListedImage[] };
@@ -97,6 +98,7 @@ function describeShapes(
 }
 
 type ImageScan = {
+  readonly rowCounts: RowCounts;
   readonly images: readonly ListedImage[];
   readonly image: ImageShape;
   readonly notes: readonly string[];
@@ -224,7 +226,8 @@ async function scanImages(
   paths: readonly string[],
   options: ImagesOptions,
 ): Promise<ImageScan> {
-  const files = options.named ?? (await listLabelledFiles(session, paths, options));
+  const listed = options.named ?? (await listLabelledFiles(session, paths, options));
+  const files = listed.filter(({ isSkipped }) => !isSkipped);
   const { imagesMax } = limits;
   if (files.length > imagesMax) {
     const rule = `at most ${imagesMax} images, got ${files.length} files`;
@@ -256,6 +259,10 @@ async function scanImages(
   return {
     images,
     image,
+    rowCounts: skipRows(declareRows(listed.length), {
+      missingLabel: listed.length - files.length,
+      unreadable: others.length,
+    }),
     notes: [describeShapes(shapes, image, options)],
     warnings: [
       ...(others.length === 0 ? [] : [skipWarning]),
@@ -365,6 +372,7 @@ export async function loadImages(
   requireLabels(all, options);
   session.setTotalBytes(sumBy(all, ({ bytes }) => bytes));
   const { images, rows, x, first, failed } = await decodeLocalShare(session, scan);
+  const damaged = new Set(failed.map(({ path }) => path));
   const skipWarning = reportFailures(failed, images.length, all.length);
   const labels = images.map(({ label }) => (isNumeric ? undefined : label));
   const classes = buildSampleClassMap(await collectLabels(labels, images[0]?.path ?? ''), options);
@@ -380,6 +388,9 @@ export async function loadImages(
   return {
     ...sampleDefaults,
     format: 'images',
+    rowCounts: skipRows(scan.rowCounts, {
+      unreadable: all.filter(({ path }) => damaged.has(path)).length,
+    }),
     storage: isDeep ? 'f32' : 'u8',
     labels: isNumeric ? 'number' : 'class',
     rows: images.length,

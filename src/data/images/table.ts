@@ -20,7 +20,11 @@ import { positionedError } from '../parse/codes.ts';
 import { sumBy, findIndices } from '../../base/lists.ts';
 import { createLineNormalizer } from '../convert/normalize-lines.ts';
 
-export type ListedImage = NamedFile & { readonly label?: string };
+export type ListedImage = NamedFile & {
+  /** Its row has no label. */
+  readonly isSkipped?: true;
+  readonly label?: string;
+};
 
 const HEAD_BYTES = 64 * 1024;
 const namedImage = new RegExp(`\\.(${imageExtensions})(["'\\s,;|]|$)`, 'i');
@@ -203,7 +207,7 @@ export async function readImageList(
     const rule = `${path}: an image model has one target, but the table has several candidates`;
     throw new SystemError('ERR_DATA', `${rule} (${names.join(', ')}); choose one with --label`);
   }
-  return listed.flatMap((row): ListedImage[] => {
+  return listed.map((row): ListedImage => {
     const name = row.cells[file] ?? '';
     const [image, other] = find(name);
     if (image === undefined || other !== undefined) {
@@ -214,8 +218,10 @@ export async function readImageList(
       throw positionedError(path, row.line, 1, rule, `"${name}"`);
     }
     const label = readLabel?.(row);
-    if (label !== undefined && !isMissingLabel(label)) return [{ ...image, label }];
+    if (label !== undefined && !isMissingLabel(label)) return { ...image, label };
     // As in tables, rows without a label are not used for training.
-    return label !== undefined && options.like === undefined ? [] : [image];
+    return label !== undefined && options.like === undefined
+      ? { ...image, isSkipped: true }
+      : image;
   });
 }

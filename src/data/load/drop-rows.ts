@@ -1,8 +1,9 @@
-// Drops rows from freshly loaded samples, in place. All rows must be in the memory of this host.
+// Drops the rows without weight from freshly loaded samples, in place. All rows must be in the memory of this host.
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
+import { skipRows } from '../../base/row-counts.ts';
 
 /** Moves the given rows, in ascending order, to the start of a block. */
 function compactBlock(
@@ -78,6 +79,9 @@ export function keepRows(
   return {
     ...data,
     rows: rows.length,
+    ...(data.rowCounts && {
+      rowCounts: skipRows(data.rowCounts, { zeroWeight: data.rows - rows.length }),
+    }),
     nonzeros: sumBy(blocks, ({ nonzeros }) => nonzeros),
     blocks,
     classes: fixedClasses ? data.classes : dropAbsentClasses(data.classes, labels),

@@ -27,6 +27,7 @@ import type { Session } from './session.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { isFailedParse } from './shared-tasks.ts';
 import { runSharded } from '#node/data/load/shared-tasks';
+import { addSkipped, countSkipped, sumRowCounts, type RowCounts } from '../../base/row-counts.ts';
 
 /** A file, the rules for its lines, and the destination of its values. */
 export type FilePlan = {
@@ -56,7 +57,7 @@ export type LocatedBlock = ParsedBlock & {
 export type ParsedFiles = {
   readonly pieces: readonly LocatedBlock[];
   readonly dropped: number;
-  readonly incompleteRows: number;
+  readonly rowCounts: RowCounts;
   readonly rows: number;
   readonly bytesOnly: boolean;
   /** Flags set by the parse kernel, ORed over all tasks. */
@@ -208,6 +209,18 @@ async function checkEntryCount(
   throw positionedError(plan.probe.path, line, 1, rule, 'the end of the file');
 }
 
+/** The records of a text are its lines, with their mirror images in a symmetric matrix. A typed table declares its own. */
+function countFileRows({ typed, skipped = {} }: Probe, results: readonly ParseResult[]): RowCounts {
+  const records = typed
+    ? (typed.chunks.at(-1)?.last ?? 0) - (typed.chunks[0]?.first ?? 0)
+    : sumBy(results, ({ lines, blankLines, mirrored }) => lines - blankLines + mirrored);
+  return {
+    read: records + countSkipped(skipped),
+    used: sumBy(results, ({ rows }) => rows),
+    skipped: results.reduce((sum, result) => addSkipped(sum, result.skipped), skipped),
+  };
+}
+
 /**
  * Parses the files in order, on all threads. With `whole`, each host parses everything. With `shared`, each host parses
  * its share and receives the blocks of all hosts, but without the addresses of remote blocks.
@@ -259,7 +272,7 @@ export async function parseFiles(
     tasks,
     results,
     dropped: sumBy(all, (result) => result.dropped),
-    incompleteRows: sumBy(all, (result) => result.incompleteRows),
+    rowCounts: sumRowCounts(plans.map(({ probe }, i) => countFileRows(probe, results[i]!))),
     rows: sumBy(all, (result) => result.rows),
     bytesOnly: all.every((result) => result.bytesOnly),
     notes: all.reduce((bits, result) => bits | result.notes, 0),

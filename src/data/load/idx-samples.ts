@@ -15,6 +15,7 @@ import { buildSampleClassMap, pickUnknownClasses } from './classes.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 import { allocateExactLabels } from '../exact-labels.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
+import { declareRows } from '../../base/row-counts.ts';
 
 /** Positions in a binary file are reported as line 1, with the 1-based byte offset as the column. */
 const sizeError = ({ path }: Probe, column: number, rule: string, actual: string) =>
@@ -152,6 +153,7 @@ export async function loadIdx(
   return {
     ...sampleDefaults,
     format: 'idx',
+    rowCounts: declareRows(rows),
     storage: floats ? 'f32' : 'u8',
     scale: floats ? 1 : 1 / 255,
     rows,

@@ -19,6 +19,7 @@ import { allocateCleared } from '../../engine/memory/arena.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
 import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
+import { declareRows } from '../../base/row-counts.ts';
 
 /** Marks a row that has no label yet. It is not a valid class index, and reads as NaN in f32. */
 const NO_LABEL = -2;
@@ -198,6 +199,7 @@ export async function loadMtx(
   return {
     ...sampleDefaults,
     format: 'mtx',
+    rowCounts: declareRows(rows),
     labels: options.labels ?? 'class',
     rows,
     columns,

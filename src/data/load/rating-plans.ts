@@ -155,21 +155,17 @@ function firstSkippedError(plans: readonly FilePlan[], results: ParsedFiles['res
 }
 
 /**
- * Warnings about skipped lines: `incompleteRows` lines have a missing cell, the rest are unreadable.
+ * Warnings about lines that have a missing cell, or are unreadable.
  * @throws ERR_DATA if there are too many
  */
 export function reportSkippedLines(
   plans: readonly FilePlan[],
-  {
-    results,
-    rows,
-    dropped,
-    incompleteRows,
-  }: Pick<ParsedFiles, 'results' | 'rows' | 'dropped' | 'incompleteRows'>,
+  { results, rows, rowCounts }: Pick<ParsedFiles, 'results' | 'rows' | 'rowCounts'>,
 ): readonly string[] {
-  if (dropped === 0) return [];
+  const { missingValue: incompleteRows = 0, unreadable: invalid = 0 } = rowCounts.skipped;
+  if (incompleteRows + invalid === 0) return [];
   const error = firstSkippedError(plans, results);
-  const [all, invalid] = [rows + dropped, dropped - incompleteRows];
+  const all = rows + incompleteRows + invalid;
   const maxInvalid = Math.max(all >= MIN_LINES_TO_TOLERATE ? 1 : 0, MAX_INVALID_SHARE * all);
   if (invalid > maxInvalid || incompleteRows >= MAX_MISSING_SHARE * all) throw error;
   const count = (n: number) => (n === 1 ? 'dropped 1 line' : `dropped ${n} lines`);

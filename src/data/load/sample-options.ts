@@ -4,6 +4,7 @@ import type { FileFormatOptions, Format } from '../probe/shapes.ts';
 import type { SpillPolicy } from './spill-policy.ts';
 import type { LoadOptions } from './session.ts';
 import type { Preprocessing } from '../preprocessing.ts';
+import type { RowCounts } from '../../base/row-counts.ts';
 
 export type SamplesOptions = LoadOptions &
   FileFormatOptions & {
@@ -81,6 +82,7 @@ export const isForTraining = ({ like, extend }: Pick<SamplesOptions, 'like' | 'e
 
 export type LoadedSamples = Samples & {
   readonly format: Format;
+  readonly rowCounts: RowCounts;
   readonly labels: Labelling;
   /** Notes on changes to the data. */
   readonly notes?: readonly string[];

@@ -17,6 +17,7 @@ import {
 import type { Session } from './session.ts';
 import { isFailedParse } from './shared-tasks.ts';
 import { maxBy, sumBy } from '../../base/lists.ts';
+import { checkRowCounts, type RowCounts } from '../../base/row-counts.ts';
 
 /** The range of rows that this host holds, out of `rows` in total. */
 export function localRowRange(session: Session, rows: number): Range {
@@ -34,6 +35,17 @@ export const isSharded = ({ world, whole }: Session): boolean => world.size > 1 
 /** Gathers a value from each host, for summing. If every host holds all rows, returns only this host's value. */
 export async function gatherShards<T>(session: Session, local: T): Promise<readonly T[]> {
   return isSharded(session) ? session.comm.allGather(local) : [local];
+}
+
+/** Checks the counts of a load against the rows in the blocks of all hosts. `blockRows`: those of this host. */
+export async function checkLoadedRows(
+  session: Session,
+  path: string,
+  counts: RowCounts,
+  blockRows: number,
+): Promise<void> {
+  checkRowCounts(path, counts, counts.used);
+  checkRowCounts(path, counts, sumBy(await gatherShards(session, blockRows)));
 }
 
 /** The blocks that hold rows of this host and were parsed elsewhere. */

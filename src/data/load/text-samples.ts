@@ -117,6 +117,7 @@ export async function loadLibsvm(
     ...sampleDefaults,
     ...(offsets.length > 0 && { columnOffsets }),
     format: 'libsvm',
+    rowCounts: parsed.rowCounts,
     storage: 'csr',
     labels,
     columns,

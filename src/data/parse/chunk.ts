@@ -7,6 +7,7 @@ import {
   readScratchText,
   readViolation,
   readKernelState,
+  recordSkipped,
   emptyParsedBlock,
   type LineBatch,
   type KernelOutput,
@@ -183,9 +184,10 @@ export function parseLines(lines: LineBatch, rules: Parameters<typeof runParser>
   if (KINDS_WITH_FLAGS.includes(rules.kind)) done.notes |= state.notes;
   if (rules.kind === 'triples' && rows > 0) done.last = readKernelState(thread).extent.highest;
   if (task.sink.kind === 'blocks') {
-    done.dropped += rules.kind === 'text' ? state.unknown : state.dropped;
-    if (rules.kind === 'named' && state.dropped > 0) {
-      done.incompleteRows += state.broken;
+    if (rules.kind !== 'named')
+      done.dropped += rules.kind === 'text' ? state.unknown : state.dropped;
+    else if (state.dropped > 0) {
+      recordSkipped(done, { missingValue: state.broken, unreadable: state.dropped - state.broken });
       recordSkippedLine(done, readViolation(lines, state.left));
     }
     const entries = rules.kind === 'triples' ? rows : state.entries;

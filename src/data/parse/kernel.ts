@@ -10,6 +10,7 @@ import { denseBlock } from '../../engine/dataset/dataset.ts';
 import { readAddress } from '../../engine/memory/address.ts';
 import { readerArguments } from '../../engine/memory/reader-arguments.ts';
 import type { ProfileAccumulator } from './chunk-profile.ts';
+import { addSkipped, type SkippedRows, type SkipReason } from '../../base/row-counts.ts';
 
 /** The mutable result of a parse task in progress. */
 export type ParseProgress = { -readonly [Field in keyof ParseResult]: ParseResult[Field] } & {
@@ -30,6 +31,19 @@ export type LineBatch = {
 };
 
 const LINE_FEED = 10;
+
+/** Offset in the state of the counts of lines without a row (assembly/parse/codes.ts). */
+const SKIP_COUNTS = 96;
+
+export function recordSkipped(done: ParseProgress, skipped: SkippedRows): void {
+  done.skipped = addSkipped(done.skipped, skipped);
+}
+
+/** Records lines that were overwritten with blanks, so that a kernel skips them. It will count them as blank. */
+export function countBlanked(done: ParseProgress, reason: SkipReason, lines = 1): void {
+  recordSkipped(done, { [reason]: lines });
+  done.blankLines -= lines;
+}
 
 /** Reads the state that the last kernel left (assembly/parse/codes.ts). Some offsets differ in meaning by kernel. */
 export function readKernelState({ arena, state }: LoaderThread) {
@@ -93,7 +107,12 @@ export function runKernel<K extends keyof typeof readerArguments>(
     labelsMax,
     labelBytesMax,
   };
+  const countsAt = (state + SKIP_COUNTS) / 4;
+  const skipCounts = thread.u32.subarray(countsAt, countsAt + 4).fill(0);
   const status = callParseKernel(thread, name, all as NamedArguments<K>);
+  const [blank = 0, comment = 0, repeatedHeader = 0, notRated = 0] = skipCounts;
+  done.blankLines += blank;
+  recordSkipped(done, { comment, repeatedHeader, notRated });
   const kernelState = readKernelState(thread);
   if (status === 0) return kernelState;
   const isFull = status === parseErrorCode.noRoom;

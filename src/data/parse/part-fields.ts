@@ -3,7 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { splitCells } from '../probe/cells.ts';
 import type { StoredFields } from '../probe/shapes.ts';
-import { runKernel, type LineBatch } from './kernel.ts';
+import { countBlanked, runKernel, type LineBatch } from './kernel.ts';
 import { COLUMN_BYTES, countRoomBytes } from './needs.ts';
 import type { ColumnRules } from './rules.ts';
 
@@ -13,7 +13,7 @@ const PADDING_BYTES = 16;
 
 /** Blanks the headers that concatenated files repeat. With a constant cell, they would pass for rows. */
 export function blankRepeatedHeaders(
-  { thread: { bytes, scratch }, begin, end }: LineBatch,
+  { thread: { bytes, scratch }, begin, end, done }: LineBatch,
   { headings }: StoredFields,
   delimiter: number,
 ): void {
@@ -23,7 +23,10 @@ export function blankRepeatedHeaders(
     const [first, last] = [text.lastIndexOf(LINE_FEED, at) + 1, text.indexOf(LINE_FEED, at)];
     const line = text.toString('utf8', first, last).replace(/\r+$/, '');
     const cells = splitCells(line, String.fromCharCode(delimiter));
-    if (headings.every((name, field) => cells[field] === name)) text.fill(BLANK, first, last);
+    if (headings.every((name, field) => cells[field] === name)) {
+      text.fill(BLANK, first, last);
+      countBlanked(done, 'repeatedHeader');
+    }
     at = text.indexOf(longest, last + 1);
   }
 }

@@ -59,6 +59,9 @@ function parseText(thread: LoaderThread, task: ParseTask, done: ParseProgress): 
   const { parts = 1 } = source;
   const part = { ...source, chunkBytes: source.chunkBytes / parts };
   withBytes(source.text ?? source.path, (file) => {
+    // The lines that a truncated file has lost would not be counted as read.
+    if (file.size < source.endsAt)
+      done.violation = createViolation(done, parseErrorCode.other, `only ${file.size} bytes`);
     for (let i = chunk * parts; i < (chunk + 1) * parts && done.violation === undefined; i++) {
       const read = readChunk(thread, file, part, i);
       if (read === undefined) continue;
@@ -79,8 +82,8 @@ function parseText(thread: LoaderThread, task: ParseTask, done: ParseProgress): 
 
 async function parse(thread: LoaderThread, task: ParseTask): Promise<ParseResult> {
   const { source } = task;
-  const none = { lines: 0, rows: 0, dropped: 0, incompleteRows: 0, mirrored: 0, notes: 0, last: 0 };
-  const done: ParseProgress = { kind: 'parsed', ...none, bytesOnly: true, pieces: [] };
+  const none = { lines: 0, rows: 0, dropped: 0, blankLines: 0, mirrored: 0, notes: 0, last: 0 };
+  const done: ParseProgress = { kind: 'parsed', ...none, skipped: {}, bytesOnly: true, pieces: [] };
   if (source.typed === undefined) parseText(thread, task, done);
   else if (isTableTask(task)) {
     await feedTyped({ thread, task, done, rules: task.rules }, createPass(task));

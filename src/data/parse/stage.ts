@@ -18,7 +18,7 @@ import { formatDateCell, formatPlainCell } from '../convert/tables/cells.ts';
 import { createViolation } from './chunk.ts';
 import { parseErrorCode } from './codes.ts';
 import { countFittingRows, hasWords, valueType, type TablePass } from './feed.ts';
-import type { LineBatch } from './kernel.ts';
+import { recordSkipped, type LineBatch } from './kernel.ts';
 import { COLUMN_BYTES, fieldNeed } from './needs.ts';
 import type { ColumnRules } from './rules.ts';
 import { createCellSegmenter } from './segment-words.ts';
@@ -219,6 +219,7 @@ function feedBatch(job: Job, source: TypedBatch, pass: TablePass): void {
     if (staged !== undefined) {
       if (staged.rows > 0) pass.run(staged);
       locateViolation(job, source, first);
+      if (lines) recordSkipped(done, { zeroWeight: slice.rows - lines.length });
       done.lines += last - first;
       first = last;
     } else if (step > 1) step = Math.ceil(step / 2);

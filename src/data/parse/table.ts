@@ -4,7 +4,7 @@ import type { TableRules, WordsRules } from './rules.ts';
 import { storeBlock } from './chunk.ts';
 import type { StagedBatch, TablePass } from './feed.ts';
 import { COLUMN_BYTES } from './needs.ts';
-import { readScratchText, runKernel } from './kernel.ts';
+import { readScratchText, recordSkipped, runKernel } from './kernel.ts';
 import type { LoaderThread } from './thread.ts';
 
 /** These sizes must match assembly/parse/encode.ts. */
@@ -63,8 +63,7 @@ function encodeBatch(batch: StagedBatch, rules: TableRules): void {
   const all = { ...rules, ...buffers, ...args, x: buffers.value };
   const state = runKernel(batch, 'table_encode', all);
   if (state === undefined) return;
-  done.dropped += state.dropped;
-  done.incompleteRows += state.broken;
+  recordSkipped(done, { missingLabel: state.dropped, missingValue: state.broken });
   done.bytesOnly &&= state.bytesOnly;
   done.notes |= state.notes;
   done.rows += state.rows;

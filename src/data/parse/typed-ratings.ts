@@ -3,7 +3,7 @@ import { recordSkippedLine, storeBlock } from './chunk.ts';
 import { parseErrorCode, type Violation } from './codes.ts';
 import type { StagedBatch } from './feed.ts';
 import { mergeBlockTable } from './ids.ts';
-import type { LineBatch } from './kernel.ts';
+import { recordSkipped, type LineBatch } from './kernel.ts';
 import { fieldNeed } from './needs.ts';
 import {
   formatRatingCell,
@@ -46,10 +46,12 @@ function selectRows(batch: StagedBatch, rules: Rules, cells: readonly RatingCell
   const { rows, done } = batch;
   const [user, item, value] = cells;
   const kept = new Int32Array(rows);
+  const skipped = { notRated: 0, missingValue: 0, unreadable: 0 };
   let count = 0;
   for (let row = 0; row < rows; row++) {
     if ((user!.errors[row]! | item!.errors[row]! | value!.errors[row]!) === 0) {
       if (!Number.isNaN(value!.values[row])) kept[count++] = row;
+      else skipped.notRated++;
       continue;
     }
     const violation = describeRow(batch, rules, cells, row);
@@ -57,10 +59,10 @@ function selectRows(batch: StagedBatch, rules: Rules, cells: readonly RatingCell
       done.violation = violation;
       return new Int32Array(0);
     }
-    done.dropped += 1;
-    done.incompleteRows += Number(violation.code === parseErrorCode.emptyField);
+    skipped[violation.code === parseErrorCode.emptyField ? 'missingValue' : 'unreadable']++;
     recordSkippedLine(done, violation);
   }
+  recordSkipped(done, skipped);
   return kept.subarray(0, count);
 }
 

@@ -1,7 +1,7 @@
 // Blanks the lines of a table whose weight is 0, before a kernel parses them. No pass over the table then sees their
 // categories, words or labels, and the other lines keep their numbers.
 import type { Cell } from '../convert/tables/cells.ts';
-import type { LineBatch } from './kernel.ts';
+import { countBlanked, type LineBatch } from './kernel.ts';
 import type { LineFormat } from './rules.ts';
 
 const [TAB, LINE_FEED, BLANK, QUOTE] = [9, 10, 32, 34];
@@ -38,11 +38,16 @@ export function blankZeroWeights(lines: LineBatch): void {
   if (weightField === undefined) return;
   const field = stored?.origins[weightField] ?? weightField;
   const { bytes, scratch } = lines.thread;
+  let blanked = 0;
   for (let start = lines.begin - scratch; start < lines.end - scratch;) {
     const end = bytes.indexOf(LINE_FEED, start);
     const weight =
       typeof field === 'string' ? field : readField(bytes, { start, end }, { delimiter, field });
-    if (isZeroWeight(weight)) bytes.fill(BLANK, start, end);
+    if (isZeroWeight(weight)) {
+      bytes.fill(BLANK, start, end);
+      blanked++;
+    }
     start = end + 1;
   }
+  countBlanked(lines.done, 'zeroWeight', blanked);
 }

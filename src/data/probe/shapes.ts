@@ -1,5 +1,6 @@
 // Results of a probe: the format of a file, and the structure of its lines.
 import type { TypedTable } from '../columns/source.ts';
+import type { SkippedRows } from '../../base/row-counts.ts';
 
 export const formats = [
   'libsvm',
@@ -145,6 +146,8 @@ export type Probe = {
   readonly dataLine: number;
   /** Byte offset at which the table ends, if that is before the end of the file. */
   readonly endsAt?: number;
+  /** Records below the header that no parser gets to see. */
+  readonly skipped?: SkippedRows;
   readonly shape?: CsvShape | MtxShape | IdxShape | BagShape | RatingsShape;
   /** Set if the table is read as typed columns, not as lines. Its rows are numbered as the lines of its CSV file. */
   readonly typed?: TypedTable;

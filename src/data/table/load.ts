@@ -274,6 +274,7 @@ export async function loadTable(
   const samples: LoadedSamples = {
     ...sampleDefaults,
     format: 'csv',
+    rowCounts: parsed.rowCounts,
     labels: targets ? 'none' : labels,
     ...local,
     nonzeros: sumBy(pieces, ({ nonzeros }) => nonzeros),

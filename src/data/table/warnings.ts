@@ -101,16 +101,19 @@ function formatDroppedRows(rows: number, lacking: string): string {
 }
 
 /** Warnings about dropped rows. `lacking`: the word for the missing label; undefined if rows need no label. */
-export const warnOfDroppedRows = (
-  { dropped, incompleteRows }: ParsedFiles,
+export function warnOfDroppedRows(
+  { rowCounts }: ParsedFiles,
   path: string,
   lacking?: string,
-): string[] => [
-  ...(dropped > 0 && lacking !== undefined
-    ? [`${path}: ${formatDroppedRows(dropped, lacking)}`]
-    : []),
-  ...(incompleteRows > 0 ? [`${path}: dropped ${incompleteRows} rows with missing values`] : []),
-];
+): string[] {
+  const { missingLabel, missingValue } = rowCounts.skipped;
+  return [
+    ...(missingLabel && lacking !== undefined
+      ? [`${path}: ${formatDroppedRows(missingLabel, lacking)}`]
+      : []),
+    ...(missingValue ? [`${path}: dropped ${missingValue} rows with missing values`] : []),
+  ];
+}
 
 const CURRENCIES = /[$€£¥]/g;
 

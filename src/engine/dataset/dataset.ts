@@ -15,6 +15,7 @@ import type { LoadedPart } from './rows/loaded.ts';
 import type { Schema } from './schema.ts';
 import type { SpillFile } from './spill/locations.ts';
 import { upTo } from '../../base/lists.ts';
+import type { RowCounts } from '../../base/row-counts.ts';
 
 /** A number that is subtracted from a column before its values are rounded to f32. */
 export type ColumnOffset = { readonly column: number; readonly offset: number };
@@ -141,6 +142,8 @@ export type SampleFile = DataFile & {
 export type Samples = LabelScaling & {
   /** Tells samples from other data sets. */
   readonly kind: 'samples';
+  /** What became of the records of the input, if the data was loaded from files or a table. */
+  readonly rowCounts?: RowCounts;
   /** Default 'class'. With 'number' (regression), targets are f32 and `classes` is empty. With 'none', they are −1. */
   readonly labels?: Labelling;
   /** How the features are stored: dense floats, dense bytes, or sparse rows. */
@@ -286,6 +289,8 @@ export type RatingFile = DataFile & Required<Pick<SpillFile, 'arrayBytes'>>;
 export type Ratings = {
   /** Tells ratings from other data sets. */
   readonly kind: 'ratings';
+  /** What became of the records of the input, if the data was loaded from files or a table. */
+  readonly rowCounts?: RowCounts;
   /** Number of ratings. */
   readonly count: number;
   /** Number of users. */
@@ -353,6 +358,8 @@ export type CorpusBlock = {
 export type Corpus = {
   /** Tells a corpus from other data sets. */
   readonly kind: 'corpus';
+  /** What became of the records of the input, if the data was loaded from files or a table. */
+  readonly rowCounts?: RowCounts;
   /** Number of documents on all hosts. `tokens` and `nonzeros` are such totals too. */
   readonly documents: number;
   /** Index of this host's first document; 0 on a single host. */

@@ -29,7 +29,7 @@ export type PartFolder = {
   /** Removes earlier results. All hosts call it before their first part; further calls do nothing. */
   readonly begin: () => Promise<void>;
   /** Writes this host's part of a batch. The names of parts sort by batch, then by rank. */
-  readonly writePart: (batch: number, body: (sink: ByteSink) => Promise<void>) => Promise<void>;
+  readonly writePart: <T>(batch: number, body: (sink: ByteSink) => Promise<T>) => Promise<T>;
 };
 
 const SUCCESS = '_SUCCESS';
@@ -127,12 +127,12 @@ function chooseExtension(job: FolderJob): string {
 
 const pad = (index: number, digits: number) => String(index).padStart(digits, '0');
 
-/** Runs `body` on all hosts, and marks the folder as complete. Returns the results of all hosts, by rank. */
+/** Runs `body` on all hosts, and marks the folder as complete if it succeeds on all. */
 export async function withPartFolder<T>(
   job: FolderJob,
   { world, hooks }: { readonly world: World; readonly hooks: JobHooks },
   body: (folder: PartFolder) => Promise<T>,
-): Promise<readonly T[]> {
+): Promise<T> {
   const { out } = job;
   const { rank } = world;
   const onRankZero = (step: () => Promise<void>) =>
@@ -157,18 +157,19 @@ export async function withPartFolder<T>(
     begin,
     async writePart(batch, write) {
       const name = `part-${pad(batch, 6)}-${pad(rank, 4)}-${run}.${chooseExtension(job)}`;
-      await withOutput(out + name, hooks, write, `${out}.${name}`);
+      const written = await withOutput(out + name, hooks, write, `${out}.${name}`);
       names.push(name);
+      return written;
     },
   });
   await begin();
-  const hosts = await collective(world, 'parts', (comm) => comm.allGather({ names, result }));
+  const hosts = await collective(world, 'parts', (comm) => comm.allGather(names));
   await broadcast(world, async () => {
     // A host of a killed run may have finished one more part.
-    await keepOnly(out, [started, ...hosts.flatMap((host) => host.names)]);
+    await keepOnly(out, [started, ...hosts.flat()]);
     await removeNames(out, [started]);
     await writeMarker(SUCCESS);
     return null;
   });
-  return hosts.map((host) => host.result);
+  return result;
 }

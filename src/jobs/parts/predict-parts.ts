@@ -1,10 +1,10 @@
 // Predicts into a part folder, on one host or several. Each batch of input files (batches.ts) gives one part.
-import { broadcast } from '../../base/collective.ts';
+import { broadcast, collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { listTableFiles } from '../../data/load-samples.ts';
-import { countRecords, type Dataset } from '../../engine/dataset/dataset.ts';
+import type { Dataset } from '../../engine/dataset/dataset.ts';
 import { localSamples } from '../../models/core/parallel/rows.ts';
 import { applyAlone, type AppliedModel } from '../applied-model.ts';
 import { filterHooks } from '../job-host.ts';
@@ -12,11 +12,19 @@ import type { JobEvent, JobHooks, PredictJob } from '../job.ts';
 import type { ByteSink } from '../writers/table-writer.ts';
 import { planBatches, type Batch, type SizedFile } from './batches.ts';
 import { withPartFolder, type PartFolder } from './part-folder.ts';
+import {
+  checkRowCounts,
+  declareRows,
+  subtractRowCounts,
+  sumRowCounts,
+  type RowCounts,
+} from '../../base/row-counts.ts';
 
 /** Rows of this host. `first`: their position among the rows that were read. */
 export type Share = { readonly data: Dataset; readonly first: number };
 
-type WriteShare = (applied: AppliedModel, share: Share, sink: ByteSink) => Promise<void>;
+/** Returns the number of rows that it has written. */
+type WriteShare = (applied: AppliedModel, share: Share, sink: ByteSink) => Promise<number>;
 
 /** Reads the job's files with the hosts of `applied`. `use` gets the rows, and a function that writes predictions. */
 export type ReadRows = <T>(
@@ -46,17 +54,17 @@ function selectShare(data: Dataset, rank: number): Share & { readonly rows: numb
   return { data: { ...ratings, count }, first, rows: count };
 }
 
-/** All hosts read the files together, and each writes its share of the rows. Returns the size of this host's share. */
-function predictShare({ job, applied, hooks, read, folder }: Context): Promise<number> {
+/** All hosts read the files together, and each writes its share of the rows. Rank 0 counts the records read and skipped. */
+function predictShare({ job, applied, hooks, read, folder }: Context): Promise<RowCounts> {
   const { world } = applied.session;
   return read(job, { applied, hooks: filterHooks(world, hooks) }, async (data, write) => {
     await folder.begin();
     const share = selectShare(data, world.rank);
+    const counts = world.rank === 0 ? data.rowCounts! : declareRows(0);
     const writePart = (own: AppliedModel) => folder.writePart(0, (sink) => write(own, share, sink));
     // The hosts exchange values while they infer topics, so those without documents take part, too.
-    if (data.kind === 'corpus') await writePart(applied);
-    else if (share.rows > 0) await applyAlone(applied, writePart);
-    return share.rows;
+    if (data.kind === 'corpus') return { ...counts, used: await writePart(applied) };
+    return { ...counts, used: share.rows > 0 ? await applyAlone(applied, writePart) : 0 };
   });
 }
 
@@ -87,7 +95,7 @@ async function findCompleteFile(context: Context, files: readonly SizedFile[]) {
   for (const { path } of new Set([files.at(-1)!, largest, ...spread])) {
     try {
       return await readFiles(quiet, [path], (data) =>
-        Promise.resolve({ path, rows: countRecords(data) }),
+        Promise.resolve({ path, rowCounts: data.rowCounts! }),
       );
     } catch (error) {
       if (!isDataError(error)) throw error;
@@ -107,37 +115,39 @@ function filterBatchEvents(hooks: JobHooks): JobHooks {
   return { ...hooks, onEvent };
 }
 
-/** Writes a part for each of this host's batches, by their index. Returns the number of rows. */
+/** Writes a part for each of this host's batches, by their index. */
 async function predictBatches(
   context: Context,
   batches: readonly (readonly [number, Batch])[],
   files: readonly SizedFile[],
-): Promise<number> {
+): Promise<RowCounts> {
   const { applied, folder } = context;
   let complete: Awaited<ReturnType<typeof findCompleteFile>>;
-  let total = 0;
+  const counts: RowCounts[] = [];
   for (const [index, { paths }] of batches) {
     let isRead = false;
-    const predict = (all: readonly string[], extraRows: number) =>
+    const predict = (all: readonly string[], extra: RowCounts) =>
       readFiles(context, all, async (read, write) => {
         isRead = true;
         await folder.begin();
-        const rows = countRecords(read) - extraRows;
-        const data = { ...read, [read.kind === 'ratings' ? 'count' : 'rows']: rows };
-        if (rows > 0)
-          await folder.writePart(index, (sink) => write(applied, { data, first: 0 }, sink));
-        return rows;
+        const own = subtractRowCounts(read.rowCounts!, extra);
+        const data = { ...read, [read.kind === 'ratings' ? 'count' : 'rows']: own.used };
+        if (own.used === 0) return own;
+        return folder.writePart(index, async (sink) =>
+          checkRowCounts(paths[0]!, own, await write(applied, { data, first: 0 }, sink)),
+        );
       });
-    total += await predict(paths, 0).catch(async (error: unknown) => {
+    const written = await predict(paths, declareRows(0)).catch(async (error: unknown) => {
       if (isRead || !isDataError(error)) throw error;
       // A batch may have no rows, or lack a column that was added later. It is valid if it can be read together with a
       // complete file, whose rows are then left out.
       complete ??= await findCompleteFile(context, files);
       if (complete === undefined || paths.includes(complete.path)) throw error;
-      return predict([...paths, complete.path], complete.rows);
+      return predict([...paths, complete.path], complete.rowCounts);
     });
+    counts.push(written);
   }
-  return total;
+  return sumRowCounts(counts);
 }
 
 /** Adds the types of the kept columns to the job, so that all parts get the same schema. `paths`: this host's files. */
@@ -154,11 +164,11 @@ async function surveyInput(
   };
 }
 
-/** Returns the number of rows of all hosts. All hosts must call this. */
+/** Returns the counts of all hosts. All hosts must call this. */
 export async function predictParts(
   job: PredictJob & { readonly out: string },
   { applied, hooks, read }: Pick<Context, 'applied' | 'hooks' | 'read'>,
-): Promise<number> {
+): Promise<RowCounts> {
   const { world } = applied.session;
   const warnings: string[] = [];
   // The topics of a document depend on its position in the corpus, which seeds the sampler.
@@ -171,7 +181,7 @@ export async function predictParts(
         }),
   );
   const batches = planBatches(files, world.threads);
-  const counts = await withPartFolder(job, { world, hooks }, async (folder) => {
+  const predict = async (folder: PartFolder) => {
     const context = { job, applied, hooks, read, folder };
     if (batches.length < 2) return predictShare(context);
     const batchHooks = filterBatchEvents(hooks);
@@ -184,6 +194,11 @@ export async function predictParts(
     return applyAlone(applied, (alone) =>
       predictBatches({ ...context, job: surveyed, applied: alone, hooks: batchHooks }, own, files),
     );
+  };
+  return withPartFolder(job, { world, hooks }, async (folder) => {
+    const own = await predict(folder);
+    await folder.begin();
+    const all = sumRowCounts(await collective(world, 'row counts', (comm) => comm.allGather(own)));
+    return checkRowCounts(job.data[0]!, all, all.used);
   });
-  return sumBy(counts);
 }

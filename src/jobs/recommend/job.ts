@@ -21,6 +21,7 @@ import { createLastBatch, layOutLists, type ListBatch, type RankedList } from '.
 import { parseOutputName } from '../../base/files/output-formats.ts';
 import { openTableWriter, withTableWriter, type ByteSink } from '../writers/table-writer.ts';
 import { findIds, readUsers, resolveIds, type Side } from './users.ts';
+import { pickRowCounts } from '../../base/row-counts.ts';
 
 type WriteBatch = (batch: ListBatch) => Promise<void>;
 
@@ -106,12 +107,12 @@ async function recommendForUsers(
   await write(batch);
 }
 
-/** Reads the job's input, on all hosts. Returns a function that computes and writes this host's lists. */
+/** Reads the job's input, on all hosts. `writeLists` computes and writes this host's lists. */
 async function prepareLists(job: RecommendJob, applied: AppliedModel, hooks: JobHooks) {
   const { items = [] } = job;
   if (items.length > 0) {
     const batch = await findSimilarItems(items, job, applied);
-    return (write: WriteBatch) => write(batch);
+    return { writeLists: (write: WriteBatch) => write(batch), counted: undefined };
   }
   const { world } = applied.session;
   const all = await readUsers(job, applied, filterHooks(world, hooks));
@@ -120,8 +121,9 @@ async function prepareLists(job: RecommendJob, applied: AppliedModel, hooks: Job
     ids: all.ids.slice(first, last),
     describe: (at: number) => all.describe(first + at),
   };
-  return (write: WriteBatch) =>
+  const writeLists = (write: WriteBatch) =>
     applyAlone(applied, (alone) => recommendForUsers(job, alone, { ...own, write }));
+  return { writeLists, counted: pickRowCounts(all) };
 }
 
 /** Returns a function that writes this host's file. @throws ERR_CONFIG if the model was not trained on ratings */
@@ -138,7 +140,7 @@ async function prepareFile(job: RecommendJob, applied: AppliedModel, hooks: JobH
   if (as === 'lines' && !job.json && /\.(tsv|xlsx?|json)$/i.test(job.out ?? '')) {
     applied.session.warn(`${job.out} will be plain text: add --as csv or --as jsonl`);
   }
-  const writeLists = await prepareLists(job, applied, hooks);
+  const { writeLists, counted } = await prepareLists(job, applied, hooks);
   const format = { as, gzip: parseOutputName(job.out).gzip, threads: 1 } as const;
   return async (sink: ByteSink) =>
     withTableWriter(await openTableWriter(layOutLists(job), format, sink), async (write) => {
@@ -148,17 +150,24 @@ async function prepareFile(job: RecommendJob, applied: AppliedModel, hooks: JobH
         return write(batch);
       });
       await write(
-        createLastBatch({ model: trained.model, [items.length > 0 ? 'items' : 'users']: written }),
+        createLastBatch({
+          model: trained.model,
+          [items.length > 0 ? 'items' : 'users']: written,
+          ...counted,
+        }),
       );
+      return counted;
     });
 }
 
 export function recommendJob(job: RecommendJob, hooks: JobHooks): Promise<JobDone> {
   const { out } = job;
-  const run = (write: (applied: AppliedModel) => Promise<unknown>) => {
+  const run = (
+    write: (applied: AppliedModel) => Promise<Pick<JobDone, 'rowCounts'> | undefined>,
+  ) => {
     const recommend = async (applied: AppliedModel): Promise<JobDone> => {
-      await write(applied);
-      return { command: 'recommend', model: applied.trained.model, out: out ?? null };
+      const counted = await write(applied);
+      return { command: 'recommend', model: applied.trained.model, out: out ?? null, ...counted };
     };
     return withModel(job, hooks, recommend, recommendsByRows);
   };
@@ -175,7 +184,7 @@ export function recommendJob(job: RecommendJob, hooks: JobHooks): Promise<JobDon
       async (folder) => {
         const writeFile = await prepareFile(job, applied, hooks);
         await folder.begin();
-        await folder.writePart(0, writeFile);
+        return folder.writePart(0, writeFile);
       },
     );
   });

@@ -15,12 +15,15 @@ import type { JobHooks, RecommendJob } from '../job.ts';
 import { createScoringSpillPolicy } from '../memory/scoring.ts';
 import { withSpillCleanup } from '../spill.ts';
 import { exchangePairs } from './exchange.ts';
+import { sumRowCounts, type RowCounts } from '../../base/row-counts.ts';
 
 type RatingsContext = Pick<ReadContext, 'host' | 'pool' | 'hooks' | 'spillPolicy' | 'world'> & {
   readonly job: RecommendJob;
   /** The job's users. */
   readonly ids: readonly string[];
   readonly preprocessing: Preprocessing<'ratings'>;
+  /** Collects the row counts of each input. */
+  readonly counts: RowCounts[];
 };
 
 /** The users or the items of a model. */
@@ -57,7 +60,7 @@ export function resolveIds(
 
 /** Reads the ratings of the job's users, even if the model does not know them. `use` may list their blocks repeatedly. */
 async function withUserBlocks<T>(
-  { hooks, job, ids, preprocessing, ...context }: RatingsContext,
+  { hooks, job, ids, preprocessing, counts, ...context }: RatingsContext,
   { paths, values }: { readonly paths: readonly string[]; readonly values: 'ignored' | 'optional' },
   use: (listBlocks: () => Iterable<RatingBlock>) => Promise<T>,
 ): Promise<T> {
@@ -71,6 +74,7 @@ async function withUserBlocks<T>(
   const like = { ...preprocessing, users: ids.length, userBase: 0, userIds };
   const reading = { ...context, hooks: quiet, input: job.input, values };
   const ratings = await readRatings(reading, paths, like);
+  counts.push(ratings.rowCounts!);
   const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
   return withSpillCleanup(ratings, warn, () => {
     const reader = allocateRatingReader(arena, ratings);
@@ -165,7 +169,8 @@ export function readUsers(job: RecommendJob, applied: AppliedModel, hooks: JobHo
   const spillPolicy = createScoringSpillPolicy({ ...applied, job });
   const read = async (pool: LoaderPool) => {
     const { ids, rows } = await listUsers(job, applied, { side, pool, signal: hooks.signal });
-    const context = { host, pool, hooks, job, ids, preprocessing, spillPolicy };
+    const counts: RowCounts[] = [];
+    const context = { host, pool, hooks, job, ids, preprocessing, counts, spillPolicy };
     const [known, rated] = [
       await readKnownItems({ ...context, world: applied.session.world }),
       await readUserRatings(context),
@@ -178,7 +183,7 @@ export function readUsers(job: RecommendJob, applied: AppliedModel, hooks: JobHo
         rating,
       })),
     });
-    return { ids, describe };
+    return { ids, describe, ...(counts.length > 0 && { rowCounts: sumRowCounts(counts) }) };
   };
   return withLoaders(host, read, [...job.data, ...(job.ratings ?? [])]);
 }

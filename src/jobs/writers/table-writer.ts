@@ -13,6 +13,7 @@ import { limits } from '../../base/limits.ts';
 import type { ExactField } from '../../data/cells/exact-values.ts';
 import { openFormatQueue } from '../format-queue.ts';
 import type { TableEncoder, Values } from './encoder.ts';
+import { minBy } from '../../base/lists.ts';
 
 /** Takes the next bytes of a file, and may keep them. */
 export type ByteSink = (bytes: Uint8Array) => Promise<void>;
@@ -45,6 +46,8 @@ export type TableWriter<Batch> = {
   write(batch: Batch): Promise<void>;
   /** Writes the rest of the file. A binary format needs at least one batch, which may be empty. */
   finish(): Promise<void>;
+  /** The rows that have reached the sink, except text that the layout has formatted itself. */
+  countRows(): number;
   /** Ends the writer's threads. Call it after `finish`, and after a failure. */
   close(): Promise<void>;
 };
@@ -54,13 +57,14 @@ function openTextWriter<Batch>(
   threads: number,
   sink: ByteSink,
 ): TableWriter<Batch> {
-  const { submit, finish, close } = openFormatQueue(threads, sink);
+  const { submit, finish, countRows, close } = openFormatQueue(threads, sink);
   let batches = 0;
   return {
     async write(batch) {
       for (const piece of layout.toText(batch, batches++ === 0)) await submit(piece);
     },
     finish,
+    countRows,
     close,
   };
 }
@@ -87,19 +91,24 @@ function openBinaryWriter<Batch>(
   sink: ByteSink,
 ): TableWriter<Batch> {
   let encoder: TableEncoder | undefined;
+  let written = 0;
   return {
     async write(batch) {
       const table = layout.toColumns(batch);
       const { rows, fields } = table;
       encoder ??= (await loadEncoder(format))(renameDuplicates(fields));
       const step = Math.ceil(rows / Math.ceil((rows * fields.length) / limits.rowGroupCells));
-      for (let first = 0; first < rows; first += step)
-        await sink(encoder.encode(table.read(first, Math.min(rows, first + step))));
+      for (let first = 0; first < rows; first += step) {
+        const columns = table.read(first, Math.min(rows, first + step));
+        await sink(encoder.encode(columns));
+        written += minBy(columns, ({ length }) => length);
+      }
     },
     finish() {
       assert(encoder !== undefined, 'a batch has given the file its schema');
       return sink(encoder.finish());
     },
+    countRows: () => written,
     close: () => Promise.resolve(),
   };
 }
@@ -120,6 +129,7 @@ export async function openTableWriter<Batch>(
       await writer.finish();
       await compressor?.finish();
     },
+    countRows: () => writer.countRows(),
     close() {
       compressor?.close();
       return writer.close();

@@ -121,7 +121,7 @@ export const predict = defineCommand({
     threads,
     memory,
     deadline,
-    json: switchFlag('also report errors as JSON'),
+    json: switchFlag('also report errors as JSON, and with --out the row counts'),
   },
   groups: inputGroups,
   read(parsed) {

@@ -104,7 +104,7 @@ async function train(
       const quiet = { ...hooks, onEvent: () => undefined };
       const silent = { ...session, warn: () => undefined, say: () => undefined };
       const applied = { host, session: silent, model, trained };
-      const explanation = await explainTrained(applied, explainJob, quiet);
+      const { explanation } = await explainTrained(applied, explainJob, quiet);
       const selected = { name: model.name, summary: model.summary };
       artifacts.push({ files, explanation, selected, mayBeNumbers: mayBeNumbers(data as Samples) });
     },
