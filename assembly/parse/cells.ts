@@ -4,7 +4,7 @@
 import { MANY_FIELDS, OPEN_QUOTE, fail } from './codes';
 
 const QUOTE: u32 = 34;
-/** Offset in `state` of the last cell's start and end, without surrounding quotes and blanks. */
+/** Offset in `state` of the last cell's start and end, without surrounding quotes and blanks; then with the blanks. */
 const CELL: usize = 1024;
 /** Offset in `state` of the three characters that end a cell, each splatted to 16 bytes. */
 const ENDS: usize = 1104;
@@ -68,7 +68,19 @@ export function trimCellEnd(at: usize, end: usize): usize {
   return load<u8>(end - 1) < 128 ? end : trimWideBlanks(at, end);
 }
 
+/**
+ * The cell at p with its blanks: start | end << 32. Returns 0 for an empty cell without
+ * quotes. `next`: its delimiter or line feed. `mayBeQuoted`: `readCell` has just read it.
+ */
+export function locateVerbatimCell(p: usize, next: usize, state: usize, mayBeQuoted: bool): u64 {
+  const at = <usize>load<u32>(state, CELL + 8);
+  if (mayBeQuoted && at > p && load<u8>(at - 1) == QUOTE) return load<u64>(state, CELL + 8);
+  if (load<u8>(next) == 10) while (next > p && load<u8>(next - 1) == 13) next--;
+  return next == p ? 0 : <u64>p | <u64>next << 32;
+}
+
 function storeCellRange(state: usize, at: usize, end: usize): void {
+  store<u64>(state, <u64>at | <u64>end << 32, CELL + 8);
   while (at < end && load<u8>(at) <= 32) at++;
   while (end > at && load<u8>(end - 1) <= 32) end--;
   store<u32>(state, <u32>at, CELL);

@@ -3,7 +3,7 @@
 import { OPEN_QUOTE, finish, isComment, lineEnd, fail, skipLine, BLANK_LINES, COMMENT_LINES, countSkip } from './codes';
 import {
   skipRowEnd, loadCellStart, loadCellEnd, trimCellStart, trimCellEnd, hashText, nextCell, setDelimiter, readCell, isSameText,
-  isUnquoted, findTextEnd, trimmedEnd,
+  isUnquoted, findTextEnd, trimmedEnd, locateVerbatimCell,
 } from './cells';
 import {
   COLUMN_BYTES, DATE_VALUES, NUMBER_VALUES, TEXT_CELL, classifySpelling, countEntries, loadCells, loadValueType, locateEntry,
@@ -13,6 +13,8 @@ import { parseShortNumber, parseSlowNumber } from './number';
 
 /** Bits of a field's needs (src/data/parse/needs.ts): it is read; it may have numbers; dates; it must be text. */
 const USED: i32 = 1, NUMBERS: i32 = 2, DATES: i32 = 4, SPELLED: i32 = 8;
+/** The bit that makes a whole call verbatim: see `table_split`. */
+const VERBATIM: i32 = 32;
 /** Offset in a column of the bits of the values that it may still take. */
 const ALLOWED: usize = 20;
 const SLOT_COUNT: usize = 16384;
@@ -81,6 +83,9 @@ export function text_lines(text: usize, end: usize): i32 {
  * Splits up to `rowsMax` rows of the lines [text, end), and stores the address of the next byte in the state. Cells that
  * a short line lacks are empty. Extra cells must be empty.
  *
+ * If the used fields are VERBATIM, their cells are the ranges of `locateVerbatimCell`. A parser has accepted such lines
+ * before, perhaps as ratings, so an unclosed quote is text, and cells after the last used one are ignored.
+ *
  *   needs     a byte per field
  *   columns   a column per field, written here
  *   lines     rowsMax × i32: the line of each row
@@ -94,9 +99,12 @@ export function table_split(
   setDelimiter(state, delimiter);
   memory.fill(slots, 0, SLOT_COUNT << 2);
   memory.fill(columns, 0, <usize>fields * COLUMN_BYTES);
+  let isVerbatim = false, count = fields;
   for (let field = 0; field < fields; field++) {
     const need: i32 = load<u8>(needs + field), column = columns + <usize>field * COLUMN_BYTES;
     if (need == 0) continue;
+    isVerbatim = (need & VERBATIM) != 0;
+    if (isVerbatim) count = field + 1;
     store<u32>(column, <u32>room);
     store<u32>(column, <u32>room + (rowsMax << 3), 4);
     store<u32>(column, <u32>room + (rowsMax << 4), 16);
@@ -115,21 +123,26 @@ export function table_split(
     if (rows == rowsMax) break;
     if (delimiter == 32) p = first;
     let ended = false;
-    for (let field = 0, column = columns; field < fields; field++, column += COLUMN_BYTES) {
-      let at = p, last = p;
+    for (let field = 0, column = columns; field < count; field++, column += COLUMN_BYTES) {
+      let at = p, last = p, range: u64 = 0;
       if (!ended) {
-        let c: u32 = load<u8>(p), q: usize;
+        let c: u32 = load<u8>(p), q: usize, mayBeQuoted = false;
         if (c == 32) c = load<u8>(++at);
         if (isUnquoted(c)) {
           q = findTextEnd(at, state);
           last = trimmedEnd(at, q);
         } else {
           q = readCell(p, state, delimiter);
-          if (q == 0) return fail(state, OPEN_QUOTE, p, line, field);
+          mayBeQuoted = q != 0;
+          if (q == 0) {
+            if (!isVerbatim) return fail(state, OPEN_QUOTE, p, line, field);
+            q = findTextEnd(at, state);
+          }
           at = loadCellStart(state);
           last = loadCellEnd(state);
         }
-        if (at < last) {
+        if (isVerbatim) range = locateVerbatimCell(p, q, state, mayBeQuoted);
+        else if (at < last) {
           last = trimCellEnd(at, last);
           at = trimCellStart(at, last);
         }
@@ -137,9 +150,11 @@ export function table_split(
         p = ended ? q : nextCell(q, delimiter);
         if (delimiter == 32) ended = load<u8>(p) == 10;
       }
-      if (load<i32>(column, ALLOWED) != 0) storeCell(column, field, rows, slots, state, at, last);
+      if (load<i32>(column, ALLOWED) == 0) continue;
+      if (isVerbatim) store<u64>(loadCells(column) + (<usize>rows << 3), range);
+      else storeCell(column, field, rows, slots, state, at, last);
     }
-    p = ended ? p + 1 : skipRowEnd(p, state, delimiter, fields, line);
+    p = ended ? p + 1 : isVerbatim ? skipLine(p) + 1 : skipRowEnd(p, state, delimiter, fields, line);
     if (p == 0) return load<i32>(state);
     store<i32>(lines + (<usize>rows << 2), line);
     rows++;

@@ -30,6 +30,10 @@ export const limits = {
   formattersMax: 4,
   /** Cells of a Parquet row group or an Arrow record batch that a job writes. Each is encoded in memory. */
   rowGroupCells: 2 ** 22,
+  /** Bytes of strings and lists in such a batch, and in the kept columns that a job holds. Its last row may exceed them. */
+  outputBatchBytes: 16 * MiB,
+  /** Likewise for a task that formats text. Each formatter has four under way. */
+  formatTaskBytes: 1 * MiB,
   /** A prediction runs on the caller's thread up to this many rows, and this product of rows and model parameters. */
   inlineRowsMax: 64,
   inlineWorkMax: 2 ** 22,

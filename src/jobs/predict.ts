@@ -31,6 +31,7 @@ import { computeRankingBudget, createScoringSpillPolicy } from './memory/scoring
 import { preloadTables } from './memory/preload-tables.ts';
 import { parseOutputName } from '../base/files/output-formats.ts';
 import { openTableWriter, withTableWriter } from './writers/table-writer.ts';
+import { createEscapeWatcher, type WatchEscapes } from './escape-warning.ts';
 import { filterHooks } from './job-host.ts';
 import type { ReadRows, Share } from './parts/predict-parts.ts';
 import { withOutput } from './output.ts';
@@ -380,40 +381,47 @@ async function* iteratePredictions(job: PredictJob, applied: AppliedModel, share
   }
 }
 
-const readRows: ReadRows = async (job, { applied, hooks }, use) => {
-  const copier = job.keep && (await import('../data/copy/copier.ts')).createColumnCopier(job.keep);
-  const { session, trained, host } = applied;
-  const { as = 'lines', raw = false, probabilities } = job;
-  const readOptions = {
-    hooks,
-    ids: isDetailed(job) && !copier,
-    observer: copier?.observer,
-    values: 'ignored' as const,
-    everyLine: true,
-    ...selectTableOptions({ ...applied.model, groupBy }, trained.facts),
-  };
-  return withRows(job, applied, readOptions, async ({ data }) => {
-    const readKept = await copier?.open(job.data[0]!, countRecords(data));
-    if (!isFolderPath(job.out)) warnAboutSpreadsheets(job, data, session);
-    return use(data, async (own, share, sink) => {
-      const format = { as, gzip: parseOutputName(job.out).gzip, threads: host.threads } as const;
-      const layout = layOutPredictions({ as, raw, probabilities });
-      const writer = await openTableWriter(layout, format, sink);
-      await withTableWriter(writer, async (write) => {
-        const offset = share.data.kind === 'corpus' ? share.data.first : share.first;
-        for await (const { predictions, names, first } of iteratePredictions(job, own, share)) {
-          const kept = await readKept?.(offset + first, countPredictions(predictions));
-          await write({ predictions, names: kept ? { kept } : names });
-        }
+const createRowReader =
+  (watch: WatchEscapes | undefined): ReadRows =>
+  async (job, { applied, hooks }, use) => {
+    const copier =
+      job.keep &&
+      (await import('../data/copy/copier.ts')).createColumnCopier(job.keep, applied.host.module);
+    const { session, trained, host } = applied;
+    const { as = 'lines', raw = false, probabilities } = job;
+    const readOptions = {
+      hooks,
+      ids: isDetailed(job) && !copier,
+      observer: copier?.observer,
+      values: 'ignored' as const,
+      everyLine: true,
+      ...selectTableOptions({ ...applied.model, groupBy }, trained.facts),
+    };
+    return withRows(job, applied, readOptions, async ({ data }) => {
+      const readKept = await copier?.open(job.data[0]!, countRecords(data));
+      if (!isFolderPath(job.out)) warnAboutSpreadsheets(job, data, session);
+      return use(data, async (own, share, sink) => {
+        const format = { as, gzip: parseOutputName(job.out).gzip, threads: host.threads } as const;
+        const layout = layOutPredictions({ as, raw, watch, probabilities });
+        const writer = await openTableWriter(layout, format, sink);
+        await withTableWriter(writer, async (write) => {
+          const offset = share.data.kind === 'corpus' ? share.data.first : share.first;
+          for await (const { predictions, names, first } of iteratePredictions(job, own, share)) {
+            if (readKept === undefined) await write({ predictions, names });
+            else
+              for await (const kept of readKept(offset + first, countPredictions(predictions)))
+                await write({ predictions, names: { kept } });
+          }
+        });
+        return writer.countRows();
       });
-      return writer.countRows();
-    });
-  }).finally(copier?.close);
-};
+    }).finally(copier?.close);
+  };
 
 export function predictJob(job: PredictJob, hooks: JobHooks): Promise<JobDone> {
   const { out, previewRows } = job;
   const done = { command: 'predict', out: out ?? null } as const;
+  const readRows = createRowReader(createEscapeWatcher(job, hooks));
   const withPredictor = (use: (applied: AppliedModel) => Promise<JobDone>) => {
     const checkAndUse = (applied: AppliedModel) => {
       checkPredicts(applied.model, applied.trained);

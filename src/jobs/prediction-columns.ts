@@ -1,13 +1,9 @@
 // Predictions of any kind as named columns, which predictions.ts arranges in lines.
 import { roundToDigits } from '../base/decimal.ts';
-import { escapes, type CellFormat, type Cells, type Escape } from '../base/files/format-rows.ts';
+import type { CellFormat, Cells } from '../base/files/format-rows.ts';
+import type { Range } from '../base/ranges.ts';
 import { formatDay, isDay } from '../base/format-day.ts';
-import {
-  formatExact,
-  formatExactJson,
-  type ExactColumn,
-  type ExactType,
-} from '../data/cells/exact-values.ts';
+import type { ExactColumn, ExactType } from '../data/cells/exact-values.ts';
 import type {
   ExtraColumn,
   NumberPredictions,
@@ -15,6 +11,7 @@ import type {
   TargetPredictions,
   TopicPredictions,
 } from '../models/core/predictions.ts';
+import { formatKeptCell, type CellStyle } from './kept-cells.ts';
 import type { Values } from './writers/encoder.ts';
 import type { TypedRows } from './writers/table-writer.ts';
 
@@ -52,14 +49,18 @@ export const toColumn = ({ name, of }: ExtraColumn): Column => ({
   },
 });
 
-/** A column of the input. In CSV, null is an empty cell, and an empty string is "". */
-export function toKeptColumn({ name, type, values }: ExactColumn, escape: Escape): Column {
-  const format = (value: unknown) => {
-    if (escape === 'json') return formatExactJson(value, type);
-    return value === null ? '' : escapes[escape](formatExact(value, type)) || '""';
+/** A column of the input, whose values begin at the row `start`. */
+export function toKeptColumn(
+  { name, type, values }: ExactColumn,
+  start: number,
+  style: CellStyle,
+): Column {
+  const of = (row: number) => formatKeptCell(values[row - start], type, style);
+  const typed = {
+    type,
+    read: (first: number, last: number) => values.slice(first - start, last - start),
   };
-  const typed = { type, read: (first: number, last: number) => values.slice(first, last) };
-  return { ...toColumn({ name, of: (row) => format(values[row]) }), escape: 'none', typed };
+  return { ...toColumn({ name, of }), escape: 'none', typed };
 }
 
 function listMatrixColumns(
@@ -212,13 +213,14 @@ function gatherValues({ index, labels, digits }: Column, cells: Cells, rows: num
 }
 
 /** The columns for a binary format. Numbers are not rounded. */
-export const toTypedRows = (columns: readonly Column[], rows: number): TypedRows => ({
-  rows,
+export const toTypedRows = (columns: readonly Column[], range: Range): TypedRows => ({
+  rows: range.last - range.first,
   fields: columns.map((column) => ({
     name: column.name,
     type: column.typed?.type ?? findCellType(column),
   })),
-  read(first, last) {
+  read(from, to) {
+    const [first, last] = [range.first + from, range.first + to];
     const sources = new Map<Source, Cells>();
     return columns.map((column) => {
       const { typed, read } = column;

@@ -16,7 +16,13 @@ import {
   type FormatTask,
 } from '../base/files/format-rows.ts';
 import type { TableFormat } from '../base/files/output-formats.ts';
-import type { ExactColumn } from '../data/cells/exact-values.ts';
+import { splitByBytes } from '../base/files/batch-bytes.ts';
+import { isFormula } from '../base/files/csv.ts';
+import type { WatchEscapes } from './escape-warning.ts';
+import { limits } from '../base/limits.ts';
+import { maxBy, sumBy } from '../base/lists.ts';
+import type { Range } from '../base/ranges.ts';
+import type { KeptRows } from '../data/copy/copier.ts';
 import { probabilityHeader } from '../models/metrics/positive-class.ts';
 import type { Predictions, TargetPredictions } from '../models/core/predictions.ts';
 import {
@@ -30,6 +36,7 @@ import {
   type OnePrediction,
   type Source,
 } from './prediction-columns.ts';
+import { renameKept, type CellStyle } from './kept-cells.ts';
 import type { RowLayout } from './writers/table-writer.ts';
 
 export type PredictionFormat = {
@@ -38,6 +45,8 @@ export type PredictionFormat = {
   readonly probabilities: boolean;
   /** For csv: cells that a spreadsheet would take for formulas are not escaped. */
   readonly raw: boolean;
+  /** Only for csv that is not raw. */
+  readonly watch?: WatchEscapes | undefined;
   /** True for all batches but the first: the header is not repeated. */
   readonly follows?: boolean;
 };
@@ -51,7 +60,11 @@ export type RowNames = {
 };
 
 /** What precedes the predictions in a table: the names of the rows, or the input columns of --keep. */
-type LeadingColumns = RowNames | { readonly kept: readonly ExactColumn[]; readonly always?: never };
+type LeadingColumns = RowNames | { readonly kept: KeptRows; readonly always?: never };
+
+/** The rows to write. Kept columns may cover only some of the predictions. */
+const selectRows = (predictions: Predictions, names: LeadingColumns | undefined): Range =>
+  names && 'kept' in names ? names.kept : { first: 0, last: countPredictions(predictions) };
 
 /** A line, or a part of one: fixed texts and cells. */
 type Template = readonly (string | (Omit<Column, 'escape'> & { readonly escape: Escape }))[];
@@ -81,14 +94,13 @@ const pad = (column: Column): Column => ({ ...column, isPadded: true });
 function listIds(
   names: LeadingColumns | undefined,
   taken: readonly string[],
-  escape: Escape,
+  style: CellStyle,
 ): readonly Column[] {
   if (names === undefined) return [];
   if ('kept' in names) {
-    const folded = new Set(taken.map((name) => name.toLowerCase()));
-    const rename = (name: string) => (folded.has(name.toLowerCase()) ? `${name}_input` : name);
-    return names.kept.map((column) =>
-      toKeptColumn({ ...column, name: rename(column.name) }, escape),
+    const { columns, first } = names.kept;
+    return columns.map((column) =>
+      toKeptColumn({ ...column, name: renameKept(column.name, taken) }, first, style),
     );
   }
   return names.columns.map((name, i) =>
@@ -139,7 +151,7 @@ function layOutLines(
 function listTableColumns(
   predictions: Predictions,
   names: LeadingColumns | undefined,
-  escape: Escape,
+  style: CellStyle,
 ): readonly Column[] {
   const columns = [...listColumns(predictions, true)];
   if (predictions.kind === 'classes' && predictions.probabilities !== undefined) {
@@ -154,7 +166,7 @@ function listTableColumns(
   const ids = listIds(
     names,
     columns.map(({ name }) => name),
-    escape,
+    style,
   );
   return [...ids, ...columns];
 }
@@ -197,7 +209,7 @@ function listTargetMembers({ targets }: TargetPredictions): readonly Member[] {
 
 function layOutJson(predictions: Predictions, names: LeadingColumns | undefined): Layout {
   const addIds = (members: readonly Member[], reserved: readonly string[]) => {
-    const ids = listIds(names, [...members.map(([name]) => name), ...reserved], 'json');
+    const ids = listIds(names, [...members.map(([name]) => name), ...reserved], { escape: 'json' });
     return { line: toObject([...ids.map(toMember), ...members]) };
   };
   if (predictions.kind === 'targets')
@@ -212,13 +224,38 @@ function layOutJson(predictions: Predictions, names: LeadingColumns | undefined)
 
 function layOut(
   predictions: Predictions,
-  { as, raw, probabilities }: PredictionFormat,
+  { as, raw, watch, probabilities }: PredictionFormat,
   names: LeadingColumns | undefined,
 ): Layout {
   const escape = raw ? 'rawCsv' : 'csv';
-  if (as === 'csv') return layOutTable(listTableColumns(predictions, names, escape), ',', escape);
+  if (as === 'csv')
+    return layOutTable(listTableColumns(predictions, names, { escape, watch }), ',', escape);
   if (as === 'jsonl') return layOutJson(predictions, names);
-  return layOutLines(predictions, probabilities, names?.always ? listIds(names, [], 'tabs') : []);
+  return layOutLines(
+    predictions,
+    probabilities,
+    names?.always ? listIds(names, [], { escape: 'tabs' }) : [],
+  );
+}
+
+/** Shows `watch` the texts that a task will escape. */
+function watchTask({ sources, fields }: FormatTask, watch: WatchEscapes): void {
+  for (const { source, labels, escape } of fields) {
+    const cells = sources[source]!;
+    if (escape !== 'csv' || (labels ? !labels.some(isFormula) : ArrayBuffer.isView(cells)))
+      continue;
+    for (const cell of cells) watch(typeof cell === 'string' ? cell : (labels?.[cell] ?? ''));
+  }
+}
+
+/** Names and labels are repeated in every line, so long ones make a task shorter. */
+function countTaskRows(fields: readonly Field[]): number {
+  const rowBytes = sumBy(
+    fields,
+    ({ before, labels = [] }) => before.length + maxBy(labels, ({ length }) => length, 0),
+  );
+  const rows = Math.max(minTaskRows, Math.floor(taskCells / fields.length));
+  return Math.min(rows, Math.ceil(limits.formatTaskBytes / rowBytes));
 }
 
 /** Tasks whose texts, in order, are the output. They hold copies of their cells. */
@@ -239,21 +276,26 @@ export function* listFormatTasks(
       text += part;
       continue;
     }
-    const { name: _, typed: __, read, ...cell } = part;
+    const { name, typed: _, read, ...cell } = part;
+    format.watch?.(name);
     if (!readers.includes(read)) readers.push(read);
     fields.push({ ...cell, before: text, source: readers.indexOf(read) });
     text = '';
   }
-  const { rowsPerTask = Math.max(minTaskRows, Math.floor(taskCells / fields.length)) } = format;
-  for (let first = 0, rows = countPredictions(predictions); first < rows; first += rowsPerTask) {
-    const last = Math.min(rows, first + rowsPerTask);
-    yield {
-      rows: last - first,
-      sources: readers.map((read) => read(first, last)),
-      fields,
-      after: text,
-      ifEmpty,
-    };
+  const { rowsPerTask = countTaskRows(fields), watch } = format;
+  const range = selectRows(predictions, names);
+  for (let { first } = range; first < range.last; first += rowsPerTask) {
+    const last = Math.min(range.last, first + rowsPerTask);
+    const all = readers.map((read) => read(first, last));
+    for (const { rows, columns: sources } of splitByBytes(
+      all,
+      last - first,
+      limits.formatTaskBytes,
+    )) {
+      const task = { rows, sources, fields, after: text, ifEmpty };
+      if (watch) watchTask(task, watch);
+      yield task;
+    }
   }
 }
 
@@ -277,5 +319,8 @@ export const layOutPredictions = (format: PredictionFormat): RowLayout<Predictio
   toText: ({ predictions, names }, isFirst) =>
     listFormatTasks(predictions, { ...format, follows: !isFirst }, names),
   toColumns: ({ predictions, names }) =>
-    toTypedRows(listTableColumns(predictions, names, 'none'), countPredictions(predictions)),
+    toTypedRows(
+      listTableColumns(predictions, names, { escape: 'none' }),
+      selectRows(predictions, names),
+    ),
 });

@@ -3,7 +3,7 @@
 const number = /^[+-]?(\d+([.,]\d*)?|[.,]\d+)(e[+-]?\d+)?$/i;
 
 /** True if a spreadsheet would evaluate the cell as a formula. Some also accept full-width signs. */
-const isFormula = (text: string) =>
+export const isFormula = (text: string) =>
   /^[=@\t\r\n＝＠]/.test(text) || (/^[+\-＋－]./s.test(text) && !number.test(text));
 
 /** `raw`: do not escape a cell that a spreadsheet would take for a formula. */

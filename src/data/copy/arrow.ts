@@ -1,4 +1,6 @@
 // Reads the exact values of the columns of an Arrow file.
+import { measureValue } from '../../base/files/batch-bytes.ts';
+import { limits } from '../../base/limits.ts';
 import { DAY_MS } from '../../base/format-day.ts';
 import { describeArrowField, hasItems, typeIds, type ArrowField } from '../cells/arrow-types.ts';
 import { createArrowReader, type FindConverter } from '../cells/arrow-values.ts';
@@ -42,12 +44,17 @@ export function openExactArrow({ path, file }: ColumnFile): ExactTable {
       const step = countBatchRows(columns.length + 1);
       for (const { batch, ...range } of readBatches({ path, file, schema }, chunk)) {
         const readers = columns.map((column) => createArrowReader(batch(column), findConverter));
-        for (let { first } = range; first < range.last; first += step) {
-          const rows = Math.min(step, range.last - first);
-          yield {
-            rows,
-            columns: readers.map((read) => Array.from({ length: rows }, (_, i) => read(first + i))),
-          };
+        for (let row = range.first; row < range.last;) {
+          const [first, last] = [row, Math.min(row + step, range.last)];
+          const values = readers.map((): unknown[] => []);
+          for (let bytes = 0; row < last && bytes < limits.outputBatchBytes; row++) {
+            for (let i = 0; i < readers.length; i++) {
+              const value = readers[i]!(row);
+              values[i]!.push(value);
+              bytes += measureValue(value);
+            }
+          }
+          yield { rows: row - first, columns: values };
         }
       }
     },

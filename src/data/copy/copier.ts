@@ -1,9 +1,13 @@
-// Copies columns of the input for `predict --keep`. It observes a load, and then reads the columns from the load's
+// Copies columns of the input for `--keep`. It observes a load, and then reads the columns from the load's
 // files while the predictions are written, so they take no memory in between.
 import { SystemError } from '../../base/errors.ts';
+import { fillBatch } from '../../base/files/batch-bytes.ts';
+import { limits } from '../../base/limits.ts';
+import type { Range } from '../../base/ranges.ts';
 import { sumBy } from '../../base/lists.ts';
 import { castValues, type ExactColumn } from '../cells/exact-values.ts';
 import type { LoadObserver, Session } from '../load/session.ts';
+import { createLoaderThread } from '../parse/thread.ts';
 import type { ExactRows } from './exact-table.ts';
 import {
   agreeOnFields,
@@ -16,8 +20,11 @@ import { notTableError, openSource, type ParsedFile, type Source } from './sourc
 
 export { surveyKeptFields } from './kept-types.ts';
 
-/** The kept columns of `count` rows. The rows of a call follow those of the previous one. */
-export type ReadKept = (first: number, count: number) => Promise<readonly ExactColumn[]>;
+/** Kept columns of some rows. `first` and `last` count from the first requested row. */
+export type KeptRows = Range & { readonly columns: readonly ExactColumn[] };
+
+/** The kept columns of `count` rows, in at least one batch. The rows of a call follow those of the previous one. */
+export type ReadKept = (first: number, count: number) => AsyncIterable<KeptRows>;
 
 /** `fields`: from `surveyKeptFields`, if the load has only some of the job's files. */
 export type KeepOptions = {
@@ -67,7 +74,9 @@ async function* readBatches(
       if ((end += chunk.rows) <= first) continue;
       let [row, held]: [number, ExactRows['columns']] = [start, fields.map(() => [])];
       // A chunk's last batch is held back until its number of rows has been checked.
-      for await (const batch of await chunk.read(wanted)) {
+      const batches =
+        wanted.length > 0 ? await chunk.read(wanted) : [{ rows: chunk.rows, columns: [] }];
+      for await (const batch of batches) {
         if (row < end) yield held;
         const skipped = Math.max(first - row, 0);
         held = select(batch).map((values) => values.slice(skipped));
@@ -81,21 +90,39 @@ async function* readBatches(
 
 function openCursor(sources: readonly Source[], fields: readonly KeptField[]) {
   let batches: ReturnType<typeof readBatches> | undefined;
-  let rest: ExactRows['columns'] = fields.map(() => []);
-  const read: ReadKept = async (first, count) => {
-    batches ??= readBatches(sources, fields, first);
-    const parts = [rest];
-    for (let rows = rest[0]!.length; rows < count; rows += parts.at(-1)![0]!.length)
-      parts.push((await batches.next()).value!);
-    const joined = fields.map((_, i) => ([] as unknown[]).concat(...parts.map((part) => part[i]!)));
-    rest = joined.map((values) => values.splice(count));
-    return fields.map(({ name, type }, i) => ({ name, type, values: joined[i]! }));
+  let [current, at]: [ExactRows['columns'], number] = [[[]], 0];
+  const take = async (rowsMax: number) => {
+    const columns = fields.map(({ name, type }) => ({ name, type, values: [] as unknown[] }));
+    for (let [rows, free] = [0, limits.outputBatchBytes]; rows < rowsMax && free > 0;) {
+      if (at === current[0]!.length) [current, at] = [(await batches!.next()).value!, 0];
+      const range = { first: at, last: Math.min(current[0]!.length, at + rowsMax - rows) };
+      const { last, bytes } = fillBatch(current, range, free);
+      for (const [i, { values }] of columns.entries())
+        for (let row = at; row < last; row++) values.push(current[i]![row]);
+      [rows, free, at] = [rows + last - at, free - bytes, last];
+    }
+    return columns;
+  };
+  const read: ReadKept = async function* (start, count) {
+    batches ??= readBatches(sources, fields, start);
+    let first = 0;
+    do {
+      const columns = await take(
+        Math.min(count - first, Math.ceil(limits.rowGroupCells / fields.length)),
+      );
+      const last = first + columns[0]!.values.length;
+      yield { first, last, columns };
+      first = last;
+    } while (first < count);
   };
   return { read, close: () => batches?.return(undefined) };
 }
 
-/** Pass `observer` to one load. Then all its hosts call `open`, and in any case `close`. */
-export function createColumnCopier({ names, fields: surveyed }: KeepOptions) {
+/** Pass `observer` to one load. Then all its hosts call `open`, and in any case `close`. `module`: the kernels. */
+export function createColumnCopier(
+  { names, fields: surveyed }: KeepOptions,
+  module: WebAssembly.Module,
+) {
   let parsed: { readonly session: Session; readonly files: readonly ParsedFile[] } | undefined;
   const cleanups: (() => unknown)[] = [];
   const observer: LoadObserver = {
@@ -114,9 +141,10 @@ export function createColumnCopier({ names, fields: surveyed }: KeepOptions) {
   const open = async (path: string, rows: number): Promise<ReadKept> => {
     if (parsed === undefined) throw notTableError(path);
     const { session, files } = parsed;
+    const thread = createLoaderThread({ ...session.arena, module }, 0);
     const sources: Source[] = [];
     const fields = await agreeOnFields(session.world, names, async () => {
-      for (const file of files) sources.push(await openSource(session, file));
+      for (const file of files) sources.push(await openSource(session, file, thread));
       return [
         ...(surveyed ? [surveyed] : []),
         ...sources.map((source) => describeKept(source, names)),

@@ -1,6 +1,7 @@
 // A file whose columns are read as exact values (cells/exact-values.ts), and how columns are found in it by name.
 import type { ExactField, ExactType } from '../cells/exact-values.ts';
 import type { RowChunk } from '../columns/source.ts';
+import { deduplicateNames } from '../probe/csv.ts';
 import { foldName } from '../table/rewritten-names.ts';
 
 /** Some rows, with the values of each requested column. */
@@ -36,7 +37,13 @@ export function findField(fields: readonly ExactField[], wanted: string): FoundF
       };
       return [member, ...flatten(member)];
     });
-  const columns = fields.map((field, column) => ({ ...field, column, members: [] }));
+  const names = deduplicateNames(fields.map(({ name }) => name));
+  const columns = fields.map(({ type }, column) => ({
+    name: names[column]!,
+    type,
+    column,
+    members: [],
+  }));
   const all = [...columns, ...columns.flatMap(flatten)];
   const fold = (name: string) => foldName(name.normalize());
   return (

@@ -1,9 +1,12 @@
 // Reads the exact values of Parquet columns. The page reader handles only cells, so a leaf's values are collected in a
 // list, and their indices pass through it as its cells.
+import { limits } from '../../base/limits.ts';
+import { sumBy } from '../../base/lists.ts';
+import type { Range } from '../../base/ranges.ts';
 import type { ExactType } from '../cells/exact-values.ts';
 import { decodeInteger } from '../cells/logical-types.ts';
 import type { NumberColumn } from '../columns/batch.ts';
-import type { ColumnFile } from '../columns/source.ts';
+import { countBatchRows, type ColumnFile } from '../columns/source.ts';
 import type { SimpleColumn } from '../columns/transform.ts';
 import { joinValues, type LeafBatch } from '../convert/tables/parquet-cursor.ts';
 import { convert, DEFAULT_PARSERS, readPlain } from '../convert/tables/parquet-packages.ts';
@@ -12,6 +15,7 @@ import {
   isLeaf,
   isRepeated,
   isVariant,
+  listLeaves,
   unwrapList,
   unwrapMap,
   type SchemaNode,
@@ -82,20 +86,30 @@ function decodeValues(
   return type.kind === 'integer' || type.kind === 'float' ? convert(stored, options) : stored;
 }
 
-/** Collects the values of the leaves in one chunk. */
+/** Collects the values of the leaves in one chunk. Those of data pages are read once, and then released. */
 function createValueLists(describeLeaf: DescribeLeaf) {
   const lists: unknown[][] = [];
+  const dictionaries: Range[] = [];
   const createDecoder =
     (leaf: SchemaNode) =>
-    (bytes: Uint8Array, count: number): SimpleColumn => {
+    (bytes: Uint8Array, count: number, isDictionary = false): SimpleColumn => {
       const decoded = decodeValues(leaf, describeLeaf(leaf), { bytes, count });
       const [list, values] = [(lists[leaf.column] ??= []), new Float64Array(count)];
+      if (isDictionary)
+        dictionaries[leaf.column] = { first: list.length, last: list.length + count };
       for (let i = 0; i < count; i++) values[i] = list.push(decoded[i]) - 1;
       return { type: 'numbers', values };
     };
   const createReader = (column: SimpleColumn, leaf: SchemaNode) => {
     const [list, { values }] = [lists[leaf.column]!, column as NumberColumn];
-    return (entry: number) => (values[entry]! >= 0 ? list[values[entry]!] : null);
+    const { first = 0, last = 0 } = dictionaries[leaf.column] ?? {};
+    return (entry: number) => {
+      const at = values[entry]!;
+      if (!(at >= 0)) return null;
+      const value = list[at];
+      if (at < first || at >= last) list[at] = null;
+      return value;
+    };
   };
   const readNode = (node: SchemaNode, batch: LeafBatch) => {
     if (!isLeaf(node) || isRepeated(node)) return assembleValues(node, batch, createReader);
@@ -105,6 +119,20 @@ function createValueLists(describeLeaf: DescribeLeaf) {
     return values;
   };
   return { createDecoder, readNode };
+}
+
+/** The number of columns for which a batch has as many rows as `outputBatchBytes` of these nodes hold. */
+function estimateWidth(
+  { groups, metadata }: ReturnType<typeof openRowGroups>,
+  chunk: Range,
+  nodes: readonly SchemaNode[],
+): number {
+  const { columns, num_rows } =
+    metadata.row_groups[groups.findIndex(({ last }) => last > chunk.first)]!;
+  const bytes = sumBy(nodes.flatMap(listLeaves), ({ column }) =>
+    Number(columns[column]!.meta_data!.total_uncompressed_size),
+  );
+  return (bytes / Number(num_rows) / limits.outputBatchBytes) * countBatchRows(1) || 1;
 }
 
 export function openExactParquet(source: ColumnFile): ExactTable {
@@ -127,9 +155,13 @@ export function openExactParquet(source: ColumnFile): ExactTable {
     listChunks: () => listChunks(table),
     *read(chunk, columns) {
       const { createDecoder, readNode } = createValueLists(describeLeaf);
-      const fields = columns.map((column) => ({ node: nodes[column]! }));
-      for (const batch of readBatches({ ...table, createDecoder }, chunk, fields))
-        yield { rows: batch.rows, columns: fields.map(({ node }) => readNode(node, batch)) };
+      const wanted = columns.map((column) => nodes[column]!);
+      const [fields, width] = [
+        wanted.map((node) => ({ node })),
+        estimateWidth(table, chunk, wanted),
+      ];
+      for (const batch of readBatches({ ...table, createDecoder }, chunk, fields, width))
+        yield { rows: batch.rows, columns: wanted.map((node) => readNode(node, batch)) };
     },
   };
 }

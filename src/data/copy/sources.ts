@@ -7,10 +7,11 @@ import { readColumnCell } from '../columns/cells.ts';
 import { withColumnReader } from '../columns/read.ts';
 import { formatPlainCell } from '../convert/tables/cells.ts';
 import type { Session } from '../load/session.ts';
+import type { LoaderThread } from '../parse/thread.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { ParseTask } from '../tasks.ts';
 import { toStringFields, type ExactRows } from './exact-table.ts';
-import { readTextRows } from './text.ts';
+import { readDelimitedRows } from './delimited.ts';
 import { fetchSchema, readSchema, readTypedRows } from './typed-files.ts';
 
 export type ParsedFile = {
@@ -73,7 +74,11 @@ export const notTableError = (path: string): SystemError =>
   );
 
 /** `file` has at least one task. @throws ERR_CONFIG if it is not a table */
-export async function openSource(session: Session, file: ParsedFile): Promise<Source> {
+export async function openSource(
+  session: Session,
+  file: ParsedFile,
+  thread: LoaderThread,
+): Promise<Source> {
   const { files, texts } = session;
   const { path, shape, typed } = file.probe;
   const listChunks = (
@@ -99,7 +104,9 @@ export async function openSource(session: Session, file: ParsedFile): Promise<So
     path,
     fields: toStringFields(names.length > 0 ? names : upTo(shape.fields).map(String)),
     chunks: listChunks(
-      typed ? readArrayRows : (task, columns) => [readTextRows(task, shape, columns)],
+      typed
+        ? readArrayRows
+        : (task, columns) => [readDelimitedRows(thread, { task, shape }, columns)],
     ),
   };
 }

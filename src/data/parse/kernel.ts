@@ -21,6 +21,11 @@ export type ParseProgress = { -readonly [Field in keyof ParseResult]: ParseResul
   profile?: ProfileAccumulator;
 };
 
+export function createParseProgress(): ParseProgress {
+  const none = { lines: 0, rows: 0, dropped: 0, blankLines: 0, mirrored: 0, notes: 0, last: 0 };
+  return { kind: 'parsed', ...none, skipped: {}, bytesOnly: true, pieces: [] };
+}
+
 /** Complete lines for a task to parse. [begin, end) is their address range in the thread's scratch. */
 export type LineBatch = {
   readonly thread: LoaderThread;

@@ -8,6 +8,8 @@ export const fieldNeed = {
   spelled: 8,
   /** The cells are split into words. */
   words: 16,
+  /** The cells of a text file are only located, with their blanks. Set for all used fields, or for none. */
+  verbatim: 32,
 } as const;
 
 /** These sizes must match assembly/parse/columns.ts and split.ts. */

@@ -27,7 +27,7 @@ import { addProgress, isCancelled, throwIfCancelled } from './stream.ts';
 import type { LoaderThread } from './thread.ts';
 import { readChunk } from './read-chunk.ts';
 import { withBytes } from '../../base/files/bytes.ts';
-import type { LineBatch, ParseProgress } from './kernel.ts';
+import { createParseProgress, type LineBatch, type ParseProgress } from './kernel.ts';
 import { checkTextAnomalies } from '../convert/text-flags.ts';
 import { mergePairs, mergeUserRange } from '../merge-pairs.ts';
 import { routeRatings, updateRatings } from '#node/data/parse/route-ratings';
@@ -82,8 +82,7 @@ function parseText(thread: LoaderThread, task: ParseTask, done: ParseProgress): 
 
 async function parse(thread: LoaderThread, task: ParseTask): Promise<ParseResult> {
   const { source } = task;
-  const none = { lines: 0, rows: 0, dropped: 0, blankLines: 0, mirrored: 0, notes: 0, last: 0 };
-  const done: ParseProgress = { kind: 'parsed', ...none, skipped: {}, bytesOnly: true, pieces: [] };
+  const done = createParseProgress();
   if (source.typed === undefined) parseText(thread, task, done);
   else if (isTableTask(task)) {
     await feedTyped({ thread, task, done, rules: task.rules }, createPass(task));

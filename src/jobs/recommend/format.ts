@@ -1,7 +1,8 @@
 // The output of the recommend job, as text, JSON lines or a table with a row for each item. Lists are formatted a batch at a time.
-import { escapes } from '../../base/files/format-rows.ts';
+import { csvCell } from '../../base/files/csv.ts';
 import { printable } from '../../base/printable.ts';
 import type { ScoredItem } from '../../models/core/model.ts';
+import type { WatchEscapes } from '../escape-warning.ts';
 import type { RecommendJob } from '../job.ts';
 import type { RowLayout, TypedRows } from '../writers/table-writer.ts';
 import { toJsonFields } from '../../base/compat/results.ts';
@@ -147,13 +148,20 @@ export const createLastBatch = (done: object): ListBatch => ({
   done,
 });
 
-export function layOutLists({
-  as,
-  json,
-  jsonVersion,
-  raw,
-  items = [],
-}: Pick<RecommendJob, 'as' | 'json' | 'jsonVersion' | 'raw' | 'items'>): RowLayout<ListBatch> {
+export function layOutLists(
+  {
+    as,
+    json,
+    jsonVersion,
+    raw,
+    items = [],
+  }: Pick<RecommendJob, 'as' | 'json' | 'jsonVersion' | 'raw' | 'items'>,
+  watch?: WatchEscapes,
+): RowLayout<ListBatch> {
+  const escape = (text: string) => {
+    watch?.(text);
+    return csvCell(text, raw === true);
+  };
   const isSimilar = items.length > 0;
   function* listLines(batch: ListBatch, isFirst: boolean): Generator<string> {
     if (as === 'csv') {
@@ -161,7 +169,7 @@ export function layOutLists({
         yield listFields(isSimilar)
           .map(({ name }) => name)
           .join(',');
-      yield* formatCsv(batch, raw === true ? escapes.rawCsv : escapes.csv);
+      yield* formatCsv(batch, escape);
     } else if (as === 'jsonl') yield* formatJson(batch, { isEvent: false, jsonVersion });
     else if (!json) yield* formatText(batch, isFirst);
     else

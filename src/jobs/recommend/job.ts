@@ -12,6 +12,7 @@ import {
   withModel,
   type AppliedModel,
 } from '../applied-model.ts';
+import { createEscapeWatcher } from '../escape-warning.ts';
 import { withLoaders } from '../input.ts';
 import type { JobDone, JobHooks, RecommendJob } from '../job.ts';
 import { filterHooks } from '../job-host.ts';
@@ -141,9 +142,10 @@ async function prepareFile(job: RecommendJob, applied: AppliedModel, hooks: JobH
     applied.session.warn(`${job.out} will be plain text: add --as csv or --as jsonl`);
   }
   const { writeLists, counted } = await prepareLists(job, applied, hooks);
+  const layout = layOutLists(job, createEscapeWatcher(job, hooks));
   const format = { as, gzip: parseOutputName(job.out).gzip, threads: 1 } as const;
   return async (sink: ByteSink) =>
-    withTableWriter(await openTableWriter(layOutLists(job), format, sink), async (write) => {
+    withTableWriter(await openTableWriter(layout, format, sink), async (write) => {
       let written = 0;
       await writeLists((batch) => {
         written += batch.lists.length;

@@ -3,6 +3,7 @@
 //   batch ─▶ layout ─┬─▶ text, or tasks for the format queue ─┬─▶ gzip, if requested ─▶ sink
 //                    └─▶ typed columns ─▶ Parquet or Arrow ───┘
 import { assert } from '../../base/assert.ts';
+import { splitByBytes } from '../../base/files/batch-bytes.ts';
 import type { FormatTask } from '../../base/files/format-rows.ts';
 import {
   isBinaryFormat,
@@ -99,9 +100,15 @@ function openBinaryWriter<Batch>(
       encoder ??= (await loadEncoder(format))(renameDuplicates(fields));
       const step = Math.ceil(rows / Math.ceil((rows * fields.length) / limits.rowGroupCells));
       for (let first = 0; first < rows; first += step) {
-        const columns = table.read(first, Math.min(rows, first + step));
-        await sink(encoder.encode(columns));
-        written += minBy(columns, ({ length }) => length);
+        const last = Math.min(rows, first + step);
+        for (const { columns } of splitByBytes(
+          table.read(first, last),
+          last - first,
+          limits.outputBatchBytes,
+        )) {
+          await sink(encoder.encode(columns));
+          written += minBy(columns, ({ length }) => length);
+        }
       }
     },
     finish() {

@@ -1,38 +1,41 @@
-// Writes a table of how much each cell contributes to its row's score. The table's columns are row, mean, score, and
-// one for each column of the data file.
+// Writes a table of how much each cell contributes to its row's score. The table's columns are those of --keep,
+// row, mean, score, and one for each column of the data file.
 import { dirname, resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { csvCell } from '../../base/files/csv.ts';
-import { formatRows } from '../../base/files/format-rows.ts';
+import { escapes, formatRows } from '../../base/files/format-rows.ts';
 import { makeFolder, openAtomicFile } from '#node/base/files/atomic-file';
 import type { Session } from '../core/model.ts';
-import type { Explainer } from './explanation.ts';
+import type { Explainer, LeadingCells, RowsFormat } from './explanation.ts';
 import { iterateShapValues, listShapFeatures, type ShapPart } from './shap-values.ts';
 
 const digits = 6;
 
-/** Formats the lines of a part, whose first row has the index `first`. */
-function formatPart(
+/** Formats some lines of a part, whose first row has the index `start`. */
+function formatLines(
   { baseValue, values, flat }: ShapPart,
-  first: number,
-  offsetDigits: number,
+  { first, last, columns }: LeadingCells,
+  { start, offsetDigits }: { readonly start: number; readonly offsetDigits: number },
 ): Uint8Array {
-  const leading = values.flatMap((row, i) => [
-    first + i + 1,
-    baseValue,
-    row.reduce((sum, x) => sum + x, baseValue),
-  ]);
-  const cell = { before: ',', source: 0, escape: 'csv' } as const;
+  const width = values[0]!.length;
+  const totals = values
+    .slice(first, last)
+    .flatMap((row, i) => [
+      start + first + i + 1,
+      baseValue,
+      row.reduce((sum, x) => sum + x, baseValue),
+    ]);
+  const cell = { before: ',', source: 0, escape: 'none' } as const;
   const fields = [
-    { ...cell, before: '', index: 0 },
+    ...columns.map((_, i) => ({ ...cell, source: 2 + i, index: 0 })),
+    { ...cell, index: 0 },
     ...[1, 2].map((index) => ({ ...cell, index, digits: digits + offsetDigits })),
     ...Array.from(values[0]!, (_, index) => ({ ...cell, source: 1, index, digits })),
   ];
   return formatRows({
-    rows: values.length,
-    sources: [leading, flat],
-    fields,
+    rows: last - first,
+    sources: [totals, flat.subarray(first * width, last * width), ...columns],
+    fields: [{ ...fields[0]!, before: '' }, ...fields.slice(1)],
     after: '',
     ifEmpty: '',
   });
@@ -49,7 +52,13 @@ export async function writeContributions(
     data,
     file: path,
     offsetDigits,
-  }: { readonly data: Samples; readonly file: string; readonly offsetDigits: number },
+    formatHeader = (names) => names.map(escapes.csv),
+    readLeading,
+  }: Partial<RowsFormat> & {
+    readonly data: Samples;
+    readonly file: string;
+    readonly offsetDigits: number;
+  },
 ): Promise<void> {
   if (explainer.isSampled === true) {
     const rule = '--rows supports only tree and linear models';
@@ -63,13 +72,13 @@ export async function writeContributions(
   await makeFolder(dirname(resolve(path)));
   const file = await openAtomicFile(path, `--rows ${path}`);
   try {
-    await file.write(
-      `${[...fixedColumns, ...names].map((name) => csvCell(name, false)).join(',')}\n`,
-    );
-    let first = 0;
+    await file.write(`${formatHeader([...fixedColumns, ...names]).join(',')}\n`);
+    let start = 0;
     for await (const part of iterateShapValues(session, explainer, data)) {
-      await file.write(formatPart(part, first, offsetDigits));
-      first += part.values.length;
+      const last = part.values.length;
+      for await (const leading of readLeading?.(start, last) ?? [{ first: 0, last, columns: [] }])
+        await file.write(formatLines(part, leading, { start, offsetDigits }));
+      start += last;
     }
     await file.finish();
   } finally {

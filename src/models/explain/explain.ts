@@ -234,7 +234,12 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
   const { labelOffset, labelScale = 1 } = trained.facts as LabelScaling;
   const offsetDigits = countOffsetDigits(facts);
   if (file !== undefined)
-    await writeContributions(session, explainer, { data: data!, file, offsetDigits });
+    await writeContributions(session, explainer, {
+      data: data!,
+      file,
+      offsetDigits,
+      ...request.rowsFormat,
+    });
   return {
     score: what === '' ? subject : `${what} "${facts.classes[context.classIndex]}"`,
     unit,

@@ -1,5 +1,6 @@
 // The types of a model's explanation, shared by the terminal, JSON and the page. `Explainer` is the part that a model
 // computes from its own parameters.
+import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Cluster, Factor } from '../core/listings.ts';
 import type { Field } from './fields.ts';
@@ -128,7 +129,18 @@ export type ExplainRequest<Data> = {
   readonly page: (PageTexts & { readonly file: string }) | undefined;
   /** File for the contribution of each cell of every row. */
   readonly rows?: string | undefined;
+  readonly rowsFormat?: RowsFormat | undefined;
 };
+
+/** What a job decides about the CSV file of contributions. */
+export type RowsFormat = {
+  /** The cells of the header, from the names of the file's own columns. */
+  readonly formatHeader: (names: readonly string[]) => readonly string[];
+  /** The formatted columns that precede `count` rows, in batches. Their ranges count from `first`. */
+  readonly readLeading?: (first: number, count: number) => AsyncIterable<LeadingCells>;
+};
+
+export type LeadingCells = Range & { readonly columns: readonly (readonly string[])[] };
 
 export type RankedField = Field & Pick<ColumnExplanation, 'gain'>;
 

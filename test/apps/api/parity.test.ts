@@ -164,6 +164,8 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
     'predict as',
     'predict keep',
     'predict raw',
+    'explain keep',
+    'explain raw',
     'recommend out',
     'recommend as',
     'recommend raw',

@@ -9,7 +9,8 @@ import {
   splitModelArgument,
   listExplicitInput,
 } from './input.ts';
-import { switchFlag, pickExplicit } from './option.ts';
+import { switchFlag, pickExplicit, repeatable } from './option.ts';
+import { parseKeep } from './output-format.ts';
 import { deadline } from './train-options.ts';
 import { usageError } from './values.ts';
 
@@ -27,6 +28,10 @@ const options = {
   rows: text('tree and linear models: write the SHAP values of every row as CSV', {
     placeholder: 'FILE',
   }),
+  keep: repeatable(
+    text('with --rows: input columns to copy, comma-separated', { placeholder: 'COLUMNS' }),
+  ),
+  raw: switchFlag('with --rows: do not escape cells that a spreadsheet would run as formulas'),
   page: text('write an HTML report', { placeholder: 'FILE' }),
   title: {
     ...text('title of the HTML report', { placeholder: 'TEXT', defaultText: 'the target' }),
@@ -52,7 +57,7 @@ export const explain = defineCommand({
   ],
   options,
   groups: inputGroups,
-  read({ words, given, context, line }) {
+  read({ words, given, context, line, options: { keep, raw } }) {
     const model = splitModelArgument(words, context);
     // Typed values only: the defaults of --title and --show depend on the model.
     const { row, rows, show, page: file, title, class: label } = pickExplicit(options, given);
@@ -67,9 +72,13 @@ export const explain = defineCommand({
       threads: resolveResources(given).threads,
       input: parseInputOptions(given),
       ...(model.data.length > 0 && listExplicitInput(given)),
+      ...(rows !== undefined && { keep: parseKeep(keep), raw }),
       ask: { row, label, show, rows, page: file ? { file, title, command: line } : undefined },
     } as const;
-    const ignored = file ? [] : listNoEffectWarnings(given, ['title'], 'without --page');
+    const ignored = [
+      ...(file ? [] : listNoEffectWarnings(given, ['title'], 'without --page')),
+      ...(rows ? [] : listNoEffectWarnings(given, ['keep', 'raw'], 'without --rows')),
+    ];
     return createJobRequest(given, job, [...ignored, ...warnOfUnusedInput(given, model.data)]);
   },
 });

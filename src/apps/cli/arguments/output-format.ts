@@ -25,6 +25,17 @@ export function chooseOutputFormat({ as, out }: OutputOptions): TableFormat | un
   return as;
 }
 
+/** @throws ERR_CONFIG for an empty name */
+export function parseKeep(lists: readonly string[]) {
+  const names = [...new Set(lists.flatMap((list) => list.split(',')).map((name) => name.trim()))];
+  if (names.includes(''))
+    throw usageError(
+      `--keep must list column names, got "${lists.join(',')}"`,
+      'write --keep id,date',
+    );
+  return names.length === 0 ? undefined : { names };
+}
+
 export const rawOption = switchFlag(
   "with --as csv: do not escape cells that a spreadsheet would run as formulas, such as '=1+1'",
 );

@@ -19,7 +19,13 @@ import {
   listExplicitInput,
 } from './input.ts';
 import { commonOptions, switchFlag, repeatable } from './option.ts';
-import { checkRaw, chooseOutputFormat, listExtensionWarnings, rawOption } from './output-format.ts';
+import {
+  checkRaw,
+  chooseOutputFormat,
+  listExtensionWarnings,
+  parseKeep,
+  rawOption,
+} from './output-format.ts';
 import { top } from './recommend.ts';
 import { deadline, json, memory, threads } from './train-options.ts';
 import { usageError } from './values.ts';
@@ -71,17 +77,6 @@ function createPageRequest(
     { modelDirectory, ...pageOptions },
     async () => (await import('../commands/model-page.ts')).writeModelPage,
   );
-}
-
-/** @throws ERR_CONFIG for an empty name */
-function parseKeep(lists: readonly string[]) {
-  const names = [...new Set(lists.flatMap((list) => list.split(',')).map((name) => name.trim()))];
-  if (names.includes(''))
-    throw usageError(
-      `--keep must list column names, got "${lists.join(',')}"`,
-      'write --keep id,date',
-    );
-  return names.length === 0 ? undefined : { names };
 }
 
 export const predict = defineCommand({

@@ -17,6 +17,8 @@ type AsianEncoding = {
   /** The most common characters. Together they make up about 40% of a text. */
   readonly common: string;
   readonly priorPenalty: number;
+  /** The least second byte of the characters in `ranges`, if it is not that of EUC. */
+  readonly secondMin?: number;
 };
 
 const range = (from: number, to: number, share: number, size: number): ByteRange => {
@@ -37,6 +39,7 @@ export const ASIAN_ENCODINGS: readonly AsianEncoding[] = [
   },
   {
     name: 'big5',
+    secondMin: 0x40,
     priorPenalty: 1.5,
     common:
       '的一是不了在人有我他這個們中來上大為和國地到以說時要就出會可也你對生能而子那得於著下自之年過發後作裡',
@@ -59,6 +62,7 @@ export const ASIAN_ENCODINGS: readonly AsianEncoding[] = [
   },
   {
     name: 'shift_jis',
+    secondMin: 0x40,
     priorPenalty: 1,
     common: 'のにはをたがでてとしれさあるいもなかこらりンスルトー日本人年大国',
     ranges: [
@@ -86,13 +90,13 @@ export const ASIAN_ENCODINGS: readonly AsianEncoding[] = [
 /** Log-likelihood of a character outside all ranges, and of an invalid byte sequence. */
 const OUTSIDE = -17;
 const COMMON_SHARE = 0.4;
-/** Log-likelihood of an ASCII byte, and the extra penalty for a Latin letter next to an Asian character. */
+/** Log-likelihood of an ASCII letter, and the extra penalty for a Latin letter next to an Asian character. */
 const LATIN = -3;
 const MIXED = -3;
 
 /** Decodes the words in this encoding, and returns them with their log-likelihood. */
 export function scoreAsianEncoding(
-  { name, ranges, common, priorPenalty }: AsianEncoding,
+  { name, ranges, common, priorPenalty, secondMin = 0xa1 }: AsianEncoding,
   words: readonly Uint8Array[],
 ) {
   let logLikelihood = -priorPenalty;
@@ -100,10 +104,13 @@ export function scoreAsianEncoding(
     for (let i = 0; i < word.length; i++) {
       const first = word[i] ?? 0;
       if (first < 0x80) {
-        logLikelihood += LATIN;
+        if (/[a-z]/i.test(String.fromCharCode(first))) logLikelihood += LATIN;
         continue;
       }
-      const match = ranges.find(({ from, to }) => first >= from && first <= to);
+      const isRare = (word[i + 1] ?? 0) < secondMin;
+      const match = isRare
+        ? undefined
+        : ranges.find(({ from, to }) => first >= from && first <= to);
       logLikelihood +=
         match === undefined ? OUTSIDE : Math.log((match.share * (1 - COMMON_SHARE)) / match.size);
       i += 1;

@@ -1,8 +1,9 @@
 // Determines the encoding of a file: from its byte order mark, else from --encoding, else by detection on the whole
 // text.
+import { printable } from '../../../base/printable.ts';
 import { readFileChunks } from '../../parse/stream.ts';
 import { createWordSampler, UTF8_SEQUENCE } from './evidence.ts';
-import { guessEncoding, type EncodingGuess } from './guess-encoding.ts';
+import { guessEncoding, type Decoding } from './guess-encoding.ts';
 import { createDecoder, type Decoder } from './decoders.ts';
 import { positionedError } from '../../parse/codes.ts';
 import type { LoadNote, OpenTask } from '../../tasks.ts';
@@ -14,16 +15,16 @@ export type DetectedEncoding = {
   readonly notes: readonly LoadNote[];
 };
 
-/** Minimum log-likelihood margin of the best encoding over the runner-up: odds of 4 or 5 to 1. */
-const MIN_MARGIN = 1.5;
 /** Text is UTF-8 with stray bytes if it has at least this many valid characters for each stray byte. */
 const MIN_VALID_PER_STRAY = 4;
 
-/** Finds the first word that the two likeliest encodings decode differently, and returns both versions. */
-function findDifferingWord({ words, other }: EncodingGuess): [string, string] {
-  const at = words.findIndex((word, i) => word !== other?.words[i]);
-  const show = (word = '') => `"${word.slice(0, 30)}"`;
-  return [show(words[at]), show(other?.words[at])];
+/** The most readings that an error lists. */
+const READINGS_MAX = 4;
+
+/** Quotes the first word of a reading that one of `others` decodes differently. */
+function quoteWord({ words }: Decoding, others: readonly Decoding[]): string {
+  const word = words.find((own, i) => others.some((other) => other.words[i] !== own)) ?? words[0]!;
+  return `"${printable(word.slice(0, 30))}"`;
 }
 
 /** A UTF-8 decoder that reads invalid bytes as windows-1252. */
@@ -60,16 +61,18 @@ async function detectEncoding(
     const text = `${path}: ${what} not UTF-8, from line ${line} on; read as windows-1252`;
     return { name: 'utf-8', decoder: createMixedDecoder(), notes: [{ text, doubt: true }] };
   }
-  const guess = guessEncoding(words);
-  const [bestReading, otherReading] = findDifferingWord(guess);
-  if (guess.other !== undefined && guess.other.margin < MIN_MARGIN) {
+  const { plausible, possible } = guessEncoding(words);
+  const [best] = plausible;
+  if (plausible.length > 1) {
     const rule = 'the text is not UTF-8, and its encoding is ambiguous: set it with --encoding';
-    const readings = `${bestReading} in ${guess.encoding}, ${otherReading} in ${guess.other.encoding}`;
-    throw positionedError(path, line, column, rule, readings);
+    const readings = plausible
+      .slice(0, READINGS_MAX)
+      .map((one) => `${quoteWord(one, plausible)} in ${one.encoding}`);
+    throw positionedError(path, line, column, rule, readings.join(', '));
   }
-  const text = `${path}: read as ${guess.encoding} (${bestReading}); override with --encoding`;
+  const text = `${path}: read as ${best.encoding} (${quoteWord(best, possible)}); override with --encoding`;
   const notes = [{ text, doubt: true }];
-  return { name: guess.encoding, decoder: createDecoder(guess.encoding, true), notes };
+  return { name: best.encoding, decoder: createDecoder(best.encoding, true), notes };
 }
 
 const UTF8_BOM = Buffer.of(0xef, 0xbb, 0xbf);
@@ -90,7 +93,7 @@ export function decodeText(bytes: Buffer, name: string | undefined): string {
   if (name === undefined) sample.push(bytes);
   const { words, valid, stray } = sample.end();
   const isMixed = stray > 0 && valid >= MIN_VALID_PER_STRAY * stray;
-  const encoding = name ?? (stray === 0 ? 'utf-8' : guessEncoding(words).encoding);
+  const encoding = name ?? (stray === 0 ? 'utf-8' : guessEncoding(words).plausible[0].encoding);
   const decoder = isMixed ? createMixedDecoder() : createDecoder(encoding, false);
   return decoder.decode(bytes) + decoder.end();
 }

@@ -11,6 +11,10 @@ const MAX_CARRY_BYTES = 4096;
 /** Bytes from this value up may be part of a letter in some encoding. */
 const MIN_LETTER_BYTE = 0x40;
 
+/** ASCII signs end a word. One that follows a non-ASCII byte stays, since it may be the second byte of a character. */
+const WORD =
+  /(?:[A-Za-z]|[\x80-\xff](?:[@[-`{-~](?=[\x80-\xff]))?)+(?:(?<=[\x80-\xff])[@[-`{-~])?/g;
+
 export type EncodingEvidence = {
   /** Raw bytes, as Latin-1 strings. */
   readonly words: readonly string[];
@@ -30,7 +34,8 @@ function* findNonAsciiWords(text: string): Generator<readonly [at: number, word:
     let end = wide.lastIndex;
     while (from > 0 && text.charCodeAt(from - 1) >= MIN_LETTER_BYTE) from -= 1;
     while (end < text.length && text.charCodeAt(end) >= MIN_LETTER_BYTE) end += 1;
-    yield [from, text.slice(from, end)];
+    for (const { 0: word, index } of text.slice(from, end).matchAll(WORD))
+      if (/[\x80-\xff]/.test(word)) yield [from + index, word];
     wide.lastIndex = end;
   }
 }

@@ -46,7 +46,7 @@ function decodeRareValues(leaf: SchemaNode, bytes: Uint8Array, count: number): S
 export function createLeafDecoder(
   leaf: SchemaNode,
   allocate: AllocateArray,
-): (bytes: Uint8Array, count: number) => SimpleColumn {
+): (bytes: Uint8Array, count: number, isDictionary?: boolean) => SimpleColumn {
   if (classifyLeaf(leaf) === 'bytes' || getLeafType(leaf.element).kind === 'json')
     return decodeStrings;
   return (

@@ -217,7 +217,11 @@ export function* readPages(stored: ColumnChunk, end: number): Generator<Page, vo
     [at, left] = [found.start + found.header.compressed_page_size, left - count];
     if (dictionary_page_header !== undefined)
       chunk.dictionary = once(() =>
-        chunk.decodePlain(splitPage(chunk, found).values(), dictionary_page_header.num_values),
+        chunk.decodePlain(
+          splitPage(chunk, found).values(),
+          dictionary_page_header.num_values,
+          true,
+        ),
       );
     if (count === 0) continue;
     const page = openDataPage(chunk, found, { first: row, last: end });

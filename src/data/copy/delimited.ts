@@ -1,0 +1,67 @@
+// Reads columns of delimited text as strings, with the splitter of the load. An empty cell is null, unless it is quoted.
+import { withBytes } from '../../base/files/bytes.ts';
+import { feedLines, type StagedBatch } from '../parse/feed.ts';
+import { createParseProgress, type LineBatch } from '../parse/kernel.ts';
+import { COLUMN_BYTES, fieldNeed } from '../parse/needs.ts';
+import { readChunk } from '../parse/read-chunk.ts';
+import type { CopyRules } from '../parse/rules.ts';
+import type { LoaderThread } from '../parse/thread.ts';
+import type { CsvShape, RatingsShape } from '../probe/shapes.ts';
+import type { ParseTask } from '../tasks.ts';
+import type { ExactRows } from './exact-table.ts';
+
+const COLON = 58;
+/** Stands for the `::` of ratings, because the splitter's delimiter is one byte. */
+const COLONS = '\u0001';
+
+function replaceColons(lines: LineBatch): LineBatch {
+  const { thread, begin, end } = lines;
+  const { bytes, scratch } = thread;
+  const text = bytes.toString('latin1', begin - scratch, end - scratch).replaceAll('::', COLONS);
+  return { ...lines, end: begin + bytes.write(text, begin - scratch, 'latin1') };
+}
+
+function appendCells(cells: (string | null)[], batch: StagedBatch, field: number): void {
+  const { u32, bytes, scratch } = batch.thread;
+  const first = u32[(batch.columns + field * COLUMN_BYTES) / 4]! / 4;
+  for (let at = first; at < first + 2 * batch.rows; at += 2)
+    cells.push(
+      u32[at] === 0 ? null : bytes.toString('utf8', u32[at]! - scratch, u32[at + 1]! - scratch),
+    );
+}
+
+/**
+ * The rows of a finished parse task. `wanted`: at least one field, as the file numbers them. It borrows the scratch of
+ * `thread`, so no loader may be running.
+ */
+export function readDelimitedRows(
+  thread: LoaderThread,
+  { task, shape }: { readonly task: ParseTask; readonly shape: CsvShape | RatingsShape },
+  wanted: readonly number[],
+): ExactRows {
+  const hasColons = shape.kind === 'ratings' && shape.delimiter === COLON;
+  const stored = shape.kind === 'csv' ? shape.stored : undefined;
+  const fields = wanted.map((field) => stored?.origins.indexOf(field) ?? field);
+  const needs = new Uint8Array(shape.fields);
+  for (const field of fields) needs[field] = fieldNeed.used | fieldNeed.verbatim;
+  const delimiter = hasColons ? COLONS.charCodeAt(0) : shape.delimiter;
+  const rules: CopyRules = { ...shape, kind: 'copy', delimiter, needs, codes: [] };
+  const columns = fields.map((): (string | null)[] => []);
+  const run = (batch: StagedBatch) =>
+    fields.forEach((field, i) => appendCells(columns[i]!, batch, field));
+  const { source, chunk } = task;
+  thread.arena.reserveScratch(1);
+  try {
+    const { begin = thread.text, end = begin } =
+      withBytes(source.path, (file) => readChunk(thread, file, source, chunk)) ?? {};
+    const lines = { thread, task: { ...task, rules }, begin, end, done: createParseProgress() };
+    feedLines(hasColons ? replaceColons(lines) : lines, rules, { rowBytes: 0, wordFactor: 0, run });
+  } finally {
+    thread.arena.reserveScratch(0);
+  }
+  const restore = (cell: string | null) => cell && cell.replaceAll(COLONS, '::');
+  return {
+    rows: columns[0]!.length,
+    columns: hasColons ? columns.map((cells) => cells.map(restore)) : columns,
+  };
+}
