@@ -93,6 +93,12 @@ export const limits = {
   /** Timeouts of a pipe: for its other end to be opened, and then for each chunk of data. */
   pipeOpenMs: 3_000,
   pipeSilenceMs: 60_000,
+  /** Files or folders that are examined at a time while the input is listed and compared. */
+  concurrentFiles: 8,
+  /** Hosts compare their copies of the input by this many bytes and files. Larger input is sampled, in blocks. */
+  comparedBytes: 128 * MiB,
+  comparedFiles: 8192,
+  comparedBlockBytes: 8 * KiB,
   /** Size of one range request for a remote file, and the number of such parts that are prefetched. */
   remotePartBytes: 4 * MiB,
   remotePartsAhead: 6,
@@ -124,6 +130,8 @@ export const limits = {
   completePartTries: 16,
   /** Times that a load starts over because a save has replaced the model meanwhile. */
   reloadsMax: 100,
+  /** Timeout of a renewal of temporary credentials that are still valid. */
+  credentialsRenewalMs: 5000,
   /** Bytes that are read of an error response or of temporary credentials. */
   remoteErrorBodyBytes: 16 * KiB,
   /** Maximum images per data set, pixels per image, and length of an image's longer side. */

@@ -49,6 +49,18 @@ export function groupBy<T, Key>(items: Iterable<T>, getKey: (item: T) => Key): M
 export const formatTruncatedList = (texts: readonly string[], limit = 5): string =>
   texts.slice(0, limit).join(', ') + (texts.length > limit ? ', …' : '');
 
+/** Maps items in order, with at most `count` calls at a time. */
+export async function mapConcurrently<T, R>(
+  items: readonly T[],
+  count: number,
+  map: (item: T) => Promise<R>,
+): Promise<R[]> {
+  const results: R[] = [];
+  for (let at = 0; at < items.length; at += count)
+    results.push(...(await awaitAllSettled(items.slice(at, at + count).map((item) => map(item)))));
+  return results;
+}
+
 /** Like Promise.all, but waits until all have settled. @throws the first rejection in array order */
 export async function awaitAllSettled<T>(promises: readonly Promise<T>[]): Promise<T[]> {
   await Promise.allSettled(promises);

@@ -9,6 +9,7 @@ import type { Corpus } from '../engine/dataset/dataset.ts';
 import { imageNamePattern } from './images/header.ts';
 import { combineTexts, TEXT_FOLDER } from './convert/detect-format.ts';
 import { findClassFolder } from './convert/splits.ts';
+import { dropLeftovers } from './convert/leftovers.ts';
 import { listPartFiles } from '#readers/data/convert/part-files';
 import { isFolder, expandPaths, type NamedFile } from './convert/paths.ts';
 import { isPipe } from '#node/data/convert/pipe';
@@ -72,7 +73,7 @@ async function combineTextFiles(
   const [first = ''] = paths;
   const { remote, originalPath } = session.files;
   const expand = (path: string) => remote?.get(path)?.parts?.map((part) => part.path) ?? path;
-  const all = await expandPaths(paths.flatMap(expand), originalPath);
+  const all = dropLeftovers(await expandPaths(paths.flatMap(expand), originalPath), session.notify);
   const isImageFile = ({ folder, name }: NamedFile) =>
     folder !== undefined && imageNamePattern.test(name);
   const files = all.filter((file) => !isImageFile(file));

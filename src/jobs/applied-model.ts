@@ -19,6 +19,8 @@ import { extractPreprocessing } from '../data/preprocessing.ts';
 export type AppliedModel = Awaited<ReturnType<typeof openModel>> & {
   readonly host: JobHost;
   readonly session: Session;
+  /** Some host has to fetch input files from rank 0. */
+  readonly lacksFiles?: boolean;
 };
 
 /** @throws ERR_CONFIG, on all hosts, if they have opened different models */
@@ -46,9 +48,14 @@ export function withModel<T>(
       : singleHostWorld(threads);
     const opened = await openModel(modelDirectory, host.arena, readsRows);
     if (world.size > 1) await checkSameModel(world, modelDirectory, opened.card);
+    const lacksFiles =
+      world.size > 1 &&
+      !(await (
+        await import('#node-lazy/jobs/cluster')
+      ).verifyJobFiles(world, job as DistributedJob, hooks));
     const session = createSession(host, filterHooks(world, hooks), world);
     listUnusedForSavedModel(opened.model, typed).forEach(session.warn);
-    return use({ ...opened, host, session });
+    return use({ ...opened, host, session, lacksFiles });
   });
 }
 

@@ -5,9 +5,10 @@ import { limits } from '../base/limits.ts';
 import type { ClusterConfig } from '../base/cluster-config.ts';
 import { collective } from '../base/collective.ts';
 import type { World } from '../base/world.ts';
+import { verifyCopies } from '../data/input-copies.ts';
 import { defaultSendOptions } from '../engine/runtime/plan.ts';
 import type { Host } from '../engine/supervisor/host.ts';
-import { mapJobPaths } from './job-files.ts';
+import { groupJobPaths, mapJobPaths } from './job-files.ts';
 import type { JobHooks, DistributedJob } from './job.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -56,6 +57,18 @@ async function checkSharedSettings(world: World, job: DistributedJob): Promise<v
       throw new SystemError('ERR_CONFIG', `${rule}: ${what}\nperpetuum launch does it for you`);
     }
   });
+}
+
+/** True if every host has all files of the job. @throws ERR_DATA, on all hosts, if their files differ */
+export function verifyJobFiles(
+  world: World,
+  job: DistributedJob,
+  { remote, fileLists }: JobHooks,
+): Promise<boolean> {
+  const needsAll = job.command === 'train' && job.search !== undefined;
+  return collective(world, 'files', (comm) =>
+    verifyCopies(groupJobPaths(job), { rank: world.rank, comm, remote, fileLists, needsAll }),
+  );
 }
 
 /**

@@ -122,6 +122,7 @@ export function createReadOptions({
     ...opening,
     signal: hooks.signal,
     remote: hooks.remote,
+    fileLists: hooks.fileLists,
     onNote: ({ text, doubt }) => hooks.onEvent({ kind: doubt ? 'warning' : 'facts', text }),
     onProgress: (bytesDone, bytesTotal) => hooks.onEvent({ kind: 'load', bytesDone, bytesTotal }),
   };

@@ -77,6 +77,26 @@ export function listOptionPaths(job: Job): ReadonlyMap<string, string> {
   return paths;
 }
 
+/** Local files that a built-in model opens itself. */
+function listModelFiles(job: Job): readonly string[] {
+  if (job.command !== 'train' || isProgramPath(job.model)) return [];
+  const select = (...names: readonly string[]) =>
+    names.map((name) => job.options[name]).filter((value) => typeof value === 'string');
+  const layers = select('layers', 'hidden-layer-sizes').filter((value) => value.endsWith('.txt'));
+  return [...select('similar', 'dissimilar', 'kernels'), ...layers];
+}
+
+/** All paths that a job reads, besides a saved model and a program. Those of a group are loaded together. */
+export function groupJobPaths(job: Job): readonly (readonly string[])[] {
+  return [
+    'data' in job ? job.data : [],
+    'test' in job ? job.test : [],
+    ('ratings' in job && job.ratings) || [],
+    ('ranking' in job && job.ranking?.seen) || [],
+    ...[...listOptionPaths(job).values(), ...listModelFiles(job)].map((path) => [path]),
+  ];
+}
+
 /** The job as it is logged: without credentials in URLs. */
 export const redactJob = <J extends Job>(job: J): J => mapJobPaths(job, redactAddress);
 
@@ -135,12 +155,13 @@ export async function withRemote<H extends RemoteHooks, T>(
   }
 }
 
-/** Opens the job's remote files, and runs the job. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */
+/** Opens the job's remote files, and runs the job with one list of files. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */
 export async function withRemoteFiles<J extends Job, T>(
   job: J,
-  hooks: JobHooks,
+  given: JobHooks,
   run: (job: J, hooks: JobHooks) => Promise<T>,
 ): Promise<T> {
+  const hooks: JobHooks = { fileLists: new Map(), ...given };
   const paths = listJobPaths(job);
   const address = paths.find(isAddress);
   if (address === undefined || (await readsOwnFiles(job))) return run(job, hooks);

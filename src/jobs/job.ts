@@ -15,7 +15,7 @@ import type { Dataset, RatingNames } from '../engine/dataset/dataset.ts';
 import type { LoadOptions } from '../data/load-samples.ts';
 import type { Inspection } from '../data/inspect.ts';
 import type { FileFormatOptions } from '../data/probe/shapes.ts';
-import type { RemoteFiles } from '../base/files/address.ts';
+import type { FileLists, RemoteFiles } from '../base/files/address.ts';
 import type { ThresholdSpec } from '../models/metrics/operating-point.ts';
 import type { LinkStatistics } from '../engine/transport/network.ts';
 import type { HostStatus, ScheduleEvent } from '../engine/program/events.ts';
@@ -497,6 +497,7 @@ export type JobHooks = {
   readonly rebalancing?: { readonly policy: typeof chooseMove; readonly intervalMs: number };
   /** The job's remote files: see job-files.ts. */
   readonly remote?: RemoteFiles | undefined;
+  readonly fileLists?: FileLists | undefined;
   /** Creates the job's host. Default: a host with threads. */
   readonly makeHost?: ((options: HostOptions) => JobHost) | undefined;
 };

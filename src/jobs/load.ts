@@ -187,6 +187,9 @@ async function prepareJob(
     };
   });
   await checkSpill(located, model);
+  // A program that reads its own files may expect other ones on each host.
+  if (located.cluster !== undefined && world.size > 1 && (model as LooseModel).readsFiles !== true)
+    await (await import('#node-lazy/jobs/cluster')).verifyJobFiles(world, located, hooks);
   const job = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
   const from = await openWarmStart(job, model, { world, arena: host.arena });
   // After a search, rank 0 trains alone and has all rows.

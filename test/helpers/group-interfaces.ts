@@ -55,6 +55,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/offsets/saved.ts',
       'src/data/exact-labels.ts',
       'src/data/data-files.ts',
+      'src/data/input-copies.ts',
       'src/data/merge-pairs.ts',
       'src/data/missing.ts',
       'src/data/worker-loader-pool.ts',

@@ -17,10 +17,11 @@ const borrowHost = (host: Host) =>
     },
   });
 
-/** Returns the result of rank 0, and the warnings of all hosts. */
+/** Returns the result of rank 0, and the warnings of all hosts. `adapt` gives a host its own job. */
 export async function runInProcess(
   words: readonly string[],
   hosts = 1,
+  adapt: (job: Job, rank: number) => Job = (job) => job,
 ): Promise<{ done: JobDone; warnings: string[] }> {
   const request = parseCommandLine([...words, '--threads', '1'], trainable);
   if (request.kind !== 'job') throw new Error(`not a job: ${words.join(' ')}`);
@@ -31,7 +32,7 @@ export async function runInProcess(
   const [done] = await withCluster(Array<number>(hosts).fill(1), (all) =>
     Promise.all(
       all.map((host, rank) => {
-        const job = { ...request.job, cluster: { rank, size: hosts } } as Job;
+        const job = { ...adapt(request.job, rank), cluster: { rank, size: hosts } } as Job;
         return runJob(job, { ...hooks, makeHost: () => borrowHost(host) });
       }),
     ),

@@ -6,6 +6,15 @@ import { SystemError } from '../errors.ts';
 /** A file of a table. `inner`: its path below the folder that was named, if it was found in one. */
 export type PartFile = { readonly path: string; readonly inner?: string };
 
+/** The files that a path stands for. */
+export type FileList = {
+  readonly parts: readonly PartFile[];
+  readonly warnings?: readonly (string | undefined)[];
+};
+
+/** By path. A job lists each path once, so all its loads read the same files, even while a folder grows. */
+export type FileLists = Map<string, FileList>;
+
 export type RemoteFile = {
   /** Path of the local copy. */
   readonly place: string;
@@ -13,6 +22,8 @@ export type RemoteFile = {
   readonly parts?: readonly PartFile[];
   readonly warning?: string | undefined;
   readonly bytes: number;
+  /** Changes when the file is replaced, as far as the server reveals that. */
+  readonly version?: string | undefined;
   /**
    * Resolves once the bytes [first, last) are in the local copy. `until`: read-ahead may go up to this byte.
    * @throws ERR_DATA, ERR_LIMIT, ERR_ABORTED

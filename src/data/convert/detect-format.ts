@@ -107,7 +107,7 @@ async function convertTextFolder(
   if (files.resolvePath(path) !== files.originalPath(path) || !(await isFolder(path))) return;
   const textFiles = await (
     await import('#node-lazy/data/convert/text-folder')
-  ).listTextFiles(path, columns !== undefined);
+  ).listTextFiles(path, columns !== undefined, session.notify);
   if (textFiles !== undefined) await combineTexts(session, path, textFiles);
 }
 

@@ -1,13 +1,17 @@
 // Expands the paths of a load to files: a folder, a prefix or a wildcard that holds one table stands for its parts.
-import { dirname, join, resolve } from 'node:path';
+import { readdir, readFile } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
-import type { PartFile, RemoteFiles } from '../../base/files/address.ts';
+import type { FileList, FileLists, PartFile, RemoteFiles } from '../../base/files/address.ts';
 import { readFirstBytes } from '../../base/files/bytes.ts';
 import { isCompressed } from '../../base/packed-formats.ts';
 import type { LoadNote } from '../tasks.ts';
+import { selectCommitted, type Store } from './commits.ts';
 import { describeLocalLakeTable } from './lake-tables.ts';
+import { isLeftover } from './leftovers.ts';
 import {
+  arePartsOfTable,
   hasPartName,
   isDataFile,
   isMarkerFile,
@@ -43,53 +47,98 @@ async function rejectLakeTable(path: string, folders: readonly string[]): Promis
   if (problem !== undefined) throw new SystemError('ERR_DATA', `${path}: ${problem}`);
 }
 
+const disk: Store = {
+  list: (folder) => readdir(folder).catch(() => []),
+  read: (path) => readFile(path, 'utf8').catch(() => ''),
+};
+
 /**
  * Lists the nonempty parts of the table in the local `folder`; undefined for any other path. `mayBeDocuments`: each
- * file could be a document. @throws ERR_DATA for a folder of a Delta Lake, Iceberg or Hudi table
+ * file could be a document.
+ * @throws ERR_DATA for a folder of a Delta Lake, Iceberg or Hudi table, and as `selectCommitted` does
  */
 export async function listPartFiles(
   folder: string,
   mayBeDocuments = false,
-): Promise<readonly PartFile[] | undefined> {
+): Promise<FileList | undefined> {
   if (!(await isFolder(folder))) return undefined;
   await rejectLakeTable(folder, [folder]);
   const root = resolve(folder);
   const entries = await listFolder(folder);
   // A folder can have a million images: rule it out by its top level, before examining each file.
   const mayBelong = (entry: (typeof entries)[number]) =>
-    entry.isFolder ? isPartFolder(join(root, entry.name)) : hasPartName(entry, true);
+    entry.isFolder
+      ? isPartFolder(join(root, entry.name))
+      : hasPartName(entry, true) || isLeftover(entry.name);
   if (!entries.filter(isDataFile).every(mayBelong)) return undefined;
   const all = await expandPaths([folder]);
-  const parts = sortParts(all.filter((file) => isDataFile(file) && file.bytes > 0));
-  const areBareTables = lookLikeTables(parts.filter(lacksExtension), mayBeDocuments);
-  if (!isTableFolder(root, all, { mayBeDocuments, areBareTables })) return undefined;
-  const folders = parts.map(({ path }) => dirname(path));
-  await rejectLakeTable(folder, folders);
-  return parts.map(({ path, name }) => ({ path, inner: name }));
+  const candidates = sortParts(all.filter((file) => isDataFile(file) && file.bytes > 0));
+  const { files, warning } = await selectCommitted(candidates, disk, join(folder, '.'));
+  const areBareTables = lookLikeTables(files.filter(lacksExtension), mayBeDocuments);
+  if (!isTableFolder(root, { all, files }, { mayBeDocuments, areBareTables })) return undefined;
+  await rejectLakeTable(
+    folder,
+    files.map(({ path }) => dirname(path)),
+  );
+  return { parts: files.map(({ path, name }) => ({ path, inner: name })), warnings: [warning] };
 }
 
-type PartSources = {
+/** Applies the rules of a folder to local files that were named one by one, as by a shell's wildcard. */
+async function listNamedFiles(paths: readonly string[]): Promise<FileList> {
+  const named = paths.map((path) => ({ path }));
+  const whole = named.filter(({ path }) => !isLeftover(path));
+  // The markers in a folder such as Downloads say nothing about its other files.
+  const areParts =
+    paths.some((path) => basename(path).startsWith('part-')) ||
+    (whole.length > 1 && arePartsOfTable(whole));
+  const store = areParts ? disk : { ...disk, list: () => Promise.resolve([]) };
+  const { files, warning } = await selectCommitted(named, store);
+  const lake = await describeLocalLakeTable(paths.map((path) => dirname(path)));
+  return { parts: files, warnings: [warning, lake] };
+}
+
+export type PartSources = {
   readonly remote?: RemoteFiles | undefined;
-  readonly notify: (note: LoadNote) => void;
+  readonly fileLists?: FileLists | undefined;
 };
 
+/** What each path of `named` stands for. @throws ERR_DATA as `listPartFiles` does */
+export async function listNamedPaths(
+  named: readonly string[],
+  { remote, fileLists = new Map() }: PartSources,
+): Promise<readonly FileList[]> {
+  const skipsMarkers = !named.every(isMarkerFile);
+  const expand = async (path: string): Promise<FileList | undefined> => {
+    if (skipsMarkers && isMarkerFile(path)) return { parts: [] };
+    const file = remote?.get(path);
+    if (file === undefined && path !== '-') return listPartFiles(path);
+    return { parts: file?.parts ?? [{ path }], warnings: [file?.warning] };
+  };
+  const paths = named.filter((path) => !fileLists.has(path));
+  const lists = await Promise.all(paths.map(expand));
+  const single = await listNamedFiles(paths.filter((_, i) => lists[i] === undefined));
+  const kept = new Set(single.parts.map(({ path }) => path));
+  // A job may go on to read its parts a few at a time.
+  for (const { path } of lists.flatMap((list) => list?.parts ?? []))
+    fileLists.set(path, { parts: [{ path }] });
+  for (const [i, path] of paths.entries())
+    fileLists.set(path, lists[i] ?? { ...single, parts: kept.has(path) ? [{ path }] : [] });
+  return named.map((path) => fileLists.get(path)!);
+}
+
 /**
- * The files that `named` stands for, without markers such as _SUCCESS. Named files of a Delta Lake, Iceberg or Hudi
- * table get a warning, not an error: they may be just its live ones. @throws ERR_DATA as `listPartFiles` does
+ * The files that `named` stands for, without markers, leftovers and uncommitted parts. Named files of a Delta Lake,
+ * Iceberg or Hudi table get a warning, not an error: they may be just its live ones.
+ * @throws ERR_DATA as `listPartFiles` does
  */
 export async function expandParts(
   named: readonly string[],
-  { remote, notify }: PartSources,
+  { notify, ...sources }: PartSources & { readonly notify: (note: LoadNote) => void },
 ): Promise<readonly PartFile[]> {
-  const paths = named.every(isMarkerFile) ? named : named.filter((path) => !isMarkerFile(path));
-  const expand = async (path: string): Promise<readonly PartFile[]> =>
-    remote?.get(path)?.parts ?? (await listPartFiles(path)) ?? [{ path }];
-  const parts = (await Promise.all(paths.map(expand))).flat();
-  const local = paths.filter((path) => path !== '-' && remote?.has(path) !== true);
-  const warnings = [
-    await describeLocalLakeTable(local.map((path) => dirname(path))),
-    ...paths.map((path) => remote?.get(path)?.warning),
-  ];
-  for (const text of warnings) if (text !== undefined) notify({ text, doubt: true });
-  return parts;
+  const lists = await listNamedPaths(named, sources);
+  for (const text of new Set(lists.flatMap(({ warnings }) => warnings)))
+    if (text !== undefined) notify({ text, doubt: true });
+  const parts = lists.flatMap((list) => list.parts);
+  // A file that was skipped among others is read if it is also named on its own.
+  return parts.length > 0 ? parts : named.map((path) => ({ path }));
 }

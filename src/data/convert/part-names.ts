@@ -22,8 +22,11 @@ const SERIAL = /[\da-f-]*\d[\da-f-]*/gi;
 /** A path that ends in a date: 2026, 2026-01-05, 20260105T13, 2026/01/05/13. */
 const DATE_FOLDER = /(^|[/\\])(19|20)\d\d([-_.:T ]?\d\d|[-_/\\]\d\d?){0,5}Z?$/;
 const MARKER =
-  /^(_(SUCCESS|temporary|(common_|spark_)?metadata|delta_log|(started|committed)_\w+)|.*\.crc|.*\$folder\$)$/;
-const LEFTOVER = /\.(_COPYING_|te?mp|inprogress)$/i;
+  /^(_(SUCCESS|temporary|(common_|spark_)?metadata|delta_log|(started|committed)[-_][\w-]+)|.*\.crc|.*\$folder\$)$/;
+
+/** True for a part of the output of predict or recommend. */
+export const isOwnPart = (name: string): boolean =>
+  /^part-\d+-\d+-perpetuum-[\da-f]{12}\./.test(name);
 
 /** True for the bookkeeping files that writers put next to their parts. */
 export const isMarkerFile = (path: string): boolean => MARKER.test(basename(path));
@@ -32,7 +35,6 @@ export const isMarkerFile = (path: string): boolean => MARKER.test(basename(path
 export const isDataFile = ({ name }: Named): boolean =>
   !name.split('/').some((step) => /^[_.]/.test(step) && !isPartitionFolder(step)) &&
   !isMarkerFile(name) &&
-  !LEFTOVER.test(name) &&
   !/(^|\/)(readme[^/]*|licen[cs]e(\.\w+)?|manifest)$/i.test(name);
 
 /** True if the last step of a folder's path is a partition or a date. */
@@ -46,6 +48,7 @@ export const lacksExtension = (file: Named): boolean =>
 
 export function hasPartName(file: Named, isMarked: boolean): boolean {
   const name = stripCompression(file);
+  if (isOwnPart(name)) return true;
   if (isMarked && (name.startsWith('part-') || lacksExtension(file))) return true;
   return [TYPED_EXTENSION, TEXT_EXTENSION, BARE_PART].some((pattern) => pattern.test(name));
 }
@@ -57,9 +60,10 @@ export function sortParts<F extends Named>(files: readonly F[]): F[] {
   return keyed.sort((a, b) => compareText(a.key, b.key)).map(({ file }) => file);
 }
 
-const listStems = (files: readonly Named[]) => [
-  ...new Set(files.map((file) => stripCompression(file).replace(SERIAL, '/'))),
-];
+/** What the names of a table's parts have in common. */
+export const toStem = (file: Named): string => stripCompression(file).replace(SERIAL, '/');
+
+const listStems = (files: readonly Named[]) => [...new Set(files.map(toStem))];
 
 const haveSerials = (files: readonly Named[]) =>
   listStems(files).every((stem) => stem.includes('/'));
@@ -83,14 +87,15 @@ type Evidence = {
   readonly areBareTables: boolean;
 };
 
-/** True if `all`, the files below `folder`, are one table. */
+/** True if `files`, the data files among `all` files below `folder`, are one table. */
 export function isTableFolder(
   folder: string,
-  all: readonly Pick<NamedFile, 'name' | 'bytes'>[],
+  { all, files }: Readonly<Record<'all' | 'files', readonly Named[]>>,
   { mayBeDocuments, areBareTables }: Evidence,
 ): boolean {
-  const isMarked = all.some(({ name }) => basename(name) === '_SUCCESS');
-  const files = all.filter((file) => isDataFile(file) && file.bytes > 0);
+  const isMarked = all.some(({ name }) =>
+    /(^|\/)_(SUCCESS$|committed_|temporary\/|spark_metadata\/)/.test(name),
+  );
   const root = folder.replace(/[/\\]+$/, '');
   const folders = files.flatMap(({ name }) =>
     [...name.matchAll(/\//g)].map(({ index }) => `${root}/${name.slice(0, index)}`),

@@ -8,6 +8,7 @@ import { isImage } from '../images/header.ts';
 import { isBinary } from '../probe/reject.ts';
 import type { Session } from '../load/session.ts';
 import { readDocument } from './document.ts';
+import { dropLeftovers } from './leftovers.ts';
 import { withOutput } from './output.ts';
 import { findClassFolder, findSplits, splitsError, textColumn } from './splits.ts';
 import { expandPaths, type NamedFile } from './paths.ts';
@@ -45,8 +46,9 @@ export type TextFiles = {
 export async function listTextFiles(
   folder: string,
   hasModel: boolean,
+  notify: Session['notify'],
 ): Promise<TextFiles | undefined> {
-  const all = await expandPaths([folder]);
+  const all = dropLeftovers(await expandPaths([folder]), notify);
   const isInFolder = ({ name }: NamedFile) => findClassFolder(name) !== undefined;
   const folders = new Set(all.map(({ name }) => findClassFolder(name)));
   const topLevel = all.filter((file) => !isInFolder(file));

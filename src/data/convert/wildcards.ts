@@ -1,9 +1,10 @@
 // Shell patterns, for keys in a bucket and for local paths that no shell has expanded.
 import { existsSync } from 'node:fs';
-import { join, sep } from 'node:path';
+import { join, relative, sep } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { isAddress } from '../../base/files/address.ts';
+import { isDataFile } from './part-names.ts';
 import { compareText, expandPaths, isFolder, listFolder } from './paths.ts';
 
 export const WILDCARD = /\*\*\/|\*+|\?|\[[^\]/]+\]|\{[^{}]*,[^{}]*\}/;
@@ -44,10 +45,11 @@ export async function expandWildcard(path: string): Promise<readonly string[]> {
   if (isAddress(path) || !WILDCARD.test(path) || existsSync(path)) return [path];
   const pattern = path.replaceAll(sep, '/');
   const start = pattern.lastIndexOf('/', pattern.search(WILDCARD)) + 1;
-  const paths = await matchSegments(
-    pattern.slice(0, start) || '.',
-    pattern.slice(start).split('/').filter(Boolean),
+  const folder = pattern.slice(0, start) || '.';
+  const paths = await matchSegments(folder, pattern.slice(start).split('/').filter(Boolean));
+  const data = paths.filter((match) =>
+    isDataFile({ name: relative(folder, match).replaceAll(sep, '/') }),
   );
-  if (paths.length > 0) return paths.sort(compareText);
+  if (paths.length > 0) return (data.length > 0 ? data : paths).sort(compareText);
   throw new SystemError('ERR_DATA', `${path}: no file matches this pattern`);
 }

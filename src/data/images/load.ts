@@ -15,6 +15,7 @@ import { localRowRange } from '../load/shares.ts';
 import { requireStorage } from '../load/text-samples.ts';
 import { findClassFolder, findSplits, splitsError } from '../convert/splits.ts';
 import { isFolder, expandPaths, type NamedFile } from '../convert/paths.ts';
+import { dropLeftovers } from '../convert/leftovers.ts';
 import type { DecodeTask, MeasureTask } from '../tasks.ts';
 import { formatConvertHint, imageFormats, MAGIC_BYTES, detectUnsupportedImage } from './header.ts';
 import type { ListedImage } from './table.ts';
@@ -183,7 +184,8 @@ async function listLabelledFiles(
     // If labels are needed, the path must be a single split of a data set, such as train.
     const allowsSplits = labels === 'none' || (like !== undefined && compared !== true);
     if (parts !== undefined && !allowsSplits) throw splitsError(parts);
-    for (const file of await expandPaths([path], session.files.originalPath)) {
+    const all = await expandPaths([path], session.files.originalPath);
+    for (const file of dropLeftovers(all, session.notify)) {
       const label = file.folder === undefined ? undefined : findClassFolder(file.name, parts);
       files.push(label === undefined ? file : { ...file, label: printable(label) });
     }

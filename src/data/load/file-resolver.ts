@@ -5,7 +5,12 @@ import type { SparseFile } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { HostFile, World } from '../../base/world.ts';
 import { createScratchFiles } from '../convert/scratch.ts';
-import { toLocalPath, type RemoteFiles, type RemoteFile } from '../../base/files/address.ts';
+import {
+  toLocalPath,
+  type FileLists,
+  type RemoteFiles,
+  type RemoteFile,
+} from '../../base/files/address.ts';
 import type { LoaderTask } from '../tasks.ts';
 import { runOnSparseFile } from '#node/data/load/sparse-probes';
 import { createRangeFetcher, fetchTaskBytes } from '#node/data/load/fetch-ranges';
@@ -43,12 +48,16 @@ function listTaskPaths(task: LoaderTask): readonly string[] {
 
 type FileResolverOptions = {
   readonly remote?: RemoteFiles | undefined;
+  readonly fileLists?: FileLists | undefined;
   readonly folder?: string | undefined;
 };
 export type FileResolver = ReturnType<typeof createFileResolver>;
 
 /** `folder`: where temporary files go; by default the system's temporary folder. */
-export function createFileResolver(world: World, { remote, folder }: FileResolverOptions) {
+export function createFileResolver(
+  world: World,
+  { remote, fileLists, folder }: FileResolverOptions,
+) {
   const aliases = new Map<string, string>();
   const sparse = new Map<string, MirroredFile>();
   for (const file of remote?.values() ?? []) sparse.set(file.place, file);
@@ -59,6 +68,7 @@ export function createFileResolver(world: World, { remote, folder }: FileResolve
 
   return {
     remote,
+    fileLists,
     /** Local path of the file that messages call `path`. */
     resolvePath,
     /** Original local path of the file, ignoring `alias` and `mirror`. */

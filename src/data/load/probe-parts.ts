@@ -3,8 +3,7 @@
 //
 //   rank 0   lists the parts ─▶ │ sizes ─▶ │ probes parts 0…3 ─▶ │ aligns their columns ─▶ │
 //   rank 1                      │ sizes ─▶ │ probes parts 4…7 ─▶ │ aligns their columns ─▶ │
-import { SystemError } from '../../base/errors.ts';
-import { isAddress, type PartFile } from '../../base/files/address.ts';
+import type { PartFile } from '../../base/files/address.ts';
 import { awaitAllSettled, sumBy } from '../../base/lists.ts';
 import { planAlignment } from '../convert/align-parts.ts';
 import {
@@ -18,6 +17,7 @@ import {
 import { dropEmptyParts } from '../convert/empty-parts.ts';
 import { expandParts } from '../convert/part-files.ts';
 import { resetTextFlags } from '../convert/text-flags.ts';
+import { requireSameSize } from '../input-copies.ts';
 import type { LoadNote } from '../tasks.ts';
 import { statFileSize } from './file-resolver.ts';
 import type { Session } from './session.ts';
@@ -32,19 +32,6 @@ type OwnedParts = ReadonlyMap<string, OwnedPart>;
 /** Two named files may be data and labels. Joining them needs both on one host. */
 const mayHaveLabelFile = (parts: readonly PartFile[], { purpose }: ProbeRequest) =>
   purpose === 'samples' && parts.length === 2 && parts.every(({ inner }) => inner === undefined);
-
-/** `sizes`: by rank. @throws ERR_DATA */
-function requireSameFile(path: string, sizes: readonly (number | string)[]): void {
-  const [size] = sizes;
-  const differs = (other: number | string) =>
-    other !== size && (typeof other === 'number' || isAddress(path));
-  const rank = sizes.findIndex(differs);
-  if (typeof size !== 'number' || rank < 0) return;
-  const rule = `${path}: the file must be identical on all hosts`;
-  const otherwise = isAddress(path) ? '' : ', or exist only on rank 0';
-  const actual = `it has ${size} bytes on rank 0 and ${sizes[rank]} on rank ${rank}`;
-  throw new SystemError('ERR_DATA', `${rule}${otherwise}; ${actual}`);
-}
 
 /** Divides the files by their sizes. Rank 0 owns those that their host lacks. `copies`: this host's names of them. */
 async function assignOwners(
@@ -62,7 +49,9 @@ async function assignOwners(
   const ranks = assignHosts(session, weights, shareBytes);
   const owned = parts.map((part, i) => {
     const all = hosts.map((host) => host.sizes[i]!);
-    requireSameFile(part.path, all);
+    const [bytes] = all;
+    if (typeof bytes === 'number')
+      all.forEach((size, rank) => requireSameSize({ path: part.path, bytes }, { rank, size }));
     const rank = ranks[i]!;
     const owner = i > 0 && hosts[rank]!.mayOwn && all[rank] === weights[i] ? rank : 0;
     return { ...part, owner, copy: sizes[i] === 'none' ? undefined : copies[i] };
@@ -128,7 +117,7 @@ export async function probeParts(
 ): Promise<readonly FileInspection[]> {
   const { world, files, notify } = session;
   const { listed, isExpanded } = await session.broadcast(async () => {
-    const all = await expandParts(named, { remote: files.remote, notify });
+    const all = await expandParts(named, { ...files, notify });
     return { listed: all, isExpanded: all.some(({ path }, i) => path !== named[i]) };
   });
   const copies = listed.map(({ path }, i) => (isExpanded ? path : (named[i] ?? path)));

@@ -21,7 +21,7 @@ import {
   resetTextFlags,
   type TextStates,
 } from '../convert/text-flags.ts';
-import type { RemoteFiles } from '../../base/files/address.ts';
+import type { FileLists, RemoteFiles } from '../../base/files/address.ts';
 import { createFileResolver, type FileResolver } from './file-resolver.ts';
 import {
   CONTROL_BYTES,
@@ -101,6 +101,7 @@ export type LoadOptions = OpenOptions & {
   readonly observer?: LoadObserver | undefined;
   /** Files given by URL. */
   readonly remote?: RemoteFiles | undefined;
+  readonly fileLists?: FileLists | undefined;
   /** Called at most ten times a second. */
   readonly onProgress?: ((bytesDone: number, bytesTotal: number) => void) | undefined;
   /** Called on rank 0, once for each assumption made about the files. */
@@ -309,10 +310,7 @@ export async function withSession<R>(
   const { given = new Map<string, SharedArrayBuffer>(), tables = new Map<string, ColumnTable>() } =
     options;
   const notify = createNotifier(options);
-  const files = createFileResolver(world, {
-    remote: options.remote,
-    folder: options.spill?.directory,
-  });
+  const files = createFileResolver(world, { ...options, folder: options.spill?.directory });
   const texts = createTextStates();
   for (const path of given.keys())
     resetTextFlags(texts.of(path), textFlag.plain | textFlag.unbroken);

@@ -21,7 +21,7 @@ type NamedFiles = readonly (readonly [name: string, file: RemoteFile])[];
 
 async function createPart(
   connect: () => Connection,
-  { place, bytes }: Pick<RemoteFile, 'place' | 'bytes'>,
+  { place, bytes, version }: Pick<RemoteFile, 'place' | 'bytes' | 'version'>,
 ): Promise<RemoteFile> {
   const createEmpty = async () => {
     const created = await open(place, 'w', 0o600);
@@ -38,6 +38,7 @@ async function createPart(
   return {
     place,
     bytes,
+    version,
     fetchRange: async (...range) => (await (opened ??= openPart())).fetchRange(...range),
     async evict() {
       opened = undefined;
@@ -54,8 +55,8 @@ async function createFolder(
   const place = `${context.to}.parts`;
   await mkdir(place);
   const files: [string, RemoteFile][] = [];
-  for (const [i, { path, bytes }] of parts.entries()) {
-    const part = { place: join(place, String(i).padStart(8, '0')), bytes };
+  for (const [i, { path, bytes, version }] of parts.entries()) {
+    const part = { place: join(place, String(i).padStart(8, '0')), bytes, version };
     files.push([path, await createPart(() => context.connect(path), part)]);
   }
   const fetchRange = async (first: number, last: number) => {

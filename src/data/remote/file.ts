@@ -209,8 +209,8 @@ export async function openRemoteFile(
   }
   if (usesRanges && hasRanges && bytes !== undefined) {
     await truncate(to, bytes);
-    return { place: to, bytes, fetchRange: createPartFetcher(download) };
+    return { place: to, bytes, version, fetchRange: createPartFetcher(download) };
   }
   const all = bytes === 0 ? 0 : await fetchBytes(download, 0);
-  return { place: to, bytes: all, fetchRange: () => Promise.resolve() };
+  return { place: to, bytes: all, version, fetchRange: () => Promise.resolve() };
 }

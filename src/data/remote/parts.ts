@@ -1,9 +1,11 @@
 // Finds the parts of a table in a bucket: under a prefix, s3://lake/events/, or by a wildcard, s3://lake/2026-*/*.gz.
 import { basename } from 'node:path';
+import { text as readText } from 'node:stream/consumers';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { PartFile } from '../../base/files/address.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
+import { selectCommitted, type Store } from '../convert/commits.ts';
 import { describeLakeTable } from '../convert/lake-tables.ts';
 import { isDataFile, isTableFolder, sortParts } from '../convert/part-names.ts';
 import type { Connection } from './connection.ts';
@@ -12,7 +14,7 @@ import { listObjects, listPage, splitAddress, type ListedObject } from './listin
 import { translateWildcard, WILDCARD } from '../convert/wildcards.ts';
 
 export type RemoteParts = {
-  readonly parts: readonly (PartFile & { readonly bytes: number })[];
+  readonly parts: readonly (PartFile & Omit<ListedObject, 'key'>)[];
   readonly warning: string | undefined;
 };
 
@@ -48,10 +50,50 @@ export function describeRemoteLakeTable(
   });
 }
 
+/** The names in each folder, by its prefix. */
+function indexFolders(objects: readonly ListedObject[]) {
+  const folders = new Map<string, Set<string>>();
+  for (const { key } of objects) {
+    const names = key.split('/');
+    for (const [i, prefix] of listAncestors(key).entries())
+      folders.set(prefix, (folders.get(prefix) ?? new Set<string>()).add(names[i]!));
+  }
+  return folders;
+}
+
+function createStore(connection: Connection, known: Listing): Store {
+  const folders = indexFolders(known.objects);
+  const listKeys = async (prefix: string) =>
+    (await listObjects(connection, prefix).catch(ignoreRefusal)) ?? [];
+  return {
+    async list(folder) {
+      const { key } = splitAddress(`${folder}/`);
+      const names = [...(folders.get(key) ?? [])];
+      if (key.startsWith(known.prefix)) return names;
+      // A folder outside the listing may be huge, so only its markers are listed, unless it has commits to check.
+      const markers = names.length === 0 ? undefined : await listKeys(`${key}_`);
+      const hasCommits = markers?.some((marker) => marker.key.startsWith(`${key}_committed_`));
+      const more = markers === undefined || hasCommits ? await listKeys(key) : markers;
+      return [...names, ...(indexFolders(more).get(key) ?? [])];
+    },
+    async read(path) {
+      const reading = connection.openSibling(path).send(
+        () => ({ method: 'GET' }),
+        ({ body }) => readText(body),
+      );
+      return (await reading.catch(ignoreRefusal)) ?? '';
+    },
+  };
+}
+
 /** The nonempty data files among `objects`, in order, with their names below the first `start` characters. */
-function selectData(objects: readonly ListedObject[], start: number) {
-  const all = objects.map((object) => ({ ...object, name: object.key.slice(start) }));
-  return { all, files: sortParts(all.filter((file) => file.bytes > 0 && isDataFile(file))) };
+function selectData(bucket: string, objects: readonly ListedObject[], start: number) {
+  const all = objects.map((object) => ({
+    ...object,
+    path: `${bucket}/${object.key}`,
+    name: object.key.slice(start),
+  }));
+  return { all, candidates: sortParts(all.filter((file) => file.bytes > 0 && isDataFile(file))) };
 }
 
 async function listPrefix(connection: Connection, address: string) {
@@ -59,40 +101,57 @@ async function listPrefix(connection: Connection, address: string) {
   const prefix = key.replace(/([^/])$/, '$1/');
   const objects = await listObjects(connection, prefix);
   if (objects.length === 0) return undefined;
-  const { all, files } = selectData(objects, prefix.length);
-  const keys = [prefix, ...files.map((file) => file.key)];
+  const { all, candidates } = selectData(bucket, objects, prefix.length);
+  const keys = [prefix, ...candidates.map((file) => file.key)];
   const problem = await describeRemoteLakeTable(connection, keys, { prefix, objects });
   if (problem !== undefined) throw new SystemError('ERR_DATA', `${address}: ${problem}`);
+  const store = createStore(connection, { prefix, objects });
+  const { files, warning } = await selectCommitted(
+    candidates,
+    store,
+    `${bucket}/${prefix}`.slice(0, -1),
+  );
   const evidence = { mayBeDocuments: false, areBareTables: true };
-  if (files.length > 1 && !isTableFolder(address, all, evidence)) {
+  if (files.length > 1 && !isTableFolder(address, { all, files }, evidence)) {
     const rule = `${address}: the files under a prefix must be the parts of one table`;
     const actual = formatTruncatedList(files.map(({ name }) => name));
     const remedy = `select them with a wildcard, as in '${bucket}/${prefix}**/*.parquet'`;
     throw new SystemError('ERR_DATA', `${rule}; found ${actual}\n${remedy}`);
   }
-  const parts = files.map(({ name, bytes }) => {
-    return { path: `${bucket}/${prefix}${name}`, inner: name, bytes };
-  });
-  return { parts, warning: undefined };
+  const parts = files.map(({ path, name, bytes, version }) => ({
+    path,
+    inner: name,
+    bytes,
+    version,
+  }));
+  return { parts, warning };
 }
 
 /** As in a shell, a pattern may also match folders. They stand for the files in them. */
+function compileKeyPattern(key: string): RegExp | undefined {
+  const end = key.endsWith('/') ? '' : '(?:/|$)';
+  return attempt(() => new RegExp(`^${translateWildcard(key)}${end}`));
+}
+
 async function listMatches(connection: Connection, address: string) {
   const { bucket, key } = splitAddress(address);
   const start = key.search(WILDCARD);
-  const end = key.endsWith('/') ? '' : '(?:/|$)';
-  const pattern = attempt(() => new RegExp(`^${translateWildcard(key)}${end}`));
+  const pattern = compileKeyPattern(key);
   if (start < 0 || pattern === undefined) return undefined;
   const prefix = key.slice(0, start);
   const objects = await listObjects(connection, prefix);
   const matches = objects.filter((object) => pattern.test(object.key));
-  const { files } = selectData(matches, prefix.lastIndexOf('/') + 1);
+  const { candidates } = selectData(bucket, matches, prefix.lastIndexOf('/') + 1);
+  const { files, warning } = await selectCommitted(
+    candidates,
+    createStore(connection, { prefix, objects }),
+  );
   const keys = files.map((file) => file.key);
-  const parts = files.map((file) => {
-    const inner = file.key.replace(pattern, '');
-    return { path: `${bucket}/${file.key}`, inner, bytes: file.bytes };
+  const parts = files.map(({ path, bytes, version }, i) => {
+    return { path, inner: keys[i]!.replace(pattern, ''), bytes, version };
   });
-  return { parts, warning: await describeRemoteLakeTable(connection, keys, { prefix, objects }) };
+  const lake = await describeRemoteLakeTable(connection, keys, { prefix, objects });
+  return { parts, warning: [warning, lake].filter(Boolean).join('\n') || undefined };
 }
 
 /**

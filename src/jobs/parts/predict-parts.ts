@@ -173,10 +173,11 @@ export async function predictParts(
   const warnings: string[] = [];
   // The topics of a document depend on its position in the corpus, which seeds the sampler.
   const files = await broadcast(world, async () =>
-    applied.model.input === 'corpus'
+    applied.model.input === 'corpus' || applied.lacksFiles === true
       ? []
       : listTableFiles(job.data, {
           remote: hooks.remote,
+          fileLists: hooks.fileLists,
           notify: ({ text }) => warnings.push(text),
         }),
   );
