@@ -8,8 +8,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { abortedError } from '../parse/stream.ts';
+import type { AwsKeys } from './aws-config.ts';
 import { readAwsAccount } from './credentials.ts';
 import {
+  isExpired,
   isMisconfigured,
   isMissingStatus,
   isServerAbsent,
@@ -18,8 +20,8 @@ import {
   RetriesExhausted,
 } from './failure.ts';
 import { createRetryPolicy, type RetryPolicy, type RetryTimes } from './retry.ts';
-import { resolveTarget, type RemoteTarget } from './target.ts';
-import { assumeRole } from './web-identity.ts';
+import { createTokenTarget, resolveTarget, type RemoteTarget } from './target.ts';
+import { assumeRole, expireKeys, type PostForm } from './role-sessions.ts';
 
 export type HttpReply = {
   readonly status: number;
@@ -85,7 +87,9 @@ function toRetryableError(thrown: unknown, signal: AbortSignal): Error {
 
 /** The error for a request that is not retried any more. */
 function createNetworkError(name: string, failed: HttpRequest, error: Error): SystemError {
-  const done = failed.method === 'GET' ? 'read' : 'written';
+  const done = { GET: 'read', POST: 'asked for credentials', PUT: 'written', DELETE: 'written' }[
+    failed.method
+  ];
   const problem = `${name}: cannot be ${done}: ${error.message}`;
   return new SystemError(chooseErrorCode(failed), `${problem}\ncheck the address and the network`, {
     cause: new RetriesExhausted(error.message),
@@ -102,20 +106,14 @@ type Transport = {
 async function request(
   { method, headers = {}, content, text, listing }: HttpRequest,
   target: RemoteTarget,
-  { agents, signal, silenceMs }: Transport,
+  { agents, signal, silenceMs, keys }: Transport & { readonly keys: AwsKeys | undefined },
 ): Promise<HttpReply> {
-  const { webIdentity } = target;
   const length = content === undefined ? {} : { 'content-length': String(content.bytes) };
   const signed = await target.sign(
     method,
     { 'user-agent': 'perpetuum', ...length, ...headers },
     listing,
-    webIdentity &&
-      (await assumeRole(
-        webIdentity,
-        (url, form) => postToken(url, form, target, signal),
-        Date.now(),
-      )),
+    keys,
   );
   const isPlain = signed.url.protocol === 'http:';
   return new Promise((resolve, reject) => {
@@ -160,35 +158,34 @@ export function openConnection(
   return connect(resolveTarget(address, readAwsAccount), signal, times);
 }
 
-/** Posts a form to the token service of a bucket. Redirects are not followed, since the form holds a secret. */
-async function postToken(
-  url: string,
-  form: URLSearchParams,
-  { ca, firstContactMs }: RemoteTarget,
-  signal: AbortSignal,
-): Promise<string> {
-  const service: RemoteTarget = {
-    name: url,
-    server: url,
-    ca,
-    firstContactMs,
-    sign: (_, headers) => Promise.resolve({ url: new URL(url), headers }),
-    applyRedirect: () => false,
-    remedy: 'check that the role in AWS_ROLE_ARN trusts this service account',
-  };
-  const connection = connect(service, signal, limits);
-  const headers = { 'content-type': 'application/x-www-form-urlencoded' };
-  try {
-    return await connection.send(
-      () => ({ method: 'POST', headers, text: form.toString() }),
-      ({ body }) => readShortBody(body),
+/** Returns a function that posts forms to the token service of a bucket. */
+const createTokenClient =
+  ({ ca }: RemoteTarget, signal: AbortSignal): PostForm =>
+  async (role, form, { keys, isOptional }) => {
+    const text = form.toString();
+    const once = { ...limits, remoteStallMs: 0, remoteSilenceMs: limits.credentialsRenewalMs };
+    const connection = connect(
+      createTokenTarget(role, { keys, body: text, ca }),
+      signal,
+      isOptional ? once : limits,
     );
-  } catch (thrown) {
-    // Other connections may be waiting for this exchange. They retry a plain error.
-    throw signal.aborted ? new Error('the request for credentials was cancelled') : thrown;
-  } finally {
-    connection.close();
-  }
+    const headers = { 'content-type': 'application/x-www-form-urlencoded' };
+    try {
+      return await connection.send(
+        () => ({ method: 'POST', headers, text }),
+        ({ body }) => readShortBody(body),
+      );
+    } catch (thrown) {
+      // Other connections may be waiting for this exchange. They retry a plain error.
+      throw signal.aborted ? new Error('the request for credentials was cancelled') : thrown;
+    } finally {
+      connection.close();
+    }
+  };
+
+function chooseRemedy(error: ResponseError, { remedy }: RemoteTarget): string {
+  if (isExpired(error)) return 'the credentials have expired: renew them';
+  return isMissingStatus(error.status) ? 'check the address' : remedy;
 }
 
 function connect(
@@ -197,25 +194,30 @@ function connect(
   times: RetryTimes,
   agents = createAgents(target),
 ): Connection {
-  const { name } = target;
+  const { name, role, reloadKeys } = target;
   const transport = { agents, signal, silenceMs: times.remoteSilenceMs };
 
-  /** Sends a request and follows redirects. Throws on an error status. */
+  /** Sends a request and follows redirects, with new keys if they have expired. Throws on an error status. */
   async function sendWithRedirects(httpRequest: HttpRequest): Promise<HttpReply> {
     for (let redirects = 0; ; redirects++) {
-      const reply = await request(httpRequest, target, transport);
+      const keys = role && (await assumeRole(role, createTokenClient(target, signal), Date.now()));
+      const reply = await request(httpRequest, target, { ...transport, keys });
       const { status, headers, body } = reply;
       if (status < 300 || status === 416) return reply;
       if (redirects < limits.remoteRedirects && target.applyRedirect(reply)) {
         body.resume();
         continue;
       }
-      const isAbsent = isMissingStatus(status);
-      if (isAbsent && httpRequest.allowsMissing === true) return reply;
+      if (isMissingStatus(status) && httpRequest.allowsMissing === true) return reply;
       const retryAfterMs = 1000 * (Number(headers['retry-after']) || 0);
       const cause = new ResponseError(status, await readErrorCode(body), retryAfterMs);
       if (isTransient(cause)) throw cause;
-      const message = `${name}: ${cause.message}\n${isAbsent ? 'check the address' : target.remedy}`;
+      if (reloadKeys && isExpired(cause) && redirects < limits.remoteAttemptsMin) {
+        expireKeys(keys);
+        reloadKeys();
+        continue;
+      }
+      const message = `${name}: ${cause.message}\n${chooseRemedy(cause, target)}`;
       throw new SystemError(chooseErrorCode(httpRequest), message, { cause });
     }
   }

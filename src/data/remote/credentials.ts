@@ -5,58 +5,21 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
-import { parseAwsConfig, type Section } from './aws-config.ts';
-import {
-  checkUrl,
-  defaultRegion,
-  formatAmazonHost,
-  resolveEndpoint,
-  type Endpoint,
-  type Environment,
-} from './endpoint.ts';
-
-export type AwsKeys = {
-  readonly accessKeyId: string;
-  readonly secretAccessKey: string;
-  readonly sessionToken?: string;
-};
-
-/** A role, and the token that entitles this process to it at the token service `endpoint`. */
-export type WebIdentity = Readonly<
-  Record<'endpoint' | 'role' | 'sessionName' | 'tokenFile', string>
->;
+import { extractKeys, parseAwsConfig, type AwsKeys, type Section } from './aws-config.ts';
+import { defaultRegion, resolveEndpoint, type Endpoint, type Environment } from './endpoint.ts';
+import { findProfileRole, findWebIdentity, type Role } from './roles.ts';
 
 export type AwsAccount = Endpoint & {
-  /** Without keys or a web identity, requests are not signed, as public buckets allow. */
+  /** Without keys or a role, requests are not signed, as public buckets allow. */
   readonly keys: AwsKeys | undefined;
-  readonly webIdentity?: WebIdentity;
+  readonly role?: Role | undefined;
+  readonly warning?: string;
   readonly region: string | undefined;
   /** PEM certificates to trust instead of Node's. */
   readonly ca?: string | undefined;
   /** Shell command that exports credentials from other sign-in methods as environment variables. */
   readonly exportCommand: string;
 };
-
-function extractKeys(section: Section): AwsKeys | undefined {
-  const { aws_access_key_id: accessKeyId, aws_secret_access_key: secretAccessKey } = section;
-  if (!accessKeyId || !secretAccessKey) return undefined;
-  const { aws_session_token: sessionToken } = section;
-  return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
-}
-
-/** The token goes to Amazon only if the data does: a private store needs its token service named. */
-function findWebIdentity(
-  env: Environment,
-  { endpoint }: Endpoint,
-  region = defaultRegion,
-): WebIdentity | undefined {
-  const { AWS_ROLE_ARN: role, AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile } = env;
-  const amazon = endpoint === undefined && `https://${formatAmazonHost('sts', region)}`;
-  const service = env['AWS_ENDPOINT_URL_STS'] || amazon;
-  if (!role || !tokenFile || !service) return undefined;
-  const sessionName = env['AWS_ROLE_SESSION_NAME'] || 'perpetuum';
-  return { endpoint: checkUrl('AWS_ENDPOINT_URL_STS', service), role, tokenFile, sessionName };
-}
 
 /** Paths of the AWS config and credentials files. The defaults are omitted if the home folder is unknown. */
 function listProfileFiles(env: Environment): readonly string[] {
@@ -96,7 +59,8 @@ export function resolveAwsAccount(env: Environment, read: ReadFile): AwsAccount 
     const found = parsed.flatMap((file) => names.map((name) => file.get(name))).filter(Boolean);
     return found.length === 0 ? undefined : (Object.assign({}, ...found) as Section);
   };
-  const found = merge(named || 'default', `profile ${named || 'default'}`);
+  const findProfile = (name: string) => merge(name, `profile ${name}`);
+  const found = findProfile(named || 'default');
   const envKeys = extractKeys({
     aws_access_key_id: env['AWS_ACCESS_KEY_ID'] ?? '',
     aws_secret_access_key: env['AWS_SECRET_ACCESS_KEY'] ?? '',
@@ -110,21 +74,32 @@ export function resolveAwsAccount(env: Environment, read: ReadFile): AwsAccount 
   }
   const profile = found ?? {};
   const profileFlag = named ? ` --profile ${named}` : '';
-  const keys = envKeys ?? extractKeys(profile);
+  const exportCommand = `eval "$(aws configure export-credentials${profileFlag} --format env)"`;
   const region = AWS_REGION || AWS_DEFAULT_REGION || profile['region'];
-  const endpoint = resolveEndpoint({
-    env,
-    profile,
-    services: merge(`services ${profile['services']}`),
-  });
-  const webIdentity = keys ? undefined : findWebIdentity(env, endpoint, region);
+  const sections = { env, profile, services: merge(`services ${profile['services']}`) };
+  const endpoint = resolveEndpoint(sections);
+  const isAmazon = endpoint.endpoint === undefined;
+  const settings = {
+    ...sections,
+    isAmazon,
+    region: region ?? defaultRegion,
+    envKeys,
+    exportCommand,
+    findProfile,
+  };
+  // As in the AWS command line, keys in the environment come first: they may be the exported ones of this role.
+  const isOverridden = envKeys !== undefined && profile['credential_source'] !== 'Environment';
+  const role = isOverridden ? undefined : findProfileRole(named || 'default', settings);
+  const keys = role ? undefined : (envKeys ?? extractKeys(profile));
+  const warning = `role_arn ${profile['role_arn']} of the AWS profile is not assumed: AWS_ACCESS_KEY_ID takes precedence`;
   return {
     keys,
     region,
     ...endpoint,
-    ...(webIdentity && { webIdentity }),
+    role: keys ? undefined : (role ?? findWebIdentity(settings)),
+    ...(isOverridden && profile['role_arn'] && { warning }),
     ca: readCaBundle(env['AWS_CA_BUNDLE'] || profile['ca_bundle'], read),
-    exportCommand: `eval "$(aws configure export-credentials${profileFlag} --format env)"`,
+    exportCommand,
   };
 }
 
@@ -138,9 +113,15 @@ function readSettings(path: string): string {
   }
 }
 
+let lastWarning: string | undefined;
+
 /** The account of this process. Services often run without HOME, and a user in a container may have no home at all. */
-export const readAwsAccount = (): AwsAccount =>
-  resolveAwsAccount(
+export function readAwsAccount(): AwsAccount {
+  const account = resolveAwsAccount(
     { ...process.env, HOME: process.env['HOME'] || attempt(homedir) },
     readSettings,
   );
+  if (account.warning !== undefined && account.warning !== lastWarning)
+    process.emitWarning((lastWarning = account.warning), 'PerpetuumWarning');
+  return account;
+}

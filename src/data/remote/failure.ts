@@ -23,6 +23,7 @@ const transientCodes = new Set([
   'RequestTimeoutException',
   'PriorRequestNotComplete',
   'InternalError',
+  'IDPCommunicationError',
   // Throttling
   'BandwidthLimitExceeded',
   'LimitExceededException',
@@ -63,6 +64,17 @@ const findCause = (thrown: unknown) => (thrown instanceof Error ? thrown.cause :
 export function isMissingFile(thrown: unknown): boolean {
   const cause = findCause(thrown);
   return cause instanceof ResponseError && isMissingStatus(cause.status);
+}
+
+export const isExpired = ({ code }: ResponseError): boolean =>
+  /^(ExpiredToken(Exception)?|TokenRefreshRequired)$/.test(code);
+
+/** True if the token service has refused a token that may just have been rotated. */
+export function isStaleToken(thrown: unknown): boolean {
+  const cause = findCause(thrown);
+  return (
+    cause instanceof ResponseError && (isExpired(cause) || cause.code === 'InvalidIdentityToken')
+  );
 }
 
 /** True if the request failed without a final answer from the server. */

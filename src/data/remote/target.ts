@@ -4,7 +4,9 @@ import { AwsV4Signer } from 'aws4fetch';
 import { SystemError } from '../../base/errors.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
-import type { AwsAccount, AwsKeys, WebIdentity } from './credentials.ts';
+import type { AwsKeys } from './aws-config.ts';
+import type { AwsAccount } from './credentials.ts';
+import type { Role } from './roles.ts';
 import { defaultRegion, formatAmazonHost } from './endpoint.ts';
 
 type Headers = Readonly<Record<string, string>>;
@@ -19,8 +21,10 @@ export type RemoteTarget = {
   readonly firstContactMs: number;
   /** Certificates to trust instead of Node's. */
   readonly ca?: string | undefined;
-  /** If present, `sign` needs the temporary keys of this identity. */
-  readonly webIdentity?: WebIdentity | undefined;
+  /** If present, `sign` needs the temporary keys of this role. */
+  readonly role?: Role | undefined;
+  /** Reads the keys again, which another program may have renewed in ~/.aws. */
+  readonly reloadKeys?: () => void;
   /** URL and headers of the next request. With `listing`, it goes to the bucket, with this query. */
   sign(
     method: string,
@@ -123,21 +127,23 @@ export function objectUrl(
   return new URL(`https://${bucket}.${host}/${path}`);
 }
 
-function formatRemedy({ keys, webIdentity, exportCommand }: AwsAccount): string {
-  if (webIdentity !== undefined) return `check the permissions of the role ${webIdentity.role}`;
+function formatRemedy({ keys, role, exportCommand }: AwsAccount): string {
+  if (role !== undefined) return `check the permissions of the role ${role.role}`;
   if (keys !== undefined) return 'check the permissions and the region of these credentials';
   const rule = 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
   return `${rule}, name a profile in AWS_PROFILE, or run ${exportCommand}`;
 }
 
 /** An object in Amazon S3 or an S3-compatible store. */
-function createS3Target(address: string, account: AwsAccount): RemoteTarget {
+function createS3Target(address: string, readAccount: () => AwsAccount): RemoteTarget {
+  const account = readAccount();
   const name = redactAddress(address);
   const [, bucket = '', key = ''] = /^[^:]+:\/\/([^/]+)\/([^]+)$/.exec(name) ?? [];
   if (key === '' || key.endsWith('/')) {
     throw new SystemError('ERR_CONFIG', `${name}: must name a file, as in s3://bucket/data.csv`);
   }
-  const { endpoint, ca, webIdentity } = account;
+  const { endpoint, ca, role } = account;
+  let ownKeys = account.keys;
   let region = account.region ?? defaultRegion;
   const server = endpoint ?? `s3://${bucket}`;
   return {
@@ -145,8 +151,9 @@ function createS3Target(address: string, account: AwsAccount): RemoteTarget {
     server,
     firstContactMs: limits.remoteFirstContactMs,
     ca,
-    webIdentity,
-    async sign(method, headers, listing, keys = account.keys) {
+    role,
+    reloadKeys: () => void (ownKeys = readAccount().keys),
+    async sign(method, headers, listing, keys = ownKeys) {
       const url = objectUrl(bucket, listing ? '' : key, { ...account, region });
       if (listing) {
         url.pathname = url.pathname.replace(/\/$/, '');
@@ -166,7 +173,7 @@ function createS3Target(address: string, account: AwsAccount): RemoteTarget {
       return { url, headers: Object.fromEntries(signed.headers) };
     },
     applyRedirect(refusal) {
-      if ((account.keys ?? webIdentity) && correctClock(server, refusal)) return true;
+      if ((account.keys ?? role) && correctClock(server, refusal)) return true;
       const bucketRegion = refusal.headers['x-amz-bucket-region'];
       if (typeof bucketRegion !== 'string' || bucketRegion === region || endpoint !== undefined)
         return false;
@@ -177,9 +184,38 @@ function createS3Target(address: string, account: AwsAccount): RemoteTarget {
   };
 }
 
+/** The token service of a role, for the form `body`. Redirects are not followed, since the form may hold a secret. */
+export function createTokenTarget(
+  { endpoint, role, region = defaultRegion }: Role,
+  { keys, body, ca }: Pick<AwsAccount, 'keys' | 'ca'> & { readonly body: string },
+): RemoteTarget {
+  return {
+    name: endpoint,
+    server: endpoint,
+    ca,
+    firstContactMs: limits.remoteFirstContactMs,
+    async sign(method, headers) {
+      const url = new URL(endpoint);
+      if (keys === undefined) return { url, headers };
+      const scope = { region, service: 'sts', datetime: formatSigningTime(endpoint) };
+      const signed = await new AwsV4Signer({
+        ...keys,
+        ...scope,
+        method,
+        url: url.href,
+        headers,
+        body,
+      }).sign();
+      return { url, headers: Object.fromEntries(signed.headers) };
+    },
+    applyRedirect: (refusal) => keys !== undefined && correctClock(endpoint, refusal),
+    remedy: `check that the role ${role} trusts ${keys ? 'the source of this role_arn' : 'this service account'}`,
+  };
+}
+
 /** `account` is called only for S3 addresses. @throws ERR_CONFIG for an invalid or unsupported address */
 export function resolveTarget(address: string, account: () => AwsAccount): RemoteTarget {
-  if (isS3(address)) return createS3Target(address, account());
+  if (isS3(address)) return createS3Target(address, account);
   if (/^https?:/i.test(address) && URL.canParse(address)) return createWebTarget(address);
   const rule = `${redactAddress(address)}: an address begins with https:// or s3://`;
   throw new SystemError('ERR_CONFIG', `${rule}\ndownload the file, and pass that`);
