@@ -10,11 +10,14 @@ import {
 } from './columns';
 import { parseIsoDate } from './dates';
 import { parseShortNumber, parseSlowNumber } from './number';
+import { UNKNOWN_ULPS, countUlps } from './rounding';
 
 /** Bits of a field's needs (src/data/parse/needs.ts): it is read; it may have numbers; dates; it must be text. */
 const USED: i32 = 1, NUMBERS: i32 = 2, DATES: i32 = 4, SPELLED: i32 = 8;
 /** The bit that makes a whole call verbatim: see `table_split`. */
 const VERBATIM: i32 = 32;
+/** The upper half of each spelling gets the result of `countUlps`. */
+const EXACT: i32 = 64;
 /** Offset in a column of the bits of the values that it may still take. */
 const ALLOWED: usize = 20;
 const SLOT_COUNT: usize = 16384;
@@ -45,13 +48,16 @@ function storeCell(column: usize, field: i32, row: i32, slots: usize, state: usi
     if ((allowed & NUMBERS) != 0) {
       value = parseShortNumber(at, end);
       const isShort = value == value;
+      let ulps = 0;
       if (!isShort) {
         value = parseSlowNumber(at, end, state);
         // Only the text tells long IDs apart.
         if (abs(value) > f64.MAX_SAFE_INTEGER) value = NaN;
+        if ((allowed & EXACT) != 0 && value == value) ulps = countUlps(at, end, value);
+        if (ulps == UNKNOWN_ULPS) value = NaN;
       }
       if (value == value) {
-        store<u8>(<usize>load<u32>(column, 16) + row, classifySpelling(at, end, isShort));
+        store<u8>(<usize>load<u32>(column, 16) + row, classifySpelling(at, end, isShort) | ulps << 4);
         if (loadValueType(column) == 0) fixValueType(column, NUMBER_VALUES);
       }
     }
@@ -67,7 +73,7 @@ function storeCell(column: usize, field: i32, row: i32, slots: usize, state: usi
 /** The first value of a column decides its type. */
 function fixValueType(column: usize, type: i32): void {
   store<i32>(column, type, 12);
-  store<i32>(column, USED | (type == NUMBER_VALUES ? NUMBERS : DATES), ALLOWED);
+  store<i32>(column, USED | (load<i32>(column, ALLOWED) & EXACT) | (type == NUMBER_VALUES ? NUMBERS : DATES), ALLOWED);
 }
 
 /** Counts the line feeds in [text, end). */

@@ -10,6 +10,8 @@ export const fieldNeed = {
   words: 16,
   /** The cells of a text file are only located, with their blanks. Set for all used fields, or for none. */
   verbatim: 32,
+  /** Numbers get their rounding errors (assembly/parse/rounding.ts). One whose error is unknown stays text. */
+  exact: 64,
 } as const;
 
 /** These sizes must match assembly/parse/columns.ts and split.ts. */
