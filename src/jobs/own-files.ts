@@ -1,29 +1,88 @@
-// Tells the files that a training writes from other files. A command may put one of its outputs into the folder of
-// another, as in `--log run --checkpoint run/state`, and must accept them there when it is run again.
+// The files that a job writes. A command may put one of its outputs into the folder of another, as in
+// `--log run --checkpoint run/state`, and must accept them there when it is run again.
+import { statSync } from 'node:fs';
 import { relative, resolve, sep } from 'node:path';
-import type { TrainJob } from './job.ts';
+import { attempt } from '../base/attempt.ts';
+import { isFolderPath } from '../base/files/folder-path.ts';
+import { isProgramPath } from '../base/program-path.ts';
+import type { Job, TrainJob } from './job.ts';
 
-/** The names that each option creates in its own folder. */
-const namesByOption = {
-  checkpoint: /^run-\d+-\d+\.(state|parts)|^\.training\.lock|^model$/,
+/** The entries that each kind of folder gets, including the temporary files of unfinished writes. */
+export const namesByFolder = {
+  model: /^(model\.json|weights(-[\da-f]{16})?\.safetensors)$/,
+  parts:
+    /^\.?(?:_started|part-\d+-\d+)-perpetuum-[\da-f]{12}(?:\.(?:txt|csv|jsonl|parquet|arrow))?(?:\.gz)?(?:\.new-[\da-f]{16})?$/,
+  checkpoint: /^run-\d+-\d+\.(state|parts)|^\.training\.lock|^(run-0\.model|states\.json)$/,
   record: /^host-\d+$/,
   spill: /^perpetuum-[0-9a-f]{12}$/,
+  log: /^events(-\d+)?(\.attempt-\d+)?\.jsonl$|^run\.(json|lock)|^events\.out\.tfevents/,
+  profile: /^(index\.html|threads\.(cpuprofile|speedscope\.json)|host-\d+)$/,
 } as const;
 
-/** Returns a test of whether an entry of `folder` belongs to an output of the job. */
-export function createOwnFileTest(job: TrainJob, folder: string): (name: string) => boolean {
-  const { out, fallbackOut, record, spill } = job;
-  const outputs: readonly (readonly [path: string | undefined, names?: RegExp])[] = [
-    [out],
-    [fallbackOut],
-    [job.checkpoint?.directory, namesByOption.checkpoint],
-    [record, namesByOption.record],
-    [spill, namesByOption.spill],
+/** A file, or with `folder` the entries of that kind in a folder. Undefined if its option is not given. */
+export type FileUse = {
+  readonly path: string | undefined;
+  readonly folder?: keyof typeof namesByFolder | undefined;
+};
+
+/** `option` names it in messages. `isExport`: a model for another program, which may replace an earlier export. */
+export type Output = FileUse & { readonly option: string; readonly isExport?: boolean };
+
+function listTrainingOutputs(job: TrainJob): readonly Output[] {
+  const { page } = job.options;
+  const hasPage = typeof page === 'string' && !isProgramPath(job.model);
+  return [
+    { option: '--out', path: job.out, folder: 'model' },
+    { option: '--fallback-out', path: job.fallbackOut, folder: 'model' },
+    { option: '--checkpoint', path: job.checkpoint?.directory, folder: 'checkpoint' },
+    { option: '--record', path: job.record, folder: 'record' },
+    { option: '--spill', path: job.spill, folder: 'spill' },
+    { option: '--page', path: hasPage ? page : undefined },
   ];
+}
+
+export function listJobOutputs(job: Job): readonly Output[] {
+  switch (job.command) {
+    case 'train':
+      return listTrainingOutputs(job);
+    case 'simulate':
+      return listTrainingOutputs(job.train);
+    case 'predict':
+    case 'recommend':
+      if (job.out === undefined) return [{ option: 'the output', path: '/dev/stdout' }];
+      return [
+        { option: '--out', path: job.out, folder: isFolderPath(job.out) ? 'parts' : undefined },
+      ];
+    case 'evaluate':
+    case 'topics':
+      return [{ option: '--page', path: job.page?.file }];
+    case 'explain':
+      return [
+        { option: '--rows', path: job.ask.rows },
+        { option: '--page', path: job.ask.page?.file },
+      ];
+    case 'convert': {
+      const isImport = attempt(() => !statSync(job.from).isDirectory());
+      return [
+        {
+          option: 'the output',
+          path: job.to,
+          ...(isImport ? { folder: 'model' } : { isExport: true }),
+        },
+      ];
+    }
+    case 'inspect':
+    case 'replay':
+      return [];
+  }
+}
+
+/** Returns a test of whether an entry of `directory` belongs to an output of the job, besides the files of its model. */
+export function createOwnFileTest(job: TrainJob, directory: string): (name: string) => boolean {
   return (name) =>
-    outputs.some(([path, names]) => {
-      if (path === undefined) return false;
-      const [first] = relative(resolve(folder), resolve(path)).split(sep);
-      return first === '' ? names?.test(name) === true : first === name;
+    listTrainingOutputs(job).some(({ path, folder }) => {
+      if (path === undefined || folder === undefined) return false;
+      const [first] = relative(resolve(directory), resolve(path)).split(sep);
+      return first === '' ? folder !== 'model' && namesByFolder[folder].test(name) : first === name;
     });
 }

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
 import { requireLocalPath } from '../base/files/address.ts';
 import { toWriteError } from '../base/files/failure.ts';
-import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
+import { makeFolder } from '#node/base/files/atomic-file';
 import type { RunRecording } from '../engine/runtime/record/run-recording.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -104,8 +104,11 @@ export async function saveRecording<Job>(
   await makeFolder(folder).catch((cause: unknown) => {
     throw toWriteError(what, cause);
   });
-  await writeFileAtomic(join(folder, 'record.bin'), what, [bytes]);
-  await writeFileAtomic(join(folder, 'record.json'), what, [`${JSON.stringify(saved, null, 2)}\n`]);
+  const { writeFilesAtomic } = await import('#node-lazy/base/files/atomic-file');
+  await writeFilesAtomic(what, [
+    [join(folder, 'record.bin'), [bytes]],
+    [join(folder, 'record.json'), [`${JSON.stringify(saved, null, 2)}\n`]],
+  ]);
 }
 
 async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {

@@ -2,9 +2,11 @@
 // imported lazily, which makes small jobs faster.
 import { withRemoteFiles } from './job-files.ts';
 import type { Job, JobDone, JobHooks } from './job.ts';
+import { guardJob } from './output-guard.ts';
 import { trainJob } from './train.ts';
 
 async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
+  await guardJob(job, hooks.remote);
   switch (job.command) {
     case 'train':
       return { command: 'train', result: await trainJob(job, hooks) };

@@ -26,6 +26,13 @@ async function locateProgram(directory: string, path: string): Promise<string> {
   throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
 }
 
+/** The program of a custom model; undefined for a built-in one. @throws ERR_CHECKPOINT */
+export async function findSavedProgram(directory: string): Promise<string | undefined> {
+  const { readCardAt } = await import('#node-lazy/models/store/saved');
+  const { program } = (await readCardAt(directory)).card.facts;
+  return typeof program === 'string' ? locateProgram(directory, program) : undefined;
+}
+
 async function resolveModel(directory: string, trained: TrainedModel): Promise<AnyModel> {
   const { program } = trained.facts;
   if (program === '') {

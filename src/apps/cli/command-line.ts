@@ -8,8 +8,9 @@ import { joinRun, type JoinedRun, type RankInfo } from '../../jobs/launcher/join
 import type { Job } from '../../jobs/job.ts';
 import type { Request } from './arguments/command.ts';
 import { parseCommandLine } from './arguments/parse.ts';
-import type { JobRequest } from './arguments/request.ts';
+import type { JobRequest, Launch } from './arguments/request.ts';
 import { monitorJob } from '../../jobs/launcher/monitor.ts';
+import { guardMonitoredJob } from '../../jobs/output-guard.ts';
 import { listAvailableModels } from './program-options.ts';
 import { isSmallJob, countMinThreads, startSmallHost } from './small-job.ts';
 import { createScreen, type Environment } from './environment.ts';
@@ -133,6 +134,18 @@ async function runJob(
   return relaunchSharded(train, { command, fault: memoryFault, renderer }, environment);
 }
 
+/** @throws ERR_CONFIG if an output would replace an input */
+function guardRequest({ job, watch, join }: JobRequest, launch?: Launch): Promise<void> {
+  const hostFile = launch?.hosts.kind === 'file' ? launch.hosts.path : undefined;
+  return guardMonitoredJob(job, {
+    inputs: [hostFile, launch?.secret, join?.secret, watch?.tokenFile].map((path) => ({ path })),
+    outputs: [
+      { option: '--log', path: watch?.log, folder: 'log' },
+      { option: '--profile', path: watch?.profile, folder: 'profile' },
+    ],
+  });
+}
+
 /** Executes a request; returns its exit code. `line`: all arguments, as they were typed. */
 export async function executeRequest(
   request: Request,
@@ -152,8 +165,11 @@ export async function executeRequest(
     case 'own':
       return request.run(environment);
     case 'job':
+      await guardRequest(request);
       return runJob(request, environment, line);
     case 'launch': {
+      if (request.launch.hosts.kind !== 'kubernetes')
+        await guardRequest(request.wrapped, request.launch);
       const { runLaunch } = await import('./commands/launch.ts');
       return runLaunch(request, environment, line);
     }

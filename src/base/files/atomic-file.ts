@@ -1,8 +1,19 @@
 // Atomic file writes: the content goes to a temporary file next to the target, is flushed to disk, and is renamed into
 // place. The previous file stays intact until then.
-import { fsync, rmSync, type Stats } from 'node:fs';
-import { mkdir, open, realpath, rename, rm, stat, type FileHandle } from 'node:fs/promises';
-import { dirname, resolve } from 'node:path';
+import { createReadStream, fsync, rmSync, type Stats } from 'node:fs';
+import {
+  mkdir,
+  open,
+  realpath,
+  rename,
+  rm,
+  stat,
+  truncate,
+  writeFile,
+  type FileHandle,
+} from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { requireLocalPath } from './address.ts';
 import { toWriteError } from './failure.ts';
@@ -79,7 +90,7 @@ export async function replaceFile(from: string, to: string): Promise<void> {
   }
 }
 
-/** Writes in place, not atomically: for a device, a pipe, or a file in a folder that is not writable. */
+/** Writes in place, not atomically: for a device or a pipe. */
 function writeInPlace(file: FileHandle): AtomicFile {
   return {
     write: (chunk) => writeAll(file, chunk),
@@ -139,7 +150,40 @@ async function openTempSibling(target: string, old: Stats | undefined): Promise<
   };
 }
 
+/**
+ * For a file in a folder that is not writable. The content is collected elsewhere. Its end is copied first, so a full
+ * disk shows before an old byte is replaced.
+ */
+async function openStagedCopy(target: string, { size }: Stats): Promise<AtomicFile> {
+  await (await open(target, 'r+')).close();
+  const path = makeTempName(join(tmpdir(), 'perpetuum-output'));
+  const staged = await open(path, 'wx', 0o600);
+  const cancelCleanup = onEarlyExit(() => rmSync(path, { force: true }));
+  const copyFrom = (start: number) =>
+    writeFile(target, createReadStream(path, { start }), { flag: start > 0 ? 'a' : 'r+' });
+  const discard = async () => {
+    await staged.close();
+    await rm(path, { force: true });
+    cancelCleanup();
+  };
+  return {
+    write: (chunk) => writeAll(staged, chunk),
+    async finish() {
+      await copyFrom(size).catch(async (error: unknown) => {
+        await truncate(target, size);
+        throw error;
+      });
+      await copyFrom(0);
+      await truncate(target, (await staged.stat()).size);
+      await discard();
+    },
+    discard,
+  };
+}
+
 async function openTarget(path: string): Promise<AtomicFile> {
+  // The shell has opened this file, perhaps to append to it.
+  if (/^\/dev\/(stdout|stderr|fd\/\d+)$/.test(path)) return writeInPlace(await open(path, 'a'));
   // Follows a symbolic link, so that its target is replaced and the link stays.
   const target = await realpath(path).catch(() => resolve(path));
   const old = await stat(target).catch(() => undefined);
@@ -151,7 +195,7 @@ async function openTarget(path: string): Promise<AtomicFile> {
       (error as NodeJS.ErrnoException).code ?? '',
     );
     if (old === undefined || !isDenied) throw error;
-    return writeInPlace(await open(target, 'w'));
+    return openStagedCopy(target, old);
   }
 }
 
@@ -170,20 +214,29 @@ export async function openAtomicFile(path: string, what: string): Promise<Atomic
   };
 }
 
+/** Replaces files that belong together, once all are written. @throws as `writeFileAtomic` */
+export async function writeFilesAtomic(
+  what: string,
+  contents: readonly (readonly [path: string, chunks: Iterable<Chunk>])[],
+): Promise<void> {
+  const files: AtomicFile[] = [];
+  try {
+    for (const [path, chunks] of contents) {
+      files.push(await openAtomicFile(path, what));
+      for (const chunk of chunks) await files.at(-1)!.write(chunk);
+    }
+    for (const file of files) await file.finish();
+  } finally {
+    for (const file of files) await file.discard();
+  }
+}
+
 /** Writes all of `chunks` or nothing. @throws ERR_CONFIG, ERR_LIMIT, and whatever the iterator throws */
-export async function writeFileAtomic(
+export const writeFileAtomic = (
   path: string,
   what: string,
   chunks: Iterable<Chunk>,
-): Promise<void> {
-  const file = await openAtomicFile(path, what);
-  try {
-    for (const chunk of chunks) await file.write(chunk);
-    await file.finish();
-  } finally {
-    await file.discard();
-  }
-}
+): Promise<void> => writeFilesAtomic(what, [[path, chunks]]);
 
 /**
  * Creates a folder and its parents, and returns the first one created. Avoids mkdir's `recursive`, which reports a

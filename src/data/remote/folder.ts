@@ -67,6 +67,15 @@ function requestText(address: string, name: string) {
   );
 }
 
+/** False also if the server refuses to say. @throws ERR_DATA */
+export function hasFile(address: string, name: string): Promise<boolean> {
+  const request = { method: 'GET', headers: { range: 'bytes=0-0' } } as const;
+  return sendRequest(address, name, request).then(
+    () => true,
+    (thrown) => ignoreRefusal(thrown) ?? false,
+  );
+}
+
 /** The text of a small file; undefined if it does not exist. @throws ERR_DATA */
 export const fetchText = async (address: string, name: string): Promise<string | undefined> =>
   (await requestText(address, name))?.text;

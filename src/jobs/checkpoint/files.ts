@@ -86,8 +86,8 @@ async function listStates(directory: string): Promise<readonly StateEntry[]> {
   return entries.sort((a, b) => a.run - b.run || b.number - a.number);
 }
 
-/** Name of the subfolder that holds the copy of the model: see `copyStoppedModel`. */
-export const modelCopyName = 'model';
+/** Name of the subfolder that holds the copy of the model: see `copyStoppedModel`. Users call theirs `model`. */
+export const modelCopyName = 'run-0.model';
 
 /** How much newer than the model the last state may be. States are written in the background, so they can lag. */
 const marginMs = 60_000;

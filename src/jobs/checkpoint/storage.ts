@@ -213,9 +213,9 @@ export async function withPartsDestination<T>(
       isShared ? folderDestination(join(resolve(directory), folder), description) : undefined,
     );
   }
-  const { bucketDestination, reserveAddress } = await import('../../models/store/remote-model.ts');
-  const mayWrite = group.rank === 0 || (await reserveAddress(directory).catch(() => undefined));
-  if (mayWrite === undefined) return write(undefined);
+  const { bucketDestination, isWritable } = await import('../../models/store/remote-model.ts');
+  const mayWrite = group.rank === 0 || (await isWritable(directory));
+  if (!mayWrite) return write(undefined);
   return withTempFolder((temp) => {
     const address = `${directory.replace(/\/+$/, '')}/${folder}`;
     return write(bucketDestination(address, { path: join(temp, 'part'), description }));

@@ -10,7 +10,7 @@ import { randomBytes } from 'node:crypto';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { broadcast, collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
-import { absolutePath, isAddress } from '../../base/files/address.ts';
+import { isAddress } from '../../base/files/address.ts';
 import { makeFolder } from '../../base/files/atomic-file.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { parseOutputName } from '../../base/files/output-formats.ts';
@@ -18,9 +18,9 @@ import { limits } from '../../base/limits.ts';
 import { awaitAllSettled, formatTruncatedList } from '../../base/lists.ts';
 import type { World } from '../../base/world.ts';
 import { listFiles, removeFile, requireBucket } from '../../data/remote/folder.ts';
-import { listJobPaths } from '../job-files.ts';
 import type { JobHooks, PredictJob, RecommendJob } from '../job.ts';
 import { withOutput } from '../output.ts';
+import { namesByFolder } from '../own-files.ts';
 import type { ByteSink } from '../writers/table-writer.ts';
 
 type FolderJob = (PredictJob | RecommendJob) & { readonly out: string };
@@ -33,11 +33,8 @@ export type PartFolder = {
 };
 
 const SUCCESS = '_SUCCESS';
-/** Also matches the temporary file of an unfinished write. */
-const OWN_NAME =
-  /^\.?(?:_started|part-\d+-\d+)-perpetuum-[\da-f]{12}(?:\.(?:txt|csv|jsonl|parquet|arrow))?(?:\.gz)?(?:\.new-[\da-f]{16})?$/;
 
-const isOwn = (name: string) => OWN_NAME.test(name);
+const isOwn = (name: string) => namesByFolder.parts.test(name);
 
 async function listNames(out: string): Promise<readonly string[]> {
   if (!isAddress(out)) {
@@ -64,18 +61,6 @@ async function removeNames(out: string, names: readonly string[]): Promise<void>
   } catch (cause) {
     throw toWriteError(`--out ${out}`, cause);
   }
-}
-
-/** @throws ERR_CONFIG if the job would replace its input, or read its own output when it is run again */
-function checkApartFromInput(job: FolderJob): void {
-  const normalize = (path: string) => absolutePath(path).replaceAll('\\', '/').replace(/\/*$/, '/');
-  const out = normalize(job.out);
-  const input = listJobPaths(job).find(
-    (path) => normalize(path).startsWith(out) || out.startsWith(normalize(path)),
-  );
-  if (input === undefined) return;
-  const rule = `--out ${job.out} overlaps the input ${input}`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nchoose a separate folder`);
 }
 
 /** Creates the folder. @throws ERR_CONFIG if it has other files that a reader would take for parts of the result */
@@ -138,7 +123,6 @@ export async function withPartFolder<T>(
   const onRankZero = (step: () => Promise<void>) =>
     collective(world, 'output folder', async () => rank === 0 && step());
   const writeMarker = (name: string) => withOutput(out + name, hooks, () => Promise.resolve());
-  checkApartFromInput(job);
   await onRankZero(() => prepareFolder(out));
   const [run] = await collective(world, 'run id', (comm) =>
     comm.allGather(`perpetuum-${randomBytes(6).toString('hex')}`),

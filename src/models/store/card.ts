@@ -107,7 +107,7 @@ const tryParseJson = (text: string): unknown => attempt(() => JSON.parse(text) a
 /** True if a model.json belongs to another program. False for invalid JSON, which may be a damaged card. */
 export function isForeignCard(text: string): boolean {
   const card = tryParseJson(text);
-  return isObject(card) && !('modelHash' in card && 'facts' in card);
+  return card !== undefined && !(isObject(card) && 'modelHash' in card && 'facts' in card);
 }
 
 /**

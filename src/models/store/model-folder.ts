@@ -62,7 +62,7 @@ export const isLeftover = (name: string) =>
 /** True for this library's own files: leftovers and locks. The checkpoint lock may be in the same folder. */
 const isOurs = (name: string) => isLeftover(name) || name.replace(/^\./, '').startsWith(lockName);
 
-type Reservation = {
+export type Reservation = {
   /** How long to wait for another run's lock. */
   readonly waitMs?: number;
   /** True for entries of the folder that are other outputs of the same command. */
@@ -72,12 +72,16 @@ type Reservation = {
 /** The folders that this process has reserved. */
 const reservations = new Map<string, Reservation>();
 
-/** @throws ERR_CONFIG unless the folder is empty or has a saved model; changes nothing */
-async function checkUsable(directory: string, isOwn: Reservation['isOwn']): Promise<void> {
-  const names = (await readdir(directory)).filter((name) => !isOurs(name) && !isOwn?.(name));
+/** `entries`: those of a folder, on disk or in a bucket. @throws ERR_CONFIG unless it is empty or has a saved model */
+export async function checkUsable(
+  directory: string,
+  entries: readonly string[],
+  { isOwn, readCard }: Reservation & { readonly readCard: () => Promise<string> },
+): Promise<void> {
+  const names = entries.filter((name) => !isOurs(name) && !isOwn?.(name));
   const rule = `--out ${directory} must be a new directory or one with a saved model`;
   if (names.includes(cardName)) {
-    const text = await readFile(join(directory, cardName), 'utf8');
+    const text = await readCard();
     if (!isForeignCard(text)) return;
     throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} belongs to another program`);
   }
@@ -123,7 +127,8 @@ export async function prepareFolder(
   let first: string | undefined;
   try {
     first = await makeFolder(directory);
-    await checkUsable(directory, isOwn);
+    const readCard = () => readFile(join(directory, cardName), 'utf8');
+    await checkUsable(directory, await readdir(directory), { isOwn, readCard });
   } catch (cause) {
     removeCreatedFolders(directory, first);
     throw toWriteError(`--out ${path}`, cause);
@@ -144,7 +149,7 @@ export async function reserveFolder(
 ): Promise<ModelFolder> {
   const { waitMs = 0 } = reservation;
   if (isAddress(path))
-    return (await import('#node-lazy/models/store/remote-model')).reserveAddress(path);
+    return (await import('#node-lazy/models/store/remote-model')).reserveAddress(path, reservation);
   const folder = await prepareFolder(path, reservation);
   try {
     const lock = await acquireLock(join(folder.directory, lockName));
@@ -178,7 +183,10 @@ export async function reserveFolder(
  */
 export async function withReservedFolder<T>(path: string, save: () => Promise<T>): Promise<T> {
   // Buckets have no locks.
-  if (isAddress(path)) return save();
+  if (isAddress(path)) {
+    await (await import('#node-lazy/models/store/remote-model')).checkAddress(path);
+    return save();
+  }
   const { release } = await reserveFolder(path, { waitMs: limits.saveWaitMs });
   try {
     return await save();

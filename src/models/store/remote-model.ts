@@ -9,16 +9,29 @@ import {
   fetchFile,
   fetchText,
   fetchVersion,
+  hasFile,
+  listFiles,
   removeFile,
   sendFile,
   withTempFolder,
 } from '../../data/remote/folder.ts';
-import { isUnreachable } from '../../data/remote/failure.ts';
+import { ignoreRefusal, isUnreachable } from '../../data/remote/failure.ts';
 import { awaitAllSettled } from '../../base/lists.ts';
 import { openAtomicFile } from '../../base/files/atomic-file.ts';
-import { isForeignCard, parseCard } from './card.ts';
-import { pendingWeightsName, cardName, lockName, weightsName } from './model-folder.ts';
-import type { ModelFolder, ModelDestination, WeightsDestination } from './model-folder.ts';
+import { parseCard } from './card.ts';
+import {
+  pendingWeightsName,
+  cardName,
+  checkUsable,
+  lockName,
+  weightsName,
+} from './model-folder.ts';
+import type {
+  ModelFolder,
+  ModelDestination,
+  Reservation,
+  WeightsDestination,
+} from './model-folder.ts';
 import { loadLatest } from './reload.ts';
 import type { HostGroup } from './host-group.ts';
 
@@ -80,25 +93,54 @@ export async function withRemoteModel<T>(
   }
 }
 
-/** Checks before the training that the bucket accepts files. @throws ERR_CONFIG */
-export async function reserveAddress(address: string): Promise<ModelFolder> {
+/** Without permission to list, looks for the files that a model would replace. */
+async function listEntries(address: string): Promise<readonly string[]> {
+  const listed = await listFiles(address);
+  // Some tools create an empty object for a folder.
+  if (listed !== undefined) return listed.map((path) => path.split('/')[0]!).filter(Boolean);
+  for (const name of [cardName, weightsName]) if (await hasFile(address, name)) return [name];
+  return [];
+}
+
+/** @throws ERR_CONFIG unless the address is a folder in a bucket that is empty or has a saved model */
+export async function checkAddress(address: string, { isOwn }: Reservation = {}): Promise<void> {
   const what = `--out ${redactAddress(address)}`;
   if (!isS3(address)) {
     const rule = `${what} must be a folder on this machine or in a bucket`;
     throw new SystemError('ERR_CONFIG', `${rule}\nfor example --out s3://bucket/model`);
   }
   requirePlainAddress(address, 'a model');
+  const readCard = async () => (await fetchText(address, cardName).catch(ignoreRefusal)) ?? '';
+  try {
+    await checkUsable(address, await listEntries(address), { isOwn, readCard });
+  } catch (cause) {
+    throw new SystemError('ERR_CONFIG', toFault(cause).message, { cause });
+  }
+}
+
+/** @throws ERR_CONFIG */
+async function sendProbe(address: string): Promise<void> {
   await withTempFolder(async (folder) => {
-    const card = await fetchFile(address, cardName, folder).catch(() => undefined);
-    if (card !== undefined && isForeignCard(await readFile(card, 'utf8'))) {
-      const rule = `${what} must be a new folder or one with a saved model`;
-      throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} belongs to another program`);
-    }
     const probe = join(folder, 'trial');
     await writeFile(probe, '');
     await sendFile(address, lockName, probe);
   });
   await removeFile(address, lockName).catch(() => undefined);
+}
+
+export const isWritable = (address: string): Promise<boolean> =>
+  sendProbe(address).then(
+    () => true,
+    () => false,
+  );
+
+/** Checks before the training that the model can be saved. @throws ERR_CONFIG */
+export async function reserveAddress(
+  address: string,
+  reservation: Reservation,
+): Promise<ModelFolder> {
+  await checkAddress(address, reservation);
+  await sendProbe(address);
   return { directory: address, release: () => undefined };
 }
 
@@ -142,8 +184,7 @@ export async function withBucket<T>(
   save: (destination: ModelDestination | undefined) => Promise<T>,
 ): Promise<T> {
   requirePlainAddress(address, 'a model');
-  const writes = rank === 0 || (await reserveAddress(address).catch(() => undefined));
-  if (writes === undefined) return save(undefined);
+  if (rank > 0 && !(await isWritable(address))) return save(undefined);
   const sent: string[] = [];
   // Without delete permission the old files stay, which is harmless.
   const removeAllBut = (named: readonly string[], names: readonly string[]) => {

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { SystemError } from '../../base/errors.ts';
 import { makeFolder } from '../../base/files/atomic-file.ts';
 import { acquireLock, type Lock } from '../../base/files/lock.ts';
-import { createOwnFileTest } from '../../jobs/own-files.ts';
+import { createOwnFileTest, namesByFolder } from '../../jobs/own-files.ts';
 import type { RunStartLine } from './log-line.ts';
 import { cardName, createRunStartLine, lockName, readCard, type RunInfo } from './run-card.ts';
 
@@ -27,8 +27,7 @@ export const eventsName = (rank: number, attempt?: number): string =>
 
 const eventsPattern = /^events(?:-(\d+))?(?:\.attempt-(\d+))?\.jsonl$/;
 
-const isRunFile = (name: string) =>
-  eventsPattern.test(name) || /^run\.(json|lock)|^events\.out\.tfevents/.test(name);
+const isRunFile = (name: string) => namesByFolder.log.test(name);
 
 /** The files of events among `names`, the latest attempt first. */
 function listEvents(names: readonly string[]) {

@@ -37,6 +37,19 @@ export function checkCount(name: string, value: number): void {
   throw configError(`${name} must be a positive integer`, value);
 }
 
+/** @throws ERR_CONFIG if a file of the explanation would replace a model, or the other file */
+export async function guardExplainFiles({ rows, page }: ExplainOptions): Promise<void> {
+  if ((rows ?? page) === undefined) return;
+  const { guardOutputs } = await import('#node-lazy/jobs/output-guard');
+  await guardOutputs({
+    inputs: [],
+    outputs: [
+      { option: 'rows', path: rows },
+      { option: 'page', path: page?.file },
+    ],
+  });
+}
+
 /** The request for an explanation. `hasRows`: true if rows are given. @throws ERR_CONFIG */
 export function createExplainRequest(
   { facts }: Fitted,

@@ -28,6 +28,7 @@ import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';
 import {
   createExplainRequest,
   explainOptionKeys,
+  guardExplainFiles,
   type ExplainOptions,
   type ShapOptions,
 } from './explain-request.ts';
@@ -301,11 +302,13 @@ export class Predictor<P> {
   ): Promise<Explanation> {
     const { y, ...options } = resolveOptions('explain', given, { ...explainOptionKeys, y: true });
     const request = createExplainRequest(this.fitted, options, X !== undefined);
-    const explain = async (session: Session, trained: TrainedModel, data?: Samples) =>
-      toPublicResult(
+    const explain = async (session: Session, trained: TrainedModel, data?: Samples) => {
+      await guardExplainFiles(options);
+      return toPublicResult(
         'explanation',
         await explainModel(session, { model: this.#model, trained }, { ...request, data }),
       );
+    };
     if (X === undefined) {
       return withModelOnHost({ fitted: this.fitted, options: this.#options }, explain);
     }

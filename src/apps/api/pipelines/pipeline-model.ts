@@ -14,6 +14,8 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { configError, SystemError } from '../../../base/errors.ts';
+import { attempt } from '../../../base/attempt.ts';
+import { requireLocalPath } from '../../../base/files/address.ts';
 import type { Metrics } from '../../../models/core/options.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
 import { findFitted } from '../fitted/fitted.ts';
@@ -195,13 +197,9 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
     const staging = prepareDirectory(directory);
     try {
       for (const [name, part] of parts) await (part as PipelineModel).save(join(staging, name));
-      rmSync(join(directory, cardName), { force: true });
-      for (const [name] of parts) {
-        rmSync(join(directory, name), { recursive: true, force: true });
-        renameSync(join(staging, name), join(directory, name));
-      }
       const card: PipelineCard = { format, target: this.#target };
-      writeFileSync(join(directory, cardName), `${JSON.stringify(card)}\n`);
+      writeFileSync(join(staging, cardName), `${JSON.stringify(card)}\n`);
+      swapEntries(directory, staging, [...parts.map(([name]) => name), cardName]);
     } finally {
       rmSync(staging, { recursive: true, force: true });
     }
@@ -218,8 +216,25 @@ declareNoOptions(PipelineModel, [
 ]);
 addRenamedMembers(PipelineModel, renamedMembers.PipelineModel);
 
+/** Moves the old entries out and the new ones in, or restores the old ones. The last name leaves first, and arrives last. */
+function swapEntries(directory: string, staging: string, names: readonly string[]): void {
+  const old = names.toReversed().filter((name) => existsSync(join(directory, name)));
+  const moves = [
+    ...old.map((name) => [join(directory, name), join(staging, `old-${name}`)] as const),
+    ...names.map((name) => [join(staging, name), join(directory, name)] as const),
+  ];
+  let done = 0;
+  try {
+    for (; done < moves.length; done++) renameSync(...moves[done]!);
+  } catch (error) {
+    for (const [from, to] of moves.slice(0, done).reverse()) renameSync(to, from);
+    throw error;
+  }
+}
+
 /** Creates the directory, and returns the path to write the parts to. @throws ERR_CONFIG if it holds something else */
 function prepareDirectory(directory: string): string {
+  requireLocalPath(directory, `the pipeline ${directory}`, 'save it in a folder, and upload that');
   try {
     mkdirSync(directory, { recursive: true });
   } catch (cause) {
@@ -230,7 +245,13 @@ function prepareDirectory(directory: string): string {
     );
   }
   const names = readdirSync(directory);
-  if (names.length > 0 && !names.includes(cardName) && !names.includes(stagingName)) {
+  // Invalid JSON may be a damaged card.
+  const card = attempt(
+    () => JSON.parse(readFileSync(join(directory, cardName), 'utf8')) as Partial<PipelineCard>,
+  );
+  const isOurs =
+    names.includes(cardName) && (card ? typeof card.format === 'number' : names.includes('step'));
+  if (names.length > 0 && !isOurs && !names.includes(stagingName)) {
     throw configError(`${directory} must be empty, or hold a pipeline to replace`, names[0]);
   }
   const staging = join(directory, stagingName);

@@ -3,6 +3,7 @@ import { withCallerStack } from '../caller-stack.ts';
 import { hostname } from 'node:os';
 import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { Watcher } from '../../../jobs/launcher/watcher.ts';
+import { guardJob, guardMonitoredJob } from '../../../jobs/output-guard.ts';
 import { trainJob } from '../../../jobs/train.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { exitCodeOf, toFault } from '../../../base/errors.ts';
@@ -101,6 +102,10 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
           options.onEvent?.(toPublicResult('event', translateEvent(event), request.model)),
         );
       const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
+      await guardMonitoredJob(run.job, {
+        inputs: [{ path: request.secret }],
+        outputs: [{ option: 'log', path: request.log, folder: 'log' }],
+      });
       const result = await (request.hosts === undefined
         ? trainHere(request, run)
         : launchTraining(request, run));
@@ -121,9 +126,11 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
 export function convert(from: string, to: string): Promise<void>;
 export async function convert(from: string, to: string, ...extra: unknown[]): Promise<void> {
   checkExtraArguments('convert', extra);
+  const job = { command: 'convert', from, to } as const;
+  await guardJob(job);
   const { convertJob } = await import('../../../jobs/convert.ts');
   await runOnSharedHost('predict', { threads: 1 }, undefined, (host, { signal }) => {
     const hooks = { signal, onEvent: () => undefined, makeHost: () => host };
-    return convertJob({ command: 'convert', from, to }, hooks);
+    return convertJob(job, hooks);
   });
 }

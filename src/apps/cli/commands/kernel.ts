@@ -1,8 +1,11 @@
 // perpetuum kernel build: compiles the kernels of a program by the same rules as the package's own kernels.
-import { existsSync, rmSync, statSync } from 'node:fs';
-import { dirname, resolve } from 'node:path';
+import { existsSync, readFileSync, statSync } from 'node:fs';
+import { dirname, join, resolve } from 'node:path';
 import { compileWith, userVariants } from '../../../../build/kernels/compile.mjs';
 import { SystemError } from '../../../base/errors.ts';
+import { writeFilesAtomic } from '../../../base/files/atomic-file.ts';
+import { withTempFolder } from '../../../data/remote/folder.ts';
+import { guardOutputs } from '../../../jobs/output-guard.ts';
 import { findCompiler } from '../../../tools/profiler/custom/compiler.ts';
 
 const modifiedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;
@@ -22,19 +25,22 @@ async function build(source: string): Promise<string | undefined> {
   };
   if (Object.values(outputs).every((path) => modifiedMs(path) > modifiedMs(source)))
     return undefined;
+  await guardOutputs({
+    inputs: [{ path: source }],
+    outputs: Object.values(outputs).map((path) => ({ option: 'the output', path })),
+  });
   const asc = findCompiler(cwd);
-  for (const variant of ['debug', 'release'] as const) {
-    const output = resolve(outputs[variant]);
-    const flags = userVariants[variant];
-    try {
-      await compileWith(asc, { source: resolve(source), output, flags, cwd });
-    } catch (cause) {
-      for (const path of Object.values(outputs)) rmSync(path, { force: true });
-      throw new SystemError('ERR_CONFIG', (cause as Error).message, { cause });
-    } finally {
-      rmSync(output.replace(/\.wasm$/, '.wat'), { force: true });
-    }
-  }
+  const compile = (variant: keyof typeof outputs) =>
+    withTempFolder(async (folder) => {
+      const [output, flags] = [join(folder, 'kernel.wasm'), userVariants[variant]];
+      await compileWith(asc, { source: resolve(source), output, flags, cwd }).catch(
+        (cause: Error) => {
+          throw new SystemError('ERR_CONFIG', cause.message, { cause });
+        },
+      );
+      return [outputs[variant], [readFileSync(output)]] as const;
+    });
+  await writeFilesAtomic(outputs.release, [await compile('debug'), await compile('release')]);
   return outputs.release;
 }
 

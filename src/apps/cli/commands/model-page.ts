@@ -7,6 +7,7 @@ import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
 import { requireSingleTarget } from '../../../models/core/targets.ts';
 import { canHavePage, containsTrainingRows, renderModelPage } from '../../../jobs/model-page.ts';
+import { guardOutputs } from '../../../jobs/output-guard.ts';
 import { cardName, weightsName } from '../../../models/store/model-folder.ts';
 import { parseCard, type ModelCard } from '../../../models/store/card.ts';
 import { formatPageHint } from '../results/written.ts';
@@ -49,6 +50,10 @@ function checkColumns(card: ModelCard, directory: string): void {
 /** Writes the page; returns a line for the terminal. @throws ERR_CONFIG, ERR_CHECKPOINT, ERR_LIMIT */
 export async function writeModelPage(request: ModelPageRequest): Promise<string> {
   const { modelDirectory, file, isConfirmed } = request;
+  await guardOutputs({
+    inputs: [{ path: modelDirectory, folder: 'model' }],
+    outputs: [{ option: '--page', path: file }],
+  });
   const { card, weights } = readModel(modelDirectory);
   requireSingleTarget(card.facts, '--page');
   checkColumns(card, modelDirectory);

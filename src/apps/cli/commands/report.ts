@@ -5,6 +5,7 @@ import { limits } from '../../../base/limits.ts';
 import { stopSignals, type StopSignal } from '../../../base/signals.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
+import { guardOutputs } from '../../../jobs/output-guard.ts';
 import { formatReportData } from '../../../tools/report/data.ts';
 import { figureNames } from '../../../tools/report/figure.ts';
 import {
@@ -94,6 +95,13 @@ function formatResult(
 /** @throws ERR_DATA, ERR_CONFIG */
 export async function runReport(request: ReportRequest, environment: Environment): Promise<number> {
   const { quick, only, quiet, out, data, deadlineMs = limits.reportMs } = request;
+  await guardOutputs({
+    inputs: [],
+    outputs: [
+      { option: '--out', path: out },
+      { option: '--data', path: data },
+    ],
+  });
   const startMs = performance.now();
   const progress = createProgressReporter(environment, quiet);
   const stop = createStopController(deadlineMs);

@@ -2,6 +2,7 @@
 import { upgradeJob } from '../../../base/compat/options.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
+import { guardOutputs } from '../../../jobs/output-guard.ts';
 import { fingerprintFiles } from '../../../data/data-files.ts';
 import type { LogLine } from '../../../tools/dashboard/log-line.ts';
 import { readLog } from '../../../tools/dashboard/read-log.ts';
@@ -97,7 +98,14 @@ function explainDifference(
 
 /** @throws ERR_DATA if there is no log of a run */
 async function prepareRerun(options: RerunRequest): Promise<Rerun> {
-  const { directory } = options;
+  const { directory, log, out } = options;
+  await guardOutputs({
+    inputs: [{ path: directory, folder: 'log' }],
+    outputs: [
+      { option: '--log', path: log, folder: 'log' },
+      { option: '--out', path: out, folder: 'model' },
+    ],
+  });
   const card = await readCard(directory);
   const first = findResult(await readLog(directory));
   let second: TrainDone | undefined;

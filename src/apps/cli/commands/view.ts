@@ -3,6 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { basename, resolve } from 'node:path';
 import { stopSignals } from '../../../base/signals.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
+import { guardOutputs } from '../../../jobs/output-guard.ts';
 import { readLog } from '../../../tools/dashboard/read-log.ts';
 import { runsPage } from '../../../tools/dashboard/serve/html.ts';
 import { startLoopbackServer } from '../../../tools/dashboard/serve/loopback.ts';
@@ -38,6 +39,10 @@ export async function runView(
   { directories, out, port = 0, quiet }: ViewRequest,
   { streams }: Environment,
 ): Promise<number> {
+  await guardOutputs({
+    inputs: directories.map((path) => ({ path, folder: 'log' })),
+    outputs: [{ option: '--out', path: out }],
+  });
   const page = await renderPage(directories);
   if (out !== undefined) {
     await writeFileAtomic(out, `--out ${out}`, [page]);

@@ -1,0 +1,214 @@
+// The guard of all outputs. Before a command does any work, it finds the files that the outputs would replace, and
+// refuses if one of them is an input or a model. Local files are compared by inode, so links and redirections hide
+// nothing. Which other files a folder of results may hold is decided by its writer.
+import { fstatSync, type BigIntStats } from 'node:fs';
+import { readdir, realpath, stat } from 'node:fs/promises';
+import { basename, dirname, join, posix, resolve, sep } from 'node:path';
+import { attempt } from '../base/attempt.ts';
+import { SystemError } from '../base/errors.ts';
+import { isAddress, isS3, redactAddress, type RemoteFiles } from '../base/files/address.ts';
+import { isProgramPath } from '../base/program-path.ts';
+import { hasModelName, identifyModelFile } from '../models/store/model-signatures.ts';
+import { groupJobPaths } from './job-files.ts';
+import type { Job } from './job.ts';
+import { listJobOutputs, namesByFolder, type FileUse, type Output } from './own-files.ts';
+
+export type FileUses = { readonly inputs: readonly FileUse[]; readonly outputs: readonly Output[] };
+
+type Given<T> = T & { readonly path: string };
+
+/** An existing file that an output would replace. `path` has no links. */
+type Replaced = {
+  readonly path: string;
+  readonly stats: BigIntStats;
+  readonly output: Given<Output>;
+};
+
+const isGiven = <T extends FileUse>(use: T): use is Given<T> => typeof use.path === 'string';
+
+function refuse(
+  { option, path }: Given<Output>,
+  problem: string,
+  remedy = 'choose another name',
+): never {
+  throw new SystemError('ERR_CONFIG', `${option} ${redactAddress(path)} ${problem}\n${remedy}`);
+}
+
+const refuseModel = (output: Given<Output>) =>
+  refuse(output, 'would overwrite a model', 'choose another name, or remove that file first');
+
+const statPath = (path: string) => stat(path, { bigint: true }).catch(() => undefined);
+
+/** An absolute path without links, with forward slashes. Its last steps need not exist. */
+async function locate(path: string): Promise<string> {
+  if (isAddress(path))
+    return posix.normalize(`${redactAddress(path).replace(/^s3/i, 's3')}/`).slice(0, -1);
+  const real = await realpath(path).catch(async () =>
+    dirname(path) === path ? resolve(path) : join(await locate(dirname(path)), basename(path)),
+  );
+  return real.replaceAll(sep, '/');
+}
+
+/** The path itself, or the entries of its kind if it is such a folder. */
+async function listEntries({ path, folder }: Given<FileUse>): Promise<readonly string[]> {
+  const names = folder && (await readdir(path).catch(() => undefined));
+  if (folder === undefined || names === undefined) return [path];
+  return names.filter((name) => namesByFolder[folder].test(name)).map((name) => join(path, name));
+}
+
+type Walk = { readonly mayMatch: (name: string) => boolean; readonly visited: Set<string> };
+
+/** The nonempty regular files at or below a path. In folders, only links and the names of `mayMatch` are examined. */
+async function* walk(path: string, how: Walk): AsyncGenerator<Omit<Replaced, 'output'>> {
+  const stats = path === '-' ? attempt(() => fstatSync(0, { bigint: true })) : await statPath(path);
+  if (stats?.isFile() && stats.size > 0) yield { path, stats };
+  if (!stats?.isDirectory() || how.visited.size === how.visited.add(await locate(path)).size)
+    return;
+  for (const entry of await readdir(path, { withFileTypes: true }).catch(() => []))
+    if (!entry.isFile() || how.mayMatch(entry.name)) yield* walk(join(path, entry.name), how);
+}
+
+async function listReplaced(output: Given<Output>): Promise<Replaced[]> {
+  const files: Replaced[] = [];
+  // No file replaces a folder.
+  if (output.folder === undefined && !(await statPath(output.path))?.isFile()) return files;
+  for (const entry of await listEntries(output)) {
+    for await (const { path, stats } of walk(await locate(entry), {
+      mayMatch: () => true,
+      visited: new Set(),
+    }))
+      files.push({ path: await locate(path), stats, output });
+  }
+  return files;
+}
+
+/** Hard links do not count for the entries of a folder, which are replaced by renaming: snapshots are made of them. */
+async function isSameFile(file: Omit<Replaced, 'output'>, { path, stats, output }: Replaced) {
+  if (file.stats.dev !== stats.dev) return false;
+  // Some network file systems have no inodes.
+  const isCertain = stats.ino !== 0n && (output.folder === undefined || stats.nlink === 1n);
+  return isCertain || (await locate(file.path)) === path;
+}
+
+/** @throws ERR_CONFIG */
+async function protectInputs(inputs: readonly Given<FileUse>[], replaced: readonly Replaced[]) {
+  const names = new Set(replaced.map(({ path }) => basename(path).toLowerCase()));
+  const hasLinks = replaced.some(({ stats }) => stats.nlink > 1);
+  const mayMatch = (name: string) => hasLinks || names.has(name.toLowerCase());
+  const isRead = async (input: Given<FileUse>, path: string, { output }: Replaced) => {
+    // A warm start may update its model.
+    if (input.folder === 'model' && output.folder === 'model' && path !== input.path)
+      return (await locate(input.path)) !== (await locate(output.path));
+    if (input.folder !== undefined || path === input.path) return true;
+    // Earlier results are not data, even if their folder lies in that of the data.
+    if (output.folder && !['parts', 'profile'].includes(output.folder)) return false;
+    return (await import('../data/folder-inputs.ts')).isReadFromFolder(input.path, path);
+  };
+  for (const input of inputs) {
+    for (const entry of await listEntries(input)) {
+      for await (const file of walk(entry, { mayMatch, visited: new Set() })) {
+        for (const old of replaced.filter(({ stats }) => stats.ino === file.stats.ino)) {
+          if (!(await isSameFile(file, old)) || !(await isRead(input, file.path, old))) continue;
+          refuse(
+            old.output,
+            `would overwrite the input ${file.path === '-' ? old.path : file.path}`,
+          );
+        }
+      }
+    }
+  }
+}
+
+/** The programs of the custom models among `inputs`. */
+async function listPrograms(inputs: readonly Given<FileUse>[], replaced: readonly Replaced[]) {
+  if (!replaced.some(({ path }) => isProgramPath(path))) return [];
+  const { findSavedProgram } = await import('./saved-model.ts');
+  const models = inputs.filter(({ folder }) => folder === 'model');
+  const paths = await Promise.all(
+    models.map(({ path }) => findSavedProgram(path).catch(() => undefined)),
+  );
+  return paths.map((path) => ({ path })).filter(isGiven);
+}
+
+/** True if the file at `location` is, or would be, one of `use`. */
+async function covers(use: Given<FileUse>, location: string): Promise<boolean> {
+  const root = await locate(use.path);
+  if (use.folder === undefined || !location.startsWith(`${root}/`)) return location === root;
+  return namesByFolder[use.folder].test(location.slice(root.length + 1).split('/')[0]!);
+}
+
+/** Compares by name what has no inode: objects in a bucket, and files that do not exist yet. @throws ERR_CONFIG */
+async function checkNames(output: Given<Output>, uses: FileUses): Promise<void> {
+  const location = await locate(output.path);
+  const isRemote = isAddress(output.path);
+  for (const input of isRemote || output.folder === 'parts' ? uses.inputs.filter(isGiven) : []) {
+    const [own, other] = [`${location}/`, `${await locate(input.path)}/`];
+    const name = redactAddress(input.path);
+    // Such a job would read its own output when it is run again.
+    if (
+      output.folder === 'parts' &&
+      !input.folder &&
+      (own.startsWith(other) || other.startsWith(own))
+    )
+      refuse(output, `overlaps the input ${name}`, 'choose a separate folder');
+    const isReplaced = input.folder
+      ? !output.folder && (await covers(input, location))
+      : await covers(output, other.slice(0, -1));
+    if (isReplaced) refuse(output, `would overwrite the input ${name}`);
+  }
+  if (output.folder !== undefined || (await statPath(output.path))?.isFile() === false) return;
+  for (const other of uses.outputs.filter(isGiven)) {
+    if (other !== output && (await covers(other, location)))
+      refuse(output, `would overwrite the result of ${other.option}`);
+  }
+  if (!isS3(output.path) || !hasModelName(output.path)) return;
+  const { hasFile } = await import('../data/remote/folder.ts');
+  if (await hasFile(dirname(output.path), basename(output.path))) refuseModel(output);
+}
+
+/** @throws ERR_CONFIG if an output would replace an input, a model, or another output */
+export async function guardOutputs(uses: FileUses): Promise<void> {
+  const isLocal = ({ path }: Given<FileUse>) => !isAddress(path);
+  const outputs = uses.outputs.filter(isGiven);
+  for (const output of outputs) await checkNames(output, uses);
+  const replaced = (await Promise.all(outputs.filter(isLocal).map(listReplaced))).flat();
+  if (replaced.length === 0) return;
+  const inputs = uses.inputs.filter(isGiven).filter(isLocal);
+  await protectInputs([...inputs, ...(await listPrograms(inputs, replaced))], replaced);
+  for (const { path, output } of replaced) {
+    const kind = output.folder === undefined ? identifyModelFile(path) : undefined;
+    if (kind === 'model' || (kind === 'export' && !output.isExport)) refuseModel(output);
+  }
+}
+
+function listJobInputs(job: Job): readonly FileUse[] {
+  if (job.command === 'simulate') return listJobInputs(job.train);
+  if (job.command === 'convert') return [{ path: job.from, folder: 'model' }];
+  const isTraining = job.command === 'train';
+  return [
+    ...groupJobPaths(job)
+      .flat()
+      .map((path) => ({ path })),
+    { path: isTraining && isProgramPath(job.model) ? job.model : undefined },
+    { path: isTraining ? job.warmStart : undefined, folder: 'model' },
+    { path: 'modelDirectory' in job ? job.modelDirectory : undefined, folder: 'model' },
+  ];
+}
+
+/** Guards a job where it runs. `remote` has the files that its prefixes and wildcards match. @throws ERR_CONFIG */
+export function guardJob(job: Job, remote?: RemoteFiles): Promise<void> {
+  const matches = [...(remote?.keys() ?? [])].map((path) => ({ path }));
+  return guardOutputs({
+    inputs: [...listJobInputs(job), ...matches],
+    outputs: listJobOutputs(job),
+  });
+}
+
+/** Guards a job where it is started, together with the files of its monitor. That machine may lack access to buckets. */
+export function guardMonitoredJob(job: Job, monitor: FileUses): Promise<void> {
+  const outputs = listJobOutputs(job).filter(({ path = '' }) => !isAddress(path));
+  return guardOutputs({
+    inputs: [...listJobInputs(job), ...monitor.inputs],
+    outputs: [...outputs, ...monitor.outputs],
+  });
+}
