@@ -140,6 +140,10 @@ export const limits = {
   imageSideMax: 65_535,
   /** Longest line of a text file. */
   lineBytesMax: 8 * MiB,
+  /** Largest text file whose totals are added up, which one thread does. Spreadsheets export less. */
+  totalsBytesMax: 256 * MiB,
+  /** Cells of possible totals, and sums of groups, that are held for a file. Further totals stay rows. */
+  totalsMax: 2_000_000,
   /** Private scratch memory of a thread while it reads files. It holds text and parsed output. */
   scratchBytes: 40 * MiB,
   /**

@@ -21,6 +21,7 @@ import { warnOfGuessedLabel } from './table/default-label.ts';
 import { warnOfUnreadCells, sumTallies, type FeatureTally } from './table/warnings.ts';
 import { planRows } from './table/load.ts';
 import { describeSimilarLabels } from './load/classes.ts';
+import { listTidyNotes } from './tidy/findings.ts';
 
 export type InspectedColumn = {
   readonly name: string;
@@ -197,18 +198,18 @@ async function measureColumns(
     feature: { ...feature, to },
     field: feature.at,
   }));
-  const { mapping, rowWarnings: odd } = completeMapping(probes[0], profiled, {
+  const mapping = completeMapping(profiled, {
     features,
     locale,
     codes,
   });
-  if (numeric.length === 0) return { rows: columns[0]?.rows ?? 0, cells: [], odd };
+  if (numeric.length === 0) return { rows: columns[0]?.rows ?? 0, cells: [] };
   const stride = Math.ceil(numeric.length / 4) * 4;
   const form = { columns: numeric.length, stride, labelled: false, gaps: 'fill' } as const;
   const plans = await planRows(session, probes, mapping, form);
   const measured = plans.map((plan) => ({ ...plan, measured: true as const }));
   const parsed = await parseFiles(session, measured, 'shared');
-  return { rows: parsed.rows, cells: sumTallies(parsed, columns.length, mapping), odd };
+  return { rows: parsed.rows, cells: sumTallies(parsed, columns.length, mapping) };
 }
 
 /** Inspects a table: the use of each column. */
@@ -218,7 +219,7 @@ async function inspectTable(session: Session, probes: Probes, options: SamplesOp
   const shape = probe.shape as CsvShape;
   const examined = await inferTable(session, probes, options, () => true);
   const { columns, label, targets, judged: types, doubts } = examined;
-  const { rows, cells, odd } = await measureColumns(session, probes, examined);
+  const { rows, cells } = await measureColumns(session, probes, examined);
   const measured = new Map(cells.map((stats) => [stats.feature.at, stats]));
   const isGuessed = options.label === undefined || options.label === 'last';
   const hasLaterColumn = columns.some(
@@ -237,7 +238,7 @@ async function inspectTable(session: Session, probes: Probes, options: SamplesOp
     warnings: [
       ...(labelWarning ?? []),
       ...doubts,
-      ...odd,
+      ...listTidyNotes(probes, { repeatedHeader: examined.profiled.noRows.size }),
       ...warnOfUnreadCells(cells, {}),
       ...(similarWarning === undefined ? [] : [similarWarning]),
     ],

@@ -30,6 +30,7 @@ import { MIN_TIMESTAMP } from './probe/roles.ts';
 import type { Format, RatingsShape, Probes } from './probe/shapes.ts';
 import { resetSpillFile } from '../engine/dataset/spill/locations.ts';
 import { skipRows, type RowCounts } from '../base/row-counts.ts';
+import { listTidyNotes } from './tidy/findings.ts';
 
 export { readUserList } from './load/user-list.ts';
 export { findRoleCandidates, isOpinionName } from './probe/roles.ts';
@@ -73,9 +74,10 @@ async function readAll(
   const { pieces, rows: count } = parsed;
   const [{ format, shape, path }] = probes;
   const minimum = minBy(pieces, (piece) => piece.minimum);
-  const warnings = new Set(
-    probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])),
-  );
+  const warnings = new Set([
+    ...listTidyNotes(probes),
+    ...probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])),
+  ]);
   if (minimum + labelOffset >= MIN_TIMESTAMP && shape?.kind === 'ratings') {
     warnings.add(
       `${path}: ratings of ${minimum + labelOffset} and above look like timestamps; choose the column ` +

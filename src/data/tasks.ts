@@ -132,6 +132,8 @@ export type ProbeTask = FileFormatOptions & {
   readonly everyLine?: boolean | undefined;
   /** Encoding of the text, if an option names it. */
   readonly encoding?: string | undefined;
+  /** False turns the tidy stage off: see tidy/stage.ts. */
+  readonly tidy?: boolean | undefined;
   readonly purpose: 'samples' | 'ratings' | 'corpus';
   /** Which NumPy arrays become idx files instead of tables. */
   readonly arrays?: IdxArrays | undefined;
@@ -219,6 +221,8 @@ export type OpenOptions = {
   readonly encoding?: string | undefined;
   /** Name or number, from 1, of the sheet of a workbook; the first one when absent. */
   readonly sheet?: string | undefined;
+  /** False turns the tidy stage off for all files. */
+  readonly tidy?: boolean | undefined;
 };
 
 /** Unwraps a file into another one that parsers can read. */
@@ -244,6 +248,8 @@ export type ConversionResult = {
   readonly content: 'bytes' | 'text' | 'table';
   /** For a table: true if its first line has the names of the columns. */
   readonly names?: boolean;
+  /** For a table: it may be formatted for people. Otherwise its source has declared its rows, and it is not tidied. */
+  readonly isReport?: true;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
   readonly notes: readonly LoadNote[];
@@ -258,6 +264,7 @@ export type ChunkSource = {
   readonly dataAt: number;
   /** First byte after the data: the start of a line, or the end of the file. */
   readonly endsAt: number;
+  readonly tidying?: Probe['tidying'];
   readonly chunkBytes: number;
   /** Number of parts in which a chunk is read, one after the other. */
   readonly parts?: number;

@@ -1,7 +1,7 @@
 // A preview of predictions for the terminal: the few rows most likely to be in the class of interest.
 import { lastItem } from '../base/assert.ts';
 import { formatShare } from '../models/metrics/format.ts';
-import { isTotalName } from '../data/probe/footer.ts';
+import { isTotalName } from '../data/tidy/total-names.ts';
 import type { Schema } from '../engine/dataset/schema.ts';
 import type { TrainedModel } from '../models/core/model.ts';
 import type { ClassPredictions, Predictions } from '../models/core/predictions.ts';

@@ -151,16 +151,19 @@ test('inspect reports the missing count and mean of the values used in training'
   assert.ok(Math.abs(range!.mean - mean) < 1e-9, `${range!.mean}, not ${mean}`);
 });
 
-test('subtotal rows are recognized by name and dropped', async () => {
+test('subtotal rows that add up are dropped', async () => {
   const areas = ['North', 'South', 'West'];
+  const sell = (i: number) => 100 + ((i * 7) % 50);
+  const sumAbove = (i: number) =>
+    Array.from({ length: 39 }, (_, j) => sell(i - 1 - j)).reduce((a, b) => a + b);
   const path = write((i) => ({
     area: i % 40 === 39 ? `${areas[Math.floor(i / 40) % 3]!} total` : areas[i % 3]!,
     size: `${i % 7}`,
-    sales: i % 40 === 39 ? '90000' : `${100 + ((i * 7) % 50)}`,
+    sales: `${i % 40 === 39 ? sumAbove(i) : sell(i)}`,
   }));
   const train = await loadPlainSamples(host, [path], { labels: 'number' });
   assert.is(train.rows, ROWS - 4);
-  assert.match(train.warnings.join(), /"area": 4 rows are totals and are dropped, such as/);
+  assert.match(train.warnings.join(), /4 rows are totals and are dropped, such as "North total/);
   const [, , sales] = (await inspectFile(path, {}, host)).columns!;
   assert.equal([sales!.missing, sales!.range!.max], [0, 149]);
   // Predictions stand beside the lines of their file.

@@ -2,6 +2,7 @@
 import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { sumBy } from '../../src/base/lists.ts';
 import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 
@@ -12,6 +13,10 @@ const shops = Array.from({ length: 40 }, (_, i) => {
   return `${['north', 'south', 'west'][i % 3]!},${(i * 7) % 23},${100 + ((i * 37) % 59)}.5`;
 });
 const head = 'region,units,price';
+const [units, price] = [1, 2].map((at) => sumBy(shops, (line) => Number(line.split(',')[at]))) as [
+  number,
+  number,
+];
 
 const read = async (lines: readonly string[], options: SamplesOptions = {}) => {
   const text = `${lines.join('\n')}\n`;
@@ -23,13 +28,17 @@ const read = async (lines: readonly string[], options: SamplesOptions = {}) => {
 };
 
 const cases: Readonly<Record<string, readonly [below: readonly string[], told: RegExp]>> = {
-  'a total that is not the sum': [['Total,,95.5'], /1 line is below the table.*"Total,,95.5"/],
+  'a total that is the mean': [[`Total,,${price / 40}`], /1 line is below the table.*"Total,,1/],
   'several statistics': [
-    ['Average,12.5,128.1', 'Max,22,158.5', 'Sum,500,5124'],
+    [
+      `Average,${(units / 40).toFixed(1)},${(price / 40).toFixed(1)}`,
+      'Max,22,158.5',
+      `Sum,${units},${price}`,
+    ],
     /3 lines are below/,
   ],
   'a note after a total': [
-    ['', 'Grand total:,500,5124', 'Source: our shops,,'],
+    ['', `Grand total:,${units},${price}`, 'Source: our shops,,'],
     /2 lines are below/,
   ],
   'a database status line': [['(40 rows)'], /1 line is below/],
@@ -43,7 +52,7 @@ const cases: Readonly<Record<string, readonly [below: readonly string[], told: R
     /ignoring a second table below the first \("month,manager,"\)/,
   ],
   'a total and another table': [
-    ['Total,500,5124', ',,', 'month,sold,', 'May,17,'],
+    [`Total,${units},${price}`, ',,', 'month,sold,', 'May,17,'],
     /1 line.*a second table/s,
   ],
 };
@@ -75,6 +84,7 @@ test('rows that only resemble totals are kept', async () => {
   for (const below of [
     ['north,3,99', 'Max,3,99'],
     ['Media,3,99'],
+    ['Total,,95.5'],
     ['Total,3,99', 'north,3,99'],
     ['', head, ...shops],
     ['', 'north,12,88'],
@@ -105,7 +115,7 @@ test('final rows with "average", rare strings or multi-line cells are kept', asy
 
 test('the footer of a long file is skipped in training but kept in prediction', async () => {
   const many = Array.from({ length: 6000 }, (_, i) => shops[i % shops.length]!);
-  const lines = [head, ...many, 'Total,,95.5'];
+  const lines = [head, ...many, `Total,,${150 * price}`];
   const path = put(host, lines.join('\n'));
   const long = await loadPlainSamples(host, [path], { labels: 'number' });
   assert.is(long.rows, many.length);

@@ -2,6 +2,7 @@
 // in a file of their own.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { sumBy } from '../../src/base/lists.ts';
 import {
   captureLoadError,
   toDenseRows,
@@ -47,8 +48,12 @@ test('blank pivot table cells are forward-filled, and subtotals are dropped', as
   const pivot = await read([[header, ...held]]);
   assert.equal(pivot.data, all.data);
   assert.equal((await read([[header, ...held]], { like: all.found })).data, all.data);
-  const sums = [...held.slice(0, 8), ['North Total', '', '', 777], ...held.slice(8)];
-  const summed = await read([[header, ...sums, ['Grand Total', '', '', 999]]]);
+  const sums = [
+    ...held.slice(0, 8),
+    ['North Total', '', '', sumBy(sold.slice(0, 8))],
+    ...held.slice(8),
+  ];
+  const summed = await read([[header, ...sums, ['Grand Total', '', '', sumBy(sold)]]]);
   assert.equal(summed.data, all.data);
 });
 

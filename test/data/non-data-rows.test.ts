@@ -48,11 +48,11 @@ for (const [name, write] of Object.entries(writings)) {
       totals.data.map(({ label }) => label),
       all.data.map(({ label }) => label),
     );
-    assert.match(totals.warnings.join(), /"price": .* is the sum of all others/);
+    assert.match(totals.warnings.join(), /1 line is below the table and dropped \("All cities/);
     assert.equal(totals.schema?.label, all.schema?.label);
     const judged = { like: all, compared: true };
     assert.is((await read([...rows, ['All cities', '', write(sum)]], judged)).rows, flats.length);
-    assert.not.match(all.warnings.join(), /sum of all others/);
+    assert.not.match(all.warnings.join(), /below the table/);
   });
 }
 
@@ -63,7 +63,7 @@ test('total rows are dropped from all-numeric and multi-target tables', async ()
   const path = put(host, `${text.map((cells) => formatCsvRow(cells)).join('\n')}\n`);
   const all = await loadPlainSamples(host, [path], { labels: 'number' });
   assert.is(all.rows, flats.length);
-  assert.match(all.warnings.join(), /"price": .* is the sum of all others/);
+  assert.match(all.warnings.join(), /1 line is below the table and dropped/);
   const judged = await loadPlainSamples(host, [path], {
     labels: 'number',
     like: all,
@@ -74,7 +74,7 @@ test('total rows are dropped from all-numeric and multi-target tables', async ()
   const totals = ['All cities', String(sizes), (sum / 100).toFixed(2)];
   const several = await read([...rows, totals], { label: 'size,price', several: true });
   assert.is(several.rows, flats.length);
-  assert.match(several.warnings.join(), /"size": .* all others.*"price": .* all others/);
+  assert.match(several.warnings.join(), /1 line is below the table and dropped \("All cities/);
 });
 
 test('a row that equals the sum of a few others by chance is kept', async () => {

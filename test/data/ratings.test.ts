@@ -111,7 +111,11 @@ test('small integer IDs load identically in every format', async () => {
     assert.equal(got.data, plain.data, name);
     assert.equal([got.userBase, got.itemBase], [plain.userBase, plain.itemBase], name);
     assert.equal(got.userNames, [], name);
-    assert.equal(got.warnings, [], name);
+    assert.match(
+      got.warnings.join('\n'),
+      name === 'comments' ? /^.*skipped comment lines.*$/ : /^$/,
+      name,
+    );
   }
 });
 

@@ -312,8 +312,11 @@ test('user-item matrices may have a timestamp column and totals', async () => {
     (await read(`Timestamp,Your name,${goods.join()}\n${answers.join('')}`)).lines,
     expected,
   );
-  const rows = users.map((user) => `${user},${listCells(user).join()},20\n`);
-  const total = `Grand Total,${goods.map(() => 15).join()},120\n`;
+  const add = (cells: readonly unknown[]) =>
+    cells.reduce((sum: number, cell) => sum + Number(cell), 0);
+  const sums = goods.map((item) => add(users.map((user) => findScore(user, item))));
+  const rows = users.map((user) => `${user},${listCells(user).join()},${add(listCells(user))}\n`);
+  const total = `Grand Total,${sums.join()},${add(sums)}\n`;
   const pivot = `Row Labels,${goods.join()},Grand Total\n${rows.join('')}${total}`;
   assert.equal((await read(pivot, events)).lines, expected);
 });

@@ -222,7 +222,8 @@ export const exceptions: Readonly<Record<string, readonly string[]>> = {
   'src/data/parse/run.ts': ['src/jobs/inline-host.ts'],
   'src/data/parse/thread.ts': ['src/jobs/inline-host.ts'],
   'src/data/parse/word.ts': ['src/models/anywhere/words.ts'],
-  'src/data/probe/footer.ts': ['src/jobs/preview.ts', 'src/models/anywhere/page/predictions.ts'],
+  'src/data/tidy/total-names.ts': ['src/jobs/preview.ts'],
+  'src/data/tidy/totals.ts': ['src/models/anywhere/page/predictions.ts'],
   'src/data/probe/id-span.ts': ['src/apps/api/inputs/ratings.ts'],
   'src/data/shuffle/permutation.ts': ['src/models/nets/holdout.ts'],
   'src/data/shuffle/samples.ts': [

@@ -62,7 +62,10 @@ test('explain: ignores a totals row at the end of a table', async () => {
     writeFileSync(path, `${['area,place,noise,price', ...lines, ...last].join('\n')}\n`);
     return path;
   };
-  const [plain, summed] = [put('plain.csv', []), put('summed.csv', ['Total,,,99999'])];
+  const [plain, summed] = [
+    put('plain.csv', []),
+    put('summed.csv', [`Total,,,${flats.reduce((sum, { price }) => sum + price, 0)}`]),
+  ];
   const out = join(folder, 'prices');
   await trainOn('lasso', { data: plain, out });
   assert.equal(await explainFile(out, summed), await explainFile(out, plain));

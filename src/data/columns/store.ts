@@ -17,7 +17,6 @@ export type TableOrigin = {
   /** Fields of the file's `CsvShape`. */
   readonly shape: {
     readonly delimiter: number;
-    readonly comment: number;
     readonly doubts: readonly string[];
     readonly unclear?: true;
   };

@@ -55,7 +55,9 @@ function redirect(
   const text = texts.of(path);
   files.alias(path, localPath);
   text.was.add(was);
-  if (content === 'table') text.table = { delimiter: ',', ...(header !== undefined && { header }) };
+  const typed = (!opened.isReport || text.table?.tidy === false) && { tidy: false as const };
+  if (content === 'table')
+    text.table = { delimiter: ',', ...(header !== undefined && { header }), ...typed };
   notes.forEach(notify);
 }
 
@@ -254,7 +256,7 @@ export async function detectFormat(
     // A file that was converted to a table uses the converter's delimiter and header, not the user's.
     const format = purpose === 'ratings' ? purpose : ('csv' as const);
     const form: FileFormatOptions | undefined = text.table && { ...text.table, format };
-    const probeOptions = { ...request, ...form, encoding: opening.encoding, text: given.get(path) };
+    const probeOptions = { ...request, ...opening, ...form, text: given.get(path) };
     const result = await session.ask({
       ...probeOptions,
       kind: 'probe',

@@ -109,7 +109,7 @@ export type TextState = {
   /** The formats that the file was unwrapped from, outermost first. */
   readonly was: Set<string>;
   /** Settings of the table that the file was converted to. */
-  table?: FileFormatOptions;
+  table?: FileFormatOptions & { readonly tidy?: false };
   /** The table was converted from a format other than delimited text. */
   isConverted?: boolean;
   /** The last probe of the file. */

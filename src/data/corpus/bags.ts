@@ -20,6 +20,7 @@ import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 import { parseShare } from '../load/shares.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
 import { declareRows } from '../../base/row-counts.ts';
+import { listTidyNotes } from '../tidy/findings.ts';
 
 const countCorpusDefaults = {
   unknown: 0,
@@ -241,7 +242,8 @@ async function loadCounts({
   const named = name >= 0;
   const labels = await labelBlocks(session, parsed, { known: options.like?.classes, named });
   const known = await resolveVocabulary({ session, probes, options, vocabulary }, words, 0);
-  return { base: 0, ...labels, ...countCorpusDefaults, ...known };
+  const warnings = [...listTidyNotes(probes), ...labels.warnings];
+  return { base: 0, ...labels, ...countCorpusDefaults, ...known, warnings };
 }
 
 export async function loadBags(

@@ -16,6 +16,7 @@ import { findPhrases } from './phrases.ts';
 import { readVocabulary } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { completeShare } from '../load/shares.ts';
+import { listTidyNotes } from '../tidy/findings.ts';
 
 /** False for a model trained without word segmentation: each run of letters then stays one word, as in training. */
 const segmentsWords = ({ like }: CorpusOptions) => like === undefined || like.cut === true;
@@ -119,7 +120,7 @@ async function readLines(
   const { isLeftOut = false, ...labelled } = await labelBlocks(session, parsed, labels);
   const warnings = [
     ...(isTable ? warnOfGuessedText(first, options) : []),
-    ...probes.flatMap((probe) => probe.notes ?? []),
+    ...listTidyNotes(probes),
     ...listDateWarnings(notes),
     ...warnOfInvalidCells(first, options, { notes, isLeftOut }),
     ...labelled.warnings,

@@ -109,13 +109,13 @@ export function createSource(
   { files, texts, pool, control, given }: Session,
   probe: Probe,
 ): ChunkSource {
-  const { path, bytes, dataAt, endsAt = bytes } = probe;
+  const { path, bytes, dataAt, endsAt = bytes, tidying } = probe;
   const location = {
     path: files.resolvePath(path),
     text: given.get(path),
     odd: texts.of(path).cell,
   };
-  return { ...location, dataAt, endsAt, chunkBytes: pool.chunkBytes, control };
+  return { ...location, dataAt, endsAt, tidying, chunkBytes: pool.chunkBytes, control };
 }
 
 export function createParseTasks(session: Session, plan: FilePlan): ParseTask[] {

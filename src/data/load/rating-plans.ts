@@ -101,12 +101,12 @@ export async function createTextIdPlans(
   const plans: FilePlan[] = [];
   for (const file of probes) {
     const probe = toRatingsProbe(file);
-    const { delimiter, comment, time, marks: texts } = asRatingsShape(probe);
+    const { delimiter, time, marks: texts } = asRatingsShape(probe);
     const known = createKnownTask(texts.map(([text, value]) => [text, 0, 0, value]));
     const rules: TextIdRules = {
       kind: 'named',
       delimiter,
-      comment,
+      comment: file.format === 'mtx' ? '%'.charCodeAt(0) : 0,
       ...locateFields(probe, options),
       timeField: timed ? time : -1,
       lenient: everyLine !== true && file === probe,
@@ -130,7 +130,7 @@ export const selectIdMapping = (like: Preprocessing<'ratings'>, side: Side): IdM
 function toRatingsProbe(probe: Probe): Probe {
   if (probe.shape?.kind !== 'mtx') return probe;
   const columns = { user: 0, item: 1, rating: probe.shape.pattern ? -1 : 2 };
-  const form = { delimiter: 32, comment: 37, fields: 3, columns, time: -1, plain: false };
+  const form = { delimiter: 32, fields: 3, columns, time: -1, plain: false };
   return { ...probe, shape: { kind: 'ratings', ...form, names: [], notes: [], marks: [] } };
 }
 

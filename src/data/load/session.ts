@@ -330,7 +330,7 @@ export async function withSession<R>(
       ...createTaskRunner({ pool, files, control: controls.control, spill }, signal),
       comm,
       spill,
-      opening: { encoding, sheet },
+      opening: { encoding, sheet, tidy: options.tidy },
       profiles: options.profiles,
       observer: options.observer,
       partitionRule: options.partitionRule,

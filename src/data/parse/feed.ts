@@ -5,11 +5,7 @@ import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import { runKernel, type LineBatch } from './kernel.ts';
 import { CELL_BYTES, COLUMN_BYTES, countRoomBytes, fieldNeed } from './needs.ts';
-import {
-  arrangeColumns,
-  blankRepeatedHeaders,
-  listStoredNeeds,
-} from '#node/data/parse/part-fields';
+import { arrangeColumns, listStoredNeeds } from '#node/data/parse/part-fields';
 import { createCellSegmenter } from './segment-words.ts';
 import type { ColumnRules } from './rules.ts';
 import { createOutputAllocator, type LoaderThread } from './thread.ts';
@@ -62,7 +58,6 @@ export const hasWords = ({ needs }: ColumnRules): boolean =>
 export function feedLines(all: LineBatch, rules: ColumnRules, pass: TablePass): void {
   const { thread, end, done } = all;
   const { stored } = rules;
-  if (stored) blankRepeatedHeaders(all, stored, rules.delimiter);
   const needs = stored ? listStoredNeeds(rules.needs, stored) : rules.needs;
   const fields = needs.length;
   const origins = stored?.origins.map((from, field) =>
@@ -87,7 +82,13 @@ export function feedLines(all: LineBatch, rules: ColumnRules, pass: TablePass): 
       room: allocate(fields * countRoomBytes(rowsMax)),
     };
     thread.arena.u8.set(needs, buffers.needs);
-    const state = runKernel(lines, 'table_split', { ...rules, ...buffers, fields, rowsMax });
+    const state = runKernel(lines, 'table_split', {
+      ...rules,
+      ...buffers,
+      comment: 0,
+      fields,
+      rowsMax,
+    });
     if (state === undefined) return;
     const { rows } = state;
     if (rows > 0) {

@@ -1,35 +1,14 @@
 // Reads a text file whose fields differ from its table's (convert/match-parts.ts): they are in another order, or some
 // are constants, such as partition columns. Lines are split as they are, and then the columns are rearranged.
 import { assert } from '../../base/assert.ts';
-import { splitCells } from '../probe/cells.ts';
 import type { StoredFields } from '../probe/shapes.ts';
-import { countBlanked, runKernel, type LineBatch } from './kernel.ts';
+import { runKernel, type LineBatch } from './kernel.ts';
 import { COLUMN_BYTES, countRoomBytes } from './needs.ts';
 import type { ColumnRules } from './rules.ts';
 
-const [LINE_FEED, BLANK, COMMA] = [10, 32, 44];
+const COMMA = 44;
 /** Kernels read a vector beyond each end of a text. */
 const PADDING_BYTES = 16;
-
-/** Blanks the headers that concatenated files repeat. With a constant cell, they would pass for rows. */
-export function blankRepeatedHeaders(
-  { thread: { bytes, scratch }, begin, end, done }: LineBatch,
-  { headings }: StoredFields,
-  delimiter: number,
-): void {
-  const text = bytes.subarray(begin - scratch, end - scratch);
-  const longest = headings.reduce((a, b) => (b.length > a.length ? b : a));
-  for (let at = text.indexOf(longest); at >= 0 && longest !== '';) {
-    const [first, last] = [text.lastIndexOf(LINE_FEED, at) + 1, text.indexOf(LINE_FEED, at)];
-    const line = text.toString('utf8', first, last).replace(/\r+$/, '');
-    const cells = splitCells(line, String.fromCharCode(delimiter));
-    if (headings.every((name, field) => cells[field] === name)) {
-      text.fill(BLANK, first, last);
-      countBlanked(done, 'repeatedHeader');
-    }
-    at = text.indexOf(longest, last + 1);
-  }
-}
 
 /** The needs of the file's own fields. */
 export function listStoredNeeds(

@@ -7,6 +7,7 @@ import { limits } from '../../base/limits.ts';
 import type { ByteReader } from '../../base/files/bytes.ts';
 import type { LoaderThread } from './thread.ts';
 import type { ChunkSource } from '../tasks.ts';
+import { clearLines } from '#readers/data/tidy/clear-lines';
 
 const LINE_FEED = 10;
 
@@ -21,7 +22,7 @@ function findLastLineStart(bytes: Buffer, begin: number, end: number): number {
 
 /**
  * Reads chunk number `chunk`. Returns the address range [begin, end) of its whole lines, or undefined if no line starts
- * in it. `tooLong`: the line after that range exceeds the length limit.
+ * in it. `tooLong`: the line after that range exceeds the length limit. `cleared`: the lines that the tidy stage has emptied.
  */
 export function readChunk(
   thread: Pick<LoaderThread, 'scratch' | 'text'> & { readonly bytes: Buffer },
@@ -52,5 +53,13 @@ export function readChunk(
     else end = feed < 0 ? end + bytesRead : feed + 1;
   }
   const tooLong = end - last > limits.lineBytesMax;
-  return { begin: scratch + begin, end: scratch + (tooLong ? last : end), tooLong };
+  const text = bytes.subarray(begin, tooLong ? last : end);
+  const tidied = source.tidying && clearLines(text, from + (begin - base), source.tidying);
+  const { length } = tidied ?? text;
+  return {
+    begin: scratch + begin,
+    end: scratch + begin + length,
+    tooLong,
+    cleared: tidied?.cleared,
+  };
 }

@@ -70,7 +70,9 @@ export type RatingFields = Pick<RatingsShape, 'fields'> & {
 };
 /** Ratings of users and items with any ids. */
 export type TextIdRules = RatingFields &
-  Pick<RatingsShape, 'delimiter' | 'comment'> & {
+  Pick<RatingsShape, 'delimiter'> & {
+    /** The byte that starts a comment line in this format; 0: none. */
+    readonly comment: number;
     readonly kind: 'named';
     /** Addresses of the tables that number the ids: parse/ids.ts. */
     readonly users: number;
@@ -106,10 +108,7 @@ export type TextFields = {
   /** Flags that make invalid dates or labels count as missing: see assembly/parse/text.ts. */
   readonly lenient: number;
 };
-export type LineFormat = Pick<
-  CsvShape,
-  'delimiter' | 'comment' | 'fields' | 'weightField' | 'stored'
->;
+export type LineFormat = Pick<CsvShape, 'delimiter' | 'fields' | 'weightField' | 'stored'>;
 
 /** What all passes over the typed columns of a table share. */
 export type ColumnRules = LineFormat & {

@@ -27,7 +27,7 @@ import { addProgress, isCancelled, throwIfCancelled } from './stream.ts';
 import type { LoaderThread } from './thread.ts';
 import { readChunk } from './read-chunk.ts';
 import { withBytes } from '../../base/files/bytes.ts';
-import { createParseProgress, type LineBatch, type ParseProgress } from './kernel.ts';
+import { countBlanked, createParseProgress, type LineBatch, type ParseProgress } from './kernel.ts';
 import { checkTextAnomalies } from '../convert/text-flags.ts';
 import { mergePairs, mergeUserRange } from '../merge-pairs.ts';
 import { routeRatings, updateRatings } from '#node/data/parse/route-ratings';
@@ -65,7 +65,9 @@ function parseText(thread: LoaderThread, task: ParseTask, done: ParseProgress): 
     for (let i = chunk * parts; i < (chunk + 1) * parts && done.violation === undefined; i++) {
       const read = readChunk(thread, file, part, i);
       if (read === undefined) continue;
-      const { begin, end, tooLong } = read;
+      const { begin, end, tooLong, cleared } = read;
+      for (const reason of ['comment', 'repeatedHeader'] as const)
+        if (cleared?.[reason]) countBlanked(done, reason, cleared[reason]);
       checkTextAnomalies(thread, task, begin, end);
       if (isCancelled(source.control))
         done.violation = createViolation(done, parseErrorCode.stopped);

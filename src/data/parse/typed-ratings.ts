@@ -146,7 +146,7 @@ export async function readTypedRatings(job: Omit<LineBatch, 'begin' | 'end'>): P
   if (rules.valueField >= 0) needs[rules.valueField] = used | numbers | spelled;
   needs[rules.userField] = needs[rules.itemField] = rules.kind === 'named' ? used : used | numbers;
   await feedTyped(
-    { ...job, rules: { delimiter: 0, comment: 0, fields, needs, codes: rules.markTexts } },
+    { ...job, rules: { delimiter: 0, fields, needs, codes: rules.markTexts } },
     { rowBytes: ROW_BYTES, wordFactor: 0, run: (batch) => readBatch(batch, rules) },
   );
   for (const key of ['violation', 'left'] as const) {

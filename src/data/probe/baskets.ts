@@ -15,11 +15,10 @@ import {
   type CellRows,
 } from './cells.ts';
 import { findCommonWidth } from './delimiter.ts';
-import type { Dialect } from './dialect.ts';
 import type { HeadLine } from './head.ts';
 import { findRoleCandidates, hasUserAndItem } from './roles.ts';
 import { countOccurrences, upTo, groupBy } from '../../base/lists.ts';
-import type { TableRewriter } from './layout.ts';
+import type { Dialect, TableRewriter } from './table-lines.ts';
 
 /** Lines or cells with the items of a purchase. */
 type Baskets = {

@@ -1,4 +1,4 @@
-// Splits the first lines of a table into cells and classifies them. Only `src/data/probe` uses these kinds;
+// Splits the first lines of a table into cells and classifies them. Only the probes and the tidy stage use these kinds;
 // src/data/table determines the column types from the whole file.
 import { splitAmount } from '../cells/amounts.ts';
 import { PLAIN_NUMBER } from '../cells/numbers.ts';
@@ -50,6 +50,13 @@ export const isFilled = (cell: string): boolean => !isMissing(cell);
 
 /** True for a number, however it is written. */
 export const isAmount = (cell: string): boolean => /^(number|formatted)$/.test(classifyCell(cell));
+
+/** The columns in which most filled cells are numbers. */
+export const findNumericColumns = (rows: CellRows, columns: number): number[] =>
+  upTo(columns).filter((at) => {
+    const cells = selectFilledCells(rows, at);
+    return 2 * cells.filter(isAmount).length > cells.length;
+  });
 
 export type CellKind = 'number' | 'formatted' | 'date' | 'missing' | 'text';
 

@@ -3,11 +3,11 @@ import type { CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { TAG_SEPARATOR } from '../cells/lists.ts';
 import { transposeRows, isNumber } from './cells.ts';
-import { readDialect, type Dialect } from './dialect.ts';
-import { findFooter } from './footer.ts';
+import { readDialect } from './dialect.ts';
+import type { Dialect } from './table-lines.ts';
+import { selectTidyRules } from '#readers/data/tidy/stage';
 import {
   headError,
-  readFirstAndLastLines,
   readHeadLines,
   readTableLines,
   findDataStart,
@@ -112,7 +112,7 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
   if (line === undefined) return retryOrFailEmpty(head);
   const lines = readTableLines(head);
   const dialect = readDialect(lines, task);
-  const { columns, first, comment } = dialect;
+  const { columns, first, delimiter } = dialect;
   if (columns > FIELDS_MAX) {
     const rule = `a row has at most ${FIELDS_MAX} fields; store wide data as libsvm`;
     throw headError(head, line, 1, rule, `${columns} fields`);
@@ -122,37 +122,39 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
   const names = task.purpose === 'samples' ? deduplicateNames(dialect.names) : dialect.names;
   const duplicateWarning = describeDuplicateNames(dialect.names, names);
   const begin = findDataStart(head, lines, first);
-  const everyLine = task.everyLine === true;
-  const footer = findFooter(readFirstAndLastLines(head, begin.dataAt), dialect, everyLine);
-  const footerWarnings = footer?.warnings ?? [];
-  const reportsFooter = task.purpose === 'corpus' && !everyLine && footerWarnings.length > 0;
-  const shape: CsvShape = {
-    kind: 'csv',
-    delimiter: dialect.delimiter.charCodeAt(0),
-    comment: comment.charCodeAt(0) || 0,
-    fields: columns,
-    names,
-    headings: dialect.names,
-    hasHeader: dialect.names.length > 0,
-    ...scanFirstRows(dialect),
-    doubts: [
-      ...dialect.doubts,
-      ...(duplicateWarning === undefined ? [] : [duplicateWarning]),
-      ...(everyLine ? [] : footerWarnings),
-    ],
-    ...(everyLine && footerWarnings.length > 0 && { totals: footerWarnings }),
-  };
   // In-memory rows from a program are always one sample each, so they need no layout.
   const layer =
     mayConvert && task.purpose === 'samples' && task.text === undefined
       ? detectLayout(dialect, task)
       : undefined;
-  const endsAt = everyLine ? undefined : footer?.endsAt;
+  // A table with a layout is probed again after its rewrite.
+  const tidy = layer ? undefined : selectTidyRules(task);
+  const summary = tidy?.findSummaryLines(head, dialect, {
+    ...begin,
+    everyLine: task.everyLine === true,
+  });
+  const notes = [...(dialect.tidying?.notes ?? []), ...(summary?.notes ?? [])];
+  // Documents are found again by counting lines, so none is cleared between them.
+  const cleared = task.purpose !== 'corpus' && {
+    comments: dialect.tidying?.comments,
+    totalsAt: summary?.totalsAt,
+  };
+  const shape: CsvShape = {
+    kind: 'csv',
+    delimiter: delimiter.charCodeAt(0),
+    fields: columns,
+    names,
+    headings: dialect.names,
+    hasHeader: dialect.names.length > 0,
+    ...scanFirstRows(dialect),
+    doubts: [...dialect.doubts, ...(duplicateWarning === undefined ? [] : [duplicateWarning])],
+  };
   return {
     ...begin,
     shape,
-    ...(endsAt !== undefined && { endsAt }),
-    ...(reportsFooter && { notes: footerWarnings }),
-    ...(layer && { layout: { layer, delimiter: dialect.delimiter } }),
+    ...(tidy && { tidying: { notes, ...cleared } }),
+    ...(summary?.endsAt !== undefined && { endsAt: summary.endsAt }),
+    ...(summary?.skipped && { skipped: summary.skipped }),
+    ...(layer && { layout: { layer, delimiter, tidying: dialect.tidying } }),
   };
 }

@@ -7,6 +7,8 @@ import {
 import type { Probe } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { positionedError } from '../parse/codes.ts';
+import { openBytes, readChunks, type ByteSource, type SparseFile } from '../../base/files/bytes.ts';
+import { limits } from '../../base/limits.ts';
 
 export type DetectedFormat = Required<Pick<Probe, 'format' | 'evidence'>>;
 
@@ -30,6 +32,8 @@ export type FileHead = {
   /** If the file is longer than its head: its last bytes, and their offset. */
   readonly tail?: { readonly text: Buffer; readonly at: number };
   readonly bytes: number;
+  /** The whole file, if the head is not a sample of a typed table. */
+  readonly source?: ByteSource | SparseFile;
   readonly purpose: ProbeTask['purpose'];
 };
 
@@ -112,6 +116,23 @@ export function readFirstAndLastLines(head: FileHead, dataAt: number): HeadLine[
   // The first line of the tail may be cut.
   const last = readHeadLines(text, Infinity, ANY).slice(1);
   return [...rows, ...last.filter(({ at }) => at >= from)];
+}
+
+/** Yields the nonblank lines in the bytes [first, last) of the file. It stops at an overlong one, which parsers report. */
+export function* readLineRange(head: FileHead, first: number, last: number) {
+  const file = openBytes(head.source!);
+  try {
+    let [rest, mark] = [Buffer.alloc(0), first];
+    for (const chunk of readChunks(file, first, last)) {
+      const text = Buffer.concat([rest, chunk]);
+      yield* readHeadLines({ ...head, text, mark, whole: mark + text.length === last }, Infinity);
+      const end = text.lastIndexOf(10) + 1;
+      [rest, mark] = [text.subarray(end), mark + end];
+      if (rest.length > limits.lineBytesMax) return;
+    }
+  } finally {
+    file.close();
+  }
 }
 
 /** Number of lines examined in a table; only `LONG_LINES` if the first is longer than `LONG`. */

@@ -1,9 +1,4 @@
-// Decides which of the first lines of a table are its header.
-//
-//   2019,,2020,        groups, which tell equal names below them apart
-//   q1,q2,q1,q2        names
-//   kg,kg,kg,kg        units
-//   1.5,2,2.5,3        rows
+// Decides whether the first line of a table is its header.
 import {
   isDateOrTime,
   isQuestion,
@@ -16,10 +11,8 @@ import {
   type CellRows,
 } from './cells.ts';
 import type { TableHints } from './delimiter.ts';
-import type { HeadLine } from './head.ts';
-import { countOccurrences, findIndices, formatTruncatedList } from '../../base/lists.ts';
-
-export type SplitLine = { readonly line: HeadLine; readonly cells: readonly string[] };
+import type { SplitLine } from './table-lines.ts';
+import { formatTruncatedList } from '../../base/lists.ts';
 
 /** True for 0 1 2 … or 1 2 3 …, optionally after an empty cell: the default column names of a data frame. */
 function isCountingSequence(cells: readonly string[]): boolean {
@@ -34,9 +27,9 @@ type HeaderGuess = { readonly header: boolean; readonly warning?: string };
 const isDate = (cell: string) => classifyCell(cell) === 'date';
 /** True for a text cell that is a date or time, such as 4. März 2021 or 14:30. */
 const isWrittenDate = (cell: string) => isText(cell) && isDateOrTime(cell);
-const isYear = (cell: string) => /^(19|20)\d\d$/.test(cell);
+export const isYear = (cell: string) => /^(19|20)\d\d$/.test(cell);
 const startsLowerCase = (text: string) => /^\p{Ll}/u.test(text);
-const countDistinct = (texts: readonly string[]) =>
+export const countDistinct = (texts: readonly string[]) =>
   new Set(texts.filter((text) => text !== '')).size;
 
 /** Minimum number of columns named by a year or a date. */
@@ -141,112 +134,6 @@ export function inferHeader(
   return guessHeader(formatTruncatedList(first, 4));
 }
 
-/**
- * Counts the texts of `row` that sit above numeric columns. Returns 0 if it has a number above one of these, or more
- * empty cells than texts. `isName` decides what counts as a text.
- */
-function countTextsAboveNumbers(
-  row: readonly string[],
-  laterRows: CellRows,
-  isName = isText,
-): number {
-  if (laterRows.length < 2) return 0;
-  let numeric = 0;
-  let texts = 0;
-  for (const [column, cell] of row.entries()) {
-    const below = selectColumn(laterRows, column);
-    if (below.some(isText) || !below.some(isAmount)) continue;
-    numeric++;
-    if (isName(cell) && !below.includes(cell)) texts++;
-    else if (isFilled(cell)) return 0;
-  }
-  return 2 * texts >= numeric ? texts : 0;
-}
-
-/** True if a row has units: texts where all later rows have numbers. */
-function areUnits(row: readonly string[], laterRows: CellRows): boolean {
-  const texts = countTextsAboveNumbers(row, laterRows);
-  // A single text among other values is not a unit: `Bob,unknown`.
-  const others = row.filter(isFilled).length - texts;
-  return texts > (others > 0 ? 1 : 0);
-}
-
-/** The second and third header line of Orange files: column types and roles. */
-const KIND = /^(c|d|s|t|continuous|discrete|string|time)?$/;
-const ROLE = /^(class|meta|i|ignore|w|weight)?$/;
-/** The third line of a Qualtrics export holds question ids. */
-const QUESTION_ID = /^(\{"ImportId":.*)?$/s;
-
-/** A line of dashes between header and rows, as database clients print. */
-const RULE = /^[\s|+:=]*-{3,}[-\s|+:=]*$/;
-export const isRule = (row: readonly string[]): boolean => RULE.test(row.join('|'));
-
-/** Number of metadata lines after the header: units, questions or column types. */
-export function countMetadataLines([first = [], second = [], ...others]: CellRows): number {
-  const all = (row: readonly string[], form: RegExp) =>
-    countDistinct(row) > 0 && row.every((cell) => form.test(cell));
-  if (all(second, QUESTION_ID) || (all(first, KIND) && all(second, ROLE))) return 2;
-  if (isRule(first)) return 1;
-  if (areUnits(first, [second, ...others])) return 1;
-  return areUnits(first, others) && areUnits(second, others) ? 2 : 0;
-}
-
-/** A column has a closed set of categories if it has this many cells, of which at most this share occurs only once. */
-const [MIN_CATEGORY_CELLS, MAX_SINGLETON_SHARE] = [8, 0.05];
-
-/** True if a new text would be out of place in a column: it has numbers, dates, or a closed set of categories. */
-function excludesNewText(cells: readonly string[]): boolean {
-  if (cells.length > 1 && cells.every((cell) => !isText(cell) || isDateOrTime(cell))) return true;
-  const singletons = [...countOccurrences(cells).values()].filter((count) => count === 1).length;
-  return cells.length >= MIN_CATEGORY_CELLS && singletons <= MAX_SINGLETON_SHARE * cells.length;
-}
-
-/** True if `groups` has names that span several columns, and `names` cannot be the first row of `body`. */
-function areNamesUnderGroups(groups: readonly string[], names: readonly string[], body: CellRows) {
-  const first = groups.findIndex((cell) => cell !== '');
-  const spanned = findIndices(
-    groups,
-    (cell, at) => at > first && (cell === '' || cell === groups[at - 1]) && names[at] !== '',
-  ).length;
-  if (spanned === 0) return false;
-  let misfits = 0;
-  for (const [column, name] of names.entries()) {
-    if (name === '') continue;
-    const below = selectFilledCells(body, column);
-    if (!isText(name) || isDateOrTime(name) || below.includes(name)) return false;
-    if (excludesNewText(below)) misfits++;
-  }
-  // One unnamed column and one odd cell can both occur in a plain table.
-  return misfits > 0 && misfits + spanned > 2;
-}
-
-/** Joins a header of two or three lines; undefined if the second line holds units or data. */
-function joinHeaderLines([groups = [], names = [], ...below]: CellRows) {
-  if (groups.length !== names.length) return undefined;
-  const [unit = [], ...laterRows] = below;
-  const hasUnits = areUnits(unit, laterRows);
-  const body = hasUnits ? laterRows : below;
-  const aboveNumbers = countTextsAboveNumbers(names, body, (cell) => isText(cell) || isYear(cell));
-  if (aboveNumbers < 2 && !areNamesUnderGroups(groups, names, body)) return undefined;
-  let group = '';
-  // Merged cells have their text only in the first cell, so fill to the right.
-  const filledGroups = groups.map((cell) => (group = cell === '' ? group : cell));
-  const isWhole = !groups.includes('');
-  const joined = names.map((name, column) => {
-    if (name === '') return groups[column] ?? '';
-    const isUnique = names.indexOf(name) === names.lastIndexOf(name);
-    return isUnique && !isWhole ? name : `${filledGroups[column]} ${name}`.trim();
-  });
-  // A third line tells the columns apart: 2022 Q1 sold, 2022 Q1 cost.
-  const whole = joined.map((name, column) => `${name} ${unit[column] ?? ''}`.trim());
-  const isThird =
-    hasUnits &&
-    countDistinct(joined) < joined.length &&
-    countDistinct(whole) > countDistinct(joined);
-  const header = isThird ? { names: whole, lines: 3 } : { names: joined, lines: 2 };
-  return countDistinct(header.names) > countDistinct(groups) ? header : undefined;
-}
-
 /** True if the line `above`, which is one cell short, is the header of all columns except the row names. */
 export function isHeaderWithoutIndex(
   above: SplitLine,
@@ -267,20 +154,10 @@ export function isHeaderWithoutIndex(
 /** Returns the column names, and how many leading `rows` they take (`skip`). `others`: names found in a comment. */
 export function findHeader(rows: CellRows, hints: TableHints, others: readonly string[] = []) {
   const { header, names: likely = [] } = hints;
-  const warnings: string[] = [];
-  let names = others;
-  let skip = 0;
-  const grouped = header === false || others.length > 0 ? undefined : joinHeaderLines(rows);
-  if (grouped !== undefined) {
-    [names, skip] = [grouped.names, grouped.lines];
-    const list = formatTruncatedList(names, 4);
-    const lines = skip === 2 ? 'two' : 'three';
-    warnings.push(`the header spans ${lines} lines; the column names are ${list}`);
-  } else {
-    const guess = inferHeader(rows, likely, hints.isUnnamed);
-    if (header ?? guess.header) [names, skip] = [rows[0] ?? [], 1];
-    if (header === undefined && guess.warning !== undefined && others.length === 0)
-      warnings.push(guess.warning);
-  }
-  return { names, skip, doubts: warnings };
+  const guess = inferHeader(rows, likely, hints.isUnnamed);
+  const isGuessed = header === undefined && others.length === 0;
+  const doubts = isGuessed && guess.warning !== undefined ? [guess.warning] : [];
+  return (header ?? guess.header)
+    ? { names: rows[0] ?? [], skip: 1, doubts }
+    : { names: others, skip: 0, doubts };
 }

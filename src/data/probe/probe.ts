@@ -23,7 +23,7 @@ import { rejectForeignFormat, rejectUnknownFormat, detectTable } from './reject.
 import { imageFormats, isImage, MAGIC_BYTES } from '../images/header.ts';
 import { hasOddQuotes, detectWrapping } from '../convert/detect-wrapping.ts';
 import { readFirstBytes, withBytes } from '../../base/files/bytes.ts';
-import type { TableLayout } from './layout.ts';
+import type { TableLayout } from './table-lines.ts';
 
 /** Head sizes to try, in order. The last one holds the longest allowed line. */
 const HEAD_BYTES = [64 * 1024, 1024 * 1024, limits.lineBytesMax + 64 * 1024];
@@ -51,13 +51,14 @@ function readHead(
   { path, place = path, text: inMemory, sparse, purpose }: ProbeTask,
   headBytes: number,
 ): FileHead {
-  return withBytes(inMemory ?? sparse ?? place, ({ size: bytes, read }) => {
+  const source = inMemory ?? sparse ?? place;
+  return withBytes(source, ({ size: bytes, read }) => {
     const text = read(0, headBytes);
     const whole = bytes <= headBytes;
     const at = Math.max(headBytes, bytes - TAIL_BYTES);
     const tail = !whole && { tail: { text: read(at, TAIL_BYTES), at } };
     const mark = text.subarray(0, 3).equals(Buffer.of(0xef, 0xbb, 0xbf)) ? 3 : 0;
-    return { path, text: text.subarray(mark), mark, whole, ...tail, bytes, purpose };
+    return { path, text: text.subarray(mark), mark, whole, ...tail, bytes, source, purpose };
   });
 }
 

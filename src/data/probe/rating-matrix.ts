@@ -12,12 +12,13 @@ import {
   isFilled,
   type CellRows,
 } from './cells.ts';
-import type { Dialect } from './dialect.ts';
 import type { FileHead } from './head.ts';
 import { findRoleCandidates, isSessionName, MIN_TIMESTAMP } from './roles.ts';
-import type { TableRewriter } from './layout.ts';
+import type { Dialect, TableRewriter } from './table-lines.ts';
 import { positionedError, quoteExcerpt } from '../parse/codes.ts';
-import { isTotalName } from './footer.ts';
+import type { ProbeTask } from '../tasks.ts';
+import type { createMarginFilter } from '../tidy/margins.ts';
+import { selectTidyRules } from '#readers/data/tidy/stage';
 import { upTo } from '../../base/lists.ts';
 
 /**
@@ -111,24 +112,24 @@ type Pivot = {
   readonly names: readonly string[];
   /** Codes for "not rated", besides blank cells. */
   readonly unknown: readonly string[];
+  readonly margins: ReturnType<typeof createMarginFilter> | undefined;
 };
 
 /** Writes a line for each rating. */
 function unpivot(
   path: string,
-  { side, id: at, from, names, unknown }: Pivot,
+  { side, id: at, from, names, unknown, margins }: Pivot,
 ): Pick<TableRewriter, 'take' | 'end'> {
   const blank = new Set(unknown.map(Number).filter((code) => !Number.isNaN(code)));
   const isUnknown = (cell: string) => unknown.includes(cell) || blank.has(Number(cell));
-  // Pivot tables end with totals.
-  const end = names.length - (isTotalName(names.at(-1) ?? '') ? 1 : 0);
+  const end = names.length - (margins?.hasColumn ? 1 : 0);
   let [row, ratings, invalid] = [0, 0, 0];
   let first: SystemError | undefined;
   return {
     take(cells, write, line) {
       row += 1;
       const id = at < 0 ? String(row) : (cells[at] ?? '');
-      if (isTotalName(id)) return;
+      if (margins?.isTotalRow(id, cells.slice(from))) return;
       for (let column = from; column < end; column++) {
         const [cell = '', item = ''] = [cells[column], names[column]];
         if (!isFilled(cell) || isUnknown(cell)) continue;
@@ -144,7 +145,8 @@ function unpivot(
     },
     end() {
       if (first !== undefined && invalid > MAX_INVALID_SHARE * (ratings + invalid)) throw first;
-      return first && [`dropped ${invalid} cells, the first: ${first.message}`];
+      const notes = (margins?.listNotes() ?? []).map((note) => `${path}: ${note}`);
+      return first ? [...notes, `dropped ${invalid} cells, the first: ${first.message}`] : notes;
     },
   };
 }
@@ -156,7 +158,7 @@ function unpivot(
 export function detectRatingMatrix(
   head: FileHead,
   dialect: Dialect,
-  missingCodes: readonly string[] | undefined,
+  { unknown: missingCodes, tidy }: Pick<ProbeTask, 'unknown' | 'tidy'>,
 ): TableRewriter | undefined {
   const { names, rows, columns, first, left } = dropTimeColumn(dialect);
   const width = names.length > 0 ? names.length : columns;
@@ -182,6 +184,12 @@ export function detectRatingMatrix(
     : upTo(width + left).map((i) => String(i + 1 - from - left));
   const id = areIds || isFirst ? left : -1;
   const unknown = missingCodes ?? (code === undefined ? [] : [code]);
+  const ratings = rows.map((row) => row.slice(from));
+  const margins = selectTidyRules({ tidy })?.createMarginFilter(
+    ratings,
+    items.at(-1)!,
+    dialect.delimiter,
+  );
   const other = side === 'user' ? 'item' : 'user';
   const layout = `read as a matrix with one row per ${side} and one column per ${other}`;
   const codeNote = `${code} is treated as unrated; override with --missing-values`;
@@ -191,6 +199,6 @@ export function detectRatingMatrix(
     notes: [code === undefined ? layout : `${layout}; ${codeNote}`],
     doubt: code !== undefined,
     firstLine: first.number,
-    ...unpivot(head.path, { side, id, from: from + left, names: items, unknown }),
+    ...unpivot(head.path, { side, id, from: from + left, names: items, unknown, margins }),
   };
 }

@@ -5,7 +5,8 @@ import { quoteExcerpt } from '../parse/codes.ts';
 import type { ProbeTask } from '../tasks.ts';
 import type { RatingColumns, RatingsShape } from './shapes.ts';
 import type { TableHints } from './delimiter.ts';
-import { readDialect, type Dialect } from './dialect.ts';
+import { readDialect } from './dialect.ts';
+import type { Dialect } from './table-lines.ts';
 import {
   headError,
   readHeadLines,
@@ -15,7 +16,8 @@ import {
   type HeadLine,
 } from './head.ts';
 import { findBaskets } from './baskets.ts';
-import { detectPivotLayout } from './layout.ts';
+import { describeTitles } from '../tidy/findings.ts';
+import { selectTidyRules } from '#readers/data/tidy/stage';
 import { splitCells, selectColumn } from './cells.ts';
 import { mapRatingTexts, warnOfUnratedCode } from './rating-words.ts';
 import { isMatrixHeader, detectRatingMatrix } from './rating-matrix.ts';
@@ -49,8 +51,10 @@ function readRatingsDialect(lines: readonly HeadLine[], hints: TableHints): Dial
   if (hints.header !== undefined) return dialect;
   // Find the header by its names: above a two-column table, a title may have as many cells as a row.
   const named = lines.findIndex(({ text }) => hasUserAndItem(splitCells(text, dialect.delimiter)));
-  if (named > 0 && named <= TITLES) {
-    return readDialect(lines.slice(named), { ...hints, header: true });
+  if (named > 0 && named <= TITLES && dialect.tidying !== undefined) {
+    const below = readDialect(lines.slice(named), { ...hints, header: true });
+    const notes = [describeTitles(named, lines[0]!.text), ...below.tidying!.notes];
+    return { ...below, tidying: { ...below.tidying, notes } };
   }
   const { names, rows } = dialect;
   if (names.length === 0) {
@@ -112,7 +116,13 @@ function readLines(headLines: readonly HeadLine[], task: ProbeTask) {
     ? headLines.map((line) => ({ ...line, text: line.text.replaceAll('::', COLONS) }))
     : headLines;
   const names = Object.values(trainedColumns);
-  const hints = { delimiter: colons ? COLONS : delimiter, header, names, several: true };
+  const hints = {
+    delimiter: colons ? COLONS : delimiter,
+    header,
+    names,
+    several: true,
+    tidy: task.tidy,
+  };
   const dialect = readRatingsDialect(lines, hints);
   const aligned = isAligned(dialect)
     ? readRatingsDialect(lines, { ...hints, delimiter: ' ' })
@@ -132,25 +142,21 @@ function detectRatingLayout(
   task: ProbeTask,
 ) {
   if (colons) return undefined;
-  const { delimiter } = dialect;
-  const pivot = detectPivotLayout(dialect);
-  if (pivot !== undefined) return { delimiter, layer: pivot };
+  const { delimiter, tidying } = dialect;
+  const pivot = selectTidyRules(task)?.detectPivotLayout(dialect);
+  if (pivot !== undefined) return { delimiter, layer: pivot, tidying };
   if (Object.keys(task.roles ?? {}).length > 0) return undefined;
   const unknown = task.unknown ?? (task.counts ? ['0'] : undefined);
   const baskets = findBaskets(lines, dialect, task.delimiter);
   if (baskets !== undefined) return baskets;
-  const layer = detectRatingMatrix(head, dialect, unknown);
-  return layer && { delimiter, layer };
+  const layer = detectRatingMatrix(head, dialect, { ...task, unknown });
+  return layer && { delimiter, layer, tidying };
 }
 
-/** The sign that marks comment lines in ratings; '' without any. */
-function findCommentSign({ dialect, lines }: RatingLines): string {
-  const { first, rows, comment } = dialect;
-  const body = lines.filter(({ at }) => at >= (first?.at ?? 0));
-  // If most lines begin with this sign, it is part of the ids.
-  const commented =
-    body.length > rows.length ? body.find(({ text }) => COMMENT.test(text)) : undefined;
-  return comment !== '' ? comment : (commented?.text.trim()[0] ?? '');
+/** The findings of the tidy stage, for the lines as the file has them. */
+function restoreColons({ dialect: { tidying }, colons }: RatingLines) {
+  if (!colons || tidying?.comments === undefined) return tidying;
+  return { ...tidying, comments: { ...tidying.comments, delimiter: '::' } };
 }
 
 /** `typedRows`: the number of rows, if the lines are the sample of a typed table. */
@@ -182,11 +188,9 @@ function buildRatingsShape(
   const areCounts = !task.counts && trainedNames.length === 0 && isCountName(rating);
   const implicitHint = `${quoteExcerpt(rating)} looks like counts of purchases or visits, not ratings: add --implicit`;
   const warnings = [...doubts, ...unratedWarnings, ...(areCounts ? [implicitHint] : [])];
-  const sign = findCommentSign(read);
   return {
     kind: 'ratings',
     delimiter: colons ? ':'.charCodeAt(0) : delimiter.charCodeAt(0),
-    comment: sign === '' ? 0 : sign.charCodeAt(0),
     fields,
     names,
     columns,
@@ -217,5 +221,6 @@ export function probeRatings(head: FileHead, task: ProbeTask) {
   return {
     ...findDataStart(head, read.lines, read.dialect.first),
     shape: buildRatingsShape(head, read, task),
+    tidying: restoreColons(read),
   };
 }

@@ -3,7 +3,7 @@ import type { ProbeTask } from '../tasks.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import { isNumber, splitCells } from './cells.ts';
 import { DELIMITERS, isOneColumn, findCommonWidth } from './delimiter.ts';
-import { separateComments } from './dialect.ts';
+import { selectTableLines } from './dialect.ts';
 import {
   headError,
   readHeadLines,
@@ -140,9 +140,9 @@ function countEvenLines(lines: readonly string[], delimiter: string) {
 
 /** Returns the evidence that a file is a table. @throws ERR_DATA if there is no evidence */
 export function detectTable(head: FileHead, task: ProbeTask): DetectedFormat {
-  const { lines, said } = separateComments(readTableLines(head));
+  const { lines, delimiter } = selectTableLines(readTableLines(head), task);
   const texts = lines.map(({ text }) => text);
-  const { delimiter = said, header } = task;
+  const { header } = task;
   const csv = (evidence: string) => ({ format: 'csv', evidence }) as const;
   if (delimiter === undefined && isOneColumn(texts, task)) {
     const isNumbers = texts.slice(1).every((text) => isNumber(text.trim()));

@@ -1,6 +1,7 @@
 // Results of a probe: the format of a file, and the structure of its lines.
 import type { TypedTable } from '../columns/source.ts';
 import type { SkippedRows } from '../../base/row-counts.ts';
+import type { Tidying } from '../tidy/findings.ts';
 
 export const formats = [
   'libsvm',
@@ -46,8 +47,6 @@ export type CsvShape = {
   /** The names exactly as written in the header. */
   readonly headings: readonly string[];
   readonly hasHeader: boolean;
-  /** The byte that starts a comment line; 0 if the file has no comments. */
-  readonly comment: number;
   /** Lines whose cell in this column is 0 are skipped: see parse/zero-weights.ts. */
   readonly weightField?: number | undefined;
   readonly stored?: StoredFields | undefined;
@@ -65,8 +64,6 @@ export type CsvShape = {
   readonly hasTags?: true;
   /** Warnings about guesses, each with the option that overrides it. */
   readonly doubts: readonly string[];
-  /** Warning that totals below the table get predictions like ordinary rows. */
-  readonly totals?: readonly string[];
   /** Documents: index of the column with the longest texts; −1 if the lines differ in their number of fields. */
   readonly longest?: number;
   /** Documents as word counts: indices of the name column and the label column; −1 if absent. */
@@ -105,8 +102,6 @@ export type RatingsShape = {
   readonly kind: 'ratings';
   /** The delimiter's byte value; 32 stands for any run of blanks, 58 for `::`. */
   readonly delimiter: number;
-  /** The byte that starts a comment line; 0 if the file has no comments. */
-  readonly comment: number;
   readonly fields: number;
   /** Column names; empty if there is no header. */
   readonly names: readonly string[];
@@ -146,6 +141,8 @@ export type Probe = {
   readonly dataLine: number;
   /** Byte offset at which the table ends, if that is before the end of the file. */
   readonly endsAt?: number;
+  /** Undefined if the tidy stage is off for this file. */
+  readonly tidying?: Tidying | undefined;
   /** Records below the header that no parser gets to see. */
   readonly skipped?: SkippedRows;
   readonly shape?: CsvShape | MtxShape | IdxShape | BagShape | RatingsShape;

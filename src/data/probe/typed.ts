@@ -1,5 +1,5 @@
-// Probes a table whose cells have types. Its first and last rows are formatted as lines, so that the rules for the
-// head and the foot of a CSV file (csv.ts, ratings.ts) hold for it, too.
+// Probes a table whose cells have types. Its first rows are formatted as lines, and examined like those of a CSV file
+// (csv.ts, ratings.ts), but without the tidy stage.
 import { withBytes } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -16,8 +16,8 @@ import { probeTypedRatings } from '#readers/data/probe/ratings';
 import type { CsvShape, Probe } from './shapes.ts';
 
 /** The sample has these rows, as far as they fit the bytes that a probe reads of a text file. */
-const [HEAD_ROWS, TAIL_ROWS] = [200, 32];
-const [HEAD_BYTES, WIDE_HEAD_BYTES, TAIL_BYTES] = [64 * 1024, 1024 * 1024, 16 * 1024];
+const HEAD_ROWS = 200;
+const [HEAD_BYTES, WIDE_HEAD_BYTES] = [64 * 1024, 1024 * 1024];
 
 const clipChunks = (chunks: readonly RowChunk[], { first, last }: Range): RowChunk[] =>
   chunks
@@ -32,10 +32,9 @@ async function* formatRows(reader: ColumnReader, { chunks, sources }: TypedTable
   for (const part of clipChunks(chunks, range)) {
     const chunk = { ...part, isSample: true };
     for await (const { rows, fields } of readFields(reader, { sources, chunk }, () => true)) {
-      const hasStrings = fields.some((field) => field!.type === 'strings');
       for (let row = 0; row < rows; row++) {
         const cells = fields.map((field) => readColumnCell(field!, row));
-        yield { line: Buffer.from(`${formatCsvRow(cells)}\n`), hasStrings };
+        yield Buffer.from(`${formatCsvRow(cells)}\n`);
       }
     }
   }
@@ -63,7 +62,7 @@ export function formatExcerpt({
       let size = 0;
       // A row has at least a byte for each field.
       const range = { first: 0, last: Math.ceil(bytes / reader.width) };
-      for await (const { line } of formatRows(reader, table, range)) {
+      for await (const line of formatRows(reader, table, range)) {
         lines.push(line);
         if ((size += line.length) >= bytes) break;
       }
@@ -75,41 +74,23 @@ export function formatExcerpt({
 async function sampleLines(reader: ColumnReader, table: TypedTable, header: readonly Buffer[]) {
   const rows = table.chunks.at(-1)?.last ?? 0;
   const head = [...header];
-  let [bytes, bytesMax, hasTotals] = [header[0]?.length ?? 0, HEAD_BYTES, false];
+  let [bytes, bytesMax] = [header[0]?.length ?? 0, HEAD_BYTES];
   const first = { first: 0, last: Math.min(HEAD_ROWS, Math.ceil(WIDE_HEAD_BYTES / reader.width)) };
-  for await (const { line, hasStrings } of formatRows(reader, table, first)) {
+  for await (const line of formatRows(reader, table, first)) {
     bytes += line.length;
     const isFirst = head.length === header.length;
     if (isFirst && bytes > bytesMax) bytesMax = WIDE_HEAD_BYTES;
     if (!isFirst && bytes > bytesMax) break;
     head.push(line);
-    // A line of totals has a word for them.
-    hasTotals ||= hasStrings || table.format === 'batches';
   }
-  const rest = rows - (head.length - header.length);
-  const tailRows =
-    hasTotals && table.purpose !== 'ratings' ? Math.ceil((TAIL_BYTES * head.length) / bytes) : 0;
-  const last = { first: rows - Math.min(rest, tailRows, TAIL_ROWS), last: rows };
-  const tail: Buffer[] = [];
-  for await (const { line } of formatRows(reader, table, last)) tail.push(line);
-  return { head, tail, rows, isWhole: tail.length === rest };
+  return { head, rows, isWhole: rows === head.length - header.length };
 }
 
 type Sample = Awaited<ReturnType<typeof sampleLines>>;
 
-function toFileHead({ head, tail, isWhole }: Sample, path: string): FileHead {
-  const text = Buffer.concat(isWhole ? [...head, ...tail] : head);
-  // The first line of a tail counts as cut.
-  const end = { text: Buffer.concat([Buffer.from('\n'), ...tail]), at: text.length - 1 };
-  const rest = !isWhole && tail.length > 0 && { tail: end };
-  return { path, text, mark: 0, whole: isWhole, ...rest, bytes: text.length, purpose: 'samples' };
-}
-
-/** The number of the row whose line begins at byte `at` of the sample. */
-function findRowAt({ head, tail, rows }: Sample, headerLines: number, at: number): number {
-  let end = 0;
-  const line = [...head, ...tail].findIndex(({ length }) => (end += length) > at);
-  return line < head.length ? line - headerLines : rows - (head.length + tail.length - line);
+function toFileHead({ head, isWhole }: Sample, path: string): FileHead {
+  const text = Buffer.concat(head);
+  return { path, text, mark: 0, whole: isWhole, bytes: text.length, purpose: 'samples' };
 }
 
 /** In the head of a wide table, which has fewer rows than this, some columns are narrow by chance. */
@@ -168,7 +149,12 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
       };
       const header = formatHeader(reader, table);
       const sample = await sampleLines(reader, table, header);
-      const form = { kind: 'probe', delimiter: ',', header: header.length > 0 } as const;
+      const form = {
+        kind: 'probe',
+        delimiter: ',',
+        header: header.length > 0,
+        tidy: false,
+      } as const;
       const bytes = given === undefined ? withBytes(place, ({ size }) => size) : table.textBytes;
       if (purpose === 'ratings') {
         const shape = probeTypedRatings(
@@ -188,7 +174,7 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
           }
         );
       }
-      const { shape, dataLine, endsAt, layout } = probeCsv(
+      const { shape, dataLine, layout } = probeCsv(
         toFileHead(sample, path),
         {
           ...task,
@@ -197,8 +183,6 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         mayConvert,
       )!;
       if (layout !== undefined) return null;
-      const first = dataLine - 1 - header.length;
-      const last = endsAt === undefined ? sample.rows : findRowAt(sample, header.length, endsAt);
       const confirmed = !sample.isWhole &&
         sample.head.length < NARROW_ROWS && {
           narrow: await confirmNarrow(reader, table, shape.narrow),
@@ -209,9 +193,9 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         format: 'csv',
         dataAt: 0,
         dataLine,
-        shape: { ...shape, ...confirmed, comment: 0, ...given?.origin?.shape },
+        shape: { ...shape, ...confirmed, ...given?.origin?.shape },
         ...(given?.origin?.isTexts && { isTexts: true }),
-        typed: { ...table, chunks: clipChunks(table.chunks, { first, last }) },
+        typed: table,
       };
     },
   );

@@ -15,7 +15,7 @@ import { estimateDistinctNumbers, type ColumnStats } from '../table/column-stats
 import { requireSameColumns } from '../table/find-columns.ts';
 import { DEFAULT_MAX_CATEGORIES } from '../table/infer-column.ts';
 import { prefixWithPath } from '../table/infer-types.ts';
-import { dropNonDataRows, type TableProfile } from '../table/non-data-rows.ts';
+import { dropRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers.ts';
 import { inferLocale, warnOfThousands } from '../table/numbers.ts';
 import { asCsvShape, createTablePlans, profileTable } from '../table/profile.ts';
 import {
@@ -33,6 +33,7 @@ import {
   widenIntegers,
   type ValueType,
 } from './value-types.ts';
+import { listTidyNotes } from '../tidy/findings.ts';
 
 type Batch = { readonly rows: number; readonly columns: readonly SimpleColumn[] };
 
@@ -67,7 +68,7 @@ function isStoredAsNumbers(column: ColumnStats, type: ValueType, isConverted: bo
   return isConverted || (!isAmbiguous && estimateDistinctNumbers(column) >= MANY_NUMBERS);
 }
 
-/** Removes subtotals and repeated headers. `markers`: the texts that mark them, for each column of the batch. */
+/** Removes repeated headers. `markers`: the texts that mark them, for each column of the batch. */
 function dropMarkedRows(batch: Batch, markers: readonly (readonly unknown[] | undefined)[]): Batch {
   if (!markers.some(Boolean)) return batch;
   const isData = (row: number) =>
@@ -110,9 +111,13 @@ function describeOrigin(
   probe: Probe,
   { decimal, dayFirst, missingValues }: ReadOptions,
 ): TableOrigin {
-  const { delimiter, comment, doubts, unclear } = asCsvShape(probe);
+  const { delimiter, doubts, unclear } = asCsvShape(probe);
   return {
-    shape: { delimiter, comment, doubts, ...(unclear && { unclear }) },
+    shape: {
+      delimiter,
+      doubts: [...(probe.tidying?.notes ?? []), ...doubts],
+      ...(unclear && { unclear }),
+    },
     isTexts: probe.isTexts === true,
     options: {
       ...(decimal && { decimal }),
@@ -147,7 +152,8 @@ export async function readDenseTable(
   // In text, the other columns are evidence of the locale.
   const skipped = first.typed ? upTo(shape.fields).filter((at) => !selected.has(at)) : [];
   const profiling = { asTexts: [], skipped, distinctMax: DEFAULT_MAX_CATEGORIES + 1, codes };
-  const { columns, noRows, doubts } = dropNonDataRows(
+  const { columns, noRows } = dropRepeatedHeaders(
+    probes,
     await profileTable(session, probes, profiling),
   );
   const locale = inferLocale(columns, options, shape);
@@ -169,9 +175,8 @@ export async function readDenseTable(
     needs[stats.at] =
       used | numbers | (isStoredAsNumbers(stats, type, isConverted) ? 0 : dates | spelled);
   const plans = createTablePlans(probes, (form) => ({ kind: 'copy', needs, codes: [], ...form }));
-  const packed = (await parseFiles(session, plans)).results
-    .flat()
-    .flatMap(({ batches = [] }) => batches);
+  const { results, rowCounts } = await parseFiles(session, plans);
+  const packed = results.flat().flatMap(({ batches = [] }) => batches);
   const commas = fields.flatMap(({ stats, type: { decimal } }) =>
     decimal === ',' && !options.decimal
       ? [[stats.at, { kind: 'number', form: { decimal } }] as const]
@@ -185,11 +190,13 @@ export async function readDenseTable(
     ...(await runCooperatively(openBatches(packed, fields, { noRows, codes }), options.signal)),
     names: fields.map(({ stats }) => names[stats.at]!),
     // Only training has a use for the warning about a row index.
-    warnings: prefixWithPath(first, [
-      ...shape.doubts,
-      ...doubts,
-      ...guesses.filter((text) => !text.includes('--drop')),
-    ]),
+    warnings: [
+      ...listTidyNotes(probes, { repeatedHeader: noRows.size, ...rowCounts.skipped }),
+      ...prefixWithPath(first, [
+        ...shape.doubts,
+        ...guesses.filter((text) => !text.includes('--drop')),
+      ]),
+    ],
     origin: describeOrigin(first, options),
   };
 }

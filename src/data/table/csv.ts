@@ -9,7 +9,9 @@ import { describeLabelChoice, warnOfGuessedLabel } from './default-label.ts';
 import { requireSameColumns } from './find-columns.ts';
 import { areSplitNames } from './infer-column.ts';
 import { loadTable, SCHEMA_COLUMNS } from './load.ts';
-import { hasSuspiciousLastLabel } from './non-data-rows.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { viewLabels } from '../exact-labels.ts';
+import { gatherShards } from '../load/shares.ts';
 import { mapColumnsByPosition, inferPlainSchema, findPlainLabel } from './plain.ts';
 import { profileTable, asCsvShape } from './profile.ts';
 import { findFarRange } from './offsets.ts';
@@ -24,14 +26,24 @@ function hasSuspiciousClasses({ classes, rows }: LoadedSamples): boolean {
   return classes.length === 1 || (classes.length > rows / 2 && !classes.every(isNumber));
 }
 
-/** True if the full examination may find rows to drop (totals, missing labels), or a better label column. */
+async function hasConstantLabel(session: Session, { blocks }: Samples): Promise<boolean> {
+  const labels = blocks.map((block) => viewLabels(session.arena, block));
+  const first = labels.find(({ length }) => length > 0)?.[0] ?? null;
+  const isConstant = labels.every((values) => !values.some((value) => value !== first));
+  const hosts = (await gatherShards(session, { first, isConstant })).filter(
+    (host) => host.first !== null,
+  );
+  return hosts.every((host) => host.isConstant && host.first === hosts[0]!.first);
+}
+
+/** True if the full examination may find rows without a label, or a better label column. */
 async function needsFullScan(
   session: Session,
   samples: LoadedSamples,
   { like, compared = false }: SamplesOptions,
 ): Promise<boolean> {
   if (like !== undefined && !compared) return false;
-  if (samples.labels === 'number') return hasSuspiciousLastLabel(session, samples);
+  if (samples.labels === 'number') return hasConstantLabel(session, samples);
   return (
     like === undefined && (samples.classes.some(isMissingLabel) || hasSuspiciousClasses(samples))
   );

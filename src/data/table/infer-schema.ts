@@ -5,7 +5,7 @@ import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { isMissingLabel } from '../missing.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
-import type { Probe, Probes } from '../probe/shapes.ts';
+import type { Probes } from '../probe/shapes.ts';
 import { parseMissingCodes } from './codes.ts';
 import { findGroupColumn } from './column-options.ts';
 import { inferTable, prefixWithPath, type InferredTable } from './infer-types.ts';
@@ -18,7 +18,11 @@ import { warnOfFormatChanges, adaptFeatureToFile } from './saved-formats.ts';
 import { matchSchema } from './match.ts';
 import { findIdColumn, formatColumnName } from './names.ts';
 import { countWithComma, countWithPoint, inferLocale, countPresent } from './numbers.ts';
-import { skipNonDataRows, dropNonDataRows, type TableProfile } from './non-data-rows.ts';
+import {
+  skipRepeatedHeaders,
+  dropRepeatedHeaders,
+  type TableProfile,
+} from '../tidy/repeated-headers.ts';
 import { collectParsedTexts, chooseTextLimit } from './derived-features.ts';
 import { buildSchema } from './plan.ts';
 import type { FieldMapping, LabelPlan, WordMapping } from './field-mapping.ts';
@@ -45,20 +49,16 @@ export type TableSchemaPlan = {
 };
 
 /**
- * Adds `texts`, the cells that TypeScript parses, to a file's mapping. Rows of totals and repeated headers are dropped
- * with a warning, unless `everyLine` is set: then every line needs a prediction.
+ * Adds `texts`, the cells that TypeScript parses, to a file's mapping. Repeated headers are dropped,
+ * unless `everyLine` is set: then every line needs a prediction.
  */
 export function completeMapping(
-  probe: Probe,
   profiled: TableProfile,
   partial: Omit<FieldMapping, 'texts'>,
   everyLine = false,
 ) {
   const all = { ...partial, texts: collectParsedTexts(partial, profiled.columns) };
-  const { mapping, doubts: warnings } = everyLine
-    ? { mapping: all, doubts: [] }
-    : skipNonDataRows(profiled, all);
-  return { mapping, rowWarnings: prefixWithPath(probe, warnings) };
+  return everyLine ? all : skipRepeatedHeaders(profiled, all);
 }
 
 /** `form`: the number format of the label in the training data. */
@@ -177,7 +177,7 @@ export async function inferSchema(
     return { feature, field: feature.at, needed: i >= schema.features.length };
   });
   const partial = { features, label, locale, lexicons, codes, id, group };
-  const { mapping, rowWarnings } = completeMapping(first, profiled, partial);
+  const mapping = completeMapping(profiled, partial);
   const form = label?.kind === 'number' && { form: label.form };
   const missing = codes.length > 0 && { missingValues: codes };
   return {
@@ -185,7 +185,7 @@ export async function inferSchema(
     schema: { ...schema, label: schema.label && { ...schema.label, ...form }, ...missing },
     mapping,
     notes: [...describeDroppedColumns(first.path, schema.leftOut, columns), ...inferred.notes],
-    doubts: [...inferenceWarnings, ...rowWarnings, ...prefixWithPath(first, offsetWarnings)],
+    doubts: [...inferenceWarnings, ...prefixWithPath(first, offsetWarnings)],
   };
 }
 
@@ -208,7 +208,7 @@ export async function applySchema(
       : saved;
   const matched = matchSchema(first, schema);
   const profileOptions = { asTexts: [], distinctMax: chooseTextLimit(schema), codes };
-  const profiled = dropNonDataRows(await profileTable(session, probes, profileOptions));
+  const profiled = dropRepeatedHeaders(probes, await profileTable(session, probes, profileOptions));
   const { columns } = profiled;
   const locale = inferLocale(columns, table, asCsvShape(first), schema);
   const file = {
@@ -250,12 +250,11 @@ export async function applySchema(
       lexicons.set(field, await createKnownLexicon(session, probes, feature.words));
   }
   const partial = { features, label, locale: schema, lexicons, codes, id, group };
-  const { mapping, rowWarnings } = completeMapping(first, profiled, partial, !compared);
-  const totals = probes.flatMap((probe) => prefixWithPath(probe, asCsvShape(probe).totals ?? []));
+  const mapping = completeMapping(profiled, partial, !compared);
   const forms = prefixWithPath(
     first,
     warnOfFormatChanges(mapping, columns, { trained: schema, current: locale }),
   );
-  const warnings = [...matched.doubts, ...totals, ...forms, ...rowWarnings];
+  const warnings = [...matched.doubts, ...forms];
   return { schema, mapping, notes: matched.notes, doubts: warnings };
 }

@@ -21,7 +21,7 @@ import type { TableLocale, ColumnType } from './column-type.ts';
 import { admitManyCategories } from './many-categories.ts';
 import { formatColumnName, isRowIdName } from './names.ts';
 import { inferLocale, warnOfDroppedNumbers, warnOfThousands } from './numbers.ts';
-import { dropNonDataRows, type TableProfile } from './non-data-rows.ts';
+import { dropRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers.ts';
 import { mayHaveParts, MAX_LISTED_TEXTS } from './derived-features.ts';
 import { profileTable, asCsvShape } from './profile.ts';
 import { isProse } from './reasons.ts';
@@ -155,7 +155,10 @@ export async function inferTable(
   checkTimeZone(table.timeZone);
   let distinctMax = DEFAULT_MAX_CATEGORIES + 1;
   const profileAll = async (asTexts: readonly number[] = []) =>
-    dropNonDataRows(await profileTable(session, probes, { asTexts, distinctMax, codes }));
+    dropRepeatedHeaders(
+      probes,
+      await profileTable(session, probes, { asTexts, distinctMax, codes }),
+    );
   let profiled = await profileAll();
   const mayHaveTags = asCsvShape(first).hasTags && profiled.columns.some(({ many }) => many);
   if (mayHaveTags || profiled.columns.some(mayHaveParts)) {

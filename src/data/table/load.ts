@@ -36,6 +36,7 @@ import { sumBy } from '../../base/lists.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import { sampleDefaults } from '../../engine/dataset/dataset.ts';
 import type { FieldMapping } from './field-mapping.ts';
+import { listTidyNotes } from '../tidy/findings.ts';
 
 /** Fills missing cells with the mean of their column. In columns without a mean the cells stay missing. */
 async function imputeMissing(
@@ -286,6 +287,7 @@ export async function loadTable(
     ...(await collectRowNames(parsed, first, mapping, options)),
     notes: [...training.notes, ...describeDateDrift(cells, options)],
     warnings: [
+      ...listTidyNotes(probes, parsed.rowCounts.skipped),
       ...training.doubts,
       ...warnOfDroppedRows(
         parsed,

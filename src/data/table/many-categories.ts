@@ -9,7 +9,7 @@ import type { ColumnUses } from './column-options.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { ColumnType } from './column-type.ts';
 import { CATEGORIES_MAX, MIN_ROWS_PER_VALUE } from './infer-column.ts';
-import type { TableProfile } from './non-data-rows.ts';
+import type { TableProfile } from '../tidy/repeated-headers.ts';
 import { countPresent } from './numbers.ts';
 import { profileTable } from './profile.ts';
 import { isGarbled, isProse } from './reasons.ts';

@@ -83,7 +83,7 @@ export function findPlainLabel(probe: Probe, options: SamplesOptions): number | 
   const { like, group, table = {} } = options;
   const shape = asCsvShape(probe);
   const hasOptions = group !== undefined || Object.keys(table).length > 0;
-  const isIrregular = shape.totals !== undefined || shape.comment !== 0 || shape.doubts.length > 0;
+  const isIrregular = (probe.tidying?.notes.length ?? 0) > 0 || shape.doubts.length > 0;
   if (hasOptions || isIrregular || shape.fields < 2) return undefined;
   const schema = like?.schema;
   const at = schema

@@ -18,8 +18,8 @@ export const createTablePlans = (
   rules: (form: LineFormat) => ParseRules,
 ): FilePlan[] =>
   probes.map((probe) => {
-    const { delimiter, comment, fields, weightField, stored } = asCsvShape(probe);
-    return { probe, rules: rules({ delimiter, comment, fields, weightField, stored }) };
+    const { delimiter, fields, weightField, stored } = asCsvShape(probe);
+    return { probe, rules: rules({ delimiter, fields, weightField, stored }) };
   });
 
 type ProfileOptions = {

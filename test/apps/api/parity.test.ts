@@ -23,6 +23,7 @@ const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = 
   delimiter: [';', { delimiter: ';' }],
   header: ['', { header: true }],
   encoding: ['latin1', { encoding: 'latin1' }],
+  tidy: ['', { tidy: true }],
   sheet: ['2', { sheet: 2 }],
   label: ['a,b', { label: ['a', 'b'] }],
   drop: ['a', { table: { drop: ['a'] } }],

@@ -118,6 +118,7 @@ export async function loadTexts(
     format: 'csv' as const,
     delimiter: ',',
     header: true,
+    tidy: false,
     textColumn: names ? undefined : 'text',
   };
   return readOnHost(host, (reader) =>

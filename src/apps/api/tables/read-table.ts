@@ -28,6 +28,8 @@ export type ReadTableOptions = {
   readonly encoding?: string;
   /** The sheet of a workbook: its name, or its number from 1. Default: the first. */
   readonly sheet?: string | number;
+  /** False turns off the rules for reports in text and workbooks: titles, comments, totals and pivot tables. Default: true. */
+  readonly tidy?: boolean;
   /** The decimal separator of ambiguous numbers. */
   readonly decimal?: ',' | '.';
   /** Whether ambiguous dates have the day first: 04/03/2001 is then the 4th of March. */
@@ -63,6 +65,7 @@ const rules: Readonly<Record<keyof ReadTableOptions, Rule>> = {
   header: oneOf(true, false),
   encoding: ['the name of an encoding', isString],
   sheet: ['a name, or a number from 1', (value) => isString(value) || isCount(value)],
+  tidy: oneOf(true, false),
   decimal: oneOf(',', '.'),
   dayFirst: oneOf(true, false),
   missingValues: ['a list of strings or numbers', Array.isArray],

@@ -105,6 +105,7 @@ function createInput(request: TrainCallOptions): InputOptions {
   const opening = omitUndefined({
     encoding: encoding && parseEncoding(encoding),
     sheet: sheet?.toString(),
+    tidy: request.tidy,
   });
   return {
     label: String(label),

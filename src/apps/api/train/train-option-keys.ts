@@ -33,6 +33,7 @@ const readKeys: OptionKeys<ReadOptions> = {
   header: true,
   encoding: true,
   sheet: true,
+  tidy: true,
   label: true,
   table: tableOptionKeys,
   imageSize: { width: true, height: true } satisfies NestedKeys<ReadOptions, 'imageSize'>,

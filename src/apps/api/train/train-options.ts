@@ -31,6 +31,8 @@ export type ReadOptions = {
   readonly encoding?: string;
   /** The sheet of a workbook, by name or number. Default: the first. */
   readonly sheet?: string | number;
+  /** False turns off the rules for reports in text and workbooks: titles, comments, totals and pivot tables. Default: true. */
+  readonly tidy?: boolean;
   /** The label column, by name or 0-based index; several for a multi-output model. Default: the last. */
   readonly label?: string | number | readonly string[];
   /** Overrides the inferred column types, and selects the feature columns. */

@@ -40,6 +40,7 @@ export const fileOptions = {
     placeholder: 'NAME',
     defaultText: 'the first',
   }),
+  tidy: toggle('remove titles, comments and totals from text tables and workbooks', 'on'),
 };
 
 const label = text('target column, by name or number; separate several with commas', {
@@ -156,14 +157,14 @@ function parseImageSize(value: string): NonNullable<InputOptions['imageSize']> {
 
 export function parseInputOptions(flags: Flags): InputOptions {
   const options = resolveValues({ ...fileOptions, label, imageSize }, flags);
-  const { format, delimiter, header, encoding, sheet } = options;
+  const { format, delimiter, header, encoding, sheet, tidy } = options;
   return {
     format,
     label: options.label ?? 'last',
     delimiter: delimiter && parseDelimiter(delimiter),
     header,
     ...optionalGroup('table', pickExplicit({ ...columnOptions, phrases }, flags)),
-    ...optionalGroup('opening', { encoding: encoding && parseEncoding(encoding), sheet }),
+    ...optionalGroup('opening', { encoding: encoding && parseEncoding(encoding), sheet, tidy }),
     ...(options.imageSize && { imageSize: parseImageSize(options.imageSize) }),
     ...optionalGroup('corpus', pickExplicit(corpusOptions, flags)),
     ...optionalGroup('columns', pickExplicit(ratingOptions, flags)),

@@ -22,7 +22,7 @@ export const top = integer('number of items per user', {
 });
 
 /** Options for reading the files of --exclude-known and --ratings. */
-const { format, delimiter, header } = fileOptions;
+const { format, delimiter, header, tidy } = fileOptions;
 
 export const recommend = defineCommand({
   name: 'recommend',
@@ -90,6 +90,7 @@ export const recommend = defineCommand({
     format,
     delimiter,
     header,
+    tidy,
   },
   read({ words, options, given, context }) {
     const { modelDirectory, data } = splitModelArgument(words, context, { by: 'train mf' });
@@ -142,7 +143,7 @@ export const recommend = defineCommand({
       input: parseInputOptions(inputFlags),
       ...resolveResources(given),
     } as const;
-    const files = ['format', 'delimiter', 'header'];
+    const files = ['format', 'delimiter', 'header', 'tidy'];
     const hasNone = ratings.length + excludeKnown.length === 0;
     const reason = 'without --ratings and --exclude-known';
     const ignored = hasNone ? listNoEffectWarnings(given, files, reason) : [];

@@ -14,7 +14,7 @@ export const { decodeImages, measureImages } =
   stubModule<typeof import('../../../data/images/thread.ts')>();
 export const { allReduceCounts, allReduceValues, internValues } =
   stubModule<typeof import('../../../data/load/distinct-values.ts')>();
-export const { arrangeColumns, blankRepeatedHeaders, listStoredNeeds } =
+export const { arrangeColumns, listStoredNeeds } =
   stubModule<typeof import('../../../data/parse/part-fields.ts')>();
 export const { markUnusedColumns } =
   stubModule<typeof import('../../../data/table/unused-columns.ts')>();

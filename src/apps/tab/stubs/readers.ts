@@ -16,3 +16,7 @@ export const { probeRatings, probeTypedRatings } =
 
 /** A program's texts are never an archive or a binary file. */
 export const matchSignature = (): undefined => undefined;
+
+/** A program's rows are never tidied. */
+export const selectTidyRules = (): undefined => undefined;
+export const { clearLines } = stubModule<typeof import('../../../data/tidy/clear-lines.ts')>();

@@ -1,7 +1,7 @@
 // Reads the sheets of an xlsx workbook, an archive of XML files. Uses no Node APIs, because web pages run it too.
 import { limits } from '../../../base/limits.ts';
 import { classifyFormat, type DisplayFormat } from './formats.ts';
-import { createMergeFiller, findMergedHeader } from './merged.ts';
+import { createMergeFiller, findMergedHeader } from '../../tidy/merged-cells.ts';
 import { readSheetRows, type Book, type SheetRow, type MergedRange } from './sheet.ts';
 import { readAttribute, tokenizeXml, unescapeXml, type XmlTag } from './xml.ts';
 
@@ -148,7 +148,14 @@ async function* readTableRows(
 }
 
 /** Returns the rows of a sheet with their 1-based numbers; undefined if the sheet is empty. */
-export async function openSheet(archive: Archive, sheet: Sheet, book: Book) {
+export async function openSheet(
+  archive: Archive,
+  sheet: Sheet,
+  book: Book & { readonly ignoresMerges?: boolean },
+) {
   const scan = await scanSheet(archive, sheet, book);
-  return scan.columns[1] < 0 ? undefined : readTableRows(archive.read(sheet.file), book, scan);
+  if (scan.columns[1] < 0) return undefined;
+  const merges = book.ignoresMerges ? [] : scan.merges;
+  const rows = readTableRows(archive.read(sheet.file), book, { ...scan, merges });
+  return Object.assign(rows, { hasMerges: merges.length > 0 });
 }

@@ -3,11 +3,12 @@ import { SystemError } from '../../../base/errors.ts';
 import { assert } from '../../../base/assert.ts';
 import { splitCells } from '../../probe/cells.ts';
 import type { CsvShape } from '../../probe/shapes.ts';
-import type { TableRewriter, TableLayout } from '../../probe/layout.ts';
+import type { TableRewriter, TableLayout } from '../../probe/table-lines.ts';
 import type { LoadNote, OpenTask, ConversionResult } from '../../tasks.ts';
 import { probeWithLayout } from '../../probe/probe.ts';
 import { forEachLine } from '../rewrite.ts';
 import { withOutput } from '../output.ts';
+import { isCommentLine } from '../../tidy/comments.ts';
 
 /** X.csv and y.csv: the labels become the last column. */
 async function createLabelJoin(
@@ -19,7 +20,8 @@ async function createLabelJoin(
   const delimiter = String.fromCharCode(labelShape.delimiter);
   const texts: string[] = [];
   await forEachLine({ ...task, path: labels.path, place }, delimiter, (line, number) => {
-    if (number >= labels.dataLine) texts.push(splitCells(line, delimiter)[column] ?? '');
+    if (number >= labels.dataLine && !isCommentLine(line, labels.tidying))
+      texts.push(splitCells(line, delimiter)[column] ?? '');
   });
   // Lines at the end may be blank.
   const count = texts.findLastIndex((text) => text !== '') + 1;
@@ -38,7 +40,7 @@ async function createLabelJoin(
       throw new SystemError('ERR_DATA', `${rule}; found ${count} labels and ${row} rows`);
     },
   };
-  return { layer, delimiter: String.fromCharCode(dataShape.delimiter) };
+  return { layer, delimiter: String.fromCharCode(dataShape.delimiter), tidying: data.tidying };
 }
 
 /** Probes the file again to rebuild its layout, whose functions cannot be passed between threads. */
@@ -52,17 +54,26 @@ function rebuildLayout({ probed }: OpenTask): TableLayout {
 }
 
 export async function convertLayout(task: OpenTask): Promise<ConversionResult> {
-  const { layer, delimiter } = task.beside
+  const { layer, delimiter, tidying } = task.beside
     ? await createLabelJoin(task, task.beside)
     : rebuildLayout(task);
   const { was, names, doubt = false, firstLine, take, end } = layer;
   const notes = layer.notes.map((text): LoadNote => ({ text: `${task.path}: ${text}`, doubt }));
+  for (const text of tidying?.notes ?? [])
+    notes.push({ text: `${task.path}: ${text}`, doubt: true });
   await withOutput(task, async ({ row }) => {
     if (names !== 'first' && names.length > 0) row(names);
     const encoding = await forEachLine(task, delimiter, (line, number) => {
-      if (number >= firstLine && line.trim() !== '') take(splitCells(line, delimiter), row, number);
+      if (number < firstLine || line.trim() === '' || isCommentLine(line, tidying)) return;
+      take(splitCells(line, delimiter), row, number);
     });
     notes.push(...encoding, ...(end?.(row) ?? []).map((text) => ({ text, doubt: true })));
   });
-  return { content: 'table', names: names === 'first' || names.length > 0, was, notes };
+  return {
+    content: 'table',
+    names: names === 'first' || names.length > 0,
+    isReport: true,
+    was,
+    notes,
+  };
 }

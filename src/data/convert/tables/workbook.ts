@@ -4,6 +4,8 @@ import { withOutput } from '../output.ts';
 import { readEntry, type Zip } from '../compression/zip.ts';
 import { openBook, openSheet, type Archive, type Sheet } from './book.ts';
 import type { ConversionResult, OpenTask } from '../../tasks.ts';
+import { formatTidyNote } from '../../tidy/findings.ts';
+import { selectTidyRules } from '#readers/data/tidy/stage';
 
 /** The requested sheet, by name or number, or the first visible one. */
 function selectSheet(path: string, sheets: readonly Sheet[], requested: string | undefined): Sheet {
@@ -25,7 +27,8 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
   const archive: Archive = { names: [...entries.keys()], read };
   const { book, sheets } = await openBook(archive, path);
   const sheet = selectSheet(path, sheets, task.sheet);
-  const rows = await openSheet(archive, sheet, book);
+  const ignoresMerges = selectTidyRules(task) === undefined;
+  const rows = await openSheet(archive, sheet, { ...book, ignoresMerges });
   if (rows === undefined) {
     const next = 'choose another with --sheet';
     throw new SystemError('ERR_DATA', `${path}: the sheet "${sheet.name}" has no cells; ${next}`);
@@ -44,9 +47,11 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
   const names = others.map(({ name }) => `"${name}"`).join(', ');
   const more = isAmbiguous ? `; other sheets, for --sheet: ${names}` : '';
   const text = `${path}: read from the sheet "${sheet.name}"${more}`;
+  const merged = { text: formatTidyNote(`${path}: merged cells repeat their value`), doubt: false };
   return {
     content: 'table',
+    isReport: true,
     was: `xlsx, sheet "${sheet.name}"`,
-    notes: [{ text, doubt: isAmbiguous }],
+    notes: [{ text, doubt: isAmbiguous }, ...(rows.hasMerges ? [merged] : [])],
   };
 }

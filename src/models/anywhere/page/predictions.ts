@@ -1,5 +1,5 @@
 // Predictions for the rows of a table, and the cells that influenced each prediction most.
-import { dropTotalRows } from '../../../data/probe/footer.ts';
+import { dropTotalRows } from '../../../data/tidy/totals.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { formatDay } from '../../../base/format-day.ts';
 import { createCellParser } from '../../../data/cells/parser.ts';

@@ -4,7 +4,7 @@
 //     │      Q1      Q2     →
 //   North    1       2          North    1          2
 //     │      3       4          North    3          4
-import type { SheetRow, MergedRange } from './sheet.ts';
+import type { SheetRow, MergedRange } from '../convert/tables/sheet.ts';
 
 /** A header of one or more rows that contain merged cells. */
 export type Header = {

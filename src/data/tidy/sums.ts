@@ -1,0 +1,107 @@
+// Adds up the numeric columns of rows, and weighs the evidence that another row is their sum or their mean.
+import { maxBy, minBy, sumBy } from '../../base/lists.ts';
+import { parseNumber, parseNumberLenient } from '../cells/numbers.ts';
+import { toAscii } from '../cells/to-ascii.ts';
+import { findNumericColumns, selectFilledCells, type CellRows } from '../probe/cells.ts';
+
+/** For each numeric column: its sum, its count of numbers, and how many of them are not 0. */
+export type Tally = Float64Array;
+export type Adder = ReturnType<typeof createAdder>;
+
+/** A matching sum scores a point for each nonzero addend, and for each digit beyond two. Fewer points may be chance. */
+export const EVIDENCE_MIN = 6;
+/** With this many points, most other columns may differ: a total row may also have ratios. */
+const EVIDENCE_STRONG = 10;
+/** A total without a label needs more distinct addends than this. */
+export const UNLABELED_ADDENDS = 10;
+/** Relative errors: of floating-point sums, and the most that rounded cells may explain. */
+const [EPSILON, ROUNDING_MAX] = [1e-9, 1e-3];
+
+/** The digits of an amount, without its currency or unit. */
+const stripUnit = (cell: string) =>
+  toAscii(cell).replace(/^[^\d(.,+-]{1,5}(?=[\d(+-])|(?<=[\d)])[^\d).,-]{1,8}$/g, '');
+
+export function parseAddend(cell: string, decimal: ',' | '.'): number {
+  const value = cell === '' ? NaN : parseNumberLenient(cell, decimal);
+  return Number.isNaN(value) && cell !== '' ? parseNumberLenient(stripUnit(cell), decimal) : value;
+}
+
+function describeColumn(sample: CellRows, at: number, delimiter: string) {
+  const cells = selectFilledCells(sample, at).map(stripUnit);
+  const [points = 0, commas = 0] = (['.', ','] as const).map(
+    (sign) => cells.filter((cell) => !Number.isNaN(parseNumber(cell, sign))).length,
+  );
+  const decimal = commas > points || (commas === points && delimiter === ';') ? ',' : '.';
+  const values = cells.map((cell) => parseAddend(cell, decimal)).filter(Number.isFinite);
+  const [least, largest] = [minBy(values, Number), maxBy(values, Number)];
+  const [spread, isSigned] = [largest - least, least * largest < 0];
+  return { at, decimal, spread, isSigned, distinct: new Set(values).size } as const;
+}
+
+type NumericColumn = ReturnType<typeof describeColumn>;
+
+/** The evidence of one cell; −1 if it differs, and undefined if it says nothing. */
+function weighCell(cell: string, column: NumericColumn, tally: Tally, isMean: boolean) {
+  const [sum = 0, count = 0, addends = 0] = tally;
+  const value = parseAddend(cell, column.decimal);
+  if (Number.isNaN(value) || (value === 0 && addends === 0)) return undefined;
+  const size = Math.abs(value);
+  const decimals = /^\d*/.exec(cell.split(column.decimal)[1] ?? '')![0].length;
+  const unit = Math.max(10 ** -decimals, EPSILON * size);
+  const rounding = Math.min(unit * Math.sqrt(count), ROUNDING_MAX * size);
+  if (!isMean && Math.abs(sum - value) <= rounding + EPSILON) {
+    if (addends < 2) return 0;
+    const digits = Math.max(0, Math.floor(Math.log10(size / unit)) - 1);
+    // Addends of both signs cancel, so their sum is no larger than an ordinary cell.
+    return digits + (column.isSigned && digits < 2 ? 2 : addends);
+  }
+  if (count < 2 || Math.abs(sum / count - value) > unit / 2 + EPSILON) return -1;
+  // An ordinary cell is the mean with a probability of about unit / spread.
+  return 1.5 * Math.log10(Math.max(1, column.spread / unit));
+}
+
+/** `sample`: rows that show which columns have numbers, and how they are written. */
+export function createAdder(sample: CellRows, delimiter: string) {
+  const width = maxBy(sample, ({ length }) => length, 0);
+  const columns = findNumericColumns(sample, width).map((at) =>
+    describeColumn(sample, at, delimiter),
+  );
+  const parse = (cells: readonly string[]) =>
+    columns.map(({ at, decimal }) => parseAddend(cells[at] ?? '', decimal));
+  const weighCells = (cells: readonly string[], tally: Tally, isMean: boolean) =>
+    columns.flatMap(
+      (column, i) => weighCell(cells[column.at] ?? '', column, tally.subarray(3 * i), isMean) ?? [],
+    );
+  return {
+    parse,
+    create: (): Tally => new Float64Array(3 * columns.length),
+    add(tally: Tally, values: readonly number[]): void {
+      for (let i = 0; i < values.length; i++) {
+        const value = values[i]!;
+        if (Number.isNaN(value)) continue;
+        tally[3 * i]! += value;
+        tally[3 * i + 1]! += 1;
+        if (value !== 0) tally[3 * i + 2]! += 1;
+      }
+    },
+    /** The evidence that a row summarizes the tallied rows: 0 if it does trivially, and negative if it does not. */
+    weigh(cells: readonly string[], tally: Tally, isMean = false): number {
+      const all = weighCells(cells, tally, isMean);
+      const matches = all.filter((points) => points >= 0);
+      const evidence = sumBy(matches);
+      const isMatch = 2 * matches.length >= all.length || evidence >= EVIDENCE_STRONG;
+      return isMatch && parse(cells).some(Number.isFinite) ? evidence : -1;
+    },
+    /** True if most numbers of a row match, and one is the exact sum of many distinct values. */
+    isExactSum(cells: readonly string[], tally: Tally): boolean {
+      const all = weighCells(cells, tally, false);
+      const isExact = (value: number, i: number) =>
+        columns[i]!.distinct > UNLABELED_ADDENDS &&
+        !columns[i]!.isSigned &&
+        Math.abs(tally[3 * i]! - value) <= EPSILON * value;
+      return (
+        2 * all.filter((points) => points >= 0).length > all.length && parse(cells).some(isExact)
+      );
+    },
+  };
+}
