@@ -25,6 +25,7 @@ import type { IdxArrays, RowChunk, TypedSource, TypedTable } from './columns/sou
 import type { ColumnTable } from './columns/store.ts';
 import type { ColumnSource } from './convert/match-parts.ts';
 import type { Range } from '../base/ranges.ts';
+import type { HostFile } from '../base/world.ts';
 import type { ParseRules } from './parse/rules.ts';
 import type { FileFormatOptions, Probe, MtxShape } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
@@ -237,6 +238,8 @@ export type OpenTask = Wrapped &
     readonly place: string;
     /** The file to write. */
     readonly to: string;
+    /** See convert/saved-values.ts. */
+    readonly valuesFile?: HostFile | undefined;
     readonly control: SharedArrayBuffer;
   };
 
@@ -250,6 +253,8 @@ export type ConversionResult = {
   readonly names?: boolean;
   /** For a table: it may be formatted for people. Otherwise its source has declared its rows, and it is not tidied. */
   readonly isReport?: true;
+  /** What the text of a typed file does not tell. */
+  readonly original?: Pick<Probe, 'values' | 'emptyColumns'>;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
   readonly notes: readonly LoadNote[];

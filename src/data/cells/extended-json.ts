@@ -28,13 +28,15 @@ export function unwrapValue(object: Fields): unknown {
   return isText ? content : formatInstant(Number(readMember(content, '$numberLong') ?? content));
 }
 
-/** Replaces all wrappers inside a parsed record by their values, in place. */
-export function decodeExtendedJson(record: object): object {
+/** Replaces all wrappers inside a parsed record by their values, in place. `mark`: for texts of numbers and dates. */
+export function decodeExtendedJson(record: object, mark: (text: string) => string): object {
   for (const [key, member] of Object.entries(record as Fields)) {
     if (typeof member !== 'object' || member === null) continue;
     const value = unwrapValue(member as Fields);
-    if (value === undefined) decodeExtendedJson(member);
-    else (record as Record<string, unknown>)[key] = value;
+    const isLiteral =
+      typeof value === 'string' && /^.(number|date|timestamp)/.test(Object.keys(member)[0]!);
+    if (value === undefined) decodeExtendedJson(member, mark);
+    else (record as Record<string, unknown>)[key] = isLiteral ? mark(value) : value;
   }
   return record;
 }

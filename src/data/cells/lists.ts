@@ -84,3 +84,7 @@ export const isVectorText = (text: string, count: number): boolean =>
 
 /** `embedding` for its element `embedding.3`. Other names stay as they are. */
 export const toVectorName = (name: string): string => name.replace(/\.\d+$/, '');
+
+/** `a` and `a.b` for `a.b.c`. */
+export const listParentNames = (name: string): string[] =>
+  Array.from(name.matchAll(/\./g), ({ index }) => name.slice(0, index));

@@ -2,6 +2,7 @@
 // Arrow (logical-types.ts). Labels, IDs and models without `Schema.logicalTypes` use `toCell` alone.
 import { formatTimeCell } from '../convert/tables/cells.ts';
 import type { Fields } from './extended-json.ts';
+import { formatLocalDate } from './local-dates.ts';
 import { convertBinary, convertDecimal, convertInterval, toMilliseconds } from './logical-types.ts';
 import { toCell, TypedValue } from './values.ts';
 
@@ -39,6 +40,7 @@ function convertDuckDbValue(name: string, value: DuckDbValue, isInList: boolean)
 
 function convertValue(value: unknown, isInList: boolean): unknown {
   if (typeof value !== 'object' || value === null) return value;
+  if (value instanceof Date) return formatLocalDate(value) ?? toCell(value);
   if (value instanceof TypedValue) return toCell(value.logical);
   // A buffer of one byte is always a number, because MySQL returns BIT columns so.
   if (ArrayBuffer.isView(value) && 'readUInt8' in value && value.byteLength !== 1)

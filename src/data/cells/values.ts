@@ -12,7 +12,7 @@
 //     any other object, Map                       a record, whose fields are columns: records.ts
 import { configError, type SystemError } from '../../base/errors.ts';
 import { decodeNumber, unwrapValue, type Fields } from './extended-json.ts';
-import { TAG_SEPARATOR } from './lists.ts';
+import { isSparkVector, requireSparkVector, TAG_SEPARATOR } from './lists.ts';
 import { PLAIN_NUMBER } from './numbers.ts';
 import type { Cell } from '../convert/tables/cells.ts';
 
@@ -113,8 +113,33 @@ export function toNumber(value: unknown): number {
 }
 
 /** True for the items of a vector, which has a column for each. */
-export const isVectorItem = (item: unknown): boolean =>
+const isVectorItem = (item: unknown): boolean =>
   typeof item === 'number' || typeof item === 'bigint' || item === null;
+
+type Nested =
+  | { readonly kind: 'record'; readonly members: Fields }
+  | { readonly kind: 'vector' | 'list'; readonly items: List };
+
+/**
+ * How a nested value is flattened, in files and in a program's rows. A record has a column for each member, a vector one
+ * for each number, and any other list is one cell. `locate` names the value in messages.
+ * @throws ERR_DATA for a vector of Spark that cannot be expanded
+ */
+export function classifyNested(
+  value: Fields | List,
+  {
+    keepsWrappers,
+    convert,
+  }: { readonly keepsWrappers?: boolean | undefined; readonly convert?: typeof toCell },
+  locate: () => string,
+): Nested {
+  if (!isList(value) && (keepsWrappers || !isSparkVector(value)))
+    return { kind: 'record', members: value };
+  const list = isList(value) ? value : Array.from(requireSparkVector(locate(), value));
+  if (!Array.isArray(list)) return { kind: 'vector', items: list };
+  const items: unknown[] = convert ? Array.from(list, convert) : list;
+  return { kind: items.every(isVectorItem) ? 'vector' : 'list', items };
+}
 
 /** Converted items as one cell. `between` joins a list of strings; any other list is joined by spaces. */
 export function formatList(items: readonly unknown[], between: string = TAG_SEPARATOR): string {

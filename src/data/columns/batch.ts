@@ -39,12 +39,17 @@ export type DateColumn = {
 /** String i is the UTF-8 text bytes[offsets[i], offsets[i + 1]). */
 export type Utf8Strings = { readonly bytes: Uint8Array; readonly offsets: Int32Array };
 
+export const cellTypes = ['string', 'boolean', 'number', 'bigint', 'date'] as const;
+export type CellType = (typeof cellTypes)[number];
+
 /** Dictionary-encoded strings. The dictionary may have duplicates and unused entries. */
 export type StringColumn = {
   readonly type: 'strings';
   /** Indices into the dictionary; −1 is missing. */
   readonly codes: Int32Array;
   readonly dictionary: readonly string[] | Utf8Strings;
+  /** For each entry, the index in `cellTypes` of the value that it spells. If absent, all are strings. */
+  readonly entryTypes?: Uint8Array | undefined;
   /** For a column that mixes strings and numbers: the values of the rows whose code is −1. */
   readonly numbers?: Float64Array | undefined;
 };

@@ -2,7 +2,7 @@
 import { formatPlainCell, type Cell } from '../convert/tables/cells.ts';
 import type { Column, StringColumn } from './batch.ts';
 
-function readDictionaryEntry({ dictionary }: StringColumn, code: number): string {
+export function readDictionaryEntry({ dictionary }: StringColumn, code: number): string {
   if (!('bytes' in dictionary)) return dictionary[code]!;
   const { bytes, offsets } = dictionary;
   const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);

@@ -2,6 +2,7 @@
 // chunks of rows, and each parse task reads one chunk as batches.
 import type { ByteReader } from '../../base/files/bytes.ts';
 import type { Range } from '../../base/ranges.ts';
+import type { HostFile } from '../../base/world.ts';
 import type { ColumnSource } from '../convert/match-parts.ts';
 import type { Column } from './batch.ts';
 import type { StoredBatch } from './store.ts';
@@ -52,6 +53,14 @@ export type TypedTable = TypedSource & {
   readonly textBytes: number;
 };
 
+/** See convert/saved-values.ts. `names` is undefined for JSON records that are lists of cells. */
+export type SavedValues = {
+  readonly file: HostFile;
+  readonly names: readonly string[] | undefined;
+  /** The bytes of each packed batch. */
+  readonly batches: readonly (Range & { readonly rows: number })[];
+};
+
 /** Some rows of a reader's columns. Those that were not asked for, or that have no cells, may be undefined. */
 export type ColumnRows = {
   readonly rows: number;
@@ -79,6 +88,8 @@ export type ColumnReader = {
   /** Column names for the header; undefined if the table has none. */
   readonly headings: readonly string[] | undefined;
   readonly width: number;
+  /** See `FieldNames`. */
+  readonly emptyColumns?: readonly string[] | undefined;
   readonly matrix?: FloatMatrix | undefined;
   /** False for an array that is read as images or labels. */
   isTable(arrays: IdxArrays | undefined): boolean;

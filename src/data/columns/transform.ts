@@ -2,7 +2,15 @@
 import { concatArrays } from '../../base/concat.ts';
 import { upTo } from '../../base/lists.ts';
 import { formatPlainCell, type Cell } from '../convert/tables/cells.ts';
-import type { Column, DateColumn, NumberColumn, StringColumn, Utf8Strings } from './batch.ts';
+import {
+  cellTypes,
+  type CellType,
+  type Column,
+  type DateColumn,
+  type NumberColumn,
+  type StringColumn,
+  type Utf8Strings,
+} from './batch.ts';
 import { allocateNewArray, type AllocateArray } from './buffers.ts';
 import { readColumnCell } from './cells.ts';
 import { encodeUtf8 } from './pack.ts';
@@ -17,6 +25,23 @@ export const countRows = (column: Column): number =>
 
 export const toUtf8 = ({ dictionary }: StringColumn): Utf8Strings =>
   'bytes' in dictionary ? dictionary : encodeUtf8(dictionary);
+
+export const countEntries = ({ dictionary }: StringColumn): number =>
+  'bytes' in dictionary ? dictionary.offsets.length - 1 : dictionary.length;
+
+const declareEntries = (type: CellType, column: StringColumn): StringColumn => ({
+  ...column,
+  entryTypes: new Uint8Array(countEntries(column)).fill(cellTypes.indexOf(type)),
+});
+
+const BOOLEANS = declareEntries('boolean', {
+  type: 'strings',
+  codes: new Int32Array(0),
+  dictionary: ['false', 'true'],
+});
+
+/** `codes`: 1 is true, 0 is false, and −1 is missing. */
+export const formatBooleans = (codes: Int32Array): StringColumn => ({ ...BOOLEANS, codes });
 
 /** Dictionary-encodes the keys of some rows. `format` gives the text of a key; NaN is missing. */
 export function encodeKeys<Key>(keys: ArrayLike<Key>, format: (key: Key) => string): StringColumn {
@@ -35,6 +60,20 @@ export function encodeKeys<Key>(keys: ArrayLike<Key>, format: (key: Key) => stri
 const formatCell = (cell: Cell) => formatPlainCell(cell, '.');
 const listCells = (column: Column) => upTo(countRows(column)).map((i) => readColumnCell(column, i));
 const isAbsent = (cell: Cell) => cell === null || cell === undefined;
+
+/** Dictionary-encodes cells of any types. Strings stay as they are. */
+function encodeCells(cells: readonly Cell[]): StringColumn {
+  const types: number[] = [];
+  const column = encodeKeys(
+    cells.map((cell) => cell ?? NaN),
+    (cell) => {
+      const type = cell instanceof Date ? 'date' : typeof cell;
+      types.push(Math.max(cellTypes.indexOf(type as CellType), 0));
+      return typeof cell === 'string' ? cell : formatCell(cell);
+    },
+  );
+  return types.some(Boolean) ? { ...column, entryTypes: Uint8Array.from(types) } : column;
+}
 
 /** Writes the digits of each row, without a string or a lookup: such columns are mostly IDs. */
 function formatIntegers({ values, valid }: Extract<Column, { type: 'int64' }>): StringColumn {
@@ -70,17 +109,27 @@ function formatIntegers({ values, valid }: Extract<Column, { type: 'int64' }>): 
     offsets[row] = at;
     codes[row] = valid?.[row] === 0 ? -1 : row;
   }
-  return { type: 'strings', codes, dictionary: { bytes, offsets } };
+  return declareEntries('bigint', { type: 'strings', codes, dictionary: { bytes, offsets } });
 }
 
 /** The column with each cell as its text. */
 export function formatColumn(column: Column): StringColumn {
-  if (column.type === 'numbers') return encodeKeys(column.values, formatCell);
-  if (column.type === 'dates') return encodeKeys(column.values, (ms) => formatCell(new Date(ms)));
+  if (column.type === 'numbers')
+    return declareEntries('number', encodeKeys(column.values, formatCell));
+  if (column.type === 'dates')
+    return declareEntries(
+      'date',
+      encodeKeys(column.values, (ms) => formatCell(new Date(ms))),
+    );
   if (column.type === 'int64') return formatIntegers(column);
   if (column.type === 'strings' && column.numbers === undefined) return column;
-  if (column.type !== 'booleans') return encodeKeys(listCells(column), formatCell);
-  return { type: 'strings', codes: new Int32Array(column.values), dictionary: ['false', 'true'] };
+  if (column.type === 'booleans') return formatBooleans(new Int32Array(column.values));
+  const texts = encodeCells(listCells(column));
+  if (column.type === 'lists' || column.entryTypes === undefined) return texts;
+  const entryTypes = texts.entryTypes ?? new Uint8Array(countEntries(texts));
+  for (const [row, code] of column.codes.entries())
+    if (code >= 0) entryTypes[texts.codes[row]!] = column.entryTypes[code]!;
+  return { ...texts, entryTypes };
 }
 
 /** A column of these cells. `isInstant`: its dates are instants. */
@@ -97,9 +146,9 @@ export function buildColumn(cells: readonly Cell[], isInstant = false): SimpleCo
   }
   if (!hasTexts)
     return areDates ? { type: 'dates', values, isInstant } : { type: 'numbers', values };
-  if (areDates || values.every(Number.isNaN)) return encodeKeys(cells, formatCell);
+  if (areDates || values.every(Number.isNaN)) return encodeCells(cells);
   const others = cells.map((cell, row) => (Number.isNaN(values[row]) ? cell : NaN));
-  return { ...encodeKeys(others, formatCell), numbers: values };
+  return { ...encodeCells(others), numbers: values };
 }
 
 /** Converts 64-bit integers to numbers; undefined if float64 would round one of them. */
@@ -129,7 +178,7 @@ export function simplifyColumn(column: Column, allocate = allocateNewArray): Sim
 /** A column with the same text in all rows; '' is missing. */
 export const repeatText = (text: string, rows: number): StringColumn => ({
   type: 'strings',
-  codes: new Int32Array(rows),
+  codes: new Int32Array(rows).fill(text === '' ? -1 : 0),
   dictionary: [text],
 });
 
@@ -176,14 +225,32 @@ export function takeRows(
   };
 }
 
+/** Removes the unused entries of a dictionary, which a file may share among many batches. */
+export function compactColumn(column: SimpleColumn): SimpleColumn {
+  if (column.type !== 'strings') return column;
+  const [from, used] = [toUtf8(column), [] as number[]];
+  const places = new Int32Array(countEntries(column));
+  const codes = column.codes.map((code) =>
+    code < 0 ? -1 : (places[code] ||= used.push(code)) - 1,
+  );
+  const offsets = new Int32Array(used.length + 1);
+  for (let i = 0; i < used.length; i++)
+    offsets[i + 1] = offsets[i]! + from.offsets[used[i]! + 1]! - from.offsets[used[i]!]!;
+  const bytes = new Uint8Array(offsets[used.length]!);
+  for (let i = 0, to = 0; i < used.length; i++)
+    for (let at = from.offsets[used[i]!]!; to < offsets[i + 1]!;) bytes[to++] = from.bytes[at++]!;
+  const types = column.entryTypes;
+  const entryTypes = types && new Uint8Array(used.length).map((_, i) => types[used[i]!]!);
+  return { ...column, codes, dictionary: { bytes, offsets }, entryTypes };
+}
+
 function concatStrings(parts: readonly StringColumn[]): StringColumn {
   const codes = concatArrays(
     parts.map((part) => part.codes),
     Int32Array,
   );
   const { dictionary } = parts[0]!;
-  if (parts.every((part) => part.dictionary === dictionary))
-    return { type: 'strings', codes, dictionary };
+  if (parts.every((part) => part.dictionary === dictionary)) return { ...parts[0]!, codes };
   const dictionaries = parts.map(toUtf8);
   const offsets = [0];
   let row = 0;
@@ -194,7 +261,18 @@ function concatStrings(parts: readonly StringColumn[]): StringColumn {
     return bytes.subarray(own[0], own.at(-1));
   });
   const bytes = concatArrays(texts, Uint8Array);
-  return { type: 'strings', codes, dictionary: { bytes, offsets: Int32Array.from(offsets) } };
+  const entryTypes = parts.some((part) => part.entryTypes)
+    ? concatArrays(
+        parts.map((part) => part.entryTypes ?? new Uint8Array(countEntries(part))),
+        Uint8Array,
+      )
+    : undefined;
+  return {
+    type: 'strings',
+    codes,
+    dictionary: { bytes, offsets: Int32Array.from(offsets) },
+    entryTypes,
+  };
 }
 
 /** The rows of one or more parts. If their types differ, the cells become texts. */

@@ -15,6 +15,7 @@ import {
 } from './detect-format.ts';
 import { findPartitionColumns, parsePartitions } from './hive-partitions.ts';
 import { listSources, matchParts, type ColumnSource, type PartColumns } from './match-parts.ts';
+import { findNestedColumns } from './nested-parts.ts';
 import { arePartsOfTable } from './part-names.ts';
 import type { PartFile } from '../../base/files/address.ts';
 
@@ -46,7 +47,10 @@ function describeParts(
 ): readonly PartColumns[] {
   const unread = new Set<string>();
   const columns = findPartitionColumns(files);
-  const parts = files.map(({ inspection: { probe, omitsMissing = false } }) => {
+  const probes =
+    request.purpose === 'samples' ? files.map(({ inspection }) => inspection.probe) : [];
+  const nested = findNestedColumns(probes, request.names);
+  const parts = files.map(({ inspection: { probe, omitsMissing = false } }, i) => {
     const headings = listHeadings(probe);
     const present = new Set(headings.map(foldName));
     const partitions = new Map<string, string>();
@@ -55,7 +59,7 @@ function describeParts(
       if (headings.length > 0 && isRead(key, columns, request)) partitions.set(key, value);
       else if (columns.includes(key)) unread.add(`"${key}"`);
     }
-    return { headings, partitions, omitsMissing };
+    return { headings, partitions, omitsMissing, nested: nested[i] ?? new Map() };
   });
   if (unread.size > 0 && request.purpose !== 'ratings' && request.columns === undefined) {
     const what = `ignoring partition columns in the paths: ${formatTruncatedList([...unread])}`;
@@ -74,8 +78,9 @@ function warnOfAbsentColumns(
   })[],
 ): void {
   const groups = new Map<string, { readonly path: string; readonly others: number }>();
-  for (const { path, partitions, sources } of files) {
-    const absent = sources.filter(({ name, from }) => from === '' && !partitions.has(name));
+  for (const { path, partitions, nested, sources } of files) {
+    const present = new Set([...partitions.keys(), ...[...nested.values()].flat()]);
+    const absent = sources.filter(({ name, from }) => from === '' && !present.has(name));
     if (absent.length === 0) continue;
     const list = formatTruncatedList(absent.map(({ name }) => `"${name}"`));
     const group = groups.get(list);
@@ -149,7 +154,9 @@ export function planAlignment(
   files: readonly InspectedPart[],
   request: ProbeRequest,
 ): ReadonlyMap<string, (session: Session) => Promise<FileInspection>> {
-  if (files.length === 1 && parsePartitions(files[0]!.path).size === 0) return new Map();
+  const { path, emptyColumns = [] } = files[0]!.inspection.probe;
+  if (files.length === 1 && parsePartitions(path).size + emptyColumns.length === 0)
+    return new Map();
   const parts = describeParts(reporter, files, request);
   const isSamples = request.purpose === 'samples';
   // Files of ratings are read by their own names, in any order.
@@ -159,7 +166,9 @@ export function planAlignment(
       : parts.map((part) => listSources(part, isSamples));
   const changed = files
     .map((file, i) => ({ ...file, ...parts[i]!, sources: lists[i]! }))
-    .filter(({ sources }) => sources.some(({ from }, at) => from !== at));
+    .filter(
+      ({ sources, nested }) => nested.size > 0 || sources.some(({ from }, at) => from !== at),
+    );
   warnOfAbsentColumns(reporter, changed);
   return new Map(
     changed.map((file) => [file.path, (session) => alignPart(session, file, request)]),

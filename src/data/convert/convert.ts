@@ -3,8 +3,9 @@ import { isCompressed } from '../../base/packed-formats.ts';
 import { openBytes, type ByteReader } from '../../base/files/bytes.ts';
 import { readColumnCell, readZonedCell } from '../columns/cells.ts';
 import type { ColumnFile, ColumnReader } from '../columns/source.ts';
+import { compactColumn, repeatText, simplifyColumn } from '../columns/transform.ts';
 import { toDamagedFileError } from './errors.ts';
-import { withOutput } from './output.ts';
+import { withTableOutput } from './saved-values.ts';
 import type { ConversionResult, OpenTask } from '../tasks.ts';
 
 /** Converts a file of a binary format. Errors of its decoder mean that the file is damaged. */
@@ -38,10 +39,13 @@ async function convertColumns(task: OpenTask, file: ByteReader): Promise<Convers
   const format = task.wrapping === 'arrow' ? 'arrow' : 'parquet';
   const reader = await openColumnFile(format, { ...task, file });
   const readCell = task.purpose === 'samples' ? readZonedCell : readColumnCell;
-  await withOutput(task, async (output) => {
-    output.row(reader.headings!);
+  const values = await withTableOutput(task, reader.headings, async (output, save) => {
     for (const chunk of reader.describe().chunks) {
       for await (const { rows, columns } of reader.read(chunk, () => true)) {
+        save?.(
+          rows,
+          columns.map((column) => compactColumn(simplifyColumn(column ?? repeatText('', rows)))),
+        );
         for (let row = 0; row < rows; row++)
           output.row(columns.map((column) => column && readCell(column, row)));
       }
@@ -52,6 +56,7 @@ async function convertColumns(task: OpenTask, file: ByteReader): Promise<Convers
     names: true,
     was: format === 'arrow' ? 'Arrow' : 'Parquet',
     notes: [],
+    original: { values, emptyColumns: reader.emptyColumns },
   };
 }
 

@@ -9,6 +9,7 @@ import type { Session } from '../load/session.ts';
 import { hasNoRows, type CsvShape, type Probe, type FileFormatOptions } from '../probe/shapes.ts';
 import type { ProbeTask, Wrapped, Wrapping, ConversionResult } from '../tasks.ts';
 import { loadTextFlags, textFlag, resetTextFlags } from './text-flags.ts';
+import { listKnownColumns } from './nested-parts.ts';
 import { isFolder } from './paths.ts';
 import { isPipe, copyPipe } from '#node/data/convert/pipe';
 import { hasWrapperColumn } from '../cells/extended-json.ts';
@@ -44,6 +45,8 @@ const compressions = ['gzip', 'bzip2', 'xz', 'zstd'] as const;
 /** Source formats that give a table with a text and a label in each row. */
 const labelledTexts = [TEXT_FOLDER, 'fastText'];
 
+const holdsRecords = ({ wrapping }: Wrapped) => /^(json|parquet|arrow)$/.test(wrapping);
+
 /** Redirects `path` to the rewritten file at `localPath`, and records the layer that was removed. */
 function redirect(
   { files, texts, notify }: Session,
@@ -58,6 +61,9 @@ function redirect(
   const typed = (!opened.isReport || text.table?.tidy === false) && { tidy: false as const };
   if (content === 'table')
     text.table = { delimiter: ',', ...(header !== undefined && { header }), ...typed };
+  // After a layout, saved values can be found only by their names.
+  if (content === 'table' && !text.original?.values?.names)
+    text.original = opened.original ?? { ...text.original, values: undefined };
   notes.forEach(notify);
 }
 
@@ -74,7 +80,11 @@ export async function convertFile(
   // Text that we have already rewritten is UTF-8, whatever the original encoding.
   const encoding = loadTextFlags(text.cell) & textFlag.plain ? 'utf-8' : opening.encoding;
   const task = { ...layer, ...opening, encoding, path, place: localPath, to, control };
-  const result = await session.ask({ ...task, kind: 'open' });
+  const valuesFile =
+    session.savesValues && holdsRecords(layer)
+      ? { rank: session.world.rank, path: await files.scratch.create() }
+      : undefined;
+  const result = await session.ask({ ...task, valuesFile, kind: 'open' });
   redirect(session, path, to, result);
   text.isConverted ||= result.content === 'table' && layer.wrapping !== 'layout';
   await files.scratch.drop(localPath);
@@ -154,9 +164,6 @@ function areWrappersKept(
   return (names === undefined && namesWrappers) || hasWrapperColumn([...(names ?? []), ...named]);
 }
 
-const listColumns = (probe: Probe | undefined) =>
-  probe?.typed?.names ?? (probe?.shape?.kind === 'csv' ? probe.shape.names : undefined);
-
 /** Source formats of the files that are read as typed columns. */
 const typedFormats = { parquet: 'Parquet', arrow: 'Arrow', npy: 'npy' } as const;
 
@@ -168,7 +175,7 @@ export async function probeTypedFile(
   {
     format,
     sources,
-    knownColumns = listColumns(session.texts.of(path).last),
+    knownColumns = listKnownColumns(session.texts.of(path).last),
   }: { readonly format: Wrapping | TypedSource['format'] } & Pick<
     TypedSource,
     'sources' | 'knownColumns'
@@ -215,12 +222,12 @@ function describeInspection(
   probe: Probe,
   known: number,
 ): FileInspection {
-  const { was, table } = texts.of(probe.path);
+  const { was, table, original } = texts.of(probe.path);
   const place = files.resolvePath(probe.path);
   const isTexts = labelledTexts.some((format) => was.has(format));
   const packing = compressions.find((name) => [...was].join() === name);
   return {
-    probe: { ...probe, ...(isTexts && { isTexts }) },
+    probe: { ...probe, ...original, ...(isTexts && { isTexts }) },
     known,
     table,
     omitsMissing: was.has('JSON'),
@@ -264,10 +271,7 @@ export async function detectFormat(
       place: localPath,
       known,
     });
-    const mayHaveLists =
-      purpose === 'samples' &&
-      result.kind !== 'probe' &&
-      /^(json|parquet|arrow)$/.test(result.wrapping);
+    const mayHaveLists = purpose === 'samples' && result.kind !== 'probe' && holdsRecords(result);
     const knownColumns = mayHaveLists
       ? (request.names ?? (session.keepsPositions ? [] : await firstColumns))
       : undefined;
@@ -372,7 +376,7 @@ export function startDetection(
     const turn = Promise.resolve(all[all.length - concurrency]);
     const inspection = turn.then(() => detectFormat(session, path, request, before));
     const own = inspection.then(
-      ({ probe }) => (hasNoRows(probe) ? undefined : listColumns(probe)),
+      ({ probe }) => (hasNoRows(probe) ? undefined : listKnownColumns(probe)),
       () => undefined,
     );
     firstColumns = before.then((columns) => columns ?? own);

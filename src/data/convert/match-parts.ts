@@ -5,6 +5,8 @@ export type PartColumns = {
   readonly headings: readonly string[];
   /** The partition columns to add, with their values. The file has no columns of these names. */
   readonly partitions: ReadonlyMap<string, string>;
+  /** The nested columns that some of its empty columns stand for. */
+  readonly nested: ReadonlyMap<string, readonly string[]>;
   /** The file has records that omit missing values, so it may lack a column altogether. */
   readonly omitsMissing: boolean;
 };
@@ -18,10 +20,12 @@ const insertBeforeLast = <T>(columns: readonly T[], added: readonly T[]) =>
 
 /** The columns of a file in its own order, with its partition columns. `hasLabel`: keep the last column last. */
 export function listSources(
-  { headings, partitions }: PartColumns,
+  { headings, partitions, nested }: PartColumns,
   hasLabel: boolean,
 ): readonly ColumnSource[] {
-  const fields: ColumnSource[] = headings.map((name, from) => ({ name, from }));
+  const fields = headings.flatMap((heading, from): ColumnSource[] =>
+    (nested.get(heading) ?? [heading]).map((name, i) => ({ name, from: i === 0 ? from : '' })),
+  );
   const added = [...partitions].map(([name, from]) => ({ name, from }));
   return hasLabel ? insertBeforeLast(fields, added) : [...fields, ...added];
 }
@@ -48,11 +52,19 @@ export function matchParts(
   const narrowest = indexes.reduce((a, b) => (b.size < a.size ? b : a));
   // A single column is more likely a file of labels.
   const hasGrown = mayGrow && others.size === 0 && narrowest.size > 1;
-  if (!areMatched && !hasGrown) return lists;
+  // Sparse records may have few of the table's keys in a part, but unrelated files have none in common.
+  const areSparse =
+    mayGrow &&
+    indexes.every(
+      (index, i) => parts[i]!.omitsMissing && [...index.keys()].some((key) => widest.has(key)),
+    );
+  if (!areMatched && !hasGrown && !areSparse) return lists;
   // A column that was appended later must not become the default label.
   const gained = all.filter(([key]) => !narrowest.has(key));
   const columns =
-    areMatched || gained.at(-1) !== all.at(-1) ? all : insertBeforeLast([...narrowest], gained);
+    areMatched || !hasGrown || gained.at(-1) !== all.at(-1)
+      ? all
+      : insertBeforeLast([...narrowest], gained);
   return indexes.map((index) =>
     columns.map(([key, { name }]) => index.get(key) ?? { name, from: '' }),
   );

@@ -4,7 +4,7 @@
 import { parseErrorCode, type Violation } from '../parse/codes.ts';
 import type { ParseRules } from '../parse/rules.ts';
 import type { LoaderThread } from '../parse/thread.ts';
-import { controlCell, type ChunkSource, type ParseTask } from '../tasks.ts';
+import { controlCell, type ChunkSource, type ConversionResult, type ParseTask } from '../tasks.ts';
 import { convertBackslashQuotes } from './quotes.ts';
 import type { Communicator } from '../../base/collective.ts';
 import type { Probe, FileFormatOptions } from '../probe/shapes.ts';
@@ -112,6 +112,7 @@ export type TextState = {
   table?: FileFormatOptions & { readonly tidy?: false };
   /** The table was converted from a format other than delimited text. */
   isConverted?: boolean;
+  original?: ConversionResult['original'];
   /** The last probe of the file. */
   last?: Probe;
   /** Anomalies that the last attempt found. */
@@ -149,7 +150,7 @@ export function createTextStates() {
     for (const [path, bits] of all) of(path).anomalies |= bits;
     return all.some(([, bits]) => bits !== 0);
   };
-  return { of, collect };
+  return { of, collect, forget: (path: string) => void texts.delete(path) };
 }
 
 export type TextStates = ReturnType<typeof createTextStates>;

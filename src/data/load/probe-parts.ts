@@ -16,6 +16,7 @@ import {
 } from '../convert/detect-format.ts';
 import { dropEmptyParts } from '../convert/empty-parts.ts';
 import { expandParts } from '../convert/part-files.ts';
+import { findDeviatingParts } from '../convert/nested-parts.ts';
 import { resetTextFlags } from '../convert/text-flags.ts';
 import { requireSameSize } from '../input-copies.ts';
 import type { LoadNote } from '../tasks.ts';
@@ -85,6 +86,26 @@ async function detectShare(session: Session, paths: readonly string[], request: 
   return inspections;
 }
 
+/** Probes the parts again that have read a list differently from the rest. */
+async function reconcileLists(
+  session: Session,
+  detected: ReadonlyMap<string, FileInspection>,
+  { request, isOwn }: { readonly request: ProbeRequest; readonly isOwn: (path: string) => boolean },
+): Promise<ReadonlyMap<string, FileInspection>> {
+  const { paths, knownColumns } = findDeviatingParts(
+    Array.from(detected.values(), ({ probe }) => probe),
+  );
+  if (paths.length === 0) return detected;
+  const [{ files, texts }, own] = [session, paths.filter(isOwn)];
+  for (const path of own) {
+    files.alias(path, files.originalPath(path));
+    texts.forget(path);
+  }
+  const detect = (host: Session) =>
+    startDetection(host, own, request, Promise.resolve(knownColumns)).inspections;
+  return new Map([...detected, ...(await gatherInspections(session, detect))]);
+}
+
 /** Makes the files of other owners readable on this host. */
 async function linkParts(
   session: Session,
@@ -124,11 +145,12 @@ export async function probeParts(
   const mayJoin = mayHaveLabelFile(listed, request);
   const parts = await assignOwners(session, listed, { copies, isDivided: !mayJoin });
   const isOwn = (path: string) => parts.get(path)!.owner === world.rank;
-  const detected = await gatherInspections(session, async (host) => {
+  const found = await gatherInspections(session, async (host) => {
     const paths = [...parts.keys()].filter(isOwn);
     const own = await detectShare(host, paths, { ...request, mayBeEmpty: parts.size > 1 });
     return mayJoin ? joinLabelFile(host, own, request) : own;
   });
+  const detected = await reconcileLists(session, found, { request, isOwn });
   const all = listed.flatMap((part) => {
     const inspection = detected.get(part.path);
     return inspection === undefined ? [] : [{ ...part, inspection }];

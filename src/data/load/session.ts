@@ -99,6 +99,8 @@ export type LoadOptions = OpenOptions & {
   /** Directory for temporary files, such as unpacked text and spilled documents (see `Session.spillTo`). */
   readonly spill?: { readonly directory: string } | undefined;
   readonly observer?: LoadObserver | undefined;
+  /** See convert/saved-values.ts. Default: true with an `observer`. */
+  readonly savesValues?: boolean;
   /** Files given by URL. */
   readonly remote?: RemoteFiles | undefined;
   readonly fileLists?: FileLists | undefined;
@@ -122,6 +124,7 @@ export type Session = LoadHost & {
   readonly tables: ReadonlyMap<string, ColumnTable>;
   readonly profiles: LoadOptions['profiles'];
   readonly observer: LoadOptions['observer'];
+  readonly savesValues: boolean;
   readonly namesWrappers: boolean;
   readonly keepsPositions: boolean;
   readonly legacyTypes: boolean;
@@ -333,6 +336,7 @@ export async function withSession<R>(
       opening: { encoding, sheet, tidy: options.tidy },
       profiles: options.profiles,
       observer: options.observer,
+      savesValues: options.savesValues ?? options.observer !== undefined,
       partitionRule: options.partitionRule,
       keepsPositions: options.keepsPositions === true,
       legacyTypes: options.legacyTypes === true,

@@ -128,8 +128,8 @@ export type ProfileRules = ColumnRules & {
   /** A table of texts that mark a missing cell (table_know), or 0. */
   readonly missing: number;
 };
-/** Rules for copying the used columns of a table as they are: see copy.ts. */
-export type CopyRules = ColumnRules & { readonly kind: 'copy' };
+/** Rules for copying the used columns of a table as they are: see copy.ts. `isDeclared`: without staging them. */
+export type CopyRules = ColumnRules & { readonly kind: 'copy'; readonly isDeclared?: true };
 /** Rules for counting the words of one column into a word table. */
 export type WordsRules = ColumnRules & {
   readonly kind: 'words';

@@ -35,7 +35,7 @@ import { readTypedRatings } from '#readers/data/parse/typed-ratings';
 import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
 import { segmentLines } from './segment-words.ts';
-import { createCopyPass } from '#node/data/parse/copy';
+import { copyDeclared, createCopyPass } from '#node/data/parse/copy';
 
 type TableTask = ParseTask & { readonly rules: CopyRules | ProfileRules | WordsRules | TableRules };
 
@@ -86,6 +86,8 @@ async function parse(thread: LoaderThread, task: ParseTask): Promise<ParseResult
   const { source } = task;
   const done = createParseProgress();
   if (source.typed === undefined) parseText(thread, task, done);
+  else if (task.rules.kind === 'copy' && task.rules.isDeclared)
+    await copyDeclared(source, task.rules, done);
   else if (isTableTask(task)) {
     await feedTyped({ thread, task, done, rules: task.rules }, createPass(task));
   } else await readTypedRatings({ thread, task, done });

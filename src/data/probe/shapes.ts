@@ -1,5 +1,5 @@
 // Results of a probe: the format of a file, and the structure of its lines.
-import type { TypedTable } from '../columns/source.ts';
+import type { SavedValues, TypedTable } from '../columns/source.ts';
 import type { SkippedRows } from '../../base/row-counts.ts';
 import type { Tidying } from '../tidy/findings.ts';
 
@@ -148,6 +148,10 @@ export type Probe = {
   readonly shape?: CsvShape | MtxShape | IdxShape | BagShape | RatingsShape;
   /** Set if the table is read as typed columns, not as lines. Its rows are numbered as the lines of its CSV file. */
   readonly typed?: TypedTable;
+  /** The values of a typed file that was converted to text, if the load saves them. */
+  readonly values?: SavedValues | undefined;
+  /** Columns of a typed file that have no values, and that other files may have as nested columns. */
+  readonly emptyColumns?: readonly string[] | undefined;
 };
 
 /** A text of the rating column, and its rating; NaN: not rated. */

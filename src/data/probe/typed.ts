@@ -191,6 +191,7 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         path,
         bytes,
         format: 'csv',
+        emptyColumns: reader.emptyColumns,
         dataAt: 0,
         dataLine,
         shape: { ...shape, ...confirmed, ...given?.origin?.shape },

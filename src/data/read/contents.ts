@@ -11,9 +11,12 @@ import type { TableOptions } from '../load/sample-options.ts';
 import type { LoadOptions } from '../load/session.ts';
 import type { FileFormatOptions } from '../probe/shapes.ts';
 
-/** The type of a column's values. */
-export type DataType = 'number' | 'bigint' | 'boolean' | 'date' | 'string';
+/** The type of a column's values. It is `'mixed'` if their types differ, as they can in JSON. */
+export type DataType = 'number' | 'bigint' | 'boolean' | 'date' | 'string' | 'mixed';
 export type Value = number | bigint | boolean | Date | string | null;
+
+/** How a file spells the numbers or dates of a column, where another file could differ. */
+export type Convention = Pick<TableOptions, 'decimal' | 'dayFirst'>;
 
 export type TableBatch = {
   readonly rows: number;
@@ -31,6 +34,7 @@ export type TableBatch = {
 export type TableContents = {
   readonly names: readonly string[];
   readonly types: readonly DataType[];
+  readonly conventions?: readonly (Convention | undefined)[];
   readonly batches: readonly TableBatch[];
   readonly warnings: readonly string[];
   readonly origin?: TableOrigin;

@@ -1,11 +1,11 @@
-// Reads a table into memory in two passes: the profile of training decides the types, and parse/copy.ts keeps the cells.
+// Reads a table of text into memory in two passes: the profile of training decides the types, and parse/copy.ts keeps the cells.
 import { sumBy, upTo } from '../../base/lists.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
+import type { NumberColumn } from '../columns/batch.ts';
 import { readColumnCell } from '../columns/cells.ts';
 import { unpackBatch } from '../columns/pack.ts';
 import type { TableOrigin } from '../columns/store.ts';
 import { takeRows, type SimpleColumn } from '../columns/transform.ts';
-import { fetchSchema } from '../copy/typed-files.ts';
 import { parseFiles } from '../load/files.ts';
 import type { Session } from '../load/session.ts';
 import { fieldNeed } from '../parse/needs.ts';
@@ -16,8 +16,8 @@ import { requireSameColumns } from '../table/find-columns.ts';
 import { DEFAULT_MAX_CATEGORIES } from '../table/infer-column.ts';
 import { prefixWithPath } from '../table/infer-types.ts';
 import { dropRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers.ts';
-import { inferLocale, warnOfThousands } from '../table/numbers.ts';
 import { asCsvShape, createTablePlans, profileTable } from '../table/profile.ts';
+import { inferFileLocale } from './ambiguity.ts';
 import {
   checkTableSize,
   findFields,
@@ -30,7 +30,7 @@ import {
   exceedsSafeIntegers,
   inferValueType,
   verbatimType,
-  widenIntegers,
+  refineNumberType,
   type ValueType,
 } from './value-types.ts';
 import { listTidyNotes } from '../tidy/findings.ts';
@@ -42,12 +42,6 @@ const nameFields = ({ fields, names, hasHeader }: CsvShape) =>
   upTo(fields).map((at) =>
     hasHeader ? names[at] || (at === 0 ? '' : `Unnamed: ${at}`) : String(at),
   );
-
-/** The columns that a Parquet or Arrow file declares as strings. */
-async function listDeclaredStrings({ files }: Session, { path, typed }: Probe): Promise<string[]> {
-  const schema = typed && (await fetchSchema(path, files.remote));
-  return schema?.fields.flatMap(({ name, type }) => (type.kind === 'string' ? [name] : [])) ?? [];
-}
 
 /** With fewer distinct values, numbers may be classes or categories, and a dictionary of their texts is small. */
 const MANY_NUMBERS = 200;
@@ -79,35 +73,42 @@ function dropMarkedRows(batch: Batch, markers: readonly (readonly unknown[] | un
 }
 
 function* openBatches(
-  packed: readonly SharedArrayBuffer[],
+  packed: readonly (readonly SharedArrayBuffer[])[],
   fields: readonly { readonly stats: ColumnStats; readonly type: ValueType }[],
-  { noRows, codes }: Pick<TableProfile, 'noRows'> & { readonly codes: readonly string[] },
-): Generator<undefined, Pick<TableContents, 'types' | 'batches'>> {
+  {
+    noRows,
+    codes,
+    options,
+  }: Pick<TableProfile, 'noRows'> & {
+    readonly codes: readonly string[];
+    readonly options: ReadOptions;
+  },
+): Generator<undefined, { types: ValueType[]; files: TableBatch[][] }> {
   const markers = fields.map(({ stats }) => noRows.get(stats.at));
   const batches: Batch[] = [];
-  for (const bytes of packed) {
+  for (const bytes of packed.flat()) {
     batches.push(dropMarkedRows(unpackBatch(bytes) as Batch, markers));
     yield;
   }
   const types: ValueType[] = [];
-  for (const [i, { type, stats }] of fields.entries())
-    types.push(
-      yield* widenIntegers(
-        type,
-        stats,
-        batches.map(({ columns }) => columns[i]!),
-      ),
-    );
+  for (const [i, field] of fields.entries()) {
+    const parts = batches.map(({ columns }) => columns[i]!);
+    types.push(yield* refineNumberType(field, parts, options));
+  }
   const missing = new Set(codes.flatMap(listCodeSpellings));
   const open = ({ rows, columns }: Batch): TableBatch => ({
     rows,
-    openValues: (field) => createValueReader(columns[field]!, types[field]!, missing),
+    openValues: (field) =>
+      createValueReader(columns[field]!, types[field]!, {
+        missing,
+        ulps: (columns[fields.length + field] as NumberColumn).values,
+      }),
     takeCells: (field, selected) => takeRows(columns[field]!, selected),
   });
-  return { types: types.map(({ name }) => name), batches: batches.map(open) };
+  return { types, files: packed.map(({ length }) => batches.splice(0, length).map(open)) };
 }
 
-function describeOrigin(
+export function describeOrigin(
   probe: Probe,
   { decimal, dayFirst, missingValues }: ReadOptions,
 ): TableOrigin {
@@ -133,21 +134,26 @@ const TEXT_PER_TABLE_BYTE = 4;
 const estimateColumnBytes = ({ rows, many, dated, textBytes }: ColumnStats) =>
   8 * rows + (many || dated ? textBytes : 0);
 
-/** @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT */
+/** The names of all fields, and the positions of those that the options name. @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT */
+export function selectFields(probes: Probes, options: ReadOptions) {
+  requireSameColumns(probes);
+  const names = nameFields(asCsvShape(probes[0]));
+  const selected = new Set(findFields(names, options.columns ?? names, 'columns'));
+  const strings = findFields(names, options.stringColumns ?? [], 'stringColumns');
+  if (options.columns === undefined)
+    checkTableSize(probes[0].path, sumBy(probes, countTextBytes) / TEXT_PER_TABLE_BYTE, options);
+  return { names, selected, strings };
+}
+
+/** `files`: the batches by file. @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT */
 export async function readDenseTable(
   session: Session,
   probes: Probes,
   options: ReadOptions,
-): Promise<TableContents> {
-  requireSameColumns(probes);
+): Promise<TableContents & { readonly files: readonly (readonly TableBatch[])[] }> {
   const [first] = probes;
   const shape = asCsvShape(first);
-  const names = nameFields(shape);
-  const selected = new Set(findFields(names, options.columns ?? names, 'columns'));
-  const strings = findFields(names, options.stringColumns ?? [], 'stringColumns');
-  const declared = await listDeclaredStrings(session, first);
-  if (options.columns === undefined)
-    checkTableSize(first.path, sumBy(probes, countTextBytes) / TEXT_PER_TABLE_BYTE, options);
+  const { names, selected, strings } = selectFields(probes, options);
   const codes = parseMissingCodes(options.missingValues);
   // In text, the other columns are evidence of the locale.
   const skipped = first.typed ? upTo(shape.fields).filter((at) => !selected.has(at)) : [];
@@ -156,11 +162,11 @@ export async function readDenseTable(
     probes,
     await profileTable(session, probes, profiling),
   );
-  const locale = inferLocale(columns, options, shape);
+  const locale = inferFileLocale(columns, options, shape);
   const fields = columns
     .filter(({ at }) => selected.has(at) || noRows.has(at))
     .map((stats) => {
-      const isVerbatim = strings.includes(stats.at) || declared.includes(stats.name);
+      const isVerbatim = strings.includes(stats.at);
       return { stats, type: isVerbatim ? verbatimType : inferValueType(stats, locale, options) };
     });
   checkTableSize(
@@ -168,26 +174,25 @@ export async function readDenseTable(
     sumBy(fields, ({ stats }) => estimateColumnBytes(stats)),
     options,
   );
-  const { used, numbers, dates, spelled } = fieldNeed;
+  const { used, numbers, dates, spelled, exact } = fieldNeed;
   const isConverted = session.texts.of(first.path).table !== undefined;
   const needs = new Uint8Array(shape.fields);
   for (const { stats, type } of fields)
     needs[stats.at] =
-      used | numbers | (isStoredAsNumbers(stats, type, isConverted) ? 0 : dates | spelled);
+      used | numbers | (isStoredAsNumbers(stats, type, isConverted) ? exact : dates | spelled);
   const plans = createTablePlans(probes, (form) => ({ kind: 'copy', needs, codes: [], ...form }));
   const { results, rowCounts } = await parseFiles(session, plans);
-  const packed = results.flat().flatMap(({ batches = [] }) => batches);
-  const commas = fields.flatMap(({ stats, type: { decimal } }) =>
-    decimal === ',' && !options.decimal
-      ? [[stats.at, { kind: 'number', form: { decimal } }] as const]
-      : [],
+  const packed = results.map((file) => file.flatMap(({ batches = [] }) => batches));
+  const { types, files } = await runCooperatively(
+    openBatches(packed, fields, { noRows, codes, options }),
+    options.signal,
   );
-  const guesses = [
-    ...fields.flatMap(({ type }) => type.warnings ?? []),
-    ...warnOfThousands(columns, new Map(commas)),
-  ];
+  const guesses = types.flatMap(({ warnings = [] }) => warnings);
   return {
-    ...(await runCooperatively(openBatches(packed, fields, { noRows, codes }), options.signal)),
+    files,
+    batches: files.flat(),
+    types: types.map(({ name }) => name),
+    conventions: types.map(({ convention }) => convention),
     names: fields.map(({ stats }) => names[stats.at]!),
     // Only training has a use for the warning about a row index.
     warnings: [

@@ -6,6 +6,8 @@ import { probeFiles } from '../load/files.ts';
 import { withSession, type LoadHost, type Session } from '../load/session.ts';
 import { asCsvShape } from '../table/profile.ts';
 import { findFields, type ReadOptions, type TableContents } from './contents.ts';
+import { declaresTypes } from './declared-columns.ts';
+import { readDeclaredTable } from './declared.ts';
 import { readDenseTable } from './dense.ts';
 import { readSparseTable } from './sparse.ts';
 
@@ -61,7 +63,7 @@ export function readTableFiles(
   host: LoadHost,
 ): Promise<TableContents> {
   const { format, delimiter, header } = options;
-  return withSession(host, options, async (session) => {
+  return withSession(host, { ...options, savesValues: true }, async (session) => {
     const arrays = await chooseIdxArrays(session, paths, { format });
     const request = {
       purpose: 'samples',
@@ -76,6 +78,7 @@ export function readTableFiles(
     }).catch((error: unknown) => explainDocuments(session, paths, error));
     const [first] = probes;
     if (first.format === 'csv') {
+      if (probes.some(declaresTypes)) return readDeclaredTable(session, probes, options);
       const isUnsplit =
         asCsvShape(first).fields === 1 &&
         (delimiter ?? first.typed ?? session.texts.of(first.path).table) === undefined;

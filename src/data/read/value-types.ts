@@ -1,8 +1,11 @@
 // Chooses the type in which `readTable` shows a column, by the inference and the cell parsers of training. A column
-// stays text if a conversion would lose something: leading zeros, a unit, or cells that do not parse.
+// stays text if a conversion would lose something: leading zeros, a unit, or cells that do not parse. It also
+// does if it has two readings: see ambiguity.ts.
 import { DAY_MS } from '../../base/format-day.ts';
 import { dateColumn, type CellFormat } from '../../engine/dataset/schema.ts';
 import { parseBoolean } from '../cells/categories.ts';
+import { findZoneMinutes } from '../cells/dates.ts';
+import { copyLocalDate, createLocalDate } from '../cells/local-dates.ts';
 import { createCellParser } from '../cells/parser.ts';
 import { readColumnCell } from '../columns/cells.ts';
 import { countRows, type SimpleColumn } from '../columns/transform.ts';
@@ -13,13 +16,19 @@ import type { TableLocale } from '../table/column-type.ts';
 import { inferColumnType } from '../table/infer-column.ts';
 import { findMissingMarkers } from '../table/missing-markers.ts';
 import { countPresent } from '../table/numbers.ts';
+import {
+  checkDateOrder,
+  checkDecimal,
+  checkVersions,
+  type FileLocale,
+  type Verdict,
+} from './ambiguity.ts';
 import type { DataType, ReadOptions, Value } from './contents.ts';
 
-export type ValueType = {
+export type ValueType = Omit<Verdict, 'staysText'> & {
   readonly name: DataType;
   readonly parse: (text: string) => Value;
   readonly decimal?: CellFormat['decimal'];
-  readonly warnings?: readonly string[];
 };
 
 /** For a column that is declared as strings: NA is a value. */
@@ -51,14 +60,21 @@ function createParsedType(
   const parse = (text: string) => {
     const value = isMissing(text) || form.missing?.includes(text) ? NaN : parseCell(text);
     if (Number.isNaN(value)) return null;
-    return kind === 'date' ? new Date(Math.round(value * DAY_MS)) : value;
+    return kind === 'date'
+      ? createLocalDate(Math.round(value * DAY_MS), findZoneMinutes(text))
+      : value;
   };
   return { name: kind, parse, decimal: form.decimal };
 }
 
+const applyVerdict = (type: ValueType, { staysText, ...verdict }: Verdict): ValueType => ({
+  ...(staysText ? stringType : type),
+  ...verdict,
+});
+
 export function inferValueType(
   column: ColumnStats,
-  locale: TableLocale,
+  locale: FileLocale,
   options: ReadOptions,
 ): ValueType {
   const { type, doubts: warnings } = inferColumnType(column, locale, {
@@ -74,11 +90,17 @@ export function inferValueType(
   );
   const present = countPresent(column) - markers.cells - infinite;
   if (type.kind === 'number' && numbers + eithers >= present)
-    return { ...createParsedType('number', type.form, locale), warnings };
+    return applyVerdict(
+      { ...createParsedType('number', type.form, locale), warnings },
+      checkDecimal(column, type.form, locale),
+    );
   if (type.kind === 'date' && numbers >= present)
     return codes > 0 ? stringType : createParsedType('number', { decimal: '.' }, locale);
   if (type.kind === 'date' && dateTexts >= present)
-    return { ...createParsedType('date', type.form, locale), warnings };
+    return applyVerdict(
+      { ...createParsedType('date', type.form, locale), warnings },
+      checkDateOrder(column, type.form, options),
+    );
   const isListed = numbers === 0 && texts.size > 0 && !column.many;
   return isListed && [...texts.keys()].every((text) => parseBoolean(text) >= 0)
     ? booleanType
@@ -90,14 +112,16 @@ export function exceedsSafeIntegers(column: ColumnStats): boolean {
   return Math.max(-least, largest) > Number.MAX_SAFE_INTEGER;
 }
 
-/** Makes a numeric column one of BigInts, if its texts are integers that float64 would round. */
-export function* widenIntegers(
-  type: ValueType,
-  stats: ColumnStats,
+/** Makes a numeric column one of BigInts or strings, if float64 would not tell its texts apart. */
+export function* refineNumberType(
+  { type, stats }: { readonly type: ValueType; readonly stats: ColumnStats },
   parts: readonly SimpleColumn[],
+  { decimal }: ReadOptions,
 ): Generator<undefined, ValueType> {
   const hasTexts = parts.some((part) => part.type === 'strings');
-  if (type.name !== 'number' || !exceedsSafeIntegers(stats) || !hasTexts) return type;
+  if (type.name !== 'number' || !hasTexts) return type;
+  if (!exceedsSafeIntegers(stats))
+    return decimal ? type : applyVerdict(type, checkVersions(stats, parts));
   for (const part of parts) {
     for (let row = 0; row < countRows(part); row++) {
       const text = String(readColumnCell(part, row));
@@ -108,16 +132,30 @@ export function* widenIntegers(
   return bigintType;
 }
 
-/** Returns a function that reads a row's value. `missing`: further texts that mark a missing value. */
+const float = new Float64Array(1);
+const floatBits = new BigInt64Array(float.buffer);
+
+function addUlps(value: number, ulps: number | undefined): number {
+  if (!ulps) return value;
+  float[0] = value;
+  floatBits[0]! += BigInt(ulps);
+  return float[0];
+}
+
+/**
+ * Returns a function that reads a row's value. `missing`: further texts that mark a missing value. `ulps`: see
+ * parse/copy.ts.
+ */
 export function createValueReader(
   column: SimpleColumn,
   { name, parse }: ValueType,
-  missing: ReadonlySet<string>,
+  { missing, ulps }: { readonly missing: ReadonlySet<string>; readonly ulps: ArrayLike<number> },
 ) {
   const convert = (row: number): Value => {
     const cell = readColumnCell(column, row);
     if (missing.size > 0 && missing.has(formatPlainCell(cell, '.'))) return null;
-    if (name === 'number' && typeof cell === 'number') return Number.isNaN(cell) ? null : cell;
+    if (name === 'number' && typeof cell === 'number')
+      return Number.isNaN(cell) ? null : addUlps(cell, ulps[row]);
     if (name === 'date' && cell instanceof Date) return Number.isNaN(cell.getTime()) ? null : cell;
     return parse(formatPlainCell(cell, '.'));
   };
@@ -128,6 +166,6 @@ export function createValueReader(
     if (code < 0) return convert(row);
     let value = known.get(code);
     if (value === undefined) known.set(code, (value = convert(row)));
-    return value instanceof Date ? new Date(value) : value;
+    return value instanceof Date ? copyLocalDate(value) : value;
   };
 }

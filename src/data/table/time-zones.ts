@@ -5,6 +5,7 @@ import { configError } from '../../base/errors.ts';
 import { upTo } from '../../base/lists.ts';
 import type { CellFormat } from '../../engine/dataset/schema.ts';
 import { findZoneMinutes, parseDate } from '../cells/dates.ts';
+import { formatOffset } from '../cells/local-dates.ts';
 import { createOffsetLookup, DAY_MINUTES, LAST_MINUTE } from '../cells/zones.ts';
 import type { ColumnStats } from './column-stats.ts';
 import type { TypeInference } from './column-type.ts';
@@ -44,11 +45,6 @@ function listOffsets({ zoneBits }: ColumnStats): readonly number[] {
     upTo(count).filter((bit) => (zoneBits >>> (from + bit)) & 1);
   const quarters = listBits(HOUR_BITS, 4);
   return listBits(0, HOUR_BITS).flatMap((hour) => quarters.map((k) => 60 * (hour - 12) + 15 * k));
-}
-
-function formatOffset(minutes: number): string {
-  const time = new Date(Math.abs(minutes) * 60_000).toISOString().slice(11, 16);
-  return minutes === 0 ? 'UTC' : `${minutes < 0 ? '-' : '+'}${time}`;
 }
 
 /** The zone that has these offsets, and agrees with the column's first text; undefined if there is none. */

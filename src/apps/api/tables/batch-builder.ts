@@ -3,12 +3,7 @@ import { attempt } from '../../../base/attempt.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { nameTagColumn, TagDetector } from '../../../data/cells/integer-tags.ts';
-import {
-  toVectorName,
-  isSparkVector,
-  isVectorText,
-  requireSparkVector,
-} from '../../../data/cells/lists.ts';
+import { listParentNames, toVectorName, isVectorText } from '../../../data/cells/lists.ts';
 import {
   expandVector,
   lookUpColumn,
@@ -16,18 +11,18 @@ import {
   type VectorCache,
 } from '../../../data/cells/records.ts';
 import {
+  classifyNested,
   formatListCell,
   invalidCellError,
   isCell,
   isList,
   isRecord,
-  isVectorItem,
   type List,
 } from '../../../data/cells/values.ts';
 import type { Cell } from '../../../data/convert/tables/cells.ts';
 import type { Column, ColumnBatch } from '../../../data/load-samples.ts';
 import { ColumnBuilder, type BatchUsage } from './column-builder.ts';
-import { listParentNames, type FieldRules, type FieldSelection } from './field-selection.ts';
+import type { FieldRules, FieldSelection } from './field-selection.ts';
 import { unwrapValue } from '../../../data/cells/extended-json.ts';
 
 /** A key of the rows, or of an object in them. */
@@ -157,26 +152,26 @@ export class BatchBuilder {
     }
     parents.push(value);
     field.members ??= createMembers(`${field.name}.`);
-    if (isList(value)) this.#putList(field, value);
-    else if (isSparkVector(value) && !field.keepsWrappers)
-      this.#putList(field, Array.from(requireSparkVector(this.#formatPath(field), value)));
-    else this.#putRecord(field.members, toRecord(value));
+    const nested = classifyNested(value, field, () => this.#formatPath(field));
+    if (nested.kind === 'record') this.#putRecord(field.members, toRecord(nested.members));
+    else if (
+      nested.items.length > 0 &&
+      (this.#rules.isVector(field.name) ?? nested.kind === 'vector')
+    )
+      this.#putVector(field, nested.items);
+    else this.#putList(field, nested.items);
     parents.pop();
   }
 
-  /** As in JSON files, a list of numbers has a column per item, and any other list is one cell. */
-  #putList(field: Field, list: List): void {
-    const items = ArrayBuffer.isView(list) ? list : Array.from(list, field.convert);
-    const hasItems =
-      this.#rules.isVector(field.name) ?? (!Array.isArray(items) || items.every(isVectorItem));
-    if (!hasItems || items.length === 0) {
-      // Objects in a list may refer back to their row.
-      const text = attempt(() => formatListCell(Array.from(items)));
-      if (text === undefined || this.#rules.refusesLists(field.name))
-        throw invalidCellError(this.#formatPath(field), list);
-      (field.column ?? this.#openColumn(field)).put(this.rows, text === '' ? null : text);
-      return;
-    }
+  #putList(field: Field, items: List): void {
+    // Objects in a list may refer back to their row.
+    const text = attempt(() => formatListCell(Array.from(items)));
+    if (text === undefined || this.#rules.refusesLists(field.name))
+      throw invalidCellError(this.#formatPath(field), items);
+    (field.column ?? this.#openColumn(field)).put(this.rows, text === '' ? null : text);
+  }
+
+  #putVector(field: Field, items: List): void {
     if (this.#rules.detectsTags) this.#putTags(field, items);
     const members = field.members!;
     for (let i = 0; i < items.length; i++) {

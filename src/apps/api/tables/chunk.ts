@@ -1,5 +1,6 @@
 // Rows that a program holds by columns: an object of arrays, or a record batch of Arrow.
 import type { Column } from '../../../data/load-samples.ts';
+import type { Convention } from '../../../data/read/contents.ts';
 
 export type ChunkColumn = {
   /** The value in a row, as a row object would hold it. */
@@ -8,6 +9,8 @@ export type ChunkColumn = {
   readonly slice?: (first: number, last: number) => Column;
   /** True if `slice` has a file's spelling of the values, which labels keep as the names of their classes. */
   readonly isVerbatim?: boolean;
+  /** How `slice` spells numbers or dates. A model with another convention gets the values of `read`. */
+  readonly convention?: Convention | undefined;
   /** Mean size of a cell of `slice`, in units of 8 bytes; default 1. */
   readonly width?: number;
 };

@@ -173,12 +173,14 @@ class Collector {
       const column = open(index);
       // Labels go through the builder, which notes their types.
       const distinct = builder.labels.get(name);
+      const isMisread =
+        column.convention && this.#options.rules.misreads?.(name, column.convention);
       return [
         {
           field,
           distinct,
           ...column,
-          slice: distinct && !column.isVerbatim ? undefined : column.slice,
+          slice: isMisread || (distinct && !column.isVerbatim) ? undefined : column.slice,
         },
       ];
     });

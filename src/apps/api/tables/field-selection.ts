@@ -7,13 +7,14 @@ import {
 } from '../../../data/load/sample-options.ts';
 import { hasItemColumn } from '../../../data/cells/integer-tags.ts';
 import { foldName } from '../../../data/table/names.ts';
-import { sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
+import { getCellFormat, sourceColumnName, type Schema } from '../../../engine/dataset/schema.ts';
 import { takesLists } from '../../../models/anywhere/cells.ts';
 import type { DateRule } from './column-builder.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { findCellConverter, toFeatureCell } from '../../../data/cells/typed-values.ts';
 import { toCell } from '../../../data/cells/values.ts';
-import { toVectorName } from '../../../data/cells/lists.ts';
+import { listParentNames, toVectorName } from '../../../data/cells/lists.ts';
+import type { Convention } from '../../../data/read/contents.ts';
 
 export type FieldSelection = {
   /** `name` is dotted for a nested field. A nested object is read if any of its fields is. */
@@ -28,10 +29,6 @@ type SelectionOptions = Pick<
 > & { readonly keepsLabels?: boolean };
 
 export const allFields: FieldSelection = { isRead: () => true };
-
-/** `a` and `a.b` for `a.b.c`. */
-export const listParentNames = (name: string): string[] =>
-  Array.from(name.matchAll(/\./g), ({ index }) => name.slice(0, index));
 
 /** Matches as loosely as the readers match columns. An option may name a column by its position: then all are read. */
 function selectNames(names: readonly string[], options: readonly string[]): FieldSelection {
@@ -82,6 +79,8 @@ export type FieldRules = {
   readonly isVector: (name: string) => boolean | undefined;
   /** In training: fields whose strings are not expanded as vectors, because an option uses them as one value. */
   readonly scalars?: readonly string[];
+  /** True if the model parses the field's texts by another convention. */
+  readonly misreads?: (name: string, convention: Convention) => boolean;
   readonly refusesLists: (name: string) => boolean;
   /** True if Extended JSON and Spark's vectors are nested objects, because columns are named so: `size.$numberInt`. */
   readonly keepsWrappers: (name: string) => boolean;
@@ -104,7 +103,22 @@ function createModelRules(schema: Schema): FieldRules {
     hasWrapperColumn([name]),
   );
   const wrappers = new Set(wrapped.flatMap(listParentNames));
+  const parsed = features.filter(
+    ({ kind, part }) => !part && (kind === 'number' || kind === 'date'),
+  );
+  const forms = new Map(
+    parsed.map((feature) => [
+      named ? foldName(feature.name) : `${feature.at}`,
+      getCellFormat(feature, schema),
+    ]),
+  );
   return {
+    misreads(name, { decimal, dayFirst }) {
+      const form = forms.get(foldName(name));
+      return decimal
+        ? (form?.decimal ?? decimal) !== decimal
+        : (form?.dayFirst ?? dayFirst) !== dayFirst;
+    },
     findConverter: (name) => (labels.includes(name) ? toCell : findCellConverter(schema)),
     keepsWrappers: (name) => wrappers.has(name),
     refusesLists: (name) => scalars.has(name),

@@ -67,6 +67,7 @@ class TableView implements DataTable {
         ...(takeCells && {
           slice: (first, last) => takeCells(field, rows.subarray(first, last)),
           isVerbatim: true,
+          convention: this.#contents.conventions?.[field],
         }),
       };
     };
@@ -86,8 +87,10 @@ class TableView implements DataTable {
 
   #listTexts(): string[] {
     const { dtypes } = this;
-    const names = this.columns.filter((name) => dtypes[name] === 'string');
-    if (names.length === 1) return this.column<string | null>(names[0]!).map((text) => text ?? '');
+    const names = this.columns.filter(
+      (name) => dtypes[name] === 'string' || dtypes[name] === 'mixed',
+    );
+    if (names.length === 1) return this.column(names[0]!).map((text) => String(text ?? ''));
     const rule =
       'a table of texts must have one column of strings: choose it with table.select(name)';
     throw configError(rule, formatTruncatedList(names) || 'none');

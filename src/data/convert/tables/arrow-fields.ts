@@ -1,4 +1,4 @@
-// Flattens the fields of an Arrow file to the columns that they have in a Parquet file: see parquet-fields.ts.
+// Describes and decodes the fields of an Arrow schema for schema-fields.ts.
 import {
   describeArrowField,
   hasItems,
@@ -7,8 +7,6 @@ import {
   type ArrowField,
 } from '../../cells/arrow-types.ts';
 import { createArrowReader, findArrowSlicer, type ArrowArray } from '../../cells/arrow-values.ts';
-import { TagDetector } from '../../cells/integer-tags.ts';
-import { isSparkVector } from '../../cells/lists.ts';
 import { isInstant } from '../../cells/logical-types.ts';
 import type { Range } from '../../../base/ranges.ts';
 import {
@@ -20,32 +18,12 @@ import {
   type SimpleColumn,
 } from '../../columns/transform.ts';
 import type { Cell } from './cells.ts';
-import {
-  flattenRecords,
-  nameRecordColumns,
-  nameVectorColumns,
-  type NestedField,
-} from './nested-columns.ts';
+import type { FieldNode, Vectors } from './schema-fields.ts';
 
 /** The columns of a record batch, by index. */
-export type RecordBatch = (column: number) => ArrowArray;
+type RecordBatch = (column: number) => ArrowArray;
 
-/** A top-level field or a member of a struct. */
-type Node = NestedField & {
-  readonly field: ArrowField;
-  readonly select: (batch: RecordBatch) => ArrowArray;
-};
-
-export type Field = {
-  /** Names its columns. `scan` makes a pass over the file. */
-  listNames(scan: () => Iterable<RecordBatch>): readonly string[] | Promise<readonly string[]>;
-  /** Reads the columns at the indices `used` among its `names`. */
-  read(
-    rows: Range & { readonly batch: RecordBatch },
-    names: readonly string[],
-    used: readonly number[],
-  ): SimpleColumn[];
-};
+type Node = FieldNode<Range & { readonly batch: RecordBatch }, ArrowField>;
 
 const hasInstants = (field: ArrowField) => listLeafTypes(field).some(isInstant);
 
@@ -77,32 +55,9 @@ function readScalars(array: ArrowArray, range: Range): SimpleColumn {
   return takeRows(entries, codes);
 }
 
-/** Reads any field, a row at a time. */
-function createRecordField(node: Node, isListCell?: () => boolean): Field {
-  const { field, select } = node;
-  return {
-    listNames: (scan) =>
-      nameRecordColumns(node, function* () {
-        for (const batch of scan()) {
-          const array = select(batch);
-          const read = createArrowReader(array);
-          for (let row = 0; row < array.length; row++) yield read(row);
-        }
-      }),
-    read: (rows, names, used) =>
-      flattenRecords(node, readValues(select(rows.batch), rows), {
-        names,
-        used,
-        isListCell,
-        isInstant: hasInstants(field),
-      }),
-  };
-}
-
 const countItems = ({ isValid, items }: ArrowArray, row: number) =>
   isValid?.(row) === false ? 0 : items!.last(row) - items!.first(row);
 
-/** A column for each of the `positions`. Its cell is missing where a list is shorter. */
 function splitVectors(
   array: ArrowArray,
   { first, last }: Range,
@@ -123,29 +78,20 @@ function splitVectors(
   });
 }
 
-function createVectorField(node: Node): Field {
-  const [{ name, rules, select }, records] = [node, createRecordField(node)];
-  return {
-    listNames(scan) {
-      if (rules.isListCell?.(name, [])) return [name];
-      const detector = new TagDetector();
-      let [width, mayBeTags] = [0, rules.isListCell === undefined];
-      for (const batch of scan()) {
-        const array = select(batch);
-        const read = createArrowReader(array);
-        for (let row = 0; row < array.length; row++) {
-          width = Math.max(width, countItems(array, row));
-          mayBeTags &&= detector.add((read(row) ?? []) as unknown[]);
-        }
-      }
-      return nameVectorColumns(node, width, detector);
-    },
-    read: (rows, names, used) =>
-      names[0] === name
-        ? records.read(rows, names, used)
-        : splitVectors(select(rows.batch), rows, used),
-  };
-}
+const toVectors = (array: ArrowArray, { first, last }: Range): Vectors => ({
+  measure() {
+    let width = 0;
+    for (let row = first; row < last; row++) width = Math.max(width, countItems(array, row));
+    return width;
+  },
+  detectTags(detector) {
+    const read = createArrowReader(array);
+    for (let row = first; row < last; row++)
+      if (!detector.add((read(row) ?? []) as unknown[])) return false;
+    return true;
+  },
+  split: (positions) => splitVectors(array, { first, last }, positions),
+});
 
 /** The members of a null struct are null, whatever their own buffers hold. */
 function selectMember({ children, isValid, length }: ArrowArray, index: number): ArrowArray {
@@ -155,42 +101,41 @@ function selectMember({ children, isValid, length }: ArrowArray, index: number):
     : member;
 }
 
-const isScalar = (field: ArrowField) =>
-  !(field.type.dictionary ?? field.type).children && describeArrowField(field).kind !== 'json';
+function classifyField(field: ArrowField): Node['kind'] {
+  const { type } = field;
+  if (!(type.dictionary ?? type).children)
+    return describeArrowField(field).kind === 'json' ? 'dynamic' : 'scalar';
+  if (type.typeId === typeIds.struct) return 'struct';
+  if (!hasItems(type) || type.typeId === typeIds.map) return 'dynamic';
+  const { kind } = describeArrowField(type.children![0]!);
+  if (/^(integer|float|decimal)$/.test(kind)) return 'numbers';
+  return kind === 'json' ? 'dynamic' : 'list';
+}
 
-export function listFields(node: Node): Field[] {
-  const { name, field, select } = node;
-  const [records, members] = [createRecordField(node), field.type.children ?? []];
-  if (isScalar(field))
-    return [
-      {
-        ...records,
-        listNames: () => [name],
-        read: (rows) => [readScalars(select(rows.batch), rows)],
-      },
-    ];
-  if (hasItems(field.type) && field.type.typeId !== typeIds.map) {
-    const { kind } = describeArrowField(members[0]!);
-    if (/^(integer|float|decimal)$/.test(kind)) return [createVectorField(node)];
-    return [
-      kind === 'json'
-        ? records
-        : { ...createRecordField(node, () => false), listNames: () => [name] },
-    ];
-  }
-  const keys = Object.fromEntries(members.map((member) => [member.name, true]));
-  const mayBeVector =
-    keys['type'] && keys['values'] && isSparkVector({ ...keys, type: 1, values: [] });
-  // `flattenValue` may read the only member of "output" as a class.
-  const mayBeClass = name === 'output' && members.length === 1;
-  if (field.type.typeId !== typeIds.struct || mayBeVector || mayBeClass) return [records];
-  return members.flatMap((member, i) =>
-    listFields({
-      ...node,
-      name: `${name}.${member.name}`,
-      field: member,
-      isLast: node.isLast && i === members.length - 1,
-      select: (batch) => selectMember(select(batch), i),
-    }),
-  );
+/** For a top-level field or a member of a struct. `select` finds its array. */
+export function describeNode(
+  field: ArrowField,
+  { name, isLast }: Pick<Node, 'name' | 'isLast'>,
+  select: (batch: RecordBatch) => ArrowArray,
+): Node {
+  const [kind, members] = [classifyField(field), field.type.children ?? []];
+  return {
+    source: field,
+    kind,
+    name,
+    isLast,
+    isNull: (kind === 'list' ? members[0]! : field).type.typeId === typeIds.null,
+    isInstant: hasInstants(field),
+    listMembers: () =>
+      members.map((member, i) =>
+        describeNode(
+          member,
+          { name: `${name}.${member.name}`, isLast: isLast && i === members.length - 1 },
+          (batch) => selectMember(select(batch), i),
+        ),
+      ),
+    readScalars: (rows) => readScalars(select(rows.batch), rows),
+    readValues: (rows) => readValues(select(rows.batch), rows),
+    openVectors: (rows) => (kind === 'numbers' ? toVectors(select(rows.batch), rows) : undefined),
+  };
 }

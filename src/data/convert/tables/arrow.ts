@@ -13,11 +13,16 @@ import {
 } from '../../columns/source.ts';
 import { unsupportedFeatureError } from '../errors.ts';
 import { createBatchDecoder, type ArrowFile } from './arrow-arrays.ts';
-import { listFields } from './arrow-fields.ts';
+import { describeNode } from './arrow-fields.ts';
 import { readLayout, readMessage, type ArrowSchema, type Message } from './arrow-messages.ts';
+import type { FieldNames } from './columns.ts';
 import { nestingError } from './nested-columns.ts';
 import { isUnnamedIndex, matchIndexColumns } from './pandas-metadata.ts';
 import { chooseFlatteningRules } from './rows.ts';
+import { listFields } from './schema-fields.ts';
+
+/** The number of columns that a nested field is assumed to have until they are named. */
+const SCAN_WIDTH = 1024;
 
 export function listChunks(messages: Iterable<Message>): RowChunk[] {
   const chunks: RowChunk[] = [];
@@ -70,6 +75,14 @@ export function* readBatches(source: ArrowFile, chunk: RowChunk) {
   }
 }
 
+/** Like `readBatches`, with as many rows at a time as suit `width` columns. */
+function* readSlices(source: ArrowFile, chunk: RowChunk, width: number) {
+  const step = countBatchRows(width);
+  for (const { batch, ...range } of readBatches(source, chunk))
+    for (let { first } = range; first < range.last; first += step)
+      yield { batch, first, last: Math.min(first + step, range.last) };
+}
+
 export function checkSchema(path: string, { endianness, fields }: ArrowSchema): void {
   if (endianness !== 0)
     throw unsupportedFeatureError('a big-endian Arrow file', 'write its table as Parquet');
@@ -90,32 +103,32 @@ export async function openArrow(source: ColumnFile): Promise<ColumnReader> {
   const fields = [...schema.fields.entries()]
     .sort(([, a], [, b]) => Number(isIndex(b.name)) - Number(isIndex(a.name)))
     .flatMap(([column, field], i, { length }) =>
-      listFields({
-        path,
-        rules,
-        field,
-        name: field.name ?? '',
-        isLast: i === length - 1,
-        select: (batch) => batch(column),
-      }),
+      listFields(
+        { path, rules },
+        describeNode(field, { name: field.name ?? '', isLast: i === length - 1 }, (batch) =>
+          batch(column),
+        ),
+      ),
     );
   let chunks: readonly RowChunk[] | undefined;
   const getChunks = () => (chunks ??= listChunks(layout.listMessages()));
   const scan = function* () {
-    for (const chunk of getChunks()) for (const { batch } of readBatches(table, chunk)) yield batch;
+    for (const chunk of getChunks()) yield* readSlices(table, chunk, SCAN_WIDTH);
   };
-  const lists: { readonly at: number; readonly names: readonly string[] }[] = [];
+  const lists: (FieldNames & { readonly at: number })[] = [];
   const byField = owners && groupBy(upTo(owners.length), (column) => owners[column]);
   let width = 0;
   for (const [i, field] of fields.entries()) {
     const known = byField && (byField.get(i) ?? []).map((column) => source.names![column]!);
-    lists.push({ at: width, names: known ?? (await field.listNames(scan)) });
+    const list = known ? { names: known, emptyColumns: [] } : await field.listNames(scan);
+    lists.push({ at: width, ...list });
     width += lists[i]!.names.length;
   }
   const names = lists.flatMap((list) => list.names);
   return {
     headings: names.map((name) => (isUnnamedIndex(name) ? '' : name)),
     width,
+    emptyColumns: lists.flatMap((list) => list.emptyColumns),
     isTable: () => true,
     describe: () => ({
       names,
@@ -126,17 +139,13 @@ export async function openArrow(source: ColumnFile): Promise<ColumnReader> {
     }),
     *read(chunk, isUsed) {
       const used = lists.map((list) => upTo(list.names.length).filter((k) => isUsed(list.at + k)));
-      const step = countBatchRows(width);
-      for (const { batch, ...range } of readBatches(table, chunk)) {
-        for (let { first } = range; first < range.last; first += step) {
-          const rows = { batch, first, last: Math.min(first + step, range.last) };
-          const columns = new Array<Column | undefined>(width).fill(undefined);
-          for (const [i, list] of lists.entries()) {
-            const read = used[i]!.length > 0 ? fields[i]!.read(rows, list.names, used[i]!) : [];
-            for (const [k, column] of read.entries()) columns[list.at + used[i]![k]!] = column;
-          }
-          yield { rows: rows.last - first, columns };
+      for (const rows of readSlices(table, chunk, width)) {
+        const columns = new Array<Column | undefined>(width).fill(undefined);
+        for (const [i, list] of lists.entries()) {
+          const read = used[i]!.length > 0 ? fields[i]!.read(rows, list.names, used[i]!) : [];
+          for (const [k, column] of read.entries()) columns[list.at + used[i]![k]!] = column;
         }
+        yield { rows: rows.last - rows.first, columns };
       }
     },
   };

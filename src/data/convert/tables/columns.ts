@@ -25,8 +25,13 @@ export const COLUMNS_MAX = 100_000;
 /** The last column is ambiguous if another column ends at least this fraction as many records. */
 const AMBIGUITY_RATIO = 0.1;
 
-export type MergedColumns = {
+export type FieldNames = {
   readonly names: readonly string[];
+  /** Those without a value, which other files may have as nested columns. */
+  readonly emptyColumns: readonly string[];
+};
+
+export type MergedColumns = FieldNames & {
   /** Set if the last column is ambiguous: the other candidate. */
   readonly rival?: string;
   /** Returns the cells of a record in column order. */
@@ -59,6 +64,7 @@ function arrange(all: readonly Column[]): MergedColumns {
   const isRival = rival !== undefined && rival.endCount >= last!.endCount * AMBIGUITY_RATIO;
   return {
     names: ordered.map(({ name }) => name),
+    emptyColumns: ordered.flatMap(({ name, hasValues }) => (hasValues ? [] : [name])),
     ...(isRival && { rival: rival.name }),
     row(visit) {
       const cells = new Array<Cell>(indices.size).fill(null);

@@ -72,6 +72,12 @@ function fromColumns(columns: readonly (readonly [string, Fields])[]): object[] 
   return [...rows.values()];
 }
 
+/** True for the only row of a part: a scalar and its lists of objects are columns of the table. */
+export function isKnownRecord(object: Fields, isKnown: (name: string) => boolean): boolean {
+  const scalars = Object.keys(object).filter((name) => typeof object[name] !== 'object');
+  return scalars.some(isKnown) && findRecordLists(object).every(({ at }) => isKnown(at!));
+}
+
 /** Finds the rows in an object. Returns 'several' if the list is ambiguous, undefined if the object is one record. */
 export function findNestedRows(object: Fields): NestedRecords | 'several' | undefined {
   const { columns, data } = object;

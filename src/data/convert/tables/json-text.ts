@@ -1,8 +1,15 @@
 // Preprocesses JSON text so that `JSON.parse` loses nothing. It would round long numbers, and move integer keys to the
 // front of their object. Such keys get a marker prefix, which preserves their order.
 
-/** A character that no key begins with. */
-const MARK = '\x7f';
+/** Unicode reserves these noncharacters for internal use. */
+const [MARK, LITERAL_MARK] = ['\ufdd0', '\ufdd1'];
+
+/** Marks a string that spells a long integer or a date. */
+export const markLiteral = (text: string): string => LITERAL_MARK + stripLiteralMarks(text);
+export const stripLiteralMarks = (text: string): string =>
+  text.includes(LITERAL_MARK) ? text.replaceAll(LITERAL_MARK, '') : text;
+/** False for the text of a list, even if it begins with a marked item. */
+export const isLiteral = (text: string): boolean => /^\ufdd1[\w:.+-]+$/.test(text);
 
 /** True if an integer key follows another kind of key, so that parsing would reorder them. */
 export function reordersKeys(text: string): boolean {
@@ -18,13 +25,13 @@ export const stripKeyMarks = (text: string): string => text.replaceAll(MARK, '')
 export const markIntegerKey = (name: string): string => (/^\d+$/.test(name) ? MARK + name : name);
 
 /** Quotes integers that JavaScript would round, and replaces Python's NaN and Infinity by null. */
-export function sanitizeJsonNumbers(text: string): string {
+export function sanitizeJsonNumbers(text: string, mark: (digits: string) => string): string {
   if (!/(?<![.\d])\d{16}|NaN|Infinity/.test(text)) return text;
   const tokens =
     /"[^"\\]*(?:\\.[^"\\]*)*"|(?<![.\dEe+-])-?\d{16,}(?![.\deE])|\bNaN\b|-?\bInfinity\b/gs;
   return text.replace(tokens, (token) => {
     if (token.startsWith('"')) return token;
-    return /\d/.test(token) ? `"${token}"` : 'null';
+    return /\d/.test(token) ? `"${mark(token)}"` : 'null';
   });
 }
 

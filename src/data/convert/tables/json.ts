@@ -1,5 +1,11 @@
 // Converts a file of JSON records to a table.
-import { withOutput } from '../output.ts';
+import { limits } from '../../../base/limits.ts';
+import { cellTypes } from '../../columns/batch.ts';
+import { buildColumn, type SimpleColumn } from '../../columns/transform.ts';
+import type { OutputWriter } from '../output.ts';
+import { withTableOutput, type SaveBatch } from '../saved-values.ts';
+import { formatCsvRow, type Cell } from './cells.ts';
+import { isLiteral, markLiteral, stripLiteralMarks } from './json-text.ts';
 import { readRecords } from './records.ts';
 import { chooseFlatteningRules } from './rows.ts';
 import { readFileChunks } from '../../parse/stream.ts';
@@ -14,6 +20,44 @@ async function* readTextChunks({ place, control }: OpenTask): AsyncGenerator<str
   }
 }
 
+const classifyLiteral = (text: string) => {
+  if (!/^-?\d+$/.test(text)) return 'date';
+  return Number.isSafeInteger(Number(text)) ? 'number' : 'bigint';
+};
+
+/** A column of cells whose marked strings keep their spelling, and get their type. */
+function buildMarkedColumn(cells: readonly Cell[]): SimpleColumn {
+  const column = buildColumn(cells);
+  if (column.type !== 'strings') return column;
+  let { entryTypes } = column;
+  const dictionary = (column.dictionary as readonly string[]).map((marked, i, { length }) => {
+    const text = stripLiteralMarks(marked);
+    if (text !== marked && isLiteral(marked))
+      (entryTypes ??= new Uint8Array(length))[i] = cellTypes.indexOf(classifyLiteral(text));
+    return text;
+  });
+  return { ...column, dictionary, entryTypes };
+}
+
+async function writeAndSave(rows: AsyncIterable<Cell[]>, output: OutputWriter, save: SaveBatch) {
+  let [batch, cells] = [[] as Cell[][], 0];
+  const flush = () => {
+    save(
+      batch.length,
+      batch[0]!.map((_, i) => buildMarkedColumn(batch.map((row) => row[i]))),
+    );
+    [batch, cells] = [[], 0];
+  };
+  for await (const row of rows) {
+    const line = `${stripLiteralMarks(formatCsvRow(row))}\n`;
+    output.text(line);
+    batch.push(row);
+    cells += row.length + line.length / 8;
+    if (cells >= limits.batchCells) flush();
+  }
+  if (batch.length > 0) flush();
+}
+
 /** Converts JSON to a table. A file that is not valid UTF-8 is only transcoded, and then probed again. */
 export async function convertJson(task: OpenTask): Promise<ConversionResult> {
   try {
@@ -21,13 +65,20 @@ export async function convertJson(task: OpenTask): Promise<ConversionResult> {
       path: task.path,
       readChunks: () => readTextChunks(task),
       ...chooseFlatteningRules(task),
+      ...(task.valuesFile && { mark: markLiteral }),
     };
-    const { names, notes, rows } = await readRecords(json);
-    await withOutput(task, async (output) => {
-      if (names !== undefined) output.row(names);
-      for await (const row of rows()) output.row(row);
+    const { names, emptyColumns, notes, rows } = await readRecords(json);
+    const values = await withTableOutput(task, names, async (output, save) => {
+      if (save) await writeAndSave(rows(), output, save);
+      else for await (const row of rows()) output.row(row);
     });
-    return { content: 'table', was: 'JSON', notes, ...(names !== undefined && { names: true }) };
+    return {
+      content: 'table',
+      was: 'JSON',
+      original: { values, emptyColumns },
+      notes,
+      ...(names !== undefined && { names: true }),
+    };
   } catch (error) {
     if ((error as NodeJS.ErrnoException).code !== 'ERR_ENCODING_INVALID_ENCODED_DATA') throw error;
     return rewriteText({ ...task, wrapping: 'text' });

@@ -1,11 +1,9 @@
-// Names and fills the columns of a nested field, for Parquet and Arrow files alike.
+// Names and fills the columns of a nested field from its values, for Parquet and Arrow files alike.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { upTo } from '../../../base/lists.ts';
-import type { TagDetector } from '../../cells/integer-tags.ts';
 import { buildColumn, type SimpleColumn } from '../../columns/transform.ts';
 import type { Cell } from './cells.ts';
-import { COLUMNS_MAX } from './columns.ts';
+import type { FieldNames } from './columns.ts';
 import { flattenValue, matchListCells, mergeColumns, type FlatteningRules } from './rows.ts';
 
 export type NestedField = {
@@ -21,7 +19,7 @@ export type NestedField = {
 export async function nameRecordColumns(
   field: NestedField,
   scan: () => Iterable<unknown>,
-): Promise<string[]> {
+): Promise<FieldNames> {
   // The merger reorders the last column of the records, so a placeholder stands for the later fields.
   const placeholder = `\0${field.name}`;
   const { columns } = await mergeColumns(field.path, field.rules, (rules, add) => {
@@ -32,7 +30,8 @@ export async function nameRecordColumns(
       });
     }
   });
-  return columns.names.filter((column) => column !== placeholder);
+  const names = columns.names.filter((column) => column !== placeholder);
+  return { names, emptyColumns: columns.emptyColumns };
 }
 
 /** `used`: indices into the field's `names`. `isListCell`: by default, that follows from the names. */
@@ -57,19 +56,6 @@ export function flattenRecords(
     flattenValue(field.name, value, put, rules);
   }
   return [...cells.values()].map((list) => buildColumn(list, isInstant));
-}
-
-/** For lists of numbers, the longest of which has `width`. @throws ERR_DATA if that is too long */
-export function nameVectorColumns(
-  { path, name }: Pick<NestedField, 'path' | 'name'>,
-  width: number,
-  detector: TagDetector,
-): string[] {
-  if (width === 0 || detector.hasTags) return [name];
-  if (width <= COLUMNS_MAX) return upTo(width).map((i) => `${name}.${i}`);
-  const rule = `a list can have at most ${COLUMNS_MAX} numbers, one per column`;
-  const actual = `"${name}" has ${width}; shorten it, or write the file without it`;
-  throw new SystemError('ERR_DATA', `${path}: ${rule}; ${actual}`);
 }
 
 export function nestingError(path: string, name: string): SystemError {

@@ -1,16 +1,8 @@
-// Flattens a Parquet schema to the columns that the same records have in a JSON file (rows.ts). Each member of a struct
-// is a field of its own, which is decoded only if one of its columns is used.
-//
-//   field                       columns         named by
-//   scalar                      a.b             the schema
-//   list of numbers, vector     a.0, a.1, …     the longest list; one column if the numbers are tags
-//   other list                  a               the schema
-//   map, JSON, variant          a.key, …        the values
+// Describes and decodes the nodes of a Parquet schema for schema-fields.ts.
+import { maxBy } from '../../../base/lists.ts';
 import type { Fields } from '../../cells/extended-json.ts';
-import { TagDetector } from '../../cells/integer-tags.ts';
-import { isSparkVector, requireSparkVector, TAG_SEPARATOR } from '../../cells/lists.ts';
+import { isSparkVector, requireSparkVector } from '../../cells/lists.ts';
 import type { SimpleColumn } from '../../columns/transform.ts';
-import { flattenRecords, nameRecordColumns, nameVectorColumns } from './nested-columns.ts';
 import { joinRows, joinValues, type LeafBatch, type LeafRows } from './parquet-cursor.ts';
 import { classifyLeaf } from './parquet-leaves.ts';
 import {
@@ -32,66 +24,10 @@ import {
   type SchemaNode,
 } from './parquet-schema.ts';
 import { isInstantType } from './parquet-values.ts';
-import type { FlatteningRules } from './rows.ts';
+import type { FieldNode, SchemaField, Vectors } from './schema-fields.ts';
 
-export type Field = {
-  readonly node: SchemaNode;
-  /** Names its columns. `scan` makes a pass over the file. */
-  listNames(scan: () => Iterable<LeafBatch>): readonly string[] | Promise<readonly string[]>;
-  /** Reads the columns at the indices `used` among its `names`. */
-  read(batch: LeafBatch, names: readonly string[], used: readonly number[]): SimpleColumn[];
-};
-
-/** `path`: the file's name in messages. `leaves`: their number in the file. */
-type Context = { readonly path: string; readonly rules: FlatteningRules; readonly leaves: number };
-
-/** Reads any node, a row at a time. `isListCell`: by default, that follows from the names. */
-function createRecordField(ctx: Context, node: SchemaNode, isListCell?: () => boolean): Field {
-  const [name, leaves] = [nameNode(node), listLeaves(node)];
-  const isInstant = leaves.some(({ element }) => isInstantType(element));
-  const field = { ...ctx, name, isLast: node.column + leaves.length === ctx.leaves };
-  return {
-    node,
-    listNames: (scan) =>
-      nameRecordColumns(field, function* () {
-        for (const batch of scan()) yield* assembleValues(node, batch);
-      }),
-    read: (batch, names, used) =>
-      flattenRecords(field, assembleValues(node, batch), { names, used, isInstant, isListCell }),
-  };
-}
-
-/** `read` returns undefined if some rows are not vectors. */
-type Vectors = ListLevels & { read(batch: LeafBatch): readonly LeafRows[] | undefined };
-
-function createVectorField(ctx: Context, node: SchemaNode, vectors: Vectors): Field {
-  const [name, records] = [nameNode(node), createRecordField(ctx, node)];
-  return {
-    node,
-    listNames(scan) {
-      if (ctx.rules.isListCell?.(name, [])) return [name];
-      const detector = new TagDetector();
-      let [width, mayBeTags] = [0, ctx.rules.isListCell === undefined];
-      for (const batch of scan()) {
-        const parts = vectors.read(batch);
-        if (parts === undefined) return records.listNames(scan);
-        for (const part of parts) {
-          const lengths = countItems(part, vectors);
-          width = lengths.reduce((a, b) => Math.max(a, b), width);
-          mayBeTags &&= detectTags(detector, part, lengths);
-        }
-      }
-      return nameVectorColumns({ ...ctx, name }, width, detector);
-    },
-    read(batch, names, used) {
-      const tags = names.length === 1 && names[0] === name && vectors.read(batch);
-      const texts = tags && joinItems(joinRows(tags), vectors, ['[', ', ', ']']);
-      if (texts) return [texts];
-      const parts = used.every((i) => names[i] === `${name}.${i}`) && vectors.read(batch);
-      return parts ? splitVectors(parts, used, batch.allocate) : records.read(batch, names, used);
-    },
-  };
-}
+export type Field = SchemaField<LeafBatch, SchemaNode>;
+type Node = FieldNode<LeafBatch, SchemaNode>;
 
 /** The item of a list and its levels. `kind`: of the item, if it is a scalar. */
 function describeList(node: SchemaNode) {
@@ -121,58 +57,60 @@ function expandSparkVectors(name: string, structs: readonly (Fields | null)[], l
   ];
 }
 
-/** The field of a struct that may hold Spark's vectors; undefined for other structs. */
-function findSparkField(ctx: Context, node: SchemaNode): Field | undefined {
-  const members = Object.fromEntries(node.children.map((child) => [child.element.name, child]));
-  const list = members['values'] && describeList(members['values']);
-  const { type } = members;
-  if (
-    ctx.rules.keepsWrappers ||
-    !list ||
-    !type ||
-    !isSparkVector({ ...members, type: 1, values: [] })
-  )
+type Lists = ListLevels & { readonly parts: readonly LeafRows[] };
+
+/** Undefined if some rows of the struct are not vectors of Spark, or its types are unusual. */
+function readSparkVectors(node: SchemaNode, batch: LeafBatch): Lists | undefined {
+  const findMember = (name: string) => node.children.find(({ element }) => element.name === name)!;
+  const [type, list] = [findMember('type'), describeList(findMember('values'))];
+  if (list?.kind !== 'number' || type.element.type !== 'INT32' || isRepeated(type))
     return undefined;
-  const isUsual = list.kind === 'number' && type.element.type === 'INT32' && !isRepeated(type);
-  if (!isUsual) return createRecordField(ctx, node);
-  const read = (batch: LeafBatch) => {
-    const types = joinValues(batch.readLeaf(type));
-    if (types.type === 'numbers' && types.values.every((code) => code === 1))
-      return batch.readLeaf(list.item);
-    return expandSparkVectors(nameNode(node), assembleValues(node, batch) as Fields[], list.filled);
-  };
-  return createVectorField(ctx, node, { ...list, read });
+  const types = joinValues(batch.readLeaf(type));
+  const parts =
+    types.type === 'numbers' && types.values.every((code) => code === 1)
+      ? batch.readLeaf(list.item)
+      : expandSparkVectors(nameNode(node), assembleValues(node, batch) as Fields[], list.filled);
+  return parts && { ...list, parts };
 }
 
-function findListField(ctx: Context, node: SchemaNode): Field | undefined {
-  const list = describeList(node);
-  if (list === undefined) return undefined;
-  const { item, kind } = list;
-  if (kind === 'json' || isVariant(item)) return createRecordField(ctx, node);
-  if (kind === 'number' || kind === 'bigint')
-    return createVectorField(ctx, node, { ...list, read: (batch) => batch.readLeaf(item) });
-  const records = createRecordField(ctx, node, () => false);
-  const { between = TAG_SEPARATOR } = ctx.rules;
+const toVectors = ({ parts, ...levels }: Lists, { allocate }: LeafBatch): Vectors => ({
+  measure: () =>
+    maxBy(parts, (part) => countItems(part, levels).reduce((a, b) => Math.max(a, b), 0), 0),
+  detectTags: (detector) =>
+    parts.every((part) => detectTags(detector, part, countItems(part, levels))),
+  split: (positions) => splitVectors(parts, positions, allocate),
+});
+
+function classifyNode(node: SchemaNode, list: ReturnType<typeof describeList>): Node['kind'] {
+  if (list?.kind === 'number' || list?.kind === 'bigint') return 'numbers';
+  if (list) return list.kind === 'json' || isVariant(list.item) ? 'dynamic' : 'list';
+  if (isLeaf(node)) return classifyLeaf(node) === 'json' ? 'dynamic' : 'scalar';
+  return isVariant(node) || unwrapMap(node) ? 'dynamic' : 'struct';
+}
+
+/** `leafCount`: of the whole file. */
+export function describeNode(node: SchemaNode, leafCount: number): Node {
+  const [leaves, list] = [listLeaves(node), describeList(node)];
+  const kind = classifyNode(node, list);
+  const readLists = (batch: LeafBatch) =>
+    list ? { ...list, parts: batch.readLeaf(list.item) } : readSparkVectors(node, batch);
   return {
-    node,
-    listNames: () => [nameNode(node)],
-    read(batch, names, used) {
-      const texts =
-        kind === 'text' && joinItems(joinRows(batch.readLeaf(item)), list, ['', between, '']);
-      return texts ? [texts] : records.read(batch, names, used);
+    source: node,
+    kind,
+    name: nameNode(node),
+    isLast: node.column + leaves.length === leafCount,
+    isNull: (list?.item ?? node).element.logical_type?.type === 'NULL',
+    isInstant: leaves.some(({ element }) => isInstantType(element)),
+    listMembers: () => node.children.map((child) => describeNode(child, leafCount)),
+    readScalars: (batch) => joinValues(batch.readLeaf(node)),
+    readValues: (batch) => assembleValues(node, batch),
+    openVectors(batch) {
+      const lists = readLists(batch);
+      return lists && toVectors(lists, batch);
+    },
+    joinItems(batch, punctuation) {
+      const lists = kind === 'list' && list?.kind !== 'text' ? undefined : readLists(batch);
+      return lists && joinItems(joinRows(lists.parts), lists, punctuation);
     },
   };
-}
-
-export function listFields(ctx: Context, node: SchemaNode): Field[] {
-  const field = findListField(ctx, node) ?? findSparkField(ctx, node);
-  if (field !== undefined) return [field];
-  const name = nameNode(node);
-  if (isLeaf(node) && classifyLeaf(node) !== 'json')
-    return [{ node, listNames: () => [name], read: (batch) => [joinValues(batch.readLeaf(node))] }];
-  // `flattenValue` may read the only member of "output" as a class.
-  const mayBeClass = name === 'output' && node.children.length === 1;
-  if (isLeaf(node) || isVariant(node) || unwrapMap(node) || mayBeClass)
-    return [createRecordField(ctx, node)];
-  return node.children.flatMap((child) => listFields(ctx, child));
 }

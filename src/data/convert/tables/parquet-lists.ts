@@ -92,7 +92,7 @@ export function splitVectors(
   }));
 }
 
-/** Joins the texts of each row's items, as bytes. An empty list has no brackets. Undefined if an item is missing. */
+/** Joins the texts of each row's items, as bytes. An empty list is missing. Undefined if an item is missing. */
 export function joinItems(
   rows: LeafRows,
   levels: ListLevels,
@@ -120,5 +120,9 @@ export function joinItems(
     if (lengths[row]! > 0) append(marks, 2);
   }
   const dictionary = { bytes: bytes.subarray(0, to), offsets };
-  return { type: 'strings', codes: lengths.map((_, row) => row), dictionary };
+  return {
+    type: 'strings',
+    codes: lengths.map((length, row) => (length > 0 ? row : -1)),
+    dictionary,
+  };
 }

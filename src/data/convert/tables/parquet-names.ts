@@ -1,5 +1,6 @@
 // Names the columns of a Parquet file, and assigns each to its field.
 import type { ColumnFile } from '../../columns/source.ts';
+import type { FieldNames } from './columns.ts';
 import type { LeafBatch } from './parquet-cursor.ts';
 import type { Field } from './parquet-fields.ts';
 import { assembleValues } from './parquet-records.ts';
@@ -7,7 +8,11 @@ import { nameNode, type SchemaNode } from './parquet-schema.ts';
 import { chooseFlatteningRules, flattenValue, mergeColumns } from './rows.ts';
 
 /** `owners`: see `TypedSource`. */
-export type ColumnNames = { readonly names: readonly string[]; readonly owners: readonly number[] };
+export type ColumnNames = {
+  readonly names: readonly string[];
+  readonly owners: readonly number[];
+  readonly emptyColumns?: readonly string[];
+};
 
 type Table = {
   /** The top-level nodes, in the order of the fields. */
@@ -54,18 +59,22 @@ async function restoreLegacyNames(
   );
   const needsOrder = known.length === 0 && isNested && table.fields.every(table.canScan);
   const names = needsOrder ? await listNamesByRows(source, table) : [...owners.keys()];
-  return { names, owners: names.map((name) => owners.get(name) ?? -1) };
+  return { ...current, names, owners: names.map((name) => owners.get(name) ?? -1) };
 }
 
 export async function nameColumns(source: ColumnFile, table: Table): Promise<ColumnNames> {
   if (source.names && source.owners) return { names: source.names, owners: source.owners };
-  const lists: (readonly string[])[] = [];
+  const lists: FieldNames[] = [];
   for (const field of table.fields)
     lists.push(
       table.canScan(field)
         ? await field.listNames(() => table.scan([field]))
-        : [nameNode(field.node)],
+        : { names: [nameNode(field.node)], emptyColumns: [] },
     );
-  const current = { names: lists.flat(), owners: lists.flatMap((list, i) => list.map(() => i)) };
+  const current = {
+    names: lists.flatMap(({ names }) => names),
+    owners: lists.flatMap(({ names }, i) => names.map(() => i)),
+    emptyColumns: lists.flatMap(({ emptyColumns }) => emptyColumns),
+  };
   return source.legacyTypes ? restoreLegacyNames(source, table, current) : current;
 }

@@ -3,7 +3,13 @@ import type { SchemaElement } from 'hyparquet';
 import { DAY_MS } from '../../../base/format-day.ts';
 import { convertBinary, isInstant, isShortDecimal, ticksPerMs } from '../../cells/logical-types.ts';
 import type { AllocateArray, ArrayType } from '../../columns/buffers.ts';
-import { buildColumn, simplifyColumn, toUtf8, type SimpleColumn } from '../../columns/transform.ts';
+import {
+  buildColumn,
+  formatBooleans,
+  simplifyColumn,
+  toUtf8,
+  type SimpleColumn,
+} from '../../columns/transform.ts';
 import type { StringColumn } from '../../columns/batch.ts';
 import type { Cell } from './cells.ts';
 import { createLeafConverter, getLeafType } from './parquet-types.ts';
@@ -12,7 +18,6 @@ import { createLeafConverter, getLeafType } from './parquet-types.ts';
 type PlainDecoder = (bytes: Uint8Array, count: number) => SimpleColumn;
 
 export const CUT_PAGE = 'a page ends before its values';
-const BOOLEANS = ['false', 'true'];
 export const JULIAN_DAY_OF_1970 = 2_440_588;
 
 function requireBytes(bytes: Uint8Array, size: number): void {
@@ -85,7 +90,7 @@ function decodeBooleans(bytes: Uint8Array, count: number): SimpleColumn {
   requireBytes(bytes, count / 8);
   const codes = new Int32Array(count);
   for (let i = 0; i < count; i++) codes[i] = (bytes[i >> 3]! >> (i & 7)) & 1;
-  return { type: 'strings', codes, dictionary: BOOLEANS };
+  return formatBooleans(codes);
 }
 
 /** Divides 64-bit integers by at most a million, exactly, and rounds towards zero. */

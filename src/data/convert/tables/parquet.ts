@@ -21,13 +21,14 @@ import {
 } from './parquet-cursor.ts';
 import { PageDecoder } from './parquet-decoder.ts';
 import { findUnsupported } from './parquet-encodings.ts';
-import { listFields, type Field } from './parquet-fields.ts';
+import { describeNode, type Field } from './parquet-fields.ts';
 import { nameColumns, type ColumnNames } from './parquet-names.ts';
 import { parquetMetadata, parquetSchema } from './parquet-packages.ts';
 import { locateChunk, type ColumnChunk } from './parquet-pages.ts';
 import { assignLevels, listLeaves, nameNode, type SchemaNode } from './parquet-schema.ts';
 import { assertShallow, findMetadataValue, resolveTypes } from './parquet-types.ts';
 import { chooseFlatteningRules } from './rows.ts';
+import { listFields } from './schema-fields.ts';
 
 type Table = {
   readonly file: ByteReader;
@@ -168,13 +169,13 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
   const isIndex = matchIndexColumns(
     legacyTypes ? undefined : findMetadataValue(metadata, 'pandas'),
   );
-  const ctx = { path, rules: chooseFlatteningRules(source), leaves: leaves.length };
+  const ctx = { path, rules: chooseFlatteningRules(source) };
   const ordered = nodes.toSorted(
     (a, b) => Number(isIndex(b.element.name)) - Number(isIndex(a.element.name)),
   );
-  const fields = ordered.flatMap((node) => listFields(ctx, node));
+  const fields = ordered.flatMap((node) => listFields(ctx, describeNode(node, leaves.length)));
   const table = { file, metadata, leaves, fields, groups };
-  const { names, owners } = await nameColumns(source, {
+  const { names, owners, emptyColumns } = await nameColumns(source, {
     nodes: ordered,
     fields,
     canScan: (field) => rows > 0 && isSupported(table, field),
@@ -186,6 +187,7 @@ export async function openParquet(source: ColumnFile): Promise<ColumnReader> {
   return {
     headings: names.map((name) => (isUnnamedIndex(name) ? '' : name)),
     width: names.length,
+    emptyColumns,
     isTable: () => true,
     describe() {
       const columns = metadata.row_groups.flatMap((group) => group.columns);

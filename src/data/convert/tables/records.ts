@@ -7,7 +7,7 @@ import { unsupportedFormatError } from '../errors.ts';
 import type { Cell } from './cells.ts';
 import type { RecordVisitor } from './columns.ts';
 import { decodeExtendedJson } from '../../cells/extended-json.ts';
-import { findNestedRows, type NestedRecords } from './json-object.ts';
+import { findNestedRows, isKnownRecord, type NestedRecords } from './json-object.ts';
 import {
   JSON_COMMENTS,
   reordersKeys,
@@ -21,6 +21,8 @@ import { flattenValue, mergeColumns, warnOfAmbiguousLabel, type FlatteningRules 
 type JsonSource = FlatteningRules & {
   readonly path: string;
   readonly readChunks: () => AsyncIterable<string> | Iterable<string>;
+  /** Applied to the strings that stand for long integers, and for the dates of Extended JSON. */
+  readonly mark?: (text: string) => string;
 };
 
 /** The text of a record, and the line it starts on. */
@@ -124,13 +126,13 @@ function notRowsError(path: string): SystemError {
 }
 
 function parse(
-  { path, keepsWrappers = false }: JsonSource,
+  { path, keepsWrappers = false, mark = String }: JsonSource,
   source: RecordText,
   text = source.text,
 ): object {
   try {
-    const record = JSON.parse(sanitizeJsonNumbers(text)) as object;
-    return keepsWrappers || !text.includes('"$') ? record : decodeExtendedJson(record);
+    const record = JSON.parse(sanitizeJsonNumbers(text, mark)) as object;
+    return keepsWrappers || !text.includes('"$') ? record : decodeExtendedJson(record, mark);
   } catch {
     throw invalidRecordError(path, source);
   }
@@ -167,7 +169,9 @@ async function findNestedRecords(json: JsonSource): Promise<NestedRecords | unde
   }
   if (only === undefined || !only.text.startsWith('{')) return undefined;
   const text = reordersKeys(only.text) ? markIntegerKeys(only.text) : only.text;
-  const nested = findNestedRows(parse(json, only, text) as Readonly<Record<string, unknown>>);
+  const object = parse(json, only, text) as Readonly<Record<string, unknown>>;
+  if (isKnownRecord(object, (name) => json.isListCell?.(name, []) === true)) return undefined;
+  const nested = findNestedRows(object);
   if (nested === 'several') throw notRowsError(json.path);
   return nested;
 }
@@ -206,6 +210,8 @@ export async function readRecords(json: JsonSource) {
     from === '' ? [] : [{ text: `${path}: read from the list "${from}"`, doubt: false }];
   return {
     names: named ? columns.names : undefined,
+    // Records without any key are written as one unnamed column.
+    emptyColumns: columns.names.length === 0 ? [''] : columns.emptyColumns,
     notes: [...sourceNotes, ...(named ? warnOfAmbiguousLabel(path, columns) : [])],
     async *rows() {
       for await (const [, fill] of records(rules, false)) yield columns.row(fill);

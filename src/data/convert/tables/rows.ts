@@ -4,23 +4,27 @@ import type { Cell } from './cells.ts';
 import { createColumnMerger, type MergedColumns, type RecordVisitor } from './columns.ts';
 import type { LoadNote, OpenTask } from '../../tasks.ts';
 import type { Fields } from '../../cells/extended-json.ts';
-import { selectListCells, TagDetector } from '../../cells/integer-tags.ts';
-import { isSparkVector, requireSparkVector } from '../../cells/lists.ts';
-import { formatList, formatListCell, isVectorItem } from '../../cells/values.ts';
+import { nameTagColumn, selectListCells, TagDetector } from '../../cells/integer-tags.ts';
+import { classifyNested, formatList, formatListCell } from '../../cells/values.ts';
 
 export type FlatteningRules = {
   /** Joins the items of a list of strings; by default they are tags (cells/lists.ts). */
   readonly between?: string | undefined;
   /** Reads the wrappers of Extended JSON and Spark's vectors as nested objects, as the model was trained. */
   readonly keepsWrappers?: boolean | undefined;
-  /** True if a column keeps its lists of numbers in one cell. If absent, `mergeColumns` finds the columns of tags. */
-  readonly isListCell?: ((name: string, list: readonly unknown[]) => boolean) | undefined;
+  /** True if a column keeps its lists of numbers in one cell. If undefined, its lists decide. */
+  readonly isListCell?:
+    | ((name: string, list: ArrayLike<unknown>) => boolean | undefined)
+    | undefined;
 };
 
-/** The rule that gives a file the known columns of a model, or of another file. */
+/** The rule that gives a file the known columns of a model, or of another file. A `nameTagColumn` is undecided. */
 export function matchListCells(knownColumns: Iterable<string>): FlatteningRules['isListCell'] {
   const cells = selectListCells(knownColumns);
-  return (name) => cells.has(stripKeyMarks(name));
+  return (marked) => {
+    const name = stripKeyMarks(marked);
+    return cells.has(name) || (cells.has(nameTagColumn(name)) ? undefined : false);
+  };
 }
 
 /** Lists of strings are words in documents, and purchased items, which may contain spaces, in ratings. */
@@ -34,10 +38,11 @@ export const chooseFlatteningRules = ({
   isListCell: knownColumns && matchListCells(knownColumns),
 });
 
-/**
- * Passes the cells of a value to `put`. An object or a vector gets one column per member (`size.width`, `x.0`). Any
- * other list becomes one text. @throws ERR_DATA for a vector of Spark that cannot be expanded
- */
+/** brain.js examples give their class as {"output": {"black": 1}}. */
+export const mayHoldClass = (name: string, members: number): boolean =>
+  name === 'output' && members === 1;
+
+/** Passes the cells of a value to `put`, in columns such as `size.width` and `x.0`. @throws ERR_DATA: see `classifyNested` */
 export function flattenValue(
   name: string,
   value: unknown,
@@ -48,24 +53,18 @@ export function flattenValue(
     put(name, value as Cell);
     return;
   }
-  const isVector = name !== '' && rules.keepsWrappers !== true && isSparkVector(value as Fields);
-  const content = isVector ? requireSparkVector(`"${name}"`, value as Fields) : value;
-  const list = ArrayBuffer.isView(content) ? [...(content as Float64Array)] : content;
-  if (Array.isArray(list) && !list.every(isVectorItem)) {
-    put(name, formatList(list, rules.between));
-    return;
-  }
-  if (Array.isArray(list) && rules.isListCell?.(name, list)) {
-    put(name, formatListCell(list));
-    return;
-  }
-  const members = Object.entries(list);
-  // brain.js examples give their class as {"output": {"black": 1}}.
-  const [[only, share] = ['', 0], ...others] = members;
-  if (name === 'output' && share === 1 && others.length === 0 && !Array.isArray(list)) {
-    put(name, stripKeyMarks(only));
-    return;
-  }
+  // A whole record is never a vector of Spark.
+  const nested = classifyNested(
+    value as Fields,
+    name === '' ? { keepsWrappers: true } : rules,
+    () => `"${name}"`,
+  );
+  if (nested.kind === 'list') return put(name, formatList([...nested.items], rules.between));
+  if (nested.kind === 'vector' && rules.isListCell?.(name, nested.items))
+    return put(name, formatListCell([...nested.items]) || null);
+  const members = Object.entries(nested.kind === 'record' ? nested.members : nested.items);
+  if (nested.kind === 'record' && mayHoldClass(name, members.length) && members[0]![1] === 1)
+    return put(name, stripKeyMarks(members[0]![0]));
   for (const [key, item] of members) {
     flattenValue(name === '' ? key : `${name}.${key}`, item, put, rules);
   }
@@ -81,18 +80,22 @@ export async function mergeColumns(
   scan: (rules: FlatteningRules, add: (record: RecordVisitor) => void) => Promise<void> | void,
 ): Promise<{ readonly columns: MergedColumns; readonly rules: FlatteningRules }> {
   const detectors = new Map<string, TagDetector>();
-  const observe = (name: string, list: readonly unknown[]) => {
+  const observe = (name: string, list: ArrayLike<unknown>) => {
+    const known = rules.isListCell?.(name, list);
+    if (known !== undefined) return known;
     if (!detectors.has(name)) detectors.set(name, new TagDetector());
     detectors.get(name)!.add(list);
     return false;
   };
   const merger = createColumnMerger(path);
-  await scan({ ...rules, isListCell: rules.isListCell ?? observe }, (record) => merger.add(record));
+  await scan({ ...rules, isListCell: observe }, (record) => merger.add(record));
   const tags = [...detectors]
     .filter(([, { hasTags }]) => hasTags)
     .map(([name]) => stripKeyMarks(name));
   if (tags.length === 0) return { columns: merger.end(), rules };
-  return mergeColumns(path, { ...rules, isListCell: matchListCells(tags) }, scan);
+  const isListCell = (name: string, list: ArrayLike<unknown>) =>
+    rules.isListCell?.(name, list) ?? tags.includes(stripKeyMarks(name));
+  return mergeColumns(path, { ...rules, isListCell }, scan);
 }
 
 /** Warns if the last column, the default label, is ambiguous because the records order their keys differently. */
