@@ -1,6 +1,7 @@
 // Properties of a load besides its values: test sets that match their training set, abort, progress, a free event
 // loop, memory.
-import { monitorEventLoopDelay } from 'node:perf_hooks';
+import { existsSync, readFileSync } from 'node:fs';
+import { createHistogram } from 'node:perf_hooks';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
@@ -195,13 +196,24 @@ test('progress does not count the chunks that are sampled for the spill policy',
   assert.is(reports.at(-1), big.length);
 });
 
+/** Elapsed time, without the time in which this thread has waited for a processor. Only Linux reports that. */
+function readUncontendedNs(): number {
+  const path = '/proc/thread-self/schedstat';
+  const waitedNs = existsSync(path) ? Number(readFileSync(path, 'latin1').split(' ')[1]) : 0;
+  return Math.round(1e6 * performance.now()) - waitedNs;
+}
+
 test('event loop p99 delay stays below 20 ms while 5 MB load in 2000 tasks', async () => {
   const path = put(host, big);
-  const lag = monitorEventLoopDelay({ resolution: 1 });
+  const lag = createHistogram();
   const mark = host.arena.mark();
-  lag.enable();
-  await loadSamples([path], {}, withChunks(host, 2500));
-  lag.disable();
+  let lastNs = readUncontendedNs();
+  const timer = setInterval(() => {
+    const nowNs = readUncontendedNs();
+    lag.record(Math.max(1, nowNs - lastNs));
+    lastNs = nowNs;
+  }, 1);
+  await loadSamples([path], {}, withChunks(host, 2500)).finally(() => clearInterval(timer));
   host.arena.release(mark);
   assert.ok(lag.percentile(99) / 1e6 < 20, `p99 ${lag.percentile(99) / 1e6} ms`);
 });

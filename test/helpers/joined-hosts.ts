@@ -21,9 +21,12 @@ type Through = (port: number) => Promise<number>;
  */
 const patient = { ...quick, silenceMs: 20_000, peerTimeoutMs: 60_000 };
 
-async function joinAll(hosts: readonly Host[], between: Through | undefined): Promise<void> {
+async function joinAll(
+  hosts: readonly Host[],
+  between: Through | undefined,
+  session: typeof patient,
+): Promise<void> {
   const { host, bind, secret, insecure, version, runId } = base;
-  const session = between === undefined ? patient : quick;
   const through = between ?? ((port: number) => Promise.resolve(port));
   const plain = { host, bind, secret, insecure, version, runId, session };
   const size = hosts.length;
@@ -47,12 +50,12 @@ test.after(async () => {
   await Promise.all([...idle.values()].map(closeAll));
 });
 
-async function open(threads: readonly number[], through: Through | undefined) {
+async function open(threads: readonly number[], through: Through | undefined, session = patient) {
   const hosts = threads.map(
     (count) => new Host({ threads: count, loaders: 1, variant: 'release', pushTimeoutMs: 10_000 }),
   );
   try {
-    if (hosts.length > 1) await joinAll(hosts, through);
+    if (hosts.length > 1) await joinAll(hosts, through, session);
     return hosts;
   } catch (error) {
     await closeAll(hosts);
@@ -69,7 +72,7 @@ export async function withNewCluster<T>(
   body: (hosts: readonly Host[]) => Promise<T>,
   through?: Through,
 ): Promise<T> {
-  const hosts = await open(threads, through);
+  const hosts = await open(threads, through, through && quick);
   try {
     return await body(hosts);
   } finally {
@@ -77,13 +80,17 @@ export async function withNewCluster<T>(
   }
 }
 
-/** The same hosts for every test of a file, with empty memories. No run may fail, unless `body` does. */
+/**
+ * The same hosts for every test of a file, with empty memories. No run may fail, unless `body` does. Only the call that
+ * opens them uses `through`.
+ */
 export async function withCluster<T>(
   threads: readonly number[],
   body: (hosts: readonly Host[]) => Promise<T>,
+  through?: Through,
 ): Promise<T> {
   const shape = threads.join('+');
-  const hosts = idle.get(shape) ?? (await open(threads, undefined));
+  const hosts = idle.get(shape) ?? (await open(threads, through));
   idle.delete(shape);
   let isKept = false;
   try {

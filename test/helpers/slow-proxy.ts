@@ -16,7 +16,8 @@ export function startSlowProxy(targetPort: number, link: SlowLink): Promise<Slow
     sockets.add(from);
     let previous = Promise.resolve();
     const later = (act: () => void) => {
-      const delay = sleep(link.delayMs + link.prng.uniform() * link.jitterMs);
+      const ms = link.delayMs + link.prng.uniform() * link.jitterMs;
+      const delay = ms > 0 ? sleep(ms) : undefined;
       previous = Promise.all([previous, delay]).then(act);
     };
     from.setNoDelay(true);

@@ -7,12 +7,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { defineSamples, load, run, train } from '../../src/index.ts';
+import { createBreakpoint } from '../helpers/breakpoint.ts';
 import {
   lastEvent,
   listLeftovers,
   packageFolder,
   perpetuum,
-  start,
   withFolder,
 } from '../helpers/command.ts';
 import { serveFiles, type FileServer } from '../helpers/file-server.ts';
@@ -166,10 +166,11 @@ test('a killed run resumes from its checkpoint in a bucket', () =>
   withServer(async ({ server, folder }) => {
     const data = join(packageFolder, 'examples/data/digits.csv.gz');
     const line = ['train', 'kmeans', data, '--clusters', '30', '--restarts', '20', '--json'];
-    const saved = ['--checkpoint', 's3://bucket/state', '--checkpoint-interval', '0.05s'];
+    const saved = ['--checkpoint', 's3://bucket/state', '--checkpoint-interval', '0.01s'];
     const states = () =>
       [...server.files.keys()].filter((path) => path.startsWith('/bucket/state/'));
-    const { child, ended } = start([...line, ...saved], folder);
+    const breakpoint = createBreakpoint(folder, { checkpoints: 1 });
+    const { child, ended } = breakpoint.start([...line, ...saved]);
     while (child.exitCode === null && !states().some((path) => path.endsWith('.state'))) {
       await sleep(10);
     }

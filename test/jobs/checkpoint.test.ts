@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { createBreakpoint } from '../helpers/breakpoint.ts';
 import { lastEvent, packageFolder, perpetuum, start, withFolder } from '../helpers/command.ts';
 import { listChildProcesses } from '../../src/tools/report/run-command.ts';
 import { longTest } from '../helpers/long.ts';
@@ -11,9 +12,8 @@ import { longTest } from '../helpers/long.ts';
 const data = join(packageFolder, 'examples/data/digits.csv.gz');
 const kmeans = ['train', 'kmeans', data, '--clusters', '30', '--json'];
 const line = [...kmeans, '--restarts', '16'];
-/** Outlasts the start of another process. */
-const longLine = [...kmeans, '--restarts', '40'];
-const often = ['--checkpoint', 'state', '--checkpoint-interval', '0.05s'];
+const endlessLine = [...kmeans, '--restarts', '999'];
+const often = ['--checkpoint', 'state', '--checkpoint-interval', '0.01s'];
 
 /** Oldest first. */
 const listStates = (folder: string) => {
@@ -37,7 +37,8 @@ async function trainAndKill(
   saved: readonly string[] = often,
 ): Promise<void> {
   const before = new Set(listStates(folder));
-  const { child, ended } = start([...line, ...saved, '--threads', `${threads}`], folder);
+  const breakpoint = createBreakpoint(folder, { checkpoints: 1 });
+  const { child, ended } = breakpoint.start([...line, ...saved, '--threads', `${threads}`]);
   let over = false;
   void ended.then(() => (over = true));
   while (!over && listStates(folder).every((name) => before.has(name))) await sleep(10);
@@ -80,10 +81,12 @@ test('checkpoint: a run killed twice resumes with different thread counts', () =
 
 test('checkpoint: the folder is locked against other runs from the start', () =>
   withFolder(async (folder) => {
-    const first = start([...longLine, '--checkpoint', 'state'], folder);
+    const breakpoint = createBreakpoint(folder);
+    const first = breakpoint.start([...line, '--checkpoint', 'state']);
     const lock = join(folder, 'state', '.training.lock');
     while (!existsSync(lock)) await sleep(10);
-    const second = await perpetuum([...longLine, '--checkpoint', 'state', '--seed', '7'], folder);
+    const second = await perpetuum([...line, '--checkpoint', 'state', '--seed', '7'], folder);
+    breakpoint.release();
     assert.is(second.code, 2);
     assert.match(second.err, /--checkpoint \S*state: in use by process \d+ on .*/);
     assert.is((await first.ended).code, 0);
@@ -131,16 +134,18 @@ test('checkpoint: SIGUSR1 writes one, and the run continues', () =>
   withFolder(async (folder) => {
     if (process.platform === 'win32') return;
     const rarely = ['--checkpoint', 'state', '--checkpoint-interval', '1h', '--threads', '1'];
-    const run = start([...longLine, ...rarely], folder);
+    const run = start([...endlessLine, ...rarely], folder);
     await run.waitForText('"clock"');
     assert.equal(listStates(folder), []);
+    let err = '';
+    run.child.stderr!.on('data', (text: Buffer) => (err += text.toString()));
     run.child.kill('SIGUSR1');
-    while (run.child.exitCode === null && listStates(folder).length === 0) await sleep(10);
-    await sleep(100);
+    while (run.child.exitCode === null && !err.includes('saved to')) await sleep(10);
     run.child.kill('SIGINT');
     const ended = await run.ended;
     assert.is(ended.code, 130, `it went on: ${ended.err}`);
     assert.match(ended.err, /checkpoint after pass \d+ saved to state/);
+    assert.ok(listStates(folder).length > 0);
   }));
 
 longTest('checkpoint: writing 100 checkpoints of 12 MB does not leak memory', () =>

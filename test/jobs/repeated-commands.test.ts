@@ -9,7 +9,8 @@ import { attempt } from '../../src/base/attempt.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { diffIdentities, type Identity } from '../../src/jobs/checkpoint/identity.ts';
 import { listChildProcesses } from '../../src/tools/report/run-command.ts';
-import { isGone, perpetuum, start, withFolder } from '../helpers/command.ts';
+import { createBreakpoint } from '../helpers/breakpoint.ts';
+import { isGone, perpetuum, withFolder } from '../helpers/command.ts';
 import { createTestQueue } from '../helpers/concurrent-tests.ts';
 import { startLaunch } from '../helpers/launch.ts';
 import { all } from '../helpers/long.ts';
@@ -17,7 +18,7 @@ import { all } from '../helpers/long.ts';
 const training =
   'train mf ratings.csv --rank 8 --passes 40 --consistency bsp --partitions 2 --json';
 const launch = 'launch --local 2 --';
-const checkpoint = '--checkpoint-interval 0.01s --checkpoint';
+const checkpoint = '--checkpoint-interval 0.001s --checkpoint';
 
 const options = [
   `${checkpoint} state`,
@@ -76,7 +77,7 @@ async function killAndRepeat(given: string, folder: string): Promise<void> {
   const states = /--checkpoint (\S+)/.exec(line)?.[1];
   const hasState = () =>
     attempt(() => readdirSync(join(folder, states!)).some((name) => name.endsWith('.state')));
-  const first = start(words, folder);
+  const first = createBreakpoint(folder, { checkpoints: 1 }).start(words);
   await first.waitForText('"clock"');
   while (states !== undefined && first.child.exitCode === null && !hasState()) await sleep(2);
   const hosts = attempt(() => listChildProcesses(first.child.pid!)) ?? [];

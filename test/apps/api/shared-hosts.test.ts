@@ -193,8 +193,10 @@ test('a fit is rejected with the error that a callback, or its promise, throws',
   );
   assert.ok(await new Logistic({ threads: 1 }).fit(X, classes), 'the next fit works');
   const warned = new Promise((resolve) => process.once('warning', resolve));
-  const onProgress = (): unknown => new Promise((_, reject) => setTimeout(reject, 300, own));
+  let rejectLast: ((error: Error) => void) | undefined;
+  const onProgress = (): unknown => new Promise((_, reject) => (rejectLast = reject));
   await new Logistic({ threads: 1, onProgress }).fit(X, classes);
+  rejectLast!(own);
   assert.is(await warned, own, 'one that fails after the fit warns');
 });
 

@@ -1,5 +1,6 @@
 // Unauthenticated peers on the network of a run: what they can read on the wire, and the result of their connections.
 import { spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { built, startScript, withFolder, type ProcessResult } from '../../helpers/command.ts';
@@ -74,9 +75,10 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       const two = hosts.slice(0, 2);
       const third = hosts[2]!;
       const line = `mlr ${digits} --solver sgd --consistency bsp --threads 1`;
-      const long = `${line} --passes 1000000 --deadline 50`;
+      // This program mostly sleeps, and leaves the processors to the peers with their short timeouts.
+      const long = `${built('straggling-program.js')} ${digits} --consistency bsp --threads 1 --sleep 50 --passes 1000000`;
       const ranks = startRanks(two, long, `--secret ${secret}`);
-      await ranks[0]!.waitForText('"clock":13');
+      await ranks[0]!.waitForText('"clock"');
 
       const master = { host: hosts[0]!.address, port };
       const runId = `options-${master.host}:${port}`;
@@ -125,7 +127,7 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       let clocks = 0;
       ranks[0]!.child.stdout?.on('data', () => (clocks += 1));
       const since = clocks;
-      await new Promise((resolve) => setTimeout(resolve, 1000));
+      await Promise.race([once(ranks[0]!.child.stdout!, 'data'), ranks[0]!.ended]);
       assert.ok(clocks > since, 'the run goes on');
       ranks[1]!.child.kill('SIGINT');
       const [zero, one] = await Promise.all(ranks.map(({ ended }) => ended));

@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createPrng } from '../../../src/base/prng.ts';
+import { createBreakpoint } from '../../helpers/breakpoint.ts';
 import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
 import {
   listPids,
@@ -109,18 +110,23 @@ test('network: mf on 2 hosts matches the single-host model', async () => {
   });
 });
 
-/** Disturbs the network in the middle of a run, for a while. */
+/** Disturbs the network in the middle of a run, for a while. The run waits until the first `await` of `disturb`. */
 async function disturbed(
   size: number,
   disturb: (last: NetHost) => Promise<void>,
 ): Promise<Result['links']> {
-  const line = mlr('bsp', 15);
+  const line = mlr('bsp', all ? 15 : 3);
   const { modelHash } = await runSingleHost(line);
   let links: Result['links'] = [];
-  await withHosts(size, async (hosts, secret) => {
-    const ranks = startRanks(hosts, line, secret);
+  await withHosts(size, async (hosts, secret, folder) => {
+    const breakpoint = createBreakpoint(folder, { clock: 20 });
+    const preload = ['env', `NODE_OPTIONS=${breakpoint.nodeOption}`];
+    const held = hosts.with(0, { ...hosts[0]!, within: [...hosts[0]!.within, ...preload] });
+    const ranks = startRanks(held, line, secret);
     await ranks[0]!.waitForText('"clock":13');
-    await disturb(hosts.at(-1)!);
+    const disturbance = disturb(hosts.at(-1)!);
+    breakpoint.release();
+    await disturbance;
     const result = await awaitResult(ranks);
     assert.is(result.modelHash, modelHash);
     ({ links } = result);

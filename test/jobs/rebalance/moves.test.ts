@@ -13,8 +13,10 @@ import type { LooseModel } from '../../../src/models/core/model.ts';
 import { findModel } from '../../../src/models/registry.ts';
 import { trainJob } from '../../../src/jobs/train.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
+import { createTestPrng } from '../../helpers/lab.ts';
 import { some } from '../../helpers/long.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
+import { startSlowProxy, type SlowProxy } from '../../helpers/slow-proxy.ts';
 import { smallData } from '../../helpers/small-data.ts';
 
 const files = smallData('moves');
@@ -30,14 +32,32 @@ function moveTwice({ shares: before, moves }: Situation): Move | undefined {
   return shares && { before, shares, speeds: [1, 1] };
 }
 
+/**
+ * The hosts talk through this thread, with a delay until the first move. A proposal takes two round trips and a training
+ * many more, so it cannot end before the balancer, which also runs on this thread, has had its turn.
+ */
+const link = { delayMs: 0, jitterMs: 0, prng: createTestPrng(1) };
+const proxies: SlowProxy[] = [];
+test.after(() => proxies.forEach((proxy) => proxy.close()));
+
+const withHosts = <T>(body: (hosts: readonly Host[]) => Promise<T>) =>
+  withCluster([1, 2], body, async (port) => {
+    const proxy = await startSlowProxy(port, link);
+    proxies.push(proxy);
+    return proxy.port;
+  });
+
 function train(line: string, policy = moveTwice, onMove?: (host: Host) => void) {
-  return withCluster([1, 2], async (hosts) => {
+  link.delayMs = line.includes('--no-rebalance') ? 0 : 10;
+  return withHosts(async (hosts) => {
     const events: JobEvent[] = [];
     const jobs = hosts.map(async (host) => {
       const hooks: JobHooks = {
         onEvent(event) {
           events.push(event);
-          if (event.kind === 'rebalance') onMove?.(host);
+          if (event.kind !== 'rebalance') return;
+          link.delayMs = 0;
+          onMove?.(host);
         },
         signal: new AbortController().signal,
         // The next test uses the same threads.
@@ -157,7 +177,7 @@ test('a host that loads slowly loses rows before the training begins', async () 
     const balancer = (await openBalancer({ job, model, host, hooks, world: host.world }))!;
     return balancer.repeat(async ({ shares }, own) => shares ?? balancer.load(own, read));
   };
-  for (const shares of await withCluster([1, 2], (hosts) => Promise.all(hosts.map(load))))
+  for (const shares of await withHosts((hosts) => Promise.all(hosts.map(load))))
     assert.equal(shares, [14, 2]);
 });
 
