@@ -44,6 +44,12 @@ const ordinary: Readonly<Record<string, Lines>> = {
   'a sign and a space': listRows(30, (i) => (i % 5 === 0 ? '# of seats' : 'direct')),
   'a sign and a quoted comma': rows.with(3, '#1002,"1,200",5'),
   'a product named like a subtotal': plans,
+  'a bundle at the price of its parts': upTo(30).map(
+    (i) => ['Basic,12,19.99', 'Protect,12,69.99', 'Total Protect,12,89.98'][i % 3]!,
+  ),
+  'a product at the price of another': upTo(30).map(
+    (i) => ['Basic,1,5.25', 'Protect,12,69.99', 'Total Protect,12,69.99'][Math.floor(i / 10)]!,
+  ),
   'a subtotal of one row': ['Protect,2,5', 'Total Protect,2,5', ...rows],
   'a sum of two rows by chance': ['Protect,1,1', 'Protect,1,2', 'Total Protect,2,3', ...rows],
   'a last row named Total': [...rows, 'Total,3,20'],
@@ -67,6 +73,13 @@ for (const [name, lines] of Object.entries(ordinary)) {
 
 test('a first row with words in numeric columns is not a row of units', async () => {
   assert.is((await read([header, 'Bob,absent,sick', ...rows])).shape[0], 31);
+});
+
+test('a row with one odd cell after a blank line does not begin a second table', async () => {
+  const lines = upTo(20)
+    .map((i) => `W${i},${i % 7}`)
+    .toSpliced(9, 0, '', 'Bob,unknown');
+  assert.is((await read(['name,age', ...lines])).shape[0], 21);
 });
 
 const small = listGroups([12, 1, 17]);

@@ -2,7 +2,7 @@
 // with a list of numbers, as in `6,51 38 38 …,Training`, gets a column for each. The tidy stage has the other layouts.
 import { isVectorText, LONG_VECTOR, splitVectorText } from '../cells/lists.ts';
 import { detectSplitRole } from '../convert/splits.ts';
-import { selectFilledCells, type CellRows } from './cells.ts';
+import { isFilled, selectFilledCells, type CellRows } from './cells.ts';
 import type { Dialect, TableRewriter } from './table-lines.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { upTo } from '../../base/lists.ts';
@@ -67,6 +67,7 @@ function detectListLayout(dialect: Dialect, task: ProbeTask): TableRewriter | un
   const numbered = upTo(count).map((i) => `${columnName(column)}.${i}`);
   const splitNote = `"${columnName(splitColumn)}" marks the dataset split and is dropped`;
   const listNote = `the ${count} numbers in each cell of "${columnName(column)}" become one column each`;
+  let uneven = 0;
   return {
     was: 'a table of lists',
     names: [...numbered, ...others.map(columnName)],
@@ -74,8 +75,13 @@ function detectListLayout(dialect: Dialect, task: ProbeTask): TableRewriter | un
     firstLine: first.number,
     take(cells, write) {
       const numbers = splitNumberCell(cells[column] ?? '');
+      if (numbers.length !== count && isFilled(cells[column] ?? '')) uneven++;
       const values = numbered.map((_, i) => (numbers.length === count ? numbers[i] : ''));
       write([...values, ...others.map((i) => cells[i])]);
+    },
+    end() {
+      const what = `${uneven} cells of "${columnName(column)}" do not have ${count} numbers`;
+      return uneven === 0 ? [] : [`${task.path}: ${what}, and are read as missing`];
     },
   };
 }

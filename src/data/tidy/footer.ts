@@ -10,6 +10,7 @@
 import { classifyCell, isAmount, isFilled } from '../probe/cells.ts';
 import type { HeadLine } from '../probe/head.ts';
 import type { Dialect } from '../probe/table-lines.ts';
+import { findIndices } from '../../base/lists.ts';
 
 /** Matches "Source: our shops" and "* estimated", but not "Source cable" or "*12x". */
 const NOTE =
@@ -27,7 +28,7 @@ export const isBlank = ({ line }: Pick<Row, 'line'>) => !/[^\s",;|]/.test(line.t
  * True if a row looks like a header: all its cells are distinct texts, at least one is in a numeric column, and none repeats a
  * value from its column above.
  */
-function looksLikeHeader({ cells }: Row, above: readonly Row[]): boolean {
+function looksLikeHeader({ cells }: Row, above: readonly Row[], next: Row): boolean {
   const filled = cells.filter(isFilled);
   if (
     new Set(filled).size < Math.max(2, filled.length) ||
@@ -37,10 +38,14 @@ function looksLikeHeader({ cells }: Row, above: readonly Row[]): boolean {
   const isKnown = (cell: string, column: number) =>
     isFilled(cell) && above.some((row) => row.cells[column] === cell);
   if (cells.some(isKnown)) return false;
-  return cells.some((cell, column) => {
+  const misfits = findIndices(cells, (cell, column) => {
     const numbers = above.map((row) => row.cells[column] ?? '').filter(isFilled);
     return isFilled(cell) && numbers.length > 0 && numbers.every(isAmount);
   });
+  // One odd cell does not make a full row a header: Bob,unknown.
+  const isFull = filled.length === above[0]!.cells.length;
+  if (misfits.length === 1 && isFull) return classifyCell(next.cells[misfits[0]!] ?? '') === 'text';
+  return misfits.length > 0;
 }
 
 /** True if the blank line above row `at` is no boundary: the row has all cells, and other rows have such lines, too. */
@@ -59,7 +64,9 @@ const findSecondTable = (rows: readonly Row[], names: readonly string[]) =>
     if (isSpacing(rows, i)) return false;
     const isRepeated = row.cells.every((cell, column) => cell === (names[column] ?? ''));
     return (
-      !isRepeated && !isBlank(next) && looksLikeHeader(row, rows.slice(0, i).slice(-SAMPLE_ROWS))
+      !isRepeated &&
+      !isBlank(next) &&
+      looksLikeHeader(row, rows.slice(0, i).slice(-SAMPLE_ROWS), next)
     );
   });
 

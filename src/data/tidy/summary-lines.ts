@@ -1,7 +1,7 @@
 // Finds the totals and the footer of a text file. Its first and last lines decide whether all rows are added up, so an
 // ordinary table costs no further pass.
 import { limits } from '../../base/limits.ts';
-import { splitCells, type CellRows } from '../probe/cells.ts';
+import { isText, splitCells, type CellRows } from '../probe/cells.ts';
 import { readFirstAndLastLines, readLineRange, type FileHead } from '../probe/head.ts';
 import type { Dialect } from '../probe/table-lines.ts';
 import { isCommentLine } from './comments.ts';
@@ -98,6 +98,7 @@ function warnOfUnprovenTotal({ head, closing }: Body, dropped: readonly Row[]): 
       label !== undefined &&
       !label.group &&
       !label.isMean &&
+      !cells.some((cell, at) => at !== label.column && isText(cell)) &&
       !dropped.some((other) => other.line.at === line.at)
     );
   });

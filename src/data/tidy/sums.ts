@@ -4,8 +4,9 @@ import { parseNumber, parseNumberLenient } from '../cells/numbers.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import { findNumericColumns, selectFilledCells, type CellRows } from '../probe/cells.ts';
 
-/** For each numeric column: its sum, its count of numbers, and how many of them are not 0. */
+/** For each numeric column: its sum, its count of numbers, how many of them are not 0, and their sum of squares. */
 export type Tally = Float64Array;
+const TALLY_FIELDS = 4;
 export type Adder = ReturnType<typeof createAdder>;
 
 /** A matching sum scores a point for each nonzero addend, and for each digit beyond two. Fewer points may be chance. */
@@ -34,15 +35,15 @@ function describeColumn(sample: CellRows, at: number, delimiter: string) {
   const decimal = commas > points || (commas === points && delimiter === ';') ? ',' : '.';
   const values = cells.map((cell) => parseAddend(cell, decimal)).filter(Number.isFinite);
   const [least, largest] = [minBy(values, Number), maxBy(values, Number)];
-  const [spread, isSigned] = [largest - least, least * largest < 0];
-  return { at, decimal, spread, isSigned, distinct: new Set(values).size } as const;
+  const isSigned = least * largest < 0;
+  return { at, decimal, isSigned, distinct: new Set(values).size } as const;
 }
 
 type NumericColumn = ReturnType<typeof describeColumn>;
 
 /** The evidence of one cell; −1 if it differs, and undefined if it says nothing. */
 function weighCell(cell: string, column: NumericColumn, tally: Tally, isMean: boolean) {
-  const [sum = 0, count = 0, addends = 0] = tally;
+  const [sum = 0, count = 0, addends = 0, squares = 0] = tally;
   const value = parseAddend(cell, column.decimal);
   if (Number.isNaN(value) || (value === 0 && addends === 0)) return undefined;
   const size = Math.abs(value);
@@ -56,8 +57,11 @@ function weighCell(cell: string, column: NumericColumn, tally: Tally, isMean: bo
     return digits + (column.isSigned && digits < 2 ? 2 : addends);
   }
   if (count < 2 || Math.abs(sum / count - value) > unit / 2 + EPSILON) return -1;
+  const variance = squares / count - (sum / count) ** 2;
+  if (variance <= EPSILON * size ** 2) return undefined;
+  const spread = Math.sqrt(12 * variance);
   // An ordinary cell is the mean with a probability of about unit / spread.
-  return 1.5 * Math.log10(Math.max(1, column.spread / unit));
+  return 1.5 * Math.log10(Math.max(1, spread / unit));
 }
 
 /** `sample`: rows that show which columns have numbers, and how they are written. */
@@ -70,18 +74,20 @@ export function createAdder(sample: CellRows, delimiter: string) {
     columns.map(({ at, decimal }) => parseAddend(cells[at] ?? '', decimal));
   const weighCells = (cells: readonly string[], tally: Tally, isMean: boolean) =>
     columns.flatMap(
-      (column, i) => weighCell(cells[column.at] ?? '', column, tally.subarray(3 * i), isMean) ?? [],
+      (column, i) =>
+        weighCell(cells[column.at] ?? '', column, tally.subarray(TALLY_FIELDS * i), isMean) ?? [],
     );
   return {
     parse,
-    create: (): Tally => new Float64Array(3 * columns.length),
+    create: (): Tally => new Float64Array(TALLY_FIELDS * columns.length),
     add(tally: Tally, values: readonly number[]): void {
       for (let i = 0; i < values.length; i++) {
         const value = values[i]!;
         if (Number.isNaN(value)) continue;
-        tally[3 * i]! += value;
-        tally[3 * i + 1]! += 1;
-        if (value !== 0) tally[3 * i + 2]! += 1;
+        tally[TALLY_FIELDS * i]! += value;
+        tally[TALLY_FIELDS * i + 1]! += 1;
+        if (value !== 0) tally[TALLY_FIELDS * i + 2]! += 1;
+        tally[TALLY_FIELDS * i + 3]! += value * value;
       }
     },
     /** The evidence that a row summarizes the tallied rows: 0 if it does trivially, and negative if it does not. */
@@ -89,7 +95,9 @@ export function createAdder(sample: CellRows, delimiter: string) {
       const all = weighCells(cells, tally, isMean);
       const matches = all.filter((points) => points >= 0);
       const evidence = sumBy(matches);
-      const isMatch = 2 * matches.length >= all.length || evidence >= EVIDENCE_STRONG;
+      const lead = 2 * matches.length - all.length;
+      const isMatch =
+        lead > 0 || all.length === 0 || evidence >= (lead === 0 ? EVIDENCE_MIN : EVIDENCE_STRONG);
       return isMatch && parse(cells).some(Number.isFinite) ? evidence : -1;
     },
     /** True if most numbers of a row match, and one is the exact sum of many distinct values. */
@@ -98,7 +106,7 @@ export function createAdder(sample: CellRows, delimiter: string) {
       const isExact = (value: number, i: number) =>
         columns[i]!.distinct > UNLABELED_ADDENDS &&
         !columns[i]!.isSigned &&
-        Math.abs(tally[3 * i]! - value) <= EPSILON * value;
+        Math.abs(tally[TALLY_FIELDS * i]! - value) <= EPSILON * value;
       return (
         2 * all.filter((points) => points >= 0).length > all.length && parse(cells).some(isExact)
       );

@@ -61,15 +61,23 @@ function createGroups(adder: Adder, sample: CellRows) {
  * A label marks totals only if all its rows add up. The subtotals of a column share their evidence, so that a group of
  * one row has one, too. A plain "Total" that recurs is a category, as in male, female, total.
  */
-function selectProven<Row>(candidates: readonly Candidate<Row>[]): Row[] {
+function selectProven<Row extends TableRow>(
+  candidates: readonly Candidate<Row>[],
+  adder: Adder,
+): Row[] {
   const pools = groupBy(candidates, ({ column, group }) => `${column} ${group === undefined}`);
   return [...pools.values()].flatMap((pool) => {
-    const proven = [...groupBy(pool, ({ text }) => text).values()]
+    const labels = [...groupBy(pool, ({ text }) => text).values()];
+    const proven = labels
       .filter((rows) => rows.length === 1 || rows[0]!.group !== undefined)
-      .filter((rows) => rows.every(({ evidence }) => evidence >= 0))
-      .flat();
-    const isProven = sumBy(proven, ({ evidence }) => evidence) >= EVIDENCE_MIN;
-    return isProven ? proven.map(({ row }) => row) : [];
+      .filter((rows) => rows.every(({ evidence }) => evidence >= 0));
+    // Rows with the same numbers count once, as for a bundle that costs the sum of two other products.
+    const distinct = new Map(
+      proven.flat().map(({ row, evidence }) => [adder.parse(row.cells).join(), evidence]),
+    );
+    // Among many labels, some match by chance.
+    const needed = EVIDENCE_MIN * Math.max(1, labels.length - proven.length);
+    return sumBy([...distinct.values()]) >= needed ? proven.flat().map(({ row }) => row) : [];
   });
 }
 
@@ -114,10 +122,11 @@ export function findTotals<Row extends TableRow>(
   const weighed = candidates.map((candidate) => {
     const { row, isMean, evidence } = candidate;
     const group = groups.find(candidate);
+    if (candidate.group && group === undefined) return candidate;
     const late = adder.weigh(row.cells, group ?? unlabeled, isMean) * (group ? 1 : WHOLE_FACTOR);
     return { ...candidate, evidence: Math.max(evidence, late) };
   });
-  const totals = new Set(selectProven(weighed));
+  const totals = new Set(selectProven(weighed, adder));
   if (last && adder.isExactSum(last.row.cells, above) && hasNewTexts(sample)) totals.add(last.row);
   return totals;
 }
