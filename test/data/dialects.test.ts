@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { probeFile } from '../../src/data/probe/probe.ts';
-import type { CsvShape } from '../../src/data/probe/shapes.ts';
+import type { CsvShape, Probe } from '../../src/data/probe/shapes.ts';
 import type { ProbeTask } from '../../src/data/tasks.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-dialects-'));
@@ -18,9 +18,16 @@ function detectDialect(lines: readonly string[] | string | Buffer, said: ProbeOp
   writeFileSync(path, Array.isArray(lines) ? `${lines.join('\n')}\n` : (lines as string | Buffer));
   const result = probeFile({ kind: 'probe', purpose: 'samples', path, ...said });
   assert.is(result.kind, 'probe', JSON.stringify(result));
-  const found = (result as { readonly probe: { readonly dataLine: number } }).probe;
-  const { fields, names, doubts, delimiter } = (found as unknown as { shape: CsvShape }).shape;
-  return { fields, names, row: found.dataLine, doubts, delimiter: String.fromCharCode(delimiter) };
+  const found = (result as { readonly probe: Probe }).probe;
+  const { fields, names, doubts, delimiter } = found.shape as CsvShape;
+  const warnings = [...found.tidying!.notes, ...doubts];
+  return {
+    fields,
+    names,
+    row: found.dataLine,
+    doubts: warnings,
+    delimiter: String.fromCharCode(delimiter),
+  };
 }
 
 const model = { names: ['town', 'price'], columns: [2, 1] };

@@ -52,6 +52,13 @@ const ordinary: Readonly<Record<string, Lines>> = {
   ),
   'a subtotal of one row': ['Protect,2,5', 'Total Protect,2,5', ...rows],
   'a sum of two rows by chance': ['Protect,1,1', 'Protect,1,2', 'Total Protect,2,3', ...rows],
+  'a mean of two rows by chance': [
+    'mean,3,11',
+    'poor,66.5,138',
+    'poor,4,13',
+    'average,35.25,75.5',
+    ...rows,
+  ],
   'a last row named Total': [...rows, 'Total,3,20'],
   'a last row named average': [...rows, 'average,12,'],
   'a total of zeros': [...upTo(20).map((i) => `W${i},0,0`), 'Total,0,0'],

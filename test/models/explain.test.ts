@@ -68,7 +68,8 @@ test('explain: ignores a totals row at the end of a table', async () => {
   ];
   const out = join(folder, 'prices');
   await trainOn('lasso', { data: plain, out });
-  assert.equal(await explainFile(out, summed), await explainFile(out, plain));
+  const rowCounts = { read: flats.length + 1, used: flats.length, skipped: { total: 1 } };
+  assert.equal(await explainFile(out, summed), { ...(await explainFile(out, plain)), rowCounts });
 });
 
 test('explain: rows without a label are not counted as wrong', async () => {

@@ -19,6 +19,7 @@ import type { SamplesOptions } from '../load/sample-options.ts';
 import { positionedError } from '../parse/codes.ts';
 import { sumBy, findIndices } from '../../base/lists.ts';
 import { createLineNormalizer } from '../convert/normalize-lines.ts';
+import { selectTidyRules } from '#readers/data/tidy/stage';
 
 export type ListedImage = NamedFile & {
   /** Its row has no label. */
@@ -94,7 +95,7 @@ async function readTableRows(
   path: string,
   options: SamplesOptions,
   find: ImageFinder,
-): Promise<readonly TableRow[]> {
+): Promise<{ readonly rows: readonly TableRow[]; readonly note?: string }> {
   const { text } = await readDocument(path, path, options.encoding);
   const plain = (delimiter?: string) => {
     const { push, end } = createLineNormalizer(path, delimiter);
@@ -106,13 +107,8 @@ async function readTableRows(
   const lines = attempt(() => plain(delimiter)) ?? plain();
   const all = lines.map((line, i) => ({ line: i + 1, cells: splitCells(line, delimiter) }));
   const rows = all.filter(({ cells }) => cells.some(hasText));
-  // In a table of several columns, a leading or trailing line with a single cell is a title or a note.
-  const isWide = ({ cells }: TableRow) => cells.filter(hasText).length > 1;
   const isImage = (cell: string) => imageNamePattern.test(cell) || find(cell).length > 0;
-  const isRow = (row: TableRow) => isWide(row) || row.cells.some(isImage);
-  return rows.some(isWide)
-    ? rows.slice(rows.findIndex(isRow), rows.findLastIndex(isRow) + 1)
-    : rows;
+  return selectTidyRules(options)?.trimImageList(rows, isImage) ?? { rows };
 }
 
 /** The cells of a line, and its 1-based line number. */
@@ -179,7 +175,7 @@ export async function readImageList(
   const find = acceptBackslashes(
     folder === undefined ? createRelativeFinder(dirname(path)) : await createFolderFinder(folder),
   );
-  const rows = await readTableRows(path, options, find);
+  const { rows, note } = await readTableRows(path, options, find);
   const file = findFileColumn(rows, find);
   if (file < 0) {
     if (folder === undefined) return undefined;
@@ -207,6 +203,7 @@ export async function readImageList(
     const rule = `${path}: an image model has one target, but the table has several candidates`;
     throw new SystemError('ERR_DATA', `${rule} (${names.join(', ')}); choose one with --label`);
   }
+  if (note !== undefined) warn(`${path}: ${note}`);
   return listed.map((row): ListedImage => {
     const name = row.cells[file] ?? '';
     const [image, other] = find(name);

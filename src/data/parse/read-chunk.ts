@@ -12,7 +12,7 @@ import { clearLines } from '#readers/data/tidy/clear-lines';
 const LINE_FEED = 10;
 
 /** The end of a chunk's last line is searched in steps of this size. */
-export const REST_BYTES = 32 * 1024;
+const REST_BYTES = 32 * 1024;
 
 /** Start of the line that contains the byte before `end`. */
 function findLastLineStart(bytes: Buffer, begin: number, end: number): number {

@@ -80,7 +80,7 @@ const quotedCellPatterns: Readonly<Record<string, RegExp>> = {
   '\t': /[ \ufeff]*"((?:[^"]|"")*)" */y,
 };
 
-export const selectQuotedCellPattern = (delimiter: string): RegExp =>
+const selectQuotedCellPattern = (delimiter: string): RegExp =>
   quotedCellPatterns[delimiter] ?? /[ \t\ufeff]*"((?:[^"]|"")*)"[ \t]*/y;
 
 /** The cells of a line, without quotes and the blanks around them. */

@@ -8,12 +8,14 @@
 //   repeated-headers.ts  copies of the header in concatenated files
 //   pivot.ts             fills down the groups of a pivot table
 //   reshape.ts           transposed tables, and lines in quotes
+//   image-list.ts        titles and notes of a table that lists images
 //   merged-cells.ts      merged cells of a workbook
 //
 // A probe gets the rules from `selectTidyRules`, and records their findings as `Probe.tidying`. The steps after the
 // probe (clear-lines.ts, repeated-headers.ts) run only for a file that has this record.
 import { separateComments } from './comments.ts';
 import { findMetadataLines, joinHeaderLines } from './header-lines.ts';
+import { trimImageList } from './image-list.ts';
 import { createMarginFilter } from './margins.ts';
 import { detectPivotLayout } from './pivot.ts';
 import { detectQuotedLayout, detectTransposedLayout } from './reshape.ts';
@@ -30,6 +32,7 @@ const rules = {
   detectPivotLayout,
   detectQuotedLayout,
   detectTransposedLayout,
+  trimImageList,
 };
 
 /** The gate. `tidy` is false for --no-tidy, and for text that was written from a typed source. */

@@ -1,5 +1,5 @@
 // Adds up the numeric columns of rows, and weighs the evidence that another row is their sum or their mean.
-import { maxBy, minBy, sumBy } from '../../base/lists.ts';
+import { maxBy, minBy } from '../../base/lists.ts';
 import { parseNumber, parseNumberLenient } from '../cells/numbers.ts';
 import { toAscii } from '../cells/to-ascii.ts';
 import { findNumericColumns, selectFilledCells, type CellRows } from '../probe/cells.ts';
@@ -94,7 +94,9 @@ export function createAdder(sample: CellRows, delimiter: string) {
     weigh(cells: readonly string[], tally: Tally, isMean = false): number {
       const all = weighCells(cells, tally, isMean);
       const matches = all.filter((points) => points >= 0);
-      const evidence = sumBy(matches);
+      // Columns may be computed from each other, so each further one adds only a point.
+      const further = Math.max(0, matches.filter(Boolean).length - 1);
+      const evidence = maxBy(matches, Number, 0) + further;
       const lead = 2 * matches.length - all.length;
       const isMatch =
         lead > 0 || all.length === 0 || evidence >= (lead === 0 ? EVIDENCE_MIN : EVIDENCE_STRONG);

@@ -49,7 +49,8 @@ function createGroups(adder: Adder, sample: CellRows) {
     /** Compares a row with the rows since the last candidate, and with the runs that end above it. */
     closeBlock(cells: readonly string[], label: TotalLabel) {
       const tallies = [block, ...runs.slice(0, label.column + 1).map(({ tally }) => tally)];
-      const evidence = maxBy(tallies, (tally) => adder.weigh(cells, tally, label.isMean));
+      // "Average" is also a grade, so it must be the mean of the whole table.
+      const evidence = label.isMean ? -1 : maxBy(tallies, (tally) => adder.weigh(cells, tally));
       block.fill(0);
       return evidence;
     },
@@ -122,9 +123,11 @@ export function findTotals<Row extends TableRow>(
   const weighed = candidates.map((candidate) => {
     const { row, isMean, evidence } = candidate;
     const group = groups.find(candidate);
-    if (candidate.group && group === undefined) return candidate;
-    const late = adder.weigh(row.cells, group ?? unlabeled, isMean) * (group ? 1 : WHOLE_FACTOR);
-    return { ...candidate, evidence: Math.max(evidence, late) };
+    const tally = candidate.group ? group : unlabeled;
+    const late = tally ? adder.weigh(row.cells, tally, isMean) * (group ? 1 : WHOLE_FACTOR) : -1;
+    // A row with further texts, such as an id, looks like data, and needs twice the evidence.
+    const hasTexts = row.cells.some((cell, at) => at !== candidate.column && isText(cell));
+    return { ...candidate, evidence: Math.max(evidence, late) / (hasTexts ? 2 : 1) };
   });
   const totals = new Set(selectProven(weighed, adder));
   if (last && adder.isExactSum(last.row.cells, above) && hasNewTexts(sample)) totals.add(last.row);
