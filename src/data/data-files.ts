@@ -1,9 +1,12 @@
-// Identifies the data that a run was trained on, so that a later run can detect changes.
+// Identifies the data that a run was trained on, so that a later run, or another host, can detect changes.
 import { createHash } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+
+export { isReadFromFolder } from './folder-inputs.ts';
+export { verifyCopies } from './input-copies.ts';
 
 export type DataFile = {
   readonly path: string;

@@ -5,7 +5,7 @@ import { limits } from '../base/limits.ts';
 import type { ClusterConfig } from '../base/cluster-config.ts';
 import { collective } from '../base/collective.ts';
 import type { World } from '../base/world.ts';
-import { verifyCopies } from '../data/input-copies.ts';
+import { verifyCopies } from '../data/data-files.ts';
 import { defaultSendOptions } from '../engine/runtime/plan.ts';
 import type { Host } from '../engine/supervisor/host.ts';
 import { groupJobPaths, mapJobPaths } from './job-files.ts';

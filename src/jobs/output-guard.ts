@@ -102,7 +102,7 @@ async function protectInputs(inputs: readonly Given<FileUse>[], replaced: readon
     if (input.folder !== undefined || path === input.path) return true;
     // Earlier results are not data, even if their folder lies in that of the data.
     if (output.folder && !['parts', 'profile'].includes(output.folder)) return false;
-    return (await import('../data/folder-inputs.ts')).isReadFromFolder(input.path, path);
+    return (await import('../data/data-files.ts')).isReadFromFolder(input.path, path);
   };
   for (const input of inputs) {
     for (const entry of await listEntries(input)) {

@@ -7,7 +7,7 @@ import { join, resolve } from 'node:path';
 import { SystemError } from '../base/errors.ts';
 import { requireLocalPath } from '../base/files/address.ts';
 import { toWriteError } from '../base/files/failure.ts';
-import { makeFolder } from '#node/base/files/atomic-file';
+import { makeFolder, writeFilesAtomic } from '#node/base/files/atomic-file';
 import type { RunRecording } from '../engine/runtime/record/run-recording.ts';
 
 declare const PERPETUUM_VERSION: string;
@@ -104,7 +104,6 @@ export async function saveRecording<Job>(
   await makeFolder(folder).catch((cause: unknown) => {
     throw toWriteError(what, cause);
   });
-  const { writeFilesAtomic } = await import('#node-lazy/base/files/atomic-file');
   await writeFilesAtomic(what, [
     [join(folder, 'record.bin'), [bytes]],
     [join(folder, 'record.json'), [`${JSON.stringify(saved, null, 2)}\n`]],

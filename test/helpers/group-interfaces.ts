@@ -55,8 +55,6 @@ export const interfaces: readonly GroupInterface[] = [
       'src/data/offsets/saved.ts',
       'src/data/exact-labels.ts',
       'src/data/data-files.ts',
-      'src/data/folder-inputs.ts',
-      'src/data/input-copies.ts',
       'src/data/merge-pairs.ts',
       'src/data/missing.ts',
       'src/data/worker-loader-pool.ts',

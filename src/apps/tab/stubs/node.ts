@@ -4,7 +4,7 @@ import { stubModule } from './create.ts';
 export * from './checkpoints.ts';
 export * from './single-host.ts';
 
-export const { makeFolder, openAtomicFile, writeFileAtomic } =
+export const { makeFolder, openAtomicFile, writeFileAtomic, writeFilesAtomic } =
   stubModule<typeof import('../../../base/files/atomic-file.ts')>();
 export const { readDocument, readFileBytes } =
   stubModule<typeof import('../../../data/convert/document.ts')>();
