@@ -23,7 +23,7 @@ import { choosePartitionCount } from './partition-count.ts';
 import { findLeakageWarnings } from './leakage.ts';
 import { createSession, filterHooks, joinWorld } from './job-host.ts';
 import type { JobHooks, TrainDone, TrainJob } from './job.ts';
-import { createOwnFileTest } from './own-files.ts';
+import { createOwnFileTest } from './guard/own-files.ts';
 import { resolveSplitFolder } from './split-folder.ts';
 import { readTrainingData, type TrainingData, type Trainable } from './training-data.ts';
 import type { Balancer } from './rebalance/balancer.ts';

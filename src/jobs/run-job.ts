@@ -2,7 +2,7 @@
 // imported lazily, which makes small jobs faster.
 import { withRemoteFiles } from './job-files.ts';
 import type { Job, JobDone, JobHooks } from './job.ts';
-import { guardJob } from './output-guard.ts';
+import { guardJob } from './guard/output-guard.ts';
 import { trainJob } from './train.ts';
 
 async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {

@@ -10,7 +10,7 @@ import type { Request } from './arguments/command.ts';
 import { parseCommandLine } from './arguments/parse.ts';
 import type { JobRequest, Launch } from './arguments/request.ts';
 import { monitorJob } from '../../jobs/launcher/monitor.ts';
-import { guardMonitoredJob } from '../../jobs/output-guard.ts';
+import { guardMonitoredJob } from '../../jobs/guard/output-guard.ts';
 import { listAvailableModels } from './program-options.ts';
 import { isSmallJob, countMinThreads, startSmallHost } from './small-job.ts';
 import { createScreen, type Environment } from './environment.ts';

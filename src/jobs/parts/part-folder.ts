@@ -20,7 +20,7 @@ import type { World } from '../../base/world.ts';
 import { listFiles, removeFile, requireBucket } from '../../data/remote/folder.ts';
 import type { JobHooks, PredictJob, RecommendJob } from '../job.ts';
 import { withOutput } from '../output.ts';
-import { namesByFolder } from '../own-files.ts';
+import { namesByFolder } from '../guard/own-files.ts';
 import type { ByteSink } from '../writers/table-writer.ts';
 
 type FolderJob = (PredictJob | RecommendJob) & { readonly out: string };

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { SystemError } from '../../base/errors.ts';
 import { makeFolder } from '../../base/files/atomic-file.ts';
 import { acquireLock, type Lock } from '../../base/files/lock.ts';
-import { createOwnFileTest, namesByFolder } from '../../jobs/own-files.ts';
+import { createOwnFileTest, namesByFolder } from '../../jobs/guard/own-files.ts';
 import type { RunStartLine } from './log-line.ts';
 import { cardName, createRunStartLine, lockName, readCard, type RunInfo } from './run-card.ts';
 

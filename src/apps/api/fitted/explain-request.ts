@@ -40,7 +40,7 @@ export function checkCount(name: string, value: number): void {
 /** @throws ERR_CONFIG if a file of the explanation would replace a model, or the other file */
 export async function guardExplainFiles({ rows, page }: ExplainOptions): Promise<void> {
   if ((rows ?? page) === undefined) return;
-  const { guardOutputs } = await import('#node-lazy/jobs/output-guard');
+  const { guardOutputs } = await import('#node-lazy/jobs/guard/output-guard');
   await guardOutputs({
     inputs: [],
     outputs: [

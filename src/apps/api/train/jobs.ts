@@ -3,7 +3,7 @@ import { withCallerStack } from '../caller-stack.ts';
 import { hostname } from 'node:os';
 import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { Watcher } from '../../../jobs/launcher/watcher.ts';
-import { guardJob, guardMonitoredJob } from '../../../jobs/output-guard.ts';
+import { guardJob, guardMonitoredJob } from '../../../jobs/guard/output-guard.ts';
 import { trainJob } from '../../../jobs/train.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { exitCodeOf, toFault } from '../../../base/errors.ts';

@@ -5,7 +5,7 @@ import { compileWith, userVariants } from '../../../../build/kernels/compile.mjs
 import { SystemError } from '../../../base/errors.ts';
 import { writeFilesAtomic } from '../../../base/files/atomic-file.ts';
 import { withTempFolder } from '../../../data/remote/folder.ts';
-import { guardOutputs } from '../../../jobs/output-guard.ts';
+import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
 import { findCompiler } from '../../../tools/profiler/custom/compiler.ts';
 
 const modifiedMs = (path: string) => statSync(path, { throwIfNoEntry: false })?.mtimeMs ?? 0;

@@ -5,7 +5,7 @@ import { limits } from '../../../base/limits.ts';
 import { stopSignals, type StopSignal } from '../../../base/signals.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
-import { guardOutputs } from '../../../jobs/output-guard.ts';
+import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
 import { formatReportData } from '../../../tools/report/data.ts';
 import { figureNames } from '../../../tools/report/figure.ts';
 import {

@@ -2,7 +2,7 @@
 import { upgradeJob } from '../../../base/compat/options.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
-import { guardOutputs } from '../../../jobs/output-guard.ts';
+import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
 import { fingerprintFiles } from '../../../data/data-files.ts';
 import type { LogLine } from '../../../tools/dashboard/log-line.ts';
 import { readLog } from '../../../tools/dashboard/read-log.ts';

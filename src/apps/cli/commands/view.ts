@@ -3,7 +3,7 @@ import type { ServerResponse } from 'node:http';
 import { basename, resolve } from 'node:path';
 import { stopSignals } from '../../../base/signals.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
-import { guardOutputs } from '../../../jobs/output-guard.ts';
+import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
 import { readLog } from '../../../tools/dashboard/read-log.ts';
 import { runsPage } from '../../../tools/dashboard/serve/html.ts';
 import { startLoopbackServer } from '../../../tools/dashboard/serve/loopback.ts';

@@ -4,13 +4,13 @@
 import { fstatSync, type BigIntStats } from 'node:fs';
 import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix, resolve, sep } from 'node:path';
-import { attempt } from '../base/attempt.ts';
-import { SystemError } from '../base/errors.ts';
-import { isAddress, isS3, redactAddress, type RemoteFiles } from '../base/files/address.ts';
-import { isProgramPath } from '../base/program-path.ts';
-import { hasModelName, identifyModelFile } from '../models/store/model-signatures.ts';
-import { groupJobPaths } from './job-files.ts';
-import type { Job } from './job.ts';
+import { attempt } from '../../base/attempt.ts';
+import { SystemError } from '../../base/errors.ts';
+import { isAddress, isS3, redactAddress, type RemoteFiles } from '../../base/files/address.ts';
+import { isProgramPath } from '../../base/program-path.ts';
+import { hasModelName, identifyModelFile } from '../../models/store/model-signatures.ts';
+import { groupJobPaths } from '../job-files.ts';
+import type { Job } from '../job.ts';
 import { listJobOutputs, namesByFolder, type FileUse, type Output } from './own-files.ts';
 
 export type FileUses = { readonly inputs: readonly FileUse[]; readonly outputs: readonly Output[] };
@@ -102,7 +102,7 @@ async function protectInputs(inputs: readonly Given<FileUse>[], replaced: readon
     if (input.folder !== undefined || path === input.path) return true;
     // Earlier results are not data, even if their folder lies in that of the data.
     if (output.folder && !['parts', 'profile'].includes(output.folder)) return false;
-    return (await import('../data/data-files.ts')).isReadFromFolder(input.path, path);
+    return (await import('../../data/data-files.ts')).isReadFromFolder(input.path, path);
   };
   for (const input of inputs) {
     for (const entry of await listEntries(input)) {
@@ -122,7 +122,7 @@ async function protectInputs(inputs: readonly Given<FileUse>[], replaced: readon
 /** The programs of the custom models among `inputs`. */
 async function listPrograms(inputs: readonly Given<FileUse>[], replaced: readonly Replaced[]) {
   if (!replaced.some(({ path }) => isProgramPath(path))) return [];
-  const { findSavedProgram } = await import('./saved-model.ts');
+  const { findSavedProgram } = await import('../saved-model.ts');
   const models = inputs.filter(({ folder }) => folder === 'model');
   const paths = await Promise.all(
     models.map(({ path }) => findSavedProgram(path).catch(() => undefined)),
@@ -162,7 +162,7 @@ async function checkNames(output: Given<Output>, uses: FileUses): Promise<void> 
       refuse(output, `would overwrite the result of ${other.option}`);
   }
   if (!isS3(output.path) || !hasModelName(output.path)) return;
-  const { hasFile } = await import('../data/remote/folder.ts');
+  const { hasFile } = await import('../../data/remote/folder.ts');
   if (await hasFile(dirname(output.path), basename(output.path))) refuseModel(output);
 }
 

@@ -2,10 +2,10 @@
 // `--log run --checkpoint run/state`, and must accept them there when it is run again.
 import { statSync } from 'node:fs';
 import { relative, resolve, sep } from 'node:path';
-import { attempt } from '../base/attempt.ts';
-import { isFolderPath } from '../base/files/folder-path.ts';
-import { isProgramPath } from '../base/program-path.ts';
-import type { Job, TrainJob } from './job.ts';
+import { attempt } from '../../base/attempt.ts';
+import { isFolderPath } from '../../base/files/folder-path.ts';
+import { isProgramPath } from '../../base/program-path.ts';
+import type { Job, TrainJob } from '../job.ts';
 
 /** The entries that each kind of folder gets, including the temporary files of unfinished writes. */
 export const namesByFolder = {
