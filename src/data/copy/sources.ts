@@ -9,9 +9,11 @@ import { formatPlainCell } from '../convert/tables/cells.ts';
 import type { Session } from '../load/session.ts';
 import type { LoaderThread } from '../parse/thread.ts';
 import type { Probe } from '../probe/shapes.ts';
+import { readDeclaredText } from '../read/declared-values.ts';
 import type { ParseTask } from '../tasks.ts';
 import { toStringFields, type ExactRows } from './exact-table.ts';
 import { readDelimitedRows } from './delimited.ts';
+import { listSavedBatches } from './saved.ts';
 import { fetchSchema, readSchema, readTypedRows } from './typed-files.ts';
 
 export type ParsedFile = {
@@ -67,6 +69,30 @@ async function openOriginal(
   );
 }
 
+/** The values of JSON, as strings. Undefined if a layout of ratings has made other rows of its records. */
+function openSaved(
+  session: Session,
+  { probe, tasks }: ParsedFile,
+  headings: readonly string[],
+): Source | undefined {
+  const batches = listSavedBatches(session, probe);
+  const count = (parts: readonly { readonly rows: number }[]) => sumBy(parts, ({ rows }) => rows);
+  if (count(batches) !== count(tasks)) return undefined;
+  const chunks = batches.map(({ rows, read }) => ({
+    rows,
+    async read(wanted: readonly number[]) {
+      const all = await read();
+      return [
+        {
+          rows,
+          columns: wanted.map((at) => upTo(rows).map((row) => readDeclaredText(all[at]!, row))),
+        },
+      ];
+    },
+  }));
+  return { path: probe.path, fields: toStringFields(probe.values!.names ?? headings), chunks };
+}
+
 export const notTableError = (path: string): SystemError =>
   new SystemError(
     'ERR_CONFIG',
@@ -100,9 +126,12 @@ export async function openSource(
   if (original) return original;
   if (shape?.kind !== 'csv' && shape?.kind !== 'ratings') throw notTableError(path);
   const names = shape.kind === 'csv' ? (shape.stored ?? shape).headings : shape.names;
+  const headings = names.length > 0 ? names : upTo(shape.fields).map(String);
+  const saved = file.probe.values && openSaved(session, file, headings);
+  if (saved) return saved;
   return {
     path,
-    fields: toStringFields(names.length > 0 ? names : upTo(shape.fields).map(String)),
+    fields: toStringFields(headings),
     chunks: listChunks(
       typed
         ? readArrayRows

@@ -25,8 +25,13 @@ export type ColumnChunk = {
 /** Returns a function that makes an object of a row. */
 export function createRowReader({ names, open }: Omit<ColumnChunk, 'rows'>) {
   const columns = names.map((_, index) => open(index));
-  return (row: number): object =>
-    Object.fromEntries(names.map((name, index) => [name, columns[index]!.read(row)]));
+  // Copying a template is faster than adding keys, and makes `__proto__` an ordinary key.
+  const template = Object.fromEntries<unknown>(names.map((name) => [name, null]));
+  return (row: number): object => {
+    const record = { ...template };
+    for (let i = 0; i < names.length; i++) record[names[i]!] = columns[i]!.read(row);
+    return record;
+  };
 }
 
 /** A column of an array or a typed array. */
