@@ -89,6 +89,11 @@ test('a row with one odd cell after a blank line does not begin a second table',
   assert.is((await read(['name,age', ...lines])).shape[0], 21);
 });
 
+test('spaces in tab-separated numbers do not turn the header into a title', async () => {
+  const lines = upTo(6).map((i) => `+44 20 7946 049${i}\t${i}\t${i}.5`);
+  assert.equal((await read(['phone\tunits\tfee', ...lines])).shape, [6, 3]);
+});
+
 const small = listGroups([12, 1, 17]);
 const reports: Readonly<Record<string, Lines>> = {
   comments: [...rows.slice(0, 20), '# restarted', '#1002,1,2', ...rows.slice(21)],

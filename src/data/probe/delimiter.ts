@@ -202,6 +202,15 @@ function filterDelimitersByWidth(
   return fitting.length > 0 ? fitting : DELIMITERS;
 }
 
+/** True if tabs split all lines alike, and spaces do not, as with a header above +44 20 7946 0493. */
+function hasSpacesInTabbedCells(lines: readonly string[]): boolean {
+  const measure = (delimiter: string) =>
+    findCommonWidth(lines.map((line) => splitCells(line, delimiter)));
+  return (
+    lines.every((line) => /\S\t/.test(line)) && measure('\t').share === 1 && measure(' ').share < 1
+  );
+}
+
 /** A delimiter must score higher by this factor to beat one that precedes it in `DELIMITERS`. */
 const WIN_FACTOR = 1.02;
 
@@ -223,5 +232,5 @@ export function findDelimiter(lines: readonly string[], hints: TableHints): stri
     const fit = scoreDelimiter(rows, delimiter);
     if (fit > bestScore * WIN_FACTOR) [best, bestScore] = [delimiter, fit];
   }
-  return best;
+  return best === ' ' && hasSpacesInTabbedCells(lines) ? '\t' : best;
 }

@@ -103,7 +103,7 @@ export function readHeadLines(
 /** Matches no line, so that blank lines are kept, too. */
 const ANY = /^(?!)/;
 /** Number of leading lines that `readFirstAndLastLines` takes from a long file. */
-const FIRST_LINES = 200;
+export const FIRST_LINES = 200;
 
 /** The lines from `dataAt` on: all lines of a short file, the first and the last lines of a longer one. */
 export function readFirstAndLastLines(head: FileHead, dataAt: number): HeadLine[] {

@@ -2,7 +2,7 @@
 // ordinary table costs no further pass.
 import { limits } from '../../base/limits.ts';
 import { isText, splitCells, type CellRows } from '../probe/cells.ts';
-import { readFirstAndLastLines, readLineRange, type FileHead } from '../probe/head.ts';
+import { FIRST_LINES, readFirstAndLastLines, readLineRange, type FileHead } from '../probe/head.ts';
 import type { Dialect } from '../probe/table-lines.ts';
 import { isCommentLine } from './comments.ts';
 import { formatTidyNote, quoteLine } from './findings.ts';
@@ -85,7 +85,7 @@ function findFileTotals(body: Body): readonly Row[] {
     isLarge ||
     closing.some(({ cells }) => findTotalLabel(cells) !== undefined) ||
     opensWithSubtotal(sample) ||
-    findTotals(rows, sample, delimiter).size > 0;
+    findTotals(rows.slice(0, FIRST_LINES), sample.slice(0, FIRST_LINES), delimiter).size > 0;
   const totals = isLikely ? findTotals(readAllRows(body), sample, delimiter) : [];
   return [...totals].sort((a, b) => a.line.at - b.line.at);
 }

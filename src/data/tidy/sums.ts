@@ -23,8 +23,10 @@ const stripUnit = (cell: string) =>
   toAscii(cell).replace(/^[^\d(.,+-]{1,5}(?=[\d(+-])|(?<=[\d)])[^\d).,-]{1,8}$/g, '');
 
 export function parseAddend(cell: string, decimal: ',' | '.'): number {
-  const value = cell === '' ? NaN : parseNumberLenient(cell, decimal);
-  return Number.isNaN(value) && cell !== '' ? parseNumberLenient(stripUnit(cell), decimal) : value;
+  if (cell === '') return NaN;
+  const plain = decimal === '.' || !cell.includes('.') ? Number(cell) : NaN;
+  const value = Number.isFinite(plain) ? plain : parseNumberLenient(cell, decimal);
+  return Number.isNaN(value) ? parseNumberLenient(stripUnit(cell), decimal) : value;
 }
 
 function describeColumn(sample: CellRows, at: number, delimiter: string) {

@@ -28,7 +28,15 @@ function createGroups(adder: Adder, sample: CellRows) {
   const named = new Map(
     labels.flatMap(({ column, group }) => (group ? [[column, new Map<string, Tally>()]] : [])),
   );
-  const runs = upTo(GROUP_COLUMNS).map(() => ({ name: '', tally: adder.create() }));
+  const groupColumns = maxBy(
+    labels,
+    ({ column, group }) => (group === undefined ? 0 : column + 1),
+    0,
+  );
+  const runs = upTo(Math.min(groupColumns, GROUP_COLUMNS)).map(() => ({
+    name: '',
+    tally: adder.create(),
+  }));
   const block = adder.create();
   return {
     add(cells: readonly string[], values: readonly number[]) {
@@ -125,8 +133,9 @@ export function findTotals<Row extends TableRow>(
     const group = groups.find(candidate);
     const tally = candidate.group ? group : unlabeled;
     const late = tally ? adder.weigh(row.cells, tally, isMean) * (group ? 1 : WHOLE_FACTOR) : -1;
-    // A row with further texts, such as an id, looks like data, and needs twice the evidence.
+    // A row with further texts, such as an id, looks like data: it is no mean, and a sum needs twice the evidence.
     const hasTexts = row.cells.some((cell, at) => at !== candidate.column && isText(cell));
+    if (hasTexts && isMean) return { ...candidate, evidence: -1 };
     return { ...candidate, evidence: Math.max(evidence, late) / (hasTexts ? 2 : 1) };
   });
   const totals = new Set(selectProven(weighed, adder));
