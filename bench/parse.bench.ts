@@ -115,7 +115,8 @@ async function compareLoads(texts: Readonly<Record<string, string>>, folder: str
   const work = Object.entries(texts).map(([name, text]): Load => {
     const path = join(folder, name);
     writeFileSync(path, text);
-    const samples = async (host: Host) => (await loadSamples([path], {}, host)).rows;
+    const options = name.includes('--drop') ? { table: { drop: ['3'] } } : {};
+    const samples = async (host: Host) => (await loadSamples([path], options, host)).rows;
     const ratings = async (host: Host) => (await loadRatings([path], {}, host)).count;
     return { name, bytes: text.length, run: name === 'ratings' ? ratings : samples };
   });
@@ -141,6 +142,7 @@ try {
       binary,
       ratings: ratingsText(fileBytes),
       'table of numbers': numbersText(fileBytes),
+      'table of numbers, --drop 3': numbersText(fileBytes),
       'table of texts': customersText(fileBytes),
     },
     folder,

@@ -1,12 +1,13 @@
 // Cost of starting: commands on four rows, as whole processes, beside a Node process that does nothing. Processor
-// time, which other programs of the machine disturb less than time on the clock.
+// time, which other programs of the machine disturb less than time on the clock. Then the cost of each further part of a table.
 import { spawnSync } from 'node:child_process';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { digits, parameter, table } from './bench.ts';
-import { parseChildSeconds } from './command.ts';
+import { parseChildSeconds, run } from './command.ts';
+import { createEventPart } from '../test/helpers/data-lake.ts';
 
 const perpetuum = fileURLToPath(new URL('../perpetuum.mjs', import.meta.url));
 const rounds = parameter('rounds', 1, 6);
@@ -43,6 +44,53 @@ function processorTime(args: readonly string[]): number {
   return parseChildSeconds(done.stdout) / batchSize;
 }
 
+const partCount = parameter('parts', 3, 5000);
+const partRows = 200;
+
+/** Writes a folder of Parquet parts, and returns its path. */
+function writeParts(count: number): string {
+  const parts = join(folder, `${count}-parts`);
+  mkdirSync(parts);
+  for (let i = 0; i < count; i++)
+    writeFileSync(join(parts, `part-${i}.parquet`), createEventPart(i, partRows));
+  return parts;
+}
+
+/** Compares each command on many parts with the same command on one. */
+function measureParts(): void {
+  const inputs = [1, partCount].map(writeParts);
+  const commands = [
+    'train logistic PARTS --label clicked --drop event_id --out clicks',
+    'predict clicks PARTS --out scores.parquet',
+    'predict clicks PARTS --keep event_id --out scores.parquet',
+    'predict clicks PARTS --keep event_id --out scores/ --as parquet',
+  ];
+  const measured = commands.map((line) => {
+    const [one, many] = inputs.map((parts) => {
+      const args = line.split(' ').map((word) => (word === 'PARTS' ? parts : word));
+      const { wall, output, failed } = run('sh', [
+        '-c',
+        'cd "$0" && "$@" --quiet 2>&1 && times',
+        folder,
+        process.execPath,
+        perpetuum,
+        ...args,
+      ]);
+      if (failed) throw new Error(`${line}: ${output}`);
+      return [wall, parseChildSeconds(output)];
+    });
+    return [
+      line,
+      ...many!.map((seconds, i) => digits((1000 * (seconds - one![i]!)) / (partCount - 1))),
+    ];
+  });
+  table(
+    `An extra part, among ${partCount} Parquet parts of ${partRows} rows`,
+    ['command', 'ms', 'processor time, ms'],
+    measured,
+  );
+}
+
 try {
   // Twice: the first run caches the compiled code.
   for (let i = 0; i < 2; i++) processorTime([...lasso, '--out', model]);
@@ -59,6 +107,7 @@ try {
     ['command', 'processor time, ms', 'to an empty Node process'],
     lines.map(([what], i) => [what, digits(least[i]! * 1000), digits(least[i]! / nothing)]),
   );
+  measureParts();
 } finally {
   rmSync(folder, { recursive: true });
 }

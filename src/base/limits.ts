@@ -126,6 +126,8 @@ export const limits = {
   /** Bytes per thread, and files, that `predict --out FOLDER/` reads at a time. A larger file is read whole. */
   predictBatchBytes: 8 * MiB,
   predictBatchFiles: 256,
+  /** Tasks of small files that a loader thread gets in one message. Together they read at most `chunkBytes`. */
+  loaderBatchTasks: 16,
   /** Parts that it tries in search of one with rows and all columns. */
   completePartTries: 16,
   /** Times that a load starts over because a save has replaced the model meanwhile. */

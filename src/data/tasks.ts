@@ -19,6 +19,7 @@
 //   range    ratings               ------>    the same, without repeated pairs of some users
 //   update   a block of ratings    ------>    the block with the other hosts' merged pairs
 //   rows     entries of each row   ------>    blocks of rows
+//   batch    small tasks           ------>    their results
 //
 // All tasks and their results are listed first. Their types follow in the same order.
 import type { IdxArrays, RowChunk, TypedSource, TypedTable } from './columns/source.ts';
@@ -27,7 +28,7 @@ import type { ColumnSource } from './convert/match-parts.ts';
 import type { Range } from '../base/ranges.ts';
 import type { HostFile } from '../base/world.ts';
 import type { ParseRules } from './parse/rules.ts';
-import type { FileFormatOptions, Probe, MtxShape } from './probe/shapes.ts';
+import type { CsvShape, FileFormatOptions, Probe, MtxShape } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
 import type {
   ImageShape,
@@ -61,7 +62,8 @@ export type LoaderTask =
   | RouteTask
   | RangeTask
   | UpdateTask
-  | RowsTask;
+  | RowsTask
+  | { readonly kind: 'batch'; readonly tasks: readonly LoaderTask[] };
 
 /** Results by the kind of their task. */
 type Results = {
@@ -91,6 +93,7 @@ type Results = {
   readonly range: RangeMerge | 'refused';
   readonly update: BlockStats;
   readonly rows: readonly Readonly<Record<'rows' | 'first' | 'nonzeros' | 'rowStart', number>>[];
+  readonly batch: { readonly kind: 'batch'; readonly results: readonly LoaderResult[] };
 };
 
 /** An error without a line and column: an unreadable file, full memory. */
@@ -127,6 +130,8 @@ export type ProbeTask = FileFormatOptions & {
   readonly sparse?: SparseFile | undefined;
   /** The file is one of several. If it is blank, it gets a probe without rows instead of an error. */
   readonly mayBeEmpty?: boolean | undefined;
+  /** Samples: the shape of an earlier file of the load that has rows. See `matchSibling`. */
+  readonly sibling?: CsvShape | undefined;
   /** Bit flags for what is already known about the text (convert/text-flags.ts). */
   readonly known?: number | undefined;
   /** True if every line must become a row, including lines below a table. */

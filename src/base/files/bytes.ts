@@ -18,6 +18,8 @@ export type ByteReader = {
   copy(into: Uint8Array, at: number): number;
   /** A copy of `length` bytes from `at` on, or of fewer at the end of the file. */
   read(at: number, length: number): Buffer;
+  /** `read` without a copy, if the bytes are in memory. */
+  view?(at: number, length: number): Buffer;
   close(): void;
 };
 
@@ -36,10 +38,13 @@ function requirePresent({ present, missed }: SparseFile, first: number, last: nu
   throw new RangeError('it has not been fetched');
 }
 
-export function openBytes(from: ByteSource | SparseFile): ByteReader {
+export function openBytes(from: ByteSource | SparseFile | Uint8Array): ByteReader {
   const isSparse = typeof from === 'object' && 'present' in from;
   const source = isSparse ? from.path : from;
-  const text = new Uint8Array(typeof source === 'string' ? new ArrayBuffer(0) : source);
+  const text =
+    source instanceof Uint8Array
+      ? source
+      : new Uint8Array(typeof source === 'string' ? new ArrayBuffer(0) : source);
   const file = typeof source === 'string' ? openSync(source, 'r') : undefined;
   const size = file === undefined ? text.length : fstatSync(file).size;
   const copy = (into: Uint8Array, at: number): number => {
@@ -81,6 +86,18 @@ export function readExactly(
 }
 
 export const READ_CHUNK_BYTES = 256 * 1024;
+
+/** `openBytes` for many short reads: a file that fits in one chunk is read at once. */
+export function openBuffered(from: ByteSource | SparseFile): ByteReader {
+  const file = openBytes(from);
+  if (typeof from !== 'string' || file.size > READ_CHUNK_BYTES) return file;
+  try {
+    const bytes = file.read(0, file.size);
+    return { ...openBytes(bytes), view: (at, length) => bytes.subarray(at, at + length) };
+  } finally {
+    file.close();
+  }
+}
 
 /** Yields the bytes [first, last) in chunks. */
 export function* readChunks(

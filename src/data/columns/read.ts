@@ -1,6 +1,6 @@
 // Opens a typed table on a loader thread, and reads a chunk of it as the fields of the table.
 import { nameTagColumn, selectListCells } from '../cells/integer-tags.ts';
-import { openBytes, type ByteSource, type SparseFile } from '../../base/files/bytes.ts';
+import { openBuffered, type ByteSource, type SparseFile } from '../../base/files/bytes.ts';
 import { toDamagedFileError } from '../convert/errors.ts';
 import type { ColumnReader, RowChunk, TypedSource } from './source.ts';
 import { readStoredBatch } from './store.ts';
@@ -45,11 +45,11 @@ export async function withColumnReader<R>(
     legacyTypes,
     purpose = 'samples',
   }: TypedSource,
-  use: (reader: ColumnReader) => Promise<R>,
+  use: (reader: ColumnReader, fileBytes: number) => Promise<R>,
 ): Promise<R> {
-  if (format === 'batches') return use(createBatchReader(names!));
+  if (format === 'batches') return use(createBatchReader(names!), 0);
   const { openColumnFile } = await import('#node-lazy/data/convert/convert');
-  const file = openBytes(place);
+  const file = openBuffered(place);
   try {
     return await use(
       await openColumnFile(format, {
@@ -62,6 +62,7 @@ export async function withColumnReader<R>(
         legacyTypes,
         purpose,
       }),
+      file.size,
     );
   } catch (error) {
     throw toDamagedFileError(path, error);

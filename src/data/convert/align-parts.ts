@@ -125,11 +125,20 @@ function arrangeShape(shape: CsvShape, sources: readonly ColumnSource[]): CsvSha
 
 async function alignPart(
   session: Session,
-  { inspection, sources }: InspectedPart & { readonly sources: readonly ColumnSource[] },
+  {
+    inspection,
+    sources,
+    isFirst,
+  }: InspectedPart & { readonly isFirst: boolean; readonly sources: readonly ColumnSource[] },
   request: ProbeRequest,
 ): Promise<FileInspection> {
   const { probe, table } = inspection;
   const { path, typed, shape } = probe;
+  // Only the first file's rows are examined.
+  if (typed !== undefined && shape?.kind === 'csv' && !isFirst) {
+    const arranged = { ...arrangeShape(shape, sources), stored: undefined };
+    return { ...inspection, probe: { ...probe, shape: arranged, typed: { ...typed, sources } } };
+  }
   if (typed !== undefined) {
     const arranged = await probeTypedFile(session, path, request, {
       format: typed.format,
@@ -165,7 +174,12 @@ export function planAlignment(
       ? matchParts(parts, arePartsOfTable(files))
       : parts.map((part) => listSources(part, isSamples));
   const changed = files
-    .map((file, i) => ({ ...file, ...parts[i]!, sources: lists[i]! }))
+    .map((file, i) => ({
+      ...file,
+      ...parts[i]!,
+      sources: lists[i]!,
+      isFirst: file.path === files[0]!.path,
+    }))
     .filter(
       ({ sources, nested }) => nested.size > 0 || sources.some(({ from }, at) => from !== at),
     );

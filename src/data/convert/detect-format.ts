@@ -1,6 +1,6 @@
 // Probes the files of a load until each has a format. A file that is wrapped (compressed, archived, …) or has anomalies
 // is first rewritten to a local temporary file, one layer at a time. The calling thread only waits.
-import { stat } from 'node:fs/promises';
+import { statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { TypedSource } from '../columns/source.ts';
@@ -15,6 +15,7 @@ import { isPipe, copyPipe } from '#node/data/convert/pipe';
 import { hasWrapperColumn } from '../cells/extended-json.ts';
 import type { TextFiles } from './text-folder.ts';
 import { awaitAllSettled } from '../../base/lists.ts';
+import { attempt } from '../../base/attempt.ts';
 
 export type ProbeRequest = Omit<ProbeTask, 'kind' | 'path' | 'place' | 'text' | 'known'>;
 
@@ -236,6 +237,19 @@ function describeInspection(
   };
 }
 
+function acceptProbe(session: Session, probe: Probe, request: ProbeRequest): FileInspection {
+  const text = session.texts.of(probe.path);
+  text.last = probe;
+  if (!hasNoRows(probe)) warnOfUnusedFormat(session, probe, request);
+  return describeInspection(session, probe, loadTextFlags(text.cell));
+}
+
+const chooseKnownColumns = async (
+  { keepsPositions }: Session,
+  { names }: ProbeRequest,
+  first?: FirstColumns,
+) => names ?? (keepsPositions ? [] : await first);
+
 /** Probes a file, unwrapping it as often as needed. It reads lists as the file with the `firstColumns` does. */
 export async function detectFormat(
   session: Session,
@@ -273,7 +287,7 @@ export async function detectFormat(
     });
     const mayHaveLists = purpose === 'samples' && result.kind !== 'probe' && holdsRecords(result);
     const knownColumns = mayHaveLists
-      ? (request.names ?? (session.keepsPositions ? [] : await firstColumns))
+      ? await chooseKnownColumns(session, request, firstColumns)
       : undefined;
     const found =
       result.kind === 'probe'
@@ -290,9 +304,7 @@ export async function detectFormat(
       await convertFile(session, path, { ...(result as Wrapped), ...rules });
       continue;
     }
-    text.last = found;
-    if (!hasNoRows(found)) warnOfUnusedFormat(session, found, request);
-    return describeInspection(session, found, known);
+    return acceptProbe(session, found, request);
   }
   throw new SystemError(
     'ERR_DATA',
@@ -300,11 +312,38 @@ export async function detectFormat(
   );
 }
 
+/** `detectFormat` for a file that is probably like an `earlier` one. */
+async function detectPart(
+  session: Session,
+  path: string,
+  request: ProbeRequest,
+  {
+    earlier,
+    firstColumns,
+  }: { readonly earlier: FileInspection | undefined; readonly firstColumns: FirstColumns },
+): Promise<FileInspection> {
+  const sibling = earlier && !hasNoRows(earlier.probe) ? earlier.probe.shape : undefined;
+  if (request.purpose !== 'samples' || sibling?.kind !== 'csv')
+    return detectFormat(session, path, request, firstColumns);
+  const later = { ...request, sibling };
+  if (earlier?.probe.typed?.format === 'parquet' && earlier.place === undefined) {
+    await receivePipe(session, path);
+    const knownColumns = await chooseKnownColumns(session, request, firstColumns);
+    // If this fails, the full detection tells another format from a damaged file.
+    const probe = await probeTypedFile(session, path, later, {
+      format: 'parquet',
+      knownColumns,
+    }).catch(() => null);
+    if (probe !== null) return acceptProbe(session, probe, request);
+  }
+  return detectFormat(session, path, later, firstColumns);
+}
+
 /** If `path` is a pipe, copies it to a temporary file, which is read in its place. */
 export async function receivePipe({ files, control, notify, given }: Session, path: string) {
   const originalPath = files.originalPath(path);
   if (given.has(path) || files.resolvePath(path) !== originalPath) return;
-  const stats = await stat(originalPath).catch(() => undefined);
+  const stats = attempt(() => statSync(originalPath));
   if (stats?.isFile() === true || !isPipe(path, stats)) return;
   const to = await files.scratch.create();
   await copyPipe(path, { to, control, notify });
@@ -374,7 +413,9 @@ export function startDetection(
   for (const path of paths) {
     const before = firstColumns;
     const turn = Promise.resolve(all[all.length - concurrency]);
-    const inspection = turn.then(() => detectFormat(session, path, request, before));
+    const inspection = turn.then((done) =>
+      detectPart(session, path, request, { earlier: done, firstColumns: before }),
+    );
     const own = inspection.then(
       ({ probe }) => (hasNoRows(probe) ? undefined : listKnownColumns(probe)),
       () => undefined,

@@ -1,6 +1,11 @@
 // Opens Parquet and Arrow files as exact tables.
 import type { RemoteFiles } from '../../base/files/address.ts';
-import { openBytes, type ByteReader, type SparseFile } from '../../base/files/bytes.ts';
+import {
+  openBuffered,
+  openBytes,
+  type ByteReader,
+  type SparseFile,
+} from '../../base/files/bytes.ts';
 import type { RowChunk } from '../columns/source.ts';
 import { toDamagedFileError } from '../convert/errors.ts';
 import { statFileSize } from '../load/file-resolver.ts';
@@ -65,7 +70,7 @@ export async function* readTypedRows(
   columns: readonly number[],
   chunk?: RowChunk,
 ): AsyncGenerator<ExactRows> {
-  const file = openBytes(source.place);
+  const file = openBuffered(source.place);
   try {
     const table = (await openTable(source, file))!;
     for (const rows of chunk ? [chunk] : table.listChunks()) yield* table.read(rows, columns);

@@ -60,9 +60,13 @@ export function createFileResolver(
 ) {
   const aliases = new Map<string, string>();
   const sparse = new Map<string, MirroredFile>();
-  for (const file of remote?.values() ?? []) sparse.set(file.place, file);
   const scratch = createScratchFiles(folder);
-  const originalPath = (path: string) => toLocalPath(remote, path);
+  // Remote files are registered on use: a load may be one of many batches of them.
+  const originalPath = (path: string) => {
+    const file = remote?.get(path);
+    if (file !== undefined) sparse.set(file.place, file);
+    return toLocalPath(remote, path);
+  };
   const resolvePath = (path: string) => aliases.get(path) ?? originalPath(path);
   let shareBytes = Infinity;
 

@@ -4,7 +4,7 @@
 //   rank 0   lists the parts ─▶ │ sizes ─▶ │ probes parts 0…3 ─▶ │ aligns their columns ─▶ │
 //   rank 1                      │ sizes ─▶ │ probes parts 4…7 ─▶ │ aligns their columns ─▶ │
 import type { PartFile } from '../../base/files/address.ts';
-import { awaitAllSettled, sumBy } from '../../base/lists.ts';
+import { awaitAllSettled, mapConcurrently, sumBy } from '../../base/lists.ts';
 import { planAlignment } from '../convert/align-parts.ts';
 import {
   convertFile,
@@ -23,6 +23,7 @@ import type { LoadNote } from '../tasks.ts';
 import { statFileSize } from './file-resolver.ts';
 import type { Session } from './session.ts';
 import { assignHosts } from './shared-tasks.ts';
+import { limits } from '../../base/limits.ts';
 
 /** `path` is rank 0's name of the file. `copy`: this host's, if it has the file. */
 type OwnedPart = PartFile & { readonly owner: number; readonly copy: string | undefined };
@@ -163,7 +164,9 @@ export async function probeParts(
   const table = kept.length === 0 ? all.slice(0, 1) : kept;
   const steps = [...planAlignment(reporter, table, request)].filter(([path]) => isOwn(path));
   const aligned = await gatherInspections(session, (host) =>
-    awaitAllSettled(steps.map(([, align]) => align(host))),
+    mapConcurrently(steps, host.pool.threads + limits.remoteConnections, ([, align]) =>
+      align(host),
+    ),
   );
   const inspections = table.map(({ path, inspection }) => aligned.get(path) ?? inspection);
   await linkParts(session, parts, inspections);

@@ -39,6 +39,9 @@ import {
 import type { Probe } from '../probe/shapes.ts';
 import { abortedError } from '../parse/stream.ts';
 import { planReadAhead } from './fetch-ranges.ts';
+import { batchSmallTasks, isSmallTask } from './task-batches.ts';
+import { limits } from '../../base/limits.ts';
+import { sumBy } from '../../base/lists.ts';
 
 const PROGRESS_MS = 100;
 /** Maximum attempts of a load. Each attempt may find one more anomaly (convert/text-flags.ts) in one more file. */
@@ -153,7 +156,7 @@ export type Session = LoadHost & {
   /** Runs tasks, and returns their results in order. @throws the error of the first task that failed */
   askEach<T extends LoaderTask>(tasks: readonly T[]): Promise<readonly TaskResult<T>[]>;
   /**
-   * Runs tasks, slightly more than `threads` at a time. Once a task has `failed`, no later task starts, but all earlier
+   * Runs tasks, slightly more than `threads` tasks or batches at a time. Once a task has `failed`, no later task starts, but all earlier
    * ones finish. The results up to the first failure are therefore deterministic.
    */
   askAll<T extends LoaderTask>(
@@ -190,13 +193,14 @@ function createTaskRunner(
   signal: AbortSignal | undefined,
 ): Pick<Session, TaskMethod> {
   const { pool, files, control, spill } = load;
+  const runOnThread = batchSmallTasks(pool);
   /** Fetches the bytes that a task reads, then runs it on a thread. */
   const run = async <T extends LoaderTask>(
     task: T,
     until: number,
   ): Promise<TaskResult<T> | TaskFailure> => {
     const result = await files
-      .runFetched(task, (fetched) => pool.run(fetched), until)
+      .runFetched(task, (fetched) => runOnThread(fetched), until)
       .catch((error: unknown): TaskFailure => ({ kind: 'failure', ...toFault(error, 'ERR_DATA') }));
     const violation = (result as Partial<ParseResult> | null)?.violation;
     if ('source' in task && violation !== undefined) flagLikelyAnomaly(task.source, violation);
@@ -216,7 +220,11 @@ function createTaskRunner(
       }
     };
     // A few tasks wait in the queue, so that no thread waits for the main thread.
-    await Promise.all(Array.from({ length: pool.threads + 2 }, runner));
+    const batchSize =
+      2 * sumBy(tasks.map(isSmallTask)) > tasks.length ? limits.loaderBatchTasks : 1;
+    await Promise.all(
+      Array.from({ length: Math.min(tasks.length, (pool.threads + 2) * batchSize) }, runner),
+    );
     if (signal?.aborted) throw abortedError();
     return results.slice(0, end);
   };

@@ -73,6 +73,11 @@ export function readKernelState({ arena, state }: LoaderThread) {
   };
 }
 
+/** Corrects the state, after values were removed from a kernel's output. */
+export function setBytesOnly({ u32, state }: LoaderThread, bytesOnly: boolean): void {
+  u32[(state + 44) / 4] = Number(bytesOnly);
+}
+
 /** Arguments that `runKernel` passes itself. Booleans reach a kernel as 1 and 0. */
 type ImplicitArguments =
   | 'text'

@@ -1,7 +1,14 @@
 // One parser per line format. Each reserves scratch for the worst-case output of a chunk and calls its kernel. It
 // returns the addresses of the output, or undefined after a violation.
 import { limits } from '../../base/limits.ts';
-import { runKernel, allocateSparseRows, type LineBatch, type KernelOutput } from './kernel.ts';
+import {
+  readKernelState,
+  runKernel,
+  setBytesOnly,
+  allocateSparseRows,
+  type LineBatch,
+  type KernelOutput,
+} from './kernel.ts';
 import type { BagRules, CsvRules, LibsvmRules, ParseRules, TripleRules } from './rules.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
 import { createOutputAllocator } from './thread.ts';
@@ -35,7 +42,36 @@ function runLibsvm(lines: LineBatch, rules: LibsvmRules) {
 const countRemainingEntries = ({ done }: LineBatch, { promised }: CsvRules | TripleRules) =>
   promised - (done.rows - done.mirrored);
 
-function runCsv(lines: LineBatch, rules: CsvRules) {
+/** Narrows rows of `width` floats to the picked columns, in place. Returns true if all their values fit a byte. */
+function pickColumns(
+  cells: Float32Array,
+  width: number,
+  picked: Int32Array,
+  stride: number,
+): boolean {
+  let end = 0;
+  for (let from = 0; from < cells.length; from += width, end += stride) {
+    for (let i = 0; i < picked.length; i++) cells[end + i] = cells[from + picked[i]!]!;
+    for (let i = picked.length; i < stride; i++) cells[end + i] = 0;
+  }
+  for (let i = 0; i < end; i++) if (cells[i] !== (cells[i]! & 255)) return false;
+  return true;
+}
+
+function runCsv(lines: LineBatch, { picked, ...rules }: CsvRules): KernelOutput | undefined {
+  if (picked === undefined) return runWholeRows(lines, rules);
+  const { thread } = lines;
+  const keep = picked.at(-1)! + 1;
+  const stride = Math.ceil(keep / 4) * 4;
+  const output = runWholeRows(lines, { ...rules, keep, stride });
+  if (output === undefined) return undefined;
+  const first = output.value / 4;
+  const cells = thread.arena.f32.subarray(first, first + readKernelState(thread).rows * stride);
+  setBytesOnly(thread, pickColumns(cells, stride, picked, rules.stride));
+  return output;
+}
+
+function runWholeRows(lines: LineBatch, rules: CsvRules) {
   const { thread, task, begin, end } = lines;
   const allocate = createOutputAllocator(thread);
   // Space for all rows that fit into the text, and for an incomplete row, which is refused.

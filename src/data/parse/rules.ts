@@ -21,6 +21,8 @@ export type CsvRules = {
   readonly fields: number;
   readonly labelColumn: number;
   readonly keep: number;
+  /** The positions of the kept features among the fields besides the label, unless they are the first ones. */
+  readonly picked?: Int32Array;
   readonly stride: number;
   /** Labels are texts (stored as indices), numbers (stored as f32), or numeric texts (stored as indices). */
   readonly targets: 'texts' | 'numbers' | 'number-texts';

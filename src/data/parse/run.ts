@@ -158,6 +158,11 @@ const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Tas
   ids: insertIds,
   lexicon: createWordTable,
   known: createKnownTable,
+  async batch(thread, { tasks }) {
+    const results: LoaderResult[] = [];
+    for (const task of tasks) results.push(await runLoaderTask(thread, task));
+    return { kind: 'batch', results };
+  },
 };
 
 function findTaskPath(task: LoaderTask): string {

@@ -1,5 +1,5 @@
 // Settings for the reader of a CSV file, from its first lines.
-import type { CsvShape } from './shapes.ts';
+import { matchSibling, type CsvShape } from './shapes.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { TAG_SEPARATOR } from '../cells/lists.ts';
 import { transposeRows, isNumber } from './cells.ts';
@@ -61,6 +61,8 @@ const FIELDS_MAX = 1 << 21;
  */
 const THOUSANDS = /^[+-]?[1-9]\d{0,2}(\.\d{3})+$/;
 const CODE = /^(-9{2,}|9{4,}|\d{16,})(\.0+)?$/;
+/** 20210304, 20210304123000 */
+const DATE_NUMBER = /^(19|2[0-2])\d{6}(\d{6})?(\.0+)?$/;
 
 /** Minimum number of rows to call a column ascending; fewer may ascend by chance. */
 const RISING_ROWS = 20;
@@ -100,6 +102,9 @@ export function scanFirstRows({
     texts,
     ...(narrow.length > 0 && { narrow }),
     ...(has(new RegExp(TAG_SEPARATOR)) && { hasTags: true as const }),
+    ...(all.some((cells) => cells.length > 0 && cells.every((cell) => DATE_NUMBER.test(cell))) && {
+      hasDateNumbers: true as const,
+    }),
     rising: findIndices(all, areAscending),
     measured: findIndices(all, (cells, at) => !others.has(at) && areContinuous(cells)),
     ...((has(CODE) || (delimiter === ';' && has(THOUSANDS))) && { unclear: true as const }),
@@ -146,7 +151,7 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
     names,
     headings: dialect.names,
     hasHeader: dialect.names.length > 0,
-    ...scanFirstRows(dialect),
+    ...(matchSibling(task.sibling, dialect.names) ? { texts: [] } : scanFirstRows(dialect)),
     doubts: [...dialect.doubts, ...(duplicateWarning === undefined ? [] : [duplicateWarning])],
   };
   return {

@@ -7,6 +7,7 @@ import type { Dialect, TableRewriter } from './table-lines.ts';
 import type { ProbeTask } from '../tasks.ts';
 import { upTo } from '../../base/lists.ts';
 import { selectTidyRules } from '#readers/data/tidy/stage';
+import { matchSibling } from './shapes.ts';
 
 /** Image bytes in hexadecimal. The minimum length excludes checksums. */
 const BYTES = /^(?:0x|\\x)?((?:[\da-f]{2}){65,})$/i;
@@ -89,6 +90,8 @@ function detectListLayout(dialect: Dialect, task: ProbeTask): TableRewriter | un
 /** The rewriter for a table; undefined if it already has one sample per line. */
 export function detectLayout(dialect: Dialect, task: ProbeTask): TableRewriter | undefined {
   const tidy = selectTidyRules(task);
+  // The other layouts change the header.
+  if (matchSibling(task.sibling, dialect.names)) return tidy?.detectPivotLayout(dialect);
   return (
     detectListLayout(dialect, task) ??
     tidy?.detectQuotedLayout(dialect) ??

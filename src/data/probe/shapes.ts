@@ -60,6 +60,8 @@ export type CsvShape = {
   readonly narrow?: readonly FieldRange[];
   /** Some of the first cells are ambiguous numbers: 1.234 between semicolons, or codes such as -999. */
   readonly unclear?: true;
+  /** A column has numbers that may be dates, such as 20210304. */
+  readonly hasDateNumbers?: true;
   /** Some of the first cells are lists of strings. */
   readonly hasTags?: true;
   /** Warnings about guesses, each with the option that overrides it. */
@@ -163,6 +165,17 @@ export type Probes = readonly [Probe, ...Probe[]];
 /** The size of a file's text; for a typed table, an estimate. */
 export const countTextBytes = ({ bytes, typed }: Pick<Probe, 'bytes' | 'typed'>): number =>
   typed?.textBytes ?? bytes;
+
+/** The shape of an earlier file, if it has this header. Only the first rows of a whole table need to be examined. */
+export function matchSibling(
+  sibling: CsvShape | undefined,
+  headings: readonly string[] = [],
+): CsvShape | undefined {
+  const isSame =
+    headings.length === sibling?.fields &&
+    headings.every((name, at) => name === sibling.headings[at]);
+  return isSame ? sibling : undefined;
+}
 
 /** True for a file that is blank, or a table that has only a header or a schema. */
 export function hasNoRows({ format, typed, dataAt, bytes }: Probe): boolean {

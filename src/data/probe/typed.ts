@@ -1,6 +1,5 @@
 // Probes a table whose cells have types. Its first rows are formatted as lines, and examined like those of a CSV file
 // (csv.ts, ratings.ts), but without the tidy stage.
-import { withBytes } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
@@ -13,7 +12,7 @@ import type { ExcerptTask, TypedProbeTask } from '../tasks.ts';
 import { probeCsv } from './csv.ts';
 import type { FileHead } from './head.ts';
 import { probeTypedRatings } from '#readers/data/probe/ratings';
-import type { CsvShape, Probe } from './shapes.ts';
+import { matchSibling, type CsvShape, type Probe } from './shapes.ts';
 
 /** The sample has these rows, as far as they fit the bytes that a probe reads of a text file. */
 const HEAD_ROWS = 200;
@@ -137,7 +136,7 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
   return withColumnReader(
     { path, place },
     { ...reading, knownColumns: task.knownColumns, names: given?.names },
-    async (reader) => {
+    async (reader, fileBytes) => {
       const mayConvert = given === undefined && sources === undefined;
       if (mayConvert && (reader.width > limits.typedColumnsMax || !reader.isTable(task.arrays)))
         return null;
@@ -148,6 +147,11 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         sources,
       };
       const header = formatHeader(reader, table);
+      const bytes = given === undefined ? fileBytes : table.textBytes;
+      const located = { path, bytes, dataAt: 0, dataLine: header.length + 1, typed: table };
+      const samples = { ...located, format: 'csv', emptyColumns: reader.emptyColumns } as const;
+      const known = matchSibling(task.sibling, reader.headings);
+      if (known !== undefined) return { ...samples, shape: known };
       const sample = await sampleLines(reader, table, header);
       const form = {
         kind: 'probe',
@@ -155,24 +159,13 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
         header: header.length > 0,
         tidy: false,
       } as const;
-      const bytes = given === undefined ? withBytes(place, ({ size }) => size) : table.textBytes;
       if (purpose === 'ratings') {
         const shape = probeTypedRatings(
           toFileHead(sample, path),
           { ...task, ...form, typedRows: sample.rows },
           mayConvert,
         );
-        return (
-          shape && {
-            path,
-            bytes,
-            format: purpose,
-            dataAt: 0,
-            dataLine: header.length + 1,
-            shape,
-            typed: table,
-          }
-        );
+        return shape && { ...located, format: purpose, shape };
       }
       const { shape, dataLine, layout } = probeCsv(
         toFileHead(sample, path),
@@ -188,15 +181,10 @@ export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {
           narrow: await confirmNarrow(reader, table, shape.narrow),
         };
       return {
-        path,
-        bytes,
-        format: 'csv',
-        emptyColumns: reader.emptyColumns,
-        dataAt: 0,
+        ...samples,
         dataLine,
         shape: { ...shape, ...confirmed, ...given?.origin?.shape },
         ...(given?.origin?.isTexts && { isTexts: true }),
-        typed: table,
       };
     },
   );

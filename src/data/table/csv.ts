@@ -12,7 +12,7 @@ import { loadTable, SCHEMA_COLUMNS } from './load.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { viewLabels } from '../exact-labels.ts';
 import { gatherShards } from '../load/shares.ts';
-import { mapColumnsByPosition, inferPlainSchema, findPlainLabel } from './plain.ts';
+import { mapColumnsByPosition, inferPlainSchema, findPlainFields } from './plain.ts';
 import { profileTable, asCsvShape } from './profile.ts';
 import { findFarRange } from './offsets.ts';
 import { markUnusedColumns } from '#node/data/table/unused-columns';
@@ -62,8 +62,9 @@ async function hasFarColumn(session: Session, probes: Probes, label: number): Pr
 /** A table of plain numbers, in one pass; undefined if it needs the full examination. */
 async function loadPlain(session: Session, probes: Probes, baseOptions: SamplesOptions) {
   const [first] = probes;
-  const label = findPlainLabel(first, baseOptions);
-  if (label === undefined) return undefined;
+  const fields = findPlainFields(first, baseOptions);
+  if (fields === undefined) return undefined;
+  const { label } = fields;
   const { measured = [] } = asCsvShape(first);
   const isMeasured =
     baseOptions.inferTargetKind !== undefined &&
@@ -78,7 +79,7 @@ async function loadPlain(session: Session, probes: Probes, baseOptions: SamplesO
       session,
       probes,
       options,
-      inferPlainSchema(first, label, options),
+      inferPlainSchema(first, fields, options),
     );
     if (samples.columns > SCHEMA_COLUMNS) return withoutSchema(samples);
     if (!(await needsFullScan(session, samples, options))) return samples;
@@ -104,7 +105,7 @@ export async function loadCsv(
     );
   }
   // If the classes of a plain table were refused, its labels are read as numbers by the faster kernel, in a further load.
-  const isPlain = findPlainLabel(first, options) !== undefined;
+  const isPlain = findPlainFields(first, options) !== undefined;
   const examined = isPlain ? { ...options, isNumericLabel: undefined } : options;
   const isColumnar = /parquet|arrow/.test(first.typed?.format ?? '');
   const marked = isColumnar ? markUnusedColumns(probes, options) : probes;

@@ -4,7 +4,7 @@ import { didYouMean } from '../../base/suggest.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { foldName } from './rewritten-names.ts';
-import { formatTruncatedList, upTo } from '../../base/lists.ts';
+import { formatTruncatedList, groupBy, upTo } from '../../base/lists.ts';
 import type { ColumnRef } from '../../engine/dataset/schema.ts';
 import { toVectorName } from '../cells/lists.ts';
 
@@ -53,10 +53,12 @@ export function findColumns(
   option: string,
 ): Set<number> {
   const indices = new Set<number>();
+  if (requested === undefined) return indices;
   const names = new Set(columns.flatMap(({ name, heading }) => [name, heading]));
-  const all = (requested ?? []).flatMap((text) => (names.has(text) ? [text] : text.split(',')));
+  const byHeading = groupBy(columns, ({ heading }) => heading);
+  const all = requested.flatMap((text) => (names.has(text) ? [text] : text.split(',')));
   for (const text of all.map((text) => text.trim())) {
-    const exact = matchColumns(columns, text);
+    const exact = byHeading.get(text) ?? matchColumns(columns, text);
     const named = exact.length > 0 ? exact : matchMembers(columns, text);
     if (named.length === 0) throw unknownColumnError(columns, text, option);
     for (const { at } of named) indices.add(at);

@@ -134,9 +134,14 @@ async function createRowPlans(
   }
   if (plain !== undefined) {
     const targets = labels === 'number' ? 'numbers' : 'texts';
+    const picked = Int32Array.from(
+      mapping.features,
+      ({ field }) => field - Number(plain.label >= 0 && field > plain.label),
+    );
     const csvRules = {
       labelColumn: plain.label,
       keep: columns,
+      ...(picked.at(-1)! >= columns && { picked }),
       stride,
       promised: Infinity,
       targets,

@@ -4,10 +4,10 @@ import type { SamplesOptions } from '../load/sample-options.ts';
 import { requireStorage } from '../load/text-samples.ts';
 import { positionedError } from '../parse/codes.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
-import { findColumn, listNamedColumns } from './find-columns.ts';
+import { findColumn, findColumns, listNamedColumns } from './find-columns.ts';
 import { SCHEMA_COLUMNS } from './load.ts';
 import { matchSchema } from './match.ts';
-import { isMeasureName, isCoordinateName, isPlainName, isYearName } from './names.ts';
+import { isMeasureName, isCoordinateName, isPlainName, isRowIdName, isYearName } from './names.ts';
 import { asCsvShape } from './profile.ts';
 import { toColumnRef, type FeatureColumn, type Schema } from '../../engine/dataset/schema.ts';
 import type { TableSchemaPlan } from './infer-schema.ts';
@@ -57,58 +57,84 @@ const isPlainFeature = (feature: FeatureColumn): boolean =>
   // The plain-number kernel would misread 1.234, which means 1234 in a column with decimal commas.
   feature.form?.decimal !== ',';
 
-/**
- * Index of the label column in a file for a trained model, or −1 without one. Undefined unless the other columns are
- * the schema's numeric features, in order.
- */
-function findPredictionLabel(
+/** The label column (−1: none) and the features, in ascending order. Other columns are left out. */
+type PlainFields = { readonly label: number; readonly features: readonly number[] };
+
+function findTrainingFields(shape: CsvShape, options: SamplesOptions): PlainFields | undefined {
+  const { table: { drop, columns: only } = {} } = options;
+  const label = findTrainingLabel(shape, options);
+  if (label === undefined) return undefined;
+  const all = upTo(shape.fields).filter((at) => at !== label);
+  if ((drop ?? only) === undefined) return { label, features: all };
+  // Leaving out a column needs a schema. With these options, 20210304 has always been read as a date.
+  if (shape.fields > SCHEMA_COLUMNS || shape.hasDateNumbers) return undefined;
+  const columns = listNamedColumns(shape);
+  const [dropped, kept] = [
+    findColumns(columns, drop, 'drop'),
+    findColumns(columns, only, 'columns'),
+  ];
+  const features = all.filter((at) => !dropped.has(at) && (kept.size === 0 || kept.has(at)));
+  return features.length === 0 || dropped.has(label) ? undefined : { label, features };
+}
+
+/** Undefined unless the file has the schema's numeric features in order, and besides only columns that it leaves out. */
+function findPredictionFields(
   probe: Probe,
   schema: Schema,
   options: SamplesOptions,
-): number | undefined {
+): PlainFields | undefined {
   const shape = asCsvShape(probe);
   if (schema.targets !== undefined) return undefined;
   const named = findNamedLabel(shape, options);
-  if (schema.missingValues !== undefined) return undefined;
-  const matched = matchSchema(probe, schema);
-  if (matched.doubts.length > 0) return undefined;
-  const at = named ?? matched.label;
-  const isInOrder = matched.fields.every((field, i) => field === (at >= 0 && i >= at ? i + 1 : i));
-  const hasNoOthers = shape.fields === schema.features.length + (at >= 0 ? 1 : 0);
-  return isInOrder && hasNoOthers && schema.features.every(isPlainFeature) ? at : undefined;
+  if (schema.missingValues !== undefined || !schema.features.every(isPlainFeature))
+    return undefined;
+  const { fields: features, ...matched } = matchSchema(probe, schema);
+  const label = named ?? matched.label;
+  const isInOrder = features.every(
+    (field, i) => field !== label && field > (features[i - 1] ?? -1),
+  );
+  if (matched.doubts.length > 0 || !isInOrder) return undefined;
+  const hasNoOthers = shape.fields === features.length + (label >= 0 ? 1 : 0);
+  const areOthersDropped =
+    matched.notes.length === 0 &&
+    named === undefined &&
+    schema.leftOut.every(({ why, name }) => why === 'asked' && !isRowIdName(name));
+  return hasNoOthers || areOthersDropped ? { label, features } : undefined;
 }
 
-/** Index of the label column, or −1. Undefined unless the first lines show plain numbers in all other columns. */
-export function findPlainLabel(probe: Probe, options: SamplesOptions): number | undefined {
-  const { like, group, table = {} } = options;
+/** Undefined unless the first lines show plain numbers in all columns but the label. */
+export function findPlainFields(probe: Probe, options: SamplesOptions): PlainFields | undefined {
+  const { like, group, table: { drop: _drop, columns: _columns, ...table } = {} } = options;
   const shape = asCsvShape(probe);
   const hasOptions = group !== undefined || Object.keys(table).length > 0;
   const isIrregular = (probe.tidying?.notes.length ?? 0) > 0 || shape.doubts.length > 0;
   if (hasOptions || isIrregular || shape.fields < 2) return undefined;
   const schema = like?.schema;
-  const at = schema
-    ? findPredictionLabel(probe, schema, options)
-    : findTrainingLabel(shape, options);
-  return shape.texts.every((field) => field === at) ? at : undefined;
+  const found = schema
+    ? findPredictionFields(probe, schema, options)
+    : findTrainingFields(shape, options);
+  return shape.texts.every((field) => field === found?.label) ? found : undefined;
 }
 
-/** The columns of a table of plain numbers. `label`: the column of the label; −1: none. */
+/** The columns of a table of plain numbers. */
 export function inferPlainSchema(
   probe: Probe,
-  label: number,
+  { label, features: positions }: PlainFields,
   options: SamplesOptions,
 ): TableSchemaPlan {
   const { like, labels = 'class', coded = false } = options;
   const { hasHeader, fields } = asCsvShape(probe);
   const columns = listNamedColumns(asCsvShape(probe));
   const locateColumn = (at: number) => toColumnRef(columns[at]!);
-  const positions = upTo(fields).filter((at) => at !== label);
+  const used = new Set(positions).add(label);
   const featureFields = positions.slice(0, like?.columns);
   const offsets = new Map(like?.columnOffsets?.map(({ column, offset }) => [column, { offset }]));
   const schema: Schema = like?.schema ?? {
     named: hasHeader,
     fields,
-    leftOut: [],
+    leftOut: columns
+      .filter(({ at }) => !used.has(at))
+      .map((column) => ({ ...toColumnRef(column), why: 'asked' })),
     decimal: '.',
     dayFirst: true,
     label: label < 0 ? null : locateColumn(label),
@@ -150,7 +176,12 @@ export function mapColumnsByPosition(
   const last = shape.fields === columns ? -1 : shape.fields - 1;
   const at = findNamedLabel(shape, options) ?? last;
   const features = shape.fields - (at < 0 ? 0 : 1);
-  if (features >= columns) return inferPlainSchema(probe, at, options);
+  if (features >= columns)
+    return inferPlainSchema(
+      probe,
+      { label: at, features: upTo(shape.fields).filter((field) => field !== at) },
+      options,
+    );
   const rule = `the training data has ${columns} feature columns`;
   const actual = `${features} feature columns`;
   throw positionedError(probe.path, probe.dataLine, 1, rule, actual);

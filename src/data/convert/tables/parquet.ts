@@ -146,13 +146,29 @@ function* readChunk(
   }
 }
 
-/** Reads the footer. */
-export function openRowGroups({ path, file, legacyTypes }: ColumnFile) {
-  const { metadata: stored, extent } = readMetadata(file);
+type ResolvedSchema = Pick<FileMetaData, 'schema'> &
+  Readonly<Record<'nodes' | 'leaves', readonly SchemaNode[]>>;
+
+/** The last schema that this thread resolved: the parts of a table usually share it. */
+let recentSchema: WeakRef<ResolvedSchema & { readonly key: string }> | undefined;
+
+function resolveSchema(path: string, stored: FileMetaData, legacyTypes = false): ResolvedSchema {
+  const key = JSON.stringify([stored.schema, stored.key_value_metadata, legacyTypes]);
+  const known = recentSchema?.deref();
+  if (known?.key === key) return known;
   assertShallow(path, stored);
   const metadata = resolveTypes(stored, legacyTypes);
   const nodes = assignLevels(parquetSchema(metadata));
-  const leaves = nodes.flatMap(listLeaves);
+  const resolved = { key, schema: metadata.schema, nodes, leaves: nodes.flatMap(listLeaves) };
+  recentSchema = new WeakRef(resolved);
+  return resolved;
+}
+
+/** Reads the footer. */
+export function openRowGroups({ path, file, legacyTypes }: ColumnFile) {
+  const { metadata: stored, extent } = readMetadata(file);
+  const { schema, nodes, leaves } = resolveSchema(path, stored, legacyTypes);
+  const metadata = { ...stored, schema };
   let rows = 0;
   const groups = metadata.row_groups.map(({ num_rows }) => ({
     first: rows,
