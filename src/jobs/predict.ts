@@ -400,7 +400,7 @@ const createRowReader =
     return withRows(job, applied, readOptions, async ({ data }) => {
       const readKept = await copier?.open(job.data[0]!, countRecords(data));
       if (!isFolderPath(job.out)) warnAboutSpreadsheets(job, data, session);
-      return use(data, async (own, share, sink) => {
+      const result = await use(data, async (own, share, sink) => {
         const format = { as, gzip: parseOutputName(job.out).gzip, threads: host.threads } as const;
         const layout = layOutPredictions({ as, raw, watch, probabilities });
         const writer = await openTableWriter(layout, format, sink);
@@ -415,6 +415,8 @@ const createRowReader =
         });
         return writer.countRows();
       });
+      await copier?.finish();
+      return result;
     }).finally(copier?.close);
   };
 

@@ -1,5 +1,6 @@
 // Copies columns of the input for `--keep`. It observes a load, and then reads the columns from the load's
 // files while the predictions are written, so they take no memory in between.
+import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { fillBatch } from '../../base/files/batch-bytes.ts';
 import { limits } from '../../base/limits.ts';
@@ -167,5 +168,7 @@ export function createColumnCopier(
   const close = async (): Promise<void> => {
     for (const cleanup of cleanups) await cleanup();
   };
-  return { observer, open, close };
+  /** Waits until all hosts have written their rows: they may read this host's temporary files, which `close` removes. */
+  const finish = () => collective(parsed!.session.world, 'kept', () => Promise.resolve());
+  return { observer, open, finish, close };
 }
