@@ -132,6 +132,15 @@ export type ProbeTask = FileFormatOptions & {
   readonly mayBeEmpty?: boolean | undefined;
   /** Samples: the shape of an earlier file of the load that has rows. See `matchSibling`. */
   readonly sibling?: CsvShape | undefined;
+  /** The dialect of the table's first part: see probe/later-part.ts. `delimiters` are tried in order. */
+  readonly lead?: {
+    readonly format: 'csv' | 'ratings';
+    readonly delimiters: readonly string[];
+    readonly fields: number;
+    readonly headings: readonly string[];
+  };
+  /** The file continues a table with these column names, so it has no header or layout of its own. */
+  readonly headings?: readonly string[] | undefined;
   /** Bit flags for what is already known about the text (convert/text-flags.ts). */
   readonly known?: number | undefined;
   /** True if every line must become a row, including lines below a table. */
@@ -235,6 +244,8 @@ export type OpenOptions = {
 export type OpenTask = Wrapped &
   OpenOptions & {
     readonly kind: 'open';
+    /** A guessed encoding is returned as `guess`, without a note or an error. */
+    readonly defersGuess?: boolean | undefined;
     readonly arrays?: IdxArrays | undefined;
     /** What the file is read as: samples, ratings or a corpus. */
     readonly purpose?: string | undefined;
@@ -251,6 +262,18 @@ export type OpenTask = Wrapped &
 /** A guess that is reported to the user. `doubt` is true if another guess would have been plausible. */
 export type LoadNote = { readonly text: string; readonly doubt: boolean };
 
+/** The likeliest encoding of one part of a table. The other parts may overrule it: see encoding/settle-parts.ts. */
+export type PartEncoding = {
+  readonly encoding: string;
+  readonly words: readonly string[];
+  /** For each possible encoding: its note, and whether it gives the same text. */
+  readonly readings: Readonly<
+    Record<string, { readonly note: LoadNote; readonly isSame: boolean }>
+  >;
+  /** The error message, if the part alone is ambiguous. */
+  readonly ambiguity?: string;
+};
+
 /** The result of an `open` task: the bytes of another file, plain text, or a table as comma-separated values. */
 export type ConversionResult = {
   readonly content: 'bytes' | 'text' | 'table';
@@ -262,6 +285,7 @@ export type ConversionResult = {
   readonly original?: Pick<Probe, 'values' | 'emptyColumns'>;
   /** Original format of the file, for messages: `bzip2`, `windows-1252`. */
   readonly was: string;
+  readonly guess?: PartEncoding | undefined;
   readonly notes: readonly LoadNote[];
 };
 

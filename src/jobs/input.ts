@@ -80,6 +80,7 @@ export type ReadContext = Pick<
   | 'spillPolicy'
   | 'ids'
   | 'observer'
+  | 'tableStart'
   | 'compared'
   | 'extend'
   | 'dropsFooter'

@@ -215,12 +215,14 @@ export type ConvertJob = {
   readonly to: string;
 };
 
-export type ExplainJob = Omit<ScoringJob, 'memory'> & {
-  readonly command: 'explain';
-  /** Rows to explain the model with. If they have labels, the explanation shows the loss without each column. */
-  readonly data: readonly string[];
-  readonly ask: Omit<ExplainRequest<never>, 'data'>;
-};
+/** `keep` and `raw` apply to the file `ask.rows`. */
+export type ExplainJob = Omit<ScoringJob, 'memory'> &
+  Pick<PredictJob, 'keep' | 'raw'> & {
+    readonly command: 'explain';
+    /** Rows to explain the model with. If they have labels, the explanation shows the loss without each column. */
+    readonly data: readonly string[];
+    readonly ask: Omit<ExplainRequest<never>, 'data' | 'rowsFormat'>;
+  };
 
 export type TopicsJob = Omit<ScoringJob, 'memory'> & {
   readonly command: 'topics';

@@ -383,7 +383,7 @@ async function* iteratePredictions(job: PredictJob, applied: AppliedModel, share
 
 const createRowReader =
   (watch: WatchEscapes | undefined): ReadRows =>
-  async (job, { applied, hooks }, use) => {
+  async (job, { applied, hooks, tableStart }, use) => {
     const copier =
       job.keep &&
       (await import('../data/copy/copier.ts')).createColumnCopier(job.keep, applied.host.module);
@@ -393,6 +393,7 @@ const createRowReader =
       hooks,
       ids: isDetailed(job) && !copier,
       observer: copier?.observer,
+      tableStart,
       values: 'ignored' as const,
       everyLine: true,
       ...selectTableOptions({ ...applied.model, groupBy }, trained.facts),

@@ -295,6 +295,10 @@ const foreign = [
   ['1 |a x:1 y |b z', '-1 |a x:2'],
   ['1 1.0 tag|f x y:2', "2 0.5 'tag|f z:3"],
   ['1 |text great movie', '-1 |text bad film'],
+  ['1|f a:1 b:2', '0|f a:2 c:1'],
+  ['1 |a x y', '0 |b z w'],
+  ['1,3 |f a:1 b', '2 |f c:2 d'],
+  ['shared |user a b', '0:1:0.5 |action x', '|action y'],
 ];
 for (const lines of foreign) {
   test(`Vowpal Wabbit format is recognized and rejected: ${lines[0]}`, () => {
@@ -302,5 +306,12 @@ for (const lines of foreign) {
     assert.throws(() => detectDialect(lines), rule);
   });
 }
+
+test('libffm is rejected with a conversion, but times of day are a table', () => {
+  for (const line of ['1 0:3:1 1:12:0.5', '0:3:1 1:12:1', '-1,0:3:1,1:12:1', '1\t0:3:1'])
+    assert.throws(() => detectDialect([line, line]), /libffm's format.*sed -E/, line);
+  assert.throws(() => detectDialect(['1 user:3:1 ad:9:1', '0 age:4 ad:8']), /named features/);
+  assert.is(detectDialect(['1,08:15:00,9:30:10', '0,12:00:59,13:01:00']).fields, 3);
+});
 
 test.run();

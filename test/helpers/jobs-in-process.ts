@@ -23,12 +23,17 @@ export async function runInProcess(
   hosts = 1,
   adapt: (job: Job, rank: number) => Job = (job) => job,
 ): Promise<{ done: JobDone; warnings: string[] }> {
-  const request = parseCommandLine([...words, '--threads', '1'], trainable);
+  const threads = words[0] === 'explain' ? [] : ['--threads', '1'];
+  const request = parseCommandLine([...words, ...threads], trainable);
   if (request.kind !== 'job') throw new Error(`not a job: ${words.join(' ')}`);
   const warnings: string[] = [];
   const onEvent = (event: JobEvent) => void (event.kind === 'warning' && warnings.push(event.text));
   const hooks = { onEvent, signal: new AbortController().signal };
-  if (hosts === 1) return { done: await runJob(request.job, { ...hooks, makeHost }), warnings };
+  if (hosts === 1)
+    return {
+      done: await runJob({ ...request.job, threads: 1 } as Job, { ...hooks, makeHost }),
+      warnings,
+    };
   const [done] = await withCluster(Array<number>(hosts).fill(1), (all) =>
     Promise.all(
       all.map((host, rank) => {

@@ -4,7 +4,7 @@ import { formatTruncatedList } from '../../base/lists.ts';
 import type { Session } from '../load/session.ts';
 import { findRoleCandidates } from '../probe/roles.ts';
 import { deduplicateNames, scanFirstRows } from '../probe/csv.ts';
-import type { CsvShape, Probe } from '../probe/shapes.ts';
+import { listHeadings, type CsvShape } from '../probe/shapes.ts';
 import { foldName } from '../table/rewritten-names.ts';
 import {
   convertFile,
@@ -20,11 +20,6 @@ import { arePartsOfTable } from './part-names.ts';
 import type { PartFile } from '../../base/files/address.ts';
 
 export type InspectedPart = PartFile & { readonly inspection: FileInspection };
-
-export function listHeadings({ shape }: Probe): readonly string[] {
-  if (shape?.kind === 'csv') return shape.headings;
-  return shape?.kind === 'ratings' ? shape.names : [];
-}
 
 /** True if a load reads the partition column `key`. A model reads those that it knows, even from a single file. */
 function isRead(key: string, columns: readonly string[], request: ProbeRequest): boolean {

@@ -2,12 +2,18 @@
 // is first rewritten to a local temporary file, one layer at a time. The calling thread only waits.
 import { statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
-import { limits } from '../../base/limits.ts';
 import type { TypedSource } from '../columns/source.ts';
 import type { ColumnTable } from '../columns/store.ts';
 import type { Session } from '../load/session.ts';
 import { hasNoRows, type CsvShape, type Probe, type FileFormatOptions } from '../probe/shapes.ts';
-import type { ProbeTask, Wrapped, Wrapping, ConversionResult } from '../tasks.ts';
+import type {
+  PartEncoding,
+  ProbeTask,
+  TaskResult,
+  Wrapped,
+  Wrapping,
+  ConversionResult,
+} from '../tasks.ts';
 import { loadTextFlags, textFlag, resetTextFlags } from './text-flags.ts';
 import { listKnownColumns } from './nested-parts.ts';
 import { isFolder } from './paths.ts';
@@ -30,12 +36,19 @@ export type FileInspection = {
   readonly known: number;
   /** See `TextState`. */
   readonly table?: FileFormatOptions | undefined;
+  readonly guess?: PartEncoding;
   /** See `PartColumns`. */
   readonly omitsMissing?: boolean;
 };
 
 /** The columns of a table's first file with rows. */
-type FirstColumns = Promise<readonly string[] | undefined>;
+export type FirstColumns = Promise<readonly string[] | undefined>;
+
+/** What a file learns from those before it. */
+type EarlierFiles = {
+  readonly columns?: FirstColumns;
+  readonly probe?: (task: ProbeTask) => Promise<TaskResult<ProbeTask>>;
+};
 
 /** Maximum layers to unwrap. Real data has at most three, such as a workbook inside two nested archives. */
 const LAYERS_MAX = 5;
@@ -59,6 +72,7 @@ function redirect(
   const text = texts.of(path);
   files.alias(path, localPath);
   text.was.add(was);
+  text.guess ??= opened.guess;
   const typed = (!opened.isReport || text.table?.tidy === false) && { tidy: false as const };
   if (content === 'table')
     text.table = { delimiter: ',', ...(header !== undefined && { header }), ...typed };
@@ -79,13 +93,19 @@ export async function convertFile(
   const to = await files.scratch.create();
   const text = texts.of(path);
   // Text that we have already rewritten is UTF-8, whatever the original encoding.
-  const encoding = loadTextFlags(text.cell) & textFlag.plain ? 'utf-8' : opening.encoding;
+  const encoding =
+    loadTextFlags(text.cell) & textFlag.plain ? 'utf-8' : (opening.encoding ?? text.encoding);
   const task = { ...layer, ...opening, encoding, path, place: localPath, to, control };
   const valuesFile =
     session.savesValues && holdsRecords(layer)
       ? { rank: session.world.rank, path: await files.scratch.create() }
       : undefined;
-  const result = await session.ask({ ...task, valuesFile, kind: 'open' });
+  const result = await session.ask({
+    ...task,
+    valuesFile,
+    kind: 'open',
+    defersGuess: text.defersGuess,
+  });
   redirect(session, path, to, result);
   text.isConverted ||= result.content === 'table' && layer.wrapping !== 'layout';
   await files.scratch.drop(localPath);
@@ -223,7 +243,7 @@ function describeInspection(
   probe: Probe,
   known: number,
 ): FileInspection {
-  const { was, table, original } = texts.of(probe.path);
+  const { was, table, original, guess } = texts.of(probe.path);
   const place = files.resolvePath(probe.path);
   const isTexts = labelledTexts.some((format) => was.has(format));
   const packing = compressions.find((name) => [...was].join() === name);
@@ -234,6 +254,7 @@ function describeInspection(
     omitsMissing: was.has('JSON'),
     ...(place !== files.originalPath(probe.path) && { place }),
     ...(packing && { packing }),
+    ...(guess && { guess }),
   };
 }
 
@@ -250,12 +271,12 @@ const chooseKnownColumns = async (
   first?: FirstColumns,
 ) => names ?? (keepsPositions ? [] : await first);
 
-/** Probes a file, unwrapping it as often as needed. It reads lists as the file with the `firstColumns` does. */
+/** Probes a file, unwrapping it as often as needed. It reads lists as the file with `earlier.columns` does. */
 export async function detectFormat(
   session: Session,
   path: string,
   request: ProbeRequest,
-  firstColumns?: FirstColumns,
+  earlier: EarlierFiles = {},
 ): Promise<FileInspection> {
   const { files, texts, opening, given } = session;
   const { arrays, purpose } = request;
@@ -278,16 +299,18 @@ export async function detectFormat(
     const format = purpose === 'ratings' ? purpose : ('csv' as const);
     const form: FileFormatOptions | undefined = text.table && { ...text.table, format };
     const probeOptions = { ...request, ...opening, ...form, text: given.get(path) };
-    const result = await session.ask({
+    const probe = (text.table?.header === undefined && earlier.probe) || session.ask<ProbeTask>;
+    const result = await probe({
       ...probeOptions,
       kind: 'probe',
       path,
       place: localPath,
+      encoding: opening.encoding ?? text.encoding,
       known,
     });
     const mayHaveLists = purpose === 'samples' && result.kind !== 'probe' && holdsRecords(result);
     const knownColumns = mayHaveLists
-      ? await chooseKnownColumns(session, request, firstColumns)
+      ? await chooseKnownColumns(session, request, earlier.columns)
       : undefined;
     const found =
       result.kind === 'probe'
@@ -312,23 +335,20 @@ export async function detectFormat(
   );
 }
 
-/** `detectFormat` for a file that is probably like an `earlier` one. */
-async function detectPart(
+/** `detectFormat` for a file that is probably like a `previous` one. */
+export async function detectPart(
   session: Session,
   path: string,
   request: ProbeRequest,
-  {
-    earlier,
-    firstColumns,
-  }: { readonly earlier: FileInspection | undefined; readonly firstColumns: FirstColumns },
+  { previous, ...earlier }: EarlierFiles & { readonly previous: FileInspection | undefined },
 ): Promise<FileInspection> {
-  const sibling = earlier && !hasNoRows(earlier.probe) ? earlier.probe.shape : undefined;
+  const sibling = previous && !hasNoRows(previous.probe) ? previous.probe.shape : undefined;
   if (request.purpose !== 'samples' || sibling?.kind !== 'csv')
-    return detectFormat(session, path, request, firstColumns);
+    return detectFormat(session, path, request, earlier);
   const later = { ...request, sibling };
-  if (earlier?.probe.typed?.format === 'parquet' && earlier.place === undefined) {
+  if (previous?.probe.typed?.format === 'parquet' && previous.place === undefined) {
     await receivePipe(session, path);
-    const knownColumns = await chooseKnownColumns(session, request, firstColumns);
+    const knownColumns = await chooseKnownColumns(session, request, earlier.columns);
     // If this fails, the full detection tells another format from a damaged file.
     const probe = await probeTypedFile(session, path, later, {
       format: 'parquet',
@@ -336,7 +356,7 @@ async function detectPart(
     }).catch(() => null);
     if (probe !== null) return acceptProbe(session, probe, request);
   }
-  return detectFormat(session, path, later, firstColumns);
+  return detectFormat(session, path, later, earlier);
 }
 
 /** If `path` is a pipe, copies it to a temporary file, which is read in its place. */
@@ -386,7 +406,9 @@ export async function joinLabelFile(
   if (typed !== undefined) {
     const wrapping = typed.typed!.format as Wrapping;
     await convertFile(session, typed.path, { wrapping, arrays: request.arrays });
-    const converted = await startDetection(session, [path, labels!.path], request).inspections;
+    const converted = await awaitAllSettled(
+      [path, labels!.path].map((one) => detectFormat(session, one, request)),
+    );
     return joinLabelFile(session, converted, request);
   }
   const localPath = await files.fetchFile(labels!.path);
@@ -395,33 +417,4 @@ export async function joinLabelFile(
     beside: { data: data!, labels: labels!, place: localPath, column },
   });
   return [await detectFormat(session, path, request)];
-}
-
-/**
- * Starts to examine distinct files, a few at a time. `earlier`: from files before them. `inspections` rejects with the
- * error of the first file that has no format.
- */
-export function startDetection(
-  session: Session,
-  paths: readonly string[],
-  request: ProbeRequest,
-  earlier?: FirstColumns,
-) {
-  const concurrency = session.pool.threads + limits.remoteConnections;
-  const all: Promise<FileInspection>[] = [];
-  let firstColumns: FirstColumns = Promise.resolve(earlier).catch(() => undefined);
-  for (const path of paths) {
-    const before = firstColumns;
-    const turn = Promise.resolve(all[all.length - concurrency]);
-    const inspection = turn.then((done) =>
-      detectPart(session, path, request, { earlier: done, firstColumns: before }),
-    );
-    const own = inspection.then(
-      ({ probe }) => (hasNoRows(probe) ? undefined : listKnownColumns(probe)),
-      () => undefined,
-    );
-    firstColumns = before.then((columns) => columns ?? own);
-    all.push(inspection);
-  }
-  return { inspections: awaitAllSettled(all), firstColumns };
 }

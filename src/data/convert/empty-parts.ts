@@ -1,7 +1,7 @@
 // Skips the parts without rows, which pipelines write for empty partitions: no text, only a header, or only a schema.
 import type { Session } from '../load/session.ts';
-import { hasNoRows } from '../probe/shapes.ts';
-import { listHeadings, type InspectedPart } from './align-parts.ts';
+import { hasNoRows, listHeadings } from '../probe/shapes.ts';
+import type { InspectedPart } from './align-parts.ts';
 import { arePartsOfTable } from './part-names.ts';
 
 /** Returns the other parts. Warns if the files do not look like a pipeline's output. */

@@ -16,7 +16,7 @@ async function streamText(
   onText: (text: string) => void,
 ) {
   const { path, place, control } = task;
-  const { name, decoder, notes } = await resolveEncoding(task);
+  const { name, decoder, notes, guess } = await resolveEncoding(task);
   const normalizer = createLineNormalizer(path, delimiter);
   let lines = 0;
   /** Decodes strictly: invalid bytes are an error, since replacement characters would make different texts equal. */
@@ -34,7 +34,7 @@ async function streamText(
   for await (const chunk of readFileChunks({ path: place, control })) decode(chunk);
   decode();
   onText(normalizer.end());
-  return { was: name, notes };
+  return { was: name, notes, guess };
 }
 
 export async function rewriteText(task: OpenTask): Promise<ConversionResult> {
@@ -53,11 +53,15 @@ export async function forEachLine(
   onLine: (line: string, number: number) => void,
 ): Promise<readonly LoadNote[]> {
   let number = 0;
-  const { notes } = await streamText({ ...task, wrapping: 'text' }, delimiter, (text) => {
-    const lines = text.split('\n');
-    const rule = `a line can have at most ${limits.lineBytesMax} bytes`;
-    if (lines.pop() !== '') throw positionedError(task.path, number + 1, 1, rule, 'a longer one');
-    for (const line of lines) onLine(line, ++number);
-  });
+  const { notes } = await streamText(
+    { ...task, wrapping: 'text', defersGuess: false },
+    delimiter,
+    (text) => {
+      const lines = text.split('\n');
+      const rule = `a line can have at most ${limits.lineBytesMax} bytes`;
+      if (lines.pop() !== '') throw positionedError(task.path, number + 1, 1, rule, 'a longer one');
+      for (const line of lines) onLine(line, ++number);
+    },
+  );
   return notes;
 }

@@ -9,6 +9,7 @@ import { sumBy } from '../../base/lists.ts';
 import { castValues, type ExactColumn } from '../cells/exact-values.ts';
 import type { LoadObserver, Session } from '../load/session.ts';
 import { createLoaderThread } from '../parse/thread.ts';
+import { listHeadings } from '../probe/shapes.ts';
 import type { ExactRows } from './exact-table.ts';
 import {
   agreeOnFields,
@@ -17,7 +18,13 @@ import {
   missingColumnError,
   type KeptField,
 } from './kept-types.ts';
-import { notTableError, openSource, type ParsedFile, type Source } from './sources.ts';
+import {
+  fetchLeadFields,
+  notTableError,
+  openSource,
+  type ParsedFile,
+  type Source,
+} from './sources.ts';
 
 export { surveyKeptFields } from './kept-types.ts';
 
@@ -128,8 +135,11 @@ export function createColumnCopier(
   const cleanups: (() => unknown)[] = [];
   const observer: LoadObserver = {
     onParsed(session, { plans, lists, results }) {
+      const headings =
+        plans.map(({ probe }) => listHeadings(probe)).find(({ length }) => length > 0) ?? [];
       const files = plans.map(({ probe }, i) => ({
         probe,
+        headings,
         tasks: lists[i]!.map((task, j) => ({ task, rows: results[i]![j]!.rows })).filter(
           ({ rows }) => rows > 0,
         ),
@@ -145,7 +155,12 @@ export function createColumnCopier(
     const thread = createLoaderThread({ ...session.arena, module }, 0);
     const sources: Source[] = [];
     const fields = await agreeOnFields(session.world, names, async () => {
-      for (const file of files) sources.push(await openSource(session, file, thread));
+      const lead = await fetchLeadFields(session);
+      for (const file of files)
+        sources.push({
+          ...(await openSource(session, file, thread)),
+          lead: lead ?? sources[0]?.fields,
+        });
       return [
         ...(surveyed ? [surveyed] : []),
         ...sources.map((source) => describeKept(source, names)),

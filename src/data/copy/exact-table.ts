@@ -25,8 +25,15 @@ type FoundField = {
   readonly type: ExactType;
 };
 
-/** Finds a column or a member such as `user.id`: by its name, by its name in any case, or by its position from 0. */
-export function findField(fields: readonly ExactField[], wanted: string): FoundField | undefined {
+const listUniqueNames = (fields: readonly ExactField[]) =>
+  deduplicateNames(fields.map(({ name }) => name));
+
+/** Finds a column or a member such as `user.id`: by its name, by its name in any case, or by its position in `lead`, from 0. */
+export function findField(
+  fields: readonly ExactField[],
+  wanted: string,
+  lead = fields,
+): FoundField | undefined {
   const flatten = (field: FoundField & ExactField): (FoundField & ExactField)[] =>
     (field.type.kind === 'struct' ? field.type.fields : []).flatMap(({ name, type }) => {
       const member = {
@@ -37,7 +44,7 @@ export function findField(fields: readonly ExactField[], wanted: string): FoundF
       };
       return [member, ...flatten(member)];
     });
-  const names = deduplicateNames(fields.map(({ name }) => name));
+  const names = listUniqueNames(fields);
   const columns = fields.map(({ type }, column) => ({
     name: names[column]!,
     type,
@@ -46,11 +53,12 @@ export function findField(fields: readonly ExactField[], wanted: string): FoundF
   }));
   const all = [...columns, ...columns.flatMap(flatten)];
   const fold = (name: string) => foldName(name.normalize());
-  return (
-    all.find(({ name }) => name === wanted) ??
-    all.find(({ name }) => fold(name) === fold(wanted)) ??
-    (/^\d+$/.test(wanted) ? columns[Number(wanted)] : undefined)
-  );
+  const find = (text: string) =>
+    all.find(({ name }) => name === text) ?? all.find(({ name }) => fold(name) === fold(text));
+  if (!/^\d+$/.test(wanted)) return find(wanted);
+  const leadName = listUniqueNames(lead)[Number(wanted)];
+  const inPlace = leadName && lead.length !== fields.length ? undefined : columns[Number(wanted)];
+  return find(wanted) ?? (leadName ? find(leadName) : undefined) ?? inPlace;
 }
 
 export const toStringFields = (names: Iterable<string>): readonly ExactField[] =>

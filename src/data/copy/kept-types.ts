@@ -20,11 +20,16 @@ import { fetchSchema } from './typed-files.ts';
 /** `isFound`: some file is known to have the column. `conflict`: two of its types that have no common type. */
 export type KeptField = ExactField & { readonly isFound: boolean; readonly conflict?: string };
 
-type FileFields = { readonly path: string; readonly fields: readonly ExactField[] };
+/** `lead`: the fields of the table's first part. */
+export type FileFields = {
+  readonly path: string;
+  readonly fields: readonly ExactField[];
+  readonly lead?: readonly ExactField[] | undefined;
+};
 
 /** Where a file has a kept column: in one of its columns, or as one value for all rows. */
-export function locateColumn({ path, fields }: FileFields, name: string) {
-  const found = findField(fields, name);
+export function locateColumn({ path, fields, lead }: FileFields, name: string) {
+  const found = findField(fields, name, lead);
   if (found !== undefined) return found;
   const partitions = parsePartitions(path);
   const { type, column = -1 } = findField(toStringFields(partitions.keys()), name) ?? {};

@@ -8,24 +8,25 @@ import { withColumnReader } from '../columns/read.ts';
 import { formatPlainCell } from '../convert/tables/cells.ts';
 import type { Session } from '../load/session.ts';
 import type { LoaderThread } from '../parse/thread.ts';
-import type { Probe } from '../probe/shapes.ts';
+import { listHeadings, type Probe } from '../probe/shapes.ts';
 import { readDeclaredText } from '../read/declared-values.ts';
 import type { ParseTask } from '../tasks.ts';
 import { toStringFields, type ExactRows } from './exact-table.ts';
 import { readDelimitedRows } from './delimited.ts';
 import { listSavedBatches } from './saved.ts';
+import type { FileFields } from './kept-types.ts';
 import { fetchSchema, readSchema, readTypedRows } from './typed-files.ts';
 
 export type ParsedFile = {
   readonly probe: Probe;
+  /** The column names of the table, if any of its files has a header. */
+  readonly headings: readonly string[];
   readonly tasks: readonly { readonly task: ParseTask; readonly rows: number }[];
 };
 
 type Batches = AsyncIterable<ExactRows> | Iterable<ExactRows>;
 
-export type Source = {
-  readonly path: string;
-  readonly fields: readonly ExactField[];
+export type Source = FileFields & {
   /** `rows`: as the load counted them. */
   readonly chunks: readonly {
     readonly rows: number;
@@ -93,6 +94,18 @@ function openSaved(
   return { path: probe.path, fields: toStringFields(probe.values!.names ?? headings), chunks };
 }
 
+/** The fields of the table's first part, if positions need them and the load does not have that part. */
+export async function fetchLeadFields({
+  tableStart,
+  files,
+}: Session): Promise<readonly ExactField[] | undefined> {
+  const probe = tableStart?.needsLead ? tableStart.lead?.probe : undefined;
+  return (
+    probe &&
+    ((await fetchSchema(probe.path, files.remote))?.fields ?? toStringFields(listHeadings(probe)))
+  );
+}
+
 export const notTableError = (path: string): SystemError =>
   new SystemError(
     'ERR_CONFIG',
@@ -125,7 +138,13 @@ export async function openSource(
   const original = texts.of(path).table && (await openOriginal(session, file));
   if (original) return original;
   if (shape?.kind !== 'csv' && shape?.kind !== 'ratings') throw notTableError(path);
-  const names = shape.kind === 'csv' ? (shape.stored ?? shape).headings : shape.names;
+  const isUnnamed =
+    shape.kind === 'csv' && !shape.hasHeader && shape.fields === file.headings.length;
+  const names = isUnnamed
+    ? file.headings
+    : shape.kind === 'csv'
+      ? (shape.stored ?? shape).headings
+      : shape.names;
   const headings = names.length > 0 ? names : upTo(shape.fields).map(String);
   const saved = file.probe.values && openSaved(session, file, headings);
   if (saved) return saved;

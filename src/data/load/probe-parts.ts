@@ -4,29 +4,35 @@
 //   rank 0   lists the parts ─▶ │ sizes ─▶ │ probes parts 0…3 ─▶ │ aligns their columns ─▶ │
 //   rank 1                      │ sizes ─▶ │ probes parts 4…7 ─▶ │ aligns their columns ─▶ │
 import type { PartFile } from '../../base/files/address.ts';
-import { awaitAllSettled, mapConcurrently, sumBy } from '../../base/lists.ts';
+import { mapConcurrently, sumBy } from '../../base/lists.ts';
+import { once } from '../../base/once.ts';
 import { planAlignment } from '../convert/align-parts.ts';
 import {
   convertFile,
   detectFormat,
   joinLabelFile,
-  startDetection,
   type FileInspection,
   type ProbeRequest,
 } from '../convert/detect-format.ts';
 import { dropEmptyParts } from '../convert/empty-parts.ts';
 import { expandParts } from '../convert/part-files.ts';
 import { findDeviatingParts } from '../convert/nested-parts.ts';
+import { arePartsOfTable } from '../convert/part-names.ts';
 import { resetTextFlags } from '../convert/text-flags.ts';
 import { requireSameSize } from '../input-copies.ts';
 import type { LoadNote } from '../tasks.ts';
+import { detectShare, findEarlierLead, reviseEncodings } from './detect-parts.ts';
 import { statFileSize } from './file-resolver.ts';
 import type { Session } from './session.ts';
 import { assignHosts } from './shared-tasks.ts';
 import { limits } from '../../base/limits.ts';
 
-/** `path` is rank 0's name of the file. `copy`: this host's, if it has the file. */
-type OwnedPart = PartFile & { readonly owner: number; readonly copy: string | undefined };
+/** `path` is rank 0's name of the file. `copy`: this host's, if it has the file. `isFile`: not a pipe. */
+type OwnedPart = PartFile & {
+  readonly owner: number;
+  readonly copy: string | undefined;
+  readonly isFile: boolean;
+};
 
 /** The files of a load, by path. One that is named twice is examined once. */
 type OwnedParts = ReadonlyMap<string, OwnedPart>;
@@ -56,7 +62,12 @@ async function assignOwners(
       all.forEach((size, rank) => requireSameSize({ path: part.path, bytes }, { rank, size }));
     const rank = ranks[i]!;
     const owner = i > 0 && hosts[rank]!.mayOwn && all[rank] === weights[i] ? rank : 0;
-    return { ...part, owner, copy: sizes[i] === 'none' ? undefined : copies[i] };
+    return {
+      ...part,
+      owner,
+      isFile: typeof sizes[i] === 'number',
+      copy: sizes[i] === 'none' ? undefined : copies[i],
+    };
   });
   return new Map(owned.map((part) => [part.path, part]));
 }
@@ -76,15 +87,26 @@ async function gatherInspections(
   return new Map(hosts.flatMap((host) => host.found).map((one) => [one.probe.path, one]));
 }
 
-/** Probes this host's files. Those with lists wait for the columns of the table's first file, which rank 0 sends. */
-async function detectShare(session: Session, paths: readonly string[], request: ProbeRequest) {
-  const { world, comm } = session;
-  const exchange = async (columns: readonly string[] | undefined) =>
-    (await comm.allGather(columns ?? null))[0] ?? undefined;
-  const received = world.rank > 0 ? exchange(undefined) : undefined;
-  const { inspections, firstColumns } = startDetection(session, paths, request, received);
-  await awaitAllSettled<unknown>([received ?? firstColumns.then(exchange), inspections]);
-  return inspections;
+/** Probes the files on their owners. */
+async function detectParts(session: Session, parts: OwnedParts, request: ProbeRequest) {
+  const { world, texts, tableStart } = session;
+  const all = [...parts.values()];
+  const own = all.filter(({ owner }) => owner === world.rank);
+  const paths = own.map(({ path }) => path);
+  const share = {
+    paths,
+    areParts: tableStart !== undefined || arePartsOfTable(all),
+    findEarlierLead: once(() => findEarlierLead(session, paths, request)),
+  };
+  if (tableStart?.needsLead) await share.findEarlierLead();
+  for (const { path, isFile } of own)
+    texts.of(path).defersGuess = isFile && (parts.size > 1 || tableStart !== undefined);
+  const detect = () =>
+    gatherInspections(session, (host) =>
+      detectShare(host, share, { ...request, mayBeEmpty: parts.size > 1 }),
+    );
+  const detected = await detect();
+  return (await reviseEncodings(session, share, [...detected.values()])) ? detect() : detected;
 }
 
 /** Probes the parts again that have read a list differently from the rest. */
@@ -103,7 +125,7 @@ async function reconcileLists(
     texts.forget(path);
   }
   const detect = (host: Session) =>
-    startDetection(host, own, request, Promise.resolve(knownColumns)).inspections;
+    detectShare(host, { paths: own, areParts: true, knownColumns }, request);
   return new Map([...detected, ...(await gatherInspections(session, detect))]);
 }
 
@@ -146,11 +168,12 @@ export async function probeParts(
   const mayJoin = mayHaveLabelFile(listed, request);
   const parts = await assignOwners(session, listed, { copies, isDivided: !mayJoin });
   const isOwn = (path: string) => parts.get(path)!.owner === world.rank;
-  const found = await gatherInspections(session, async (host) => {
-    const paths = [...parts.keys()].filter(isOwn);
-    const own = await detectShare(host, paths, { ...request, mayBeEmpty: parts.size > 1 });
-    return mayJoin ? joinLabelFile(host, own, request) : own;
-  });
+  const separate = await detectParts(session, parts, request);
+  const found = mayJoin
+    ? await gatherInspections(session, (host) =>
+        joinLabelFile(host, world.rank === 0 ? [...separate.values()] : [], request),
+      )
+    : separate;
   const detected = await reconcileLists(session, found, { request, isOwn });
   const all = listed.flatMap((part) => {
     const inspection = detected.get(part.path);

@@ -36,7 +36,7 @@ import {
   type ParseResult,
   type ParseTask,
 } from '../tasks.ts';
-import type { Probe } from '../probe/shapes.ts';
+import type { Probe, TableStart } from '../probe/shapes.ts';
 import { abortedError } from '../parse/stream.ts';
 import { planReadAhead } from './fetch-ranges.ts';
 import { batchSmallTasks, isSmallTask } from './task-batches.ts';
@@ -104,6 +104,8 @@ export type LoadOptions = OpenOptions & {
   readonly observer?: LoadObserver | undefined;
   /** See convert/saved-values.ts. Default: true with an `observer`. */
   readonly savesValues?: boolean;
+  /** Set if the files are only some parts of a table. */
+  readonly tableStart?: TableStart | undefined;
   /** Files given by URL. */
   readonly remote?: RemoteFiles | undefined;
   readonly fileLists?: FileLists | undefined;
@@ -127,6 +129,7 @@ export type Session = LoadHost & {
   readonly tables: ReadonlyMap<string, ColumnTable>;
   readonly profiles: LoadOptions['profiles'];
   readonly observer: LoadOptions['observer'];
+  readonly tableStart: LoadOptions['tableStart'];
   readonly savesValues: boolean;
   readonly namesWrappers: boolean;
   readonly keepsPositions: boolean;
@@ -344,6 +347,7 @@ export async function withSession<R>(
       opening: { encoding, sheet, tidy: options.tidy },
       profiles: options.profiles,
       observer: options.observer,
+      tableStart: options.tableStart,
       savesValues: options.savesValues ?? options.observer !== undefined,
       partitionRule: options.partitionRule,
       keepsPositions: options.keepsPositions === true,

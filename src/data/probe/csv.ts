@@ -129,7 +129,7 @@ export function probeCsv(head: FileHead, task: ProbeTask, mayConvert = true) {
   const begin = findDataStart(head, lines, first);
   // In-memory rows from a program are always one sample each, so they need no layout.
   const layer =
-    mayConvert && task.purpose === 'samples' && task.text === undefined
+    mayConvert && task.purpose === 'samples' && (task.text ?? task.headings) === undefined
       ? detectLayout(dialect, task)
       : undefined;
   // A table with a layout is probed again after its rewrite.

@@ -32,7 +32,7 @@ const EVEN_SHARE = 0.8;
 /** Prior knowledge about a table, from the options or from a trained model. */
 export type TableHints = Pick<
   ProbeTask,
-  'delimiter' | 'header' | 'names' | 'columns' | 'isUnnamed' | 'tidy'
+  'delimiter' | 'header' | 'headings' | 'names' | 'columns' | 'isUnnamed' | 'tidy'
 > & {
   /** The table has more than one column. */
   readonly several?: boolean;

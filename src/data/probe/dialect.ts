@@ -34,6 +34,8 @@ export function selectTableLines(all: readonly HeadLine[], hints: TableHints) {
 
 /** Finds the first row of the table, and a header above it that has one cell fewer, as R writes it. */
 function findBegin(rows: readonly SplitLine[], width: number, hints: TableHints) {
+  if (hints.headings !== undefined && 2 * (rows[0]?.cells.length ?? 0) > width)
+    return { titles: 0, table: rows };
   const titles = selectTidyRules(hints)?.countTitles(rows, width, hints.header);
   const begin = titles ?? Number(rows[0]?.cells.length === width - 1);
   const plain = { titles: titles ?? 0, table: rows.slice(titles), beside: undefined };
@@ -95,7 +97,7 @@ export function readDialect(all: readonly HeadLine[], hints: TableHints): Dialec
   return {
     delimiter,
     columns,
-    names,
+    names: hints.headings ?? names,
     doubts,
     tidying: tidy && { notes, comments: comments?.rule },
     first: body[0]?.line,

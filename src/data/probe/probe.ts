@@ -15,6 +15,7 @@ import {
 } from './head.ts';
 import { probeCsv } from './csv.ts';
 import { probeBags, probeBow, detectCorpus } from '#readers/data/probe/corpus';
+import { adoptLead } from './later-part.ts';
 import { probeDocuments } from './documents.ts';
 import { detectLibsvm, probeLibsvm } from '#readers/data/probe/libsvm';
 import { probeMtx } from '#readers/data/probe/mtx';
@@ -157,7 +158,7 @@ type ProbeWithLayout = Probe & { readonly layout?: TableLayout };
 
 /** Detects a file's format and any special layout. If the file must be unwrapped first, returns its wrapping. */
 export function probeWithLayout(task: ProbeTask): ProbeWithLayout | Wrapped {
-  const { path, format } = task;
+  const { path } = task;
   const bytes = statImageBytes(task);
   if (bytes !== undefined) return { path, bytes, format: 'images', dataAt: 0, dataLine: 1 };
   for (const headBytes of HEAD_BYTES) {
@@ -169,11 +170,13 @@ export function probeWithLayout(task: ProbeTask): ProbeWithLayout | Wrapped {
     }
     const wrapping = detectWrapping(head, task);
     if (wrapping !== undefined) return { wrapping };
+    const hints = adoptLead(head, task);
+    const { format } = hints;
     const isLast = head.whole || headBytes === HEAD_BYTES.at(-1);
     const guess =
       (format === undefined ? detect(head, task) : { format }) ??
       (isLast ? guessFallbackFormat(head, task) : undefined);
-    const shape = guess === undefined ? null : probeShape(head, guess, task);
+    const shape = guess === undefined ? null : probeShape(head, guess, hints);
     if (guess !== undefined && shape !== null) {
       const whole: ProbeWithLayout = { path, bytes: head.bytes, ...guess, ...shape };
       return whole.layout ? whole : (requestQuoteRewrite(whole, head, task) ?? whole);

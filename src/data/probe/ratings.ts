@@ -119,6 +119,7 @@ function readLines(headLines: readonly HeadLine[], task: ProbeTask) {
   const hints = {
     delimiter: colons ? COLONS : delimiter,
     header,
+    headings: task.headings,
     names,
     several: true,
     tidy: task.tidy,
@@ -141,7 +142,7 @@ function detectRatingLayout(
   { dialect, colons, lines }: RatingLines,
   task: ProbeTask,
 ) {
-  if (colons) return undefined;
+  if (colons || task.headings !== undefined) return undefined;
   const { delimiter, tidying } = dialect;
   const pivot = selectTidyRules(task)?.detectPivotLayout(dialect);
   if (pivot !== undefined) return { delimiter, layer: pivot, tidying };

@@ -72,21 +72,51 @@ export function rejectUnknownFormat(head: FileHead): void {
 }
 
 /** Matches the text before the first | in Vowpal Wabbit's format: empty, or a label with optional weight and tag. */
-const WABBIT_LABEL = /^\s*(([+-]?\d[\d.]*(:[\d.]+)*\s+)+'?[^\s|]*)?$/;
+const WABBIT_LABEL = /^\s*(((shared|[+-]?\d[\d.]*([:,]-?[\d.]+)*)\s+)+'?[^\s|]*)?$/;
 const WABBIT_VALUE = /(^|[\s|])[^\s:|]*[^\s:|\d.][^\s:|]*:[+-]?\.?\d[\d.e+-]*(?=\s|$)/i;
 const WABBIT_NUMBERS = /^\S*( +\d+:[+-]?\.?\d[\d.e+-]*){2,}\s*$/i;
 
+/** Lines that a table with pipes would not have: `1 |a x y` has a blank on one side only, `1|a x:1` only values. */
+const WABBIT_LINE = /^[+-]?[\d.]+( \|\w+ \S(?!.*\S\|)|\|\w*( [a-z_]\w*:-?[\d.]+)+\s*($|\|))/i;
+
 /** True for Vowpal Wabbit's format, a label and named features in namespaces: `1 |house size:2 old |street name`. */
 function isWabbit(lines: readonly string[]): boolean {
+  if (lines.every((line) => WABBIT_LINE.test(line))) return true;
   const bars = lines.map((line) => line.indexOf('|'));
   if (!lines.every((line, i) => bars[i]! >= 0 && WABBIT_LABEL.test(line.slice(0, bars[i])))) {
     return false;
   }
+  if (/^shared \|\S/.test(lines[0]!)) return true;
   const features = lines.map((line, i) => line.slice(bars[i]! + 1));
   const valued = features.filter((text) => WABBIT_VALUE.test(text) || WABBIT_NUMBERS.test(text));
   const spaces = new Set(features.map((text) => /^\S+(?=\s)/.exec(text)?.[0]));
   return 2 * valued.length > lines.length || (spaces.size === 1 && !spaces.has(undefined));
 }
+
+const FFM_ENTRY = /^\d+:\d+:[+-]?\.?\d[\d.e+-]*$/i;
+const DURATION = /^\d+:[0-5]\d:[0-5]\d(\.\d+)?$/;
+
+/** True for the format of libffm and xLearn, which may have commas: `1 0:3:1 1:12:0.5`. New data has no labels. */
+function isFieldAware(lines: readonly string[]): boolean {
+  const rows = lines
+    .filter((line) => !line.startsWith('#'))
+    .map((line) => {
+      // The last word of a long line may be cut.
+      const words = line
+        .trim()
+        .split(/[\s,]+/)
+        .slice(0, line.length < MAX_LINE_CHARS ? undefined : -1);
+      return words.slice(isNumber(words[0] ?? '') ? 1 : 0);
+    });
+  const entries = rows.flat();
+  return (
+    entries.every((word) => FFM_ENTRY.test(word)) && !entries.every((word) => DURATION.test(word))
+  );
+}
+
+/** True for a label and entries with names in place of numbers: `1 price:2 age:7`, `1 user:3:1 ad:9:1`. */
+const hasNamedEntries = (lines: readonly string[]) =>
+  lines.every((line) => /^[+-]?[\d.]+( [a-z_]\w*(:\w+)?:-?[\d.]+){2,}\s*$/i.test(line));
 
 const isLatex = (lines: readonly string[]) => lines.some((line) => /^\s*\\begin\{/.test(line));
 
@@ -102,6 +132,16 @@ const foreignFormats = [
     isWabbit,
     "Vowpal Wabbit's format",
     'write a table with a column for each feature, or libsvm, `label number:value …`, with a number for each',
+  ],
+  [
+    isFieldAware,
+    "libffm's format, `label field:index:value …`",
+    "convert it to libsvm with sed -E 's/,/ /g; s/[0-9]+:([0-9]+:)/\\1/g' FILE > FILE.libsvm",
+  ],
+  [
+    hasNamedEntries,
+    'libsvm or libffm with named features',
+    'write a table with a column for each name, or number the features',
   ],
   [isLatex, 'a LaTeX table', 'save it as csv'],
   [

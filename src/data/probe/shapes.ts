@@ -177,6 +177,23 @@ export function matchSibling(
   return isSame ? sibling : undefined;
 }
 
+export function listHeadings({ shape }: Probe): readonly string[] {
+  if (shape?.kind === 'csv') return shape.headings;
+  return shape?.kind === 'ratings' ? shape.names : [];
+}
+
+/** The start of a table whose parts are loaded a few at a time. The loads of a job share it. */
+export type TableStart = {
+  /** All parts, in order. */
+  readonly paths: readonly string[];
+  /** Find the lead (convert/lead-part.ts) even if each part has a header. */
+  readonly needsLead: boolean;
+  lead?: TableLead | undefined;
+};
+
+/** `probe`: absent if the part was reshaped. `words`: its evidence of an encoding. */
+export type TableLead = { readonly probe?: Probe; readonly words: readonly string[] };
+
 /** True for a file that is blank, or a table that has only a header or a schema. */
 export function hasNoRows({ format, typed, dataAt, bytes }: Probe): boolean {
   if (typed !== undefined) return typed.chunks.length === 0;

@@ -3,7 +3,7 @@ import { broadcast, collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
-import { listTableFiles } from '../../data/load-samples.ts';
+import { listTableFiles, type LoadOptions } from '../../data/load-samples.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import { localSamples } from '../../models/core/parallel/rows.ts';
 import { applyAlone, type AppliedModel } from '../applied-model.ts';
@@ -29,11 +29,11 @@ type WriteShare = (applied: AppliedModel, share: Share, sink: ByteSink) => Promi
 /** Reads the job's files with the hosts of `applied`. `use` gets the rows, and a function that writes predictions. */
 export type ReadRows = <T>(
   job: PredictJob,
-  context: { readonly applied: AppliedModel; readonly hooks: JobHooks },
+  context: Pick<Context, 'applied' | 'hooks' | 'tableStart'>,
   use: (data: Dataset, write: WriteShare) => Promise<T>,
 ) => Promise<T>;
 
-type Context = {
+type Context = Pick<LoadOptions, 'tableStart'> & {
   readonly job: PredictJob;
   readonly applied: AppliedModel;
   readonly hooks: JobHooks;
@@ -70,14 +70,14 @@ function predictShare({ job, applied, hooks, read, folder }: Context): Promise<R
 
 /** Reads some of the job's files. Afterwards their memory and their downloads are freed. */
 async function readFiles<T>(
-  { job, applied, hooks, read }: Context,
+  { job, applied, hooks, read, tableStart }: Context,
   paths: readonly string[],
   use: (data: Dataset, write: WriteShare) => Promise<T>,
 ): Promise<T> {
   const { arena } = applied.host;
   const mark = arena.mark();
   try {
-    return await read({ ...job, data: paths }, { applied, hooks }, use);
+    return await read({ ...job, data: paths }, { applied, hooks, tableStart }, use);
   } finally {
     arena.release(mark);
     for (const path of paths) await hooks.remote?.get(path)?.evict?.();
@@ -192,8 +192,15 @@ export async function predictParts(
       context,
       own.flatMap(([, { paths }]) => paths),
     );
+    // Positions in --keep refer to the table's first part.
+    const needsLead = job.keep?.names.some((name) => /^\d+$/.test(name)) === true;
+    const tableStart = { paths: files.map(({ path }) => path), needsLead };
     return applyAlone(applied, (alone) =>
-      predictBatches({ ...context, job: surveyed, applied: alone, hooks: batchHooks }, own, files),
+      predictBatches(
+        { ...context, job: surveyed, applied: alone, hooks: batchHooks, tableStart },
+        own,
+        files,
+      ),
     );
   };
   return withPartFolder(job, { world, hooks }, async (folder) => {

@@ -162,6 +162,22 @@ test('text: stray bytes in UTF-8 are decoded as windows-1252', async () => {
   assert.equal(notes, ['FILE: 1 byte is not UTF-8, from line 6 on; read as windows-1252']);
 });
 
+test('text: a few units or names are enough for windows-1252', async () => {
+  for (const name of [
+    '°C',
+    'T [°F]',
+    'Temp°C',
+    'µg/m³',
+    'kg·m',
+    'Acme®',
+    'Zoë',
+    'Zoë Müller Søren',
+  ]) {
+    const { data } = await loadWithNotes(Buffer.from(`${name}|b|y\n1.5|2|a\n3.5|4|b\n`, 'latin1'));
+    assert.is(data.columnNames[0], name);
+  }
+});
+
 test('text: an ambiguous encoding stops the load', async () => {
   const odd = Buffer.from('1,2,é\n3,4,a\n', 'latin1');
   const { code, message } = await captureLoadError(host(), () => loadWithNotes(odd));

@@ -1,18 +1,20 @@
 // Determines the encoding of a file: from its byte order mark, else from --encoding, else by detection on the whole
 // text.
+import { SystemError } from '../../../base/errors.ts';
 import { printable } from '../../../base/printable.ts';
 import { readFileChunks } from '../../parse/stream.ts';
-import { createWordSampler, UTF8_SEQUENCE } from './evidence.ts';
-import { guessEncoding, type Decoding } from './guess-encoding.ts';
+import { createWordSampler, UTF8_SEQUENCE, type EncodingEvidence } from './evidence.ts';
+import { guessEncoding, isSameReading, type Decoding } from './guess-encoding.ts';
 import { createDecoder, type Decoder } from './decoders.ts';
 import { positionedError } from '../../parse/codes.ts';
-import type { LoadNote, OpenTask } from '../../tasks.ts';
+import type { LoadNote, OpenTask, PartEncoding } from '../../tasks.ts';
 import { readFirstBytes } from '../../../base/files/bytes.ts';
 
 export type DetectedEncoding = {
   readonly name: string;
   readonly decoder: Decoder;
   readonly notes: readonly LoadNote[];
+  readonly guess?: PartEncoding;
 };
 
 /** Text is UTF-8 with stray bytes if it has at least this many valid characters for each stray byte. */
@@ -48,41 +50,60 @@ function createMixedDecoder(): Decoder {
   };
 }
 
-async function detectEncoding(
-  path: string,
-  source: Parameters<typeof readFileChunks>[0],
-): Promise<DetectedEncoding> {
+function describeGuess(path: string, { words, line, column }: EncodingEvidence): PartEncoding {
+  const { plausible, possible } = guessEncoding(words);
+  const [best] = plausible;
+  const readings = [best, ...possible].map((one) => {
+    const text = `${path}: read as ${one.encoding} (${quoteWord(one, possible)}); override with --encoding`;
+    return [
+      one.encoding,
+      { note: { text, doubt: true }, isSame: isSameReading(one, best) },
+    ] as const;
+  });
+  const guess = { encoding: best.encoding, words, readings: Object.fromEntries(readings) };
+  if (plausible.length === 1) return guess;
+  const rule = 'the text is not UTF-8, and its encoding is ambiguous: set it with --encoding';
+  const found = plausible
+    .slice(0, READINGS_MAX)
+    .map((one) => `${quoteWord(one, plausible)} in ${one.encoding}`);
+  return {
+    ...guess,
+    ambiguity: positionedError(path, line, column, rule, found.join(', ')).message,
+  };
+}
+
+async function detectEncoding({
+  path,
+  place,
+  control,
+  defersGuess,
+}: OpenTask): Promise<DetectedEncoding> {
   const sample = createWordSampler();
-  for await (const chunk of readFileChunks(source)) sample.push(chunk);
-  const { words, valid, stray, line, column } = sample.end();
+  for await (const chunk of readFileChunks({ path: place, control })) sample.push(chunk);
+  const evidence = sample.end();
+  const { valid, stray, line } = evidence;
   if (stray === 0) return { name: 'utf-8', decoder: createDecoder('utf-8', false), notes: [] };
   if (valid >= MIN_VALID_PER_STRAY * stray) {
     const what = stray === 1 ? '1 byte is' : `${stray} bytes are`;
     const text = `${path}: ${what} not UTF-8, from line ${line} on; read as windows-1252`;
     return { name: 'utf-8', decoder: createMixedDecoder(), notes: [{ text, doubt: true }] };
   }
-  const { plausible, possible } = guessEncoding(words);
-  const [best] = plausible;
-  if (plausible.length > 1) {
-    const rule = 'the text is not UTF-8, and its encoding is ambiguous: set it with --encoding';
-    const readings = plausible
-      .slice(0, READINGS_MAX)
-      .map((one) => `${quoteWord(one, plausible)} in ${one.encoding}`);
-    throw positionedError(path, line, column, rule, readings.join(', '));
-  }
-  const text = `${path}: read as ${best.encoding} (${quoteWord(best, possible)}); override with --encoding`;
-  const notes = [{ text, doubt: true }];
-  return { name: best.encoding, decoder: createDecoder(best.encoding, true), notes };
+  const guess = describeGuess(path, evidence);
+  const { encoding: name, ambiguity, readings } = guess;
+  const decoder = createDecoder(name, true);
+  if (defersGuess === true) return { name, decoder, notes: [], guess };
+  if (ambiguity !== undefined) throw new SystemError('ERR_DATA', ambiguity);
+  return { name, decoder, notes: [readings[name]!.note] };
 }
 
 const UTF8_BOM = Buffer.of(0xef, 0xbb, 0xbf);
 
 export async function resolveEncoding(task: OpenTask): Promise<DetectedEncoding> {
-  const { path, place, control, wrapping, encoding } = task;
+  const { place, wrapping, encoding } = task;
   // A byte order mark overrides --encoding.
   const name = wrapping === 'text' ? encoding : wrapping;
   if (name === undefined || (wrapping === 'text' && UTF8_BOM.equals(readFirstBytes(place, 3)))) {
-    return detectEncoding(path, { path: place, control });
+    return detectEncoding(task);
   }
   return { name, decoder: createDecoder(name, wrapping === 'text'), notes: [] };
 }

@@ -1,7 +1,7 @@
 // Samples the words of a file that are not valid UTF-8, as evidence for detecting its encoding.
 
 /** Maximum number of sampled words, and maximum bytes per word. */
-const WORDS_MAX = 2000;
+export const WORDS_MAX = 2000;
 const WORD_BYTES = 60;
 export const UTF8_SEQUENCE =
   /[\xc2-\xdf][\x80-\xbf]|[\xe0-\xef][\x80-\xbf]{2}|[\xf0-\xf4][\x80-\xbf]{3}/g;

@@ -6,6 +6,7 @@ import type { ByteReader } from '../../../base/files/bytes.ts';
 import { attempt } from '../../../base/attempt.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { countRows, takeRows, type SimpleColumn } from '../../columns/transform.ts';
+import { once } from '../../../base/once.ts';
 import type { PageDecoder } from './parquet-decoder.ts';
 import { convertToPlain, unsupportedParquetError } from './parquet-encodings.ts';
 import { createLeafDecoder } from './parquet-leaves.ts';
@@ -143,11 +144,6 @@ function gatherRows(decoder: PageDecoder, column: SimpleColumn, rows: Int32Array
   const areFloats = column.type !== 'strings' && column.values instanceof Float64Array;
   const values = areFloats && decoder.gatherNumbers(column.values, rows);
   return values ? { ...column, values } : takeRows(column, rows, decoder.allocate);
-}
-
-function once<T>(compute: () => T): () => T {
-  let value: T | undefined;
-  return () => (value ??= compute());
 }
 
 type ChunkState = ColumnChunk & {
