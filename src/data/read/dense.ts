@@ -15,8 +15,8 @@ import { estimateDistinctNumbers, type ColumnStats } from '../table/column-stats
 import { requireSameColumns } from '../table/find-columns.ts';
 import { DEFAULT_MAX_CATEGORIES } from '../table/infer-column.ts';
 import { prefixWithPath } from '../table/infer-types.ts';
-import { dropRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers.ts';
-import { asCsvShape, createTablePlans, profileTable } from '../table/profile.ts';
+import type { TableProfile } from '../tidy/repeated-headers.ts';
+import { asCsvShape, createTablePlans, profileDataRows } from '../table/profile.ts';
 import { inferFileLocale } from './ambiguity.ts';
 import {
   checkTableSize,
@@ -158,10 +158,7 @@ export async function readDenseTable(
   // In text, the other columns are evidence of the locale.
   const skipped = first.typed ? upTo(shape.fields).filter((at) => !selected.has(at)) : [];
   const profiling = { asTexts: [], skipped, distinctMax: DEFAULT_MAX_CATEGORIES + 1, codes };
-  const { columns, noRows } = dropRepeatedHeaders(
-    probes,
-    await profileTable(session, probes, profiling),
-  );
+  const { columns, noRows } = await profileDataRows(session, probes, profiling);
   const locale = inferFileLocale(columns, options, shape);
   const fields = columns
     .filter(({ at }) => selected.has(at) || noRows.has(at))

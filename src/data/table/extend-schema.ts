@@ -13,8 +13,7 @@ import type { FeatureTally } from './warnings.ts';
 import type { ColumnStats } from './column-stats.ts';
 import { CATEGORIES_MAX } from './infer-column.ts';
 import { matchSchema } from './match.ts';
-import { dropRepeatedHeaders } from '../tidy/repeated-headers.ts';
-import { profileTable } from './profile.ts';
+import { profileDataRows } from './profile.ts';
 import {
   featureWidth,
   MAX_CODES,
@@ -125,7 +124,7 @@ export async function extendSchema(
   if (!schema.features.some(canGrow)) return schema;
   const asTexts = fields.filter((field, i) => field >= 0 && isCategorical(schema.features[i]!));
   const profileOptions = { asTexts, distinctMax: CATEGORIES_MAX, codes };
-  const profiled = dropRepeatedHeaders(probes, await profileTable(session, probes, profileOptions));
+  const profiled = await profileDataRows(session, probes, profileOptions);
   const columns = fields.map((field) => profiled.columns[field]!);
   const features: FeatureColumn[] = [];
   for (const [i, feature] of schema.features.entries()) {

@@ -18,15 +18,11 @@ import { warnOfFormatChanges, adaptFeatureToFile } from './saved-formats.ts';
 import { matchSchema } from './match.ts';
 import { findIdColumn, formatColumnName } from './names.ts';
 import { countWithComma, countWithPoint, inferLocale, countPresent } from './numbers.ts';
-import {
-  skipRepeatedHeaders,
-  dropRepeatedHeaders,
-  type TableProfile,
-} from '../tidy/repeated-headers.ts';
+import { skipRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers.ts';
 import { collectParsedTexts, chooseTextLimit } from './derived-features.ts';
 import { buildSchema } from './plan.ts';
 import type { FieldMapping, LabelPlan, WordMapping } from './field-mapping.ts';
-import { profileTable, asCsvShape } from './profile.ts';
+import { profileDataRows, profileTable, asCsvShape } from './profile.ts';
 import { describeDroppedColumns } from './reasons.ts';
 import type { CellFormat, Schema } from '../../engine/dataset/schema.ts';
 import { listSchemaColumns, checkTargets, inferTarget, countFeatureColumns } from './targets.ts';
@@ -208,7 +204,7 @@ export async function applySchema(
       : saved;
   const matched = matchSchema(first, schema);
   const profileOptions = { asTexts: [], distinctMax: chooseTextLimit(schema), codes };
-  const profiled = dropRepeatedHeaders(probes, await profileTable(session, probes, profileOptions));
+  const profiled = await profileDataRows(session, probes, profileOptions);
   const { columns } = profiled;
   const locale = inferLocale(columns, table, asCsvShape(first), schema);
   const file = {

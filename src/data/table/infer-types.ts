@@ -21,9 +21,9 @@ import type { TableLocale, ColumnType } from './column-type.ts';
 import { admitManyCategories } from './many-categories.ts';
 import { formatColumnName, isRowIdName } from './names.ts';
 import { inferLocale, warnOfDroppedNumbers, warnOfThousands } from './numbers.ts';
-import { dropRepeatedHeaders, type TableProfile } from '../tidy/repeated-headers.ts';
+import type { TableProfile } from '../tidy/repeated-headers.ts';
 import { mayHaveParts, MAX_LISTED_TEXTS } from './derived-features.ts';
-import { profileTable, asCsvShape } from './profile.ts';
+import { profileDataRows, asCsvShape } from './profile.ts';
 import { isProse } from './reasons.ts';
 import { areLongCodes, mayHaveLongCodes } from './offsets.ts';
 import { checkTimeZone } from './time-zones.ts';
@@ -154,11 +154,8 @@ export async function inferTable(
   const codes = parseMissingCodes(table.missingValues);
   checkTimeZone(table.timeZone);
   let distinctMax = DEFAULT_MAX_CATEGORIES + 1;
-  const profileAll = async (asTexts: readonly number[] = []) =>
-    dropRepeatedHeaders(
-      probes,
-      await profileTable(session, probes, { asTexts, distinctMax, codes }),
-    );
+  const profileAll = (asTexts: readonly number[] = []) =>
+    profileDataRows(session, probes, { asTexts, distinctMax, codes });
   let profiled = await profileAll();
   const mayHaveTags = asCsvShape(first).hasTags && profiled.columns.some(({ many }) => many);
   if (mayHaveTags || profiled.columns.some(mayHaveParts)) {

@@ -277,6 +277,7 @@ export async function loadTable(
     await session.steps(resident.blocks.map((block) => ({ op: 'csr_sort_rows', ...block })));
   }
   await applyTfIdf(session, resident, schema);
+  const lacking = labelled || targets ? describeTarget(training) : undefined;
   const samples: LoadedSamples = {
     ...sampleDefaults,
     format: 'csv',
@@ -294,11 +295,7 @@ export async function loadTable(
     warnings: [
       ...listTidyNotes(probes, parsed.rowCounts.skipped),
       ...training.doubts,
-      ...warnOfDroppedRows(
-        parsed,
-        first.path,
-        labelled || targets ? describeTarget(training) : undefined,
-      ),
+      ...warnOfDroppedRows(parsed, first.path, lacking),
       ...warnOfUnreadCells(cells, options),
       ...warnings,
     ],

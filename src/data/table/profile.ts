@@ -9,6 +9,7 @@ import type { ParseRules, LineFormat } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
 import { listCodeSpellings, listMissingEntries, createKnownTask } from './codes.ts';
+import { dropRepeatedHeaders } from '../tidy/repeated-headers.ts';
 import { upTo } from '../../base/lists.ts';
 
 export const asCsvShape = (probe: Probe) => probe.shape as CsvShape;
@@ -66,6 +67,10 @@ async function computeProfile(
     );
   return columns;
 }
+
+/** Like `profileTable`, without the copies of the header. */
+export const profileDataRows = async (session: Session, probes: Probes, options: ProfileOptions) =>
+  dropRepeatedHeaders(probes, await profileTable(session, probes, options));
 
 export async function profileTable(
   session: Session,
