@@ -62,7 +62,7 @@ const listCells = (column: Column) => upTo(countRows(column)).map((i) => readCol
 const isAbsent = (cell: Cell) => cell === null || cell === undefined;
 
 /** Dictionary-encodes cells of any types. Strings stay as they are. */
-function encodeCells(cells: readonly Cell[]): StringColumn {
+export function encodeCells(cells: readonly Cell[]): StringColumn {
   const types: number[] = [];
   const column = encodeKeys(
     cells.map((cell) => cell ?? NaN),

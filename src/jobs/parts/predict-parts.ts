@@ -86,16 +86,20 @@ async function readFiles<T>(
 
 const isDataError = (error: unknown) => error instanceof SystemError && error.code === 'ERR_DATA';
 
-/** Looks for a file that has rows, and all columns that the job needs: the latest, the largest, then some others. */
-async function findCompleteFile(context: Context, files: readonly SizedFile[]) {
+/**
+ * Looks for a file that has rows, and all columns that the job needs: the latest, the largest, then some others. JSON
+ * that omits its nulls may have the columns only in all of these together.
+ */
+async function findCompleteFiles(context: Context, files: readonly SizedFile[]) {
   const largest = files.reduce((a, b) => (b.bytes > a.bytes ? b : a));
   const step = files.length / limits.completePartTries;
   const spread = upTo(limits.completePartTries).map((i) => files[Math.floor(i * step)]!);
   const quiet = { ...context, hooks: { ...context.hooks, onEvent: () => undefined } };
-  for (const { path } of new Set([files.at(-1)!, largest, ...spread])) {
+  const tried = Array.from(new Set([files.at(-1)!, largest, ...spread]), ({ path }) => path);
+  for (const paths of [...tried.map((path) => [path]), tried]) {
     try {
-      return await readFiles(quiet, [path], (data) =>
-        Promise.resolve({ path, rowCounts: data.rowCounts! }),
+      return await readFiles(quiet, paths, (data) =>
+        Promise.resolve({ paths, rowCounts: data.rowCounts! }),
       );
     } catch (error) {
       if (!isDataError(error)) throw error;
@@ -122,7 +126,7 @@ async function predictBatches(
   files: readonly SizedFile[],
 ): Promise<RowCounts> {
   const { applied, folder } = context;
-  let complete: Awaited<ReturnType<typeof findCompleteFile>>;
+  let complete: Awaited<ReturnType<typeof findCompleteFiles>>;
   const counts: RowCounts[] = [];
   for (const [index, { paths }] of batches) {
     let isRead = false;
@@ -141,9 +145,10 @@ async function predictBatches(
       if (isRead || !isDataError(error)) throw error;
       // A batch may have no rows, or lack a column that was added later. It is valid if it can be read together with a
       // complete file, whose rows are then left out.
-      complete ??= await findCompleteFile(context, files);
-      if (complete === undefined || paths.includes(complete.path)) throw error;
-      return predict([...paths, complete.path], complete.rowCounts);
+      complete ??= await findCompleteFiles(context, files);
+      if (complete === undefined || complete.paths.every((path) => paths.includes(path)))
+        throw error;
+      return predict([...paths, ...complete.paths], complete.rowCounts);
     });
     counts.push(written);
   }

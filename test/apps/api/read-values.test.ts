@@ -67,10 +67,9 @@ const encoders = {
         `{${columns.map(([name, , data]) => `"${name}":${formatJson(data[row])}`).join()}}`,
     ),
   arrow(columns: Columns) {
-    const entries = columns.map(([name, type, data]) => [
-      name,
-      arrow.columnFromArray(data, type.arrow),
-    ]);
+    const entries = columns.map(
+      ([name, type, data]) => [name, arrow.columnFromArray(data, type.arrow)] as const,
+    );
     return arrow.tableToIPC(arrow.tableFromColumns(Object.fromEntries(entries)), {})!;
   },
   parquet(columns: Columns) {
@@ -282,10 +281,32 @@ test('--keep copies the exact strings of JSON, on one host and on two', async ()
       .sort()
       .flatMap((name) => readFileSync(join(out, name), 'utf8').split('\n').slice(0, -1));
     deepStrictEqual(
-      rows.map((line) => Object.values(JSON.parse(line) as object).slice(0, 2)),
+      rows.map((line) => Object.values(JSON.parse(line) as library.Row).slice(0, 2)),
       texts.map((text, i) => [text, String(x[i])]),
     );
   }
+});
+
+test('hosts predict JSON parts of which none has all columns', async () => {
+  for (const [part, key] of ['a', 'b'].entries())
+    write(
+      `halves/part-${part}.jsonl`,
+      upTo(20).map((i) => JSON.stringify({ x: i % 3, [key]: i / 2, y: i / 4 })),
+    );
+  const [data, model, out] = [join(folder, 'halves'), join(folder, 'model'), join(folder, 'kept/')];
+  await runInProcess(['train', 'lasso', data, '--lambda', '0.1', '--out', model]);
+  const { done } = await runInProcess(['predict', model, data, '--keep', 'a', '--out', out], 2);
+  assert.is(done.command === 'predict' && done.rows, 40);
+});
+
+test('a single byte of Parquet is a number', async () => {
+  const bits: Columns = [
+    ['bit', scalar(arrow.binary(), { type: 'BYTE_ARRAY' }), [Uint8Array.of(0), Uint8Array.of(1)]],
+  ];
+  deepStrictEqual(
+    (await read(write('bits.parquet', encoders.parquet(bits)))).column('bit'),
+    [0, 1],
+  );
 });
 
 test("each of a program's rows gets its prediction, also if it is empty", async () => {

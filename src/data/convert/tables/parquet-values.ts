@@ -5,6 +5,7 @@ import { convertBinary, isInstant, isShortDecimal, ticksPerMs } from '../../cell
 import type { AllocateArray, ArrayType } from '../../columns/buffers.ts';
 import {
   buildColumn,
+  encodeCells,
   formatBooleans,
   simplifyColumn,
   toUtf8,
@@ -82,8 +83,8 @@ function decodeBinary(page: Uint8Array, count: number): StringColumn {
   const column = decodeStrings(page, count);
   const { bytes, offsets } = toUtf8(column);
   if (bytes.subarray(0, offsets[count]).every((byte) => byte >= 32 && byte < 127)) return column;
-  const format = (i: number) => String(convertBinary(bytes.subarray(offsets[i], offsets[i + 1])));
-  return { ...column, dictionary: Array.from(column.codes, format) };
+  const convert = (i: number) => convertBinary(bytes.subarray(offsets[i], offsets[i + 1]));
+  return encodeCells(Array.from(column.codes, convert));
 }
 
 function decodeBooleans(bytes: Uint8Array, count: number): SimpleColumn {

@@ -52,7 +52,7 @@ function findStringEnd(text: string, at: number): number {
   return -1;
 }
 
-const countLineFeeds = (text: string) => text.split('\n').length - 1;
+const countLineFeeds = (text: string) => (text.includes('\n') ? text.split('\n').length - 1 : 0);
 
 /** Splits chunked text into records. */
 function createRecordSplitter(path: string) {
@@ -78,8 +78,10 @@ function createRecordSplitter(path: string) {
       const marks = /["{}[\]]/g;
       let depth = 0;
       let from = 0;
-      for (let match = marks.exec(text); match !== null; match = marks.exec(text)) {
-        const { 0: mark, index: at } = match;
+      // Unlike `exec`, `test` allocates nothing.
+      while (marks.test(text)) {
+        const at = marks.lastIndex - 1;
+        const mark = text[at];
         if (mark === '"' && depth > 0) {
           const end = findStringEnd(text, at + 1);
           if (end < 0) break;
