@@ -44,6 +44,7 @@ test('images: subfolders are classes, and other files are reported and skipped',
     'skipped files that are not images (PNG, JPEG, WebP, BMP, GIF or TIFF): dog/notes.txt',
     'skipped 1 of 6 images: emu/cut.png (it is corrupt or truncated)',
   ]);
+  assert.equal(got.rowCounts, { read: 7, used: 5, skipped: { unreadable: 2 } });
 });
 
 test('images: sharding is consistent whichever host finds a corrupt file', async () => {

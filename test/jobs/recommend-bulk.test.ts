@@ -142,7 +142,8 @@ test('recommend --all-users and --users match repeated --user and the library', 
         };
       }),
     );
-    const lines = [...events, { event: 'done', model: 'mf', users: userCount }].map(
+    const rowCounts = { read: ratings.length, used: ratings.length, skipped: {} };
+    const lines = [...events, { event: 'done', model: 'mf', users: userCount, rowCounts }].map(
       (event) => `${JSON.stringify(event)}\n`,
     );
     assert.ok(

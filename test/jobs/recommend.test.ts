@@ -56,7 +56,8 @@ test('train, predict, evaluate and recommend work with string IDs', async () => 
     assert.is(own.length, 40 - had.size);
     assert.ok(own.every((item) => !had.has(`"${String(item)}"`) && !had.has(String(item))));
     assert.is(events.filter(({ user }) => user === 'Zoë').length, 40);
-    assert.equal(events.at(-1), { event: 'done', model: 'mf', users: 2 });
+    const rowCounts = { read: 901, used: 900, skipped: { missingValue: 1 } };
+    assert.equal(events.at(-1), { event: 'done', model: 'mf', users: 2, rowCounts });
   });
 });
 

@@ -55,13 +55,13 @@ const withFiles = (body: (folder: string) => Promise<void>) =>
     return body(folder);
   });
 
-/** The counts in the event `done`. @ stands for the folder. */
+/** The counts in the event `done`, or else in the result. @ stands for the folder. */
 async function countRows(folder: string, line: string, hosts = 1) {
   const { done } = await runInProcess(
     line.split(' ').map((word) => word.replace('@', `${folder}/`)),
     hosts,
   );
-  return (createResultEvents(done).at(-1) as { rowCounts: RowCounts }).rowCounts;
+  return ((createResultEvents(done).at(-1) ?? done) as { rowCounts: RowCounts }).rowCounts;
 }
 
 test('row counts: every job reports the rows that it read, used and skipped', () =>
@@ -73,6 +73,7 @@ test('row counts: every job reports the rows that it read, used and skipped', ()
       [`train lasso @t.parquet ${strict}`, 1, 40, 34, all],
       ['train lasso @t.svm --sample-weight 2', 1, 42, 37, { comment: 1, zeroWeight: 4 }],
       ['train lasso @t.csv --label y --out @m', 1, 40, 37, { missingLabel: 3 }],
+      ['train lasso @t.csv --label y --search alpha=0.1,1', 2, 40, 37, { missingLabel: 3 }],
       ['evaluate @m @parts', 2, 160, 148, { missingLabel: 12 }],
       ['predict @m @t.csv --out @p.parquet', 1, 40, 40, {}],
       ['predict @m @t.csv --out @shares/ --as csv', 2, 40, 40, {}],

@@ -145,7 +145,7 @@ export function formatResultJson(done: JobDone, jsonVersion?: JsonVersion): read
 const isStandardOutput = (out: string | null) =>
   out === null || /^\/(dev\/stdout|(dev|proc\/self)\/fd\/1)$/.test(out);
 
-/** The final events of a job. `predict` and `recommend` have none if their rows go to standard output. */
+/** The final events of a job. `recommend` writes its own, and `predict` has none if its rows go to standard output. */
 export function createResultEvents(done: JobDone): readonly object[] {
   switch (done.command) {
     case 'train':
@@ -155,8 +155,9 @@ export function createResultEvents(done: JobDone): readonly object[] {
       const { command: _, ...all } = done;
       return [{ event: 'done', ...all }];
     }
-    case 'predict':
-    case 'recommend': {
+    case 'recommend':
+      return [];
+    case 'predict': {
       const { command: _, ...all } = done;
       return isStandardOutput(done.out) ? [] : [{ event: 'done', ...all }];
     }

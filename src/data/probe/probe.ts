@@ -65,6 +65,12 @@ function readHead(
 
 type FormatGuess = Pick<Probe, 'format' | 'evidence'>;
 
+function hasSiblingHeader({ text }: FileHead, { sibling }: ProbeTask): boolean {
+  if (sibling?.hasHeader !== true) return false;
+  const line = text.toString('utf8', 0, text.indexOf('\n')).trimEnd();
+  return line === sibling.headings.join(String.fromCharCode(sibling.delimiter));
+}
+
 /** The format by the first lines; undefined when the head is too short to tell. */
 function detect(head: FileHead, task: ProbeTask): FormatGuess | undefined {
   if (looksLikeIdx(head)) return { format: 'idx' };
@@ -74,6 +80,7 @@ function detect(head: FileHead, task: ProbeTask): FormatGuess | undefined {
   rejectUnknownFormat(head);
   if (task.purpose === 'ratings') return { format: 'ratings' };
   if (task.purpose === 'corpus') return detectCorpus(head, task);
+  if (hasSiblingHeader(head, task)) return { format: 'csv' };
   rejectForeignFormat(head);
   const evidence = detectLibsvm(head);
   if (evidence === undefined) return undefined;
