@@ -13,7 +13,12 @@
 import { defineSamples } from 'perpetuum';
 
 const soft = (x: number, by: number) => Math.sign(x) * Math.max(0, Math.abs(x) - by);
-const dot = (a: Float64Array, b: ArrayLike<number>) => a.reduce((sum, v, j) => sum + v * b[j]!, 0);
+
+function dot(a: Float64Array, b: Float64Array): number {
+  let sum = 0;
+  for (let j = 0; j < a.length; j++) sum += a[j]! * b[j]!;
+  return sum;
+}
 
 export const program = defineSamples({
   name: 'admm',

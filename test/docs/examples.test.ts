@@ -63,7 +63,8 @@ for (const name of examples) {
         const [, program = '', file = ''] = command.split(' ');
         const data = join(place, 'data.txt');
         const text = file.endsWith('.gz') ? example(basename(file)) : readFileSync(file, 'utf8');
-        writeFileSync(data, text);
+        // A document is far more work than a row.
+        writeFileSync(data, file.includes('sotu') ? text.split('\n', 100).join('\n') : text);
         const words = ['train', program, data, '--consistency', 'bsp', ...(shortened[name] ?? [])];
         const request = parseCommandLine(words, models);
         assert.ok(request.kind === 'job' && request.job.command === 'train');

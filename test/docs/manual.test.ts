@@ -14,10 +14,10 @@ import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { formatResult } from '../../src/apps/cli/result.ts';
 import { isAddress } from '../../src/base/files/address.ts';
 import type { JobDone, JobEvent } from '../../src/jobs/job.ts';
+import { relaxedSimd, v8Flags } from '../../src/jobs/launcher/fork-host.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { listAvailableModels } from '../../src/apps/cli/program-options.ts';
 import { trainable as models } from '../helpers/registry.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { packageFolder } from '../helpers/command.ts';
 import {
   listAnchors,
@@ -37,6 +37,7 @@ import {
 } from '../helpers/manual-files.ts';
 import { all } from '../helpers/long.ts';
 import { trainShared } from '../helpers/models.ts';
+import { createPooledHost } from '../helpers/pooled-hosts.ts';
 import { hasPathPrefix } from '../helpers/source-tree.ts';
 
 const pages = readPages();
@@ -114,7 +115,7 @@ async function runCommand(command: Command, own: string, page: Page): Promise<En
     const done: JobDone =
       job.command === 'train' && (isStale || isProgramPath(job.model))
         ? { command: 'train', result: await trainShared(job, hooks) }
-        : await runJob(job, { ...hooks, makeHost: createInlineHost });
+        : await runJob(job, { ...hooks, makeHost: createPooledHost });
     return {
       code: 0,
       out: out.join('') + formatResult(done, job, { width: 80, details: request.view.details }),
@@ -127,7 +128,8 @@ async function runCommand(command: Command, own: string, page: Page): Promise<En
 
 function runProgram(own: string, code: string): Promise<Ended> {
   writeFileSync(join(own, 'program.mjs'), code);
-  return run(['program.mjs'], own);
+  // Optimizing early costs these short programs more than it saves.
+  return run([...v8Flags.filter((flag) => flag !== relaxedSimd), 'program.mjs'], own);
 }
 
 /** True if a page shows output that its commands have not printed yet. */
@@ -141,21 +143,24 @@ function awaitsOutput(page: Page, results: ReadonlyMap<string, Ended>): boolean 
 
 /** The programs of a page, and its commands in their order. */
 async function follow(page: Page): Promise<void> {
+  const { named, others } = findPrograms(page);
+  const { inBlocks, inText } = findCommands(page);
+  if (others.length + inBlocks.length + inText.length + findOutputs(page).length === 0) return;
   const own = createPageFolder(folder, page, 'commands');
   process.chdir(own);
   const results = new Map<string, Ended>();
   ended.set(page.path, results);
-  const { named, others } = findPrograms(page);
   for (const { path, code } of named) writeFileSync(join(own, path), code);
-  const { inBlocks, inText } = findCommands(page);
   for (const { line, words } of [...inBlocks, ...inText]) {
     const wrong = await parseRequest(words).then(() => undefined, String);
     if (wrong !== undefined) misunderstood.push(`${page.path}: ${line}: ${wrong}`);
   }
   // Only documented output needs all of the data, and programs that select rows by number.
-  const canShrink = !all && isManual(page) && !others.some((code) => code.includes('.slice('));
+  let canShrink = !all && isManual(page) && !others.some((code) => code.includes('.slice('));
   const shrinkData = () => {
-    if (canShrink && !awaitsOutput(page, results)) sampleExampleData(own);
+    if (!canShrink || awaitsOutput(page, results)) return;
+    sampleExampleData(own);
+    canShrink = false;
   };
   shrinkData();
   for (const command of inBlocks.filter(runsHere)) {

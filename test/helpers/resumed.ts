@@ -6,13 +6,14 @@ import { defaultSendOptions } from '../../src/engine/runtime/plan.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
-import { chooseVariant, compileKernels } from '../../src/engine/memory/kernels.ts';
+import { chooseVariant } from '../../src/engine/memory/kernels.ts';
 import type { Checkpointer } from '../../src/models/core/model.ts';
 import type { Snapshot } from '../../src/engine/program/passes.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { awaitAllHosts, createJobHosts } from '../../src/engine/simulator/job-hosts.ts';
 import { simulateRun } from '../../src/engine/simulator/simulated-runs.ts';
 import { createInlineHost, createInlineLoader } from '../../src/jobs/inline-host.ts';
+import { getKernels } from './pooled-hosts.ts';
 import { trainable } from './registry.ts';
 
 type Makes = Parameters<typeof trainJob>[1]['makeHost'];
@@ -36,7 +37,7 @@ const memories: WebAssembly.Memory[] = [];
 /** Simulated hosts without faults; their memories are used by one training after the other. */
 function createHosts(threads: readonly number[]) {
   threads.forEach((_, rank) => (memories[rank] ??= createMemory(limits.memoryBytes)));
-  const module = compileKernels(chooseVariant({ reproducible: true }));
+  const module = getKernels(chooseVariant({ reproducible: true }));
   let run = 0;
   const cluster = {
     threads,

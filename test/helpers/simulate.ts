@@ -14,12 +14,12 @@ import { trainJob } from '../../src/jobs/train.ts';
 import { withDefaults } from '../../src/apps/api/estimators/estimator.ts';
 import { specsFor } from './registry.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
-import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import type { AnyProgram } from '../../src/engine/program/program.ts';
 import { createPolicy, type Policy } from '../../src/engine/parameter-server/freshness.ts';
 import { awaitAllHosts, createJobHosts } from '../../src/engine/simulator/job-hosts.ts';
 import { simulateRun, type VirtualRun } from '../../src/engine/simulator/simulated-runs.ts';
 import type { FaultPlan } from '../../src/engine/simulator/faults.ts';
+import { getKernels } from './pooled-hosts.ts';
 import { exampleData } from './models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-simulate-'));
@@ -95,7 +95,7 @@ export async function trainSimulated(
   change: (program: AnyProgram, rank: number) => AnyProgram = (program) => program,
   onEvent: (event: JobEvent) => void = () => undefined,
 ): Promise<{ readonly done: TrainDone; readonly runs: readonly VirtualRun[] }> {
-  const module = compileKernels('release');
+  const module = getKernels('release');
   const { signal } = new AbortController();
   const runs: VirtualRun[] = [];
   const cluster = { threads, faults, transient: undefined, pushMs: 1, seed: 1, module, signal };

@@ -1,16 +1,16 @@
 // Hosts without threads for tiny jobs. They share one memory and one module, so their jobs must not overlap.
 import { limits } from '../../src/base/limits.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
-import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import type { HostOptions, JobHost } from '../../src/engine/supervisor/host.ts';
 import { createInlineHost } from '../../src/jobs/inline-host.ts';
 import { trainOn } from './models.ts';
+import { getKernels } from './pooled-hosts.ts';
 
-const kernels = compileKernels('release');
+const kernels = getKernels('release');
 const memory = createMemory(limits.memoryBytes);
 
-export const makeHost = (options: HostOptions, module = kernels): JobHost =>
-  createInlineHost(options, memory, module);
+export const makeHost = (options: HostOptions): JobHost =>
+  createInlineHost(options, memory, kernels);
 
 const createHost = (threads = 1) =>
   makeHost({ threads, loaders: 1, variant: 'release', pushTimeoutMs: 10_000 });

@@ -11,16 +11,12 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { formatResult, formatResultJson } from '../../src/apps/cli/result.ts';
-import { limits } from '../../src/base/limits.ts';
-import { createMemory } from '../../src/engine/memory/arena.ts';
-import { compileKernels, type KernelVariant } from '../../src/engine/memory/kernels.ts';
-import type { HostOptions } from '../../src/engine/supervisor/host.ts';
 import { load } from '../../src/index.ts';
 import type { Row } from '../../src/index.ts';
 import type { Job, JobEvent } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from './registry.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createPooledHost } from './pooled-hosts.ts';
 import { perpetuum } from './command.ts';
 
 type Exchange = {
@@ -36,18 +32,6 @@ export function readTranscript(text: string): readonly Exchange[] {
       const [asked = '', ...lines] = block.split('\n');
       return { asked, answer: lines.join('\n').trimEnd() };
     });
-}
-
-const idleMemories: WebAssembly.Memory[] = [];
-const modules = new Map<KernelVariant, WebAssembly.Module>();
-
-/** Jobs reuse memories and kernels, which take longer to set up than a job takes to run. */
-function makeHost(options: HostOptions) {
-  const { variant } = options;
-  if (!modules.has(variant)) modules.set(variant, compileKernels(variant));
-  const memory = idleMemories.pop() ?? createMemory(limits.memoryBytes);
-  const close = () => Promise.resolve(void idleMemories.push(memory));
-  return Object.assign(createInlineHost(options, memory, modules.get(variant)), { close });
 }
 
 const usesCustomProgram = (job: Job) =>
@@ -66,7 +50,7 @@ async function printed(words: readonly string[]): Promise<string> {
     onEvent(event: JobEvent) {
       if (event.kind === 'output') text += event.text;
     },
-    ...(!usesCustomProgram(request.job) && { makeHost }),
+    ...(!usesCustomProgram(request.job) && { makeHost: createPooledHost }),
   };
   const job = { ...request.job, threads: 1 } as typeof request.job;
   const done = await runJob(job, hooks);

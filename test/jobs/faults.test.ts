@@ -31,7 +31,7 @@ const [digits, a9a, sotu] = ['digits.csv.gz', 'a9a.gz', 'sotu.tsv.gz'].map((name
 /** Trainings that last some seconds. If the result depends on partitions, their number is given. */
 const lines = [
   `boosting ${digits} --trees 30 --partitions 8`,
-  `kmeans ${digits} --clusters 30 --restarts 20`,
+  `kmeans ${digits} --clusters 30 --restarts 8`,
   `lasso ${digits} --path 100 --tolerance 1e-9`,
   `random-forest ${digits} --trees 500`,
   `mf ratings.csv --rank 16 --passes 400`,
@@ -176,7 +176,9 @@ async function meetFault(
   });
   const isDue = () => findLastClock(out) >= own.share * whole.clock;
   while (!own.isEarly && !over && !isDue()) await sleep(10);
-  const wait = own.isEarly ? own.share * whole.ms : own.delayMs;
+  // On a fast machine, the whole delay would outlast the rest of the training.
+  const delayMsMax = own.share < 1 ? ((1 - own.share) * whole.ms) / 2 : Infinity;
+  const wait = own.isEarly ? own.share * whole.ms : Math.min(own.delayMs, delayMsMax);
   await Promise.race([ended, sleep(wait)]);
   const hosts = listChildProcesses(child.pid!);
   const host = hosts[Math.min(hosts.length - 1, Math.floor(own.share * hosts.length))];

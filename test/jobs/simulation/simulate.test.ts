@@ -1,7 +1,7 @@
 // perpetuum simulate: the job's real code on simulated hosts. Nothing here depends on real time.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { JobEvent } from '../../../src/jobs/job.ts';
@@ -9,6 +9,15 @@ import { lastEvent, perpetuum } from '../../helpers/command.ts';
 import { exampleData, trainOn } from '../../helpers/models.ts';
 import { a9aJob, fewRows, policies, shortSgd, simulate } from '../../helpers/simulate.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
+
+/** An eighth of the rows, for the tests that count clocks but need no convergence. */
+const fewerRows = `${fewRows}-1024`;
+writeFileSync(fewerRows, readFileSync(fewRows, 'utf8').split('\n', 1024).join('\n'));
+const inClocks = (clocks: number) => ({
+  data: [fewerRows],
+  passes: 1,
+  options: { ...shortSgd, 'batch-size': 1024 / clocks },
+});
 
 const rowNamed = (done: Awaited<ReturnType<typeof simulate>>, name: string, staleness: number) => {
   const row = done.policies.find(
@@ -23,7 +32,7 @@ test('simulate: the seed determines the trace', async () => {
   const job = {
     network,
     hosts: 3,
-    train: a9aJob({ passes: 1, partitions: 3, options: { ...shortSgd, 'batch-size': 512 } }),
+    train: a9aJob({ ...inClocks(16), partitions: 3 }),
     policies: policies(all ? 'essp:2 auto' : 'essp:2'),
   };
   const [first, again, other] = [
@@ -77,7 +86,7 @@ test('simulate: without stragglers essp is not slower than bsp by more than 5%',
 });
 
 test('simulate: elapsed time follows push durations and stragglers', async () => {
-  const job = { hosts: 2, train: a9aJob({ passes: 1 }), policies: policies('bsp') };
+  const job = { hosts: 2, train: a9aJob(inClocks(64)), policies: policies('bsp') };
   const plain = rowNamed(await simulate(job), 'bsp', 0);
   // 64 clocks of 8 pushes a worker.
   assert.ok(Math.abs(plain.seconds - 64 * 8 * 0.005) < 0.05, `${plain.seconds} s`);
@@ -99,12 +108,7 @@ test('simulate: staleness bounds hold under every policy, with audited reads', a
     {
       hosts: 3,
       threads: 2,
-      train: a9aJob({
-        passes: 1,
-        partitions: 6,
-        audit: true,
-        options: { ...shortSgd, 'batch-size': 256 },
-      }),
+      train: a9aJob({ ...inClocks(32), partitions: 6, audit: true }),
       network: { straggler: 'transient:4clocks:50%', latency: '1ms', loss: '1%' },
       policies: asked,
     },

@@ -1,5 +1,6 @@
 // Ways to execute a training, and a seeded all-pairs sample of them.
 import { createPrng } from '../../../src/base/prng.ts';
+import { all } from '../../helpers/long.ts';
 import { trainShared } from '../../helpers/models.ts';
 import {
   resumeTraining,
@@ -69,8 +70,15 @@ async function execute(variant: Variant, training: Training, execution: Executio
   return { variant, directory, result: await train() };
 }
 
+/** The lasso cross-validates 100 values of λ on the mixed table, which takes simulated hosts many seconds. */
+const shortenPath = (variant: Variant): Variant =>
+  !all && variant.name === 'lasso regression mixed'
+    ? { ...variant, options: '--cv 5 --path 8' }
+    : variant;
+
 /** Asserts that an execution gives a model as good as one worker on one host does, with the rows in random order. */
-export async function checkExecution(variant: Variant, execution: Execution): Promise<void> {
+export async function checkExecution(given: Variant, execution: Execution): Promise<void> {
+  const variant = shortenPath(given);
   const first =
     execution.warmStart && (await fit(variant, { rows: drawRows(variant, { seed: 3 }) }));
   const options = first ? formatWarmStart(first) : '';

@@ -7,8 +7,9 @@ import { test } from 'uvu';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { Job, JobEvent, JobHooks, TrainDone, TrainJob } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
-import { chooseVariant, compileKernels } from '../../../src/engine/memory/kernels.ts';
+import { chooseVariant } from '../../../src/engine/memory/kernels.ts';
 import type { Metrics } from '../../../src/models/core/options.ts';
+import { createPooledHost } from '../../helpers/pooled-hosts.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
 import { makeHost } from '../../helpers/threadless.ts';
@@ -22,7 +23,7 @@ let paths = 0;
 export const createPath = () => join(folder, `path-${paths++}`);
 
 /** Predictions use the library's kernels, because other rounding can end an iterative encoder a pass earlier. */
-const predictionKernels = compileKernels(chooseVariant({ reproducible: false }));
+const predictionVariant = chooseVariant({ reproducible: false });
 export const quietHooks: JobHooks = {
   signal: new AbortController().signal,
   onEvent: () => undefined,
@@ -152,7 +153,7 @@ export async function predict(
   await runJob(job, {
     ...quietHooks,
     onEvent,
-    makeHost: (options) => makeHost(options, predictionKernels),
+    makeHost: (options) => createPooledHost({ ...options, variant: predictionVariant }),
   });
   const lines = text
     .trim()
