@@ -1,10 +1,7 @@
 // Tells the user that a CSV output has cells that were escaped for spreadsheets: a join on them would lose rows.
-import { isFormula } from '../base/files/csv.ts';
+import { isFormula, type WatchEscapes } from '../base/files/csv.ts';
 import { printable } from '../base/printable.ts';
 import type { JobHooks, PredictJob } from './job.ts';
-
-/** Sees each text that is written with escapes. */
-export type WatchEscapes = (text: string) => void;
 
 /** Warns of the first text that gets an apostrophe, on any rank. Undefined for an output without escapes. */
 export function createEscapeWatcher(

@@ -1,5 +1,5 @@
 // The names and the cells of the input columns that `--keep` adds to an output.
-import type { WatchEscapes } from './escape-warning.ts';
+import type { WatchEscapes } from '../base/files/csv.ts';
 import { escapes, type Escape } from '../base/files/format-rows.ts';
 import { formatExact, formatExactJson, type ExactType } from '../data/cells/exact-values.ts';
 
@@ -18,6 +18,7 @@ export function formatKeptCell(
   if (escape === 'json') return formatExactJson(value, type);
   if (value === null) return '';
   const text = formatExact(value, type);
-  watch?.(text);
-  return escapes[escape](text) || '""';
+  const cell = escapes[escape](text);
+  if (cell !== text) watch?.(text);
+  return cell || '""';
 }

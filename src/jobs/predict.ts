@@ -1,6 +1,7 @@
 // The predict and evaluate jobs: apply a saved model to new data.
 import { basename, dirname, resolve } from 'node:path';
 import { broadcast } from '../base/collective.ts';
+import type { WatchEscapes } from '../base/files/csv.ts';
 import { isFolderPath } from '../base/files/folder-path.ts';
 import { sumBy } from '../base/lists.ts';
 import { SystemError } from '../base/errors.ts';
@@ -31,7 +32,7 @@ import { computeRankingBudget, createScoringSpillPolicy } from './memory/scoring
 import { preloadTables } from './memory/preload-tables.ts';
 import { parseOutputName } from '../base/files/output-formats.ts';
 import { openTableWriter, withTableWriter } from './writers/table-writer.ts';
-import { createEscapeWatcher, type WatchEscapes } from './escape-warning.ts';
+import { createEscapeWatcher } from './escape-warning.ts';
 import { filterHooks } from './job-host.ts';
 import type { ReadRows, Share } from './parts/predict-parts.ts';
 import { withOutput } from './output.ts';

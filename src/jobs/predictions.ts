@@ -17,8 +17,7 @@ import {
 } from '../base/files/format-rows.ts';
 import type { TableFormat } from '../base/files/output-formats.ts';
 import { splitByBytes } from '../base/files/batch-bytes.ts';
-import { isFormula } from '../base/files/csv.ts';
-import type { WatchEscapes } from './escape-warning.ts';
+import { isFormula, type WatchEscapes } from '../base/files/csv.ts';
 import { limits } from '../base/limits.ts';
 import { maxBy, sumBy } from '../base/lists.ts';
 import type { Range } from '../base/ranges.ts';

@@ -1,8 +1,7 @@
 // The output of the recommend job, as text, JSON lines or a table with a row for each item. Lists are formatted a batch at a time.
-import { csvCell } from '../../base/files/csv.ts';
+import { csvCell, type WatchEscapes } from '../../base/files/csv.ts';
 import { printable } from '../../base/printable.ts';
 import type { ScoredItem } from '../../models/core/model.ts';
-import type { WatchEscapes } from '../escape-warning.ts';
 import type { RecommendJob } from '../job.ts';
 import type { RowLayout, TypedRows } from '../writers/table-writer.ts';
 import { toJsonFields } from '../../base/compat/results.ts';
