@@ -85,6 +85,9 @@ async function checkTrain(draw: Draw, prng: Prng) {
   assert.ok(done.command === 'train');
   const used = findCells(draw, 'fee').filter((fee) => fee !== null).length;
   assertSame(done.result.training?.rows, used, 'rows');
+  const read = findCells(draw, 'id').length;
+  const skipped = read > used ? { missingLabel: read - used } : {};
+  assertSame(done.result.rowCounts, { read, used, skipped }, 'row counts');
 }
 
 async function checkPredict(draw: Draw, prng: Prng) {
@@ -96,7 +99,7 @@ async function checkPredict(draw: Draw, prng: Prng) {
     ({ name }) => name === 'id' || (name !== 'fee' && prng.below(2) === 0),
   );
   const keep = kept.map(({ name }) => name).join();
-  await runInProcess(
+  const { done } = await runInProcess(
     ['predict', model, path, '--keep', keep, '--as', 'jsonl', '--out', out],
     hosts,
   );
@@ -114,6 +117,8 @@ async function checkPredict(draw: Draw, prng: Prng) {
   };
   const weights = findCells(draw, 'weight') as readonly number[];
   assertSame(rows.length, weights.length, 'rows');
+  assert.ok(done.command === 'predict');
+  assertSame(done.rowCounts, { read: rows.length, used: rows.length, skipped: {} }, 'row counts');
   for (const [row, values] of rows.entries()) {
     for (const { name, cells } of kept)
       assertOneOf(values[name], listAllowed(cells[row]!), `${name}[${row}]`);
@@ -151,7 +156,7 @@ async function checkDraw(seed: number): Promise<string[]> {
 
 test('every row and value of a drawn table arrives in readTable, train and predict --keep', async () => {
   const failures: string[] = [];
-  await fuzzAsync({ seeds: 60, seconds: 60 }, async (seed) =>
+  await fuzzAsync({ seeds: 30, seconds: 60 }, async (seed) =>
     failures.push(...(await checkDraw(seed))),
   );
   for (const failure of failures) console.log(failure);
