@@ -78,6 +78,12 @@ for (const [name, lines] of Object.entries(ordinary)) {
   });
 }
 
+test('a row of numbers that is commented out is a comment, and an id such as "# 7" is not', async () => {
+  const numbers = listRows(30, (i) => `${i === 7 ? '# ' : ''}${i}.5`);
+  assert.is((await read([header, ...numbers])).shape[0], 29);
+  assert.is((await read([header, ...listRows(30, (i) => `# ${i}`)])).shape[0], 30);
+});
+
 test('a first row with words in numeric columns is not a row of units', async () => {
   assert.is((await read([header, 'Bob,absent,sick', ...rows])).shape[0], 31);
 });

@@ -65,8 +65,10 @@ test('a replicated numeric table matches a single-host load', async () => {
     { length: 50 },
     (_, i) => `${(i * 7) % 11},${i % 5}.5,${100 + ((i * 37) % 50)}`,
   );
-  const sum = rows.reduce((all, row) => all + Number(row.split(',')[2]), 0);
-  const path = put(getTestHost(), `${['a,b,price', ...rows, `1,1,${sum}`].join('\n')}\n`);
+  const sums = [0, 1, 2].map((at) =>
+    rows.reduce((all, row) => all + Number(row.split(',')[at]), 0),
+  );
+  const path = put(getTestHost(), `${['a,b,price', ...rows, sums.join()].join('\n')}\n`);
   const options = { labels: 'number', whole: true } as const;
   const alone = await loadPlainSamples(getTestHost(), [path], options);
   assert.is(alone.rows, rows.length);

@@ -155,12 +155,14 @@ async function checkDraw(seed: number): Promise<string[]> {
 }
 
 test('every row and value of a drawn table arrives in readTable, train and predict --keep', async () => {
-  const failures: string[] = [];
-  await fuzzAsync({ seeds: 30, seconds: 60 }, async (seed) =>
-    failures.push(...(await checkDraw(seed))),
-  );
-  for (const failure of failures) console.log(failure);
-  assert.is(failures.length, 0);
+  let failures = 0;
+  await fuzzAsync({ seeds: 30, seconds: 60 }, async (seed) => {
+    for (const line of await checkDraw(seed)) {
+      process.stdout.write(`${line}\n`);
+      failures += 1;
+    }
+  });
+  assert.is(failures, 0);
 });
 
 test.run();

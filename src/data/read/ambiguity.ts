@@ -97,7 +97,8 @@ export function checkVersions(column: ColumnStats, parts: readonly SimpleColumn[
       texts.add(text);
     }
   }
-  const short = [...texts].find((text) => texts.has(`${text}0`));
+  // Versions count up through .10, whereas 1.5 beside 1.50 is a price in two spellings.
+  const short = [...texts].find((text) => text.endsWith('.1') && texts.has(`${text}0`));
   if (short === undefined) return {};
   return keepText(
     column,

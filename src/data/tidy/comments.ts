@@ -21,6 +21,8 @@ function isComment(text: string, table: Omit<CommentRule, 'signs'>): boolean {
   if (cells.slice(width).some((cell) => cell !== '')) return true;
   if (!SPACED.test(text)) return cells.length < width && !numbers.some(isAmount);
   if (cells.length < width || delimiter === ' ' || text.startsWith('+')) return true;
+  // A row of numbers that is commented out: its first cell no longer parses.
+  if (numeric[0] === 0) return true;
   return numbers.some(isText) && !numbers.some(isAmount);
 }
 

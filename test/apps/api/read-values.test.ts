@@ -351,6 +351,7 @@ const conventions: Record<
   ],
   'a file with the other separator': [(i) => `${i % 12}.5`, ['2,500', '3,1']],
   versions: [(i) => versions[i % 4]!, ['1.1', '1.10'], /different versions/],
+  'prices in two spellings': [(i) => `${i % 12}.5`, ['1.5', '1.50']],
   'wall-clock times': [formatTime, [formatTime(3), formatTime(4)], undefined, 'Asia/Tokyo'],
   offsets: [(i) => `${formatTime(i)}+05:30`, [`${formatTime(3)}-03:00`], undefined, 'as-written'],
 };
@@ -374,5 +375,11 @@ for (const [name, [spell, cells, warning, timeZone]] of Object.entries(conventio
     if (warning) assert.match(table.warnings.join(), warning);
   });
 }
+
+test('a single line of JSON Lines is one row, even if it has a list of objects', async () => {
+  const order = ['{"id":7,"items":[{"a":1},{"a":2}]}'];
+  assert.equal([...(await read(write('order.jsonl', order))).column('id')], [7]);
+  assert.equal([...(await read(write('response.json', order))).column('a')], [1, 2]);
+});
 
 test.run();

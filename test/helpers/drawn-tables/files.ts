@@ -131,10 +131,15 @@ function encodeArrow(table: Table, format: 'file' | 'stream'): Uint8Array {
   };
   const toStruct = (members: Table) =>
     arrow.struct(members.map(({ name, type }) => arrow.field(name, types[type])));
-  const columns = nestColumns(table).map(({ name, type, members, data }) => [
-    name,
-    arrow.columnFromArray(data, members ? toStruct(members) : types[type], { maxBatchRows: 100 }),
-  ]);
+  const columns = nestColumns(table).map(
+    ({ name, type, members, data }) =>
+      [
+        name,
+        arrow.columnFromArray(data, members ? toStruct(members) : types[type], {
+          maxBatchRows: 100,
+        }),
+      ] as const,
+  );
   return arrow.tableToIPC(arrow.tableFromColumns(Object.fromEntries(columns)), { format })!;
 }
 

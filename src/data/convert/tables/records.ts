@@ -164,6 +164,8 @@ function visitUnmarkedCells(record: object, rules: FlatteningRules): RecordVisit
 
 /** Finds the rows if the whole file is a single JSON object; undefined if it has one record per row. */
 async function findNestedRecords(json: JsonSource): Promise<NestedRecords | undefined> {
+  // In JSON Lines, a single line is a single row.
+  if (/\.(jsonl|ndjson)(\.\w+)?$/i.test(json.path)) return undefined;
   let only: RecordText | undefined;
   for await (const source of readRecordTexts(json)) {
     if (only !== undefined) return undefined;
