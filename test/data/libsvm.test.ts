@@ -32,9 +32,10 @@ async function load(text: string, options: SamplesOptions = {}) {
   const {
     blockRows: _,
     warnings,
+    rowCounts,
     ...rest
   } = await loadPlainSamples(host(), [put(host(), text)], options);
-  return { warnings, rest };
+  return { warnings, rowCounts, rest };
 }
 
 const forms: readonly (readonly [name: string, text: string, said: readonly RegExp[]])[] = [
@@ -70,6 +71,7 @@ for (const [name, text, said] of forms) {
     assert.is.not(text, plain);
     const [wanted, got] = [await load(plain), await load(text)];
     assert.equal(got.rest, wanted.rest);
+    assert.equal(got.rowCounts.skipped, name === 'comments' ? { comment: 1 } : {});
     assert.is(got.warnings.length, said.length, got.warnings.join());
     said.forEach((words, i) => assert.match(got.warnings[i] ?? '', words));
     const numbers = await load(text, { labels: 'number' });

@@ -275,7 +275,8 @@ test('topics: prints document names and dates, as text and as JSON', async () =>
   assert.is(first.documents.length, 5);
   // The documents with most of the topic are those whose text is about it.
   for (const { document } of first.documents) assert.match(document, /^speech \d+$/);
-  assert.equal(last, { event: 'done', model: 'lda', years: [1900, 1975] });
+  const rowCounts = { read: 80, used: 80, skipped: {} };
+  assert.equal(last, { event: 'done', model: 'lda', years: [1900, 1975], rowCounts });
   const alone = { ...job, ask: { ...ask, topic: 1 } };
   const text = formatResult(await topicsJob(alone, hooks), alone);
   assert.match(text, /^topic 1, \d+\.?\d*% of all tokens\n +word +weight +lift +relevance\n/);
