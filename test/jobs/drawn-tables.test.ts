@@ -8,14 +8,8 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readTable } from '../../src/apps/api/tables/read-table.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import {
-  computeFee,
-  drawTable,
-  pick,
-  type Cell,
-  type Column,
-} from '../helpers/drawn-tables/content.ts';
-import { spellCell, writeTable, type Format } from '../helpers/drawn-tables/files.ts';
+import { computeFee, drawTable, pick, type Cell, type Column } from '../helpers/drawn-tables.ts';
+import { spellCell, writeTable, type Format } from '../helpers/drawn-files.ts';
 import { fuzzAsync } from '../helpers/fuzz.ts';
 import { runInProcess } from '../helpers/jobs-in-process.ts';
 

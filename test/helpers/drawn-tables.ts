@@ -1,6 +1,6 @@
 // Draws tables with ordinary but awkward content. Every row is data: there is no title, comment or total.
-import { upTo } from '../../../src/base/lists.ts';
-import type { Prng } from '../../../src/base/prng.ts';
+import { upTo } from '../../src/base/lists.ts';
+import type { Prng } from '../../src/base/prng.ts';
 
 export type Cell = string | number | boolean | Date | null;
 

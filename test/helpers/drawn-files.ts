@@ -4,10 +4,10 @@ import { join } from 'node:path';
 import { gzipSync } from 'node:zlib';
 import * as arrow from '@uwdata/flechette';
 import { parquetWriteBuffer } from 'hyparquet-writer';
-import { upTo } from '../../../src/base/lists.ts';
-import type { Prng } from '../../../src/base/prng.ts';
-import { createWorkbook } from '../archives.ts';
-import { pick, type Cell, type Column } from './content.ts';
+import { upTo } from '../../src/base/lists.ts';
+import type { Prng } from '../../src/base/prng.ts';
+import { createWorkbook } from './archives.ts';
+import { pick, type Cell, type Column } from './drawn-tables.ts';
 
 type Table = readonly Column[];
 
