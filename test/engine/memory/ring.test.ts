@@ -18,6 +18,7 @@ import {
   openRingReader,
   openRingWriter,
   resetRing,
+  ringHasSpace,
   ringTail,
 } from '../../../src/engine/memory/ring.ts';
 import { ringRecords } from '../../helpers/ring-records.ts';
@@ -187,6 +188,16 @@ test('mailbox: a message larger than the ring arrives intact and in order', () =
   }
   assert.equal(got, sent);
   assert.ok(woken.reader > 0 && woken.writer > 0, 'both ends go on at once');
+});
+
+test('ring: has space when it is empty and none when it is full, at any position', () => {
+  for (const position of [0, 2 ** 30, nearWrap]) {
+    const { writer } = ringFrom(position);
+    assert.ok(ringHasSpace(arena, at));
+    const record = new Uint8Array(1000);
+    while (writer.offer(record));
+    assert.not(ringHasSpace(arena, at));
+  }
 });
 
 test.run();
