@@ -4,7 +4,7 @@
 //   i32   K, bytes of a row, T
 //   addresses of data that all threads share
 //         starts    D + 1 × i32: the index of each document's first token
-//         words     i32 a token, ascending in a document     topics  i32 a token; −1: none yet
+//         words     i32 a token, ascending in a document     topics  i32 a token
 //         counts    D rows n_dk        table  V rows n_kw     totals  K × i32, n_k
 //         targets   D × i32; −1: no class                      lambda  D × T × f32
 //         eta       T rows of f32, 0 after the first K cells

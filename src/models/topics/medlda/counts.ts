@@ -75,8 +75,6 @@ export function writeLocalTokens(
     arena.copy(targets, target, documents * 4);
     document += documents;
   }
-  const tokens = at('tokenTopics') / 4;
-  arena.i32.fill(-1, tokens + firstToken, tokens + end);
   const rows = at('documentRows');
   arena.u8.fill(0, rows + local.first * row, rows + local.last * row);
   clearBuffer(ctx, 'wordRows', words * row);
