@@ -43,10 +43,10 @@ function listInferredValues(text: string): unknown[] {
 }
 
 function assertSame(actual: unknown, expected: unknown, what: string) {
-  assertOneOf(actual, [expected], what);
+  assertAllowed(actual, [expected], what);
 }
 
-function assertOneOf(actual: unknown, allowed: readonly unknown[], what: string) {
+function assertAllowed(actual: unknown, allowed: readonly unknown[], what: string) {
   if (allowed.some((value) => isDeepStrictEqual(value, actual))) return;
   throw new Error(`${what}: expected ${inspect(allowed[0])}, got ${inspect(actual)}`);
 }
@@ -67,7 +67,7 @@ async function checkReadTable(draw: Draw, prng: Prng) {
   assertSame(read.shape[0], findCells(draw, 'id').length, 'rows');
   for (const { name, cells } of listFilled(draw)) {
     const values = read.column(name);
-    cells.forEach((cell, row) => assertOneOf(values[row], listAllowed(cell), `${name}[${row}]`));
+    cells.forEach((cell, row) => assertAllowed(values[row], listAllowed(cell), `${name}[${row}]`));
   }
 }
 
@@ -115,7 +115,7 @@ async function checkPredict(draw: Draw, prng: Prng) {
   assertSame(done.rowCounts, { read: rows.length, used: rows.length, skipped: {} }, 'row counts');
   for (const [row, values] of rows.entries()) {
     for (const { name, cells } of kept)
-      assertOneOf(values[name], listAllowed(cells[row]!), `${name}[${row}]`);
+      assertAllowed(values[name], listAllowed(cells[row]!), `${name}[${row}]`);
     const [predicted, fee] = [Number(Object.values(values).at(-1)), computeFee(weights[row]!)];
     assert.ok(
       Math.abs(predicted - fee) < 3,

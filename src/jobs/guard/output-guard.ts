@@ -15,26 +15,26 @@ import { listJobOutputs, namesByFolder, type FileUse, type Output } from './own-
 
 export type FileUses = { readonly inputs: readonly FileUse[]; readonly outputs: readonly Output[] };
 
-type Given<T> = T & { readonly path: string };
+type WithPath<T> = T & { readonly path: string };
 
 /** An existing file that an output would replace. `path` has no links. */
 type Replaced = {
   readonly path: string;
   readonly stats: BigIntStats;
-  readonly output: Given<Output>;
+  readonly output: WithPath<Output>;
 };
 
-const isGiven = <T extends FileUse>(use: T): use is Given<T> => typeof use.path === 'string';
+const hasPath = <T extends FileUse>(use: T): use is WithPath<T> => typeof use.path === 'string';
 
 function refuse(
-  { option, path }: Given<Output>,
+  { option, path }: WithPath<Output>,
   problem: string,
   remedy = 'choose another name',
 ): never {
   throw new SystemError('ERR_CONFIG', `${option} ${redactAddress(path)} ${problem}\n${remedy}`);
 }
 
-const refuseModel = (output: Given<Output>) =>
+const refuseModel = (output: WithPath<Output>) =>
   refuse(output, 'would overwrite a model', 'choose another name, or remove that file first');
 
 const statPath = (path: string) => stat(path, { bigint: true }).catch(() => undefined);
@@ -50,7 +50,7 @@ async function locate(path: string): Promise<string> {
 }
 
 /** The path itself, or the entries of its kind if it is such a folder. */
-async function listEntries({ path, folder }: Given<FileUse>): Promise<readonly string[]> {
+async function listEntries({ path, folder }: WithPath<FileUse>): Promise<readonly string[]> {
   const names = folder && (await readdir(path).catch(() => undefined));
   if (folder === undefined || names === undefined) return [path];
   return names.filter((name) => namesByFolder[folder].test(name)).map((name) => join(path, name));
@@ -68,7 +68,7 @@ async function* walk(path: string, how: Walk): AsyncGenerator<Omit<Replaced, 'ou
     if (!entry.isFile() || how.mayMatch(entry.name)) yield* walk(join(path, entry.name), how);
 }
 
-async function listReplaced(output: Given<Output>): Promise<Replaced[]> {
+async function listReplaced(output: WithPath<Output>): Promise<Replaced[]> {
   const files: Replaced[] = [];
   // No file replaces a folder.
   if (output.folder === undefined && !(await statPath(output.path))?.isFile()) return files;
@@ -91,11 +91,11 @@ async function isSameFile(file: Omit<Replaced, 'output'>, { path, stats, output 
 }
 
 /** @throws ERR_CONFIG */
-async function protectInputs(inputs: readonly Given<FileUse>[], replaced: readonly Replaced[]) {
+async function protectInputs(inputs: readonly WithPath<FileUse>[], replaced: readonly Replaced[]) {
   const names = new Set(replaced.map(({ path }) => basename(path).toLowerCase()));
   const hasLinks = replaced.some(({ stats }) => stats.nlink > 1);
   const mayMatch = (name: string) => hasLinks || names.has(name.toLowerCase());
-  const isRead = async (input: Given<FileUse>, path: string, { output }: Replaced) => {
+  const isRead = async (input: WithPath<FileUse>, path: string, { output }: Replaced) => {
     // A warm start may update its model.
     if (input.folder === 'model' && output.folder === 'model' && path !== input.path)
       return (await locate(input.path)) !== (await locate(output.path));
@@ -120,28 +120,28 @@ async function protectInputs(inputs: readonly Given<FileUse>[], replaced: readon
 }
 
 /** The programs of the custom models among `inputs`. */
-async function listPrograms(inputs: readonly Given<FileUse>[], replaced: readonly Replaced[]) {
+async function listPrograms(inputs: readonly WithPath<FileUse>[], replaced: readonly Replaced[]) {
   if (!replaced.some(({ path }) => isProgramPath(path))) return [];
   const { findSavedProgram } = await import('../saved-model.ts');
   const models = inputs.filter(({ folder }) => folder === 'model');
   const paths = await Promise.all(
     models.map(({ path }) => findSavedProgram(path).catch(() => undefined)),
   );
-  return paths.map((path) => ({ path })).filter(isGiven);
+  return paths.map((path) => ({ path })).filter(hasPath);
 }
 
 /** True if the file at `location` is, or would be, one of `use`. */
-async function covers(use: Given<FileUse>, location: string): Promise<boolean> {
+async function covers(use: WithPath<FileUse>, location: string): Promise<boolean> {
   const root = await locate(use.path);
   if (use.folder === undefined || !location.startsWith(`${root}/`)) return location === root;
   return namesByFolder[use.folder].test(location.slice(root.length + 1).split('/')[0]!);
 }
 
 /** Compares by name what has no inode: objects in a bucket, and files that do not exist yet. @throws ERR_CONFIG */
-async function checkNames(output: Given<Output>, uses: FileUses): Promise<void> {
+async function checkNames(output: WithPath<Output>, uses: FileUses): Promise<void> {
   const location = await locate(output.path);
   const isRemote = isAddress(output.path);
-  for (const input of isRemote || output.folder === 'parts' ? uses.inputs.filter(isGiven) : []) {
+  for (const input of isRemote || output.folder === 'parts' ? uses.inputs.filter(hasPath) : []) {
     const [own, other] = [`${location}/`, `${await locate(input.path)}/`];
     const name = redactAddress(input.path);
     // Such a job would read its own output when it is run again.
@@ -157,7 +157,7 @@ async function checkNames(output: Given<Output>, uses: FileUses): Promise<void> 
     if (isReplaced) refuse(output, `would overwrite the input ${name}`);
   }
   if (output.folder !== undefined || (await statPath(output.path))?.isFile() === false) return;
-  for (const other of uses.outputs.filter(isGiven)) {
+  for (const other of uses.outputs.filter(hasPath)) {
     if (other !== output && (await covers(other, location)))
       refuse(output, `would overwrite the result of ${other.option}`);
   }
@@ -168,12 +168,12 @@ async function checkNames(output: Given<Output>, uses: FileUses): Promise<void> 
 
 /** @throws ERR_CONFIG if an output would replace an input, a model, or another output */
 export async function guardOutputs(uses: FileUses): Promise<void> {
-  const isLocal = ({ path }: Given<FileUse>) => !isAddress(path);
-  const outputs = uses.outputs.filter(isGiven);
+  const isLocal = ({ path }: WithPath<FileUse>) => !isAddress(path);
+  const outputs = uses.outputs.filter(hasPath);
   for (const output of outputs) await checkNames(output, uses);
   const replaced = (await Promise.all(outputs.filter(isLocal).map(listReplaced))).flat();
   if (replaced.length === 0) return;
-  const inputs = uses.inputs.filter(isGiven).filter(isLocal);
+  const inputs = uses.inputs.filter(hasPath).filter(isLocal);
   await protectInputs([...inputs, ...(await listPrograms(inputs, replaced))], replaced);
   for (const { path, output } of replaced) {
     const kind = output.folder === undefined ? identifyModelFile(path) : undefined;
