@@ -158,7 +158,7 @@ export function createColumnCopier(
       const lead = await fetchLeadFields(session);
       for (const file of files)
         sources.push({
-          ...(await openSource(session, file, thread)),
+          ...(await openSource(session, file, { thread, kept: names })),
           lead: lead ?? sources[0]?.fields,
         });
       return [

@@ -11,7 +11,7 @@ import type { LoaderThread } from '../parse/thread.ts';
 import { listHeadings, type Probe } from '../probe/shapes.ts';
 import { readDeclaredText } from '../read/declared-values.ts';
 import type { ParseTask } from '../tasks.ts';
-import { toStringFields, type ExactRows } from './exact-table.ts';
+import { findField, toStringFields, type ExactRows } from './exact-table.ts';
 import { readDelimitedRows } from './delimited.ts';
 import { listSavedBatches } from './saved.ts';
 import type { FileFields } from './kept-types.ts';
@@ -116,7 +116,7 @@ export const notTableError = (path: string): SystemError =>
 export async function openSource(
   session: Session,
   file: ParsedFile,
-  thread: LoaderThread,
+  { thread, kept }: { readonly thread: LoaderThread; readonly kept: readonly string[] },
 ): Promise<Source> {
   const { files, texts } = session;
   const { path, shape, typed } = file.probe;
@@ -147,10 +147,14 @@ export async function openSource(
       : shape.names;
   const headings = names.length > 0 ? names : upTo(shape.fields).map(String);
   const saved = file.probe.values && openSaved(session, file, headings);
-  if (saved) return saved;
+  const fields = toStringFields(headings);
+  // Only the text has the elements of a string that spells a vector, and positions count them.
+  const needsText = (name: string) =>
+    findField(fields, name) && (/^\d+$/.test(name) || !findField(saved!.fields, name));
+  if (saved && (saved.fields.length === fields.length || !kept.some(needsText))) return saved;
   return {
     path,
-    fields: toStringFields(headings),
+    fields,
     chunks: listChunks(
       typed
         ? readArrayRows

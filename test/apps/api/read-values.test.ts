@@ -382,4 +382,18 @@ test('a single line of JSON Lines is one row, even if it has a list of objects',
   assert.equal([...(await read(write('response.json', order))).column('a')], [1, 2]);
 });
 
+test('--keep finds an element of a JSON string that spells a vector, by name or position', async () => {
+  const lines = upTo(40).map((i) => `{"emb":"[${i % 7}.5,${i % 5}.25,3,4,5]","y":${i % 7}.5}`);
+  const [path, model, out] = [
+    write('vectors.jsonl', lines),
+    join(folder, 'vectors'),
+    join(folder, 'elements.csv'),
+  ];
+  await runInProcess(['train', 'lasso', path, '--lambda', '0.1', '--out', model]);
+  for (const name of ['emb.1', '1']) {
+    await runInProcess(['predict', model, path, '--keep', name, '--out', out]);
+    assert.match(readFileSync(out, 'utf8').split('\n')[3]!, /^2\.25,/);
+  }
+});
+
 test.run();
