@@ -95,6 +95,10 @@ export * from './tables/access';
 export * from './tables/batch';
 export * from './tables/cache';
 export * from './tables/optimizers';
+export { edits_index, edits_subtract, i32_look_up, rows_add_adaptive } from './tables/edits';
+export {
+  replica_apply, replica_audit, replica_histogram, replica_measure, replica_merge, replica_pack, replica_sort, replica_stamp, rows_locate,
+} from './tables/replicas';
 export { lda_begin, lda_sample } from './lda/sample';
 export * from './lda/proposals';
 export * from './lda/build';
@@ -124,6 +128,8 @@ export { grower_begin, grower_run } from './trees/grower/run';
 export { sparse_bins, sparse_column, sparse_fill, sparse_open, sparse_rest, sparse_turn } from './trees/sparse';
 export { rank_pairs, rank_score } from './trees/rank';
 export * from './models/fm';
+export * from './models/fm-layout';
+export * from './models/fm-update';
 export { near_entries, near_search_sparse } from './models/near-sparse';
 export { near_search_tree } from './models/near-tree';
 export { near_scale, near_search, near_votes, near_shares } from './models/neighbours';

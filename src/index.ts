@@ -116,6 +116,7 @@ export {
 } from './models/custom/define.ts';
 export type { OptionDeclaration } from './models/custom/options.ts';
 export type { Batch } from './models/custom/batches.ts';
+export type { CsrBlock } from './models/custom/csr-blocks.ts';
 export type { TrainedTables } from './models/custom/scorer.ts';
 export type { Sums } from './models/custom/sums.ts';
 export { run, type ProgramModel, type ProgramOrModule, type RunOptions } from './apps/api/run.ts';

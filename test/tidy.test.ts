@@ -159,6 +159,8 @@ const pureFiles = [
   'src/jobs/launcher/exit-diagnosis.ts',
   'src/engine/parameter-server/client.ts',
   'src/engine/parameter-server/shard.ts',
+  'src/engine/parameter-server/replicas/exchange.ts',
+  'src/engine/parameter-server/replicas/rounds.ts',
   'src/engine/parameter-server/vector-clock.ts',
   'src/engine/parameter-server/row-set.ts',
   'src/engine/mailbox/token-bucket.ts',

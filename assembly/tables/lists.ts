@@ -57,7 +57,7 @@ export function rows_within(
 /** The bucket that has `row`, or the free one where it belongs. A bucket holds 1 + a position in `distinct`, or 0. */
 // @ts-ignore: decorator
 @inline
-function probe(bits: i32, row: i32, buckets: usize, distinct: usize): i32 {
+export function probe(bits: i32, row: i32, buckets: usize, distinct: usize): i32 {
   let bucket = (row * <i32>0x9e3779b1) >>> (32 - bits);
   while (item(buckets, bucket) && item(distinct, item(buckets, bucket) - 1) != row) bucket = (bucket + 1) & ((1 << bits) - 1);
   return bucket;

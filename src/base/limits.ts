@@ -163,6 +163,11 @@ export const limits = {
   wireBytes: 1 * MiB,
   /** Largest payload of table rows: one row of a sparse table with all its entries. */
   wireBytesMax: 4 * MiB,
+  /** A round of the replicated tables is split into chunks within these sizes. A row is never split. */
+  replicaChunkBytesMin: 32 * 1024,
+  replicaChunkBytesMax: 256 * 1024,
+  /** Chunks of a round that are under way on a link, in each direction: 8 ms at 1 Gbit/s. */
+  replicaChunksPerLink: 4,
   /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */
   saveBatchBytes: 4 * MiB,
   /** A host sends and receives about this many bytes in one round of a shuffle. */

@@ -11,6 +11,7 @@ import { auditMetrics, type Model, type Session } from '../models/core/model.ts'
 import type { TrainedModel, TrainOutcome, TrainRequest } from '../models/core/model.ts';
 import { toOptionSpecs, type ModelOptions } from '../models/core/options.ts';
 import { createCheckpointHooks } from '../models/core/checkpoint-hooks.ts';
+import { reportAudit } from '../models/core/run.ts';
 import { isShardedModel } from '../models/store/windows.ts';
 import { getDeclaration } from '../models/custom/declared.ts';
 import { withFittingScorers, withFittingThreads } from '../models/core/fit-threads.ts';
@@ -95,6 +96,7 @@ async function runProgram(
         canary: undefined,
         data,
         policy,
+        stalenessCap: request.stalenessCap,
         seed,
         audit,
         partitions,
@@ -115,6 +117,7 @@ async function runProgram(
       },
     ),
   );
+  reportAudit(session, run);
   if (isShortForm(program)) return { ...summarizeRun(session, program, run), run };
   const { objective = NaN, ...metrics } = last;
   return { objective, metrics, converged: null, passes: passes ?? 0, run };

@@ -181,9 +181,8 @@ export function summarizeRun(
   done: RunResult,
 ): RunSummary {
   const read = createTableReader(session, done);
-  const { partitions } = done.plan;
   const passes = readPassCount(read);
-  const [now = {}, before] = [0, 1].map((back) => sumsOf(read, partitions, passes - back));
+  const [now = {}, before] = [0, 1].map((back) => sumsOf(read, passes - back));
   const objective = computeMeanLoss(now) ?? NaN;
   if (now['loss'] !== undefined && !Number.isFinite(objective)) {
     const rule = `the sum of losses must be finite, got ${now['loss']}`;
@@ -229,7 +228,7 @@ export async function computeLoss(
       data: localData(data),
       options: { ...options, passes: 1 },
     });
-    return comm.allGather(sumsOf(createTableReader(session, done), done.plan.partitions, 1) ?? {});
+    return comm.allGather(sumsOf(createTableReader(session, done), 1) ?? {});
   });
   // Every host has all ratings and has visited them all, so one host's sums are enough.
   const shares = data.kind === 'ratings' ? all.slice(0, 1) : all;

@@ -73,6 +73,8 @@ export type TrainJob = {
   readonly byWork?: boolean | undefined;
   /** True if the user set no staleness. Built-in models then use a looser bound on several hosts. */
   readonly byHosts?: boolean | undefined;
+  /** The staleness if the user set it: it then caps the bounds of replicated rows. */
+  readonly stalenessCap?: number | undefined;
   readonly consistency: Consistency;
   readonly staleness: number;
   readonly partitions: number | undefined;

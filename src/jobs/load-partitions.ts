@@ -26,8 +26,7 @@ export function canReloadJob({ job, world, hooks }: Load): Promise<boolean> {
 
 /** The partitions of data whose size is unknown. */
 export function countInitialPartitions({ job, model, world }: Load): number {
-  const isPerWorker =
-    model.prefersPartitionPerWorker && job.consistency !== 'bsp' && !job.checkpoint;
+  const isPerWorker = model.prefersPartitionPerWorker && job.consistency !== 'bsp';
   const min = isPerWorker
     ? sumBy(world.shares ?? [1])
     : model.countPartitions?.({ entries: 0, columns: 0 }, job.options);

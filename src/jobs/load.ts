@@ -133,7 +133,8 @@ export function createTrainingRequest(
   const loose = adaptPolicyToHosts(requested, world.size);
   const capped = Math.min(loose.staleness, model.defaultStalenessMax ?? Infinity);
   const policy = isLoose ? { ...loose, staleness: capped } : requested;
-  const run = { options, policy, partitions, passes, tolerance, seed, audit };
+  const { stalenessCap } = job;
+  const run = { options, policy, stalenessCap, partitions, passes, tolerance, seed, audit };
   return { ...datasets, ...run, ...(from && { from }) } as unknown as TrainRequest<never>;
 }
 

@@ -147,7 +147,12 @@ async function simulatePolicy(
     },
   });
   const overrides = { threads: job.threads, byWork: undefined, byHosts: false, out: undefined };
-  const train = { ...job.train, ...policy, ...overrides };
+  const train = {
+    ...job.train,
+    ...policy,
+    ...overrides,
+    stalenessCap: policy.consistency === 'async' ? undefined : policy.staleness,
+  };
   const createHooks = (host: JobHost, rank: number): JobHooks => ({
     signal,
     makeHost: () => host,

@@ -33,7 +33,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'neighbours-place': async () => (await import('./core/parallel/points.ts')).appendPointsProgram,
   'net-score': async () => (await import('./nets/predict.ts')).netScore,
   'net-train': async () => (await import('./nets/program.ts')).netTrain,
-  fm: async () => (await import('./factors/fm/program.ts')).fmProgram,
+  'fm-sgd': async () => (await import('./factors/fm/program.ts')).fmProgram,
   'fm-counts': async () => (await import('./factors/fm/counts.ts')).fmCounts,
   'fm-predict': async () => (await import('./factors/fm/predict.ts')).fmPredict,
   dml: async () => (await import('./factors/dml/program.ts')).dmlProgram,

@@ -24,6 +24,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/engine/memory/pieces.ts',
       'src/engine/memory/reader-arguments.ts',
       'src/engine/memory/signatures.ts',
+      'src/engine/supervisor/audit-summary.ts',
       'src/engine/supervisor/host.ts',
     ],
   },

@@ -5,6 +5,7 @@
 //   client ── ask ──▶ owner                       rows that a read misses
 //   client ── drop ──▶ owner                      rows that its cache has evicted
 //   client ◀── values ── owner                    rows, in parts, with the client's batches up to `appliedEpoch`
+//   host ── deltas ──▶ host, ◀── merged ──        changes of replicated tables (replica-node.ts)
 //   host ── table ──▶ everyone                    a table that was created during the run
 //   rank 0 ── last ──▶ everyone                   the clock after which the run ends early
 //   host ── ending ──▶ rank 0                     a request to end the run early
@@ -60,6 +61,18 @@ type Body =
 /** A message of run `run` of the job: one host may be a run ahead of another. */
 export type PeerMessage = Body & { readonly run: number };
 export type PeerMessageBody = Body;
+
+/** A chunk of a round of the replicated tables: see ../parameter-server/replicas/exchange.ts. */
+export type ReplicaMessage = {
+  readonly kind: 'deltas' | 'merged';
+  readonly round: number;
+  readonly chunk: number;
+  /** The clocks that the sender had finished; for `merged`, that all hosts had. */
+  readonly clock: number;
+  /** Of the sender's frequency classes. */
+  readonly hash: number;
+  readonly run: number;
+};
 
 /** A part of a message of a collective operation; the payload has its bytes. */
 export type Segment = {

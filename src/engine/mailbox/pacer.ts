@@ -20,7 +20,8 @@ export function createClockPacer(
   strideMs: number = defaultStrideMs,
 ): ClockPacer {
   const { tables, policy, lockStep, workers, cluster } = plan;
-  const maxBatch = lockStep ? 1 : Math.floor(readPolicy(tables, policy).staleness / 2);
+  const maxBatch =
+    lockStep || cluster?.replication ? 1 : Math.floor(readPolicy(tables, policy).staleness / 2);
   // With early sending, workers notify at every clock, because links count as idle only while no clock ends.
   const wakeStride = cluster?.sending.early === true ? 1 : maxBatch;
   let [reportedClock, reportedMs] = [0, nowMs()];

@@ -1,6 +1,7 @@
 // A host's participant in a run: the server node of a data-parallel run, or the router of a scheduled one, behind one
 // interface for threads and sockets (run.ts) or virtual time (src/engine/simulator).
 import type { Fault } from '../../base/errors.ts';
+import type { Steps } from '../../base/steps.ts';
 import { ringAddress, type Ring } from '../memory/layout.ts';
 import {
   createLongSender,
@@ -18,11 +19,12 @@ import { findSchedulerThread, type ClusterPlan } from '../runtime/plan.ts';
 import { raiseSignal } from '../runtime/scheduled/signals.ts';
 import { createSpaces } from '../runtime/spaces.ts';
 import { recordMailbox } from '../runtime/record/mailbox-log.ts';
-import type { PeerMessage, RouterMessage } from './messages.ts';
+import type { PeerMessage, ReplicaMessage, RouterMessage } from './messages.ts';
 import { createInputQueue } from './input-queue.ts';
 import { createServerNode, type NodeTuning } from './create-node.ts';
 import { Outbox } from './outbox.ts';
 import { createClockPacer } from './pacer.ts';
+import { ReplicaNode } from './replica-node.ts';
 import { ScheduleRouter } from './schedule-router.ts';
 import type { ClockStatus } from './clock-status.ts';
 
@@ -65,6 +67,29 @@ type ParticipantOptions = {
 const minDefined = (a: number | undefined, b: number | undefined) =>
   a === undefined || b === undefined ? (a ?? b) : Math.min(a, b);
 
+const isReplicaMessage = (header: unknown): header is ReplicaMessage =>
+  ['deltas', 'merged'].includes((header as ReplicaMessage).kind);
+
+/** The inputs that a server node shares with the node of the replicated tables. */
+function combineInputs(
+  { control }: ActorContext,
+  inputs: ReturnType<typeof createServerNode>['inputs'],
+  replicas: ReplicaNode | undefined,
+) {
+  return {
+    packet: (from: number, packet: Packet): Steps =>
+      replicas && isReplicaMessage(packet.header)
+        ? replicas.packet(from, packet.header, packet.payload)
+        : inputs.packet(from, packet),
+    *onWorkerProgress(): Steps {
+      // Read first: rank 0 then announces an early end before the rounds that follow it.
+      const clock = control.minClock();
+      yield* inputs.onWorkerProgress();
+      if (replicas) yield* replicas.onClock(clock);
+    },
+  };
+}
+
 function createNodeParticipant(
   actor: ActorContext,
   { cluster, network, tuning }: ParticipantOptions,
@@ -72,11 +97,13 @@ function createNodeParticipant(
   const replayLog = actor.plan.tickets && recordMailbox();
   const created = createServerNode(actor, cluster, network, tuning, replayLog);
   const { node, inputs, outbox, takeRequests, store } = created;
+  const replicas = cluster.replication && new ReplicaNode(actor, cluster, outbox);
+  const { packet, onWorkerProgress } = combineInputs(actor, inputs, replicas);
   const pacer = createClockPacer(actor, tuning.strideMs);
   const { add, resume, isBusy } = createInputQueue(actor.nowMs, tuning.sliceMs);
   return {
     get finished() {
-      return node.finished && !isBusy();
+      return node.finished && replicas?.finished !== false && !isBusy();
     },
     get waitingFor() {
       return node.waitingFor;
@@ -89,7 +116,7 @@ function createNodeParticipant(
       return actor.control.minClock();
     },
     get tableBytes() {
-      return store.bytesSent;
+      return store.bytesSent.map((bytes, id) => bytes + (replicas?.bytesSent[id] ?? 0));
     },
     get clockStatus() {
       return node.clockStatus;
@@ -97,13 +124,13 @@ function createNodeParticipant(
     get buffered() {
       return node.buffered;
     },
-    toString: () => node.toString(),
+    toString: () => [node, replicas ?? []].flat().join(' | '),
     packet(from, { header, payload }) {
-      if (!isBusy()) return add(() => inputs.packet(from, { header, payload }));
+      if (!isBusy()) return add(() => packet(from, { header, payload }));
       // The payload can be read only during this call, so an input that has to wait gets a copy.
       const copy = acquirePayloadCopy(payload);
       add(function* () {
-        yield* inputs.packet(from, { header, payload: copy });
+        yield* packet(from, { header, payload: copy });
         releasePayload(copy);
       });
     },
@@ -112,7 +139,7 @@ function createNodeParticipant(
     step() {
       resume();
       takeRequests((request, worker) => add(() => inputs.request(request, worker)));
-      if (!isBusy() && pacer.isDue()) add(() => inputs.onWorkerProgress());
+      if (!isBusy() && pacer.isDue()) add(onWorkerProgress);
       for (const to of outbox.tick()) add(() => inputs.room(to));
     },
     ...(replayLog && { inputs: () => replayLog.bytes() }),

@@ -48,7 +48,8 @@ const drawStream = -2;
 export function toShardTable(plan: RunPlan, table: TablePlan): ShardTable {
   const { rows, access, cache, reducer } = table;
   return {
-    rows,
+    // The rows of a replicated table have no owner.
+    rows: access === 'replicated' ? 0 : rows,
     isFullyCached: access !== 'rows',
     bounded: cache !== undefined,
     reduced: reducer !== undefined,
@@ -148,6 +149,7 @@ function createFlush(
       }
       const localRows = tables.flatMap((table): TouchedRows[] => {
         const marks = replicas[table.id]?.touched ?? 0;
+        if (marks === 0) return [];
         const rows = takeTouched(foldContext, marks, splitRange(table.rows, size, rank));
         return rows.length === 0 ? [] : [{ table: table.id, rows: { rows } }];
       });

@@ -49,6 +49,7 @@ function reset(i32: Int32Array): void {
   for (const line of [shardClock, initialized, lock, bounds, awaited, met])
     clear(controlIndex(line));
   clear(controlIndex(met, 1));
+  clear(controlIndex(shardClock, 1));
   for (const cell of [stopCell, endingCell, lastClockCell, endedCell]) clear(cell);
   for (const cell of [listeningCell, reportedCell, dueCell, arrivalsCell, unreportedCell])
     clear(cell);
@@ -196,6 +197,9 @@ function createRemoteClocks(i32: Int32Array) {
     /** How many clocks of the other hosts are included in this host's own rows. */
     shardClock: () => Atomics.load(i32, controlIndex(shardClock)),
     setShardClock: (clock: number) => void Atomics.store(i32, controlIndex(shardClock), clock),
+    /** How many rounds of the replicated tables this host has applied. */
+    replicaClock: () => Atomics.load(i32, controlIndex(shardClock, 1)),
+    setReplicaClock: (clock: number) => void Atomics.store(i32, controlIndex(shardClock, 1), clock),
     /** How many clocks of the other hosts are included in the cached rows of `table`. */
     tableClock: (table: number) => Atomics.load(i32, wordIndex(tableClocks, table)),
     setTableClock: (table: number, clock: number) =>

@@ -39,6 +39,8 @@ function createRowFiller(
       }
     };
   }
+  if ('fill' in initial)
+    return (rows) => initial.fill({ ...rows, at: at + rows.first * rowBytes, rowBytes }, arena);
   const { uniform = [] } = initial;
   const widths =
     typeof uniform === 'number' ? new Array<number>(columns).fill(uniform) : Array.from(uniform);

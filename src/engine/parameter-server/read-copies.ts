@@ -30,7 +30,7 @@ export function checkRows(
   const rule = `table "${table.name}" has rows 0 to ${table.rows - 1}`;
   throw new SystemError(
     'ERR_PROGRAM',
-    `${rule}, ${caller}() declares ${arena.i32[at / 4 + invalid]}`,
+    `${rule}, ${caller}() ${caller === 'locate' ? 'names' : 'declares'} ${arena.i32[at / 4 + invalid]}`,
   );
 }
 
@@ -99,7 +99,7 @@ export function createSnapshots(
   const pools: BufferAllocator[] = [];
   return (table: TablePlan, rows: DeclaredRows | undefined): Snapshot => {
     const { access, rowBytes } = table;
-    if (access === 'owned' || access === 'none') return { at: table.at };
+    if (access !== 'rows' && access !== 'snapshot') return { at: table.at };
     if (rows === undefined && inPlace && table.order === 'column') return { at: table.at };
     const allocate = (pools[table.id] ??= createAllocator(table));
     if (table.layout === 'sparse') return { at: takeSparse(arena, kernels, allocate, table, rows) };

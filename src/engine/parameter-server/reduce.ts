@@ -24,7 +24,7 @@ export function findReducerProblem(spec: TableSpec): string | undefined {
   }
   if (typeof reducer === 'object' && 'kernel' in reducer) return undefined;
   if (type !== 'f32') return `${optimizer ? what : 'this reducer'} requires f32 values`;
-  if (reducer === 'nonnegative') return undefined;
+  if (reducer === 'nonnegative' || reducer === 'adaptiveSum') return undefined;
   if ('kind' in reducer)
     return optimizer ? undefined : 'an optimizer goes into the field `optimizer`';
   const [step, field] =
@@ -44,7 +44,8 @@ export function planReducer(
   const { optimizer, reducer: rule = optimizer } = spec;
   if (rule === undefined || rule === 'replace') return undefined;
   const kind = typeof rule === 'object' && 'adaRevision' in rule ? 'adarevision' : optimizer?.kind;
-  const stateBytes = kind ? countStateBytes(kind, rowBytes) : 0;
+  const optimizerBytes = kind ? countStateBytes(kind, rowBytes) : 0;
+  const stateBytes = rule === 'adaptiveSum' ? 16 + rowBytes : optimizerBytes;
   if (stateBytes === 0) return { how: rule, own: ownedRows, state: 0, stateBytes };
   const bytes = (ownedRows.last - ownedRows.first) * stateBytes;
   const at = arena.allocate(bytes);
@@ -63,6 +64,11 @@ function bindReducer(ctx: FoldContext, table: TablePlan, plan: ReducerPlan, cloc
   const { rowBytes, at } = table;
   if (rule === 'nonnegative') {
     return (count, rows, deltas) => kernels.rows_add_nonnegative(count, rowBytes, rows, deltas, at);
+  }
+  if (rule === 'adaptiveSum') {
+    const head = [clock, table.columns - table.accumulators, table.accumulators] as const;
+    return (count, rows, deltas) =>
+      kernels.rows_add_adaptive(...head, count, rowBytes, rows, deltas, at, state);
   }
   if ('kind' in rule) return bindOptimizer(kernels, table, rule, clock);
   if ('softThreshold' in rule) {

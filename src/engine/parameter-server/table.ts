@@ -20,7 +20,7 @@ export const directoryBytes = 16;
 const allowedValues = {
   type: ['f32', 'i32'],
   layout: ['dense', 'sparse', 'sorted'],
-  access: ['snapshot', 'rows', 'owned', 'none'],
+  access: ['snapshot', 'rows', 'owned', 'none', 'replicated'],
   encoding: ['full', 'f16', 'bf16'],
 } as const;
 
@@ -34,7 +34,8 @@ function checkEnumFields(spec: TableSpec): void {
 
 function check(condition: boolean, spec: TableSpec, rule: string): void {
   if (condition) return;
-  throw new SystemError('ERR_CONFIG', `table "${spec.name}": ${rule}, got ${JSON.stringify(spec)}`);
+  const shown = JSON.stringify({ ...spec, uses: spec.uses && '…' });
+  throw new SystemError('ERR_CONFIG', `table "${spec.name}": ${rule}, got ${shown}`);
 }
 
 function resolveTablePolicy(spec: TableSpec, run: Policy): Policy {
@@ -42,6 +43,30 @@ function resolveTablePolicy(spec: TableSpec, run: Policy): Policy {
   if (run.consistency === 'async') return { consistency: 'async', staleness };
   const consistency: Consistency = staleness === 0 ? 'bsp' : run.consistency;
   return consistency === 'bsp' ? { consistency, staleness: 0 } : { consistency, staleness };
+}
+
+function checkInPlaceFields(spec: TableSpec): void {
+  const { access, reducer, columns, accumulators = 0, type = 'f32', layout = 'dense' } = spec;
+  const isReplicated = access === 'replicated';
+  check(isReplicated || spec.uses === undefined, spec, 'uses requires access "replicated"');
+  const hasAccumulators = isReplicated || reducer === 'adaptiveSum';
+  const rule = 'accumulators requires access "replicated" or the reducer adaptiveSum';
+  check(hasAccumulators || accumulators === 0, spec, rule);
+  const isValid = Number.isInteger(accumulators) && accumulators >= 0 && accumulators < columns;
+  check(isValid, spec, 'accumulators must be an integer >= 0, and less than columns');
+  if (!isReplicated) return;
+  check(type === 'f32' && layout === 'dense', spec, 'a replicated table has dense f32 rows');
+  const isPlain = (reducer ?? spec.optimizer ?? spec.cacheRows) === undefined;
+  check(isPlain, spec, 'a replicated table has no reducer, optimizer or cacheRows');
+  const { reducedColumnsMax } = limits;
+  const sizeRule = `a replicated table has at most ${reducedColumnsMax} columns`;
+  check(columns <= reducedColumnsMax, spec, sizeRule);
+}
+
+/** A bulk-synchronous push must not see those of its own clock, so it changes private copies of a replicated table's rows. */
+function resolveAccess(spec: TableSpec, { staleness }: Policy): TableSpec {
+  const isCopied = spec.access === 'replicated' && staleness === 0;
+  return isCopied ? { ...spec, access: 'snapshot', reducer: 'adaptiveSum' } : spec;
 }
 
 /**
@@ -58,8 +83,10 @@ export function planTables(
     const rule = `a program has at most ${limits.tablesMax} tables`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${specs.length}`);
   }
-  return specs.map((spec, id) => {
-    const { rows, columns, staleness = 0 } = spec;
+  return specs.map((declared, id) => {
+    const policy = resolveTablePolicy(declared, run);
+    const spec = resolveAccess(declared, policy);
+    const { rows, columns, staleness = 0, accumulators = 0 } = spec;
     const first = specs.findIndex(({ name }) => name === spec.name);
     check(first === id, spec, 'another table has this name');
     checkEnumFields(spec);
@@ -68,6 +95,7 @@ export function planTables(
     const columnsRule = `columns must be at most ${limits.columnsMax}`; // row bytes are 31 bits
     check(columns <= limits.columnsMax, spec, columnsRule);
     check(Number.isInteger(staleness) && staleness >= 0, spec, 'staleness must be >= 0');
+    checkInPlaceFields(declared);
     const { type = 'f32', access = 'snapshot', encoding: asked = 'full' } = spec;
     check(
       asked === 'full' || spec.optimizer !== undefined,
@@ -85,12 +113,12 @@ export function planTables(
     const at = cache
       ? cache.base - ownedRows.first * rowBytes
       : allocateCleared(arena, rows * rowBytes);
-    const policy = resolveTablePolicy(spec, run);
     const reducer = planReducer(arena, spec, ownedRows, rowBytes);
     const replaces = spec.reducer === 'replace';
     const encoding = policy.consistency === 'bsp' ? 'full' : asked;
     const shape = { rows, columns, type, layout, order, access, replaces, encoding } as const;
-    return { id, name: spec.name, ...shape, policy, reducer, cache, rowBytes, at };
+    const inPlace = { isInPlace: declared.access === 'replicated', accumulators };
+    return { id, name: spec.name, ...shape, ...inPlace, policy, reducer, cache, rowBytes, at };
   });
 }
 

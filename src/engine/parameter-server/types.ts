@@ -20,14 +20,25 @@ export type TableSpec = {
    * like the topics of a word.
    */
   readonly layout?: 'dense' | 'sparse' | 'sorted';
-  /** Clocks that a read may lag. Default: the run's staleness. 0 is bulk-synchronous. */
+  /** Clocks that a read may lag. Default: the run's staleness, or for a replicated table that of each row's class. 0 is bulk-synchronous. */
   readonly staleness?: number;
   /**
    * How `push` accesses the table. `snapshot` (default): it reads all rows, as they were before the push began. `rows`:
    * it reads only the rows that `reads` declares. `owned`: it reads and writes in place; for programs whose schedule
-   * gives the workers disjoint rows. `none`: it never reads.
+   * gives the workers disjoint rows. `none`: it never reads. `replicated`: it changes its host's copy in place, at the
+   * addresses from `locate`, and the hosts exchange and merge their changes; for SGD on dense f32 rows.
    */
-  readonly access?: 'snapshot' | 'rows' | 'owned' | 'none';
+  readonly access?: 'snapshot' | 'rows' | 'owned' | 'none' | 'replicated';
+  /**
+   * For a replicated table: about how often a pass updates each row, over all hosts. Hosts exchange frequent rows often and rare
+   * rows seldom; without this, all rows after every clock. A number for each row, or the address of an i32 for each.
+   */
+  readonly uses?: ArrayLike<number> | { readonly at: number } | undefined;
+  /**
+   * For a replicated table, or the reducer `adaptiveSum`: this many last columns only grow, like AdaGrad's sums of squared
+   * gradients. Their changes are added up without scaling. Default 0.
+   */
+  readonly accumulators?: number;
   /**
    * For dense tables with access `rows` on several hosts: the maximum number of other hosts' rows that a host caches.
    * Rows that were not used recently are evicted. The cache must hold all rows that the workers of a host read and
@@ -49,9 +60,14 @@ export type TableSpec = {
 };
 
 export type TablePlan = Required<
-  Omit<TableSpec, 'staleness' | 'layout' | 'reducer' | 'optimizer' | 'cacheRows' | 'initial'>
+  Omit<
+    TableSpec,
+    'staleness' | 'layout' | 'reducer' | 'optimizer' | 'cacheRows' | 'initial' | 'uses'
+  >
 > & {
   readonly id: number;
+  /** True if it was declared as replicated. A bulk-synchronous one has the access `snapshot` and the reducer `adaptiveSum`. */
+  readonly isInPlace: boolean;
   readonly layout: 'dense' | 'sparse';
   /** Order in which a push finds the entries of a sparse row. */
   readonly order: 'column' | 'value';
@@ -71,11 +87,15 @@ export type TablePlan = Required<
 
 /**
  * A function that returns the initial values of a row, one for each column; `prng` depends on the run's seed and the row.
- * Or, much faster, random values within ±`uniform`, which is one number or one for each column.
+ * Or, much faster, random values within ±`uniform`, which is one number or one for each column. Or `fill`, which writes the
+ * zeroed rows [first, last) in place, from address `at` on; any thread may call it, for ranges in any order.
  */
 export type Initial =
   | ((row: number, prng: Prng) => ArrayLike<number>)
-  | { readonly uniform: number | ArrayLike<number> };
+  | { readonly uniform: number | ArrayLike<number> }
+  | {
+      fill(rows: RowRange & { readonly at: number; readonly rowBytes: number }, arena: Arena): void;
+    };
 
 /**
  * The optimizer of a table. It updates only rows with a nonzero gradient, and applies the penalties once per update. Its state
@@ -143,6 +163,8 @@ export type CachePlan = {
  * - `adaRevision`: Δ is an unscaled step, that is, a negative gradient. It is scaled for each parameter by
  *   initialStep / √(1 + Σ squares), and revised for the deltas that others have applied since it was computed
  *   (McMahan & Streeter 2014). Keeps 16 bytes for each parameter next to the table.
+ * - `adaptiveSum`: the deltas of a clock are added up if they are independent, and nearly averaged if they are equal. For
+ *   deltas that are each the result of many SGD steps. Keeps a second copy of the table.
  * - `kernel`: an export of the program's own kernel module, with the signature
  *   `(count: i32, rowBytes: i32, rows: usize, deltas: usize, base: usize): i32`.
  *   For i < count, the row whose number is the i-th i32 at
@@ -157,6 +179,7 @@ export type CachePlan = {
 export type Reducer =
   | 'nonnegative'
   | 'replace'
+  | 'adaptiveSum'
   | { readonly softThreshold: number }
   | { readonly adaRevision: { readonly initialStep: number } }
   | { readonly kernel: string };

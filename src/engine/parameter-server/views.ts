@@ -3,9 +3,10 @@
 import { SystemError } from '../../base/errors.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
+import { checkRows } from './read-copies.ts';
 import { checkChangedRows, type DeltaLog } from './delta-log.ts';
 import { rankEntries, locateSparseRow, type Entries } from './sparse-rows.ts';
-import type { TablePlan } from './types.ts';
+import type { DeclaredRows, TablePlan } from './types.ts';
 
 /** A table as a push sees it. Byte offsets are for kernels. */
 export type TableView = {
@@ -58,7 +59,18 @@ export type TableView = {
   incRange(first: number, count: number): number;
   /** Address of zeroed deltas, `rowBytes` apart, for the `count` rows whose numbers (i32) are at `rowsAt`. */
   incRows(rowsAt: number, count: number): number;
+  /**
+   * For updates in place: writes the addresses (u32) of the `count` rows whose numbers (i32) are at `rowsAt` to `out`, which may be
+   * `rowsAt`. A kernel may read and change these rows until the push returns. It also loads them into the CPU cache, so locate about
+   * a thousand at a time. A table that is not replicated gives private copies, whose changes become the push's deltas.
+   */
+  locate(rowsAt: number, count: number, out: number): void;
+  /** Like `locate` for one row: an array over its values, which the push may change. */
+  edit(row: number): Float32Array;
 };
+
+/** Writes the addresses of valid rows: see `TableView.locate`. */
+export type Locate = (table: TablePlan, rows: DeclaredRows, out: number) => void;
 
 export type MutableView = TableView & {
   /**
@@ -207,6 +219,12 @@ function withFiniteChecks(table: TablePlan, writes: Writes): Writes {
   };
 }
 
+const replicatedIncError = ({ name }: TablePlan) =>
+  new SystemError(
+    'ERR_PROGRAM',
+    `table "${name}" is replicated, and takes no inc\nchange its rows in place, with locate or edit`,
+  );
+
 function misplacedIncError({ name }: TablePlan, isLate: boolean): SystemError {
   if (!isLate)
     return new SystemError('ERR_PROGRAM', `table "${name}": inc is allowed only in push and pull`);
@@ -215,12 +233,41 @@ function misplacedIncError({ name }: TablePlan, isLate: boolean): SystemError {
   return new SystemError('ERR_PROGRAM', `${rule}\n${remedy}`);
 }
 
-/** A view over one table. `isCustom`: the program is a user's, not built in. */
+function createInPlaceWrites(
+  arena: Arena,
+  kernels: Kernels,
+  table: TablePlan,
+  locate: Locate | undefined,
+): Pick<TableView, 'locate' | 'edit'> {
+  let cell: number | undefined;
+  const locateChecked: TableView['locate'] = (at, count, out) => {
+    if (locate === undefined || !Number.isInteger(count) || count < 0) {
+      const rule = locate ? `takes a count >= 0, got ${count}` : 'is allowed only in push';
+      throw new SystemError('ERR_PROGRAM', `table "${table.name}": locate ${rule}`);
+    }
+    const rows = { at, count };
+    checkRows({ arena, kernels }, table, rows, 'locate');
+    locate(table, rows, out);
+  };
+  return {
+    locate: locateChecked,
+    edit(row) {
+      checkRow(table, row);
+      cell ??= arena.allocate(4);
+      arena.i32[cell / 4] = row;
+      locateChecked(cell, 1, cell);
+      const first = arena.u32[cell / 4]! / 4;
+      return arena.f32.subarray(first, first + table.columns);
+    },
+  };
+}
+
+/** A view over one table. `isCustom`: the program is a user's, not built in. `locate`: absent outside pushes. */
 export function createTableView(
   arena: Arena,
   kernels: Kernels,
   table: TablePlan,
-  isCustom = false,
+  { isCustom = false, locate }: { isCustom?: boolean; locate?: Locate | undefined } = {},
 ): MutableView {
   const { rows, columns, rowBytes } = table;
   const words = table.type === 'i32' ? arena.i32 : arena.f32;
@@ -231,6 +278,7 @@ export function createTableView(
   let isClosed = false;
   const writer = (): DeltaLog => {
     if (log === undefined) throw misplacedIncError(table, isClosed);
+    if (table.isInPlace) throw replicatedIncError(table);
     return log;
   };
   const checkRead = (row: number) => {
@@ -241,8 +289,10 @@ export function createTableView(
   };
   const rowId = (index: number): number =>
     list === undefined ? index : (arena.i32[list / 4 + index] ?? 0);
+  const inPlace = createInPlaceWrites(arena, kernels, table, locate);
   const get = (row: number): Float32Array | Int32Array => {
     checkLayout(table, 'dense', 'get', 'getSparse');
+    if (table.isInPlace) return inPlace.edit(row).slice();
     checkRead(row);
     const from = (at + row * rowBytes) / 4;
     return words.slice(from, from + columns);
@@ -283,6 +333,7 @@ export function createTableView(
     *eachSparse() {
       for (let i = 0; i < readable; i++) yield [rowId(i), getSparse(i)];
     },
+    ...inPlace,
     ...(isCustom ? withFiniteChecks(table, writes) : writes),
   };
 }

@@ -13,7 +13,12 @@ import type { TableLock } from '../parameter-server/lock.ts';
 import { listsBytes } from '../parameter-server/row-lists.ts';
 import { createRowCache } from '#node/engine/parameter-server/row-cache';
 import type { CachedTable } from '../parameter-server/wire/slots.ts';
-import { createTableView, type MutableView, type TableView } from '../parameter-server/views.ts';
+import {
+  createTableView,
+  type Locate,
+  type MutableView,
+  type TableView,
+} from '../parameter-server/views.ts';
 import type { TablePlan, FoldContext } from '../parameter-server/types.ts';
 import type { ProgramArrays } from './program-arrays.ts';
 import { runtimeScratch, programScratch } from './scratch.ts';
@@ -147,10 +152,12 @@ export type Views = {
 };
 
 /** A view on each table of the plan, found by name. */
-export function createViews(actor: ProgramActorContext): Views {
+export function createViews(actor: ProgramActorContext, locate?: Locate): Views {
   const { arena, kernels, plan } = actor;
   const isCustom = !('builtIn' in plan.program);
-  const all = perTable(plan, (table) => createTableView(arena, kernels, table, isCustom));
+  const all = perTable(plan, (table) =>
+    createTableView(arena, kernels, table, { isCustom, locate }),
+  );
   const byName = new Map<string, MutableView>();
   return {
     all,

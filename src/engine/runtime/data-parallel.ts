@@ -14,7 +14,7 @@ import { listSegments, openDeltaLog } from '../parameter-server/delta-log.ts';
 import { foldLog, clearReplacedTables } from '../parameter-server/fold.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { TablePlan } from '../parameter-server/types.ts';
-import { initializeTables } from './initialize.ts';
+import { initializeBases, initializeTables } from './initialize.ts';
 import { createStaleFold } from './stale-fold.ts';
 import { adoptTables } from './created-tables.ts';
 import { createFoldContext, createSetup, type ProgramActorContext } from './context.ts';
@@ -36,6 +36,8 @@ export type WorkerSummary = {
   readonly clocks: number;
   readonly stopped: boolean;
   readonly lags: readonly number[];
+  /** In an audited run: reads of replicated rows that were checked. */
+  readonly auditedRows?: number;
   /** The run has ended so that its state can be saved; a new run continues it. */
   readonly rests?: boolean;
   /** For a recorded run. */
@@ -194,6 +196,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
   function* steps(): Generator<Step, void> {
     yield* initializeTables(actor);
     if (checkpointer && clock > 0) yield* checkpointer.restore();
+    yield* initializeBases(actor);
     for (; clock < length.clocks(clock); clock++) {
       if (checkpointer) yield* checkpointer.barrier(clock);
       adoptTables(actor, clock);
@@ -237,6 +240,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
       clocks: clock,
       stopped,
       lags: pusher.lags,
+      auditedRows: pusher.locator.auditedRows,
       ...(length.isPaused() && { rests: true }),
       ...(replayLog && { tape: { worker, bytes: replayLog.bytes() } }),
     }),

@@ -1,7 +1,7 @@
 // The gate in front of a push: waits until the rows that the push will read are as fresh as its bound promises. With
 // other hosts, three things must be fresh: the clocks of this host's workers, this host's own rows, and its cached
 // rows of other hosts. A row is requested through the mailbox if it is not cached, or if it is too old and its
-// owner does not send updates eagerly.
+// owner does not send updates eagerly. Replicated tables are fresh enough when all but the last clock's round have arrived.
 import { ringAddress } from '../memory/layout.ts';
 import { createSender, type RowRequestMessage } from './messages.ts';
 import { openRingWriter } from '../memory/ring.ts';
@@ -16,6 +16,7 @@ import type { RequestDecision } from './record/worker-log.ts';
 import { checkRows } from '../parameter-server/read-copies.ts';
 import { createPrefetcher, type Prefetcher } from '#node/engine/runtime/prefetcher';
 import { anyAge, createRemoteRows, isEager, isOnDemand, requiredRowClock } from './remote-rows.ts';
+import { roundLag } from '../parameter-server/replicas/rounds.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';
@@ -146,7 +147,7 @@ type Requests = {
 };
 
 const listReadTables = ({ tables }: RunPlan) =>
-  tables.filter(({ access }) => access !== 'none' && access !== 'owned');
+  tables.filter(({ access }) => access === 'snapshot' || access === 'rows');
 
 /** Asks for the rows that the next push lacks. */
 function createFetch(
@@ -211,6 +212,9 @@ export function createGate(actor: ProgramActorContext): Gate {
   });
   const fetchedClock = (table: TablePlan, reads: Reads) =>
     isOnDemand(plan, table) ? findOldestClock(actor, table, reads) : undefined;
+  // A round can arrive by way of a third host. The shard's clock ensures that an early end by rank 0 is known by then.
+  const replicaClock = () =>
+    cluster?.replication ? Math.min(control.replicaClock(), control.shardClock()) : Infinity;
 
   return {
     isOpen(clock) {
@@ -224,6 +228,7 @@ export function createGate(actor: ProgramActorContext): Gate {
       if (cluster === undefined) return true;
       requester.offer();
       if (!hasArrived(clock)) return false;
+      if (replicaClock() < gateClock - (isBarrier(clock) ? 0 : roundLag)) return false;
       if (!isFresh(tightest, control.shardClock())) return false;
       return (
         !isEager(plan) ||
@@ -239,7 +244,7 @@ export function createGate(actor: ProgramActorContext): Gate {
       const cached = listReadTables(plan).map(
         (table) => fetchedClock(table, reads) ?? control.tableClock(table.id),
       );
-      return Math.min(control.minClock(), control.shardClock(), ...cached);
+      return Math.min(control.minClock(), control.shardClock(), replicaClock(), ...cached);
     },
     isBarrier,
     recordClockTimes: bound.finished,

@@ -16,6 +16,8 @@ import { planBoard } from './scheduled/board.ts';
 import { planScratch, type ScratchPlan } from './scratch.ts';
 import { allocateLogs } from '../parameter-server/delta-log.ts';
 import { fillTable } from '../parameter-server/initial.ts';
+import { planReplication } from '#node/engine/parameter-server/replicas/plan';
+import type { ReplicationPlan } from '../parameter-server/replicas/plan.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
 import { countClocks, requireList } from '../program/module.ts';
 import type { Snapshot } from '../program/passes.ts';
@@ -51,6 +53,8 @@ export type RunPlan = ScratchPlan & {
   readonly partitions: number;
   readonly seed: number;
   readonly policy: Policy;
+  /** The staleness that the user has set, if any. It caps the bound of every replicated row. */
+  readonly stalenessCap?: number | undefined;
   readonly audit: boolean;
   /** The state of an earlier run that this one resumes. */
   readonly resume?: Snapshot | undefined;
@@ -156,6 +160,8 @@ export type ClusterPlan = {
   readonly sending: SendOptions;
   /** Indexed by table. */
   readonly replicas: readonly ReplicaPlan[];
+  /** Present if the run has replicated tables. */
+  readonly replication?: ReplicationPlan;
 };
 
 /** Each host's range of global worker numbers. */
@@ -263,6 +269,7 @@ function ledgerSpec(workers: number, specs: readonly TableSpec[], run: Policy): 
 }
 
 function planReplica(arena: Arena, table: TablePlan, lockStep: boolean): ReplicaPlan {
+  if (table.access === 'replicated') return { deltas: undefined, touched: 0, rowClocks: 0 };
   const allocate = (bytes: number) => allocateCleared(arena, bytes);
   const bytes = (table.cache ? table.cache.slots + 1 : table.rows) * table.rowBytes;
   const deltas = lockStep
@@ -277,6 +284,14 @@ function planReplica(arena: Arena, table: TablePlan, lockStep: boolean): Replica
 export const selectArena = (arena: Arena, check = false) =>
   check ? createGuardedArena(arena) : arena;
 
+/** @throws ERR_PROGRAM for a replicated table, which the `kind` of table cannot be */
+function checkNotReplicated(tables: readonly TablePlan[], kind: string): void {
+  const table = tables.find(({ isInPlace }) => isInPlace);
+  if (table === undefined) return;
+  const rule = `a table ${kind} cannot be replicated`;
+  throw new SystemError('ERR_PROGRAM', `table "${table.name}": ${rule}\nremove its access`);
+}
+
 /** Allocates a table that is created while `plan` runs, as number `id`. */
 export function planTable(
   arena: Arena,
@@ -289,6 +304,7 @@ export function planTable(
   );
   assert(first !== undefined, 'one table was planned');
   const table = { ...first, id };
+  checkNotReplicated([table], 'created during a run');
   if (lockStep && table.policy.consistency !== 'bsp') {
     const rule = `table "${spec.name}": this run is bulk-synchronous, and so is a table created in it`;
     throw new SystemError('ERR_PROGRAM', `${rule}, got staleness ${table.policy.staleness}`);
@@ -331,6 +347,13 @@ function choosePartitions(
     'ERR_CONFIG',
     `${rule}, and ${actual}: resume with the same number of hosts`,
   );
+}
+
+/** The runtime's tables, whose names begin with #, may have a row for each partition of the run that was saved. */
+function keepSavedRows(spec: TableSpec, resume: Snapshot | undefined): TableSpec {
+  const bytes = resume?.parts[spec?.name]?.length ?? resume?.filed?.[spec?.name];
+  if (bytes === undefined || !spec.name.startsWith('#')) return spec;
+  return { ...spec, rows: Math.max(spec.rows, Math.floor(bytes / align(4 * spec.columns, 16))) };
 }
 
 /** @throws ERR_CONFIG if there are too many partitions, or too few for a user's data-parallel program */
@@ -458,12 +481,12 @@ function planLogs(arena: Arena, plan: RunPlan, declared: number | undefined): Ru
 }
 
 /**
- * Tables with declared rows are the large ones. A function may keep state between its calls, so one thread calls it for all
+ * Replicated tables and those with declared rows are the large ones. A function may keep state between its calls, so one thread calls it for all
  * rows in order.
  */
 const listUnfilled = (specs: readonly TableSpec[]): readonly number[] =>
   specs.flatMap(({ access, initial }, id) =>
-    access === 'rows' && typeof initial === 'object' ? [id] : [],
+    (access === 'rows' || access === 'replicated') && typeof initial === 'object' ? [id] : [],
   );
 
 /** Allocates tables, buffers and logs in the arena and writes down where they are. */
@@ -473,7 +496,11 @@ function allocatePlan(
   request: RunRequest,
   threads: number,
   topology: ClusterInfo | undefined,
-): { readonly plan: RunPlan; readonly specs: readonly TableSpec[] } {
+): {
+  readonly plan: RunPlan;
+  readonly specs: readonly TableSpec[];
+  readonly setup: Setup<unknown>;
+} {
   const { options, data, seed } = request;
   const workers = topology === undefined ? (request.workers ?? threads) : threads;
   const total = topology?.threads.reduce((sum, each) => sum + each, 0) ?? workers;
@@ -487,7 +514,8 @@ function allocatePlan(
   const setup: Setup<unknown> = { ...requested, partitions };
   checkPartitions(program, request.program, setup);
   const call = createProgramCaller(program);
-  const specs = [...call('tables', () => requireList(program.tables(setup), 'tables'))];
+  const declared = call('tables', () => requireList(program.tables(setup), 'tables'));
+  const specs = declared.map((spec) => keepSavedRows(spec, request.resume));
   if (request.audit && program.schedule === undefined)
     specs.push(ledgerSpec(total, specs, request.policy));
   const isSharded = topology !== undefined && program.schedule === undefined;
@@ -495,6 +523,7 @@ function allocatePlan(
   const tables = planTables(programArena, specs, request.policy, (rows) =>
     isSharded ? splitRange(rows, topology.size, topology.rank) : { first: 0, last: rows },
   );
+  if (program.schedule) checkNotReplicated(tables, 'of a program with schedule');
   if (topology !== undefined && program.schedule !== undefined) checkShareable(program, tables);
   const buffers = planBuffers(arena, program, { setup, call, programArena });
   const deltaBytes = querySize(program, 'deltaBytes', { setup, call });
@@ -535,7 +564,7 @@ function allocatePlan(
   const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };
   const base = { ...request, partitions, ...run, ...planned, lockStep };
   const plan = { ...base, logs: { at: 0, bytes: 0, first: 0, grows: false } };
-  return { plan: { ...plan, logs: planLogs(arena, plan, deltaBytes) }, specs };
+  return { plan: { ...plan, logs: planLogs(arena, plan, deltaBytes) }, specs, setup };
 }
 
 /** Bytes that are cleared in one step. */
@@ -551,7 +580,13 @@ export function* planRun(
 ): Generator<void, RunPlan> {
   const uncleared: { readonly at: number; readonly bytes: number }[] = [];
   const clear = (at: number, bytes: number) => void uncleared.push({ at, bytes });
-  const { plan, specs } = allocatePlan({ ...arena, clear }, program, request, threads, topology);
+  const { plan, specs, setup } = allocatePlan(
+    { ...arena, clear },
+    program,
+    request,
+    threads,
+    topology,
+  );
   for (const { at, bytes } of uncleared) {
     for (let done = 0; done < bytes; done += stepBytes) {
       arena.clear(at + done, Math.min(stepBytes, bytes - done));
@@ -569,5 +604,10 @@ export function* planRun(
     });
     while (call('initial values', () => filling.next()).done !== true) yield;
   }
-  return plan;
+  const { cluster, tables, audit, resume, stalenessCap: cap = Infinity } = plan;
+  if (!cluster || !tables.some(({ access }) => access === 'replicated')) return plan;
+  const passClocks = program.passClocks?.(setup) ?? cluster.clocks;
+  const rounds = { passClocks, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap };
+  const replication = yield* planReplication(arena, tables, specs, rounds);
+  return { ...plan, cluster: { ...cluster, replication } };
 }

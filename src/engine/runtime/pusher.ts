@@ -14,6 +14,8 @@ import { createProgramArrays } from './program-arrays.ts';
 import { findStateRange, partitionStateBuffer } from './partition-state.ts';
 import { ledgerTable, logAddress, findWorkerPartitions, toGlobalWorker } from './plan.ts';
 import { createPushContext, type PushSlot } from './push-context.ts';
+import { locksPushes } from './record/lock-order.ts';
+import { createRowLocator, type RowLocator } from './row-locator.ts';
 import { createTableReader } from './table-reader.ts';
 import { createCollectiveQueue, type CollectiveQueue } from './scheduled/collectives.ts';
 import { createSignalQueue, type SignalQueue } from './scheduled/signals.ts';
@@ -25,6 +27,7 @@ export type Pusher = {
   /** Histogram of reads by lag, in clocks. */
   readonly lags: readonly number[];
   readonly gate: Gate;
+  readonly locator: RowLocator;
   readonly createdTables: TableDirectory;
   /** Requests the rows that `work` reads. Call `push` once `gate.isAnswered()` is true. */
   prepare(work: unknown, slot: PushSlot): void;
@@ -88,12 +91,13 @@ function createCommunication(
 export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly): Pusher {
   const { arena, plan, program } = actor;
   const worker = toGlobalWorker(plan, actor.thread);
-  const views = createViews(actor);
+  const locator = createRowLocator(actor);
+  const views = createViews(actor, locator.locate);
   const arrays = createProgramArrays(arena, plan.check);
   const bounds = createBoundsChecker(actor, arrays);
   const createdTables = openTableDirectory(actor);
   const gate = createGate(actor);
-  const reader = createTableReader(actor, { views, bounds, gate });
+  const reader = createTableReader(actor, { views, bounds, gate, locator });
   const { sharing, calls, waits, flush } = createCommunication(actor, bounds, sendEarly);
   const services = { views, arrays, bounds, createdTables, sharing, calls, flush };
   const context = createPushContext(actor, services);
@@ -101,6 +105,21 @@ export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly):
 
   const getLog = createLogLookup(actor, bounds);
   let prepared: { readonly log: DeltaLog; readonly reads: Reads } | undefined;
+  const push: Pusher['push'] = (work, stage = 0, count = 1) => {
+    assert(prepared !== undefined, 'a push was prepared');
+    const { log, reads } = prepared;
+    if (stage === 0) reader.open(ctx.clock, reads, log);
+    else arrays.nextPush();
+    const partial = bounds.runChecked('pushing', () => {
+      const result = requireSync(program.push(ctx, work) as unknown, 'push');
+      if (stage === count - 1) locator.close(log);
+      return result;
+    });
+    if (stage < count - 1) return partial;
+    views.close();
+    actor.gauge?.pushed(log, plan.tables);
+    return partial;
+  };
 
   return {
     get hasEnded() {
@@ -108,6 +127,7 @@ export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly):
     },
     lags: reader.lags,
     gate,
+    locator,
     createdTables,
     ...waits,
     prepare(work, slot) {
@@ -120,18 +140,7 @@ export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly):
       gate.request(slot.clock, reads);
       gate.prefetch(slot, (after) => program.prefetch?.(ctx, after === slot ? work : after));
     },
-    push(work, stage = 0, count = 1) {
-      assert(prepared !== undefined, 'a push was prepared');
-      const { log, reads } = prepared;
-      if (stage === 0) reader.open(ctx.clock, reads, log);
-      else arrays.nextPush();
-      const push = () => requireSync(program.push(ctx, work) as unknown, 'push');
-      const partial = bounds.runChecked('pushing', push);
-      if (stage < count - 1) return partial;
-      views.close();
-      actor.gauge?.pushed(log, plan.tables);
-      return partial;
-    },
+    push: locksPushes(plan) ? (...args) => actor.lock.write(() => push(...args)) : push,
     pushPieces(work, slot) {
       context.begin(slot);
       getLog(slot).clear();

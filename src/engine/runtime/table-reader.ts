@@ -14,6 +14,8 @@ import type { BoundsChecker } from './bounds.ts';
 import { createFoldContext, type ProgramActorContext, type Views } from './context.ts';
 import type { Gate } from './freshness-gate.ts';
 import { hasPartitions, ledgerTable, toGlobalWorker } from './plan.ts';
+import { locksPushes } from './record/lock-order.ts';
+import type { RowLocator } from './row-locator.ts';
 import { firstClock } from '#node/engine/runtime/checkpoint/between-passes';
 
 type TableReader = {
@@ -34,6 +36,7 @@ function declaredRows(table: TablePlan, reads: Reads) {
 
 /** Returns a function that copies the rows of a push, and returns their addresses by table. */
 function createCopier(actor: ProgramActorContext, bounds: BoundsChecker) {
+  const isLocked = locksPushes(actor.plan);
   const { arena, plan, lock } = actor;
   const { tables, workers, lockStep } = plan;
   const isOnlyWriter = workers === 1 && plan.cluster === undefined && !plan.scheduled;
@@ -57,13 +60,18 @@ function createCopier(actor: ProgramActorContext, bounds: BoundsChecker) {
       }
       return snapshots!.map(({ at }) => at);
     };
-    return lockStep ? copy() : lock.sweep('read', copy);
+    return lockStep || isLocked ? copy() : lock.sweep('read', copy);
   };
 }
 
 export function createTableReader(
   actor: ProgramActorContext,
-  { views, bounds, gate }: { views: Views; bounds: BoundsChecker; gate: Gate },
+  {
+    views,
+    bounds,
+    gate,
+    locator,
+  }: { views: Views; bounds: BoundsChecker; gate: Gate; locator: RowLocator },
 ): TableReader {
   const { plan, program } = actor;
   const worker = toGlobalWorker(plan, actor.thread);
@@ -109,11 +117,13 @@ export function createTableReader(
       if (isMeasured && plan.audit && !actor.replayLog?.isReplaying) auditFetchedRows(clock, reads);
       const addresses = copyRows(reads);
       gate.release();
-      plan.tables.forEach((table, index) => {
-        const rows = declaredRows(table, reads);
-        const readable = table.access === 'none' ? 0 : (rows?.count ?? table.rows);
-        views.all()[index]?.bindTo(addresses[index] ?? 0, log, readable, rows?.at);
+      const bound = plan.tables.map((table, index) => {
+        const [at, declared] = [addresses[index] ?? 0, declaredRows(table, reads)];
+        const readable = table.access === 'none' ? 0 : (declared?.count ?? table.rows);
+        views.all()[index]?.bindTo(at, log, readable, declared?.at);
+        return { at, declared };
       });
+      locator.open(clock, bound);
       if (isMeasured && plan.audit) auditRead(clock);
     },
   };

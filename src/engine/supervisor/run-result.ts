@@ -19,6 +19,8 @@ export type RunResult = {
   readonly rests?: boolean;
   /** See SchedulerSummary. */
   readonly auditedPairs?: number | undefined;
+  /** See WorkerSummary. */
+  readonly auditedRows?: number;
   /** Bytes of rows that this host sent to others, by table. */
   readonly tableBytes: readonly number[];
 };
@@ -31,9 +33,10 @@ export function addLists(a: readonly number[], b: readonly number[]): readonly n
 /** Combines the results of the runs before and after a checkpoint barrier. */
 export function mergeRunResults(before: RunResult | undefined, last: RunResult): RunResult {
   if (before === undefined) return last;
-  const { stalenessHistogram, tableBytes } = before;
+  const { stalenessHistogram, tableBytes, auditedRows = 0 } = before;
   return {
     ...last,
+    auditedRows: auditedRows + (last.auditedRows ?? 0),
     stalenessHistogram: addLists(stalenessHistogram, last.stalenessHistogram),
     tableBytes: addLists(tableBytes, last.tableBytes),
   };
@@ -44,12 +47,13 @@ export function toRunResult(plan: RunPlan, outcomes: readonly Summary[]): RunRes
   // Use the clocks of the worker that paused the run: with unbounded staleness, others may be passes ahead.
   const paused = outcomes.find((summary) => 'rests' in summary && summary.rests === true);
   let auditedPairs: number | undefined;
-  let maxClocks = 0;
+  let [maxClocks, auditedRows] = [0, 0];
   let tableBytes: readonly number[] = [];
   for (const { clocks: done, ...summary } of outcomes) {
     maxClocks = Math.max(maxClocks, done);
     if ('tableBytes' in summary) ({ tableBytes } = summary);
     if ('auditedPairs' in summary) ({ auditedPairs } = summary);
+    if ('auditedRows' in summary) auditedRows += summary.auditedRows ?? 0;
     if ('lags' in summary) summary.lags.forEach((n, lag) => (lags[lag] = (lags[lag] ?? 0) + n));
   }
   while (lags.at(-1) === 0) lags.pop();
@@ -59,6 +63,7 @@ export function toRunResult(plan: RunPlan, outcomes: readonly Summary[]): RunRes
     rests: paused !== undefined,
     stalenessHistogram: lags,
     auditedPairs,
+    auditedRows,
     tableBytes,
   };
 }

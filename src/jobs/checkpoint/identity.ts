@@ -70,6 +70,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'pushTimeoutMs',
   'sending',
   'spill',
+  'stalenessCap',
   'test',
   'threads',
   'byHosts',

@@ -171,6 +171,8 @@ export type TrainRequest<Data, Values = ModelOptions> = {
   readonly validation?: Data | undefined;
   readonly options: Values;
   readonly policy: Policy;
+  /** See `RunPlan`. */
+  readonly stalenessCap?: number | undefined;
   readonly partitions: number | undefined;
   readonly passes: number | undefined;
   readonly tolerance: number | undefined;

@@ -6,6 +6,7 @@ import { defaultPartitionCount } from '../../base/world.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { AnyProgram } from '../../engine/program/program.ts';
 import { runWithCheckpoints } from '#node/engine/supervisor/checkpoint-barrier';
+import { describeAudit } from '../../engine/supervisor/audit-summary.ts';
 import type { Policy, RunHooks, RunResult } from '../../engine/supervisor/host.ts';
 import { localSamples } from './parallel/rows.ts';
 import { createCheckpointHooks } from './checkpoint-hooks.ts';
@@ -29,6 +30,8 @@ export type RunOptions = {
   readonly audit?: boolean;
   /** Policy of the run; default `lockStep`. */
   readonly policy?: Policy;
+  /** See `RunPlan`. */
+  readonly stalenessCap?: number | undefined;
   /** Handler of the run's events; by default the session's. */
   readonly onEvent?: Session['onEvent'];
   /** See RunHooks. */
@@ -96,6 +99,12 @@ function countRunWorkers({ host, world, byWork }: Session, stepNs: number): numb
     : host.threads;
 }
 
+/** Says what --audit has verified. */
+export function reportAudit(session: Session, result: RunResult): void {
+  const text = describeAudit(result);
+  if (text !== undefined) session.say?.(text);
+}
+
 async function start(
   session: Session,
   program: AnyProgram,
@@ -109,7 +118,7 @@ async function start(
     local ? { ...session, checkpointer: undefined } : session,
     program,
   );
-  return runWithCheckpoints(
+  const result = await runWithCheckpoints(
     session,
     program,
     {
@@ -122,6 +131,7 @@ async function start(
       seed,
       audit,
       policy,
+      stalenessCap: request.stalenessCap,
       local,
       workers:
         request.workers ??
@@ -135,6 +145,8 @@ async function start(
       ...checkpoint.hooks,
     },
   );
+  reportAudit(session, result);
+  return result;
 }
 
 /** Runs a program on all hosts of the session. */

@@ -38,10 +38,10 @@ export type Batch = {
   readonly featureCount: number;
 };
 
-type Source = { readonly arena: Arena; readonly kernels: Kernels; readonly data: Samples };
+export type Source = { readonly arena: Arena; readonly kernels: Kernels; readonly data: Samples };
 
 /** Copies the entries of a block. The i32 at `rowStart` is the number of entries before them. */
-function appendBlock(
+export function appendBlock(
   { arena, kernels, data }: Source,
   block: SampleBlock,
   { rowStart, position, value }: Pick<Batch, 'rowStart' | 'position' | 'value'>,
@@ -62,7 +62,7 @@ function appendBlock(
 }
 
 /** Returns a function that finds the blocks of some rows. Spilled rows are copied to memory, until the next call. */
-function createBlockReader(source: Source): (rows: Range) => readonly SampleBlock[] {
+export function createBlockReader(source: Source): (rows: Range) => readonly SampleBlock[] {
   const { arena, data } = source;
   if (data.spill === undefined) return (rows) => sliceSamples(arena, data, rows);
   const [copier, allocate] = [
@@ -78,6 +78,18 @@ function createBlockReader(source: Source): (rows: Range) => readonly SampleBloc
   };
 }
 
+/** The most entries that `appendBlock` writes. */
+export const countCapacity = ({ storage, columns }: Samples, block: SampleBlock): number =>
+  storage === 'csr' ? block.nonzeros : block.rows * columns;
+
+/** Writes the weights of some rows as f32 to `at`, and returns that address; 0 if the rows have no weights. */
+export function copyWeights({ arena, data }: Source, { first, last }: Range, at: number): number {
+  if (data.weights === undefined) return 0;
+  const from = data.weights.at / 8 + first - data.first;
+  arena.f32.set(arena.f64.subarray(from, from + last - first), at / 4);
+  return at;
+}
+
 function createBatchBuilder(source: Source) {
   const { arena, data } = source;
   const readBlocks = createBlockReader(source);
@@ -85,10 +97,7 @@ function createBatchBuilder(source: Source) {
   return ({ first, last }: Range, allocate: BufferAllocator): Batch => {
     const rows = last - first;
     const blocks = readBlocks({ first, last });
-    const capacity =
-      data.storage === 'csr'
-        ? blocks.reduce((sum, { nonzeros }) => sum + nonzeros, 0)
-        : rows * data.columns;
+    const capacity = blocks.reduce((sum, block) => sum + countCapacity(data, block), 0);
     const [rowBytes, entryBytes] = [align(4 * rows + 4, 16), align(4 * capacity, 16)];
     const rowStart = allocate(3 * (rowBytes + entryBytes));
     const [target, position] = [rowStart + rowBytes, rowStart + 3 * rowBytes];
@@ -100,11 +109,7 @@ function createBatchBuilder(source: Source) {
       arena.copy(target + 4 * row, block.target, 4 * block.rows);
       row += block.rows;
     }
-    const weight = data.weights ? target + rowBytes : 0;
-    if (data.weights) {
-      const from = data.weights.at / 8 + first - data.first;
-      arena.f32.set(arena.f64.subarray(from, from + rows), weight / 4);
-    }
+    const weight = copyWeights(source, { first, last }, target + rowBytes);
     const entries = arena.i32[rowStart / 4 + rows]!;
     const featureCount = localize(entries, position, features);
     return { rows, first, rowStart, position, value, target, weight, features, featureCount };
@@ -123,14 +128,15 @@ export function createBatches(source: Source) {
     const buffer = free.pop() ?? createReusableBuffer(source.arena);
     return { batch: buildBatch(rows, buffer), buffer };
   };
+  let currentRows: Range = { first: 0, last: 0 };
   return {
-    current: () => current?.batch,
+    /** The batch of this push. It is built only if it is needed. */
+    current: (): Batch => (current ??= build(currentRows)).batch,
     /** Begins a push of `partition`. */
-    begin({ partition, clock }: PartitionWork, rows: Range): Batch {
+    begin({ partition, clock }: PartitionWork, rows: Range): void {
       if (current) free.push(current.buffer);
       const queue = upcoming.get(partition);
-      current = queue?.[0]?.clock === clock ? queue.shift()! : build(rows);
-      return current.batch;
+      [current, currentRows] = [queue?.[0]?.clock === clock ? queue.shift() : undefined, rows];
     },
     /** Builds the batch of a later push. A partition's clocks must ascend. */
     prepare({ partition, clock }: PartitionWork, rows: Range): Batch {

@@ -17,6 +17,7 @@ import type {
   LocalRows,
   LocalState,
   PushContext,
+  Reads,
   Setup,
   TableSpec,
 } from '../../engine/program/program.ts';
@@ -24,12 +25,13 @@ import { SystemError } from '../../base/errors.ts';
 import { getInternalKernels } from '../../engine/program/internals.ts';
 import { findRowRange } from '../../engine/program/row-slices.ts';
 import { createBatches, type Batch } from './batches.ts';
+import { createCsrReader, type CsrBlock } from './csr-blocks.ts';
 import { createIncrementBuffer } from './increments.ts';
 import { createNamedRows, type NamedRows } from './named-rows.ts';
 import type { Declarations, ProgramOptions } from './options.ts';
 import { createReaderProgram, loadFileRows, type FileShare } from './reader.ts';
 import { createScorerProgram, type Scoring } from './scorer.ts';
-import { createPassSums, sumsTables, readPassTotals, type Sums } from './sums.ts';
+import { createPassSums, createPushReader, sumsTables, readPassTotals, type Sums } from './sums.ts';
 
 type TypedSetup<Options, Data> = Omit<Setup<Options>, 'data'> & { readonly data: Data };
 
@@ -53,6 +55,11 @@ export type LearningContext<Options, State, Data, Local = LocalState> = Omit<
   sum(values: Sums): void;
   /** With `reads: 'features'`: the rows of this push for kernels, with features mapped to positions among the table rows read. */
   batch(): Batch;
+  /**
+   * For samples: the rows of this push as sparse matrices of about `entries` entries, by default 1,024. For kernels that
+   * update replicated tables in place: `locate` turns a block's features into addresses.
+   */
+  csrBlocks(entries?: number): Iterable<CsrBlock>;
 };
 
 /** The definition of a data-parallel algorithm, for `defineSamples`, `defineRatings` and `defineDocuments`. */
@@ -149,6 +156,8 @@ type State = {
   readonly increments: ReturnType<typeof createIncrementBuffer>;
   readonly batches: ReturnType<typeof createBatches> | undefined;
   readonly named: ReturnType<typeof createNamedRows>;
+  /** Made on first use. */
+  readCsr?: ReturnType<typeof createCsrReader>;
   /** Number of passes that have begun, and sums of the last complete pass. */
   passes: number;
   before: Sums | undefined;
@@ -198,13 +207,29 @@ function loadPartitionRows(
   return { count: rows.length, blocks: [], [Symbol.iterator]: () => rows[Symbol.iterator]() };
 }
 
+const openSource = (ctx: Context<unknown>) => ({
+  arena: ctx.arena,
+  kernels: getInternalKernels(ctx),
+  data: ctx.data as Samples,
+});
+
+/** The rows that a push visits, if a pass has `parts` clocks. */
+function findPushRows(setup: Setup<unknown>, { partition, clock }: PartitionWork, parts: number) {
+  const partitions = { first: partition, last: partition + 1 };
+  const slice = { partitions, part: clock % parts, parts };
+  return findRowRange(countRecords(setup.data), setup.partitions, slice);
+}
+
+type StepCounter = (setup: Setup<PassOptions>) => number;
+
 /** The context of a program's `reads` and `push`. */
 function createUserContext(
   ctx: PushContext<PassOptions, State>,
-  load: AnyLearning['load'],
-  partition: number,
+  { load, countSteps }: Pick<AnyLearning, 'load'> & { readonly countSteps: StepCounter },
+  work: PartitionWork,
 ): LearningContext<PassOptions, unknown, Dataset> {
   const { user, sums, increments, tables } = ctx.state;
+  const { partition } = work;
   return {
     ...ctx,
     state: user,
@@ -216,6 +241,14 @@ function createUserContext(
         "ctx.batch() needs `reads: 'features'` in defineSamples",
       );
     },
+    csrBlocks(entries = 1024) {
+      if (ctx.data.kind !== 'samples' || load !== undefined)
+        throw new SystemError('ERR_PROGRAM', 'ctx.csrBlocks() is only for defineSamples');
+      if (!(entries >= 1))
+        throw new SystemError('ERR_PROGRAM', `ctx.csrBlocks takes a number >= 1, got ${entries}`);
+      const read = (ctx.state.readCsr ??= createCsrReader(openSource(ctx)));
+      return read(findPushRows(ctx, work, countSteps(ctx)), entries);
+    },
     sum: (values) => sums.add(partition, values),
     table: (name) => increments.table(ctx.table(name), tables, name),
     ...(load !== undefined && { rows: () => loadPartitionRows(load, ctx, partition) as never }),
@@ -223,12 +256,15 @@ function createUserContext(
 }
 
 /** Converts the program's `reads`, which returns row numbers by table, to the form that the runtime calls. */
-function adaptReads({ reads, load }: AnyLearning): Pick<CustomProgram, 'reads'> {
+function adaptReads(
+  { reads, load }: AnyLearning,
+  countSteps: StepCounter,
+): Pick<CustomProgram, 'reads'> {
   if (reads === undefined) return {};
   return {
     reads(ctx, work) {
       const userContext = {
-        ...createUserContext(ctx, load, work.partition),
+        ...createUserContext(ctx, { ...(load && { load }), countSteps }, work),
         prng: ctx.prngAt(work.clock),
       };
       return ctx.state.named.declare(requireSync(reads(userContext, work), 'reads'));
@@ -238,36 +274,28 @@ function adaptReads({ reads, load }: AnyLearning): Pick<CustomProgram, 'reads'> 
 
 /** `reads: 'features'`: a push reads the table rows of its batch's features, and prefetches those of the next batch. */
 function createFeatureReads(
-  countSteps: (setup: Setup<PassOptions>) => number,
+  countSteps: StepCounter,
 ): Pick<CustomProgram, 'reads' | 'prefetch' | 'exactPrefetch'> {
-  const findRows = (setup: Setup<PassOptions>, partition: number, clock: number) => {
-    const [partitions, parts] = [{ first: partition, last: partition + 1 }, countSteps(setup)];
-    return findRowRange(countRecords(setup.data), setup.partitions, {
-      partitions,
-      part: clock % parts,
-      parts,
-    });
+  const toReads = ({ tables, done }: State, getBatch: () => Batch): Reads => {
+    const declared = tables.filter(({ access }) => access === 'rows');
+    if (declared.length === 0) return {};
+    const { features: at, featureCount } = getBatch();
+    const rows = { at, count: done ? 0 : featureCount };
+    return Object.fromEntries(declared.map(({ name }) => [name, rows]));
   };
-  const toReads = ({ tables, done }: State, { features: at, featureCount }: Batch) =>
-    Object.fromEntries(
-      tables
-        .filter(({ access }) => access === 'rows')
-        .map(({ name }) => [name, { at, count: done ? 0 : featureCount }]),
-    );
   return {
     exactPrefetch: true,
-    reads(ctx, { partition, clock }) {
-      const batch = ctx.state.batches!.begin({ partition, clock }, findRows(ctx, partition, clock));
-      return ctx.state.named.declareDistinct(toReads(ctx.state, batch));
+    reads(ctx, work) {
+      const { state } = ctx;
+      state.batches!.begin(work, findPushRows(ctx, work, countSteps(ctx)));
+      return state.named.declareDistinct(toReads(state, state.batches!.current));
     },
-    prefetch: (ctx, { partition, clock }) =>
-      toReads(
-        ctx.state,
-        ctx.state.batches!.prepare(
-          { partition, clock: clock + 1 },
-          findRows(ctx, partition, clock + 1),
-        ),
-      ),
+    prefetch(ctx, { partition, clock }) {
+      const next = { partition, clock: clock + 1 };
+      return toReads(ctx.state, () =>
+        ctx.state.batches!.prepare(next, findPushRows(ctx, next, countSteps(ctx))),
+      );
+    },
   };
 }
 
@@ -281,8 +309,7 @@ function endPass(
   const { state } = ctx;
   state.passes = pass + 1;
   if (pass === 0) return;
-  const totals = (passNumber: number) =>
-    readPassTotals((table, row) => ctx.table(table).get(row), ctx.partitions, passNumber);
+  const totals = (passNumber: number) => readPassTotals(createPushReader(ctx), passNumber);
   const now = totals(pass);
   const before = state.before ?? (pass > 1 ? totals(pass - 1) : undefined);
   assert(now !== undefined, 'a pass begins when all have finished the one before');
@@ -321,7 +348,6 @@ function createState(
   readsFeatures: boolean,
 ): State {
   const named = createNamedRows(ctx);
-  const source = { arena: ctx.arena, kernels: getInternalKernels(ctx), data: ctx.data as Samples };
   return {
     ...declared,
     sums: createPassSums(),
@@ -330,10 +356,12 @@ function createState(
     before: undefined,
     done: false,
     named,
-    batches: readsFeatures ? createBatches(source) : undefined,
+    batches: readsFeatures ? createBatches(openSource(ctx)) : undefined,
     increments: createIncrementBuffer(ctx.arena, named.findPosition),
   };
 }
+
+const isReplicated = ({ access }: TableSpec) => access === 'replicated';
 
 const define = (kind: Kind, program: object) => buildProgram(kind, upgradeProgram(program));
 
@@ -370,11 +398,13 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
     passClocks: countSteps,
     // No other state is saved: a resumed run gets it from `start`, and from the sums.
     checkpoint: () => ({}),
+    canRepartition: (setup) =>
+      definition.local === undefined && definition.tables(setup).some(isReplicated),
     ...(definition.local !== undefined && { local: definition.local }),
     // A pass begins when all workers have finished the previous one, so that its sums are complete.
     barrier: (clock, setup) => clock % countSteps(setup) === 0,
     foldsEachPush: definition.reads !== undefined,
-    ...(readsFeatures ? createFeatureReads(countSteps) : adaptReads(definition)),
+    ...(readsFeatures ? createFeatureReads(countSteps) : adaptReads(definition, countSteps)),
     start: (ctx) =>
       createState(ctx, { user: definition.start?.(ctx), tables: allTables(ctx) }, readsFeatures),
     push(ctx, work) {
@@ -386,7 +416,10 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
         endPass(ctx, { pass, passes: countPasses(ctx) }, partition === 0, stop);
       }
       if (state.done) return;
-      requireSync<unknown>(definition.push(createUserContext(ctx, load, partition), work), 'push');
+      requireSync<unknown>(
+        definition.push(createUserContext(ctx, { ...(load && { load }), countSteps }, work), work),
+        'push',
+      );
       state.increments.end();
       if (clock % steps === steps - 1) state.sums.publish(ctx, partition, pass + 1);
     },

@@ -23,8 +23,15 @@ export const sumsTables = (partitions: number): readonly TableSpec[] => [
   { name: namesTable, rows: 1, columns: nameCharacters, type: 'i32' },
 ];
 
-/** Reads a row of one of the two tables: in a push, or after the run. */
+/** Reads a row of one of the two tables: in a push, or after the run. It is empty beyond the last row. */
 export type ReadRow = (table: string, row: number) => ArrayLike<number>;
+
+type Tables = Pick<PushContext<unknown, unknown>, 'table'>;
+
+export const createPushReader =
+  (ctx: Tables): ReadRow =>
+  (name, row) =>
+    row < ctx.table(name).rows ? ctx.table(name).get(row) : [];
 
 const hashText = (text: string) =>
   [...text].reduce((hash, letter) => (Math.imul(hash, 31) + letter.charCodeAt(0)) | 0, 7);
@@ -37,14 +44,18 @@ function readNames(read: ReadRow): readonly string[] {
   return text === '' ? [] : (JSON.parse(text) as string[]);
 }
 
-/** Totals of a pass, where passes count from 1; undefined while some partitions are missing. */
-export function readPassTotals(read: ReadRow, partitions: number, pass: number): Sums | undefined {
+/**
+ * Totals of one of the last two complete passes, where passes count from 1; else undefined. After a resume, that pass may have
+ * had more or fewer partitions than this run.
+ */
+export function readPassTotals(read: ReadRow, pass: number): Sums | undefined {
   const names = readNames(read);
   const from = (pass % 2) * width;
   const totals = names.map(() => 0);
-  for (let partition = 0; partition < partitions; partition++) {
+  for (let partition = 0; ; partition++) {
     const row = Int32Array.from(read(sumsTable, partition)).subarray(from, from + width);
-    if (row[0] !== pass) return undefined;
+    if (row[0] !== pass && partition === 0) return undefined;
+    if (row[0] !== pass) break;
     if (row[1] === 0) continue;
     if (row[1] !== hashText(JSON.stringify(names))) {
       const rule = 'ctx.sum: all pushes must sum the same keys';
@@ -61,8 +72,6 @@ export function readPassCount(read: ReadRow): number {
   const row = read(sumsTable, 0);
   return Math.max(row[0] ?? 0, row[width] ?? 0);
 }
-
-type Tables = Pick<PushContext<unknown, unknown>, 'table'>;
 
 function publishNames(ctx: Tables, text: string): void {
   const table = ctx.table(namesTable);

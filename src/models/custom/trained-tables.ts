@@ -35,7 +35,7 @@ export function* denseTensor(
 export function createTableReader({ host: { arena } }: Session, { plan }: RunResult): ReadRow {
   return (name, row) => {
     const table = plan.tables.find((each) => each.name === name);
-    if (table === undefined) return [];
+    if (table === undefined || row >= table.rows) return [];
     const from = (table.at + row * table.rowBytes) / 4;
     return arena.i32.subarray(from, from + table.columns);
   };

@@ -225,6 +225,7 @@ export async function createTrainJob(request: TrainCallOptions): Promise<TrainJo
     // A replay needs the same number of threads.
     ...(record === undefined && { byWork: threads === undefined }),
     byHosts: specs.length > 0 && request.staleness === undefined,
+    ...(request.staleness !== undefined && { stalenessCap: request.staleness }),
     ...createPolicy(request.consistency, request.staleness),
     partitions: request.partitions,
     passes: maxIter,

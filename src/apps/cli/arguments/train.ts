@@ -203,9 +203,11 @@ type TrainArguments = {
 };
 
 function parseModelFields({ name, model, given }: TrainArguments, set: readonly string[]) {
+  const cap = given['staleness'] !== undefined && { stalenessCap: Number(given['staleness']) };
   if (isProgramPath(name))
-    return { options: parseProgramOptions(set, model, given), byHosts: false };
+    return { options: parseProgramOptions(set, model, given), byHosts: false, ...cap };
   return {
+    ...cap,
     options: parseModelOptions(model!, given),
     byHosts: given['staleness'] === undefined,
     ...(shouldStandardize(model!, given) && { alike: true as const }),

@@ -47,10 +47,10 @@ function choiceCost({ runCount, end, rowBytes, runs, code }: ChoiceArguments, da
 }
 
 export const factorCosts: Costs = {
-  fm_gradient({ rows, rank, classes, rowStart }, data) {
-    const entries = data.i32(rowStart + 4 * rows);
-    const parameters = entries * (classes > 2 ? classes : 1) * (rank + 1);
-    return { bytes: 8 * (rows + entries), operations: 8 * parameters };
+  fm_update({ rows, rank, classes, ends }, data) {
+    const [frequent, rare] = [data.i32(ends + 8 * rows - 8) / 4, data.i32(ends + 8 * rows - 4) / 4];
+    const parameters = (classes > 2 ? classes : 1) * (frequent * (rank + 1) + rare);
+    return { bytes: 12 * rows + 8 * (frequent + rare), operations: 11 * parameters };
   },
   mf_choice_users: choiceCost,
   mf_choice_items: choiceCost,

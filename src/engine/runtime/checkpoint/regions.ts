@@ -172,8 +172,10 @@ export function listRestoreTargets(
   { resume, repeats }: { readonly resume: Snapshot; readonly repeats: boolean },
 ): readonly RestoreTarget[] {
   const regions = listStateRegions(plan);
-  // Earlier releases saved the ledger.
-  const restored = Object.entries(sizes).filter(([name]) => name !== ledgerTable);
+  // Earlier releases saved the ledger. A table that was sharded may be replicated now, and then has no reducer.
+  const replicated = plan.tables.filter(({ access }) => access === 'replicated');
+  const unused = [ledgerTable, ...replicated.map(reducerPartName)];
+  const restored = Object.entries(sizes).filter(([name]) => !unused.includes(name));
   return restored.map(([name, length]) => {
     const region = regions.get(name);
     const resizes = repeats && region?.kind === 'own';

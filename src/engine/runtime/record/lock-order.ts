@@ -18,3 +18,10 @@ export const recordLockOrder =
 export function readLockOrder(arena: Arena, { at }: LockOrderBuffer): Uint8Array {
   return arena.u8.slice(at, at + Atomics.load(arena.i32, cell));
 }
+
+/** True if a push holds the table lock from start to end: only then can updates in place be replayed. */
+export const locksPushes = (plan: {
+  readonly tickets?: LockOrderBuffer | undefined;
+  readonly tables: readonly { readonly access: string }[];
+}): boolean =>
+  plan.tickets !== undefined && plan.tables.some(({ access }) => access === 'replicated');

@@ -27,6 +27,12 @@ export function planLockOrder(arena: Arena, program: AnyProgram, plan: RunPlan):
     const rule = `--record does not support row caches or prefetch, and ${program.name} has ${what}`;
     throw new SystemError('ERR_CONFIG', `${rule}\nremove --record, or train with bsp`);
   }
+  const replicated = plan.tables.find(({ access }) => access === 'replicated');
+  if (replicated && (plan.cluster ?? program.stages)) {
+    const rule = '--record supports replicated tables only on one host, and without stages';
+    const found = `${program.name} has "${replicated.name}"`;
+    throw new SystemError('ERR_CONFIG', `${rule}; ${found}\nremove --record, or train with bsp`);
+  }
   const bytes = limits.recordBytes;
   return { ...plan, tickets: { at: arena.allocate(bytes), bytes } };
 }

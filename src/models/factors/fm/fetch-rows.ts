@@ -55,7 +55,7 @@ function copyRows({ host, signal }: Session, table: Tensor, rows: Int32Array, in
 }
 
 /** Gets ascending rows from their owners. A round is an all-to-all of requests and one of answers, of limited size. */
-function exchangeRows(session: Session, table: Tensor, rows: Int32Array, into: Uint8Array) {
+export function exchangeRows(session: Session, table: Tensor, rows: Int32Array, into: Uint8Array) {
   const { rowBytes } = tensorSize(table);
   const step = Math.ceil(limits.shuffleRoundBytes / session.world.size / rowBytes);
   return collective(session.world, 'embeddings', async (comm) => {

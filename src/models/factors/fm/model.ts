@@ -6,24 +6,26 @@ import type { Axes } from '../../core/axes.ts';
 import { defineModel } from '../../core/define.ts';
 import { labellingForTask } from '../../core/labels.ts';
 import type { TrainedModel } from '../../core/model.ts';
+import { countEntries } from '../../core/run.ts';
 import { weightsInMemory } from '../../core/sample-weights.ts';
 import type { SizeEstimate } from '../../core/size-estimate.ts';
 import { throwWarmStartError } from '../../core/warm-start-checks.ts';
 import { estimateStandardizeBytes } from '../../linear/shared/scaled-rows.ts';
 import { fetchRows } from './fetch-rows.ts';
+import { factorRule } from './layout.ts';
 import {
-  affordsRevision,
-  chooseCacheRows,
   countBatchEntries,
+  countReplicatedRows,
   countRowBytes,
   defaultPasses,
   fmOptions,
+  shardsModel,
   trainsSerially,
   type FmOptions,
 } from './options.ts';
 import { predictFm } from './predict.ts';
 import { hasRandomOrder } from './row-order.ts';
-import { checkFmState, type FmFacts } from './stored.ts';
+import { checkFmState, countOutputs, type FmFacts } from './stored.ts';
 import { trainFm } from './train.ts';
 
 function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
@@ -45,20 +47,31 @@ function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
 
 function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOptions): number {
   const { columns } = data;
-  const cached = chooseCacheRows(data, options, { hosts, staleness: 1 });
-  // Own rows have an optimizer state, and copies of other hosts' rows have pending gradients.
-  const tableRows = 2 * (columns / hosts + (hosts === 1 ? 0 : (cached ?? columns)));
-  const revisionRows = affordsRevision(data, options) ? (4 * columns) / hosts : 0;
-  const entries = countBatchEntries(data, options);
-  const batchRows = 2 * Math.min(entries, threads * columns);
-  const indexBytes = (hosts === 1 ? 4 : 16) * columns + 16 * entries;
-  const scalingBytes = estimateStandardizeBytes(data, {
-    standardize: options.standardize !== false,
-  });
+  const rowBytes = countRowBytes(data, options);
+  const entries = hosts * countEntries(data);
+  // The counts are not known yet, but no more features can have enough occurrences.
+  const { features, minCount } = factorRule;
+  const frequent = Math.min(
+    columns,
+    Math.max(features, entries / (options.minFactorCount ?? minCount)),
+  );
+  const replicated = Math.min(frequent, countReplicatedRows(data, options));
+  const rareBytes = Math.min(columns, entries) * (16 + 8 * countOutputs(data));
+  // On several hosts a replica has a base, and a shard has its reducer's state and is fetched once more.
+  const tableBytes =
+    hosts === 1
+      ? frequent * rowBytes + rareBytes
+      : 2 * (replicated * rowBytes + rareBytes) + (3 * (frequent - replicated) * rowBytes) / hosts;
+  const copiedBytes = 2 * Math.min(countBatchEntries(data, options), threads * frequent) * rowBytes;
+  const modelRows = shardsModel(data, options, hosts) ? columns / hosts : columns;
+  const modelBytes = 4 * modelRows * countOutputs(data) * (options.nComponents + 1);
+  const standardize = options.standardize !== false;
   return (
-    (tableRows + revisionRows + batchRows) * countRowBytes(data, options) +
-    indexBytes +
-    scalingBytes
+    tableBytes +
+    copiedBytes +
+    modelBytes +
+    12 * columns +
+    estimateStandardizeBytes(data, { standardize })
   );
 }
 

@@ -20,7 +20,7 @@ import { countOutputs } from './stored.ts';
 export const defaultPasses = 30;
 /** With fewer rows, the validation loss is too noisy to choose the number of epochs. */
 export const minFmHoldoutRows = 2000;
-/** A host caches as many rows as fit into this beside its own. Optimizer state and pending gradients come on top. */
+/** A larger table is sharded over the hosts. */
 const tableBudgetBytes = 2 ** 29;
 
 export const fmOptions = {
@@ -40,10 +40,15 @@ export const fmOptions = {
     min: 1e-20,
     max: 1000,
   }),
-  batchSize: integer('mini-batch size, summed over all partitions', {
+  minFactorCount: integer('features in fewer rows get a weight, but no factors', {
     min: 1,
     max: 1e9,
-    defaultText: 'rows / 128, from 32 to 8192',
+    defaultText: 'up to 32, as needed to leave 65,536 features with factors',
+  }),
+  batchSize: integer('rows per clock, summed over all partitions; every row takes a step', {
+    min: 1,
+    max: 1e9,
+    defaultText: 'rows / 128, at least 32; at most 8192 with bsp or a sharded table',
   }),
   standardize: dataDependent(
     flag('standardize numeric features', true),
@@ -60,11 +65,11 @@ export const fmOptions = {
     defaultText: `0.1; 0 with --max-iter or fewer than ${minFmHoldoutRows} rows`,
   }),
   cacheRows: integer(
-    "shard the table over the hosts, and cache this many of the others' features",
+    'replicate the factors of this many features, and shard the others over the hosts',
     {
       min: 1,
       max: 1e9,
-      defaultText: 'what fits into 512 MiB per host, and at least the batches in flight',
+      defaultText: 'what fits into 512 MiB',
     },
   ),
   ...classWeightOption,
@@ -74,24 +79,43 @@ export const fmOptions = {
 export type FmOptions = OptionValues<typeof fmOptions>;
 export type FmRequest = TrainRequest<Samples, FmOptions>;
 
-export const chooseBatchSize = ({ rows }: Samples, { batchSize }: FmOptions): number =>
-  Math.min(rows, batchSize ?? Math.max(32, Math.min(8192, Math.ceil(rows / 128))));
-
-export const countBatchEntries = (data: Samples, options: FmOptions): number =>
-  Math.ceil((chooseBatchSize(data, options) * countEntries(data)) / data.rows);
-
-/** True if the table is no larger than a mini-batch, so that the optimizer state of AdaRevision costs little. */
-export const affordsRevision = (data: Samples, options: FmOptions): boolean =>
-  data.columns <= countBatchEntries(data, options);
+/** The columns of the tables: see assembly/models/fm-layout.ts. */
+export function describeRows(data: Samples, rank: number) {
+  const outputs = countOutputs(data);
+  return {
+    frequent: { columns: outputs * (align(rank, 4) + 3) + 1, accumulators: 2 * outputs },
+    rare: { columns: 2 * outputs + 1, accumulators: outputs },
+  };
+}
 
 export const countRowBytes = (data: Samples, { nComponents }: FmOptions): number =>
-  align(4 * countOutputs(data) * (nComponents + 1), 16);
+  align(4 * describeRows(data, nComponents).frequent.columns, 16);
 
-/** A row takes about 100 ns, and 1 ns for each byte of its embeddings. */
+/** The most features whose factors every host has. */
+export const countReplicatedRows = (data: Samples, options: FmOptions): number =>
+  options.cacheRows ?? Math.floor(tableBudgetBytes / countRowBytes(data, options));
+
+/** True if each host ends up with a part of the model. */
+export const shardsModel = (data: Samples, options: FmOptions, hosts: number): boolean =>
+  hosts > 1 &&
+  (options.cacheRows !== undefined || data.columns > countReplicatedRows(data, options));
+
+/** `copiesRows`: a push works on copies of its rows, which take memory, and which other pushes of the clock do not see. */
+export function chooseBatchSize({ rows }: Samples, { batchSize }: FmOptions, copiesRows: boolean) {
+  const preferred = Math.min(copiesRows ? 8192 : Infinity, Math.ceil(rows / 128));
+  return Math.min(rows, batchSize ?? Math.max(32, preferred));
+}
+
+/** The entries of a clock in which pushes copy their rows. */
+export const countBatchEntries = (data: Samples, options: FmOptions): number =>
+  Math.ceil((chooseBatchSize(data, options, true) * countEntries(data)) / data.rows);
+
+/** A row takes about 100 ns, and half a nanosecond for each byte of its parameters. */
 export function countUsefulWorkers(data: Samples, options: FmOptions, threads: number): number {
-  const rows = chooseBatchSize(data, options);
-  const stepNs = 100 * rows + countBatchEntries(data, options) * countRowBytes(data, options);
-  return chooseWorkersForShortSteps({ steps: (defaultPasses * data.rows) / rows, stepNs }, threads);
+  const rows = chooseBatchSize(data, options, false);
+  const rowNs = 100 + (countEntries(data) * countRowBytes(data, options)) / data.rows / 2;
+  const steps = (defaultPasses * data.rows) / rows;
+  return chooseWorkersForShortSteps({ steps, stepNs: rows * rowNs }, threads);
 }
 
 /** True if the default batches are too small to share among workers. */
@@ -103,28 +127,9 @@ export const chooseHeldOut = ({ data, passes, validation, options }: FmRequest):
   options.validationFraction ??
   ((passes ?? validation) === undefined && data.rows >= minFmHoldoutRows ? 0.1 : 0);
 
-type Execution = Readonly<Record<'hosts' | 'staleness', number>>;
-
 /**
- * The cache rows that one mini-batch per clock needs. Besides the stale clocks: the current batch, the prefetched one, and one
- * that is being sent. Twice that for long rows.
+ * The rows of the sharded table that a host may need at once. Besides the stale clocks: the current batch, the prefetched one,
+ * and one that is being sent. Twice that for long rows.
  */
-export const countRowsInFlight = (
-  data: Samples,
-  options: FmOptions,
-  { hosts, staleness }: Execution,
-) => Math.ceil((2 * (staleness + 3) * countBatchEntries(data, options)) / hosts);
-
-/** Undefined if every host has the whole table. */
-export function chooseCacheRows(
-  data: Samples,
-  options: FmOptions,
-  execution: Execution,
-): number | undefined {
-  if (execution.hosts === 1) return undefined;
-  const affordable = Math.floor(tableBudgetBytes / countRowBytes(data, options));
-  if (data.columns <= affordable) return options.cacheRows;
-  const spare = affordable - Math.ceil(data.columns / execution.hosts);
-  const wanted = Math.max(spare, countRowsInFlight(data, options, execution));
-  return options.cacheRows ?? Math.min(data.columns, wanted);
-}
+export const countRowsInFlight = (data: Samples, options: FmOptions, staleness: number): number =>
+  2 * (staleness + 3) * countBatchEntries(data, options);

@@ -34,7 +34,7 @@ const chunkRows = 256;
 
 function start(ctx: Context<Options>) {
   const data = ctx.data as Samples;
-  const { rank, outputs, entriesMax } = ctx.options;
+  const { outputs, entriesMax } = ctx.options;
   const operands = {
     ...ctx.options,
     storage: storageCode[data.storage],
@@ -43,7 +43,6 @@ function start(ctx: Context<Options>) {
     scores: ctx.array('f32', chunkRows * (outputs + 1)).byteOffset,
     position: ctx.array('i32', entriesMax),
     value: ctx.array('f32', entriesMax),
-    sums: ctx.array('f32', rank),
     work: data.storage === 'csr' ? 0 : ctx.arena.allocate(unpackBytes(data, 0)),
   };
   const reader = createRowReader(ctx, data, {

@@ -1,122 +1,135 @@
-// Trains a factorization machine on the parameter server. A push reads the rows of its batch's features and sends their
-// gradients; the owners of the rows apply AdaGrad. The arithmetic is in assembly/models/fm.ts.
+// Trains a factorization machine on replicated tables. A push turns its rows' features into addresses, a thousand at a time, and
+// takes an AdaGrad step in place after every row. The arithmetic is in assembly/models/fm-update.ts.
+import { SystemError } from '../../../base/errors.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { createReusableBuffer, type BufferAllocator } from '../../../engine/memory/arena.ts';
+import type { Context, Reads } from '../../../engine/program/program.ts';
 import { encodeHoldout, type Holdout } from '../../core/inner-splits.ts';
-import { callKernel } from '../../core/solver/buffers.ts';
-import { defineSamples } from '../../custom/define.ts';
+import type { CsrBlock } from '../../custom/csr-blocks.ts';
+import { defineSamples, type CustomProgram, type LearningContext } from '../../custom/define.ts';
 import type { Sums } from '../../custom/sums.ts';
-import { chooseDamping, chooseSharedRate, type Staleness } from './staleness.ts';
 import { countOutputs, type FmFacts } from './stored.ts';
+import { declareTables, type TableSettings } from './tables.ts';
 
-export type FmSettings = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> & {
-  readonly passes: number;
-  readonly batchSize: number;
-  readonly learningRate: number;
-  readonly interceptRate: number;
-  /** The factors start in ± this. */
-  readonly initialScale: number;
-  readonly initialIntercept: readonly number[];
-  /** The arguments of `fm_penalties`. */
-  readonly penalty: Readonly<Record<'root' | 'constant' | 'linear' | 'counts', number>>;
-  readonly holdout: Holdout;
-  /** The mean of ‖x‖². */
-  readonly squaredNorm: number;
-  readonly affordsRevision: boolean;
-  readonly cacheRows: number | undefined;
-};
+export type FmSettings = TableSettings &
+  Pick<FmFacts, 'mean' | 'deviation'> & {
+    readonly passes: number;
+    /** The rows of a clock, over all partitions. */
+    readonly batchSize: number;
+    readonly interceptRate: number;
+    /** See `fm_update`. */
+    readonly penalty: Readonly<Record<'root' | 'constant' | 'linear', number>>;
+    readonly holdout: Holdout;
+  };
 
-const getSettings = ({ options }: { readonly options: object }) =>
-  options as FmSettings & Staleness;
+type FmContext = LearningContext<object, BufferAllocator, Samples, {}>;
 
-const adagrad = (learningRate: number, initialAccumulator = 1) =>
-  ({ kind: 'adagrad', learningRate, initialAccumulator }) as const;
+const getSettings = ({ options }: { readonly options: unknown }) => options as FmSettings;
 
 /** True if an epoch has lowered the validation loss by less than 0.01 %. False without validation rows. */
 export const hasStalled = (now: Sums, before: Sums): boolean =>
   now['heldOutLoss']! > 0.9999 * before['heldOutLoss']!;
 
-export const fmProgram = defineSamples({
-  name: 'fm',
-  batch: (setup) => getSettings(setup).batchSize / setup.partitions,
-  tables(setup) {
-    const { rank, learningRate, interceptRate, initialScale, initialIntercept, cacheRows } =
-      getSettings(setup);
-    const { batchSize, delay, affordsRevision } = getSettings(setup);
-    const outputs = countOutputs(setup.data);
-    // Starting from a batch's typical curvature keeps the intercept's stale steps from oscillating.
-    const curvature = (1 + delay) * batchSize * (setup.data.classes.length > 0 ? 0.05 : 1);
-    const uniform = Array.from({ length: outputs * (rank + 1) }, (_, column) =>
-      column % (rank + 1) < rank ? initialScale : 0,
+/** The parameters of a block should fit into the CPU's second-level cache many times. */
+const blockBytes = 2 ** 16;
+
+/** Replaces the positions of frequent features by their addresses. `spare` has room for three such lists. */
+function locateFrequent(ctx: FmContext, list: number, count: number, spare: number): void {
+  const { frequent, replicated } = getSettings(ctx).layout;
+  if (count === 0) return;
+  if (replicated === frequent) return ctx.table('frequent').locate(list, count, list);
+  const { arena, kernels } = ctx;
+  const [positions, rows, picks] = [spare, spare + 4 * count, spare + 8 * count];
+  arena.copy(positions, list, 4 * count);
+  for (const [name, first, last] of [
+    ['frequent', 0, replicated],
+    ['sharded', replicated, frequent],
+  ] as const) {
+    const found = kernels.rows_within(count, first, last, positions, rows, picks);
+    kernels.i32_shift(found, -first, rows);
+    ctx.table(name).locate(rows, found, rows);
+    kernels.i32_scatter(found, 0, count, 0, picks, rows, list);
+  }
+}
+
+/** Splits a block's entries by table, and finds their addresses. Returns the lists for `fm_update`. */
+function locateEntries(ctx: FmContext, block: CsrBlock) {
+  const { arena, kernels } = ctx;
+  const { rows, rowStart, feature, value } = block;
+  const bytes = 4 * block.entries + 4;
+  const ends = ctx.state(8 * rows + 7 * bytes);
+  const frequent = ends + 8 * rows;
+  const [frequentValues, rare, rareValues] = [
+    frequent + bytes,
+    frequent + 2 * bytes,
+    frequent + 3 * bytes,
+  ];
+  const lists = [frequent, frequentValues, rare, rareValues, ends] as const;
+  kernels.fm_split(rows, rowStart, feature, value, getSettings(ctx).layout.map, ...lists);
+  locateFrequent(ctx, frequent, arena.i32[frequent / 4 - 2]! / 4, frequent + 4 * bytes);
+  ctx.table('rare').locate(rare, arena.i32[frequent / 4 - 1]! / 4, rare);
+  return lists;
+}
+
+function push(ctx: FmContext): void {
+  const { rank, mean, deviation, rate, interceptRate, penalty, holdout } = getSettings(ctx);
+  const outputs = countOutputs(ctx.data);
+  const totals = ctx.array('f64', 6);
+  const work = ctx.array('f32', outputs + (outputs + 1) * (rank + 3)).byteOffset;
+  const model = [rank, ctx.data.classes.length, mean, deviation] as const;
+  const steps = [rate, interceptRate, penalty.root, penalty.constant, penalty.linear] as const;
+  const state = [ctx.table('rare').edit(0).byteOffset, totals.byteOffset, work] as const;
+  for (const block of ctx.csrBlocks(Math.ceil(blockBytes / (4 * outputs * rank)))) {
+    const { rows, first, target, weight } = block;
+    const { seed, held } = encodeHoldout(holdout, ctx.seed, first);
+    const entries = locateEntries(ctx, block);
+    ctx.kernels.fm_update(
+      rows,
+      ...model,
+      seed,
+      held,
+      ...steps,
+      ...entries,
+      target,
+      weight,
+      ...state,
     );
-    return [
-      {
-        name: 'embeddings',
-        rows: setup.data.columns,
-        columns: uniform.length,
-        access: 'rows',
-        optimizer:
-          affordsRevision && setup.partitions > 1
-            ? { kind: 'adarevision', learningRate }
-            : adagrad(learningRate),
-        encoding: 'bf16',
-        initial: { uniform },
-        ...(cacheRows !== undefined && { cacheRows }),
-      },
-      {
-        name: 'intercept',
-        rows: 1,
-        columns: uniform.length,
-        optimizer: adagrad(interceptRate, 1 + curvature ** 2),
-        initial: () => uniform.map((_, column) => initialIntercept[column] ?? 0),
-      },
-    ];
-  },
+    ctx.poll();
+  }
+  const [loss = 0, rows = 0, heldOutLoss = 0, heldOutRows = 0] = totals;
+  if (!Number.isFinite(loss)) {
+    const remedy = 'training diverged: reduce --learning-rate, or use --standardize';
+    throw new SystemError('ERR_NOT_FINITE', `clock ${ctx.clock}: the loss is ${loss}; ${remedy}`);
+  }
+  ctx.sum({ loss, rows, heldOutLoss, heldOutRows });
+}
+
+const byFeatures = defineSamples({
+  name: 'fm-sgd',
+  batch: (setup) => getSettings(setup).batchSize / setup.partitions,
+  tables: (setup) => declareTables({ ...setup, options: getSettings(setup) }),
+  start: ({ arena }) => createReusableBuffer(arena),
   reads: 'features',
-  push(ctx) {
-    const settings = getSettings(ctx);
-    const { rank, mean, deviation, penalty, holdout } = settings;
-    const outputs = countOutputs(ctx.data);
-    const { root, constant, linear, counts } = penalty;
-    const batch = ctx.batch();
-    const { features, featureCount } = batch;
-    const [embeddings, intercept] = [ctx.table('embeddings'), ctx.table('intercept')];
-    const [penalties, totals] = [
-      ctx.array('f32', 2 * featureCount).byteOffset,
-      ctx.array('f64', 7),
-    ];
-    ctx.kernels.fm_penalties(featureCount, root, constant, linear, features, counts, penalties);
-    const operands = {
-      rank,
-      classes: ctx.data.classes.length,
-      mean,
-      deviation,
-      penalties,
-      rowBytes: embeddings.rowBytes,
-      table: embeddings.at,
-      intercept: intercept.at,
-      gradient: embeddings.incRows(features, featureCount),
-      interceptGradient: intercept.incRange(0, 1),
-      totals,
-      work: ctx.array('f32', outputs * (2 * rank + 3)),
-      sharedRate: chooseSharedRate(settings),
-      ...encodeHoldout(holdout, ctx.seed, batch.first),
-    };
-    callKernel(ctx, 'fm_gradient', operands, batch);
-    if (settings.unseenBatches > 0 && featureCount > 0) {
-      const rowLength = ctx.arena.i32[batch.rowStart / 4 + batch.rows]! / batch.rows;
-      const damping = chooseDamping(
-        settings,
-        { rows: ctx.data.rows, rowLength },
-        totals.subarray(4),
-      );
-      callKernel(
-        ctx,
-        'fm_damp',
-        { ...damping, count: featureCount, outputs, features, counts },
-        operands,
-      );
-    }
-    const [loss = 0, rows = 0, heldOutLoss = 0, heldOutRows = 0] = totals;
-    ctx.sum({ loss, rows, heldOutLoss, heldOutRows });
-  },
+  push,
   stop: hasStalled,
 });
+
+/** Translates a batch's features to the rows of the sharded table. */
+function toShardedRows(ctx: Context<unknown>, { sharded }: Reads): Reads {
+  if (sharded === undefined) return {};
+  const { map, replicated, frequent } = getSettings(ctx).layout;
+  const { arena, kernels } = ctx;
+  const at = ctx.array('i32', 2 * sharded.count).byteOffset;
+  arena.copy(at, sharded.at, 4 * sharded.count);
+  kernels.i32_look_up(sharded.count, map, at);
+  const picks = at + 4 * sharded.count;
+  const count = kernels.rows_within(sharded.count, replicated + 1, frequent + 1, at, at, picks);
+  kernels.i32_shift(count, -replicated - 1, at);
+  return { sharded: { at, count } };
+}
+
+export const fmProgram: CustomProgram = {
+  ...byFeatures,
+  reads: (ctx, work) => toShardedRows(ctx, byFeatures.reads!(ctx, work)),
+  prefetch: (ctx, work) => toShardedRows(ctx, byFeatures.prefetch!(ctx, work)),
+};

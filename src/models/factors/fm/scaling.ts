@@ -76,9 +76,10 @@ export async function prepareFeatures(session: Session, { data, from, options }:
   const { arena } = session.host;
   const counts = arena.allocate(4 * data.columns);
   const count = async (scaling: Scaling) => {
+    const peaks = allocateCleared(arena, 4 * data.columns);
     const mark = arena.mark();
     const counted = await withScaling(session, data, scaling, (rows) =>
-      countFeatures(session, rows, counts),
+      countFeatures(session, rows, { counts, peaks }),
     );
     arena.release(mark);
     return { ...counted, scaling };

@@ -1,10 +1,8 @@
 // Runs the training of a factorization machine. With validation rows, a trial run finds the number of epochs, and the
 // model is then trained on all rows. So early stopping needs no copy of the best table.
-import { createPrng } from '../../../base/prng.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { findTensor, viewFloats } from '../../core/axes.ts';
+import { findTensor } from '../../core/axes.ts';
 import type { FitResult } from '../../core/fit-result.ts';
 import { planHoldout } from '../../core/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/labels.ts';
@@ -12,23 +10,23 @@ import type { Session, Tensor } from '../../core/model.ts';
 import { hasEndedEarly, run } from '../../core/run.ts';
 import { weightOf } from '../../core/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
-import { createTableReader, denseTensor } from '../../custom/trained-tables.ts';
-import { withInitialRows } from '../../store/initial-rows.ts';
+import { createTableReader } from '../../custom/trained-tables.ts';
+import { tensorSize } from '../../store/tensors.ts';
 import { arrangeRows } from '../../trees/arrange.ts';
 import type { FeatureCounts } from './counts.ts';
+import { expandTables } from './expand.ts';
+import { planLayout, type SavedRows } from './layout.ts';
 import {
-  affordsRevision,
   chooseBatchSize,
-  chooseCacheRows,
   chooseHeldOut,
+  countRowsInFlight,
   defaultPasses,
   type FmRequest,
 } from './options.ts';
-import { chooseParallelism, planClocks } from './parallelism.ts';
+import { chooseParallelism } from './parallelism.ts';
 import { fmProgram, hasStalled, type FmSettings } from './program.ts';
 import { measureLabels, prepareFeatures, withScaling } from './scaling.ts';
-import { estimateStaleness } from './staleness.ts';
-import { countOutputs, type FmFacts } from './stored.ts';
+import type { FmFacts } from './stored.ts';
 
 const getSeenWeight = ({ from }: FmRequest) =>
   Math.max(0, Number((from?.facts as FmFacts | undefined)?.seenWeight) || 0);
@@ -43,60 +41,45 @@ function computeRateDecay(request: FmRequest): number {
   return Math.fround(Math.sqrt(earlier + 1) - Math.sqrt(earlier));
 }
 
+/** The rows of the model of a warm start. Every host has them all. */
+function findSavedRows({ from }: FmRequest): SavedRows {
+  if (from === undefined) return { saved: 0, savedBytes: 0 };
+  const embeddings = findTensor(from, 'embeddings')!;
+  return { saved: embeddings.at, savedBytes: tensorSize(embeddings).rowBytes };
+}
+
 async function chooseSettings(
   session: Session,
   request: FmRequest,
-  { counts, squaredNorm }: FeatureCounts,
+  { counts, peaks, squaredNorm }: FeatureCounts,
 ): Promise<FmSettings> {
   const { data, options, policy, from, passes = defaultPasses } = request;
   const { nComponents: rank, lambda, learningRate } = options;
+  const source = { counts, peaks, ...findSavedRows(request) };
+  const layout = await runCooperatively(planLayout(session, request, source), session.signal);
+  const isSharded = layout.replicated < layout.frequent && session.world.size > 1;
   const norm = Math.sqrt(squaredNorm);
+  const rate = (computeRateDecay(request) * learningRate) / norm;
   // The weights have a mean of 1 here, but a row of weight 2 is as much evidence as two rows.
   const meanWeight = weightOf(data) / data.rows;
-  const execution = { hosts: session.world.size, staleness: policy.staleness };
   return {
     ...(await measureLabels(session, request)),
+    ...source,
+    layout,
     rank,
     passes,
-    squaredNorm,
-    affordsRevision: affordsRevision(data, options),
-    batchSize: chooseBatchSize(data, options),
-    learningRate: (computeRateDecay(request) * learningRate) / norm,
+    batchSize: chooseBatchSize(data, options, isSharded || policy.staleness === 0),
+    cacheRows: countRowsInFlight(data, options, policy.staleness),
+    rate,
     interceptRate: learningRate,
-    initialScale: 0.1 / norm,
+    range: Math.min(0.1 / norm, from ? rate : Infinity),
     penalty: {
       root: (0.5 * lambda * norm) / Math.sqrt(meanWeight),
       constant: (4 * lambda * squaredNorm) / meanWeight,
       linear: (4 * lambda) / meanWeight,
-      counts,
     },
     holdout: { held: 0, heldFrom: undefined },
-    // Every host has the whole model of a warm start.
-    cacheRows: from ? undefined : chooseCacheRows(data, options, execution),
   };
-}
-
-/** Starts from the saved rows. New features and classes get random factors, because zeros are a saddle point. */
-function applyWarmStart(
-  { host: { arena } }: Session,
-  { from, data, seed }: FmRequest,
-  settings: FmSettings,
-) {
-  if (from === undefined) return fmProgram;
-  const { rank, penalty } = settings;
-  const initialScale = Math.min(settings.initialScale, settings.learningRate);
-  const saved = viewFloats(arena, findTensor(from, 'embeddings')!);
-  const width = saved.length / data.columns;
-  return withInitialRows(fmProgram, {
-    embeddings(feature) {
-      const row = saved.subarray(feature * width, (feature + 1) * width);
-      if (arena.i32[penalty.counts / 4 + feature] === 0 || !row.includes(0)) return row;
-      const prng = createPrng(seed, feature);
-      return row.map((x, i) =>
-        x === 0 && i % (rank + 1) < rank ? initialScale * (2 * prng.uniform() - 1) : x,
-      );
-    },
-  });
 }
 
 /** The mean losses of an epoch, in the units of the labels. */
@@ -111,32 +94,18 @@ function averageLosses(
 }
 
 async function runEpochs(session: Session, request: FmRequest, data: Samples, options: FmSettings) {
-  const { seed, audit, policy } = request;
+  const { seed, audit, policy, stalenessCap } = request;
   const onEvent: Session['onEvent'] = (event, thread) => {
     if (event.kind !== 'progress') return session.onEvent(event, thread);
     const { pass = 0, passes = 0 } = event.values;
     session.onProgress(event.clock, { pass, passes, ...averageLosses(event.values, options) });
   };
-  const { batchSize, ...parallelism } = await planClocks(session, request, options);
-  const runOptions = {
-    data,
-    options: {
-      ...options,
-      batchSize,
-      ...estimateStaleness(parallelism.partitions, session.world.size, policy),
-    },
-    seed,
-    audit,
-    policy,
-    onEvent,
-    ...parallelism,
-  };
-  const result = await run(session, applyWarmStart(session, request, options), runOptions);
+  const parallelism = await chooseParallelism(session, request);
+  const runOptions = { data, options, seed, audit, policy, stalenessCap, onEvent, ...parallelism };
+  const result = await run(session, fmProgram, runOptions);
   const read = createTableReader(session, result);
   const passes = readPassCount(read);
-  const [last = {}, before] = [passes, passes - 1].map((pass) =>
-    readPassTotals(read, result.plan.partitions, pass),
-  );
+  const [last = {}, before] = [passes, passes - 1].map((pass) => readPassTotals(read, pass));
   const isPastBest = before !== undefined && hasStalled(last, before);
   const { heldOutLoss } = averageLosses(isPastBest ? before : last, options);
   const objective = averageLosses(last, options).loss;
@@ -178,44 +147,13 @@ async function fit(
   return { ...(await train(data, { passes: trial.bestPasses })), heldOutLoss: trial.heldOutLoss };
 }
 
-/** Rows that are packed between two turns of the event loop. */
-const stepRows = 2 ** 16;
-
-/** Turns the tables into tensors. Features that never occurred lose their random factors. */
-function* packTables(
-  session: Session,
-  { data, from }: FmRequest,
-  { rank, penalty }: FmSettings,
-  { plan }: RunResult,
-) {
-  const [embeddings, intercept] = [plan.tables[0]!, plan.tables[1]!];
-  const { at, rows, rowBytes, cache } = embeddings;
-  const { first, last } = cache?.own ?? { first: 0, last: rows };
-  const { kernels } = session.host;
-  const outputs = countOutputs(data);
-  for (let row = first; row < last; row += stepRows) {
-    const [count, table] = [Math.min(stepRows, last - row), at + row * rowBytes];
-    if (from === undefined)
-      kernels.fm_clear_unseen(count, rowBytes, penalty.counts + 4 * row, table);
-    kernels.fm_fold_shared(count, rank, outputs, rowBytes, intercept.at + 4 * outputs, table);
-    yield;
-  }
-  return [
-    { ...(yield* denseTensor(session, embeddings)), shape: [rows, outputs, rank + 1] },
-    { name: 'intercept', shape: [outputs], at: intercept.at },
-  ];
-}
-
 export async function trainFm(session: Session, request: FmRequest): Promise<FitResult> {
   const task = resolveTask(request.data, request.options.task);
   if (task === 'classification') requireClasses('fm', request.data);
   const { scaling, ...counts } = await prepareFeatures(session, request);
   const settings = await chooseSettings(session, request, counts);
   const { bestPasses: _, heldOutLoss, ...result } = await fit(session, request, settings, scaling);
-  const tables = await runCooperatively(
-    packTables(session, request, settings, result.run),
-    session.signal,
-  );
+  const tables = await expandTables(session, request, settings.layout, result.run);
   const { rank, mean, deviation } = settings;
   return {
     ...result,

@@ -1,0 +1,262 @@
+// Replicated tables: their order by use, and the differences that hosts exchange.
+//
+// A row has `values` floats, then `accumulators` floats that only grow. `order` lists the rows by descending use; 0 stands
+// for the table's own order. A segment covers `count` positions of that order, from `first` on:
+//
+//   segment   a bit for each position, padded to bytes │ a record for each set bit
+//   record    unit (bf16) │ the accumulators' increments (bf16) │ the values' differences in units (i8)
+//
+// Kernels may write, and read, up to 16 bytes past a segment.
+import { hsum } from '../simd';
+import { item, setItem } from './lists';
+
+/** A count as a float of one byte with three bits of mantissa, rounded down: exact up to 16. */
+// @ts-ignore: decorator
+@inline
+export function encodeCount(count: i32): i32 {
+  return select<i32>((reinterpret<i32>(<f32>count) >> 20) - 1015, 0, count > 0);
+}
+
+/** Counts the codes of `uses` (i32) in `histogram` (256 × i32). Returns `hash`, continued over the codes. */
+export function replica_histogram(count: i32, hash: i32, uses: usize, histogram: usize): i32 {
+  for (let i = 0; i < count; i++) {
+    const code = encodeCount(item(uses, i));
+    setItem(histogram, code, item(histogram, code) + 1);
+    hash = hash * 31 + code;
+  }
+  return hash;
+}
+
+/** A counting sort of the rows [first, last): `next` has the next position in `order` for each code. */
+export function replica_sort(first: i32, last: i32, uses: usize, next: usize, order: usize): void {
+  for (let row = first; row < last; row++) {
+    const code = encodeCount(item(uses, row)), position = item(next, code);
+    setItem(next, code, position + 1);
+    setItem(order, position, row);
+  }
+}
+
+/**
+ * Writes the addresses of `rows` to `out`, which may be `rows`, and reads both ends of each row: in a loop this short, the cache
+ * misses overlap. The result only keeps these loads from being optimized away.
+ */
+export function rows_locate(count: i32, rowBytes: i32, rows: usize, table: usize, out: usize): i32 {
+  const last = <usize>rowBytes - 4;
+  let sum = 0;
+  for (let at: usize = 0, end = <usize>count << 2; at < end; at += 4) {
+    const row = table + load<usize>(rows + at) * <usize>rowBytes;
+    store<usize>(out + at, row);
+    sum += load<i32>(row) + load<i32>(row + last);
+  }
+  return sum;
+}
+
+// @ts-ignore: decorator
+@inline
+function findRow(order: usize, position: i32): i32 {
+  return order ? item(order, position) : position;
+}
+
+// @ts-ignore: decorator
+@inline
+function isMarked(bits: usize, i: i32): bool {
+  return ((<i32>load<u8>(bits + (i >> 3)) >> (i & 7)) & 1) != 0;
+}
+
+// @ts-ignore: decorator
+@inline
+function mark(bits: usize, i: i32): void {
+  store<u8>(bits + (i >> 3), <i32>load<u8>(bits + (i >> 3)) | (1 << (i & 7)));
+}
+
+/** Clears the bits of a segment, and returns the address of its first record. */
+// @ts-ignore: decorator
+@inline
+function beginSegment(count: i32, bits: usize): usize {
+  const end = bits + ((count + 7) >> 3);
+  for (let at = bits; at < end; at += 16) v128.store(at, i32x4.splat(0));
+  return end;
+}
+
+// @ts-ignore: decorator
+@inline
+function loadHalf(at: usize): f32 {
+  return reinterpret<f32>(<i32>load<u16>(at) << 16);
+}
+
+/** The lanes of a row's last group of four values that are values. */
+// @ts-ignore: decorator
+@inline
+export function maskLastGroup(values: i32): v128 {
+  return i32x4.le_s(i32x4(0, 1, 2, 3), i32x4.splat((values - 1) & 3));
+}
+
+// @ts-ignore: decorator
+@inline
+function decodeGroup(at: usize, unit: v128): v128 {
+  return f32x4.mul(unit, f32x4.convert_i32x4_s(i32x4.extend_low_i16x8_s(v128.load8x8_s(at))));
+}
+
+// @ts-ignore: decorator
+@inline
+function addTo(at: usize, x: v128): void {
+  v128.store(at, f32x4.add(v128.load(at), x));
+}
+
+/** Writes the row at `delta` as a record, with its values multiplied by `factor`. */
+// @ts-ignore: decorator
+@inline
+function writeRecord(values: i32, accumulators: i32, factor: f32, delta: usize, out: usize): void {
+  const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
+  let top = f32x4.pmax(f32x4.splat(1e-30), f32x4.abs(v128.and(v128.load(delta + last), mask)));
+  for (let at: usize = 0; at < last; at += 16) top = f32x4.pmax(top, f32x4.abs(v128.load(delta + at)));
+  top = f32x4.pmax(top, v128.shuffle<f32>(top, top, 2, 3, 0, 1));
+  top = f32x4.pmax(top, v128.shuffle<f32>(top, top, 1, 0, 3, 2));
+  // The unit is rounded down by less than 1/127, so the largest value is at most 127 units.
+  const unit = reinterpret<i32>(f32x4.extract_lane(top, 0) * factor * <f32>(1.0 / 126)) >>> 16;
+  store<u16>(out, unit);
+  for (let k = 0; k < accumulators; k++) store<u16>(out + 2 * k, max(0, item(delta, values + k)) >> 16, 2);
+  // Adding 1.5 · 2²³ leaves the rounded value in the low bits.
+  const scale = f32x4.splat(factor / reinterpret<f32>(unit << 16)), magic = f32x4.splat(12582912);
+  out += 2 + 2 * accumulators;
+  for (let at: usize = 0; at <= last; at += 16, out += 4) {
+    const rounded = f32x4.add(f32x4.mul(v128.load(delta + at), scale), magic);
+    v128.store32_lane(out, i8x16.shuffle(rounded, rounded, 0, 4, 8, 12, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), 0);
+  }
+}
+
+/**
+ * Writes replica − base as a segment, without the rows that differ only in their last bits. What rounding leaves out stays in
+ * the replica, and is sent with the next difference. `work` holds a row. Returns the bytes, or −1 − a row that is not finite.
+ */
+export function replica_pack(
+  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, order: usize, replica: usize, base: usize, work: usize, out: usize,
+): i32 {
+  const recordBytes = 2 + 2 * accumulators + values, negligible = f32x4.splat(1.0 / 1048576);
+  let end = beginSegment(count, out);
+  for (let i = 0; i < count; i++) {
+    const row = findRow(order, first + i), offset = <usize>row * <usize>rowBytes;
+    let isSame = i32x4.splat(-1), bad = i32x4.splat(0);
+    for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
+      const agreed = v128.load(base + offset + at), delta = f32x4.sub(v128.load(replica + offset + at), agreed);
+      v128.store(work + at, delta);
+      isSame = v128.and(isSame, f32x4.le(f32x4.abs(delta), f32x4.mul(negligible, f32x4.abs(agreed))));
+      bad = v128.or(bad, f32x4.sub(delta, delta));
+    }
+    if (v128.any_true(bad)) return -1 - row;
+    if (i32x4.all_true(isSame)) continue;
+    mark(out, i);
+    writeRecord(values, accumulators, 1, work, end);
+    end += recordBytes;
+  }
+  return <i32>(end - out);
+}
+
+/** The bytes of the segment at `segment`. */
+export function replica_measure(count: i32, values: i32, accumulators: i32, segment: usize): i32 {
+  const bitBytes = (count + 7) >> 3;
+  let records = 0;
+  for (let i = 0; i < bitBytes; i++) records += popcnt<i32>(load<u8>(segment + i));
+  return bitBytes + records * (2 + 2 * accumulators + values);
+}
+
+/** Steps that all correct the same error count this many times. More than once, because each falls short of it. */
+export const AGREEMENT_GAIN: f32 = 1.2;
+
+/** The most rows that share a factor. */
+export const POOL_ROWS = 64;
+
+/**
+ * Merges the hosts' segments, whose addresses are the first of two words for each at `segments`, into one, and returns its bytes:
+ *
+ *   Σd · min(1, gain · Σ‖d‖² / ‖Σd‖²)
+ *
+ * So independent differences add up, and equal ones are nearly averaged. Both norms are summed over a pool of about equally
+ * frequent rows: a row's own ratio would shrink its common gradients and spare its rare ones, which biases the model.
+ * Accumulators are summed. `work` holds POOL_ROWS rows.
+ */
+export function replica_merge(
+  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, hosts: i32, segments: usize, work: usize, out: usize,
+): i32 {
+  const headBytes = 2 + 2 * accumulators, recordBytes = headBytes + values, zero = f32x4.splat(0);
+  const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values), segmentsEnd = segments + 8 * hosts;
+  for (let host = segments; host < segmentsEnd; host += 8) store<usize>(host, load<usize>(host) + ((count + 7) >> 3), 4);
+  let end = beginSegment(count, out);
+  for (let i = 0; i < count; ) {
+    const poolEnd = min(count, i + min(POOL_ROWS, 1 + ((first + i) >> 4)));
+    let apart = zero, together = zero, sum = work;
+    for (; i < poolEnd; i++) {
+      let isChanged = false;
+      for (let host = segments; host < segmentsEnd; host += 8) {
+        if (!isMarked(load<usize>(host), i)) continue;
+        if (!isChanged) for (let at: usize = 0; at < <usize>rowBytes; at += 16) v128.store(sum + at, zero);
+        isChanged = true;
+        const record = load<usize>(host, 4), unit = f32x4.splat(loadHalf(record));
+        store<usize>(host, record + recordBytes, 4);
+        for (let at: usize = 0; at <= last; at += 16) {
+          let delta = decodeGroup(record + headBytes + (at >> 2), unit);
+          if (at == last) delta = v128.and(delta, mask);
+          addTo(sum + at, delta);
+          apart = f32x4.add(apart, f32x4.mul(delta, delta));
+        }
+        for (let k = 0, at = sum + 4 * values; k < accumulators; k++, at += 4) store<f32>(at, load<f32>(at) + loadHalf(record + 2 + 2 * k));
+      }
+      if (!isChanged) continue;
+      for (let at: usize = 0; at <= last; at += 16) {
+        let total = v128.load(sum + at);
+        if (at == last) total = v128.and(total, mask);
+        together = f32x4.add(together, f32x4.mul(total, total));
+      }
+      mark(out, i);
+      sum += rowBytes;
+    }
+    const limit = AGREEMENT_GAIN * hsum(apart), factor = limit < hsum(together) ? max(limit / hsum(together), <f32>1 / <f32>hosts) : <f32>1;
+    for (let row = work; row < sum; row += rowBytes, end += recordBytes) writeRecord(values, accumulators, factor, row, end);
+  }
+  return <i32>(end - out);
+}
+
+/** base += merged, and replica += merged − sent, which keeps the steps that were taken since the segment `sent` was packed. */
+export function replica_apply(
+  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, order: usize, replica: usize, base: usize, sent: usize, merged: usize,
+): void {
+  const headBytes = 2 + 2 * accumulators, recordBytes = headBytes + values;
+  const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
+  let own = sent + ((count + 7) >> 3), all = merged + ((count + 7) >> 3);
+  for (let i = 0; i < count; i++) {
+    if (!isMarked(merged, i)) continue;
+    const offset = <usize>findRow(order, first + i) * <usize>rowBytes, hasSent = isMarked(sent, i);
+    const unit = f32x4.splat(loadHalf(all)), ownUnit = f32x4.splat(hasSent ? loadHalf(own) : 0);
+    for (let at: usize = 0; at <= last; at += 16) {
+      let delta = decodeGroup(all + headBytes + (at >> 2), unit);
+      let others = f32x4.sub(delta, decodeGroup((hasSent ? own : all) + headBytes + (at >> 2), ownUnit));
+      if (at == last) {
+        delta = v128.and(delta, mask);
+        others = v128.and(others, mask);
+      }
+      addTo(base + offset + at, delta);
+      addTo(replica + offset + at, others);
+    }
+    for (let k = 0, at = offset + 4 * values; k < accumulators; k++, at += 4) {
+      const increment = loadHalf(all + 2 + 2 * k);
+      store<f32>(base + at, load<f32>(base + at) + increment);
+      store<f32>(replica + at, load<f32>(replica + at) + (hasSent ? increment - loadHalf(own + 2 + 2 * k) : increment));
+    }
+    all += recordBytes;
+    if (hasSent) own += recordBytes;
+  }
+}
+
+/** Sets the i32 of each row of a segment at `cells` to `value`. */
+export function replica_stamp(first: i32, count: i32, value: i32, order: usize, cells: usize): void {
+  for (let i = 0; i < count; i++) setItem(cells, findRow(order, first + i), value);
+}
+
+/** Returns the first of `rows` whose stamp is more than its bound behind `clock`, or −1. */
+export function replica_audit(count: i32, clock: i32, rows: usize, stamps: usize, bounds: usize): i32 {
+  for (let i = 0; i < count; i++) {
+    const row = item(rows, i);
+    if (item(stamps, row) < clock - item(bounds, row)) return row;
+  }
+  return -1;
+}

@@ -1,0 +1,72 @@
+// Turns the tables of a finished run into the model's tensors, which have a row for every feature.
+import { lowerBound } from '../../../base/lists.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachRange } from '../../../base/steps.ts';
+import { allocateCleared } from '../../../engine/memory/arena.ts';
+import type { RunResult } from '../../../engine/supervisor/host.ts';
+import type { Session, Tensor } from '../../core/model.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
+import { exchangeRows } from './fetch-rows.ts';
+import type { FmLayout } from './layout.ts';
+import { shardsModel, type FmRequest } from './options.ts';
+import { countOutputs } from './stored.ts';
+
+type Table = RunResult['plan']['tables'][number];
+
+/** Gets the sharded table's rows of some features from their owners. Returns the address that position 0 would have. */
+async function fetchShardedRows(session: Session, table: Table, layout: FmLayout, own: Range) {
+  const { arena } = session.host;
+  const { name, rows, rowBytes, cache } = table;
+  const origin = (at: number, row: number) => at - (layout.replicated + row) * rowBytes;
+  if (session.world.size === 1) return origin(table.at, 0);
+  const start = layout.features / 4 + layout.replicated;
+  const features = arena.i32.subarray(start, start + rows);
+  const [first, last] = [lowerBound(features, own.first), lowerBound(features, own.last)];
+  const at = arena.allocate((last - first) * rowBytes);
+  const held = { own: cache?.own ?? { first: 0, last: rows }, at: cache?.base ?? table.at };
+  await exchangeRows(
+    session,
+    { name, shape: [rows, rowBytes / 4], ...held },
+    Int32Array.from({ length: last - first }, (_, i) => first + i),
+    arena.u8.subarray(at, at + (last - first) * rowBytes),
+  );
+  return origin(at, first);
+}
+
+/** Of a large model, each host gets a range of the features. All hosts must call this. */
+export async function expandTables(
+  session: Session,
+  request: FmRequest,
+  layout: FmLayout,
+  { plan }: RunResult,
+): Promise<readonly Tensor[]> {
+  const { host, world, signal } = session;
+  const { data, options, from } = request;
+  const [rank, outputs] = [options.nComponents, countOutputs(data)];
+  const find = (name: string) => plan.tables.find((table) => table.name === name);
+  const [head, sharded, rare] = [find('frequent'), find('sharded'), find('rare')!];
+  const isSharded = from === undefined && shardsModel(data, options, world.size);
+  const own = splitRange(data.columns, isSharded ? world.size : 1, isSharded ? world.rank : 0);
+  const operands = {
+    ...layout,
+    rank,
+    outputs,
+    frequentBytes: head?.rowBytes ?? 0,
+    rareBytes: rare.rowBytes,
+    head: head?.at ?? 0,
+    tail: sharded ? await fetchShardedRows(session, sharded, layout, own) : 0,
+    rare: rare.at,
+  };
+  const width = outputs * (rank + 1);
+  const at = allocateCleared(host.arena, 4 * width * (own.last - own.first) + 16);
+  const steps = forEachRange(own.last - own.first, width, (first, last) => {
+    const rows = { first: own.first + first, last: own.first + last, out: at + 4 * width * first };
+    callKernel(host, 'fm_expand', rows, operands);
+  });
+  await runCooperatively(steps, signal);
+  return [
+    { name: 'embeddings', shape: [data.columns, outputs, rank + 1], at, ...(isSharded && { own }) },
+    { name: 'intercept', shape: [outputs], at: rare.at },
+  ];
+}
