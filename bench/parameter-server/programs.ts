@@ -1,7 +1,7 @@
 // The programs that the benchmark compares. Each reads the training set, trains, and scores the test set; none saves a model.
 import { fileURLToPath } from 'node:url';
 import { sumBy } from '../../src/base/lists.ts';
-import { compileNative } from '../bench.ts';
+import { compileNative, smoke } from '../bench.ts';
 import { isInstalled } from '../peers/programs.ts';
 import { vwPython } from '../peers/python.ts';
 import {
@@ -14,7 +14,6 @@ import {
   type HostsOptions,
   type HostsRun,
 } from '../scale-out/hosts.ts';
-import { trainWithStalls } from './stalls.ts';
 
 export type Files = { readonly train: string; readonly test: string };
 
@@ -22,27 +21,28 @@ export type Run = {
   readonly options: string;
   /** Seconds of training, with initialization. */
   readonly train: number;
+  /** Processor seconds of the busiest host in training, over all its threads. Absent for peers. */
+  readonly cpu?: number;
   /** Seconds of the whole command. */
   readonly wall: number;
   /** Test log loss. */
   readonly loss: number;
-  /** In both directions. */
+  /** Between rank 0 and the other hosts, in both directions. */
   readonly bytesSent: number;
 };
 
 export type Program = {
   readonly name: string;
-  /** Name of the program that this one's speed-up is relative to. */
-  readonly baseline?: string;
+  /** True if the hosts share cores, so that only their processor time can bound the speed-up. */
+  readonly isBound?: boolean;
   /** True for programs that stay far from the target loss, so that one run is enough. */
   readonly once?: boolean;
   readonly run: (files: Files) => Promise<Run>;
 };
 
-const override = process.env['PERPETUUM_BENCH_FM'];
-const fmOptions = override ?? '--rank 16 --passes 1 --lambda 0.2';
-/** The same batches under both consistency models, small enough for `bsp` to reach the target loss in one pass. */
-const consistencyOptions = override ?? `${fmOptions} --partitions 2 --batch-size 4096`;
+// Without --partitions, rank 0 would train the small data of a smoke run alone.
+const tunedOptions = `--rank 16 --passes 1 --lambda 0.2${smoke ? ' --partitions 8' : ''}`;
+const fmOptions = process.env['PERPETUUM_BENCH_FM'] ?? tunedOptions;
 
 const runPeer =
   (command: readonly string[], passes: number): Program['run'] =>
@@ -66,10 +66,12 @@ const runModel =
   (model: string, options: string, trainer: Trainer): Program['run'] =>
   async ({ train, test }) => {
     const args = [model, train, ...options.split(' ').filter(Boolean), '--test', test];
-    const { wall, done } = await trainer(args, { save: false });
+    const { wall, trainingCpu, done } = await trainer(args, { save: false });
+    if (trainingCpu.includes(0)) throw new Error(`a host did not train: ${trainingCpu.join()} s`);
     return {
       options: options && `\`${options}\``,
       train: done.seconds.train,
+      cpu: Math.max(...trainingCpu),
       wall,
       loss: done.metrics['logLoss']!,
       bytesSent: sumBy(done.links, (link) => link.bytesSent + link.bytesReceived),
@@ -91,36 +93,21 @@ function listVowpalWabbit(): readonly Program[] {
   return [{ name, once: true, run: runPeer([vwPython, script], 2) }];
 }
 
-export function listSpeedPrograms(): readonly Program[] {
-  const fm = (setup: string, trainer: Trainer) => ({
-    name: `fm, ${setup}`,
-    run: runModel('fm', fmOptions, trainer),
-  });
-  const oneThread = fm('1 thread', onHosts(1));
-  const others = [
-    fm('2 threads', onHosts(1, { threads: 2 })),
-    fm('2 hosts', onHosts(2)),
-    ...(canShapeLink() ? [fm('1 Gbit/s between hosts', trainOverLink)] : []),
-    ...listCLoop('C loop, 128-bit vectors'),
-    ...listCLoop('C loop, native vectors', ['-march=native']),
-    ...listVowpalWabbit(),
-    { name: 'logistic', once: true, run: runModel('logistic', '', onHosts(1, { threads: 2 })) },
-  ];
-  return [oneThread, ...others.map((program) => ({ ...program, baseline: oneThread.name }))];
-}
+const fm = (setup: string, trainer: Trainer): Program => ({
+  name: `fm, ${setup}`,
+  run: runModel('fm', fmOptions, trainer),
+});
 
-export function listConsistencyPrograms(): readonly Program[] {
-  const trainers = { '2 ms of delay': onHosts(2, { delayMs: 2 }), stalls: trainWithStalls };
-  return Object.entries(trainers).flatMap(([fault, trainer]) => {
-    const [bsp, essp] = Object.entries({ bsp: 0, essp: 6 }).map(([consistency, staleness]) => ({
-      name: `${fault}, ${consistency}`,
-      run: runModel(
-        'fm',
-        `${consistencyOptions} --consistency ${consistency} --staleness ${staleness}`,
-        trainer,
-      ),
-    }));
-    const defaults = { name: `${fault}, default essp`, run: runModel('fm', fmOptions, trainer) };
-    return [bsp!, ...[essp!, defaults].map((program) => ({ ...program, baseline: bsp!.name }))];
-  });
-}
+export const baseline = fm('1 thread', onHosts(1));
+
+/** The programs that are compared with `baseline`. */
+export const listPrograms = (): readonly Program[] => [
+  ...listCLoop('C loop, 128-bit vectors'),
+  fm('2 threads', onHosts(1, { threads: 2 })),
+  fm('2 hosts', onHosts(2)),
+  ...(canShapeLink() ? [fm('1 Gbit/s with TLS between hosts', trainOverLink)] : []),
+  { ...fm('8 hosts, bound', onHosts(8)), isBound: true },
+  ...listCLoop('C loop, native vectors', ['-march=native']),
+  ...listVowpalWabbit(),
+  { name: 'logistic', once: true, run: runModel('logistic', '', onHosts(1, { threads: 2 })) },
+];

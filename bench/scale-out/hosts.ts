@@ -8,7 +8,6 @@ import { createServer, type AddressInfo } from 'node:net';
 import { availableParallelism, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
-import { createPrng } from '../../src/base/prng.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
 import {
   whyNoNamespaces,
@@ -16,7 +15,6 @@ import {
   withNet,
   type NetHost,
 } from '../../test/helpers/namespaces.ts';
-import { startSlowProxy } from '../../test/helpers/slow-proxy.ts';
 import { smoke } from '../bench.ts';
 import { built } from '../large/hosts.ts';
 import type { Usage } from '../programs/usage.ts';
@@ -26,6 +24,8 @@ export type HostsRun = {
   readonly wall: number;
   /** Processor seconds by rank. */
   readonly cpu: readonly number[];
+  /** The part of `cpu` that was spent in the model's training. */
+  readonly trainingCpu: readonly number[];
   /** Peak memory by rank. */
   readonly bytes: readonly number[];
   readonly done: TrainDone;
@@ -39,8 +39,6 @@ export type HostsOptions = {
   readonly threads?: number;
   /** Measures the critical path of a single host, whose threads then share one core. */
   readonly probe?: Probe;
-  /** One-way delay of the links to rank 0 on the loopback interface, added by a proxy in this process. */
-  readonly delayMs?: number;
   /** Whether the command saves the model; default true. */
   readonly save?: boolean;
   /** Receives each host's process, in the order of their ranks. */
@@ -94,15 +92,6 @@ const sumUsage = (folder: string, name: keyof Usage) =>
     .map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8')) as Usage)
     .reduce((sum, usage) => sum + usage[name], 0);
 
-/** `--master` also names the run, so hosts that reach rank 0 at different ports are started as Open MPI starts them. */
-const launcherVariables = (rank: number, hosts: number, port: number) => ({
-  OMPI_COMM_WORLD_RANK: `${rank}`,
-  OMPI_COMM_WORLD_SIZE: `${hosts}`,
-  PMIX_NAMESPACE: `bench-${process.pid}`,
-  MASTER_ADDR: '127.0.0.1',
-  MASTER_PORT: `${port}`,
-});
-
 export async function trainPinned(
   hosts: number,
   args: readonly string[],
@@ -110,7 +99,6 @@ export async function trainPinned(
     network,
     firstCore = 0,
     threads = 1,
-    delayMs = 0,
     save = true,
     probe,
     onSpawn = probe?.onSpawn,
@@ -124,8 +112,6 @@ export async function trainPinned(
   const secret = join(folder, 'secret');
   writeFileSync(secret, randomBytes(32), { mode: 0o600 });
   const [address, port] = [network?.[0]!.address ?? '127.0.0.1', await findFreePort()];
-  const link = { delayMs, jitterMs: 0, prng: createPrng(1) };
-  const proxy = delayMs > 0 ? await startSlowProxy(port, link) : undefined;
   const node = [
     process.execPath,
     ...(probe?.nodeOptions ?? []),
@@ -142,16 +128,12 @@ export async function trainPinned(
       usage.map((PERPETUUM_BENCH_USAGE, rank) => {
         const master = `${address}:${port}`;
         const place = ['--host-rank', `${rank}`, '--world-size', `${hosts}`, '--master', master];
-        const options = [
-          ...(hosts > 1 && !proxy ? place : []),
-          ...(network ? ['--secret', secret] : []),
-        ];
+        const options = [...(hosts > 1 ? place : []), ...(network ? ['--secret', secret] : [])];
         const command = [...(network?.[rank]!.within ?? []), ...node, ...train, ...options];
-        const env = proxy && launcherVariables(rank, hosts, rank === 0 ? port : proxy.port);
         return runPinned(
           firstCore + rank * threads,
           command,
-          { ...env, ...probe?.env, PERPETUUM_BENCH_USAGE },
+          { ...probe?.env, PERPETUUM_BENCH_USAGE },
           { cores: probe ? 1 : threads, onSpawn },
         );
       }),
@@ -159,9 +141,14 @@ export async function trainPinned(
     const wall = (performance.now() - startMs) / 1000;
     process.stderr.write(`  ${args[0]}: ${wall.toFixed(1)} s\n`);
     const sum = (name: keyof Usage) => usage.map((path) => sumUsage(path, name));
-    return { wall, cpu: sum('seconds'), bytes: sum('bytes'), done: parseDone(outputs[0]!) };
+    return {
+      wall,
+      cpu: sum('seconds'),
+      trainingCpu: sum('trainingSeconds'),
+      bytes: sum('bytes'),
+      done: parseDone(outputs[0]!),
+    };
   } finally {
-    proxy?.close();
     rmSync(folder, { recursive: true });
   }
 }
