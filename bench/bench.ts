@@ -150,10 +150,15 @@ export function checkAgreement(timings: Timings, tolerance: number): void {
 }
 
 /** A failure is printed and fails the benchmark, but the other measurements go on. */
-export async function reportFailure(name: string, measure: () => Promise<void>): Promise<void> {
-  await measure().catch((error: unknown) => {
+export async function reportFailure(
+  name: string,
+  measure: () => Promise<void> | void,
+): Promise<void> {
+  try {
+    await measure();
+  } catch (error) {
     console.log(`FAILED: ${name}\n`);
     process.stderr.write(`${String(error)}\n`);
     process.exitCode = 1;
-  });
+  }
 }

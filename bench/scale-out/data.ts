@@ -51,7 +51,7 @@ class TextFile {
   }
 }
 
-function createRandom({ uniform, below }: Prng) {
+export function createRandom({ uniform, below }: Prng) {
   /** Nearly normal: three uniform numbers, scaled to variance 1. */
   const normal = () => 2 * (uniform() + uniform() + uniform()) - 3;
   return {
@@ -67,7 +67,7 @@ function createRandom({ uniform, below }: Prng) {
       Array.from({ length: count }, () => Int32Array.from({ length: size }, () => below(words))),
   };
 }
-type Random = ReturnType<typeof createRandom>;
+export type Random = ReturnType<typeof createRandom>;
 /** Returns a function that writes one row. */
 type Generator = (random: Random, file: TextFile) => (row: number) => void;
 
