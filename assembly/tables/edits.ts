@@ -1,7 +1,7 @@
 // Private copies of the rows that a push changes in place, and the reducer that merges the differences of many such pushes.
 import { hsum } from '../simd';
 import { item, probe, setItem } from './lists';
-import { AGREEMENT_GAIN, maskLastGroup } from './replicas';
+import { AGREEMENT_GAIN, maskLastGroup, NORM_DECAY } from './replicas';
 
 /**
  * Writes the position of each of `rows` in `distinct` to `out`, which may be `rows`. `distinct` has `known` rows, and gets
@@ -32,11 +32,8 @@ export function edits_subtract(count: i32, rowBytes: i32, rows: usize, copies: u
   }
 }
 
-/** The weight of a row's earlier clocks in its norms. */
-const DECAY: f32 = 0.9;
-
 /**
- * A reducer with the rule of `replica_merge`: after any of a clock's deltas d, a row has moved by Σd · min(1, gain · Σ‖d‖² / ‖Σd‖²).
+ * A reducer with the rule of `replica_merge`, without momentum: after any of a clock's deltas d, a row has moved by Σd · min(1, gain · Σ‖d‖² / ‖Σd‖²).
  * Its norms are pooled over its recent clocks instead of over other rows, so the result does not depend on who owns them.
  * The state of a row: { clock + 1, factor, Σ‖d‖², ‖Σd‖² of earlier clocks }, then Σd. Returns −1, or a row that is not finite.
  */
@@ -53,8 +50,8 @@ export function rows_add_adaptive(
         v128.store(sum + at, zero);
       }
       store<i32>(state, clock + 1);
-      store<f32>(state, DECAY * load<f32>(state, 8), 8);
-      store<f32>(state, DECAY * (load<f32>(state, 12) + hsum(norm)), 12);
+      store<f32>(state, NORM_DECAY * load<f32>(state, 8), 8);
+      store<f32>(state, NORM_DECAY * (load<f32>(state, 12) + hsum(norm)), 12);
     }
     let apart = zero, together = zero, bad = zero;
     for (let at: usize = 0; at <= last; at += 16) {

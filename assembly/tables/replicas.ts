@@ -163,55 +163,96 @@ export function replica_measure(count: i32, values: i32, accumulators: i32, segm
 /** Steps that all correct the same error count this many times. More than once, because each falls short of it. */
 export const AGREEMENT_GAIN: f32 = 1.2;
 
+/** The weight of a row's previous norms in its present ones. */
+export const NORM_DECAY: f32 = 0.5;
+
+/** The part of a row's previous step that is repeated, if all of its present one is withheld. */
+const MOMENTUM: f32 = 0.7;
+
 /** The most rows that share a factor. */
-export const POOL_ROWS = 64;
+const POOL_ROWS = 64;
+
+/** Sums the hosts' records of position `i` at `sum`, and returns Σ‖d‖²; −1 if no host has one. */
+// @ts-ignore: decorator
+@inline
+function sumRecords(i: i32, values: i32, accumulators: i32, rowBytes: i32, segments: usize, segmentsEnd: usize, sum: usize): f32 {
+  const headBytes = 2 + 2 * accumulators, last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
+  let squares = f32x4.splat(0), isChanged = false;
+  for (let host = segments; host < segmentsEnd; host += 8) {
+    if (!isMarked(load<usize>(host), i)) continue;
+    if (!isChanged) for (let at: usize = 0; at < <usize>rowBytes; at += 16) v128.store(sum + at, f32x4.splat(0));
+    isChanged = true;
+    const record = load<usize>(host, 4), unit = f32x4.splat(loadHalf(record));
+    store<usize>(host, record + headBytes + values, 4);
+    for (let at: usize = 0; at <= last; at += 16) {
+      let delta = decodeGroup(record + headBytes + (at >> 2), unit);
+      if (at == last) delta = v128.and(delta, mask);
+      addTo(sum + at, delta);
+      squares = f32x4.add(squares, f32x4.mul(delta, delta));
+    }
+    for (let k = 0, at = sum + 4 * values; k < accumulators; k++, at += 4) store<f32>(at, load<f32>(at) + loadHalf(record + 2 + 2 * k));
+  }
+  return isChanged ? hsum(squares) : -1;
+}
+
+/** Replaces the values at `sum`, and those at `previous`, by factor · sum + MOMENTUM · (1 − factor) · previous. */
+// @ts-ignore: decorator
+@inline
+function addMomentum(values: i32, factor: f32, sum: usize, previous: usize): void {
+  const last = <usize>((values - 1) & ~3) << 2, scale = f32x4.splat(factor), momentum = f32x4.splat(MOMENTUM * (1 - factor));
+  for (let at: usize = 0; at <= last; at += 16) {
+    const mask = at == last ? maskLastGroup(values) : i32x4.splat(-1), total = v128.load(sum + at);
+    const step = f32x4.add(f32x4.mul(scale, total), f32x4.mul(momentum, v128.load(previous + at)));
+    v128.store(previous + at, v128.and(step, mask));
+    v128.store(sum + at, v128.bitselect(step, total, mask));
+  }
+}
 
 /**
  * Merges the hosts' segments, whose addresses are the first of two words for each at `segments`, into one, and returns its bytes:
  *
  *   Σd · min(1, gain · Σ‖d‖² / ‖Σd‖²)
  *
- * So independent differences add up, and equal ones are nearly averaged. Both norms are summed over a pool of about equally
- * frequent rows: a row's own ratio would shrink its common gradients and spare its rare ones, which biases the model.
- * Accumulators are summed. `work` holds POOL_ROWS rows.
+ * So independent differences add up, and equal ones are nearly averaged. Accumulators are summed. Both norms are summed over a pool
+ * of about equally frequent rows: a row's own ratio would shrink its common gradients and spare its rare ones, which biases the model.
+ *
+ * The most frequent rows have small pools. Unless `history` is 0, it has 16 + rowBytes for each position of the table, at first zeros:
+ * a row's norms, which are then also pooled over its recent rounds, and its last step, which gives momentum to what averaging
+ * slows down. `work` holds POOL_ROWS rows.
  */
 export function replica_merge(
-  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, hosts: i32, segments: usize, work: usize, out: usize,
+  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, hosts: i32, segments: usize, history: usize, work: usize, out: usize,
 ): i32 {
-  const headBytes = 2 + 2 * accumulators, recordBytes = headBytes + values, zero = f32x4.splat(0);
   const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values), segmentsEnd = segments + 8 * hosts;
   for (let host = segments; host < segmentsEnd; host += 8) store<usize>(host, load<usize>(host) + ((count + 7) >> 3), 4);
   let end = beginSegment(count, out);
-  for (let i = 0; i < count; ) {
-    const poolEnd = min(count, i + min(POOL_ROWS, 1 + ((first + i) >> 4)));
-    let apart = zero, together = zero, sum = work;
-    for (; i < poolEnd; i++) {
-      let isChanged = false;
-      for (let host = segments; host < segmentsEnd; host += 8) {
-        if (!isMarked(load<usize>(host), i)) continue;
-        if (!isChanged) for (let at: usize = 0; at < <usize>rowBytes; at += 16) v128.store(sum + at, zero);
-        isChanged = true;
-        const record = load<usize>(host, 4), unit = f32x4.splat(loadHalf(record));
-        store<usize>(host, record + recordBytes, 4);
-        for (let at: usize = 0; at <= last; at += 16) {
-          let delta = decodeGroup(record + headBytes + (at >> 2), unit);
-          if (at == last) delta = v128.and(delta, mask);
-          addTo(sum + at, delta);
-          apart = f32x4.add(apart, f32x4.mul(delta, delta));
-        }
-        for (let k = 0, at = sum + 4 * values; k < accumulators; k++, at += 4) store<f32>(at, load<f32>(at) + loadHalf(record + 2 + 2 * k));
-      }
-      if (!isChanged) continue;
+  for (let start = 0, poolEnd = 0; start < count; start = poolEnd) {
+    poolEnd = min(count, start + min(POOL_ROWS, 1 + ((first + start) >> 4)));
+    let apart: f32 = 0, together: f32 = 0;
+    for (let i = start, sum = work; i < poolEnd; i++, sum += rowBytes) {
+      let squares = sumRecords(i, values, accumulators, rowBytes, segments, segmentsEnd, sum), norms = f32x4.splat(0);
+      if (squares < 0) continue;
       for (let at: usize = 0; at <= last; at += 16) {
-        let total = v128.load(sum + at);
-        if (at == last) total = v128.and(total, mask);
-        together = f32x4.add(together, f32x4.mul(total, total));
+        const total = at == last ? v128.and(v128.load(sum + at), mask) : v128.load(sum + at);
+        norms = f32x4.add(norms, f32x4.mul(total, total));
       }
+      let norm = hsum(norms);
+      if (history) {
+        const state = history + <usize>(first + i) * <usize>(16 + rowBytes);
+        store<f32>(state, (squares += NORM_DECAY * load<f32>(state)));
+        store<f32>(state, (norm += NORM_DECAY * load<f32>(state, 4)), 4);
+      }
+      apart += squares;
+      together += norm;
       mark(out, i);
-      sum += rowBytes;
     }
-    const limit = AGREEMENT_GAIN * hsum(apart), factor = limit < hsum(together) ? max(limit / hsum(together), <f32>1 / <f32>hosts) : <f32>1;
-    for (let row = work; row < sum; row += rowBytes, end += recordBytes) writeRecord(values, accumulators, factor, row, end);
+    const factor = AGREEMENT_GAIN * apart < together ? max((AGREEMENT_GAIN * apart) / together, <f32>1 / <f32>hosts) : <f32>1;
+    for (let i = start, sum = work; i < poolEnd; i++, sum += rowBytes) {
+      if (!isMarked(out, i)) continue;
+      if (history) addMomentum(values, factor, sum, history + <usize>(first + i) * <usize>(16 + rowBytes) + 16);
+      writeRecord(values, accumulators, history ? 1 : factor, sum, end);
+      end += 2 + 2 * accumulators + values;
+    }
   }
   return <i32>(end - out);
 }

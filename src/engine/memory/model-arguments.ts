@@ -135,7 +135,7 @@ export const modelArguments = {
   optimize_adam: ['count', 'rowBytes', 'rate', 'l1', 'l2', 'rows', 'gradients', 'base', 'states', 'beta1', 'beta2', 'epsilon'],
   rows_add_adaptive: ['clock', 'values', 'accumulators', 'count', 'rowBytes', 'rows', 'deltas', 'base', 'states'],
   replica_pack: ['first', 'count', 'values', 'accumulators', 'rowBytes', 'order', 'replica', 'base', 'work', 'out'],
-  replica_merge: ['first', 'count', 'values', 'accumulators', 'rowBytes', 'hosts', 'segments', 'work', 'out'],
+  replica_merge: ['first', 'count', 'values', 'accumulators', 'rowBytes', 'hosts', 'segments', 'history', 'work', 'out'],
   replica_apply: ['first', 'count', 'values', 'accumulators', 'rowBytes', 'order', 'replica', 'base', 'sent', 'merged'],
   lda_place: ['first', 'last', 'k', 'place', 'rowStart', 'index', 'count', 'cursors', 'documents', 'places', 'topics'],
   lda_mh_place: ['first', 'last', 'k', 'place', 'rowStart', 'index', 'count', 'cursors', 'documents', 'places'],

@@ -18,7 +18,7 @@ export type TableView = {
   readonly rowBytes: number;
   /**
    * Address of the rows: row r is at `at + r · rowBytes`; with access `rows`, r is the index among the declared rows.
-   * Valid until the push returns. Do not write here unless the table is `owned`.
+   * Valid until the push returns. Do not write here unless the table is `owned`. A replicated table has `locate` instead.
    */
   readonly at: number;
   /**
@@ -219,10 +219,10 @@ function withFiniteChecks(table: TablePlan, writes: Writes): Writes {
   };
 }
 
-const replicatedIncError = ({ name }: TablePlan) =>
+const replicatedAccessError = ({ name }: TablePlan, rule: string) =>
   new SystemError(
     'ERR_PROGRAM',
-    `table "${name}" is replicated, and takes no inc\nchange its rows in place, with locate or edit`,
+    `table "${name}" is replicated, and ${rule}\nchange its rows in place, with locate or edit`,
   );
 
 function misplacedIncError({ name }: TablePlan, isLate: boolean): SystemError {
@@ -278,7 +278,7 @@ export function createTableView(
   let isClosed = false;
   const writer = (): DeltaLog => {
     if (log === undefined) throw misplacedIncError(table, isClosed);
-    if (table.isInPlace) throw replicatedIncError(table);
+    if (table.isInPlace) throw replicatedAccessError(table, 'takes no inc');
     return log;
   };
   const checkRead = (row: number) => {
@@ -313,6 +313,7 @@ export function createTableView(
     columns,
     rowBytes,
     get at() {
+      if (table.isInPlace) throw replicatedAccessError(table, 'has no `at`');
       return at;
     },
     bindTo(rowsAt, deltaLog, rowsToRead, listAt) {

@@ -1,7 +1,7 @@
 // The gate in front of a push: waits until the rows that the push will read are as fresh as its bound promises. With
 // other hosts, three things must be fresh: the clocks of this host's workers, this host's own rows, and its cached
 // rows of other hosts. A row is requested through the mailbox if it is not cached, or if it is too old and its
-// owner does not send updates eagerly. Replicated tables are fresh enough when all but the last clock's round have arrived.
+// owner does not send updates eagerly. Replicated tables are fresh enough when all but the last `lag` rounds have arrived.
 import { ringAddress } from '../memory/layout.ts';
 import { createSender, type RowRequestMessage } from './messages.ts';
 import { openRingWriter } from '../memory/ring.ts';
@@ -16,7 +16,6 @@ import type { RequestDecision } from './record/worker-log.ts';
 import { checkRows } from '../parameter-server/read-copies.ts';
 import { createPrefetcher, type Prefetcher } from '#node/engine/runtime/prefetcher';
 import { anyAge, createRemoteRows, isEager, isOnDemand, requiredRowClock } from './remote-rows.ts';
-import { roundLag } from '../parameter-server/replicas/rounds.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';
@@ -228,7 +227,8 @@ export function createGate(actor: ProgramActorContext): Gate {
       if (cluster === undefined) return true;
       requester.offer();
       if (!hasArrived(clock)) return false;
-      if (replicaClock() < gateClock - (isBarrier(clock) ? 0 : roundLag)) return false;
+      const lag = isBarrier(clock) ? 0 : (cluster.replication?.lag ?? 0);
+      if (replicaClock() < gateClock - lag) return false;
       if (!isFresh(tightest, control.shardClock())) return false;
       return (
         !isEager(plan) ||

@@ -17,6 +17,7 @@ import { planScratch, type ScratchPlan } from './scratch.ts';
 import { allocateLogs } from '../parameter-server/delta-log.ts';
 import { fillTable } from '../parameter-server/initial.ts';
 import { planReplication } from '#node/engine/parameter-server/replicas/plan';
+import { chooseLag } from '../parameter-server/replicas/rounds.ts';
 import type { ReplicationPlan } from '../parameter-server/replicas/plan.ts';
 import { checkReplaced, isLockStep, planTables } from '../parameter-server/table.ts';
 import { countClocks, requireList } from '../program/module.ts';
@@ -607,7 +608,8 @@ export function* planRun(
   const { cluster, tables, audit, resume, stalenessCap: cap = Infinity } = plan;
   if (!cluster || !tables.some(({ access }) => access === 'replicated')) return plan;
   const passClocks = program.passClocks?.(setup) ?? cluster.clocks;
-  const rounds = { passClocks, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap };
+  const lag = chooseLag(Math.min(cap || 1, ...tables.map(({ policy }) => policy.staleness || 1)));
+  const rounds = { passClocks, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap, lag };
   const replication = yield* planReplication(arena, tables, specs, rounds);
   return { ...plan, cluster: { ...cluster, replication } };
 }

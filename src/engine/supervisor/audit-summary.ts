@@ -1,5 +1,6 @@
 // What --audit has verified in a data-parallel run. A violation would have ended the run.
 import { sumBy } from '../../base/lists.ts';
+import { computeBound } from '../parameter-server/replicas/rounds.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { RunResult } from './run-result.ts';
 
@@ -15,8 +16,9 @@ export function describeAudit(result: RunResult): string | undefined {
     consistency === 'async'
       ? []
       : [`${pushes} pushes read within the staleness bound of ${staleness}`];
-  const classes = plan.cluster?.replication?.tables.flatMap((table) => table.classes) ?? [];
-  const bounds = [...new Set(classes.map(({ period }) => period))].sort((a, b) => a - b);
+  const { tables = [], lag = 0 } = plan.cluster?.replication ?? {};
+  const periods = new Set(tables.flatMap(({ classes }) => classes.map(({ period }) => period)));
+  const bounds = [...periods].sort((a, b) => a - b).map((period) => computeBound(period, lag));
   if (bounds.length > 0) {
     const reads = `${formatCount(auditedRows)} reads of replicated rows`;
     checks.push(`${reads} were within their classes' bounds of ${bounds.join(', ')} clocks`);

@@ -84,7 +84,9 @@ export function createChunkStore(
       const [hosts, list] = [stage(chunk, payloads), cursors(8 * payloads.length)];
       return build(chunk, (segment, at, i) => {
         hosts.forEach((starts, rank) => (arena.u32[list / 4 + 2 * rank] = starts[i]!));
-        return kernels.replica_merge(...describe(segment).shape, hosts.length, list, work, at);
+        const { shape, pinned, history } = describe(segment);
+        const state = segment.first < pinned ? history : 0;
+        return kernels.replica_merge(...shape, hosts.length, list, state, work, at);
       });
     },
     /** `clock`: the clocks that all hosts had finished when they packed the chunk. */

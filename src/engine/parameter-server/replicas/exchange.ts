@@ -64,7 +64,7 @@ export class ReplicaExchange {
       const round = this.#round;
       if (this.#packed === this.#config.countChunks(round)) break;
       const chunk = this.#packed++;
-      const owner = findChunkOwner(round, chunk, size);
+      const owner = findChunkOwner(chunk, size);
       outputs.push({ kind: 'pack', round, chunk, owner });
       if (owner === rank) this.#countDeltas({ round, chunk }, outputs);
     }
@@ -75,7 +75,7 @@ export class ReplicaExchange {
     const { rank, size } = this.#config;
     const arrived = this.#arrived[round - this.#round];
     assert(arrived !== undefined, 'a host is at most one round ahead');
-    assert(findChunkOwner(round, chunk, size) === rank, 'deltas go to the owner of their chunk');
+    assert(findChunkOwner(chunk, size) === rank, 'deltas go to the owner of their chunk');
     arrived.set(chunk, (arrived.get(chunk) ?? 0) + 1);
     if (arrived.get(chunk)! < size) return;
     outputs.push({ kind: 'merge', round, chunk });

@@ -5,13 +5,21 @@ import { forEachRange, type Steps } from '../../../base/steps.ts';
 import { allocateCleared, type Arena } from '../../memory/arena.ts';
 import { getThreadKernels } from '../../memory/kernels.ts';
 import type { TablePlan, TableSpec } from '../types.ts';
-import { choosePeriod, groupClasses, type ExchangedTable } from './rounds.ts';
+import {
+  choosePeriod,
+  computeBound,
+  countPinnedRows,
+  groupClasses,
+  type ExchangedTable,
+} from './rounds.ts';
 
 export type ReplicatedTable = ExchangedTable & {
   /** Address of the values that all hosts last agreed on. */
   readonly base: number;
   /** Address of the rows (i32) by descending use; 0 if all are in one class. */
   readonly order: number;
+  /** Address of what `replica_merge` remembers of the pinned rows. */
+  readonly history: number;
   /** A hash of the order and the classes, which must be equal on all hosts. */
   readonly hash: number;
   /**
@@ -25,9 +33,11 @@ export type ReplicationPlan = {
   readonly tables: readonly ReplicatedTable[];
   readonly passClocks: number;
   readonly firstClock: number;
+  /** The clocks that a worker may begin while a round is under way. */
+  readonly lag: number;
 };
 
-type Request = Pick<ReplicationPlan, 'passClocks' | 'firstClock'> & {
+type Request = Pick<ReplicationPlan, 'passClocks' | 'firstClock' | 'lag'> & {
   readonly audit: boolean;
   /** The largest staleness bound of any row. */
   readonly cap: number;
@@ -81,14 +91,14 @@ function* planTable(
   arena: Arena,
   table: TablePlan,
   { uses, staleness = Infinity }: TableSpec,
-  { passClocks, firstClock, audit: isAudited, cap }: Request,
+  { passClocks, firstClock, lag, audit: isAudited, cap }: Request,
 ): Steps<ReplicatedTable> {
   const { id, rows, rowBytes, columns, accumulators } = table;
   const { order, hash, groups } =
     uses === undefined
       ? { order: 0, hash: 0, groups: [{ rows, uses: Infinity }] }
       : yield* sortByUse(arena, table, storeUses(arena, table, uses));
-  const maxPeriod = Math.min(staleness, cap);
+  const maxPeriod = Math.min(staleness, cap) - lag + 1;
   const classes = groupClasses(
     groups.map((group) => ({ ...group, period: choosePeriod(group.uses, passClocks, maxPeriod) })),
   );
@@ -99,10 +109,13 @@ function* planTable(
     const { replica_stamp } = getThreadKernels(arena.memory);
     replica_stamp(0, rows, firstClock, 0, audit.stamps);
     for (const { first, last, period } of classes)
-      replica_stamp(first, last - first, period, order, audit.bounds);
+      replica_stamp(first, last - first, computeBound(period, lag), order, audit.bounds);
   }
+  const pinned = countPinnedRows(classes);
   return {
     id,
+    pinned,
+    history: allocateCleared(arena, pinned * (16 + rowBytes)),
     recordBytes: 2 + columns + accumulators,
     classes,
     base: arena.allocate(rows * rowBytes),
@@ -122,5 +135,6 @@ export function* planReplication(
   const planned: ReplicatedTable[] = [];
   for (const table of tables.filter(({ access }) => access === 'replicated'))
     planned.push(yield* planTable(arena, table, specs[table.id]!, request));
-  return { tables: planned, passClocks: request.passClocks, firstClock: request.firstClock };
+  const { passClocks, firstClock, lag } = request;
+  return { tables: planned, passClocks, firstClock, lag };
 }

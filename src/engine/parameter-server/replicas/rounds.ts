@@ -1,17 +1,18 @@
 // Which rows of the replicated tables hosts exchange after each clock. Every host computes the same, so no row numbers are sent.
 //
 // A table's rows are ordered by descending use, and a frequency class is a range of that order. After each clock one of `period`
-// slices of a class is due, and after the last clock of a pass all of it. The clock's round may take as long as the next clock:
+// slices of a class is due, and after the last clock of a pass all of it. Workers may begin `lag` more clocks meanwhile:
 //
-//   update in clock u ──▶ round u + period − 1 at the latest ──▶ applied before clock u + period + 1 begins
-//
-// So a class's period is its staleness bound.
+//   update in clock u ──▶ round u + period − 1 at the latest ──▶ applied before clock u + period + lag begins
 import { limits } from '../../../base/limits.ts';
-import { sumBy } from '../../../base/lists.ts';
+import { sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 
-/** The clocks that a worker may begin while a round is under way. */
-export const roundLag = 1;
+/** Half of a run's staleness is slack for slow hosts, and the other half is left for the periods. */
+export const chooseLag = (staleness: number): number => Math.ceil(staleness / 2);
+
+/** The staleness bound of a class. */
+export const computeBound = (period: number, lag: number): number => period + lag - 1;
 
 export type FrequencyClass = Range & { readonly period: number };
 
@@ -20,6 +21,8 @@ export type ExchangedTable = {
   /** Bytes of a changed row on the wire. */
   readonly recordBytes: number;
   readonly classes: readonly FrequencyClass[];
+  /** The first this many positions are always merged by the same hosts, which keep their history. */
+  readonly pinned: number;
 };
 
 export type RoundSchedule = {
@@ -78,28 +81,59 @@ function countChunks(bytes: number, hosts: number): number {
   return bytes < hosts * min ? Math.ceil(bytes / min) : hosts * Math.ceil(bytes / hosts / max);
 }
 
-/** The chunks of the round after clock `round`. There is at least one, so that even an empty round waits for all hosts. */
-export function planRound(schedule: RoundSchedule, round: number): readonly Chunk[] {
-  const due = schedule.tables.flatMap((table) =>
-    listDueRows(table, schedule, round).map((range) => ({ ...range, ...table })),
-  );
-  const total = sumBy(due, ({ first, last, recordBytes }) => (last - first) * recordBytes);
-  const chunkBytes = total / Math.max(1, countChunks(total, schedule.hosts));
-  const chunks: Segment[][] = [[]];
-  let bytes = 0;
-  for (const { id, first, last, recordBytes } of due) {
-    for (let position = first; position < last;) {
-      if (bytes >= chunks.length * chunkBytes) chunks.push([]);
-      const room = Math.ceil((chunks.length * chunkBytes - bytes) / recordBytes);
-      const count = Math.min(last - position, Math.max(1, room));
-      chunks.at(-1)!.push({ table: id, first: position, count });
-      position += count;
-      bytes += count * recordBytes;
-    }
-  }
-  return chunks;
+/** The positions whose history matters: those that are due in every round, or whose pools are small (`replica_merge`). */
+export function countPinnedRows(classes: readonly FrequencyClass[]): number {
+  const [{ last, period }] = classes as [FrequencyClass];
+  return Math.min(classes.at(-1)!.last, Math.max(1024, period === 1 ? last : 0));
 }
 
-/** The host that merges a chunk. Short rounds rotate over the hosts. */
-export const findChunkOwner = (round: number, chunk: number, hosts: number): number =>
-  (round + chunk) % hosts;
+type DueRows = Range & Pick<ExchangedTable, 'id' | 'recordBytes'>;
+
+const countBytes = (ranges: readonly DueRows[]) =>
+  sumBy(ranges, ({ first, last, recordBytes }) => (last - first) * recordBytes);
+
+const clip = (rows: DueRows, { first, last }: Range): DueRows[] => {
+  const clipped = { ...rows, first: Math.max(first, rows.first), last: Math.min(last, rows.last) };
+  return clipped.first < clipped.last ? [clipped] : [];
+};
+
+/** Cuts ranges into `count` lists of about equal bytes. */
+function cutEvenly(ranges: readonly DueRows[], count: number): readonly (readonly DueRows[])[] {
+  const total = countBytes(ranges);
+  return upTo(count).map((i) => {
+    const bytes = splitRange(total, count, i);
+    let before = 0;
+    return ranges.flatMap((rows) => {
+      const toPosition = (byte: number) =>
+        rows.first + Math.ceil((byte - before) / rows.recordBytes);
+      const share = { first: toPosition(bytes.first), last: toPosition(bytes.last) };
+      before += countBytes([rows]);
+      return clip(rows, share);
+    });
+  });
+}
+
+/** The chunks of the round after clock `round`. There is at least one, so that even an empty round waits for all hosts. */
+export function planRound(schedule: RoundSchedule, round: number): readonly Chunk[] {
+  const { tables, hosts } = schedule;
+  const due = tables.flatMap((table) =>
+    listDueRows(table, schedule, round).map((range) => ({ ...table, ...range })),
+  );
+  const pinned = tables.map((table) => ({ ...table, first: 0, last: table.pinned }));
+  const fixed = cutEvenly(pinned, countChunks(countBytes(pinned), hosts));
+  const others = due.flatMap((rows) => clip(rows, { first: rows.pinned, last: Infinity }));
+  const count = Math.max(fixed.length, countChunks(countBytes(due), hosts));
+  return cutEvenly(others, count).map((share, chunk) => {
+    const own = (fixed[chunk] ?? []).flatMap((range) =>
+      due.flatMap((rows) => (rows.id === range.id ? clip(rows, range) : [])),
+    );
+    return [...own, ...share].map(({ id, first, last }) => ({
+      table: id,
+      first,
+      count: last - first,
+    }));
+  });
+}
+
+/** The host that merges a chunk. */
+export const findChunkOwner = (chunk: number, hosts: number): number => chunk % hosts;
