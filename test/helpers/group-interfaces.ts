@@ -115,6 +115,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/linear/svm/model.ts',
       'src/models/linear/svm/svr.ts',
       'src/models/factors/fm/model.ts',
+      'src/models/factors/fm/stored.ts',
       'src/models/neighbours/model.ts',
       'src/models/nets/cnn.ts',
       'src/models/nets/dnn.ts',

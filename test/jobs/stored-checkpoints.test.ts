@@ -32,7 +32,7 @@ import type { SavedRun } from '../../src/models/core/model.ts';
 import { writeCheckpointData } from '../helpers/checkpoint-data.ts';
 import { packageFolder } from '../helpers/command.ts';
 import { trainWithCheckpoints, withLargeStates } from '../helpers/large-states.ts';
-import { checkMigration, findLegacyState } from '../helpers/migrated.ts';
+import { checkFmMigration, checkMigration, findLegacyState } from '../helpers/migrated.ts';
 import { releases } from '../helpers/releases.ts';
 import { parseTrainJob, takeAllCheckpoints, trainOnSite } from '../helpers/resumed.ts';
 
@@ -151,6 +151,7 @@ for (const release of readdirSync(releases)) {
       );
       const legacy = await findLegacyState(join(folder, name));
       if (legacy) return checkMigration(legacy, { done, events }, runs[name]!);
+      if (runs[name]!.program === 'fm') return checkFmMigration({ done, events }, objective);
       const error = Math.abs(done.objective / objective - 1);
       assert.ok(error <= tolerance, `objective ${done.objective}; the release had ${objective}`);
     });

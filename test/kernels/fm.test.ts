@@ -2,13 +2,7 @@
 import { test } from 'uvu';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { allClose, createTestPrng, floats, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
-import {
-  differentiateScores,
-  measureLoss,
-  scoreByPairs,
-  type Entries,
-  type Machine,
-} from '../oracle/fm.ts';
+import { createAdaGrad, measureLoss, scoreByPairs, type Entries } from '../oracle/fm.ts';
 
 const features = 5;
 const rows: readonly Entries[] = [[0, 2, 3], [], [1, 2, 3, 4], [4], [0, 4]].map((columns, i) =>
@@ -19,9 +13,9 @@ const ranks = [1, 3, 4, 7, 16, 21, 36];
 /** A result sums fewer than 4 (rank + 4) rounded terms, and its partial sums stay below 4. */
 const bound = (rank: number) => 16 * (rank + 4) * 2 ** -24;
 
-function createMachine(rank: number, classes: number, padding: number) {
+function createMachine(rank: number, classes: number) {
   const [prng, outputs] = [createTestPrng(rank), classes > 2 ? classes : 1];
-  const width = outputs * (rank + 1) + padding;
+  const width = outputs * (rank + 1);
   const table = Float64Array.from(floats(features * width, prng));
   return {
     rank,
@@ -29,191 +23,146 @@ function createMachine(rank: number, classes: number, padding: number) {
     outputs,
     table,
     intercept: floats(outputs, prng),
-    shared: floats(outputs * rank, prng),
   };
 }
 
-const storeRows = (lab: Lab) =>
+const storeRows = (lab: Lab, list = rows) =>
   [
-    lab.input(Int32Array.from(upTo(rows.length + 1), (i) => rows.slice(0, i).flat().length)),
-    lab.input(Int32Array.from(rows.flat(), ([j]) => j)),
-    lab.input(Float32Array.from(rows.flat(), ([, x]) => x)),
+    lab.input(Int32Array.from(upTo(list.length + 1), (i) => list.slice(0, i).flat().length)),
+    lab.input(Int32Array.from(list.flat(), ([j]) => j)),
+    lab.input(Float32Array.from(list.flat(), ([, x]) => x)),
   ] as const;
 
-function storeDirectory(lab: Lab): number {
-  const directory = lab.output(16 * rows.length);
+function storeDirectory(lab: Lab, list = rows): number {
+  const directory = lab.output(16 * list.length);
   lab.kernels.directory_csr(
-    rows.length,
-    ...storeRows(lab),
-    lab.input(new Int32Array(rows.length)),
+    list.length,
+    ...storeRows(lab, list),
+    lab.input(new Int32Array(list.length)),
     directory,
   );
   return directory;
 }
 
-const penalties = Float32Array.from(upTo(2 * features), (i) => i / 16);
+const counts = Int32Array.of(9, 1, 30, 2, 4);
+/** With this, features 1 and 3 are rare. */
+const minCount = 3;
 
-/** s of one output. */
-const sumFactors = ({ rank, width, table }: Machine, entries: Entries, k: number) =>
-  upTo(rank).map((f) => sumBy(entries, ([j, x]) => x * table[j * width + k * (rank + 1) + f]!));
-
-/** The machine with one more feature, which has the given factors and no weight. */
-function appendFeature(machine: Machine, factors: ArrayLike<number>): Machine {
-  const { rank, width, table } = machine;
-  const row = new Float64Array(width);
-  Array.from(factors).forEach((u, i) => (row[i + Math.floor(i / rank)] = u));
-  return { ...machine, table: Float64Array.of(...table, ...row) };
+/** Lays a saved machine out for training, with `replicated` rows before the sharded ones, in one block of memory. */
+function layOut(lab: Lab, machine: ReturnType<typeof createMachine>, replicated: number) {
+  const { rank, outputs, width } = machine;
+  const { kernels } = lab;
+  const [saved, countsAt] = [lab.input(Float32Array.from(machine.table)), lab.input(counts)];
+  const [map, next] = [lab.output(4 * features), lab.output(new Int32Array(513))];
+  kernels.fm_classify(0, features, minCount, rank, outputs, 4 * width, countsAt, saved, map, next);
+  let end = 0;
+  const starts = [...lab.i32(next, 512)].map((n, b) => (end += n + Number(b === 256)) - n);
+  const [listed, uses] = [lab.output(new Int32Array(6)), lab.output(new Int32Array(6))];
+  const cursors = lab.output(Int32Array.of(...starts, replicated));
+  kernels.fm_place(0, features, replicated, 3, countsAt, map, cursors, listed, uses);
+  const pad = (floats: number) => 16 * Math.ceil(floats / 4);
+  const [wide, narrow] = [pad(outputs * (pad(rank) / 4 + 3) + 1), pad(2 * outputs + 1)];
+  const frequent = lab.output(new Float32Array((3 * wide) / 4));
+  const first = [...machine.intercept, 0, ...machine.intercept.map(() => 1)];
+  const rare = lab.output(Float32Array.from(upTo((3 * narrow) / 4), (i) => first[i] ?? 0));
+  const source = [4 * width, 1, 0.1, 0.25] as const;
+  kernels.fm_initialize(3, 1, rank, outputs, wide, ...source, listed, countsAt, 0, saved, frequent);
+  const rest = [listed + 16, countsAt, 0, saved, rare + narrow] as const;
+  kernels.fm_initialize(2, 0, rank, outputs, narrow, ...source, ...rest);
+  const expand = () => {
+    const out = lab.output(new Float32Array(features * width));
+    const tables = [map, frequent, frequent, rare, out] as const;
+    kernels.fm_expand(0, features, rank, outputs, replicated, wide, narrow, ...tables);
+    return lab.f32(out, features * width);
+  };
+  return { map, listed, uses, frequent, rare, wide, narrow, expand };
 }
 
-/** The last row is held out. */
-function computeGradient(
-  machine: ReturnType<typeof createMachine>,
-  classes: number,
-  labels: number[],
-  sharedRate: number,
-) {
-  const { rank, width, outputs, table } = machine;
-  const [gradient, totals] = [table.map(() => 0), [0, 0, 0, 0]];
-  const [shifts, curvatures] = [upTo(outputs).map(() => 0), upTo(outputs).map(() => 8)];
-  const shared = Array.from(machine.shared, (u) => (sharedRate > 0 ? u : 0));
-  const [read, moved] = [appendFeature(machine, shared), [...shared]];
-  let [squares, norms] = [0, 0];
-  rows.forEach((entries, i) => {
-    const extended: Entries = [...entries, [features, 1]];
-    const scores = scoreByPairs(appendFeature(machine, moved), extended).map(
-      (score, k) => score + shifts[k]!,
-    );
-    const { loss, residuals } = measureLoss(classes, scores, labels[i]!);
-    const [c, total] = [weights[i]!, i === rows.length - 1 ? 2 : 0];
-    totals[total]! += c * loss;
-    totals[total + 1]! += c;
-    if (total > 0) return;
-    squares += c * Math.hypot(...residuals) ** 2;
-    const meanNorm = norms / totals[1]! / outputs;
-    residuals.forEach((residual, k) => {
-      curvatures[k]! += classes ? c * (Math.abs(residual) - residual ** 2) : c;
-      shifts[k]! -= (c * residual) / curvatures[k]!;
-      const sums = sumFactors(machine, entries, k);
-      const norm = sharedRate > 0 ? Math.hypot(...sums) ** 2 : 0;
-      const step =
-        (c * residual) / (curvatures[k]! / sharedRate + c) / (1 + Math.max(norm, meanNorm));
-      sums.forEach((s, f) => (moved[k * rank + f]! -= step * s));
-      norms += c * norm;
-      for (const [j] of entries) {
-        for (let f = 0, at = j * width + k * (rank + 1); f <= rank; f++, at++) {
-          const penalty =
-            Math.sqrt(squares / totals[1]! / outputs) * penalties[2 * j + Number(f === rank)]!;
-          gradient[at]! +=
-            c * residual * differentiateScores(read, extended, at)[k]! + penalty * table[at]!;
-        }
-      }
-    });
-  });
-  const highest = Math.max(classes && squares / outputs, ...curvatures.map((sum) => sum - 8));
-  totals.push(highest, 1 / (1 / highest + 1 / 8), norms / totals[1]! / outputs);
-  const intercept = [
-    ...shifts.map((shift, k) => -shift * curvatures[k]!),
-    ...shared.map(
-      (u, i) => ((u - moved[i]!) * curvatures[Math.floor(i / rank)]!) / (sharedRate || 1),
-    ),
-  ];
-  return { gradient, totals, intercept };
+function createPartialMachine(rank: number, classes: number) {
+  const machine = createMachine(rank, classes);
+  const isRareFactor = (at: number) =>
+    counts[Math.floor(at / machine.width)]! < minCount && at % (rank + 1) < rank;
+  return { ...machine, table: machine.table.map((value, at) => (isRareFactor(at) ? 0 : value)) };
 }
 
-for (const [classes, sharedRate] of [0, 2, 3].flatMap(
-  (n) =>
-    [
-      [n, 0],
-      [n, 5],
-    ] as const,
-)) {
+onEveryBuild('fm_place orders features by count, and sharded ones by number', (lab) => {
+  const machine = createPartialMachine(3, 3);
+  for (const [replicated, order] of [
+    [3, [2, 0, 4]],
+    [0, [0, 2, 4]],
+  ] as const) {
+    const { listed, uses, expand } = layOut(lab, machine, replicated);
+    same(lab.i32(listed, 6), [...order, 0, 3, 1], 'features');
+    same(lab.i32(uses, 6), [...order.map((j) => counts[j]!), 0, 2, 1], 'uses');
+    same(expand(), machine.table, 'the saved rows');
+    lab.check('layout');
+  }
+});
+
+for (const classes of [0, 2, 3]) {
   onEveryBuild(
-    `fm_gradient computes weighted loss and gradient with a held-out row (${classes} classes, shared rate ${sharedRate})`,
+    `fm_update takes weighted AdaGrad steps, and none on a held-out row (${classes} classes)`,
     (lab) => {
       for (const rank of ranks) {
-        const machine = createMachine(rank, classes, 3);
-        const { width, outputs, table, intercept } = machine;
+        const machine = createPartialMachine(rank, classes);
+        const { outputs } = machine;
+        const { map, frequent, rare, wide, narrow, expand } = layOut(lab, machine, 3);
         const labels = rows.map((_, i) => (classes ? i % classes : i / 4));
         const target = classes
           ? Int32Array.from(labels)
           : Float32Array.from(labels, (y) => 5 + 2 * y);
-        const [gradient, slope] = [
-          lab.output(new Float32Array(table.length)),
-          lab.output(new Float32Array(outputs * (rank + 1))),
-        ];
-        const [totals, work] = [
-          lab.output(new Float64Array(7)),
-          lab.output(4 * outputs * (2 * rank + 3)),
-        ];
-        const sizes = [
-          rows.length,
-          rank,
-          classes,
-          4 * width,
-          5,
-          2,
-          0,
-          2 ** 32 + rows.length - 1,
-          sharedRate,
-        ] as const;
-        const batch = [
-          ...storeRows(lab),
+        const list = () => lab.output(new Int32Array(rows.flat().length + 1));
+        const lists = [list(), list(), list(), list(), lab.output(8 * rows.length)] as const;
+        lab.kernels.fm_split(rows.length, ...storeRows(lab), map, ...lists);
+        const [frequentBytes = 0, rareBytes = 0] = lab.i32(lists[4] + 8 * rows.length - 8, 2);
+        lab.kernels.rows_locate(frequentBytes / 4, wide, lists[0], frequent, lists[0]);
+        lab.kernels.rows_locate(rareBytes / 4, narrow, lists[2], rare, lists[2]);
+        const totals = lab.output(new Float64Array(6));
+        lab.kernels.fm_update(
+          ...([rows.length, rank, classes, 5, 2, 0, 2 ** 32 + rows.length - 1] as const),
+          ...([0.25, 0.5, 0.5, 2, 1] as const),
+          ...lists,
           lab.input(target),
           lab.input(Float32Array.from(weights)),
-        ] as const;
-        const model = [
-          lab.input(penalties),
-          lab.input(Float32Array.from(table)),
-          lab.input(Float32Array.of(...intercept, ...machine.shared)),
-        ] as const;
-        lab.kernels.fm_gradient(...sizes, ...batch, ...model, gradient, slope, totals, work);
-        const want = computeGradient(machine, classes, labels, sharedRate);
-        allClose(
-          lab.f32(gradient, table.length),
-          want.gradient,
-          bound(rank),
-          `gradient, rank ${rank}`,
+          rare,
+          totals,
+          lab.output(4 * (outputs + (outputs + 1) * (rank + 3))),
         );
-        allClose(lab.f32(slope, want.intercept.length), want.intercept, bound(rank), 'intercept');
-        allClose(lab.f64(totals, 7), want.totals, bound(rank), 'totals');
-        lab.check('fm_gradient');
+
+        const want = { ...machine, intercept: Float64Array.from(machine.intercept) };
+        const optimizer = createAdaGrad(want, { rate: 0.25, interceptRate: 0.5 });
+        const sums = [0, 0, 0, 0, 0, 0];
+        rows.forEach((entries, i) => {
+          const { loss, residuals } = measureLoss(classes, scoreByPairs(want, entries), labels[i]!);
+          const [c, total] = [weights[i]!, i === rows.length - 1 ? 2 : 0];
+          sums[total]! += c * loss;
+          sums[total + 1]! += c;
+          if (total > 0) return;
+          sums[4]! += c * Math.hypot(...residuals) ** 2;
+          sums[5]! += c * outputs;
+          const noise = Math.sqrt(sums[4]! / sums[5]!);
+          const penalize = (j: number) => ({
+            factors: (noise * (0.5 * Math.sqrt(counts[j]!) + 2)) / counts[j]!,
+            weight: noise / counts[j]!,
+          });
+          const slopes = residuals.map((residual) => c * residual);
+          optimizer.step(entries, slopes, penalize, (j) => counts[j]! >= minCount);
+        });
+        // Each row adds its rounding errors to those of the rows before.
+        const tolerance = rows.length * bound(rank);
+        allClose(expand(), want.table, tolerance, `parameters, rank ${rank}`);
+        allClose(lab.f32(rare, outputs), want.intercept, tolerance, 'intercept');
+        allClose(lab.f64(totals, 6), sums, 4 * tolerance, 'totals');
+        lab.check('fm_update');
       }
     },
   );
 }
 
-onEveryBuild('fm_fold_shared leaves the scores unchanged', (lab) => {
-  for (const rank of ranks) {
-    const machine = createMachine(rank, 3, 1);
-    const at = lab.output(Float32Array.from(machine.table));
-    lab.kernels.fm_fold_shared(features, rank, 3, 4 * machine.width, lab.input(machine.shared), at);
-    const folded = { ...machine, table: Float64Array.from(lab.f32(at, machine.table.length)) };
-    for (const entries of rows) {
-      const want = scoreByPairs(appendFeature(machine, machine.shared), [
-        ...entries,
-        [features, 1],
-      ]);
-      allClose(scoreByPairs(folded, entries), want, bound(rank), `rank ${rank}`);
-    }
-    lab.check('fm_fold_shared');
-  }
-});
-
-onEveryBuild('fm_damp shrinks only the gradients of frequent features', (lab) => {
-  const gradient = lab.output(new Float32Array(12).fill(8));
-  const [listed, counts] = [
-    lab.input(Int32Array.of(0, 2, 3)),
-    lab.input(Int32Array.of(1, 99, 4, 16)),
-  ];
-  lab.kernels.fm_damp(3, 1, 2, 16, 0.5, 0.125, listed, counts, gradient);
-  same(lab.f32(gradient, 12), [8, 8, 8, 8, 8, 4, 8, 4, 4, 1, 4, 1], 'gradient');
-  lab.check('fm_damp');
-});
-
 onEveryBuild('fm_scores applies centering to implicit zeros', (lab) => {
   const [centres, scales] = [Float32Array.of(0, 0.5, 0, 0, 0), Float32Array.of(1, 0.5, 1, 0.25, 1)];
   for (const rank of ranks) {
-    const machine = createMachine(rank, 3, 0);
+    const machine = createMachine(rank, 3);
     const scores = lab.output(16 * rows.length);
     const sizes = [2, rows.length, features, rank, 3, 1, 1, storeDirectory(lab)] as const;
     const scaling = [
@@ -227,12 +176,7 @@ onEveryBuild('fm_scores applies centering to implicit zeros', (lab) => {
       lab.input(Float32Array.from(machine.table)),
       lab.input(machine.intercept),
     ] as const;
-    const work = [
-      lab.output(4 * features),
-      lab.output(4 * features),
-      lab.output(4 * rank),
-      0,
-    ] as const;
+    const work = [lab.output(4 * features), lab.output(4 * features), 0] as const;
     lab.kernels.fm_scores(...sizes, ...scaling, ...model, scores, ...work);
     rows.forEach((entries, i) => {
       const scaled: Entries = upTo(features).map((j) => [
@@ -250,16 +194,23 @@ onEveryBuild('fm_scores applies centering to implicit zeros', (lab) => {
   }
 });
 
-onEveryBuild('fm_count counts features for fm_penalties and fm_clear_unseen', (lab) => {
-  const counts = lab.output(Int32Array.of(2, 0, 0, 0, 0, 0));
-  const squares = lab.kernels.fm_count(2, rows.length, 6, 1, storeDirectory(lab), counts, 0);
-  same([squares], [rows.flat().reduce((sum, [, x]) => sum + x * x, 0)], 'squares');
-  same(lab.i32(counts, 6), [4, 1, 2, 2, 3, 0], 'counts');
-  const [out, table] = [lab.output(16), lab.output(new Float32Array(8).fill(1))];
-  lab.kernels.fm_penalties(2, 2, 8, 1, lab.input(Int32Array.of(0, 5)), counts, out);
-  same(lab.f32(out, 4), [3, 0.25, 10, 1], 'penalties');
-  lab.kernels.fm_clear_unseen(2, 16, counts + 16, table);
-  same(lab.f32(table, 8), [1, 1, 1, 1, 0, 0, 0, 0], 'table');
+onEveryBuild('fm_count counts features, and finds those with values above 1', (lab) => {
+  const [sums, squares] = [
+    lab.output(Int32Array.of(2, 0, 0, 0, 0, 0)),
+    lab.output(Float64Array.of(1)),
+  ];
+  const peaks = lab.output(new Float32Array(6));
+  const count = (directory: number, n: number) =>
+    lab.kernels.fm_count(2, n, 6, 1, directory, sums, peaks, squares, 0);
+  same([count(storeDirectory(lab), rows.length)], [0], 'no peaks');
+  same(lab.f64(squares, 1), [1 + sumBy(rows.flat(), ([, x]) => x * x)], 'squares');
+  same(lab.i32(sums, 6), [4, 1, 2, 2, 3, 0], 'counts');
+  const large: Entries[] = [[[1, -7]], [[1, 3]], [[5, 2]]];
+  same([count(storeDirectory(lab, large), 3)], [1], 'has peaks');
+  same(lab.f32(peaks, 6), [0, 7, 0, 0, 0, 2], 'peaks');
+  const histogram = lab.output(new Int32Array(4));
+  lab.kernels.fm_count_rare(6, 3, sums, histogram);
+  same(lab.i32(histogram, 4), [0, 1, 2, 3], 'histogram');
   lab.check('counts');
 });
 

@@ -317,7 +317,7 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
 };
 
 /** Options whose default depends on the data in ways that help does not describe. */
-const byData = ['cnn layers', 'fm cache-rows', 'mf shrinkage', 'svm gamma'];
+const byData = ['cnn layers', 'fm cache-rows', 'fm min-factor-count', 'mf shrinkage', 'svm gamma'];
 /** Held by the tests below. */
 const apart = [
   'lasso alpha',

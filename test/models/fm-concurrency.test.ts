@@ -40,7 +40,6 @@ const cases = {
     metric: 'logLoss',
     consistency: 'essp',
   },
-  // Stale reads from other hosts double the error on such data; the manual recommends bsp.
   'correlated, skewed columns': { draw: drawAmounts, metric: 'rmse', consistency: 'bsp' },
 };
 

@@ -6,9 +6,15 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { findFitted } from '../../src/apps/api/fitted/fitted.ts';
 import { upTo } from '../../src/base/lists.ts';
-import { close, Fm, FmRegressor, load } from '../../src/index.ts';
+import { close, Fm, FMClassifier, FmRegressor, FMRegressor, load } from '../../src/index.ts';
+import { factorRule } from '../../src/models/factors/fm/layout.ts';
 import { allClose, createTestPrng, noise } from '../helpers/lab.ts';
-import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+import {
+  parseTrainJob,
+  resumeTraining,
+  takeAllCheckpoints,
+  trainOnSite,
+} from '../helpers/resumed.ts';
 import { scoreByPairs } from '../oracle/fm.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-fm-'));
@@ -83,13 +89,56 @@ test('fm: under bsp, threads, hosts and sharding change neither the model nor it
   }
 });
 
-test('fm: a sharded table has as many mini-batches per clock as its cache holds', async () => {
-  const options = '--passes 1 --batch-size 40 --audit --cache-rows';
-  const [small, large] = [
-    await train(`${options} 50`, [1, 1]),
-    await train(`${options} 60`, [1, 1]),
-  ];
-  assert.equal([small.clocks, large.clocks], [200, 67]);
+test('fm: with a part of its table sharded, it is as accurate, and passes the audit', async () => {
+  const options = '--max-iter 6 --batch-size 200';
+  const { metrics } = await train(options);
+  const sharded = await train(`${options} --audit --cache-rows 20`, [1, 2]);
+  assert.ok(sharded.metrics['logLoss']! < 1.03 * metrics['logLoss']!);
+});
+
+test('fm: a checkpoint resumes on any number of workers, also with a sharded table', async () => {
+  const line = `fm ${trainFile} --test ${testFile} --max-iter 5 --batch-size 800 --cache-rows 20`;
+  for (const [before, after] of [
+    [[2], [2, 2]],
+    [[3, 3], [1]],
+  ]) {
+    const { done, states } = await takeAllCheckpoints(line, { threads: before! });
+    const resumed = await resumeTraining(line, { threads: after! }, states.at(-2)!);
+    assert.equal([resumed.passes, resumed.hosts], [5, after!.length]);
+    assert.ok(resumed.stalenessHistogram.reduce((a, b) => a + b) < 3 * 10 * 16);
+    assert.ok(Math.abs(resumed.objective / done.objective - 1) < 0.03);
+  }
+});
+
+test('fm: on a large table, rare features get a weight but no factors', async () => {
+  // Each row has one of two frequent features, and a feature of its own.
+  const y = upTo(factorRule.features + 100).map((i) => i % 2);
+  const X = {
+    columns: y.length + 2,
+    rowStart: upTo(y.length + 1).map((i) => 2 * i),
+    index: y.flatMap((label, i) => [label, 2 + i]),
+    value: y.flatMap(() => [1, 1]),
+  };
+  const countWithFactors = async (options: object) => {
+    const model = await new FMClassifier({ maxIter: 1, nComponents: 2, ...options }).fit(X, y);
+    return model.factors.filter((row) => row.some(Boolean)).length;
+  };
+  assert.is(await countWithFactors({}), 2);
+  assert.is(await countWithFactors({ minFactorCount: 1 }), X.columns);
+});
+
+test('fm: long-tailed columns leave it as accurate as the linear model, for every seed', async () => {
+  const rows = upTo(6000).map(() => {
+    const [a, b, households] = [prng.uniform(), prng.uniform(), prng.uniform() ** 0.8];
+    const [rooms, beds] = [(1 + prng.uniform()) / households, (1 + prng.uniform()) / households];
+    return { a, b, rooms, beds, y: 4 * a - 2 * b + prng.uniform() };
+  });
+  for (const randomState of [1, 2, 3, 4]) {
+    const model = await new FMRegressor({ threads: 1, randomState }).fit(rows, 'y');
+    const errors = rows.map((row) => (model.predictOne(row) - row.y) ** 2);
+    // The noise has a variance of 1/12.
+    assert.ok(errors.reduce((a, b) => a + b) / rows.length < 1.1 / 12, `seed ${randomState}`);
+  }
 });
 
 test('fm: large data is shuffled only if it is sorted, here by a feature', async () => {
@@ -119,6 +168,9 @@ test('fm: regression learns a product of columns of any scale', async () => {
     10,
     'y',
   );
+  const [u, v] = model.factors;
+  const product = u!.reduce((sum, factor, f) => sum + factor * v![f]!, 0);
+  allClose([product / ((1200 * 1000) / 30)], [1], 0.05, 'the coefficient of a · b');
 });
 
 test('fm: a large table stays on disk, and serves sparse rows, batches and warm starts', async () => {

@@ -37,9 +37,56 @@ export function measureLoss(classes: number, scores: readonly number[], label: n
 }
 
 /** The derivatives of the scores by one parameter. They are linear in it, so a difference is exact. */
-export function differentiateScores(machine: Machine, entries: Entries, at: number): number[] {
+function differentiateScores(machine: Machine, entries: Entries, at: number): number[] {
   const scoreAt = (value: number) =>
     scoreByPairs({ ...machine, table: machine.table.with(at, value) }, entries);
   const base = scoreAt(0);
   return scoreAt(1).map((score, k) => score - base[k]!);
+}
+
+type Rates = { readonly rate: number; readonly interceptRate: number; readonly peaks?: number[] };
+type Penalty = (feature: number) => Readonly<Record<'factors' | 'weight', number>>;
+
+/**
+ * AdaGrad on a machine whose intercept is a Float64Array. A feature's factors share the mean of their squared gradients.
+ * `peaks`: the largest x² of each feature, from which its accumulators start; factors also start smaller for it.
+ */
+export function createAdaGrad(machine: Machine, { rate, interceptRate, peaks = [] }: Rates) {
+  const { rank, width, table } = machine;
+  const intercept = machine.intercept as Float64Array;
+  const start = (at: number) => {
+    const curvature =
+      (peaks[Math.floor(at / width)] ?? 0) * ((at % width) % (rank + 1) < rank ? 4 : 1);
+    return Math.max(1, (rate * curvature) ** 2);
+  };
+  const [squares, interceptSquares] = [table.map((_, at) => start(at)), intercept.map(() => 1)];
+  table.forEach((_, at) => (at % width) % (rank + 1) < rank && (table[at]! /= start(at) ** 0.25));
+  return {
+    /** `slopes`: the weighted derivatives of the loss by the scores. `hasFactors`: the features whose factors are trained. */
+    step(entries: Entries, slopes: number[], penalty: Penalty, hasFactors = (_: number) => true) {
+      const before = { ...machine, table: table.slice() };
+      slopes.forEach((slope, k) => {
+        for (const [j, x] of entries) {
+          const first = j * width + k * (rank + 1);
+          const differentiate = (f: number, strength: number) =>
+            slope * differentiateScores(before, entries, first + f)[k]! +
+            strength * before.table[first + f]!;
+          const g = differentiate(rank, penalty(j).weight);
+          squares[first + rank]! += g ** 2 / Math.max(1, x ** 2);
+          table[first + rank]! -= (rate * g) / Math.sqrt(squares[first + rank]!);
+          if (!hasFactors(j)) continue;
+          const gradient = Array.from({ length: rank }, (_, f) =>
+            differentiate(f, penalty(j).factors),
+          );
+          squares[first]! += Math.hypot(...gradient) ** 2 / rank;
+          gradient.forEach(
+            (d, f) => (table[first + f]! -= (rate * d) / Math.sqrt(squares[first]!)),
+          );
+        }
+      });
+      slopes.forEach((slope, k) => {
+        intercept[k]! -= (interceptRate * slope) / Math.sqrt((interceptSquares[k]! += slope ** 2));
+      });
+    },
+  };
 }

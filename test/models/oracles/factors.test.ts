@@ -16,7 +16,7 @@ import {
   predicted,
   type Triple,
 } from '../../oracle/factorization.ts';
-import { differentiateScores, measureLoss, scoreByPairs } from '../../oracle/fm.ts';
+import { createAdaGrad, measureLoss, scoreByPairs } from '../../oracle/fm.ts';
 import { implicitMinimum, implicitObjective } from '../../oracle/implicit.ts';
 import { solveLasso } from '../../oracle/lasso.ts';
 import { defineFamily } from './families.ts';
@@ -172,7 +172,7 @@ for (const classes of [0, 2, 3]) {
     // A negligible learning rate reveals the initial parameters.
     const [start, model] = [await train(1e-12), await train(rate)];
     const [intercept, embeddings] = [
-      start.tensor('intercept'),
+      Float64Array.from(start.tensor('intercept')),
       Float64Array.from(start.tensor('embeddings')),
     ];
     const machine = { rank, width: embeddings.length / 4, table: embeddings, intercept };
@@ -180,11 +180,12 @@ for (const classes of [0, 2, 3]) {
     const { mean, deviation } =
       classes === 0 ? measure(rows, ({ y }) => y) : { mean: 0, deviation: 1 };
     const norm = Math.sqrt(sumBy(rows, ({ x }) => dot(x, x)) / rows.length);
-    const [factorPenalty, weightPenalty] = [0.5 * norm * Math.sqrt(totalWeight) + 4 * norm ** 2, 4];
-    const [squares, interceptSquares] = [
-      embeddings.map(() => 1),
-      intercept.map(() => 1 + (classes === 0 ? 1 : 0.05) ** 2),
-    ];
+    const peaks = upTo(4).map((j) => Math.max(...rows.map(({ x }) => x[j]! ** 2)));
+    const optimizer = createAdaGrad(machine, { rate: rate / norm, interceptRate: rate, peaks });
+    const penalties = {
+      factors: (lambda * (0.5 * norm * Math.sqrt(totalWeight) + 4 * norm ** 2)) / totalWeight,
+      weight: (4 * lambda) / totalWeight,
+    };
     const losses = [...rows, ...rows].map(({ x, y, w }) => {
       const [entries, weight] = [[...x.entries()], (w * rows.length) / totalWeight];
       const { loss, residuals } = measureLoss(
@@ -192,20 +193,11 @@ for (const classes of [0, 2, 3]) {
         scoreByPairs(machine, entries),
         (y - mean) / deviation,
       );
-      const strength =
-        (lambda * Math.sqrt(dot(residuals, residuals) / residuals.length)) / totalWeight;
-      const gradient = embeddings.map(
-        (value, at) =>
-          weight * dot(residuals, differentiateScores(machine, entries, at)) +
-          strength * (at % (rank + 1) < rank ? factorPenalty : weightPenalty) * value,
-      );
-      gradient.forEach(
-        (g, at) => (embeddings[at]! -= ((rate / norm) * g) / Math.sqrt((squares[at]! += g * g))),
-      );
-      residuals.forEach(
-        (r, k) =>
-          (intercept[k]! -=
-            (rate * weight * r) / Math.sqrt((interceptSquares[k]! += (weight * r) ** 2))),
+      const noise = Math.sqrt(dot(residuals, residuals) / residuals.length);
+      optimizer.step(
+        entries,
+        residuals.map((residual) => weight * residual),
+        () => ({ factors: noise * penalties.factors, weight: noise * penalties.weight }),
       );
       return deviation ** 2 * loss;
     });

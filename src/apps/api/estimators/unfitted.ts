@@ -5,7 +5,7 @@ import { throwConfigError } from '../../../base/errors.ts';
 const methods =
   /^(predict\w*|transform(One)?|inverseTransform|decisionFunction|score|report|save|explain|shapValues|recommend|similarItems)$/;
 const attributes =
-  /^(coef|intercept|classes|featureImportances|clusterCenters|labels|inertia|components|explainedVariance(Ratio)?|best(Params|Score|Estimator|Iteration)|cvResults|[a-z]\w*_)$/;
+  /^(coef|intercept|classes|featureImportances|clusterCenters|labels|inertia|components|factors|explainedVariance(Ratio)?|best(Params|Score|Estimator|Iteration)|cvResults|[a-z]\w*_)$/;
 
 /** The prototype of estimators. It is a proxy so that `'predict' in estimator` stays false, and assignments work. */
 export const unfittedPrototype: object = new Proxy(

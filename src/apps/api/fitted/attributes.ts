@@ -5,6 +5,7 @@ import { sumBy, upTo } from '../../../base/lists.ts';
 import { sourceColumnName } from '../../../engine/dataset/schema.ts';
 import { listFields, type ColumnMetadata } from '../../../models/explain/fields.ts';
 import { sumSplitGains } from '../../../models/explain/split-gains.ts';
+import type { FmFacts } from '../../../models/factors/fm/stored.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { readFloatTensor, type Fitted } from './fitted.ts';
 
@@ -76,6 +77,22 @@ export const readCoefficients = cachePerModel((fitted): number[][] => {
   ];
   const outputs = weights.length / length;
   return upTo(outputs).map((k) => Array.from({ length }, (_, j) => weights[j * outputs + k]!));
+});
+
+/** Columns × (outputs · rank), in the units of the input and of the label. */
+export const readFactors = cachePerModel((fitted): Float32Array[] => {
+  if (fitted.model !== 'fm')
+    throwMissingMember(fitted, 'factors', 'they belong to factorization machines');
+  const { features, rank, scale, deviation } = fitted.facts as FmFacts;
+  const [embeddings, scales] = ['embeddings', 'scales'].map((name) =>
+    readFloatTensor(fitted, name),
+  );
+  const width = (embeddings!.length / features / (rank + 1)) * rank;
+  const factors = new Float32Array(features * width).map((_, i) => {
+    const unit = scale * (scales?.[Math.floor(i / width)] ?? 1) * Math.sqrt(deviation);
+    return unit * embeddings![i + Math.floor(i / rank)]!;
+  });
+  return upTo(features).map((j) => factors.subarray(j * width, (j + 1) * width));
 });
 
 export const countIterations = ({ summary }: Fitted): number => summary.passes;

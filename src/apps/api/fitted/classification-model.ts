@@ -30,6 +30,7 @@ import {
   isLinear,
   listFeatureNames,
   readCoefficients,
+  readFactors,
   readOobScore,
   throwMissingMember,
 } from './attributes.ts';
@@ -85,6 +86,15 @@ export class ClassificationModel<L extends ClassLabel = Label> {
    */
   get coef(): number[][] {
     return readCoefficients(this.#predictor.fitted);
+  }
+
+  /**
+   * The factors of a factorization machine: `nComponents` numbers for each of `columns`, or with more than two classes that many
+   * for each class in turn. The dot product of two columns' factors is the coefficient of their product in the score.
+   * @throws ERR_CONFIG for other models
+   */
+  get factors(): Float32Array[] {
+    return readFactors(this.#predictor.fitted);
   }
 
   /** @deprecated Use `coef`. This is its transpose in one array, and empty for a model that is not linear. */

@@ -24,6 +24,7 @@ import {
   findBestIteration,
   listFeatureNames,
   readCoefficients,
+  readFactors,
   readOobScore,
 } from './attributes.ts';
 import {
@@ -62,6 +63,14 @@ export class RegressionModel {
   /** The coefficients of a linear model, one for each of `columns`. @throws ERR_CONFIG for a model that is not linear */
   get coef(): number[] {
     return readCoefficients(this.#predictor.fitted)[0]!;
+  }
+
+  /**
+   * The factors of a factorization machine: `nComponents` numbers for each of `columns`. The dot product of two columns'
+   * factors is the coefficient of their product. @throws ERR_CONFIG for other models
+   */
+  get factors(): Float32Array[] {
+    return readFactors(this.#predictor.fitted);
   }
 
   /** @deprecated Use `coef`. This is a typed array, and empty for a model that is not linear. */

@@ -16,6 +16,7 @@ import { arrangeRows } from '../../trees/arrange.ts';
 import type { FeatureCounts } from './counts.ts';
 import { expandTables } from './expand.ts';
 import { planLayout, type SavedRows } from './layout.ts';
+import { migrateCheckpoint } from './migrate.ts';
 import {
   chooseBatchSize,
   chooseHeldOut,
@@ -102,7 +103,7 @@ async function runEpochs(session: Session, request: FmRequest, data: Samples, op
   };
   const parallelism = await chooseParallelism(session, request);
   const runOptions = { data, options, seed, audit, policy, stalenessCap, onEvent, ...parallelism };
-  const result = await run(session, fmProgram, runOptions);
+  const result = await run(await migrateCheckpoint(session, data, options), fmProgram, runOptions);
   const read = createTableReader(session, result);
   const passes = readPassCount(read);
   const [last = {}, before] = [passes, passes - 1].map((pass) => readPassTotals(read, pass));
