@@ -1,7 +1,7 @@
 // Private copies of the rows that a push changes in place, and the reducer that merges the differences of many such pushes.
 import { hsum } from '../simd';
 import { item, probe, setItem } from './lists';
-import { AGREEMENT_GAIN, maskLastGroup, NORM_DECAY } from './replicas';
+import { AGREEMENT_GAIN, maskLastGroup, MOMENTUM, NORM_DECAY } from './replicas';
 
 /**
  * Writes the position of each of `rows` in `distinct` to `out`, which may be `rows`. `distinct` has `known` rows, and gets
@@ -33,23 +33,28 @@ export function edits_subtract(count: i32, rowBytes: i32, rows: usize, copies: u
 }
 
 /**
- * A reducer with the rule of `replica_merge`, without momentum: after any of a clock's deltas d, a row has moved by Σd · min(1, gain · Σ‖d‖² / ‖Σd‖²).
- * Its norms are pooled over its recent clocks instead of over other rows, so the result does not depend on who owns them.
- * The state of a row: { clock + 1, factor, Σ‖d‖², ‖Σd‖² of earlier clocks }, then Σd. Returns −1, or a row that is not finite.
+ * A reducer with the rule of `replica_merge`, which holds after each of a clock's deltas d. Every row has a history and is a pool
+ * of its own, so the result does not depend on who owns them.
+ * The state of a row: { clock + 1, factor, Σ‖d‖², ‖Σd‖² of earlier clocks }, then Σd, then its previous step.
+ * Returns −1, or a row that is not finite.
  */
 export function rows_add_adaptive(
   clock: i32, values: i32, accumulators: i32, count: i32, rowBytes: i32, rows: usize, deltas: usize, base: usize, states: usize,
 ): i32 {
   const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values), zero = f32x4.splat(0);
   for (let i = 0; i < count; i++, deltas += rowBytes) {
-    const row = base + <usize>item(rows, i) * <usize>rowBytes, state = states + <usize>item(rows, i) * <usize>(rowBytes + 16), sum = state + 16;
+    const row = base + <usize>item(rows, i) * <usize>rowBytes, state = states + <usize>item(rows, i) * <usize>(16 + 2 * rowBytes);
+    const sum = state + 16, previous = sum + rowBytes;
     if (load<i32>(state) != clock + 1) {
+      const scale = f32x4.splat(load<f32>(state, 4)), momentum = f32x4.splat(MOMENTUM * (1 - load<f32>(state, 4)));
       let norm = zero;
       for (let at: usize = 0; at <= last; at += 16) {
         norm = f32x4.add(norm, f32x4.mul(v128.load(sum + at), v128.load(sum + at)));
+        v128.store(previous + at, f32x4.add(f32x4.mul(scale, v128.load(sum + at)), f32x4.mul(momentum, v128.load(previous + at))));
         v128.store(sum + at, zero);
       }
       store<i32>(state, clock + 1);
+      store<f32>(state, 1, 4);
       store<f32>(state, NORM_DECAY * load<f32>(state, 8), 8);
       store<f32>(state, NORM_DECAY * (load<f32>(state, 12) + hsum(norm)), 12);
     }
@@ -66,7 +71,8 @@ export function rows_add_adaptive(
     store<f32>(state, squares, 8);
     for (let at: usize = 0; at <= last; at += 16) {
       const delta = at == last ? v128.and(v128.load(deltas + at), mask) : v128.load(deltas + at), before = v128.load(sum + at);
-      const next = f32x4.add(v128.load(row + at), f32x4.add(f32x4.mul(now, delta), f32x4.mul(change, before)));
+      const revised = f32x4.sub(before, f32x4.mul(f32x4.splat(MOMENTUM), v128.load(previous + at)));
+      const next = f32x4.add(v128.load(row + at), f32x4.add(f32x4.mul(now, delta), f32x4.mul(change, revised)));
       v128.store(sum + at, f32x4.add(before, delta));
       v128.store(row + at, next);
       bad = v128.or(bad, f32x4.sub(next, next));

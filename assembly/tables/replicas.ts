@@ -167,7 +167,7 @@ export const AGREEMENT_GAIN: f32 = 1.2;
 export const NORM_DECAY: f32 = 0.5;
 
 /** The part of a row's previous step that is repeated, if all of its present one is withheld. */
-const MOMENTUM: f32 = 0.7;
+export const MOMENTUM: f32 = 0.7;
 
 /** The most rows that share a factor. */
 const POOL_ROWS = 64;

@@ -45,7 +45,7 @@ export function planReducer(
   if (rule === undefined || rule === 'replace') return undefined;
   const kind = typeof rule === 'object' && 'adaRevision' in rule ? 'adarevision' : optimizer?.kind;
   const optimizerBytes = kind ? countStateBytes(kind, rowBytes) : 0;
-  const stateBytes = rule === 'adaptiveSum' ? 16 + rowBytes : optimizerBytes;
+  const stateBytes = rule === 'adaptiveSum' ? 16 + 2 * rowBytes : optimizerBytes;
   if (stateBytes === 0) return { how: rule, own: ownedRows, state: 0, stateBytes };
   const bytes = (ownedRows.last - ownedRows.first) * stateBytes;
   const at = arena.allocate(bytes);

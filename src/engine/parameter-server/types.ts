@@ -164,7 +164,7 @@ export type CachePlan = {
  *   initialStep / √(1 + Σ squares), and revised for the deltas that others have applied since it was computed
  *   (McMahan & Streeter 2014). Keeps 16 bytes for each parameter next to the table.
  * - `adaptiveSum`: the deltas of a clock are added up if they are independent, and nearly averaged if they are equal. For
- *   deltas that are each the result of many SGD steps. Keeps a second copy of the table.
+ *   deltas that are each the result of many SGD steps. Its state is twice as large as the table.
  * - `kernel`: an export of the program's own kernel module, with the signature
  *   `(count: i32, rowBytes: i32, rows: usize, deltas: usize, base: usize): i32`.
  *   For i < count, the row whose number is the i-th i32 at

@@ -61,7 +61,7 @@ function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOp
   const tableBytes =
     hosts === 1
       ? frequent * rowBytes + rareBytes
-      : 2 * (replicated * rowBytes + rareBytes) + (3 * (frequent - replicated) * rowBytes) / hosts;
+      : 2 * (replicated * rowBytes + rareBytes) + (4 * (frequent - replicated) * rowBytes) / hosts;
   const copiedBytes = 2 * Math.min(countBatchEntries(data, options), threads * frequent) * rowBytes;
   const modelRows = shardsModel(data, options, hosts) ? columns / hosts : columns;
   const modelBytes = 4 * modelRows * countOutputs(data) * (options.nComponents + 1);
