@@ -155,9 +155,12 @@ export class ReplicaNode {
     this.#outbox.send(to, { header, payload: retainPayload(payload) });
   }
 
+  /** Called only after the workers have finished the round's clock: by then they have announced a barrier that follows it. */
   #listChunks(round: number): readonly Chunk[] {
     const { clocks, size: hosts } = this.#cluster;
-    const chunks = this.#rounds.get(round) ?? planRound({ ...this.#plan, clocks, hosts }, round);
+    const barrier = this.#actor.control.barrierClock();
+    const chunks =
+      this.#rounds.get(round) ?? planRound({ ...this.#plan, clocks, hosts, barrier }, round);
     this.#rounds.set(round, chunks);
     return chunks;
   }

@@ -42,7 +42,10 @@ export const controlLine = {
   lock: 3,
   /** Number of workers that have filled their share of the tables with initial values. */
   initialized: 4,
-  /** Clocks of the other hosts that this host's shard contains. Cell 1: applied rounds of the replicated tables. */
+  /**
+   * Clocks of the other hosts that this host's shard contains. Cell 1: applied rounds of the replicated tables. Cell 2: the
+   * latest barrier that a worker has announced to them.
+   */
   shardClock: 5,
   /**
    * Exit code of the request to end the run early; cell 1: the clock after which a data-parallel run then ends;

@@ -49,7 +49,7 @@ function reset(i32: Int32Array): void {
   for (const line of [shardClock, initialized, lock, bounds, awaited, met])
     clear(controlIndex(line));
   clear(controlIndex(met, 1));
-  clear(controlIndex(shardClock, 1));
+  for (const cell of [1, 2]) clear(controlIndex(shardClock, cell));
   for (const cell of [stopCell, endingCell, lastClockCell, endedCell]) clear(cell);
   for (const cell of [listeningCell, reportedCell, dueCell, arrivalsCell, unreportedCell])
     clear(cell);
@@ -200,6 +200,9 @@ function createRemoteClocks(i32: Int32Array) {
     /** How many rounds of the replicated tables this host has applied. */
     replicaClock: () => Atomics.load(i32, controlIndex(shardClock, 1)),
     setReplicaClock: (clock: number) => void Atomics.store(i32, controlIndex(shardClock, 1), clock),
+    /** The latest barrier. No worker passes it until its round has been applied, so one cell is enough. */
+    barrierClock: () => Atomics.load(i32, controlIndex(shardClock, 2)),
+    setBarrierClock: (clock: number) => void Atomics.store(i32, controlIndex(shardClock, 2), clock),
     /** How many clocks of the other hosts are included in the cached rows of `table`. */
     tableClock: (table: number) => Atomics.load(i32, wordIndex(tableClocks, table)),
     setTableClock: (table: number, clock: number) =>

@@ -227,6 +227,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
       if (partitions.last > partitions.first) pusher.updateLedger();
       busyMs = nowMs() - startMs - waitedMs;
       gate.recordClockTimes(clock, { waitedMs, busyMs });
+      gate.announceBarrier(clock + 1);
       isReady = yield* endClock(clock);
       pusher.createdTables.check(clock);
     }

@@ -36,6 +36,8 @@ export type Gate = {
   fetchedClock(table: TablePlan, reads: Reads): number | undefined;
   /** True if the pushes of `clock` see all clocks before it. */
   isBarrier(clock: number): boolean;
+  /** If `clock` is a barrier, makes the round before it exchange all replicated rows. Call it before that round's clock ends. */
+  announceBarrier(clock: number): void;
   /** Lets fetched rows leave the cache, once the push has its copy of them. */
   release(): void;
   /** Reports the times of a clock, for an adaptive bound. */
@@ -247,6 +249,10 @@ export function createGate(actor: ProgramActorContext): Gate {
       return Math.min(control.minClock(), control.shardClock(), replicaClock(), ...cached);
     },
     isBarrier,
+    announceBarrier(clock) {
+      if (cluster?.replication && clock < cluster.clocks && isBarrier(clock))
+        control.setBarrierClock(clock);
+    },
     recordClockTimes: bound.finished,
   };
 }

@@ -1,7 +1,7 @@
 // Which rows of the replicated tables hosts exchange after each clock. Every host computes the same, so no row numbers are sent.
 //
 // A table's rows are ordered by descending use, and a frequency class is a range of that order. After each clock one of `period`
-// slices of a class is due, and after the last clock of a pass all of it. Workers may begin `lag` more clocks meanwhile:
+// slices of a class is due, and before a new pass or a barrier all of it. Workers may begin `lag` more clocks meanwhile:
 //
 //   update in clock u ──▶ round u + period − 1 at the latest ──▶ applied before clock u + period + lag begins
 import { limits } from '../../../base/limits.ts';
@@ -31,6 +31,8 @@ export type RoundSchedule = {
   /** The clocks of the run, unless it ends early: that happens only after a pass. */
   readonly clocks: number;
   readonly hosts: number;
+  /** A clock whose reads see all earlier clocks. */
+  readonly barrier?: number;
 };
 
 /** `count` positions of a table's order, from `first` on. */
@@ -63,9 +65,9 @@ export function groupClasses(
 }
 
 function listDueRows({ classes }: ExchangedTable, schedule: RoundSchedule, round: number) {
-  const { passClocks, clocks } = schedule;
+  const { passClocks, clocks, barrier } = schedule;
   const step = round % passClocks;
-  if (step === passClocks - 1 || round === clocks - 1)
+  if (step === passClocks - 1 || round + 1 === clocks || round + 1 === barrier)
     return [{ first: 0, last: classes.at(-1)!.last }];
   return classes
     .filter(({ period }) => period < passClocks)
