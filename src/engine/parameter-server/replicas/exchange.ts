@@ -13,7 +13,7 @@ export type ExchangeConfig = {
   readonly size: number;
   /** The clock at which the run starts or resumes. */
   readonly firstClock: number;
-  /** The most chunks that a host has sent but not yet applied. It bounds all queues. */
+  /** A host sends only so many chunks from its first unapplied one on. Owners alternate, so this bounds each link's queue. */
   readonly window: number;
   countChunks(round: number): number;
 };
@@ -38,7 +38,8 @@ export class ReplicaExchange {
   #hostClock: number;
   #round: number;
   #packed = 0;
-  #applied = 0;
+  /** Chunks that were sent but not yet applied, in ascending order. */
+  readonly #unapplied = new Set<number>();
 
   constructor(config: ExchangeConfig) {
     this.#config = config;
@@ -51,7 +52,7 @@ export class ReplicaExchange {
   }
 
   toString(): string {
-    return `round ${this.#round}, ${this.#packed} chunks sent, ${this.#applied} applied`;
+    return `round ${this.#round}, ${this.#packed} chunks sent, ${this.#unapplied.size} not applied`;
   }
 
   step(input: ExchangeInput): readonly ExchangeOutput[] {
@@ -60,10 +61,12 @@ export class ReplicaExchange {
     else if (input.kind === 'deltas') this.#countDeltas(input, outputs);
     else this.#apply(input, outputs);
     const { rank, size, window } = this.#config;
-    while (this.#round < this.#hostClock && this.#packed - this.#applied < window) {
+    while (this.#round < this.#hostClock) {
       const round = this.#round;
-      if (this.#packed === this.#config.countChunks(round)) break;
+      const [oldest = this.#packed] = this.#unapplied;
+      if (this.#packed === Math.min(oldest + window, this.#config.countChunks(round))) break;
       const chunk = this.#packed++;
+      this.#unapplied.add(chunk);
       const owner = findChunkOwner(chunk, size);
       outputs.push({ kind: 'pack', round, chunk, owner });
       if (owner === rank) this.#countDeltas({ round, chunk }, outputs);
@@ -83,11 +86,12 @@ export class ReplicaExchange {
   }
 
   #apply({ round, chunk }: ChunkId, outputs: ExchangeOutput[]): void {
-    assert(round === this.#round && chunk < this.#packed, "a merged chunk has this host's deltas");
+    const wasSent = round === this.#round && this.#unapplied.delete(chunk);
+    assert(wasSent, "a merged chunk has this host's deltas");
     outputs.push({ kind: 'apply', round, chunk });
-    if (++this.#applied < this.#config.countChunks(round)) return;
+    if (this.#unapplied.size > 0 || this.#packed < this.#config.countChunks(round)) return;
     this.#round += 1;
-    this.#packed = this.#applied = 0;
+    this.#packed = 0;
     this.#arrived = [this.#arrived[1]!, new Map()];
     outputs.push({ kind: 'advance', clock: this.#round });
   }
