@@ -357,6 +357,12 @@ function keepSavedRows(spec: TableSpec, resume: Snapshot | undefined): TableSpec
   return { ...spec, rows: Math.max(spec.rows, Math.floor(bytes / align(4 * spec.columns, 16))) };
 }
 
+/** An explicit staleness also caps a replicated table that declares a larger one. */
+function capStaleness(spec: TableSpec, cap = Infinity): TableSpec {
+  const isAbove = spec?.access === 'replicated' && (spec.staleness ?? 0) > cap;
+  return isAbove ? { ...spec, staleness: cap } : spec;
+}
+
 /** @throws ERR_CONFIG if there are too many partitions, or too few for a user's data-parallel program */
 function checkPartitions(
   program: AnyProgram,
@@ -516,7 +522,9 @@ function allocatePlan(
   checkPartitions(program, request.program, setup);
   const call = createProgramCaller(program);
   const declared = call('tables', () => requireList(program.tables(setup), 'tables'));
-  const specs = declared.map((spec) => keepSavedRows(spec, request.resume));
+  const specs = declared.map((spec) =>
+    capStaleness(keepSavedRows(spec, request.resume), request.stalenessCap),
+  );
   if (request.audit && program.schedule === undefined)
     specs.push(ledgerSpec(total, specs, request.policy));
   const isSharded = topology !== undefined && program.schedule === undefined;
