@@ -31,6 +31,7 @@ export type ClusterRun = {
   readonly slowRank?: number;
   readonly encoding?: 'full' | 'f16' | 'bf16';
   readonly audit?: boolean;
+  readonly check?: boolean;
   readonly more?: Partial<SimulatedHostOptions>;
 };
 
@@ -77,6 +78,7 @@ export function tryCluster(program: AnyProgram, run: ClusterRun): ClusterResult 
           data: noData,
           seed,
           audit: run.audit ?? true,
+          check: run.check ?? false,
           partitions: run.partitions ?? threads * size,
           policy: { consistency, staleness },
         },
