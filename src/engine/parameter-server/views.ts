@@ -262,6 +262,13 @@ function createInPlaceWrites(
   };
 }
 
+function checkRead(table: TablePlan, row: number, readable: number): void {
+  checkRow(table, row);
+  if (row < readable) return;
+  const rule = `table "${table.name}" with access "${table.access}" gives a push ${readable} rows`;
+  throw new SystemError('ERR_PROGRAM', `${rule}, get names ${row}`);
+}
+
 /** A view over one table. `isCustom`: the program is a user's, not built in. `locate`: absent outside pushes. */
 export function createTableView(
   arena: Arena,
@@ -281,25 +288,19 @@ export function createTableView(
     if (table.isInPlace) throw replicatedAccessError(table, 'takes no inc');
     return log;
   };
-  const checkRead = (row: number) => {
-    checkRow(table, row);
-    if (row < readable) return;
-    const rule = `table "${table.name}" with access "${table.access}" gives a push ${readable} rows`;
-    throw new SystemError('ERR_PROGRAM', `${rule}, get names ${row}`);
-  };
   const rowId = (index: number): number =>
     list === undefined ? index : (arena.i32[list / 4 + index] ?? 0);
   const inPlace = createInPlaceWrites(arena, kernels, table, locate);
   const get = (row: number): Float32Array | Int32Array => {
     checkLayout(table, 'dense', 'get', 'getSparse');
     if (table.isInPlace) return inPlace.edit(row).slice();
-    checkRead(row);
+    checkRead(table, row, readable);
     const from = (at + row * rowBytes) / 4;
     return words.slice(from, from + columns);
   };
   const getSparse = (row: number): Entries => {
     checkLayout(table, 'sparse', 'getSparse', 'get');
-    checkRead(row);
+    checkRead(table, row, readable);
     const located = locateSparseRow(arena, { ...table, at }, row);
     const slice = (view: Float32Array | Int32Array, from: number) =>
       view.slice(from / 4, from / 4 + located.count);

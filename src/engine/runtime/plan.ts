@@ -496,6 +496,23 @@ const listUnfilled = (specs: readonly TableSpec[]): readonly number[] =>
     (access === 'rows' || access === 'replicated') && typeof initial === 'object' ? [id] : [],
   );
 
+/** The tables of a run: those that the program declares, fitted to the request, and the ledger of an audit. */
+function completeSpecs(
+  declared: readonly TableSpec[],
+  { resume, stalenessCap, audit, policy }: RunRequest,
+  { program, workers }: { readonly program: AnyProgram; readonly workers: number },
+): readonly TableSpec[] {
+  const specs = declared.map((spec) => capStaleness(keepSavedRows(spec, resume), stalenessCap));
+  const hasLedger = audit && program.schedule === undefined;
+  return hasLedger ? [...specs, ledgerSpec(workers, specs, policy)] : specs;
+}
+
+type AllocatedPlan = {
+  readonly plan: RunPlan;
+  readonly specs: readonly TableSpec[];
+  readonly setup: Setup<unknown>;
+};
+
 /** Allocates tables, buffers and logs in the arena and writes down where they are. */
 function allocatePlan(
   arena: Arena,
@@ -503,11 +520,7 @@ function allocatePlan(
   request: RunRequest,
   threads: number,
   topology: ClusterInfo | undefined,
-): {
-  readonly plan: RunPlan;
-  readonly specs: readonly TableSpec[];
-  readonly setup: Setup<unknown>;
-} {
+): AllocatedPlan {
   const { options, data, seed } = request;
   const workers = topology === undefined ? (request.workers ?? threads) : threads;
   const total = topology?.threads.reduce((sum, each) => sum + each, 0) ?? workers;
@@ -522,11 +535,7 @@ function allocatePlan(
   checkPartitions(program, request.program, setup);
   const call = createProgramCaller(program);
   const declared = call('tables', () => requireList(program.tables(setup), 'tables'));
-  const specs = declared.map((spec) =>
-    capStaleness(keepSavedRows(spec, request.resume), request.stalenessCap),
-  );
-  if (request.audit && program.schedule === undefined)
-    specs.push(ledgerSpec(total, specs, request.policy));
+  const specs = completeSpecs(declared, request, { program, workers: total });
   const isSharded = topology !== undefined && program.schedule === undefined;
   const programArena = selectArena(arena, request.check);
   const tables = planTables(programArena, specs, request.policy, (rows) =>

@@ -92,7 +92,7 @@ export class ReplicaExchange {
     if (this.#unapplied.size > 0 || this.#packed < this.#config.countChunks(round)) return;
     this.#round += 1;
     this.#packed = 0;
-    this.#arrived = [this.#arrived[1]!, new Map()];
+    this.#arrived = [this.#arrived[1]!, new Map<number, number>()];
     outputs.push({ kind: 'advance', clock: this.#round });
   }
 }
