@@ -2,11 +2,10 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { floats, integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
-import { newCell, applyDelta } from '../oracle/reducers.ts';
-import type { Reducer } from '../../src/engine/parameter-server/types.ts';
+import { newCell, applyDelta, type CellReducer } from '../oracle/reducers.ts';
 
 const rows = 9;
-const cases: readonly (readonly [string, Reducer])[] = [
+const cases: readonly (readonly [string, CellReducer])[] = [
   ['rows_add_nonnegative', 'nonnegative'],
   ['rows_add_shrunk', { softThreshold: 0.125 }],
   ['rows_add_revised', { adaRevision: { initialStep: 0.5 } }],

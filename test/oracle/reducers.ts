@@ -1,6 +1,9 @@
 // Reducers in plain arithmetic, rounded to f32 where the kernels round.
 import type { Reducer } from '../../src/engine/parameter-server/types.ts';
 
+/** The reducers that treat each parameter by itself. */
+export type CellReducer = Exclude<Reducer, 'adaptiveSum'>;
+
 const f32 = Math.fround;
 
 /** One parameter: its value, and the state of AdaptiveRevision for it. */
@@ -9,7 +12,7 @@ export const newCell = (): Cell => ({ value: 0, sum: 0, old: 0, z: 0, most: 0 })
 
 /** Takes one delta into a row; `fresh`: it is the row's first of its clock. */
 export function applyDelta(
-  how: Reducer | undefined,
+  how: CellReducer | undefined,
   row: Cell[],
   delta: ArrayLike<number>,
   fresh: boolean,

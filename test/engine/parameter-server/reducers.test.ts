@@ -12,21 +12,21 @@ import { packLog } from '../../../src/engine/parameter-server/wire/values.ts';
 import { denseRow, runCluster, findTable, tryCluster } from '../../helpers/cluster.ts';
 import { importProgram, request, withHost } from '../../helpers/hosts.ts';
 import { anyNumbers, createBench, randomLog, readTable } from '../../helpers/wire.ts';
-import { newCell, applyDelta } from '../../oracle/reducers.ts';
+import { newCell, applyDelta, type CellReducer } from '../../oracle/reducers.ts';
 import { incsOf, program, shape } from '../../programs/reducing-program.ts';
-import type { TableSpec, Reducer } from '../../../src/engine/parameter-server/types.ts';
+import type { TableSpec } from '../../../src/engine/parameter-server/types.ts';
 import { fuzz } from '../../helpers/fuzz.ts';
 
 const clocks = 9;
-const reducers: readonly Reducer[] = [
+const reducers: readonly CellReducer[] = [
   'nonnegative',
   { softThreshold: 0.05 },
   { adaRevision: { initialStep: 0.3 } },
 ];
-const formatReducer = (reducer: Reducer) => JSON.stringify(reducer).replaceAll('"', '');
+const formatReducer = (reducer: CellReducer) => JSON.stringify(reducer).replaceAll('"', '');
 
 /** The table after a run whose clocks are folded in partition order. */
-function expectedTable(reducer: Reducer, partitions: number): number[][] {
+function expectedTable(reducer: CellReducer, partitions: number): number[][] {
   const table = Array.from({ length: shape.rows }, () =>
     Array.from({ length: shape.columns }, newCell),
   );
