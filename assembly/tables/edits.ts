@@ -77,7 +77,11 @@ export function rows_add_adaptive(
       v128.store(row + at, next);
       bad = v128.or(bad, f32x4.sub(next, next));
     }
-    for (let k = 0, at = <usize>values << 2; k < accumulators; k++, at += 4) store<f32>(row + at, load<f32>(row + at) + load<f32>(deltas + at));
+    for (let k = 0, at = <usize>values << 2; k < accumulators; k++, at += 4) {
+      const total = load<f32>(row + at) + load<f32>(deltas + at);
+      store<f32>(row + at, total);
+      bad = v128.or(bad, f32x4.splat(total - total));
+    }
     if (v128.any_true(bad)) return item(rows, i);
   }
   return -1;

@@ -128,7 +128,8 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
     describeSavedState(actor) !== undefined;
   let isPausing = false;
   // No worker is more than `ahead` + 1 clocks ahead of another.
-  const ahead = readPolicy(plan.tables, plan.policy).staleness;
+  const { lag = 0 } = plan.cluster?.replication ?? {};
+  const ahead = Math.max(lag, readPolicy(plan.tables, plan.policy).staleness);
   return {
     clocks(clock: number): number {
       const isEndRequested = control.endAsked() !== 0;

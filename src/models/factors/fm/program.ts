@@ -66,8 +66,8 @@ function locateEntries(ctx: FmContext, block: CsrBlock) {
   ];
   const lists = [frequent, frequentValues, rare, rareValues, ends] as const;
   kernels.fm_split(rows, rowStart, feature, value, getSettings(ctx).layout.map, ...lists);
-  locateFrequent(ctx, frequent, arena.i32[frequent / 4 - 2]! / 4, frequent + 4 * bytes);
-  ctx.table('rare').locate(rare, arena.i32[frequent / 4 - 1]! / 4, rare);
+  locateFrequent(ctx, frequent, arena.i32[frequent / 4 - 2]! >> 2, frequent + 4 * bytes);
+  ctx.table('rare').locate(rare, arena.i32[frequent / 4 - 1]! >> 2, rare);
   return lists;
 }
 
