@@ -34,7 +34,8 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'net-score': async () => (await import('./nets/predict.ts')).netScore,
   'net-train': async () => (await import('./nets/program.ts')).netTrain,
   'fm-sgd': async () => (await import('./factors/fm/program.ts')).fmProgram,
-  'fm-counts': async () => (await import('./factors/fm/counts.ts')).fmCounts,
+  'feature-counts': async () =>
+    (await import('./core/parallel/feature-counts.ts')).featureCountsProgram,
   'fm-predict': async () => (await import('./factors/fm/predict.ts')).fmPredict,
   dml: async () => (await import('./factors/dml/program.ts')).dmlProgram,
   'factorize-rows': async () => (await import('./factors/factorize/program.ts')).factorizeRows,

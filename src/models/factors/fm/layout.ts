@@ -10,7 +10,7 @@ import { forEachRange, type Steps } from '../../../base/steps.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
-import type { FeatureCounts } from './counts.ts';
+import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import { countReplicatedRows, type FmRequest } from './options.ts';
 import { countOutputs } from './stored.ts';
 

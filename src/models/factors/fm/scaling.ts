@@ -16,7 +16,7 @@ import { readLabels } from '../../core/read-labels.ts';
 import { storeFloats } from '../../core/row-columns.ts';
 import { countWeights, weightOf } from '../../core/sample-weights.ts';
 import { withScaledRows } from '../../linear/shared/scaled-rows.ts';
-import { countFeatures } from './counts.ts';
+import { countFeatures } from '../../core/parallel/feature-counts.ts';
 import type { FmRequest } from './options.ts';
 import type { FmSettings } from './program.ts';
 import type { FmFacts } from './stored.ts';

@@ -3,7 +3,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { getThreadKernels } from '../../../engine/memory/kernels.ts';
 import type { Setup, TableSpec } from '../../../engine/program/program.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
-import type { FeatureCounts } from './counts.ts';
+import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import type { FmLayout, SavedRows } from './layout.ts';
 import { describeRows } from './options.ts';
 import { countOutputs } from './stored.ts';

@@ -13,7 +13,7 @@ import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
 import { createTableReader } from '../../custom/trained-tables.ts';
 import { tensorSize } from '../../store/tensors.ts';
 import { arrangeRows } from '../../trees/arrange.ts';
-import type { FeatureCounts } from './counts.ts';
+import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import { expandTables } from './expand.ts';
 import { planLayout, type SavedRows } from './layout.ts';
 import { migrateCheckpoint } from './migrate.ts';

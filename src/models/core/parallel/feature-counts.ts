@@ -1,5 +1,5 @@
-// Counts the rows in which each feature occurs, and finds its largest value, over all hosts. The tables, the penalties and the
-// step sizes follow from this.
+// Counts the rows in which each feature occurs, and finds its largest value, over all hosts. For `fm`, and for the `uses` of
+// a custom algorithm's replicated tables.
 import { collective } from '../../../base/collective.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
@@ -8,9 +8,9 @@ import { createRowReader, rowIndexBytes, visitRows } from '../../../engine/datas
 import { allocateCleared } from '../../../engine/memory/arena.ts';
 import { defineProgram, type PushContext } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
-import type { Session } from '../../core/model.ts';
-import { localSamples, storageCode, unpackBytes } from '../../core/parallel/rows.ts';
-import { countEntries, run, viewBufferF64 } from '../../core/run.ts';
+import type { Session } from '../model.ts';
+import { localSamples, storageCode, unpackBytes } from './rows.ts';
+import { countEntries, run, viewBufferF64 } from '../run.ts';
 
 export type FeatureCounts = {
   /** Address of an i32 for each feature. */
@@ -46,8 +46,8 @@ function countShare(ctx: PushContext<Options, null>) {
   return { counts, squares };
 }
 
-export const fmCounts = defineProgram<Options, null, null, StepState<null, void>, void>({
-  name: 'fm-counts',
+export const featureCountsProgram = defineProgram<Options, null, null, StepState<null, void>, void>({
+  name: 'feature-counts',
   tables: () => [],
   buffers: ({ data }) => [
     { name: 'directory', bytes: rowIndexBytes(localSamples(data as Samples)) },
@@ -91,7 +91,7 @@ export async function countFeatures(
   const mark = arena.mark();
   const partitions = sumBy(session.world.threads, Number);
   const unsaved = { ...session, checkpointer: undefined, onEvent: () => undefined };
-  const result = await run(unsaved, fmCounts, { data, options, partitions });
+  const result = await run(unsaved, featureCountsProgram, { data, options, partitions });
   const [squares = 0, hasPeaks] = viewBufferF64(session, result, 'squares');
   arena.release(mark);
   if (hasPeaks) await reducePeaks(session, options.peaks, data.columns);
