@@ -238,6 +238,8 @@ export type Samples = LabelScaling & {
   readonly files?: readonly string[];
   /** The rows of `files`, by partition. Set if the program lets the runtime distribute them. */
   readonly loaded?: readonly LoadedPart[];
+  /** What the program's `prepare` has computed from all rows of `files`. */
+  readonly metadata?: unknown;
 };
 
 /** Default fields of `Samples`, which most formats do not set. */
