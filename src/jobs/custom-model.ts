@@ -31,6 +31,7 @@ import {
   runProgramReader,
   type ProgramWithOrigin,
 } from './custom-runs.ts';
+import { addFeatureUses } from './custom-uses.ts';
 import {
   warnAboutLabels,
   warnAboutRun,
@@ -59,6 +60,16 @@ function applyWarmStart(
   return withInitialRows(program, Object.fromEntries(initializers));
 }
 
+/** A warm start copies rows by their numbers, which may mean something else with other metadata. */
+function warnAboutMetadata({ warn }: Session, data: Dataset, from: TrainedModel | undefined): void {
+  const saved = from?.facts['programMetadata'];
+  if (saved === undefined || JSON.stringify(saved) === JSON.stringify((data as Samples).metadata))
+    return;
+  warn(
+    "prepare's metadata differs from that of the warm start: its table rows may not match the data",
+  );
+}
+
 /** Fills in defaults if the program declares options; otherwise returns `values` unchanged. */
 function resolveOptions({ program }: ProgramWithOrigin, values: ModelOptions): ModelOptions {
   const { options } = getDeclaration(program);
@@ -83,24 +94,28 @@ async function runProgram(
   const checkpointing = await createCheckpointHooks(session, program);
   const partitions = request.partitions ?? defaultPartitionCount(session.world);
   const data = readsOwnFiles(request.data)
-    ? await runProgramReader(session, custom, { data: request.data, partitions })
+    ? await runProgramReader(session, custom, {
+        data: request.data,
+        partitions,
+        programOptions: options,
+      })
     : request.data;
+  warnAboutMetadata(session, data, request.from);
+  const setup = { data, seed, partitions, options: { ...options, passes, tolerance } };
+  const counted = await addFeatureUses(session, program, setup);
   let last: Readonly<Record<string, number>> = {};
   const run = await withDivergenceHint(request.options, () =>
     runWithCheckpoints(
       session,
-      applyWarmStart(session, program, request),
+      applyWarmStart(session, counted, request),
       {
         program: origin.source,
         userKernels: origin.userKernels,
         canary: undefined,
-        data,
+        ...setup,
         policy,
         stalenessCap: request.stalenessCap,
-        seed,
         audit,
-        partitions,
-        options: { ...options, passes, tolerance },
         ...checkpointing.request,
       },
       {
@@ -147,11 +162,18 @@ async function train(
   const earlyReason = findUnscoredReason(custom, isSharded);
   if (test !== undefined && earlyReason !== undefined) session.warn(earlyReason);
   const { run, metrics, ...end } = await runProgram(session, custom, { request, options });
+  const { metadata } = run.plan.data as Samples;
   await runCooperatively(warnAboutRun(session, run), session.signal);
   const tables = await runCooperatively(tablesToTensors(session, run), session.signal);
   const trained = {
     model: resolveName(custom),
-    facts: { ...datasetMetadata(data), options, program: origin.path, programHash: origin.hash },
+    facts: {
+      ...datasetMetadata(data),
+      options,
+      program: origin.path,
+      programHash: origin.hash,
+      ...(metadata !== undefined && { programMetadata: metadata }),
+    },
     tensors: [...tables, ...(data.kind === 'ratings' ? idTensors(data) : [])],
   };
   // Checks again: a table's cacheRows may depend on rows that the program read during the run.

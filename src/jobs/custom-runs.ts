@@ -8,8 +8,9 @@ import { withInitialRows } from '../models/store/initial-rows.ts';
 import type { Session, TrainedModel, TrainOutcome } from '../models/core/model.ts';
 import type { Metrics } from '../models/core/options.ts';
 import type { Predictions } from '../models/core/predictions.ts';
-import { viewBufferF64, lockStep, sumPartitions } from '../models/core/run.ts';
+import { bufferAddress, viewBufferF64, lockStep, sumPartitions } from '../models/core/run.ts';
 import { computeMeanLoss, type CustomProgram } from '../models/custom/define.ts';
+import { metadataBuffer, readMetadata } from '../models/custom/metadata.ts';
 import { partsBuffer, type ReaderOptions } from '../models/custom/reader.ts';
 import { hasProbabilities, scoreSum, type ScorerOptions } from '../models/custom/scorer.ts';
 import { readPassCount, readPassTotals as sumsOf } from '../models/custom/sums.ts';
@@ -70,13 +71,14 @@ const forwardOutput = (session: Session) => ({ onEvent: session.onEvent.bind(ses
 export function runProgramReader(
   session: Session,
   { program, origin }: ProgramWithOrigin,
-  { data, partitions }: { readonly data: Samples; readonly partitions: number },
+  { data, ...run }: { readonly data: Samples } & Omit<ReaderOptions, 'first' | 'last'>,
 ): Promise<Samples> {
   const { reader } = program;
   if (reader === undefined) return Promise.resolve(data);
-  const { world } = session;
+  const { host, world } = session;
+  const { partitions } = run;
   const options: ReaderOptions = {
-    partitions,
+    ...run,
     ...hostPartitionRange(world, partitions, world.rank),
   };
   return collective(world, 'rows', async () => {
@@ -90,7 +92,8 @@ export function runProgramReader(
     const loaded = Array.from({ length: partitions }, (_, part) => {
       return { rows: cells[2 * part]!, at: cells[2 * part + 1]! };
     });
-    return { ...data, loaded, rows: loaded.reduce((sum, { rows }) => sum + rows, 0) };
+    const metadata = readMetadata(host.arena, bufferAddress(done, metadataBuffer));
+    return { ...data, loaded, metadata, rows: loaded.reduce((sum, { rows }) => sum + rows, 0) };
   });
 }
 
@@ -184,6 +187,10 @@ export function summarizeRun(
   const passes = readPassCount(read);
   const [now = {}, before] = [0, 1].map((back) => sumsOf(read, passes - back));
   const objective = computeMeanLoss(now) ?? NaN;
+  if (now['loss'] === 0 && now['rows'] === 0) {
+    const problem = 'the objective is loss / rows, but ctx.sum counted no rows in the last pass';
+    throw new SystemError('ERR_NOT_FINITE', `${problem}: train on more data`);
+  }
   if (now['loss'] !== undefined && !Number.isFinite(objective)) {
     const rule = `the sum of losses must be finite, got ${now['loss']}`;
     throw new SystemError(

@@ -138,6 +138,11 @@ export class ProgramModel {
     return this.summary.metrics;
   }
 
+  /** The `metadata` that the program's `prepare` returned; undefined without it. */
+  get metadata(): unknown {
+    return this.#fitted.facts['programMetadata'];
+  }
+
   /** Labels of the classes, in the order of their indices; empty for a regressor. */
   get classes(): readonly AnyLabel[] {
     const { facts } = this.#fitted;

@@ -5,10 +5,10 @@
 //            all have finished ── totals ──▶ reported, and passed to stop(now, before)
 import { upgradeProgram } from '../../base/compat/programs.ts';
 import { assert } from '../../base/assert.ts';
+import { splitRange } from '../../base/ranges.ts';
 import { countRecords, type Dataset, type Labelling } from '../../engine/dataset/dataset.ts';
 import type { Corpus, Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import type { DocumentRow } from '../../engine/dataset/rows/documents.ts';
-import { decodeLoadedRows, selectLoadedParts } from '../../engine/dataset/rows/loaded.ts';
 import type { RatingRow } from '../../engine/dataset/rows/ratings.ts';
 import type { Rows, SampleRow } from '../../engine/dataset/rows/samples.ts';
 import { requireSync, checkFunctions } from '../../engine/program/module.ts';
@@ -29,7 +29,7 @@ import { createCsrReader, type CsrBlock } from './csr-blocks.ts';
 import { createIncrementBuffer } from './increments.ts';
 import { createNamedRows, type NamedRows } from './named-rows.ts';
 import type { Declarations, ProgramOptions } from './options.ts';
-import { createReaderProgram, loadFileRows, type FileShare } from './reader.ts';
+import { checkLoading, createReaderProgram, loadPartitionRows, type Loading } from './reader.ts';
 import { createScorerProgram, type Scoring } from './scorer.ts';
 import { createPassSums, createPushReader, sumsTables, readPassTotals, type Sums } from './sums.ts';
 
@@ -112,23 +112,14 @@ export type Learning<O extends Declarations, State, Data, Row, Local = LocalStat
   stop?(now: Sums, before: Sums): boolean;
 } & Scoring<ProgramOptions<O>, Row>;
 
+/** The data set of a program that reads its files itself. */
+type LoadedData<Metadata> = Omit<Samples, 'metadata'> & { readonly metadata: Metadata };
+
 /** The context for a program that reads its files itself. */
-type LoadedContext<Options, State, Row, Local> = Omit<
-  LearningContext<Options, State, Samples, Local>,
+type LoadedContext<Options, State, Row, Local, Metadata> = Omit<
+  LearningContext<Options, State, LoadedData<Metadata>, Local>,
   'rows'
 > & { rows(): Rows<Row, never> };
-
-/** Functions of a program that reads its files itself. */
-export type Loading<Row> = {
-  /**
-   * Returns the rows of a file: plain data, as a list or one by one with `yield`. Each host calls it once, and the
-   * rows are then distributed over the partitions.
-   *
-   * A function with two parameters reads only a share of the file: share `part` (from 0) of `parts`. It is called for
-   * each partition, on the partition's host, and may return rows of any kind.
-   */
-  load(path: string, share: FileShare): Iterable<Row>;
-};
 
 /** Additional fields of a program in the short form, which describe the model that it trains. */
 export type CustomModel = {
@@ -141,6 +132,8 @@ export type CustomModel = {
   readonly passes: number;
   /** True if the program reads its files itself. */
   readonly loads: boolean;
+  /** True for `reads: 'features'`. */
+  readonly readsFeatures: boolean;
   readonly stop: ((now: Sums, before: Sums) => boolean) | undefined;
   /** Returns a single-pass variant of the program, in which no push sees another push's changes. */
   once(): CustomProgram;
@@ -187,23 +180,20 @@ export const defaultProgramName = 'program';
 
 type Kind = Pick<CustomModel, 'input' | 'labels' | 'shuffle'>;
 /** A program with its types erased. The runtime still passes it the options and data that it declared. */
-type AnyLearning = Learning<Declarations, unknown, Dataset, unknown> & Partial<Loading<unknown>>;
+type AnyLearning = Learning<Declarations, unknown, Dataset, unknown> & Partial<Loading>;
 
-/** The rows of a partition, read by the program's `load`. */
-function loadPartitionRows(
+/** The rows of a push, read by the program's `load`, if a pass has `steps` clocks. */
+function loadPushRows(
   load: NonNullable<AnyLearning['load']>,
   ctx: PushContext<PassOptions, State>,
-  part: number,
+  { partition, clock }: PartitionWork,
+  steps: number,
 ): Rows<unknown, never> {
   const { loaded } = ctx.state;
-  const { files = [], loaded: shared } = ctx.data as Samples;
-  const { arena, partitions } = ctx;
-  const read = () =>
-    shared === undefined
-      ? files.flatMap((path) => [...loadFileRows(load, path, { part, parts: partitions })])
-      : decodeLoadedRows(arena, selectLoadedParts(shared, partitions, part));
-  const rows = loaded.get(part) ?? read();
-  loaded.set(part, rows);
+  const all = loaded.get(partition) ?? loadPartitionRows(load, ctx, partition);
+  loaded.set(partition, all);
+  const { first, last } = splitRange(all.length, steps, clock % steps);
+  const rows = steps === 1 ? all : all.slice(first, last);
   return { count: rows.length, blocks: [], [Symbol.iterator]: () => rows[Symbol.iterator]() };
 }
 
@@ -251,7 +241,9 @@ function createUserContext(
     },
     sum: (values) => sums.add(partition, values),
     table: (name) => increments.table(ctx.table(name), tables, name),
-    ...(load !== undefined && { rows: () => loadPartitionRows(load, ctx, partition) as never }),
+    ...(load !== undefined && {
+      rows: () => loadPushRows(load, ctx, work, countSteps(ctx)) as never,
+    }),
   };
 }
 
@@ -366,18 +358,21 @@ const isReplicated = ({ access }: TableSpec) => access === 'replicated';
 const define = (kind: Kind, program: object) => buildProgram(kind, upgradeProgram(program));
 
 function buildProgram(kind: Kind, program: object): CustomProgram {
-  const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'local'];
+  const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'prepare', 'local'];
   const readsFeatures =
     kind.input === 'samples' &&
     !('load' in program) &&
     Reflect.get(program, 'reads') === 'features';
   checkFunctions(program, readsFeatures ? names : [...names, 'reads'], 2);
   const definition = program as AnyLearning;
+  checkLoading(definition);
   const { name = defaultProgramName, options = {}, batch, stop, predict, load } = definition;
   const { maxIter: passes = stop === undefined ? 10 : 100 } = definition;
   const countSteps = (setup: Setup<PassOptions>): number => {
     const rows = typeof batch === 'function' ? batch(setup) : batch;
     if (rows === undefined) return 1;
+    if (rows === 0 || Number.isNaN(Number(rows)))
+      throw new SystemError('ERR_PROGRAM', `batch must be a number of rows above 0, got ${rows}`);
     return Math.max(1, Math.ceil(countRecords(setup.data) / setup.partitions / rows));
   };
   const countPasses = ({ options: { passes: requested = passes } }: Setup<PassOptions>) =>
@@ -388,7 +383,7 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
 
   const once = () =>
     buildProgram(kind, { ...program, batch: undefined, stop: undefined, maxIter: 1 });
-  const model = { ...kind, options, passes, stop, loads: load !== undefined, once };
+  const model = { ...kind, options, passes, stop, loads: load !== undefined, readsFeatures, once };
   return {
     name,
     sharded: true,
@@ -423,7 +418,8 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
       state.increments.end();
       if (clock % steps === steps - 1) state.sums.publish(ctx, partition, pass + 1);
     },
-    ...(load !== undefined && load.length < 2 && { reader: createReaderProgram(load) }),
+    ...(load !== undefined &&
+      load.length < 2 && { reader: createReaderProgram({ ...definition, load }) }),
     ...(predict !== undefined && {
       scorer: createScorerProgram(predict as never, definition.probabilities),
     }),
@@ -452,6 +448,7 @@ function buildProgram(kind: Kind, program: object): CustomProgram {
  * `shuffle`: true shuffles the rows once across all partitions and hosts. Steps on a `batch` need it for sorted files.
  *
  * `reads: 'features'`: tables with access `rows` have a row for each feature, and a push reads those of `ctx.batch()`.
+ * A replicated table with a row for each feature has the features' counts as its default `uses`.
  */
 export function defineSamples<
   const O extends Declarations = {},
@@ -488,7 +485,7 @@ export function defineDocuments<
 
 /**
  * A program that reads its files itself: `load` returns the rows of a file, and `ctx.rows()` returns the rows of the
- * push's partition. It can be trained, and evaluates itself.
+ * push. It can be trained, and evaluates itself. `prepare` sees all rows first, for example to build a vocabulary.
  *
  *     load: (path) => readFileSync(path, 'utf8').split('\n'),
  */
@@ -497,17 +494,25 @@ export function defineRows<
   const O extends Declarations = {},
   State = undefined,
   Local extends LocalState = {},
+  Prepared = Row,
+  Metadata = undefined,
 >(
-  program: Omit<
-    Learning<O, State, Samples, Row, Local>,
-    'batch' | 'predict' | 'probabilities' | 'push' | 'reads'
-  > &
-    Loading<Row> & {
+  program: Loading<Row, ProgramOptions<O>, Prepared, Metadata> &
+    Omit<
+      Learning<O, State, LoadedData<Metadata>, Prepared, Local>,
+      'predict' | 'probabilities' | 'push' | 'reads'
+    > & {
       reads?(
-        ctx: Omit<LoadedContext<ProgramOptions<O>, State, Row, Local>, 'sum' | 'table'>,
+        ctx: Omit<
+          LoadedContext<ProgramOptions<O>, State, Prepared, Local, Metadata>,
+          'sum' | 'table'
+        >,
         work: PartitionWork,
       ): NamedRows;
-      push(ctx: LoadedContext<ProgramOptions<O>, State, Row, Local>, work: PartitionWork): void;
+      push(
+        ctx: LoadedContext<ProgramOptions<O>, State, Prepared, Local, Metadata>,
+        work: PartitionWork,
+      ): void;
     },
 ): CustomProgram {
   return define({ input: 'samples', labels: 'none' }, program);

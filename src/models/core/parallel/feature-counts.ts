@@ -46,25 +46,27 @@ function countShare(ctx: PushContext<Options, null>) {
   return { counts, squares };
 }
 
-export const featureCountsProgram = defineProgram<Options, null, null, StepState<null, void>, void>({
-  name: 'feature-counts',
-  tables: () => [],
-  buffers: ({ data }) => [
-    { name: 'directory', bytes: rowIndexBytes(localSamples(data as Samples)) },
-    // Σ x², and the number of kernel calls that found a peak.
-    { name: 'squares', bytes: 16 },
-  ],
-  start: () => null,
-  push(ctx) {
-    const [share, length] = [countShare(ctx), (ctx.data as Samples).columns];
-    const into = ctx.options.counts;
-    ctx.allReduce({ type: 'i32', length, terms: share?.counts, into, sparse: true });
-    ctx.allReduce({ type: 'f64', length: 2, terms: share?.squares, into: ctx.buffer('squares') });
+export const featureCountsProgram = defineProgram<Options, null, null, StepState<null, void>, void>(
+  {
+    name: 'feature-counts',
+    tables: () => [],
+    buffers: ({ data }) => [
+      { name: 'directory', bytes: rowIndexBytes(localSamples(data as Samples)) },
+      // Σ x², and the number of kernel calls that found a peak.
+      { name: 'squares', bytes: 16 },
+    ],
+    start: () => null,
+    push(ctx) {
+      const [share, length] = [countShare(ctx), (ctx.data as Samples).columns];
+      const into = ctx.options.counts;
+      ctx.allReduce({ type: 'i32', length, terms: share?.counts, into, sparse: true });
+      ctx.allReduce({ type: 'f64', length: 2, terms: share?.squares, into: ctx.buffer('squares') });
+    },
+    ...stepwise<Options, null, void>(function* ({ workers }) {
+      yield upTo(workers).map(() => null);
+    }),
   },
-  ...stepwise<Options, null, void>(function* ({ workers }) {
-    yield upTo(workers).map(() => null);
-  }),
-});
+);
 
 /** Replaces the peaks by their maxima over all hosts. */
 async function reducePeaks({ host, world }: Session, at: number, columns: number): Promise<void> {
