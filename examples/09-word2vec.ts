@@ -1,70 +1,145 @@
 // Word vectors by skip-gram with negative sampling (Mikolov et al. 2013): words that occur in similar contexts get
-// similar vectors. Each partition trains a local copy on its documents, and the copies are averaged.
+// similar vectors. A kernel (word2vec.kernel.ts) updates replicated tables in place, with AdaGrad.
 //
-//   max Σ_{word v, context word u} log σ(v·u) + Σ_{k random words} log σ(−v·u_k)
+//   min Σ_{word v, context word u} −log σ(v·u) − Σ_{k random words} log σ(−v·u_k)
 //
-// Uses a custom loader, with one document per line. Prints an objective of about 2.11:
+// Reads one document per line. Prints the last pass's loss per pair, an objective of about 1.96:
 //
 //     perpetuum train build/examples/09-word2vec.js examples/data/sotu.tsv.gz
 import { readFileSync } from 'node:fs';
 import { gunzipSync } from 'node:zlib';
-import { defineRows } from 'perpetuum';
+import { defineRows, SystemError, type ProgramModel } from 'perpetuum';
 
-const [vocabulary, size, window, negative] = [1000, 16, 2, 3];
-/** The documents as word indices, assigned by descending frequency. Rare words are dropped. */
-function load(path: string): Uint16Array[] {
-  const bytes = readFileSync(path);
-  const text = (bytes[0] === 0x1f ? gunzipSync(bytes) : bytes).toString().toLowerCase();
-  const texts = text.split('\n').map((line) => line.match(/[a-z]+/g) ?? []);
-  const counts = new Map<string, number>();
-  for (const word of texts.flat()) counts.set(word, (counts.get(word) ?? 0) + 1);
-  const frequent = [...counts].sort(([a, m], [b, n]) => n - m || (a < b ? -1 : 1));
-  const numbers = new Map(frequent.slice(0, vocabulary).map(([word], number) => [word, number]));
-  return texts.map((words) => Uint16Array.from(words.flatMap((word) => numbers.get(word) ?? [])));
+// The package has this kernel compiled. For your own, give a relative path such as './word2vec.kernel.wasm'.
+const root = import.meta.resolve('perpetuum/package.json');
+export const kernels = new URL('build/wasm/word2vec.kernel.wasm', root).href;
+
+/** Longer lines are split into several rows. A kernel call takes the pairs of `blockWords` words. */
+const [rowWords, blockWords] = [1000, 32];
+
+const sum = (values: readonly number[]) => values.reduce((total, value) => total + value, 0);
+
+/** Sorts by a hash of the position, so that SGD does not favour the end of the file. All hosts get the same order. */
+const shuffle = <T>(rows: readonly T[]): T[] =>
+  [...rows.keys()]
+    .sort((i, j) => Math.imul(i, 0x9e3779b1) - Math.imul(j, 0x9e3779b1))
+    .map((i) => rows[i]!);
+
+/** Replaces words by their indices in the vocabulary, which is sorted by count and has no rare words. */
+function encode(lines: readonly string[], minCount: number) {
+  const entries = new Map<string, { word: string; count: number; index: number }>();
+  const countWord = (word: string) => {
+    const entry = entries.get(word) ?? { word, count: 0, index: -1 };
+    if (entry.count++ === 0) entries.set(word, entry);
+    return entry;
+  };
+  const texts = lines.map((line) => (line.toLowerCase().match(/\p{L}+/gu) ?? []).map(countWord));
+  const frequent = [...entries.values()].filter(({ count }) => count >= minCount);
+  if (frequent.length === 0)
+    throw new SystemError('ERR_DATA', `no word occurs ${minCount} times: lower --min-count`);
+  frequent.sort((a, b) => b.count - a.count).forEach((entry, index) => (entry.index = index));
+  const rows: Int32Array[] = [];
+  for (const text of texts) {
+    const known = text.map(({ index }) => index).filter((index) => index >= 0);
+    for (let i = 0; i < known.length; i += rowWords)
+      rows.push(new Int32Array(known.slice(i, i + rowWords)));
+  }
+  const [words, counts] = [frequent.map(({ word }) => word), frequent.map(({ count }) => count)];
+  return { rows: shuffle(rows), metadata: { words, counts } };
 }
 
 export const program = defineRows({
-  maxIter: 3,
-  options: { rate: { default: 0.05, help: 'learning rate' } },
-  load,
-  tables: () =>
-    ['words', 'near'].map((name) => ({
-      name,
-      rows: vocabulary,
-      columns: size,
-      initial: (_, prng) => Array.from({ length: size }, () => prng.uniform() / size - 0.5 / size),
-      reducer: 'replace',
-    })),
+  name: 'word2vec',
+  maxIter: 5,
+  options: {
+    size: { default: 64, type: 'integer', minimum: 4, help: 'vector length, a multiple of 4' },
+    window: { default: 5, type: 'integer', minimum: 1, help: 'largest distance of a context word' },
+    negative: { default: 3, type: 'integer', minimum: 1, maximum: 64, help: 'negatives per pair' },
+    minCount: { default: 5, type: 'integer', minimum: 1, help: 'rarer words are dropped' },
+    sample: { default: 1e-3, minimum: 0, help: 'more frequent words are subsampled; 0 keeps all' },
+    rate: { default: 0.3, minimum: 0, help: 'learning rate' },
+  },
+  load(path) {
+    const bytes = readFileSync(path);
+    return (bytes[0] === 0x1f ? gunzipSync(bytes) : bytes).toString().split('\n');
+  },
+  prepare: (lines, options) => encode(lines, options.minCount),
+  // 32 clocks in a pass. Hosts exchange rows after each.
+  batch: ({ data, partitions }) => Math.ceil(data.rows / partitions / 32),
+  tables({ data, options: { size } }) {
+    if (size % 4 !== 0)
+      throw new SystemError('ERR_CONFIG', `--size must be a multiple of 4, got ${size}`);
+    const { counts } = data.metadata;
+    const shape = { rows: counts.length, columns: size + 1, accumulators: 1 };
+    const table = { ...shape, access: 'replicated', uses: counts } as const;
+    const uniform = [...Array<number>(size).fill(1 / size), 0];
+    return [
+      { name: 'words', ...table, initial: { uniform } },
+      { name: 'contexts', ...table },
+    ];
+  },
+  start(ctx) {
+    const { counts } = ctx.data.metadata;
+    // Negatives are drawn in proportion to count^0.75: a word has that share of the noise table.
+    const weights = counts.map((count) => count ** 0.75);
+    const noise = ctx.array('i32', 32 * counts.length);
+    const scale = noise.length / sum(weights);
+    let end = 0;
+    weights.forEach((weight, word) =>
+      noise.fill(word, Math.round(end), Math.round((end += scale * weight))),
+    );
+    const threshold = ctx.options.sample * sum(counts) || Infinity;
+    return { noise, keep: counts.map((count) => Math.sqrt(threshold / count) + threshold / count) };
+  },
   push(ctx) {
-    const copyOf = (name: string) =>
-      Array.from(ctx.table(name).each(), ([, row]) => Float64Array.from(row));
-    const copies = { words: copyOf('words'), near: copyOf('near') };
-    const all = [...ctx.rows()].flatMap((text) => [...text]);
+    const { size, window, negative, rate } = ctx.options;
+    const { noise, keep } = ctx.state;
+    const [drawPairs, trainPairs] = [ctx.userKernels['drawPairs']!, ctx.userKernels['trainPairs']!];
+    const [text, gradient] = [ctx.array('i32', rowWords), ctx.array('f32', size).byteOffset];
+    const words = ctx.array('u32', blockWords * 2 * window).byteOffset;
+    const contexts = ctx.array('u32', blockWords * 2 * window * (1 + negative)).byteOffset;
+    const lists = [text.byteOffset, noise.byteOffset, words, contexts];
     let [loss, rows] = [0, 0];
-    const learn = (v: Float64Array, near: number) => {
-      for (let k = 0; k <= negative; k++) {
-        const u = copies.near[k === 0 ? near : all[ctx.prng.below(all.length)]!]!;
-        let score = 0;
-        for (let d = 0; d < size; d++) score += v[d]! * u[d]!;
-        const chance = 1 / (1 + Math.exp(k === 0 ? -score : score));
-        const by = ctx.options.rate * (k === 0 ? 1 - chance : chance - 1);
-        for (let d = 0; d < size; d++) [v[d], u[d]] = [v[d]! + by * u[d]!, u[d]! + by * v[d]!];
-        loss -= Math.log(chance);
+    for (const row of ctx.rows()) {
+      let length = 0;
+      for (const word of row) if (ctx.prng.uniform() < keep[word]!) text[length++] = word;
+      for (let first = 0; first < length; first += blockWords) {
+        const [last, seed] = [Math.min(length, first + blockWords), ctx.prng.uint32()];
+        const pairs = drawPairs(
+          length,
+          first,
+          last,
+          window,
+          negative,
+          noise.length,
+          seed,
+          ...lists,
+        );
+        ctx.table('words').locate(words, pairs, words);
+        ctx.table('contexts').locate(contexts, pairs * (1 + negative), contexts);
+        loss += trainPairs(pairs, size, negative, rate, words, contexts, gradient);
+        rows += pairs;
       }
-      rows += 1;
-    };
-    for (const text of ctx.rows()) {
-      text.forEach((word, i) => {
-        const others = text.subarray(Math.max(0, i - window), i + window + 1);
-        for (const near of others) if (near !== word) learn(copies.words[word]!, near);
-      });
-    }
-    for (const [name, copy] of Object.entries(copies)) {
-      copy.forEach((vector, row) => {
-        const part = vector.map((value) => value / ctx.partitions);
-        ctx.table(name).inc(row, part);
-      });
+      ctx.poll();
     }
     ctx.sum({ loss, rows });
   },
 });
+
+/** The vector of each word of a trained model. */
+export function getVectors({ metadata, tables }: ProgramModel): Map<string, number[]> {
+  const { words } = metadata as { words: string[] };
+  return new Map(words.map((word, i) => [word, [...tables['words']![i]!].slice(0, -1)]));
+}
+
+/** The `count` words with the highest cosine similarity to `word`. */
+export function findNeighbours(vectors: Map<string, number[]>, word: string, count = 5): string[] {
+  const own = vectors.get(word);
+  if (own === undefined) throw new SystemError('ERR_CONFIG', `"${word}" is not in the vocabulary`);
+  const score = (other: number[]) => sum(other.map((x, d) => x * own[d]!)) / Math.hypot(...other);
+  return [...vectors]
+    .flatMap(([other, vector]) => (other === word ? [] : [{ other, score: score(vector) }]))
+    .sort((a, b) => b.score - a.score)
+    .slice(0, count)
+    .map(({ other }) => other);
+}

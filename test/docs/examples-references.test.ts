@@ -5,13 +5,12 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { program as admm } from '../../examples/07-admm.ts';
 import { program as pagerank } from '../../examples/08-pagerank.ts';
-import { program as word2vec } from '../../examples/09-word2vec.ts';
+import { findNeighbours, getVectors } from '../../examples/09-word2vec.ts';
 import { program as factorization } from '../../examples/10-factorization.ts';
-import { close, run } from '../../src/index.ts';
-import { withFolder } from '../helpers/command.ts';
+import { close, load, run, type SystemError } from '../../src/index.ts';
+import { packageFolder, withFolder } from '../helpers/command.ts';
 import { createTestPrng } from '../helpers/lab.ts';
 import { solveLasso } from '../oracle/lasso.ts';
-import { longTest } from '../helpers/long.ts';
 
 test.after(close);
 
@@ -53,7 +52,9 @@ test('examples: PageRank converges to the stationary distribution', () =>
     rank.forEach((want, i) => assert.ok(Math.abs(tables['rank']![0]![i]! - want) < 1e-5, `${i}`));
   }));
 
-longTest('examples: the nearest word vectors belong to the same topic', () =>
+const word2vec = join(packageFolder, 'build/examples/09-word2vec.js');
+
+test('examples: the nearest word vectors belong to the same topic', () =>
   withFolder(async (folder) => {
     const prng = createTestPrng(7);
     // Four subjects with five words each; a text is about one. Words of a subject are never side by side with others.
@@ -63,24 +64,24 @@ longTest('examples: the nearest word vectors belong to the same topic', () =>
     );
     const file = join(folder, 'texts.txt');
     writeFileSync(file, texts.map((text) => text.join(' ')).join('\n'));
-    const model = await run(word2vec, { data: file, options: { rate: 0.3 }, passes: 20 });
-    const countWord = (word: string) => texts.flat().filter((each) => each === word).length;
-    const counts = new Map(words.map((word) => [word, countWord(word)]));
-    const order = [...words].sort((a, b) => counts.get(b)! - counts.get(a)! || (a < b ? -1 : 1));
-    const vectors = order.map((_, i) => [...model.tables['words']![i]!]);
-    const cosine = (a: number[], b: number[]) =>
-      a.reduce((sum, v, d) => sum + v * b[d]!, 0) / Math.hypot(...a) / Math.hypot(...b);
-    vectors.forEach((vector, i) => {
-      const near = order
-        .map((word, j) => ({ word, by: i === j ? -1 : cosine(vector, vectors[j]!) }))
-        .sort((a, b) => b.by - a.by)
-        .slice(0, 4);
-      const subject = (word: string) => Math.floor(words.indexOf(word) / 5);
-      const own = near.filter(({ word }) => subject(word) === subject(order[i]!));
-      assert.is(own.length, 4, `${order[i]}: ${near.map(({ word }) => word).join(' ')}`);
+    await (await run(word2vec, { data: file, threads: 2 })).save(join(folder, 'model'));
+    const vectors = getVectors(await load(join(folder, 'model'), word2vec));
+    words.forEach((word, i) => {
+      const subject = words.slice(i - (i % 5), i - (i % 5) + 5).filter((other) => other !== word);
+      assert.is(vectors.get(word)!.length, 64);
+      assert.equal(findNeighbours(vectors, word, 4).sort(), subject, word);
     });
-  }),
-);
+  }));
+
+test('examples: word2vec refuses an odd size, and a text without frequent words', () =>
+  withFolder(async (folder) => {
+    const data = join(folder, 'text.txt');
+    writeFileSync(data, 'to be or not to be');
+    const findCode = (options: Record<string, number>) =>
+      run(word2vec, { data, options }).catch((error: SystemError) => error.code);
+    assert.is(await findCode({ minCount: 1, size: 10 }), 'ERR_CONFIG');
+    assert.is(await findCode({}), 'ERR_DATA');
+  }));
 
 test('examples: factorization error is within 2% of the noise floor', async () => {
   const prng = createTestPrng(8);
