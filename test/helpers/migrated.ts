@@ -36,10 +36,11 @@ export function checkMigration(
   assert.ok(error <= tolerance, `objective ${done.objective}; uninterrupted ${objective}`);
 }
 
-/** SGD has no tolerance. The stored runs stop after a few of 6 epochs, so a model that started over would end far above. */
-export function checkFmMigration({ done, events }: Resumed, objective: number): void {
+/** SGD has no tolerance, so the result is compared with today's uninterrupted one. The stored runs have 6 epochs. */
+export function checkFmMigration({ done, events }: Resumed, { objective }: TrainDone): void {
   const passes = events.flatMap((event) => (event.kind === 'progress' ? [event.values.pass!] : []));
-  assert.ok(passes.length < 6 && done.passes === 6, `epochs ${passes.join()} and ${done.passes}`);
+  assert.ok(done.clocks > 0 && done.passes === 6, `${done.passes} epochs`);
+  assert.ok(passes.length < 6, `reported the epochs ${passes.join()}`);
   const error = Math.abs(done.objective / objective - 1);
   assert.ok(error <= 0.03, `objective ${done.objective}; uninterrupted ${objective}`);
 }

@@ -151,7 +151,11 @@ for (const release of readdirSync(releases)) {
       );
       const legacy = await findLegacyState(join(folder, name));
       if (legacy) return checkMigration(legacy, { done, events }, runs[name]!);
-      if (runs[name]!.program === 'fm') return checkFmMigration({ done, events }, objective);
+      if (runs[name]!.program === 'fm')
+        return checkFmMigration(
+          { done, events },
+          await trainOnSite(parseTrainJob(line), { threads }, () => ({})),
+        );
       const error = Math.abs(done.objective / objective - 1);
       assert.ok(error <= tolerance, `objective ${done.objective}; the release had ${objective}`);
     });
