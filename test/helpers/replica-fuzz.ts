@@ -123,6 +123,15 @@ export function drawReplicaPlan(seed: number): ReplicaPlan {
   };
 }
 
+/** The clocks that workers may run ahead of the rounds: half of the run's least staleness, and at least 1. */
+function findLag({ policy, tables, stalenessCap = Infinity }: ReplicaPlan): number {
+  const least = Math.min(
+    stalenessCap,
+    ...tables.map((table) => table.staleness ?? policy.staleness),
+  );
+  return Math.max(1, Math.ceil(least / 2));
+}
+
 /** The clocks by which a read of a row may lag. */
 function findBound(plan: ReplicaPlan, { table, row, clock }: RowRead): number {
   const { policy, stalenessCap = Infinity, barrierEvery = NaN, passClocks } = plan;
@@ -133,7 +142,8 @@ function findBound(plan: ReplicaPlan, { table, row, clock }: RowRead): number {
   if (!isReplicated || staleness === 0 || plan.threads.length === 1)
     return policy.consistency === 'async' ? Infinity : staleness;
   const uses = (table.uses as readonly number[] | undefined)?.[row] ?? Infinity;
-  return Math.min(choosePeriod(uses, passClocks), table.staleness ?? Infinity, cap);
+  const bound = choosePeriod(uses, passClocks) + findLag(plan) - 1;
+  return Math.min(bound, table.staleness ?? Infinity, cap);
 }
 
 /** Every cell of a host that has finished `clocks` clocks of visits to all rows. */

@@ -82,7 +82,7 @@ onEveryBuild(
 function createReducer(lab: Lab, values: number, accumulators: number, rows: number) {
   const stride = 4 * Math.ceil((values + accumulators) / 4);
   const base = lab.output(new Float32Array(rows * stride));
-  const states = lab.output(new Float32Array(rows * (stride + 4)));
+  const states = lab.output(new Float32Array(rows * (4 + 2 * stride)));
   return {
     read: (row: number) => lab.f32(base + 4 * row * stride, stride),
     pad: (cells: readonly number[]) => upTo(stride).map((j) => cells[j] ?? 0),
@@ -99,45 +99,49 @@ function createReducer(lab: Lab, values: number, accumulators: number, rows: num
 function reduceExactly(clocks: readonly (readonly number[][])[], values: number, columns: number) {
   const squares = (cells: readonly number[]) => sumBy(cells.slice(0, values), (x) => x * x);
   const row = upTo(columns).map(() => 0);
-  let [apart, together] = [0, 0];
+  let [apart, together, step] = [0, 0, [...row]];
   for (const deltas of clocks.filter(({ length }) => length > 0)) {
     const sum = row.map((_, j) => sumBy(deltas, (delta) => delta[j]!));
-    [apart, together] = [0.9 * apart + sumBy(deltas, squares), 0.9 * together + squares(sum)];
+    [apart, together] = [0.5 * apart + sumBy(deltas, squares), 0.5 * together + squares(sum)];
     const factor = Math.min(1, (1.2 * apart) / together);
-    sum.forEach((x, j) => (row[j]! += j < values ? factor * x : x));
+    step = step.map((x, j) => (j < values ? factor * sum[j]! + 0.7 * (1 - factor) * x : sum[j]!));
+    step.forEach((x, j) => (row[j]! += x));
   }
   return row;
 }
 
-onEveryBuild('rows_add_adaptive: after each delta, a row has moved by its scaled sums', (lab) => {
-  for (const values of [1, 2, 3, 4, 5, 7, 8, 9, 17, 33])
-    for (const accumulators of [0, 1, 2, 5]) {
-      lab.reset();
-      const [prng, columns] = [createTestPrng(10 * values + accumulators), values + accumulators];
-      const table = createReducer(lab, values, accumulators, 4);
-      const history = upTo(4).map(() => upTo(5).map((): number[][] => []));
-      for (const clock of upTo(5)) {
-        const common = floats(columns, prng).map((x) => x * prng.below(3));
-        for (let pushes = prng.below(6); pushes > 0; pushes--) {
-          const rows = [...permutation(4, prng).subarray(prng.below(4))];
-          const deltas = rows.map(() => [
-            ...floats(columns, prng).map((x, j) => x / 4 + common[j]!),
-          ]);
-          assert.is(table.add(clock, rows, deltas), -1);
-          rows.forEach((row, i) => history[row]![clock]!.push(deltas[i]!));
-          history.forEach((clocks, row) => {
-            // Each delta rounds a few times, and the norms once for each value. No partial sum exceeds Σ|d|.
-            const deltas = clocks.flat();
-            const size = sumBy(deltas, (delta) => Math.max(...delta.map(Math.abs)));
-            const bound = (4 * deltas.length + values) * size * 2 ** -23;
-            const want = table.pad(reduceExactly(clocks, values, columns));
-            allClose(table.read(row), want, bound, `${values} + ${accumulators}, row ${row}`);
-          });
+onEveryBuild(
+  'rows_add_adaptive: after each delta, a row has moved by its scaled sums, with momentum',
+  (lab) => {
+    for (const values of [1, 2, 3, 4, 5, 7, 8, 9, 17, 33])
+      for (const accumulators of [0, 1, 2, 5]) {
+        lab.reset();
+        const [prng, columns] = [createTestPrng(10 * values + accumulators), values + accumulators];
+        const table = createReducer(lab, values, accumulators, 4);
+        const history = upTo(4).map(() => upTo(5).map((): number[][] => []));
+        for (const clock of upTo(5)) {
+          const common = floats(columns, prng).map((x) => x * prng.below(3));
+          for (let pushes = prng.below(6); pushes > 0; pushes--) {
+            const rows = [...permutation(4, prng).subarray(prng.below(4))];
+            const deltas = rows.map(() => [
+              ...floats(columns, prng).map((x, j) => x / 4 + common[j]!),
+            ]);
+            assert.is(table.add(clock, rows, deltas), -1);
+            rows.forEach((row, i) => history[row]![clock]!.push(deltas[i]!));
+            history.forEach((clocks, row) => {
+              // Each delta rounds a few times, and the norms once for each value. No partial sum exceeds Σ|d|.
+              const deltas = clocks.flat();
+              const size = sumBy(deltas, (delta) => Math.max(...delta.map(Math.abs)));
+              const bound = (4 * deltas.length + values) * size * 2 ** -23;
+              const want = table.pad(reduceExactly(clocks, values, columns));
+              allClose(table.read(row), want, bound, `${values} + ${accumulators}, row ${row}`);
+            });
+          }
         }
+        lab.check(`${values} + ${accumulators}`);
       }
-      lab.check(`${values} + ${accumulators}`);
-    }
-});
+  },
+);
 
 onEveryBuild(
   'rows_add_adaptive: independent deltas add up, and equal ones count 1.2 times',
@@ -159,8 +163,8 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('rows_add_adaptive: names the row that is not finite, in any value', (lab) => {
-  for (const column of upTo(5))
+onEveryBuild('rows_add_adaptive: names the row that is not finite, in any column', (lab) => {
+  for (const column of upTo(7))
     for (const value of [NaN, Infinity]) {
       lab.reset();
       const ones = upTo(7).map(() => 1);

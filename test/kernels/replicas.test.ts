@@ -95,13 +95,16 @@ function pack(lab: Lab, shape: Shape, [first, count]: readonly [number, number],
   return { bytes, out, rows: bytes < 0 ? [] : decode(lab.u8(out, bytes), count, shape) };
 }
 
-function merge(lab: Lab, shape: Shape, first: number, hosts: readonly (readonly Row[])[]) {
+/** The rows of each host. */
+type Round = readonly (readonly Row[])[];
+
+function merge(lab: Lab, shape: Shape, first: number, hosts: Round, history = 0) {
   const count = hosts[0]!.length;
   const segments = lab.output(Int32Array.from(hosts.flatMap((rows) => [place(lab, rows), 0])));
   const work = lab.output(64 * 4 * shape.stride);
   const out = lab.output(countBytes(shape, count) + slack, 1);
   const head = [first, count, ...toArguments(shape), hosts.length] as const;
-  const bytes = lab.kernels.replica_merge(...head, segments, work, out);
+  const bytes = lab.kernels.replica_merge(...head, segments, history, work, out);
   return decode(lab.u8(out, bytes), count, shape);
 }
 
@@ -166,21 +169,57 @@ onEveryBuild('replica_pack: names the row that is not finite, in any column', (l
       }
 });
 
-/** The merge rule in float64. Pools grow with their position in the order, up to 64 rows. */
-function mergeExactly(shape: Shape, first: number, hosts: readonly (readonly Row[])[]) {
+/** What is remembered of a position: its norms, and its last step. */
+type Past = { readonly apart: number; readonly together: number; readonly step: readonly number[] };
+
+/** The merge rule in float64, which updates `history`. Pools grow with their position in the order, up to 64 rows. */
+function mergeExactly(shape: Shape, first: number, hosts: Round, history?: Map<number, Past>) {
   const squares = (cells: readonly number[]) => sumBy(cells.slice(0, shape.values), (x) => x * x);
-  const merged: number[][] = [];
-  for (const count = hosts[0]!.length; merged.length < count;) {
-    const size = Math.min(count - merged.length, 64, 1 + Math.floor((first + merged.length) / 16));
-    const pool = upTo(size).map((i) =>
-      hosts.map((rows) => listCells(rows[merged.length + i], shape)),
-    );
-    const sums = pool.map((rows) => upTo(shape.stride).map((j) => sumBy(rows, (row) => row[j]!)));
-    const factor = Math.min(1, (1.2 * sumBy(pool.flat(), squares)) / sumBy(sums, squares) || 1);
-    merged.push(...sums.map((sum) => sum.map((x, j) => (j < shape.values ? factor * x : x))));
+  const merged = new Map<number, readonly number[]>();
+  for (let start = 0, size = 0; start < hosts[0]!.length; start += size) {
+    size = Math.min(64, 1 + Math.floor((first + start) / 16));
+    const changed = upTo(size)
+      .map((i) => start + i)
+      .filter((i) => hosts.some((rows) => rows[i] !== undefined));
+    const pool = changed.map((i) => {
+      const [deltas, past] = [
+        hosts.map((rows) => listCells(rows[i], shape)),
+        history?.get(first + i),
+      ];
+      const sum = upTo(shape.stride).map((j) => sumBy(deltas, (cells) => cells[j]!));
+      const apart = sumBy(deltas, squares) + 0.5 * (past?.apart ?? 0);
+      return { i, sum, past, apart, together: squares(sum) + 0.5 * (past?.together ?? 0) };
+    });
+    const ratio = sumBy(pool, ({ apart }) => apart) / sumBy(pool, ({ together }) => together);
+    const factor = Math.min(1, 1.2 * ratio || 1);
+    for (const { i, sum, past, apart, together } of pool) {
+      const step = sum.map((x, j) =>
+        j < shape.values ? factor * x + 0.7 * (1 - factor) * (past?.step[j] ?? 0) : x,
+      );
+      history?.set(first + i, { apart, together, step });
+      merged.set(i, step);
+    }
   }
   return merged;
 }
+
+/** Hosts often agree on a row. No host changes every seventh row, from `unchanged` on. */
+function drawRound(
+  shape: Shape,
+  hosts: number,
+  count: number,
+  unchanged: number,
+  prng: Prng,
+): Round {
+  const common = upTo(count).map(() => drawRow(shape, prng));
+  return upTo(hosts).map(() =>
+    common.map((row, j) =>
+      j % 7 === unchanged ? undefined : [row, row, undefined, drawRow(shape, prng)][prng.below(4)],
+    ),
+  );
+}
+
+const findLargest = (cells: readonly number[] = []) => Math.max(0, ...cells.map(Math.abs));
 
 onEveryBuild(
   'replica_merge: scales the sum by the norms of its pool, and sums accumulators',
@@ -189,20 +228,47 @@ onEveryBuild(
       lab.reset();
       const prng = createTestPrng(i);
       const [first, count] = [[0, 37, 5000][i % 3]!, [0, 1, 9, 70, 135][i % 5]!];
-      const common = upTo(count).map(() => drawRow(shape, prng));
-      const hosts = upTo(2 + prng.below(5)).map(() =>
-        common.map((row, j) =>
-          j % 7 === 3 ? undefined : [row, row, undefined, drawRow(shape, prng)][prng.below(4)],
-        ),
-      );
+      const hosts = drawRound(shape, 2 + prng.below(5), count, 3, prng);
       const want = mergeExactly(shape, first, hosts);
       merge(lab, shape, first, hosts).forEach((record, j) => {
-        if (hosts.every((rows) => rows[j] === undefined)) return assert.is(record, undefined);
+        if (!want.has(j)) return assert.is(record, undefined);
         // The factor is a ratio of two f32 sums over the pool.
-        const error =
-          64 * shape.values * hosts.length * epsilon * Math.max(...want[j]!.map(Math.abs));
-        checkRecord(record, want[j]!, shape, error);
+        const error = 64 * shape.values * hosts.length * epsilon * findLargest(want.get(j));
+        checkRecord(record, want.get(j)!, shape, error);
       });
+      lab.check(JSON.stringify(shape));
+    }
+  },
+);
+
+onEveryBuild(
+  'replica_merge: with a history, norms decay over rounds, and steps have momentum',
+  (lab) => {
+    for (const [i, shape] of shapes.entries()) {
+      lab.reset();
+      const prng = createTestPrng(i);
+      const [start, count, size] = [
+        [0, 37, 1000][i % 3]!,
+        [0, 1, 9, 20, 70][i % 5]!,
+        2 + prng.below(5),
+      ];
+      const history = lab.output(new Float32Array((start + 2 + count) * (4 + shape.stride)));
+      const [past, largest] = [new Map<number, Past>(), new Map<number, number>()];
+      for (const round of upTo(5)) {
+        // Segments shift, and rows sit out rounds: the history belongs to a position, and waits for it.
+        const [first, hosts] = [
+          start + (round % 3),
+          drawRound(shape, size, count, round + 1, prng),
+        ];
+        const want = mergeExactly(shape, first, hosts, past);
+        merge(lab, shape, first, hosts, history).forEach((record, j) => {
+          if (!want.has(j)) return assert.is(record, undefined);
+          // A step also inherits the errors of earlier ones.
+          largest.set(first + j, Math.max(largest.get(first + j) ?? 0, findLargest(want.get(j))));
+          const error = 64 * shape.values * size * epsilon * largest.get(first + j)!;
+          checkRecord(record, want.get(j)!, shape, error);
+        });
+      }
       lab.check(JSON.stringify(shape));
     }
   },

@@ -10,7 +10,11 @@ import {
   type ExchangeOutput,
 } from '../../../src/engine/parameter-server/replicas/exchange.ts';
 import {
+  chooseLag,
   choosePeriod,
+  computeBound,
+  countPinnedRows,
+  findChunkOwner,
   groupClasses,
   planRound,
   type RoundSchedule,
@@ -41,6 +45,25 @@ test('groupClasses: joins neighbours of equal periods, also across empty groups'
   ]);
 });
 
+test('chooseLag, computeBound: the lag is half the staleness, and adds to a period', () => {
+  assert.equal([1, 2, 3, 4, 5].map(chooseLag), [1, 1, 2, 2, 3]);
+  assert.equal([computeBound(1, 1), computeBound(8, 1), computeBound(8, 3)], [1, 8, 10]);
+});
+
+test('countPinnedRows: 1024 rows, or all that are due in every round', () => {
+  const count = (rows: number, period: number, others: number) =>
+    countPinnedRows(
+      groupClasses([
+        { rows, period },
+        { rows: others, period: 8 },
+      ]),
+    );
+  assert.equal(
+    [count(5, 1, 4), count(5, 1, 4000), count(3000, 1, 4000), count(3000, 2, 4000)],
+    [9, 1024, 3000, 1024],
+  );
+});
+
 function drawSchedule(prng: Prng): RoundSchedule {
   const passClocks = 1 + prng.below(40);
   const cap = pickOne(prng, [Infinity, 1 + prng.below(12)]);
@@ -50,7 +73,9 @@ function drawSchedule(prng: Prng): RoundSchedule {
       period: choosePeriod(uses, passClocks, cap),
     }));
     const recordBytes = pickOne(prng, [3, 70, 5000, 40_000, 300_000]);
-    return { id: 2 * i, recordBytes, classes: groupClasses(groups) };
+    const rows = sumBy(groups, (group) => group.rows);
+    const pinned = pickOne(prng, [rows, 1 + prng.below(rows)]);
+    return { id: 2 * i, recordBytes, classes: groupClasses(groups), pinned };
   });
   const clocks = 1 + prng.below(3 * passClocks);
   return { tables, passClocks, clocks, hosts: 2 + prng.below(8), barrier: prng.below(2 * clocks) };
@@ -90,20 +115,58 @@ test('planRound: a row is due once in each period, and before a pass, a barrier 
   });
 });
 
-test('planRound: chunks are within the limits but for one row, and an empty round has one', () => {
+test('planRound: a pinned position always goes to the same owner, in a segment of pinned ones', () => {
+  fuzz({ seeds: 150 }, (seed) => {
+    const schedule = drawSchedule(createPrng(seed, 4));
+    const pinned = new Map(schedule.tables.map((table) => [table.id, table.pinned]));
+    const owners = new Map<string, number>();
+    for (const round of upTo(schedule.clocks))
+      planRound(schedule, round).forEach((segments, chunk) => {
+        const owner = findChunkOwner(chunk, schedule.hosts);
+        for (const { table, first, count } of segments) {
+          if (first >= pinned.get(table)!) continue;
+          assert.ok(first + count <= pinned.get(table)!, 'only pinned positions have a history');
+          for (const key of upTo(count).map((i) => `position ${first + i} of table ${table}`)) {
+            assert.is(owner, owners.get(key) ?? owner, key);
+            owners.set(key, owner);
+          }
+        }
+      });
+    assert.is(owners.size, sumBy([...pinned.values()], Number));
+  });
+});
+
+function measureChunks(schedule: RoundSchedule, round: number): readonly number[] {
+  const rowBytes = new Map(schedule.tables.map(({ id, recordBytes }) => [id, recordBytes]));
+  return planRound(schedule, round).map((chunk) =>
+    sumBy(chunk, ({ table, count }) => count * rowBytes.get(table)!),
+  );
+}
+
+test('planRound: chunks are within the limit but for one row', () => {
   fuzz({ seeds: 150 }, (seed) => {
     const schedule = drawSchedule(createPrng(seed, 2));
-    const rowBytes = new Map(schedule.tables.map(({ id, recordBytes }) => [id, recordBytes]));
+    const rowBytes = Math.max(...schedule.tables.map(({ recordBytes }) => recordBytes));
     for (const round of upTo(schedule.clocks)) {
-      const sizes = planRound(schedule, round).map((chunk) =>
-        sumBy(chunk, ({ table, count }) => count * rowBytes.get(table)!),
-      );
-      assert.ok(Math.max(...sizes) <= limits.replicaChunkBytesMax + Math.max(...rowBytes.values()));
-      assert.ok(sizes.length <= Math.ceil(sumBy(sizes, Number) / limits.replicaChunkBytesMin) + 1);
-      assert.ok(sizes.length === 1 || Math.min(...sizes) > 0, sizes.join());
+      const largest = Math.max(...measureChunks(schedule, round));
+      assert.ok(largest <= limits.replicaChunkBytesMax + rowBytes, `a chunk of ${largest} bytes`);
     }
   });
-  const tables = [{ id: 0, recordBytes: 9, classes: [{ first: 0, last: 5, period: 4 }] }];
+});
+
+test('planRound: a round has no more chunks than its rows or the pinned ones need, and at least one', () => {
+  fuzz({ seeds: 150 }, (seed) => {
+    const schedule = drawSchedule(createPrng(seed, 2));
+    const pinnedBytes = sumBy(schedule.tables, ({ pinned, recordBytes }) => pinned * recordBytes);
+    for (const round of upTo(schedule.clocks)) {
+      const sizes = measureChunks(schedule, round);
+      const needed = Math.max(pinnedBytes, sumBy(sizes, Number)) / limits.replicaChunkBytesMin;
+      assert.ok(sizes.length > 0 && sizes.length <= Math.ceil(needed), sizes.join());
+    }
+  });
+  const tables = [
+    { id: 0, recordBytes: 9, classes: [{ first: 0, last: 5, period: 4 }], pinned: 5 },
+  ];
   assert.equal(planRound({ tables, passClocks: 4, clocks: 4, hosts: 2 }, 0), [[]]);
 });
 

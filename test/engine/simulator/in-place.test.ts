@@ -148,6 +148,7 @@ const misuses: readonly (readonly [string, Partial<TableSpec>, Partial<AnyProgra
     /ERR_PROGRAM .*"w" is replicated, and takes no inc/,
   ],
   ['incRange', {}, pushing((w) => w.incRange(0, 2)), /ERR_PROGRAM .*takes no inc/],
+  ['at', {}, pushing((w) => w.at), /ERR_PROGRAM .*"w" is replicated, and has no `at`/],
   ['a row past the end', {}, locating(0, 9), /ERR_PROGRAM .*rows 0 to 8, locate\(\) names 9/],
   ['a negative row', {}, pushing((w) => w.edit(-1)), /ERR_PROGRAM .*rows 0 to 8.* -1/],
   ['a negative count', {}, pushing((w) => w.locate(0, -1, 0)), /ERR_PROGRAM .*count >= 0, got -1/],

@@ -19,23 +19,28 @@ const sortLags = (lags: ReadonlyMap<number, number>) => [...lags].sort(([a], [b]
 
 for (const consistency of ['ssp', 'essp', 'auto', 'async'] as const) {
   test(`replicated tables: behind a straggler, reads reach the bound of their class (${consistency})`, () => {
-    const plan = createPlan([1, 3, 2], { policy: { consistency, staleness: 4 }, audit: true });
-    const { lags, hosts } = checkReplicas(plan);
-    assert.equal(
-      sortLags(lags),
-      [1, 2, 4, 8, 12].map((bound) => [bound, bound]),
-    );
-    const audited = hosts.flatMap(({ summaries }) => summaries.map((each) => each.auditedRows!));
-    assert.is(
-      audited.reduce((a, b) => a + b),
-      24 * 6 * 21,
-    );
+    for (const [staleness, bounds] of [
+      [2, [1, 2, 4, 8, 12]],
+      [4, [2, 3, 5, 9, 13]],
+    ] as const) {
+      const plan = createPlan([1, 3, 2], { policy: { consistency, staleness }, audit: true });
+      const { lags, hosts } = checkReplicas(plan);
+      assert.equal(
+        sortLags(lags),
+        bounds.map((bound) => [bound, bound]),
+      );
+      const audited = hosts.flatMap(({ summaries }) => summaries.map((each) => each.auditedRows!));
+      assert.is(
+        audited.reduce((a, b) => a + b),
+        24 * 6 * 21,
+      );
+    }
   });
 }
 
 test('replicated tables: an explicit staleness caps every row, also of a table that declares more', () => {
   for (const threads of [[3], [1, 2]])
-    for (const staleness of [0, 1, 3])
+    for (const staleness of [0, 1, 3, 4])
       for (const declared of [{}, { staleness: 6 }]) {
         const tables = [{ ...createTable(21, 6), uses: listUses(21), ...declared }];
         const policy = { consistency: 'essp', staleness } as const;
