@@ -103,7 +103,7 @@ test('fm: a checkpoint resumes on any number of workers, also with a sharded tab
     [[3, 3], [1]],
   ]) {
     const { done, states } = await takeAllCheckpoints(line, { threads: before! });
-    const resumed = await resumeTraining(line, { threads: after! }, states.at(-2)!);
+    const resumed = await resumeTraining(line, { threads: after! }, states.at(-2));
     assert.equal([resumed.passes, resumed.hosts], [5, after!.length]);
     assert.ok(resumed.stalenessHistogram.reduce((a, b) => a + b) < 3 * 10 * 16);
     assert.ok(Math.abs(resumed.objective / done.objective - 1) < 0.03);

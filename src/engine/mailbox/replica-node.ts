@@ -45,7 +45,7 @@ export class ReplicaNode {
     this.#plan = cluster.replication!;
     this.#outbox = outbox;
     const { tables, firstClock } = this.#plan;
-    this.#hash = tables.reduce((sum, { hash }) => Math.imul(sum, 31) ^ hash, 0);
+    this.#hash = tables.reduce((sum, { hash }) => Math.imul(sum, 31) ^ hash, this.#plan.lag);
     this.#store = createChunkStore(actor, actor.plan.tables, tables);
     this.#exchange = new ReplicaExchange({
       rank,

@@ -123,11 +123,11 @@ const valid: readonly (readonly [string, object])[] = [
   ['train mlr a --consistency bsp', { ...train, consistency: 'bsp', staleness: 0 }],
   [
     'train mlr a --consistency bsp --staleness 0',
-    { ...train, consistency: 'bsp', staleness: 0, byHosts: false },
+    { ...train, consistency: 'bsp', staleness: 0, byHosts: false, stalenessCap: 0 },
   ],
   [
     'train mlr a --consistency ssp --staleness 4',
-    { ...train, consistency: 'ssp', staleness: 4, byHosts: false },
+    { ...train, consistency: 'ssp', staleness: 4, byHosts: false, stalenessCap: 4 },
   ],
   ['train mlr a --consistency auto', { ...train, consistency: 'auto', staleness: 8 }],
   [
@@ -138,7 +138,7 @@ const valid: readonly (readonly [string, object])[] = [
     },
   ],
   ['train mlr a --consistency async', { ...train, consistency: 'async' }],
-  ['train mlr a --staleness 0', { ...train, staleness: 0, byHosts: false }],
+  ['train mlr a --staleness 0', { ...train, staleness: 0, byHosts: false, stalenessCap: 0 }],
   ['train mlr a --max-iter 7 --tol 1e-3', { ...train, passes: 7, tolerance: 1e-3 }],
   ['train mlr a --max-iter 1e2', { ...train, passes: 100 }],
   ['train mlr a --random-state 0', { ...train, seed: 0 }],

@@ -99,16 +99,18 @@ const clip = (rows: DueRows, { first, last }: Range): DueRows[] => {
   return clipped.first < clipped.last ? [clipped] : [];
 };
 
-/** Cuts ranges into `count` lists of about equal bytes. */
-function cutEvenly(ranges: readonly DueRows[], count: number): readonly (readonly DueRows[])[] {
-  const total = countBytes(ranges);
-  return upTo(count).map((i) => {
-    const bytes = splitRange(total, count, i);
+/** Cuts ranges into lists whose bytes are in proportion to the integer `weights`. */
+function cut(ranges: readonly DueRows[], weights: readonly number[]): readonly DueRows[][] {
+  const [total, totalWeight] = [countBytes(ranges), sumBy(weights) || 1];
+  let weightBefore = 0;
+  return weights.map((weight) => {
+    const from = total * (weightBefore / totalWeight);
+    const to = total * ((weightBefore += weight) / totalWeight);
     let before = 0;
     return ranges.flatMap((rows) => {
       const toPosition = (byte: number) =>
         rows.first + Math.ceil((byte - before) / rows.recordBytes);
-      const share = { first: toPosition(bytes.first), last: toPosition(bytes.last) };
+      const share = { first: toPosition(from), last: toPosition(to) };
       before += countBytes([rows]);
       return clip(rows, share);
     });
@@ -122,19 +124,24 @@ export function planRound(schedule: RoundSchedule, round: number): readonly Chun
     listDueRows(table, schedule, round).map((range) => ({ ...table, ...range })),
   );
   const pinned = tables.map((table) => ({ ...table, first: 0, last: table.pinned }));
-  const fixed = cutEvenly(pinned, countChunks(countBytes(pinned), hosts));
-  const others = due.flatMap((rows) => clip(rows, { first: rows.pinned, last: Infinity }));
-  const count = Math.max(fixed.length, countChunks(countBytes(due), hosts));
-  return cutEvenly(others, count).map((share, chunk) => {
-    const own = (fixed[chunk] ?? []).flatMap((range) =>
+  const shares = cut(pinned, upTo(countChunks(countBytes(pinned), hosts)).fill(1));
+  const count = Math.max(shares.length, countChunks(countBytes(due), hosts));
+  const fixed = upTo(count).map((chunk) =>
+    (shares[chunk] ?? []).flatMap((range) =>
       due.flatMap((rows) => (rows.id === range.id ? clip(rows, range) : [])),
-    );
-    return [...own, ...share].map(({ id, first, last }) => ({
+    ),
+  );
+  // The other rows fill the chunks up to an equal size.
+  const size = Math.ceil(countBytes(due) / count);
+  const room = fixed.map((ranges) => Math.max(0, size - countBytes(ranges)));
+  const others = due.flatMap((rows) => clip(rows, { first: rows.pinned, last: Infinity }));
+  return cut(others, room).map((ranges, chunk) =>
+    [...fixed[chunk]!, ...ranges].map(({ id, first, last }) => ({
       table: id,
       first,
       count: last - first,
-    }));
-  });
+    })),
+  );
 }
 
 /** The host that merges a chunk. */

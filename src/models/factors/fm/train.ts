@@ -72,7 +72,8 @@ async function chooseSettings(
     batchSize: chooseBatchSize(data, options, isSharded || policy.staleness === 0),
     cacheRows: countRowsInFlight(data, options, policy.staleness),
     rate,
-    interceptRate: learningRate,
+    // A saved intercept is already close, and has no use for longer steps than the weights.
+    interceptRate: from ? rate : learningRate,
     range: Math.min(0.1 / norm, from ? rate : Infinity),
     penalty: {
       root: (0.5 * lambda * norm) / Math.sqrt(meanWeight),
