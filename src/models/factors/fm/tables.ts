@@ -16,6 +16,8 @@ export type TableSettings = Pick<FeatureCounts, 'counts' | 'peaks'> &
     /** New factors start within ± this. */
     readonly range: number;
     readonly initialIntercept: readonly number[];
+    /** The initial value of the intercept's accumulators. */
+    readonly interceptSquares: number;
     /** Rows of other hosts that a host keeps of the sharded table. */
     readonly cacheRows: number;
   };
@@ -26,14 +28,17 @@ type FmSetup = Pick<Setup<TableSettings>, 'options' | 'hosts' | 'seed'> & {
 
 /** Initial values for a table whose row 0 has the position `offset`. */
 function createInitializer({ options, data, seed }: FmSetup, offset: number) {
-  const { layout, initialIntercept } = options;
+  const { layout, initialIntercept, interceptSquares } = options;
   const hasFactors = offset < layout.frequent;
   const operands = { ...options, seed, hasFactors, outputs: countOutputs(data) };
   return {
     fill({ first, last, at, rowBytes }, arena) {
       const skipped = !hasFactors && first === 0 ? 1 : 0;
       if (skipped)
-        arena.f32.set([...initialIntercept, 0, ...initialIntercept.map(() => 1)], at / 4);
+        arena.f32.set(
+          [...initialIntercept, 0, ...initialIntercept.map(() => interceptSquares)],
+          at / 4,
+        );
       const rows = {
         count: last - first - skipped,
         features: layout.features + 4 * (offset + first + skipped),

@@ -72,8 +72,9 @@ async function chooseSettings(
     batchSize: chooseBatchSize(data, options, isSharded || policy.staleness === 0),
     cacheRows: countRowsInFlight(data, options, policy.staleness),
     rate,
-    // A saved intercept is already close, and has no use for longer steps than the weights.
-    interceptRate: from ? rate : learningRate,
+    interceptRate: learningRate,
+    // Every earlier row has stepped on the intercept, with a squared gradient of up to about 1.
+    interceptSquares: 1 + Math.min(data.rows, getSeenWeight(request) / meanWeight),
     range: Math.min(0.1 / norm, from ? rate : Infinity),
     penalty: {
       root: (0.5 * lambda * norm) / Math.sqrt(meanWeight),
