@@ -137,7 +137,8 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       for (const why of [
         /refused a connection from 10\.77\.0\.3:\d+: .*it has a different secret or run id, or none/,
         /refused a connection from 10\.77\.0\.3:\d+: version 0\.0\.7 joins a run of version/,
-        /refused a connection from 10\.77\.0\.3:\d+: too many connections were waiting/,
+        // Timing decides which limit a silent peer meets first. listener.test.ts has each of them.
+        /refused a connection from 10\.77\.0\.3:\d+: (too many connections|it did not identify itself)/,
       ])
         assert.match(zero!.err, why);
       await assertNoProcesses(hosts);
