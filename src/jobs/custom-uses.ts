@@ -1,5 +1,5 @@
 // Gives the replicated tables of a program with `reads: 'features'` their `uses`: the number of rows that have each feature.
-import { sumBy } from '../base/lists.ts';
+import { numberWorkers } from '../base/assignment.ts';
 import type { Samples } from '../engine/dataset/dataset.ts';
 import { allocateCleared } from '../engine/memory/arena.ts';
 import type { AnyProgram, Setup, TableSpec } from '../engine/program/program.ts';
@@ -18,10 +18,7 @@ export async function addFeatureUses(
   const data = run.data as Samples;
   const lacksUses = ({ access, rows, uses, staleness }: TableSpec) =>
     access === 'replicated' && rows === data.columns && uses === undefined && staleness !== 0;
-  const hosts = world.threads.map((threads, rank) => {
-    const first = sumBy(world.threads.slice(0, rank), Number);
-    return { first, last: first + threads };
-  });
+  const hosts = numberWorkers(world.threads);
   if (!program.tables({ ...run, hosts, workers: hosts.at(-1)!.last }).some(lacksUses))
     return program;
   const at = host.arena.allocate(4 * data.columns);

@@ -5,7 +5,7 @@ import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
 import type { AnyProgram } from '../../src/engine/program/program.ts';
 import type { ProgramActorContext } from '../../src/engine/runtime/context.ts';
-import { planRun } from '../../src/engine/runtime/plan.ts';
+import { planRun } from '../../src/engine/runtime/planner.ts';
 import { createInlineContext } from '../../src/engine/supervisor/inline.ts';
 import { openControl } from '../../src/engine/parameter-server/control.ts';
 import { request } from './hosts.ts';

@@ -103,7 +103,7 @@ function createFlush(
   }: StoreContext & { readonly earlyBytes: number },
 ): NodeStore['flush'] {
   const { tables } = plan;
-  const { size, rank, replicas, sending } = cluster;
+  const { size, rank, remoteRows, sending } = cluster;
   const prng = createPrng(plan.seed, drawStream);
   /**
    * The deltas of all tables for an owner. With a byte limit, a table is not split into steps, because the rows to send
@@ -112,11 +112,11 @@ function createFlush(
   function* packOwnerDeltas(owner: number, options: FlushOptions): Steps<Payloads> {
     const payloads: Uint8Array[] = [];
     for (const table of tables) {
-      const replica = replicas[table.id];
-      if (replica?.deltas === undefined) continue;
+      const remote = remoteRows[table.id];
+      if (remote?.deltas === undefined) continue;
       const range = splitRange(table.rows, size, owner);
       const cached = caches()[table.id];
-      const from = { table, deltas: replica.deltas, marks: replica.touched };
+      const from = { table, deltas: remote.deltas, marks: remote.touched };
       const rowsPerStep = options.bytesMax === undefined ? countStepRows(table) : table.rows;
       for (let first = range.first; first < range.last;) {
         const count = foldContext.kernels.marks_prefix(
@@ -148,7 +148,7 @@ function createFlush(
         parts.push(owner === rank ? [] : yield* packOwnerDeltas(owner, options));
       }
       const localRows = tables.flatMap((table): TouchedRows[] => {
-        const marks = replicas[table.id]?.touched ?? 0;
+        const marks = remoteRows[table.id]?.touched ?? 0;
         if (marks === 0) return [];
         const rows = takeTouched(foldContext, marks, splitRange(table.rows, size, rank));
         return rows.length === 0 ? [] : [{ table: table.id, rows: { rows } }];
@@ -255,7 +255,7 @@ function createRowLists(
       return parts.length === 1 ? parts[0]! : concatArrays(parts, Int32Array);
     },
     markFresh(table, rows, clock) {
-      const { rowClocks } = cluster.replicas[table]!;
+      const { rowClocks } = cluster.remoteRows[table]!;
       for (const { at, count } of stage(rows)) kernels.rows_stamp(count, clock + 1, at, rowClocks);
     },
   };
@@ -268,12 +268,12 @@ export function createNodeStore(
 ): NodeStore {
   const { plan, lock } = actor;
   const { tables } = plan;
-  const { rank, replicas } = cluster;
+  const { rank, remoteRows } = cluster;
   const foldContext = createFoldContext(actor);
   const caches = createCacheLookup(actor);
   const created = openTableDirectory(actor);
   const bytesSent: number[] = tables.map(() => 0);
-  const deltas = () => replicas.map((replica) => replica.deltas);
+  const deltas = () => remoteRows.map((remote) => remote.deltas);
   const countSent = (payloads: Payloads) => {
     for (const { table, bodyBytes } of payloads.flatMap(parseSections)) {
       bytesSent[table] = (bytesSent[table] ?? 0) + HEADER_BYTES + padded(bodyBytes);

@@ -55,7 +55,7 @@ export function planCache(
   return { own: ownedRows, base, slots, at: base + ownedBytes, map, slotWords, gone };
 }
 
-/** Per-row bookkeeping for the rows of other hosts: see ReplicaPlan. */
+/** Per-row bookkeeping for the rows of other hosts: see RemoteRowsPlan. */
 type CacheMarks = { readonly touched: number; readonly rowClocks: number };
 
 /** Writes the slots of remote rows to `out`; the spare slot for a row without one. */

@@ -96,10 +96,10 @@ export function createCacheLookup({
   plan,
 }: ActorContext): () => readonly (CachedTable | undefined)[] {
   return perTable(plan, (table) => {
-    const replica = plan.cluster?.replicas[table.id];
-    if (table.cache === undefined || replica === undefined) return undefined;
-    const cache = createRowCache({ arena, kernels }, table, table.cache, replica);
-    return { cache, deltas: replica.deltas, marks: replica.touched };
+    const remoteRows = plan.cluster?.remoteRows[table.id];
+    if (table.cache === undefined || remoteRows === undefined) return undefined;
+    const cache = createRowCache({ arena, kernels }, table, table.cache, remoteRows);
+    return { cache, deltas: remoteRows.deltas, marks: remoteRows.touched };
   });
 }
 

@@ -9,7 +9,8 @@ import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { ActorContext } from './context.ts';
-import { planTable, type ReplicaPlan, type RunPlan } from './plan.ts';
+import type { RemoteRowsPlan, RunPlan } from './plan.ts';
+import { planTable } from './plan-tables.ts';
 import type { TableSpec, TablePlan } from '../parameter-server/types.ts';
 
 const entryBytes = limits.createdTableBytes;
@@ -17,7 +18,7 @@ const entryBytes = limits.createdTableBytes;
 export type CreatedTable = { readonly spec: TableSpec; readonly clock: number };
 type Entry = CreatedTable & {
   readonly table: TablePlan;
-  readonly replica: ReplicaPlan | undefined;
+  readonly remoteRows: RemoteRowsPlan | undefined;
 };
 
 const canonicalJson = (spec: TableSpec) =>
@@ -37,11 +38,11 @@ export function adoptTables(context: DirectoryContext, clock: number): readonly 
   const count = Atomics.load(arena.i32, plan.created / 4);
   const adopted: CreatedTable[] = [];
   for (let index = plan.tables.length - plan.planned; index < count; index++) {
-    const { table, replica, ...created } = readEntry(context, index);
+    const { table, remoteRows, ...created } = readEntry(context, index);
     if (created.clock >= clock) break;
     // `plan` is this thread's own copy: no other thread sees the list grow.
     (plan.tables as TablePlan[]).push(table);
-    if (replica) (plan.cluster?.replicas as ReplicaPlan[] | undefined)?.push(replica);
+    if (remoteRows) (plan.cluster?.remoteRows as RemoteRowsPlan[] | undefined)?.push(remoteRows);
     adopted.push(created);
   }
   return adopted;

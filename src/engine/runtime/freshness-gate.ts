@@ -135,11 +135,11 @@ function findOldestClock(
   reads: Reads,
 ): number {
   const { at, count } = reads[table.name] ?? noRows;
-  const replica = cluster?.replicas[table.id];
+  const remoteRows = cluster?.remoteRows[table.id];
   // With a schedule every host has all rows, as the scheduler last shared them.
-  if (replica === undefined) return Infinity;
+  if (remoteRows === undefined) return Infinity;
   const { first, last } = findOwnedRows(cluster, table.rows);
-  return kernels.rows_oldest(count, at, replica.rowClocks, first, last) - 1;
+  return kernels.rows_oldest(count, at, remoteRows.rowClocks, first, last) - 1;
 }
 
 type Requests = {

@@ -45,7 +45,7 @@ export function createRemoteRows(actor: ActorContext) {
     required: number,
   ): DeclaredRows => {
     const { first, last } = findOwnedRows(plan.cluster, rows);
-    const clocks = plan.cluster?.replicas[id]?.rowClocks;
+    const clocks = plan.cluster?.remoteRows[id]?.rowClocks;
     const out = allocate(count);
     // With a schedule every host has all rows, as the scheduler last shared them.
     if (clocks === undefined) return { at: out, count: 0 };

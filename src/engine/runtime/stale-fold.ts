@@ -18,7 +18,7 @@ export function createStaleFold(actor: ActorContext) {
   const mark = (record: DeltaRecord) => {
     const cached = caches()[record.table];
     if (cached?.cache.evicts) claimSlots(ctx, cached, record);
-    markRecordRows(ctx, tables[record.table]!, record, cluster!.replicas[record.table]!.touched);
+    markRecordRows(ctx, tables[record.table]!, record, cluster!.remoteRows[record.table]!.touched);
   };
   const fold = (record: DeltaRecord, within: RowRange, clock: number) => {
     const table = tables[record.table]!;
@@ -30,7 +30,7 @@ export function createStaleFold(actor: ActorContext) {
     const cached = caches()[table.id];
     if (cached) return foldSlots(ctx, cached, record, { within, clock });
     for (const remote of subtractRange(within, findOwnedRows(cluster, table.rows))) {
-      foldRecord(ctx, cluster.replicas[table.id]!.deltas!, record, { within: remote, clock });
+      foldRecord(ctx, cluster.remoteRows[table.id]!.deltas!, record, { within: remote, clock });
     }
   };
   return (logs: readonly DeltaLog[], clock: number): void => {

@@ -13,7 +13,7 @@ import type { Arena } from '../memory/arena.ts';
 import type { Packet } from '../transport/network.ts';
 import type { ProgramActorContext } from '../runtime/context.ts';
 import { createDataParallelLoop, type WorkerSummary } from '../runtime/data-parallel.ts';
-import { planRun } from '../runtime/plan.ts';
+import { planRun } from '../runtime/planner.ts';
 import type { ClusterInfo, ClusterPlan, RunPlan, RunRequest } from '../runtime/plan.ts';
 import { divergedError } from '../runtime/record/bytes.ts';
 import { playMailbox, type MailboxPlayer } from '../runtime/record/mailbox-log.ts';

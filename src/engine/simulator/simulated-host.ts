@@ -13,7 +13,7 @@ import type { Network, NetworkListener } from '../transport/network.ts';
 import type { ProgramActorContext } from '../runtime/context.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import type { Loop } from '../runtime/loop.ts';
-import { planRun } from '../runtime/plan.ts';
+import { planRun } from '../runtime/planner.ts';
 import type { ClusterInfo, ClusterPlan, RunPlan, RunRequest } from '../runtime/plan.ts';
 import type { AnyProgram } from '../program/program.ts';
 import { runActorStep } from '../runtime/program-fault.ts';

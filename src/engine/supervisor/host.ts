@@ -18,12 +18,12 @@ import type { Actor, WorkerActor } from '../runtime/actor.ts';
 import { adoptTables } from '../runtime/created-tables.ts';
 import type { WorkerSummary } from '../runtime/data-parallel.ts';
 import {
-  planRun,
   hasInlineScheduler,
   type RunPlan,
   type RunRequest,
   type SendOptions,
 } from '../runtime/plan.ts';
+import { planRun } from '../runtime/planner.ts';
 import type { IdleTime } from '../runtime/idle-time.ts';
 import { planLockOrder, type RunRecording } from '../runtime/record/run-recording.ts';
 import type { SchedulerSummary } from '../runtime/scheduler-loop.ts';

@@ -24,7 +24,7 @@ const program = defineProgram({
 function createChangedStore() {
   const stage = createFirstOfTwo(program, { consistency: 'essp', staleness: 2 });
   const { arena, plan } = stage;
-  const { deltas, touched } = plan.cluster!.replicas[0]!;
+  const { deltas, touched } = plan.cluster!.remoteRows[0]!;
   arena.u8.fill(1, touched, touched + rows);
   for (const { at } of [deltas!, plan.tables[0]!]) {
     arena.f32.fill(1, at / 4, at / 4 + rows * columns);

@@ -6,7 +6,7 @@ import { runToCompletion } from '../../../src/base/steps.ts';
 import { createMemory, openArena } from '../../../src/engine/memory/arena.ts';
 import { planLayout } from '../../../src/engine/memory/layout.ts';
 import { defineProgram } from '../../../src/engine/program/program.ts';
-import { planRun } from '../../../src/engine/runtime/plan.ts';
+import { planRun } from '../../../src/engine/runtime/planner.ts';
 import { request } from '../../helpers/hosts.ts';
 
 const MiB = 2 ** 20;

@@ -17,7 +17,7 @@ import {
   type AnyProgram,
   type PushContext,
 } from '../../../src/engine/program/program.ts';
-import { planRun } from '../../../src/engine/runtime/plan.ts';
+import { planRun } from '../../../src/engine/runtime/planner.ts';
 import { createSchedulerLoop } from '../../../src/engine/runtime/scheduler-loop.ts';
 import { createWorkerLoop } from '../../../src/engine/runtime/worker-loop.ts';
 import { createInlineContext } from '../../../src/engine/supervisor/inline.ts';
