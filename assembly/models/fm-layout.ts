@@ -1,10 +1,9 @@
 // The parameters of a factorization machine during its training. Features are renumbered by descending frequency.
 //
-//   frequent   v for each output, padded to four floats │ w for each │ 1 / √n │ w's accumulator for each │ v's for each
-//   rare                                                  w for each │ 1 / √n │ w's accumulator for each
+//   frequent   v for each output, padded to four floats │ w for each │ penalties │ w's accumulator for each │ v's for each
+//   rare                                                  w for each │ penalties │ w's accumulator for each
 //
-// n is the feature's number of occurrences. The first rare row is the intercept. Unless `saved` is 0, it has the rows of a saved
-// model (fm.ts), `savedBytes` apart.
+// The first rare row is the intercept. Unless `saved` is 0, it has the rows of a saved model (fm.ts), `savedBytes` apart.
 import { mix } from '../math';
 import { item, setItem } from '../tables/lists';
 import { encodeCount } from '../tables/replicas';
@@ -54,6 +53,23 @@ export function fm_place(
   }
 }
 
+/** A number as a bfloat16 that is neither subnormal nor infinite. */
+// @ts-ignore: decorator
+@inline
+function toHalf(x: f32): i32 {
+  return (reinterpret<i32>(max<f32>(1e-30, min<f32>(1e30, x))) + 0x8000) >> 16;
+}
+
+/**
+ * The L2 penalties that each of a feature's n occurrences adds, as two bfloat16 that together are a normal f32: in the high half
+ * linear / n for the weight, and in the low half (root √Σx⁴ + constant) / n for the factors. √Σx⁴ bounds the noise in an
+ * interaction's gradient. It counts as √n, or as the square of the feature's largest value if that is more.
+ */
+export function fm_penalties(count: f32, peak: f32, root: f32, constant: f32, linear: f32): i32 {
+  const n = max<f32>(1, count);
+  return (toHalf(linear / n) << 16) | toHalf((root * max(sqrt(n), peak * peak) + constant) / n);
+}
+
 /** An accumulator with which the step size starts at no more than 1 / curvature. */
 // @ts-ignore: decorator
 @inline
@@ -68,9 +84,13 @@ const FACTOR_CURVATURE: f32 = 4;
  * Writes the zeroed rows of `count` listed `features`, with factors if `hasFactors`. Factors that were not saved start within
  * ±`range`, because zeros are a saddle point. A feature with an f32 in `peaks`, unless that address is 0, starts with smaller
  * factors and steps, so that its largest value cannot throw the model off.
+ *
+ * Counts and accumulators are not saved. For each of its occurrences now, a feature with a saved weight counts `earlierShare` more,
+ * and starts with the squared gradient `earlierSquare`; for its factors, times `squaredNorm` · their mean square, in place of s².
  */
 export function fm_initialize(
-  count: i32, hasFactors: i32, rank: i32, outputs: i32, rowBytes: i32, savedBytes: i32, seed: u32, range: f32, rate: f32,
+  count: i32, hasFactors: i32, rank: i32, outputs: i32, rowBytes: i32, savedBytes: i32, seed: u32,
+  range: f32, rate: f32, root: f32, constant: f32, linear: f32, earlierShare: f32, earlierSquare: f32, squaredNorm: f32,
   features: usize, counts: usize, peaks: usize, saved: usize, out: usize,
 ): void {
   const rankBytes = hasFactors ? <usize>((rank + 3) & ~3) << 2 : 0, outputBytes = <usize>outputs << 2;
@@ -78,16 +98,19 @@ export function fm_initialize(
     const j = item(features, i), n = item(counts, j), peak = peaks ? load<f32>(peaks + (<usize>j << 2)) : 0;
     const factorSquares = boundStep(rate, FACTOR_CURVATURE * peak * peak), weights = out + <usize>outputs * rankBytes;
     const unit = n > 0 && hasFactors ? range / sqrt(sqrt(factorSquares)) / <f32>2147483648.0 : 0, key = mix(seed, j);
-    store<f32>(weights + outputBytes, <f32>1 / sqrt(<f32>max(1, n)));
-    for (let k = 0, from = saved + <usize>j * <usize>savedBytes; k < outputs; k++, from += (rank + 1) << 2) {
+    const first = saved + <usize>j * <usize>savedBytes, earlier = saved && load<f32>(first + (rank << 2)) != 0 ? <f32>n : 0;
+    store<i32>(weights + outputBytes, fm_penalties(<f32>n + earlier * earlierShare, peak, root, constant, linear));
+    for (let k = 0, from = first; k < outputs; k++, from += (rank + 1) << 2) {
+      let savedSquares: f32 = 0;
       for (let f = 0; hasFactors && f < rank; f++) {
         const before = saved ? load<f32>(from + (f << 2)) : 0;
+        savedSquares += before * before;
         store<f32>(out + <usize>k * rankBytes + (f << 2), before != 0 ? before : unit * <f32>(<i32>mix(key, k * rank + f)) + 0);
       }
-      const weight = weights + (k << 2);
+      const weight = weights + (k << 2), history = earlier * earlierSquare;
       if (saved) store<f32>(weight, load<f32>(from + (rank << 2)));
-      store<f32>(weight + outputBytes, boundStep(rate, peak * peak), 4);
-      if (hasFactors) store<f32>(weight + 2 * outputBytes, factorSquares, 4);
+      store<f32>(weight + outputBytes, boundStep(rate, peak * peak) + history, 4);
+      if (hasFactors) store<f32>(weight + 2 * outputBytes, factorSquares + (history * squaredNorm * savedSquares) / <f32>rank, 4);
     }
   }
 }

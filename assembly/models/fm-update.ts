@@ -4,6 +4,8 @@
 import { exp64, isHeldOut, log1p64, log64 } from '../math';
 import { hsum, madd } from '../simd';
 import { item, setItem } from '../tables/lists';
+import { loadHalf } from '../tables/replicas';
+import { sumPairs, sumWeights } from './fm-sums';
 
 /**
  * Splits the entries of CSR rows by `map` (fm_place) into those with factors and the rare ones, and leaves out features without a
@@ -30,49 +32,6 @@ export function fm_split(
     store<usize>(ends, frequentEnd);
     store<usize>(ends, rareEnd, 4);
   }
-}
-
-/** Returns Σ_{i<j} ⟨v_i, v_j⟩ x_i x_j for the factors from byte `offset` on, and writes s to `sums`. */
-// @ts-ignore: decorator
-@inline
-function sumPairs(first: usize, end: usize, address: usize, value: usize, offset: usize, rankBytes: usize, sums: usize): f32 {
-  let pairs = f32x4.splat(0), f: usize = 0;
-  for (; f + 64 <= rankBytes; f += 64) {
-    let s0 = f32x4.splat(0), s1 = s0, s2 = s0, s3 = s0;
-    for (let j = first; j < end; j += 4) {
-      const row = load<usize>(address + j) + offset + f, x = v128.load32_splat(value + j);
-      const t0 = f32x4.mul(v128.load(row), x), t1 = f32x4.mul(v128.load(row, 16), x);
-      const t2 = f32x4.mul(v128.load(row, 32), x), t3 = f32x4.mul(v128.load(row, 48), x);
-      pairs = f32x4.add(pairs, f32x4.add(madd(t0, s0, f32x4.mul(t1, s1)), madd(t2, s2, f32x4.mul(t3, s3))));
-      s0 = f32x4.add(s0, t0);
-      s1 = f32x4.add(s1, t1);
-      s2 = f32x4.add(s2, t2);
-      s3 = f32x4.add(s3, t3);
-    }
-    v128.store(sums + f, s0);
-    v128.store(sums + f, s1, 16);
-    v128.store(sums + f, s2, 32);
-    v128.store(sums + f, s3, 48);
-  }
-  for (; f < rankBytes; f += 16) {
-    let sum = f32x4.splat(0);
-    for (let j = first; j < end; j += 4) {
-      const term = f32x4.mul(v128.load(load<usize>(address + j) + offset + f), v128.load32_splat(value + j));
-      pairs = madd(term, sum, pairs);
-      sum = f32x4.add(sum, term);
-    }
-    v128.store(sums + f, sum);
-  }
-  return hsum(pairs);
-}
-
-/** Σ w_j x_j for the weights at byte `offset`. */
-// @ts-ignore: decorator
-@inline
-function sumWeights(first: usize, end: usize, address: usize, value: usize, offset: usize): f32 {
-  let sum: f32 = 0;
-  for (let j = first; j < end; j += 4) sum += load<f32>(load<usize>(address + j) + offset) * load<f32>(value + j);
-  return sum;
 }
 
 /** Replaces a row's scores by the derivatives of its log loss, and returns that loss. */
@@ -111,11 +70,11 @@ function accumulate(at: usize, square: f32, rate: f32): f32 {
 // @ts-ignore: decorator
 @inline
 function stepWeights(
-  first: usize, end: usize, address: usize, value: usize, weight: usize, rarity: usize, squares: usize, slope: f32, penalty: f32, rate: f32,
+  first: usize, end: usize, address: usize, value: usize, weight: usize, penalties: usize, squares: usize, slope: f32, noise: f32, rate: f32,
 ): void {
   for (let j = first; j < end; j += 4) {
-    const row = load<usize>(address + j), x = load<f32>(value + j), q = load<f32>(row + rarity), w = load<f32>(row + weight);
-    const gradient = slope * x + penalty * q * q * w;
+    const row = load<usize>(address + j), x = load<f32>(value + j), w = load<f32>(row + weight);
+    const gradient = slope * x + noise * loadHalf(row + penalties + 2) * w;
     let square = gradient * gradient;
     if (x * x > 1) square /= x * x;
     store<f32>(row + weight, w + gradient * accumulate(row + squares, square, rate));
@@ -127,12 +86,12 @@ const NEGLIGIBLE_SQUARE: f32 = 1e-24;
 
 /** Takes a step on each entry's factors, which share one accumulator. `work` holds a gradient. */
 function stepFactors(
-  first: usize, end: usize, address: usize, value: usize, offset: usize, rankBytes: usize, rarity: usize, squares: usize, sums: usize, work: usize,
-  slope: f32, root: f32, constant: f32, rate: f32, perFactor: f32,
+  first: usize, end: usize, address: usize, value: usize, offset: usize, rankBytes: usize, penalties: usize, squares: usize, sums: usize, work: usize,
+  slope: f32, noise: f32, rate: f32, perFactor: f32,
 ): void {
   for (let j = first; j < end; j += 4) {
-    const row = load<usize>(address + j), v = row + offset, x = load<f32>(value + j), q = load<f32>(row + rarity);
-    const a = f32x4.splat(slope * x), b = f32x4.splat((root + constant * q) * q - slope * x * x);
+    const row = load<usize>(address + j), v = row + offset, x = load<f32>(value + j);
+    const a = f32x4.splat(slope * x), b = f32x4.splat(noise * loadHalf(row + penalties) - slope * x * x);
     let norm = f32x4.splat(0);
     for (let f: usize = 0; f < rankBytes; f += 16) {
       const d = madd(a, v128.load(sums + f), f32x4.mul(b, v128.load(v + f)));
@@ -148,13 +107,13 @@ function stepFactors(
 
 /** `stepFactors` for 16 factors, the default, which fit into registers. */
 function stepSixteenFactors(
-  first: usize, end: usize, address: usize, value: usize, offset: usize, rarity: usize, squares: usize, sums: usize,
-  slope: f32, root: f32, constant: f32, rate: f32, perFactor: f32,
+  first: usize, end: usize, address: usize, value: usize, offset: usize, penalties: usize, squares: usize, sums: usize,
+  slope: f32, noise: f32, rate: f32, perFactor: f32,
 ): void {
   const s0 = v128.load(sums), s1 = v128.load(sums, 16), s2 = v128.load(sums, 32), s3 = v128.load(sums, 48);
   for (let j = first; j < end; j += 4) {
-    const row = load<usize>(address + j), v = row + offset, x = load<f32>(value + j), q = load<f32>(row + rarity);
-    const a = f32x4.splat(slope * x), b = f32x4.splat((root + constant * q) * q - slope * x * x);
+    const row = load<usize>(address + j), v = row + offset, x = load<f32>(value + j);
+    const a = f32x4.splat(slope * x), b = f32x4.splat(noise * loadHalf(row + penalties) - slope * x * x);
     const d0 = madd(a, s0, f32x4.mul(b, v128.load(v))), d1 = madd(a, s1, f32x4.mul(b, v128.load(v, 16)));
     const d2 = madd(a, s2, f32x4.mul(b, v128.load(v, 32))), d3 = madd(a, s3, f32x4.mul(b, v128.load(v, 48)));
     const square = hsum(f32x4.add(madd(d0, d0, f32x4.mul(d1, d1)), madd(d2, d2, f32x4.mul(d3, d3)))) * perFactor;
@@ -169,20 +128,19 @@ function stepSixteenFactors(
 
 /**
  * Trains on the rows of `fm_split`, whose table rows have been replaced by addresses. `classes` is 0 for regression, where labels
- * count as (y − mean) / deviation. Each occurrence of a feature with n occurrences adds L2 penalties to its gradients:
- * (root √n + constant) / n for the factors, and linear / n for the weight, both times the root mean square of the residuals so far.
+ * count as (y − mean) / deviation. Each occurrence of a feature adds its L2 penalties (`fm_penalties`) to its gradients,
+ * times the root mean square of the residuals so far.
  *
  * `totals`, 6 × f64, adds up the loss and weight of the training rows; those of the held-out rows (`isHeldOut`), which take no
  * step; and the residuals' squares and weight. `work`: outputs + (outputs + 1) · (rank + 3) floats.
  */
 export function fm_update(
-  rows: i32, rank: i32, classes: i32, mean: f64, deviation: f64, seed: u32, held: f64,
-  rate: f32, interceptRate: f32, root: f32, constant: f32, linear: f32,
+  rows: i32, rank: i32, classes: i32, mean: f64, deviation: f64, seed: u32, held: f64, rate: f32, interceptRate: f32,
   frequent: usize, frequentValues: usize, rare: usize, rareValues: usize, ends: usize,
   target: usize, weight: usize, intercept: usize, totals: usize, work: usize,
 ): void {
   const outputs = <usize>select<i32>(classes, 1, classes > 2), outputBytes = outputs << 2, rankBytes = <usize>((rank + 3) & ~3) << 2;
-  const weights = outputs * rankBytes, rarity = weights + outputBytes, perFactor = <f32>1 / <f32>rank;
+  const weights = outputs * rankBytes, penalties = weights + outputBytes, perFactor = <f32>1 / <f32>rank;
   const sums = work + rankBytes, scores = sums + weights;
   let first: usize = 0, firstRare: usize = 0;
   for (let i = 0; i < rows; i++, target += 4, first = load<usize>(ends), firstRare = load<usize>(ends, 4), ends += 8) {
@@ -207,19 +165,14 @@ export function fm_update(
     store<f64>(totals, load<f64>(totals, 40) + <f64>(c * <f32>outputs), 40);
     const noise = sqrt(<f32>(load<f64>(totals, 32) / load<f64>(totals, 40)));
     for (let k: usize = 0, offset: usize = 0; k < outputBytes; k += 4, offset += rankBytes) {
-      const slope = c * load<f32>(scores + k), weightSquares = outputBytes + 4 + k, factorSquares = rarity + 4 + outputBytes + k;
+      const slope = c * load<f32>(scores + k), weightSquares = outputBytes + 4 + k, factorSquares = penalties + 4 + outputBytes + k;
       store<f32>(intercept + k, load<f32>(intercept + k) + slope * accumulate(intercept + weightSquares, slope * slope, interceptRate));
-      stepWeights(firstRare, endRare, rare, rareValues, k, outputBytes, weightSquares, slope, noise * linear, rate);
-      stepWeights(first, end, frequent, frequentValues, weights + k, rarity, weights + weightSquares, slope, noise * linear, rate);
+      stepWeights(firstRare, endRare, rare, rareValues, k, outputBytes, weightSquares, slope, noise, rate);
+      stepWeights(first, end, frequent, frequentValues, weights + k, penalties, weights + weightSquares, slope, noise, rate);
       if (rankBytes == 64) {
-        stepSixteenFactors(
-          first, end, frequent, frequentValues, offset, rarity, factorSquares, sums + offset, slope, noise * root, noise * constant, rate, perFactor,
-        );
+        stepSixteenFactors(first, end, frequent, frequentValues, offset, penalties, factorSquares, sums + offset, slope, noise, rate, perFactor);
       } else {
-        stepFactors(
-          first, end, frequent, frequentValues, offset, rankBytes, rarity, factorSquares, sums + offset, work,
-          slope, noise * root, noise * constant, rate, perFactor,
-        );
+        stepFactors(first, end, frequent, frequentValues, offset, rankBytes, penalties, factorSquares, sums + offset, work, slope, noise, rate, perFactor);
       }
     }
   }

@@ -5,44 +5,20 @@
 // A feature's row has rank + 1 floats for each output: v_j, then w_j. `classes` is 0 for regression. Regression and two
 // classes have one output; more classes have one each.
 import { openRow, rowColumns, rowValues } from '../data';
-import { hsum, madd } from '../simd';
+import { sumPairs, sumWeights } from './fm-sums';
 
-/** Returns one output's score without the intercept. The row has `end` / 4 entries. */
-function scoreRow(end: usize, position: usize, value: usize, rankBytes: usize, rowBytes: usize, table: usize): f32 {
-  let score: f32 = 0, pairs = f32x4.splat(0), f: usize = 0;
-  for (let j: usize = 0; j < end; j += 4) {
-    score += load<f32>(value + j) * load<f32>(table + rankBytes + rowBytes * load<usize>(position + j));
-  }
-  for (; f + 64 <= rankBytes; f += 64) {
-    let s0 = f32x4.splat(0), s1 = s0, s2 = s0, s3 = s0;
-    for (let j: usize = 0; j < end; j += 4) {
-      const row = table + f + rowBytes * load<usize>(position + j), x = v128.load32_splat(value + j);
-      const t0 = f32x4.mul(v128.load(row), x), t1 = f32x4.mul(v128.load(row, 16), x);
-      const t2 = f32x4.mul(v128.load(row, 32), x), t3 = f32x4.mul(v128.load(row, 48), x);
-      pairs = f32x4.add(pairs, f32x4.add(madd(t0, s0, f32x4.mul(t1, s1)), madd(t2, s2, f32x4.mul(t3, s3))));
-      s0 = f32x4.add(s0, t0);
-      s1 = f32x4.add(s1, t1);
-      s2 = f32x4.add(s2, t2);
-      s3 = f32x4.add(s3, t3);
-    }
-  }
-  for (; f + 16 <= rankBytes; f += 16) {
-    let sum = f32x4.splat(0);
-    for (let j: usize = 0; j < end; j += 4) {
-      const term = f32x4.mul(v128.load(table + f + rowBytes * load<usize>(position + j)), v128.load32_splat(value + j));
-      pairs = madd(term, sum, pairs);
-      sum = f32x4.add(sum, term);
-    }
-  }
-  for (; f < rankBytes; f += 4) {
+/** Returns the score, without the intercept, of the output whose parameters are at byte `offset` of the table rows at `address`. */
+function scoreRow(end: usize, address: usize, value: usize, clipped: usize, offset: usize, rankBytes: usize): f32 {
+  let score = sumWeights(0, end, address, value, offset + rankBytes);
+  for (let f = rankBytes & ~15; f < rankBytes; f += 4) {
     let sum: f32 = 0;
     for (let j: usize = 0; j < end; j += 4) {
-      const term = load<f32>(table + f + rowBytes * load<usize>(position + j)) * load<f32>(value + j);
+      const term = load<f32>(load<usize>(address + j) + offset + f) * load<f32>(clipped + j);
       score += term * sum;
       sum += term;
     }
   }
-  return score + hsum(pairs);
+  return score + sumPairs(0, end, address, clipped, offset, rankBytes, 0);
 }
 
 /**
@@ -79,12 +55,13 @@ export function fm_count(
  *
  * Unless `scales` is 0, x_j counts as (x_j − centres_j) · scales_j. `centred` lists the columns whose centre is not 0,
  * ascending, followed by d. Unless `marks` is 0, the table has only the marked columns (../linear/non-empty.ts).
- * `position` and `value` have room for a row and the centred columns. `work`: see `openRow`.
+ * Unless `peaks` is 0, the interactions see x_j clipped to ±peaks_j, where that is not 0.
+ * `address`, `value` and `clipped` have room for a row and the centred columns. `work`: see `openRow`.
  */
 export function fm_scores(
   storage: i32, count: i32, d: i32, rank: i32, outputs: i32, scale: f32, deviation: f32, directory: usize,
-  centres: usize, scales: usize, centred: usize, marks: usize, before: usize, table: usize, intercept: usize,
-  scores: usize, position: usize, value: usize, work: usize,
+  centres: usize, scales: usize, centred: usize, peaks: usize, marks: usize, before: usize, table: usize, intercept: usize,
+  scores: usize, address: usize, value: usize, clipped: usize, work: usize,
 ): void {
   const outputBytes = <usize>outputs << 2;
   for (let i = 0; i < count; i++, directory += 16, scores += outputBytes + 4) {
@@ -101,15 +78,17 @@ export function fm_scores(
         j += 4;
       }
       if (scales) x = (x - load<f32>(centres + (column << 2))) * load<f32>(scales + (column << 2));
+      const peak = peaks ? load<f32>(peaks + (column << 2)) : 0;
+      store<f32>(clipped + end, peak > 0 && abs(x) > peak ? copysign(peak, x) : x);
       if (marks) {
         const word = (column >> 5) << 2;
         column = load<u32>(before + word) + popcnt(load<u32>(marks + word) & ((1 << <u32>column) - 1));
       }
-      store<usize>(position + end, column);
+      store<usize>(address + end, table + column * outputBytes * (rank + 1));
       store<f32>(value + end, x);
     }
     for (let k: usize = 0; k < outputBytes; k += 4) {
-      const score = scoreRow(end, position, value, <usize>rank << 2, outputBytes * (rank + 1), table + k * (rank + 1));
+      const score = scoreRow(end, address, value, clipped, k * (rank + 1), <usize>rank << 2);
       store<f32>(scores + k, deviation * (score + load<f32>(intercept + k)));
     }
   }

@@ -78,9 +78,10 @@ function beginSegment(count: i32, bits: usize): usize {
   return end;
 }
 
+/** Loads a bfloat16. */
 // @ts-ignore: decorator
 @inline
-function loadHalf(at: usize): f32 {
+export function loadHalf(at: usize): f32 {
   return reinterpret<f32>(<i32>load<u16>(at) << 16);
 }
 

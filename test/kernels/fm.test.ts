@@ -2,7 +2,13 @@
 import { test } from 'uvu';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { allClose, createTestPrng, floats, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
-import { createAdaGrad, measureLoss, scoreByPairs, type Entries } from '../oracle/fm.ts';
+import {
+  createAdaGrad,
+  measureLoss,
+  scoreByPairs,
+  toBfloat16,
+  type Entries,
+} from '../oracle/fm.ts';
 
 const features = 5;
 const rows: readonly Entries[] = [[0, 2, 3], [], [1, 2, 3, 4], [4], [0, 4]].map((columns, i) =>
@@ -65,7 +71,7 @@ function layOut(lab: Lab, machine: ReturnType<typeof createMachine>, replicated:
   const frequent = lab.output(new Float32Array((3 * wide) / 4));
   const first = [...machine.intercept, 0, ...machine.intercept.map(() => 1)];
   const rare = lab.output(Float32Array.from(upTo((3 * narrow) / 4), (i) => first[i] ?? 0));
-  const source = [4 * width, 1, 0.1, 0.25] as const;
+  const source = [4 * width, 1, 0.1, 0.25, 0.5, 2, 1, 0, 0, 1] as const;
   kernels.fm_initialize(3, 1, rank, outputs, wide, ...source, listed, countsAt, 0, saved, frequent);
   const rest = [listed + 16, countsAt, 0, saved, rare + narrow] as const;
   kernels.fm_initialize(2, 0, rank, outputs, narrow, ...source, ...rest);
@@ -99,6 +105,30 @@ onEveryBuild('fm_place orders features by count, and sharded ones by number', (l
   }
 });
 
+onEveryBuild('fm_initialize continues saved features, and penalizes long tails', (lab) => {
+  const saved = lab.input(Float32Array.of(1, 0, 0, 1, 0.5, ...new Array(10).fill(0)));
+  const [counted, peaks] = [Int32Array.of(4, 4, 4), Float32Array.of(0, 0, 2)].map((list) =>
+    lab.input(list),
+  );
+  const out = lab.output(new Float32Array(24));
+  const [penalty, earlier] = [
+    [1, 4, 2],
+    [3, 0.5, 8],
+  ];
+  const addresses = [lab.input(Int32Array.of(0, 1, 2)), counted, peaks, saved, out];
+  lab.kernels.fm_initialize(3, 1, 4, 1, 32, 20, 1, 0.1, 0.25, ...penalty, ...earlier, ...addresses);
+  const readRow = (j) => {
+    const [penalties] = lab.i32(out + 32 * j + 20, 1);
+    const halves = new Float32Array(Int32Array.of(penalties & ~0xffff, penalties << 16).buffer);
+    return [...halves, ...lab.f32(out + 32 * j + 24, 2)];
+  };
+  // The penalties of the weight and the factors, then their accumulators.
+  same(readRow(0), [2 / 16, (4 + 4) / 16, 1 + 2, 1 + 2 * 8 * 0.5], 'saved');
+  same(readRow(1), [2 / 4, (2 + 4) / 4, 1, 1], 'new');
+  same(readRow(2), [2 / 4, (4 + 4) / 4, 1, 16], 'long-tailed');
+  lab.check('fm_initialize');
+});
+
 for (const classes of [0, 2, 3]) {
   onEveryBuild(
     `fm_update takes weighted AdaGrad steps, and none on a held-out row (${classes} classes)`,
@@ -120,7 +150,7 @@ for (const classes of [0, 2, 3]) {
         const totals = lab.output(new Float64Array(6));
         lab.kernels.fm_update(
           ...([rows.length, rank, classes, 5, 2, 0, 2 ** 32 + rows.length - 1] as const),
-          ...([0.25, 0.5, 0.5, 2, 1] as const),
+          ...([0.25, 0.5] as const),
           ...lists,
           lab.input(target),
           lab.input(Float32Array.from(weights)),
@@ -142,8 +172,8 @@ for (const classes of [0, 2, 3]) {
           sums[5]! += c * outputs;
           const noise = Math.sqrt(sums[4]! / sums[5]!);
           const penalize = (j: number) => ({
-            factors: (noise * (0.5 * Math.sqrt(counts[j]!) + 2)) / counts[j]!,
-            weight: noise / counts[j]!,
+            factors: noise * toBfloat16((0.5 * Math.sqrt(counts[j]!) + 2) / counts[j]!),
+            weight: noise * toBfloat16(1 / counts[j]!),
           });
           const slopes = residuals.map((residual) => c * residual);
           optimizer.step(entries, slopes, penalize, (j) => counts[j]! >= minCount);
@@ -159,8 +189,9 @@ for (const classes of [0, 2, 3]) {
   );
 }
 
-onEveryBuild('fm_scores applies centering to implicit zeros', (lab) => {
+onEveryBuild('fm_scores centers implicit zeros, and clips only in the interactions', (lab) => {
   const [centres, scales] = [Float32Array.of(0, 0.5, 0, 0, 0), Float32Array.of(1, 0.5, 1, 0.25, 1)];
+  const peaks = Float32Array.of(0, 0.3, 0.4, 0, 2);
   for (const rank of ranks) {
     const machine = createMachine(rank, 3);
     const scores = lab.output(16 * rows.length);
@@ -169,6 +200,7 @@ onEveryBuild('fm_scores applies centering to implicit zeros', (lab) => {
       lab.input(centres),
       lab.input(scales),
       lab.input(Int32Array.of(1, features)),
+      lab.input(peaks),
     ] as const;
     const model = [
       0,
@@ -176,16 +208,26 @@ onEveryBuild('fm_scores applies centering to implicit zeros', (lab) => {
       lab.input(Float32Array.from(machine.table)),
       lab.input(machine.intercept),
     ] as const;
-    const work = [lab.output(4 * features), lab.output(4 * features), 0] as const;
+    const work = [...upTo(3).map(() => lab.output(4 * features)), 0];
     lab.kernels.fm_scores(...sizes, ...scaling, ...model, scores, ...work);
     rows.forEach((entries, i) => {
       const scaled: Entries = upTo(features).map((j) => [
         j,
         ((new Map(entries).get(j) ?? 0) - centres[j]!) * scales[j]!,
       ]);
+      const clipped = scaled.map(([j, x]) => [
+        j,
+        Math.sign(x) * Math.min(Math.abs(x), peaks[j] || 9),
+      ]);
+      const sumExcess = (k) =>
+        sumBy(
+          scaled,
+          ([j, x]) =>
+            (x - clipped[j][1]) * machine.table[j * machine.width + k * (rank + 1) + rank],
+        );
       allClose(
         lab.f32(scores + 16 * i, 3),
-        scoreByPairs(machine, scaled),
+        scoreByPairs(machine, clipped).map((score, k) => score + sumExcess(k)),
         bound(rank),
         `rank ${rank}`,
       );

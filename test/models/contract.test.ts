@@ -191,8 +191,8 @@ for (const { model, kind, options, passes, data, job } of cases) {
     // Topics are drawn, steps of SGD are as long as at first, and numbers were saved as float32.
     const sign = kind === 'corpus' ? -1 : 1;
     const usual = { class: 1e-5, number: 1e-5, ratings: 0.01, corpus: 0.05 }[kind];
-    // The atoms move once more than the codes that they are for. fm restarts AdaGrad, which steps after every row.
-    const share = ['sparse-coding', 'fm'].includes(model.name) ? 1e-3 : usual;
+    // The atoms move once more than the codes that they are for.
+    const share = model.name === 'sparse-coding' ? 1e-3 : usual;
     const slack = share * Math.abs(cold.objective) + 1e-12;
     const worse = sign * (warm.objective - cold.objective);
     assert.ok(worse <= slack, `objective ${warm.objective}, ${cold.objective} before`);

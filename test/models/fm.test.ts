@@ -141,6 +141,34 @@ test('fm: long-tailed columns leave it as accurate as the linear model, for ever
   }
 });
 
+test('fm: beyond the range of the training rows, a score grows only linearly', async () => {
+  const draw = (size) => upTo(2000).map(() => [size * prng.uniform(), size * prng.uniform()]);
+  const fit = (X, more) =>
+    new FMRegressor({ threads: 1, maxIter: 5, ...more }).fit(
+      X,
+      X.map(([a, b]) => a * b),
+    );
+  const measureInteraction = async (model, x) => {
+    const corners = [
+      [x, x],
+      [-x, -x],
+      [x, -x],
+      [-x, x],
+    ];
+    const scores = corners.map((row) => model.predictOne(row));
+    allClose(await model.predict(corners), scores, 1e-5 * x, 'one row and many');
+    return (scores[0] + scores[1] - scores[2] - scores[3]) / 4;
+  };
+  const narrow = await fit(draw(1));
+  const limit = await measureInteraction(narrow, 2);
+  // The rows lie within 0.5 of their mean.
+  allClose([limit, await measureInteraction(narrow, 100)], [0.25, limit], 0.03, 'clipped');
+  const wide = await fit(draw(2), { warmStart: narrow });
+  assert.ok((await measureInteraction(wide, 100)) > 1.5, 'a warm start widens the range');
+  const again = await fit(draw(1), { warmStart: wide, maxIter: 1 });
+  assert.ok((await measureInteraction(again, 100)) > 1.5, 'and never narrows it');
+});
+
 test('fm: large data is shuffled only if it is sorted, here by a feature', async () => {
   const random = upTo(2 ** 16).map(drawClick);
   const sorted = random.toSorted((a, b) => a.indices[0]! - b.indices[0]!);

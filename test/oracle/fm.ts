@@ -44,6 +44,12 @@ function differentiateScores(machine: Machine, entries: Entries, at: number): nu
   return scoreAt(1).map((score, k) => score - base[k]!);
 }
 
+/** Rounds a positive number to a bfloat16, as the tables store penalties. */
+export function toBfloat16(x: number): number {
+  const unit = 2 ** (Math.floor(Math.log2(x)) - 7);
+  return Math.round(x / unit) * unit;
+}
+
 type Rates = { readonly rate: number; readonly interceptRate: number; readonly peaks?: number[] };
 type Penalty = (feature: number) => Readonly<Record<'factors' | 'weight', number>>;
 

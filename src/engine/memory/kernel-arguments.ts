@@ -264,6 +264,7 @@ export const kernelArguments = {
   sparse_rest: ['d', 'offsets', 'usual', 'cells', 'total'],
   sparse_column: ['count', 'rows', 'starts', 'entries', 'column', 'usual', 'codes'],
   sparse_turn: ['n', 'starts', 'entries', 'd', 'columnStarts', 'rows', 'bins'],
+  fm_penalties: ['count', 'peak', 'root', 'constant', 'linear'],
   fm_count_rare: ['count', 'limit', 'counts', 'histogram'],
   near_scale: ['count', 'd', 'centres', 'scales', 'rows'],
   net_rows: ['storage', 'count', 'directory', 'd', 'scale', 'means', 'scales', 'toBytes', 'to', 'work'],

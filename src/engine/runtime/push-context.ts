@@ -9,7 +9,7 @@ import { createPushPrng } from '../../base/push-prng.ts';
 import { createContext, type ProgramActorContext, type Views } from './context.ts';
 import type { TableDirectory } from './created-tables.ts';
 import type { ProgramArrays } from './program-arrays.ts';
-import type { RowSlice } from '../program/row-slices.ts';
+import { selectSlice, type RowSlice } from '../program/row-slices.ts';
 import { createRowAccessors } from './partition-rows.ts';
 import { openPartitionState, createStateTrap } from './partition-state.ts';
 import { findWorkerPartitions, toGlobalWorker } from './plan.ts';
@@ -57,6 +57,7 @@ export function createPushContext(
     requireSync(program.start(common) as unknown, 'start'),
   );
   const parts = program.schedule === undefined ? (program.passClocks?.(common) ?? 1) : 1;
+  const hasReplicatedTables = plan.tables.some(({ isInPlace }) => isInPlace);
   const ctx = addContextAliases<Omit<PushContext<unknown, unknown>, 'own'>>({
     ...common,
     state,
@@ -87,9 +88,7 @@ export function createPushContext(
     begin(slot) {
       current = slot;
       prng = createPushPrng(seed, slot.partition, slot.clock);
-      if (program.schedule !== undefined) return;
-      const partitions = { first: slot.partition, last: slot.partition + 1 };
-      share = { partitions, part: slot.clock % parts, parts };
+      if (program.schedule === undefined) share = selectSlice(slot, parts, hasReplicatedTables);
     },
   };
 }

@@ -23,7 +23,7 @@ import type {
 } from '../../engine/program/program.ts';
 import { SystemError } from '../../base/errors.ts';
 import { getInternalKernels } from '../../engine/program/internals.ts';
-import { findRowRange } from '../../engine/program/row-slices.ts';
+import { findRowRange, selectSlice } from '../../engine/program/row-slices.ts';
 import { createBatches, type Batch } from './batches.ts';
 import { createCsrReader, type CsrBlock } from './csr-blocks.ts';
 import { createIncrementBuffer } from './increments.ts';
@@ -72,7 +72,10 @@ export type Learning<O extends Declarations, State, Data, Row, Local = LocalStat
   readonly maxIter?: number;
   /** @deprecated Use `maxIter`. */
   readonly passes?: number;
-  /** Rows that a push visits; default: all rows of its partition. After each push, others see its changes. */
+  /**
+   * Rows that a push visits; default: all rows of its partition. After each push, others see its changes. With a replicated
+   * table, the batches of the first pass grow from nothing to 1.5 times this.
+   */
   readonly batch?: number | ((setup: TypedSetup<ProgramOptions<O>, Data>) => number);
   /** Declares the parameter tables. */
   tables(setup: TypedSetup<ProgramOptions<O>, Data>): readonly TableSpec[];
@@ -204,10 +207,9 @@ const openSource = (ctx: Context<unknown>) => ({
 });
 
 /** The rows that a push visits, if a pass has `parts` clocks. */
-function findPushRows(setup: Setup<unknown>, { partition, clock }: PartitionWork, parts: number) {
-  const partitions = { first: partition, last: partition + 1 };
-  const slice = { partitions, part: clock % parts, parts };
-  return findRowRange(countRecords(setup.data), setup.partitions, slice);
+function findPushRows(ctx: Setup<unknown> & { state: State }, work: PartitionWork, parts: number) {
+  const slice = selectSlice(work, parts, ctx.state.tables.some(isReplicated));
+  return findRowRange(countRecords(ctx.data), ctx.partitions, slice);
 }
 
 type StepCounter = (setup: Setup<PassOptions>) => number;

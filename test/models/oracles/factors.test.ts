@@ -16,7 +16,7 @@ import {
   predicted,
   type Triple,
 } from '../../oracle/factorization.ts';
-import { createAdaGrad, measureLoss, scoreByPairs } from '../../oracle/fm.ts';
+import { createAdaGrad, measureLoss, scoreByPairs, toBfloat16 } from '../../oracle/fm.ts';
 import { implicitMinimum, implicitObjective } from '../../oracle/implicit.ts';
 import { solveLasso } from '../../oracle/lasso.ts';
 import { defineFamily } from './families.ts';
@@ -182,22 +182,32 @@ for (const classes of [0, 2, 3]) {
     const norm = Math.sqrt(sumBy(rows, ({ x }) => dot(x, x)) / rows.length);
     const peaks = upTo(4).map((j) => Math.max(...rows.map(({ x }) => x[j]! ** 2)));
     const optimizer = createAdaGrad(machine, { rate: rate / norm, interceptRate: rate, peaks });
-    const penalties = {
-      factors: (lambda * (0.5 * norm * Math.sqrt(totalWeight) + 4 * norm ** 2)) / totalWeight,
-      weight: (4 * lambda) / totalWeight,
-    };
-    const losses = [...rows, ...rows].map(({ x, y, w }) => {
+    const tails = peaks.map((peak) => Math.max(1, peak / Math.sqrt(rows.length)));
+    const penalize = (j, noise) => ({
+      factors:
+        noise *
+        toBfloat16(
+          (lambda * (0.5 * norm * tails[j] * Math.sqrt(totalWeight) + 4 * norm ** 2)) / totalWeight,
+        ),
+      weight: noise * toBfloat16((4 * lambda) / totalWeight),
+    });
+    // The noise is measured since the start of a clock, and the clocks of the first epoch grow.
+    const starts = rows.map((_, clock) => Math.round(rows.length * (clock / rows.length) ** 1.5));
+    let seen = [];
+    const losses = [...rows, ...rows].map(({ x, y, w }, i) => {
       const [entries, weight] = [[...x.entries()], (w * rows.length) / totalWeight];
       const { loss, residuals } = measureLoss(
         classes,
         scoreByPairs(machine, entries),
         (y - mean) / deviation,
       );
-      const noise = Math.sqrt(dot(residuals, residuals) / residuals.length);
+      if (i >= rows.length || starts.includes(i)) seen = [];
+      seen.push({ w, square: dot(residuals, residuals) / residuals.length });
+      const noise = Math.sqrt(average(seen, ({ square }) => square));
       optimizer.step(
         entries,
         residuals.map((residual) => weight * residual),
-        () => ({ factors: noise * penalties.factors, weight: noise * penalties.weight }),
+        (j) => penalize(j, noise),
       );
       return deviation ** 2 * loss;
     });

@@ -35,12 +35,12 @@ type OldRow = Readonly<Record<'values' | 'squares', Float32Array>>;
 function convertRow(
   { values, squares }: OldRow,
   row: Float32Array,
-  shape: Readonly<Record<'rank' | 'padded' | 'outputs' | 'count', number>>,
+  shape: Readonly<Record<'rank' | 'padded' | 'outputs' | 'penalties', number>>,
   shared: Float32Array,
 ): void {
-  const { rank, padded, outputs, count } = shape;
+  const { rank, padded, outputs, penalties } = shape;
   const [weights, accumulators] = [outputs * padded, outputs * (padded + 1) + 1];
-  row[accumulators - 1] = 1 / Math.sqrt(count);
+  new Int32Array(row.buffer, row.byteOffset)[accumulators - 1] = penalties;
   for (let k = 0, at = 0; k < outputs; k++, at += rank + 1) {
     const factors = values.subarray(at, at + rank);
     row[weights + k] = factors.reduce(
@@ -55,10 +55,10 @@ function convertRow(
 }
 
 async function convertState(
-  { host: { arena } }: Session,
+  { host: { arena, kernels } }: Session,
   saved: SavedRun,
   data: Samples,
-  { layout, rank, counts }: FmSettings,
+  { layout, rank, counts, peaks, penalty }: FmSettings,
 ): Promise<Snapshot> {
   const { map, frequent, replicated } = layout;
   const outputs = countOutputs(data);
@@ -92,7 +92,15 @@ async function convertState(
         squares: states.subarray((i + 1) * stateWidth - width),
       };
       const row = code > 0 ? factors.subarray((code - 1) * wide) : weights.subarray(-code * narrow);
-      const shape = { rank, padded: code > 0 ? align(rank, 4) : 0, outputs, count: count || 1 };
+      const peak = peaks && arena.f32[peaks / 4 + first + i]!;
+      const penalties = kernels.fm_penalties(
+        count,
+        peak,
+        penalty.root,
+        penalty.constant,
+        penalty.linear,
+      );
+      const shape = { rank, padded: code > 0 ? align(rank, 4) : 0, outputs, penalties };
       convertRow(old, row, shape, intercept.subarray(outputs));
     }
   }

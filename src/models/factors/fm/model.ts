@@ -2,6 +2,8 @@
 //
 // The penalty on a feature's factors has two terms. The first grows like the noise in their gradient, so frequent
 // features learn only interactions that stand out from it. The second keeps rare features from memorizing their rows.
+// In predictions, the interactions see each feature clipped to its largest magnitude in training: a product of two
+// outliers would be extrapolated quadratically.
 import type { Axes } from '../../core/axes.ts';
 import { defineModel } from '../../core/define.ts';
 import { labellingForTask } from '../../core/labels.ts';
@@ -35,7 +37,11 @@ function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
       `the model has rank ${rank}, not ${options.nComponents}`,
       `pass --n-components ${rank}`,
     );
-  const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
+  const scaling = {
+    centres: { column: 0 },
+    scales: { column: 0, initial: 1 },
+    peaks: { column: 0 },
+  };
   const sharedParameters = 'updated factors of the other columns';
   return classes.length > 2
     ? {

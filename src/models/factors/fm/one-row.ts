@@ -48,6 +48,7 @@ export function createFmScorer(
   const width = countOutputs(facts) * (rank + 1);
   const table = floats('embeddings', readRow ? undefined : features * width);
   const [intercept, centres, scales] = [floats('intercept'), floats('centres'), floats('scales')];
+  const peaks = floats('peaks');
   const centred = listCentredColumns(centres);
   return (row: ArrayLike<number> | SparseRow): number[] => {
     const entries = readEntries(row, features);
@@ -55,11 +56,12 @@ export function createFmScorer(
     const [scores, sums] = [Array.from(intercept), new Float64Array(width)];
     for (const [j, value] of entries) {
       const x = (value * scale - (centres[j] ?? 0)) * (scales[j] ?? 1);
+      const clipped = Math.sign(x) * Math.min(Math.abs(x), peaks[j] || Infinity);
       const embedding = readRow?.(j) ?? table.subarray(j * width, (j + 1) * width);
       for (let k = 0, at = 0; at < width; k++) {
         for (let f = 0; f < rank; f++, at++) {
-          scores[k]! += sums[at]! * x * embedding[at]!;
-          sums[at]! += x * embedding[at]!;
+          scores[k]! += sums[at]! * clipped * embedding[at]!;
+          sums[at]! += clipped * embedding[at]!;
         }
         scores[k]! += x * embedding[at++]!;
       }

@@ -48,7 +48,8 @@ export const fmOptions = {
   batchSize: integer('rows per clock, summed over all partitions; every row takes a step', {
     min: 1,
     max: 1e9,
-    defaultText: 'rows / 128, at least 32; at most 8192 with bsp or a sharded table',
+    defaultText:
+      'rows / 128, less above 4 hosts; at least 32; at most 8192 with bsp or a sharded table',
   }),
   standardize: dataDependent(
     flag('standardize numeric features', true),
@@ -100,19 +101,30 @@ export const shardsModel = (data: Samples, options: FmOptions, hosts: number): b
   hosts > 1 &&
   (options.cacheRows !== undefined || data.columns > countReplicatedRows(data, options));
 
-/** `copiesRows`: a push works on copies of its rows, which take memory, and which other pushes of the clock do not see. */
-export function chooseBatchSize({ rows }: Samples, { batchSize }: FmOptions, copiesRows: boolean) {
-  const preferred = Math.min(copiesRows ? 8192 : Infinity, Math.ceil(rows / 128));
+/**
+ * `copiesRows`: a push works on copies of its rows, which take memory, and which other pushes of the clock do not see.
+ * Otherwise, the more hosts there are, the more often they must merge their steps.
+ */
+export function chooseBatchSize(
+  { rows }: Samples,
+  { batchSize }: FmOptions,
+  { copiesRows = false, hosts = 1 } = {},
+): number {
+  const preferred = copiesRows
+    ? Math.min(8192, Math.ceil(rows / 128))
+    : Math.ceil(rows / Math.max(128, 32 * hosts));
   return Math.min(rows, batchSize ?? Math.max(32, preferred));
 }
 
 /** The entries of a clock in which pushes copy their rows. */
 export const countBatchEntries = (data: Samples, options: FmOptions): number =>
-  Math.ceil((chooseBatchSize(data, options, true) * countEntries(data)) / data.rows);
+  Math.ceil(
+    (chooseBatchSize(data, options, { copiesRows: true }) * countEntries(data)) / data.rows,
+  );
 
 /** A row takes about 100 ns, and half a nanosecond for each byte of its parameters. */
 export function countUsefulWorkers(data: Samples, options: FmOptions, threads: number): number {
-  const rows = chooseBatchSize(data, options, false);
+  const rows = chooseBatchSize(data, options);
   const rowNs = 100 + (countEntries(data) * countRowBytes(data, options)) / data.rows / 2;
   const steps = (defaultPasses * data.rows) / rows;
   return chooseWorkersForShortSteps({ steps, stepNs: rows * rowNs }, threads);

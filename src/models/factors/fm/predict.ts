@@ -25,7 +25,15 @@ import { linkCode } from '../../core/link-functions.ts';
 import { fetchRows } from './fetch-rows.ts';
 import { countOutputs, listCentredColumns, type FmFacts } from './stored.ts';
 
-type Address = 'table' | 'intercept' | 'centres' | 'scales' | 'centred' | 'marks' | 'before';
+type Address =
+  | 'table'
+  | 'intercept'
+  | 'centres'
+  | 'scales'
+  | 'centred'
+  | 'peaks'
+  | 'marks'
+  | 'before';
 /** `K`: number of classes. `entriesMax`: the length of the longest row, with the centred columns. */
 type Options = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> &
   Readonly<Record<Address | 'K' | 'outputs' | 'entriesMax', number>>;
@@ -41,8 +49,9 @@ function start(ctx: Context<Options>) {
     d: data.columns,
     scale: data.scale,
     scores: ctx.array('f32', chunkRows * (outputs + 1)).byteOffset,
-    position: ctx.array('i32', entriesMax),
+    address: ctx.array('i32', entriesMax),
     value: ctx.array('f32', entriesMax),
+    clipped: ctx.array('f32', entriesMax),
     work: data.storage === 'csr' ? 0 : ctx.arena.allocate(unpackBytes(data, 0)),
   };
   const reader = createRowReader(ctx, data, {
@@ -109,6 +118,7 @@ export async function predictFm(
     centres: tensorAddress(model, 'centres'),
     scales: tensorAddress(model, 'scales'),
     centred: allocateIntegers(arena, Int32Array.from([...centred, data.columns])),
+    peaks: tensorAddress(model, 'peaks'),
     marks: tensorAddress(model, 'marks'),
     before: tensorAddress(model, 'before'),
   };

@@ -17,8 +17,6 @@ export type FmSettings = TableSettings &
     /** The rows of a clock, over all partitions. */
     readonly batchSize: number;
     readonly interceptRate: number;
-    /** See `fm_update`. */
-    readonly penalty: Readonly<Record<'root' | 'constant' | 'linear', number>>;
     readonly holdout: Holdout;
   };
 
@@ -72,12 +70,12 @@ function locateEntries(ctx: FmContext, block: CsrBlock) {
 }
 
 function push(ctx: FmContext): void {
-  const { rank, mean, deviation, rate, interceptRate, penalty, holdout } = getSettings(ctx);
+  const { rank, mean, deviation, rate, interceptRate, holdout } = getSettings(ctx);
   const outputs = countOutputs(ctx.data);
   const totals = ctx.array('f64', 6);
   const work = ctx.array('f32', outputs + (outputs + 1) * (rank + 3)).byteOffset;
   const model = [rank, ctx.data.classes.length, mean, deviation] as const;
-  const steps = [rate, interceptRate, penalty.root, penalty.constant, penalty.linear] as const;
+  const steps = [rate, interceptRate] as const;
   const state = [ctx.table('rare').edit(0).byteOffset, totals.byteOffset, work] as const;
   for (const block of ctx.csrBlocks(Math.ceil(blockBytes / (4 * outputs * rank)))) {
     const { rows, first, target, weight } = block;

@@ -93,6 +93,21 @@ export async function prepareFeatures(session: Session, { data, from, options }:
   return count(await fitScaling(session, data));
 }
 
+/** The tensor `peaks`, or none: each feature's largest magnitude in all trainings so far, if that is above 1. */
+export function collectPeaks(
+  { host: { arena } }: Session,
+  { data, from }: FmRequest,
+  at: number,
+): readonly Tensor[] {
+  const saved = from && findTensor(from, 'peaks');
+  // Without saved peaks, the range of a warm start's earlier rows is unknown.
+  if (at === 0 || (from && !saved)) return saved ? [saved] : [];
+  const tensor = { name: 'peaks', shape: [data.columns], at };
+  const peaks = viewFloats(arena, tensor);
+  if (saved) viewFloats(arena, saved).forEach((peak, j) => (peaks[j] = Math.max(peaks[j]!, peak)));
+  return [tensor];
+}
+
 /** The mean and standard deviation of numeric labels, and the intercept of the best constant prediction. */
 export async function measureLabels(
   { host: { arena }, world }: Session,

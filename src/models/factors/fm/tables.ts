@@ -8,13 +8,18 @@ import type { FmLayout, SavedRows } from './layout.ts';
 import { describeRows } from './options.ts';
 import { countOutputs } from './stored.ts';
 
-export type TableSettings = Pick<FeatureCounts, 'counts' | 'peaks'> &
+export type TableSettings = FeatureCounts &
   SavedRows & {
     readonly layout: FmLayout;
     readonly rank: number;
     readonly rate: number;
     /** New factors start within ± this. */
     readonly range: number;
+    /** See `fm_penalties`. */
+    readonly penalty: Readonly<Record<'root' | 'constant' | 'linear', number>>;
+    /** See `fm_initialize`. */
+    readonly earlierShare: number;
+    readonly earlierSquare: number;
     readonly initialIntercept: readonly number[];
     /** The initial value of the intercept's accumulators. */
     readonly interceptSquares: number;
@@ -30,7 +35,13 @@ type FmSetup = Pick<Setup<TableSettings>, 'options' | 'hosts' | 'seed'> & {
 function createInitializer({ options, data, seed }: FmSetup, offset: number) {
   const { layout, initialIntercept, interceptSquares } = options;
   const hasFactors = offset < layout.frequent;
-  const operands = { ...options, seed, hasFactors, outputs: countOutputs(data) };
+  const operands = {
+    ...options,
+    ...options.penalty,
+    seed,
+    hasFactors,
+    outputs: countOutputs(data),
+  };
   return {
     fill({ first, last, at, rowBytes }, arena) {
       const skipped = !hasFactors && first === 0 ? 1 : 0;

@@ -7,7 +7,7 @@ import type { FitResult } from '../../core/fit-result.ts';
 import { planHoldout } from '../../core/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/labels.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { hasEndedEarly, run } from '../../core/run.ts';
+import { countEntries, hasEndedEarly, run } from '../../core/run.ts';
 import { weightOf } from '../../core/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
 import { createTableReader } from '../../custom/trained-tables.ts';
@@ -26,21 +26,11 @@ import {
 } from './options.ts';
 import { chooseParallelism } from './parallelism.ts';
 import { fmProgram, hasStalled, type FmSettings } from './program.ts';
-import { measureLabels, prepareFeatures, withScaling } from './scaling.ts';
+import { collectPeaks, measureLabels, prepareFeatures, withScaling } from './scaling.ts';
 import type { FmFacts } from './stored.ts';
 
 const getSeenWeight = ({ from }: FmRequest) =>
   Math.max(0, Number((from?.facts as FmFacts | undefined)?.seenWeight) || 0);
-
-/**
- * The factor of the learning rate in a warm start. AdaGrad's accumulators are not saved, and its steps would have fallen
- * as 1 / √t: this is their sum over the batch, relative to a fresh start. Earlier rows count at most as much as the batch,
- * so that a small batch can still learn its new features.
- */
-function computeRateDecay(request: FmRequest): number {
-  const earlier = Math.min(1, getSeenWeight(request) / weightOf(request.data));
-  return Math.fround(Math.sqrt(earlier + 1) - Math.sqrt(earlier));
-}
 
 /** The rows of the model of a warm start. Every host has them all. */
 function findSavedRows({ from }: FmRequest): SavedRows {
@@ -52,29 +42,38 @@ function findSavedRows({ from }: FmRequest): SavedRows {
 async function chooseSettings(
   session: Session,
   request: FmRequest,
-  { counts, peaks, squaredNorm }: FeatureCounts,
+  features: FeatureCounts,
 ): Promise<FmSettings> {
   const { data, options, policy, from, passes = defaultPasses } = request;
   const { nComponents: rank, lambda, learningRate } = options;
-  const source = { counts, peaks, ...findSavedRows(request) };
+  const { squaredNorm } = features;
+  const source = { ...features, ...findSavedRows(request) };
   const layout = await runCooperatively(planLayout(session, request, source), session.signal);
   const isSharded = layout.replicated < layout.frequent && session.world.size > 1;
   const norm = Math.sqrt(squaredNorm);
-  const rate = (computeRateDecay(request) * learningRate) / norm;
+  const rate = learningRate / norm;
   // The weights have a mean of 1 here, but a row of weight 2 is as much evidence as two rows.
   const meanWeight = weightOf(data) / data.rows;
+  const earlierShare = Math.fround(getSeenWeight(request) / weightOf(data));
+  // For the step sizes, earlier rows count at most as much as these, so that a small batch can still change the model.
+  const earlierRows = Math.min(1, earlierShare) * data.rows;
   return {
     ...(await measureLabels(session, request)),
     ...source,
     layout,
     rank,
     passes,
-    batchSize: chooseBatchSize(data, options, isSharded || policy.staleness === 0),
+    batchSize: chooseBatchSize(data, options, {
+      copiesRows: isSharded || policy.staleness === 0,
+      hosts: session.world.size,
+    }),
     cacheRows: countRowsInFlight(data, options, policy.staleness),
     rate,
     interceptRate: learningRate,
-    // Every earlier row has stepped on the intercept, with a squared gradient of up to about 1.
-    interceptSquares: 1 + Math.min(data.rows, getSeenWeight(request) / meanWeight),
+    // Every earlier row has taken a step, with a residual of up to about 1.
+    interceptSquares: 1 + earlierRows,
+    earlierShare,
+    earlierSquare: Math.fround((earlierRows * squaredNorm) / countEntries(data)),
     range: Math.min(0.1 / norm, from ? rate : Infinity),
     penalty: {
       root: (0.5 * lambda * norm) / Math.sqrt(meanWeight),
@@ -167,7 +166,7 @@ export async function trainFm(session: Session, request: FmRequest): Promise<Fit
       deviation,
       seenWeight: Math.fround(getSeenWeight(request) + weightOf(request.data)),
     },
-    tensors: [...tables, ...scaling],
+    tensors: [...tables, ...scaling, ...collectPeaks(session, request, counts.peaks)],
     metrics: heldOutLoss === undefined ? {} : { heldOutLoss },
   };
 }
