@@ -18,14 +18,16 @@ export function sliceBlocks<B>(
   { firstRow, range, countRows, slice }: SliceOptions<B>,
 ): readonly B[] {
   let before = firstRow;
-  return blocks.flatMap((block) => {
+  const parts: B[] = [];
+  for (const block of blocks) {
+    if (before >= range.last) break;
     const size = countRows(block);
     const from = Math.max(range.first - before, 0);
     const to = Math.min(range.last - before, size);
     before += size;
-    if (from >= to) return [];
-    return [from === 0 && to === size ? block : slice(block, from, to)];
-  });
+    if (from < to) parts.push(from === 0 && to === size ? block : slice(block, from, to));
+  }
+  return parts;
 }
 
 export function sliceSamples(
