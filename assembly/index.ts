@@ -97,7 +97,8 @@ export * from './tables/cache';
 export * from './tables/optimizers';
 export { edits_index, edits_subtract, i32_look_up, rows_add_adaptive } from './tables/edits';
 export {
-  replica_apply, replica_audit, replica_histogram, replica_measure, replica_merge, replica_pack, replica_sort, replica_stamp, rows_locate,
+  replica_apply, replica_audit, replica_histogram, replica_measure, replica_merge, replica_pack, replica_reconcile, replica_sort, replica_stamp,
+  rows_locate,
 } from './tables/replicas';
 export { lda_begin, lda_sample } from './lda/sample';
 export * from './lda/proposals';

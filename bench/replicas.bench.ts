@@ -15,6 +15,7 @@ const [drawnJobs, maxRatio] = [20, 1.03];
 const setups: Readonly<Record<string, Setup>> = smoke
   ? { '2 hosts of 2 threads': { hosts: 2, threads: 2 } }
   : {
+      '2 threads': { hosts: 1, threads: 2 },
       '16 threads': { hosts: 1, threads: 16 },
       '8 hosts': { hosts: 8, threads: 1 },
       '4 hosts of 4 threads': { hosts: 4, threads: 4 },

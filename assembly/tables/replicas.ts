@@ -38,13 +38,13 @@ export function replica_sort(first: i32, last: i32, uses: usize, next: usize, or
 
 /**
  * Writes the addresses of `rows` to `out`, which may be `rows`, and reads both ends of each row: in a loop this short, the cache
- * misses overlap. The result only keeps these loads from being optimized away.
+ * misses overlap. The first `copied` rows are at `copy`. The result only keeps these loads from being optimized away.
  */
-export function rows_locate(count: i32, rowBytes: i32, rows: usize, table: usize, out: usize): i32 {
+export function rows_locate(count: i32, rowBytes: i32, copied: i32, rows: usize, table: usize, copy: usize, out: usize): i32 {
   const last = <usize>rowBytes - 4;
   let sum = 0;
   for (let at: usize = 0, end = <usize>count << 2; at < end; at += 4) {
-    const row = table + load<usize>(rows + at) * <usize>rowBytes;
+    const index = load<i32>(rows + at), row = select<usize>(copy, table, index < copied) + <usize>index * <usize>rowBytes;
     store<usize>(out + at, row);
     sum += load<i32>(row) + load<i32>(row + last);
   }
@@ -286,6 +286,16 @@ export function replica_apply(
     }
     all += recordBytes;
     if (hasSent) own += recordBytes;
+  }
+}
+
+/** Adds copy − base to `shared`, and sets both to the result. Unchanged values are not written, to leave them in other caches. */
+export function replica_reconcile(bytes: i32, shared: usize, copy: usize, base: usize): void {
+  for (let at: usize = 0; at < <usize>bytes; at += 16) {
+    const delta = f32x4.sub(v128.load(copy + at), v128.load(base + at)), merged = f32x4.add(v128.load(shared + at), delta);
+    if (v128.any_true(delta)) v128.store(shared + at, merged);
+    v128.store(copy + at, merged);
+    v128.store(base + at, merged);
   }
 }
 

@@ -23,7 +23,7 @@ import { noData } from './hosts.ts';
 import { drawPlan, pickOne, type FuzzPlan } from './ps-plan.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
 
-export type RemoteRowsPlan = ReplicatedOptions &
+export type ReplicaPlan = ReplicatedOptions &
   Pick<FuzzPlan, 'seed' | 'threads' | 'partitions' | 'pushMs' | 'sending' | 'settings' | 'faults'> &
   Pick<RunRequest, 'policy' | 'stalenessCap' | 'audit' | 'resume' | 'canary' | 'check'> & {
     /** See NodeTuning. */
@@ -64,7 +64,7 @@ export const listUses = (rows: number) =>
   upTo(rows).map((row) => [4, 4096, 0, 64, 1, 16, 256][row % 7]!);
 
 /** A run without faults, in which rank 0 is slow. */
-export const createPlan = (threads: readonly number[], more: Partial<RemoteRowsPlan> = {}) =>
+export const createPlan = (threads: readonly number[], more: Partial<ReplicaPlan> = {}) =>
   ({
     seed: 1,
     threads,
@@ -80,9 +80,9 @@ export const createPlan = (threads: readonly number[], more: Partial<RemoteRowsP
     settings: {},
     faults: { ...noFaults, link: { ...noFaults.link, latencyMs: 4 } },
     ...more,
-  }) satisfies RemoteRowsPlan;
+  }) satisfies ReplicaPlan;
 
-export function drawRemoteRowsPlan(seed: number): RemoteRowsPlan {
+export function drawReplicaPlan(seed: number): ReplicaPlan {
   const { threads, consistency, pushMs, sending, settings, faults, audit } = drawPlan(seed);
   const prng = createPrng(seed, 8);
   // Some workers may have no partition.
@@ -124,7 +124,7 @@ export function drawRemoteRowsPlan(seed: number): RemoteRowsPlan {
 }
 
 /** The clocks that workers may run ahead of the rounds: half of the run's least staleness, and at least 1. */
-function findLag({ policy, tables, stalenessCap = Infinity }: RemoteRowsPlan): number {
+function findLag({ policy, tables, stalenessCap = Infinity }: ReplicaPlan): number {
   const least = Math.min(
     stalenessCap,
     ...tables.map((table) => table.staleness ?? policy.staleness),
@@ -133,7 +133,7 @@ function findLag({ policy, tables, stalenessCap = Infinity }: RemoteRowsPlan): n
 }
 
 /** The clocks by which a read of a row may lag. */
-function findBound(plan: RemoteRowsPlan, { table, row, clock }: RowRead): number {
+function findBound(plan: ReplicaPlan, { table, row, clock }: RowRead): number {
   const { policy, stalenessCap = Infinity, barrierEvery = NaN, passClocks } = plan;
   if (policy.consistency === 'bsp' || clock % barrierEvery === 0) return 0;
   const isReplicated = table.access === 'replicated';
@@ -147,7 +147,7 @@ function findBound(plan: RemoteRowsPlan, { table, row, clock }: RowRead): number
 }
 
 /** Every cell of a host that has finished `clocks` clocks of visits to all rows. */
-function checkSums(plan: RemoteRowsPlan, host: SimulatedHost, clocks: number): string | undefined {
+function checkSums(plan: ReplicaPlan, host: SimulatedHost, clocks: number): string | undefined {
   const { partitions } = plan;
   for (const table of host.plan.tables.slice(0, plan.tables.length)) {
     // Partitions change different values, so these add up. Each merge rounds by half a unit, 1/252 of its largest value, and
@@ -167,7 +167,7 @@ function checkSums(plan: RemoteRowsPlan, host: SimulatedHost, clocks: number): s
 }
 
 function createHosts(
-  plan: RemoteRowsPlan,
+  plan: ReplicaPlan,
   { time, changed, onRead, vary }: HostEnvironment & Planted & { onRead(read: RowRead): void },
 ): readonly SimulatedHost[] {
   const { threads, sending, sliceMs, seed, partitions, policy, stalenessCap } = plan;
@@ -219,7 +219,7 @@ export function takeSnapshot(hosts: readonly SimulatedHost[]): Snapshot {
 }
 
 /** Runs a plan and checks all of it. The hosts are valid until the next run. */
-export function runReplicas(plan: RemoteRowsPlan, planted: Planted = {}) {
+export function runReplicas(plan: ReplicaPlan, planted: Planted = {}) {
   const findings = new Findings();
   /** The largest lag of any read, by its bound. */
   const lags = new Map<number, number>();
@@ -278,7 +278,7 @@ export function runReplicas(plan: RemoteRowsPlan, planted: Planted = {}) {
 }
 
 /** @throws if the checks find anything */
-export function checkReplicas(plan: RemoteRowsPlan): ReturnType<typeof runReplicas> {
+export function checkReplicas(plan: ReplicaPlan): ReturnType<typeof runReplicas> {
   const result = runReplicas(plan);
   if (result.findings.length > 0) throw new Error(result.describe().join('\n'));
   return result;

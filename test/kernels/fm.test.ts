@@ -145,8 +145,8 @@ for (const classes of [0, 2, 3]) {
         const lists = [list(), list(), list(), list(), lab.output(8 * rows.length)] as const;
         lab.kernels.fm_split(rows.length, ...storeRows(lab), map, ...lists);
         const [frequentBytes = 0, rareBytes = 0] = lab.i32(lists[4] + 8 * rows.length - 8, 2);
-        lab.kernels.rows_locate(frequentBytes / 4, wide, lists[0], frequent, lists[0]);
-        lab.kernels.rows_locate(rareBytes / 4, narrow, lists[2], rare, lists[2]);
+        lab.kernels.rows_locate(frequentBytes / 4, wide, 0, lists[0], frequent, 0, lists[0]);
+        lab.kernels.rows_locate(rareBytes / 4, narrow, 0, lists[2], rare, 0, lists[2]);
         const totals = lab.output(new Float64Array(6));
         lab.kernels.fm_update(
           ...([rows.length, rank, classes, 5, 2, 0, 2 ** 32 + rows.length - 1] as const),

@@ -395,13 +395,25 @@ onEveryBuild('rows_locate: writes the addresses of rows, also over their numbers
       lab.reset();
       const rows = integers(count, 20, createTestPrng(count));
       const table = lab.input(new Uint8Array(20 * rowBytes));
+      const copy = lab.input(new Uint8Array(3 * rowBytes));
       const [out, both] = [lab.output(4 * count), lab.output(rows)];
-      lab.kernels.rows_locate(count, rowBytes, lab.input(rows), table, out);
-      lab.kernels.rows_locate(count, rowBytes, both, table, both);
-      const want = Array.from(rows, (row) => table + row * rowBytes);
+      lab.kernels.rows_locate(count, rowBytes, 3, lab.input(rows), table, copy, out);
+      lab.kernels.rows_locate(count, rowBytes, 3, both, table, copy, both);
+      const want = Array.from(rows, (row) => (row < 3 ? copy : table) + row * rowBytes);
       for (const at of [out, both]) same(lab.u32(at, count), want, `${count} × ${rowBytes}`);
       lab.check(`${count} × ${rowBytes}`);
     }
+});
+
+onEveryBuild("replica_reconcile: adds a thread's changes, and gives it those of others", (lab) => {
+  const [shared, copy, base] = [
+    [5, 2, 3, 4, 9, 1, 1, 1],
+    [3, 2, 2, 4, 1, 1, 1, 1],
+    [1, 2, 3, 4, 1, 1, 1, 1],
+  ].map((values) => lab.output(Float32Array.from(values)));
+  lab.kernels.replica_reconcile(32, shared, copy, base);
+  for (const at of [shared, copy, base]) same(lab.f32(at, 8), [7, 2, 2, 4, 9, 1, 1, 1], 'merged');
+  lab.check('replica_reconcile');
 });
 
 onEveryBuild('replica_stamp, replica_audit: the first row beyond its bound is found', (lab) => {

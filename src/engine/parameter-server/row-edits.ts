@@ -68,7 +68,7 @@ export function createRowEditor(memory: KernelAccess, table: TablePlan) {
     const [count, list] = [index.count - first, index.copies + 4 * first];
     const at = pages.take(count * rowBytes);
     kernels.rows_sequence(count, 0, list);
-    kernels.rows_locate(count, rowBytes, list, at, list);
+    kernels.rows_locate(count, rowBytes, 0, list, at, 0, list);
     return at;
   };
   const fail = (problem: string) => new SystemError('ERR_PROGRAM', `table "${name}": ${problem}`);

@@ -5,8 +5,9 @@ import type { DeltaLog } from '../parameter-server/delta-log.ts';
 import { createRowEditor, type ReadRows, type RowEditor } from '../parameter-server/row-edits.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { formatViolation } from './auditor.ts';
-import type { ActorContext } from './context.ts';
+import type { ProgramActorContext } from './context.ts';
 import { toGlobalWorker } from './plan.ts';
+import { createThreadCopies } from './thread-copies.ts';
 
 export type RowLocator = ReturnType<typeof createRowLocator>;
 
@@ -20,9 +21,10 @@ function checkLocatable({ name, layout, type, access, reducer, replaces }: Table
   throw new SystemError('ERR_PROGRAM', `table "${name}": ${rule}\nwrite access: 'replicated'`);
 }
 
-export function createRowLocator(actor: ActorContext) {
+export function createRowLocator(actor: ProgramActorContext) {
   const { arena, kernels, plan } = actor;
   const editors = new Map<TablePlan, RowEditor>();
+  const threadCopies = createThreadCopies(actor);
   const audits = new Map(plan.cluster?.replication?.tables.map(({ id, audit }) => [id, audit]));
   let push: { readonly clock: number; readonly reads: readonly ReadRows[] } | undefined;
   let auditedRows = 0;
@@ -51,7 +53,10 @@ export function createRowLocator(actor: ActorContext) {
       return auditedRows;
     },
     /** Begins a push. `reads`: what it reads, by table. */
-    open: (clock: number, reads: readonly ReadRows[]) => void (push = { clock, reads }),
+    open(clock: number, reads: readonly ReadRows[]): void {
+      push = { clock, reads };
+      threadCopies.open(clock);
+    },
     /** `rows` are valid. */
     locate(table: TablePlan, rows: DeclaredRows, out: number): void {
       if (push === undefined)
@@ -62,11 +67,13 @@ export function createRowLocator(actor: ActorContext) {
       if (table.access !== 'replicated' && table.access !== 'owned')
         return getEditor(table).locate(push.reads[table.id]!, rows, out);
       auditRows(table, rows, push.clock);
-      kernels.rows_locate(rows.count, table.rowBytes, rows.at, table.at, out);
+      const copy = threadCopies.prepareLocate(table);
+      kernels.rows_locate(rows.count, table.rowBytes, copy.rows, rows.at, table.at, copy.at, out);
     },
     /** Ends the push: the changes of its private copies become deltas. */
     close(log: DeltaLog): void {
       for (const [{ id }, editor] of editors) editor.commit(push!.reads[id]!, log);
+      threadCopies.close();
       push = undefined;
     },
   };

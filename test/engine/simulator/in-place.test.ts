@@ -12,7 +12,7 @@ import {
   createPlan,
   createTable,
   takeSnapshot,
-  type RemoteRowsPlan,
+  type ReplicaPlan,
 } from '../../helpers/replica-fuzz.ts';
 import { listVisitedRows } from '../../programs/replicated-program.ts';
 
@@ -21,7 +21,7 @@ const sharded = { ...replicated, access: 'rows', reducer: 'adaptiveSum' } as con
 const ways = [[1], [3], [1, 2], [2, 1, 3], [1, 3, 2, 1]];
 
 /** Pushes overlap, so the result depends on their order. */
-const createOrderedPlan = (threads: readonly number[], more: Partial<RemoteRowsPlan>) =>
+const createOrderedPlan = (threads: readonly number[], more: Partial<ReplicaPlan>) =>
   createPlan(threads, {
     tables: [replicated],
     visits: 5,
@@ -30,7 +30,7 @@ const createOrderedPlan = (threads: readonly number[], more: Partial<RemoteRowsP
     faults: parseNetworkFaults({ jitter: '5ms' }, threads.length),
     ...more,
   });
-const train = (threads: readonly number[], more: Partial<RemoteRowsPlan> = {}) =>
+const train = (threads: readonly number[], more: Partial<ReplicaPlan> = {}) =>
   checkReplicas(createOrderedPlan(threads, more));
 
 test('in place: bsp is bit-identical on any threads and hosts, replicated or sharded', () => {

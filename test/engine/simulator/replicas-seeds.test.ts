@@ -5,17 +5,17 @@ import { fuzz } from '../../helpers/fuzz.ts';
 import {
   checkReplicas,
   createPlan,
-  drawRemoteRowsPlan,
+  drawReplicaPlan,
   takeSnapshot,
 } from '../../helpers/replica-fuzz.ts';
 
 test('replicated tables: reads are within their bounds, and hosts end with equal sums, under faults', () => {
-  fuzz({ seeds: 20 }, (seed) => void checkReplicas(drawRemoteRowsPlan(seed)));
+  fuzz({ seeds: 20 }, (seed) => void checkReplicas(drawReplicaPlan(seed)));
 });
 
 test('replicated tables: a checkpoint resumes on any number of hosts, under faults', () => {
   fuzz({ seeds: 3 }, (seed) => {
-    const plan = { ...drawRemoteRowsPlan(seed), endAt: undefined };
+    const plan = { ...drawReplicaPlan(seed), endAt: undefined };
     const before = createPlan([[2], [1, 2], [1, 1, 1]][seed % 3]!);
     const { threads, pushMs, faults } = before;
     const resume = takeSnapshot(checkReplicas({ ...plan, threads, pushMs, faults }).hosts);

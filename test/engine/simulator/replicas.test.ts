@@ -10,7 +10,7 @@ import {
   checkReplicas,
   createPlan,
   createTable,
-  drawRemoteRowsPlan,
+  drawReplicaPlan,
   listUses,
   runReplicas,
 } from '../../helpers/replica-fuzz.ts';
@@ -74,7 +74,7 @@ test('replicated tables: an early end stops all workers after the same pass', ()
 
 test('replicated tables: a crashed host ends the others with ERR_PEER_LOST', () => {
   for (const leavesConnectionsOpen of [false, true]) {
-    const plan = createPlan([1, 2, 1], { settings: drawRemoteRowsPlan(1).settings });
+    const plan = createPlan([1, 2, 1], { settings: drawReplicaPlan(1).settings });
     const crashes = [{ rank: 1, atMs: 60, leavesConnectionsOpen }];
     const { faults } = checkReplicas({ ...plan, faults: { ...plan.faults, crashes } });
     assert.equal(
