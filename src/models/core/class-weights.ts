@@ -1,5 +1,6 @@
 // The option --class-weight: none, balanced, or a weight for each listed class.
 import { SystemError } from '../../base/errors.ts';
+import { splitList, unquoteName } from './option-lists.ts';
 import { choice, type Option } from './options.ts';
 
 export type ClassWeight = 'none' | 'balanced' | `${string}=${string}`;
@@ -33,9 +34,9 @@ export function parseClassWeights(
   };
   let unknown: string | undefined;
   // Labels may contain commas and equals signs, as in <=50K.
-  for (const pair of option === 'none' ? [] : option.split(/(?<==\s*[-+.\de]+\s*),/)) {
-    const [, label, text] = /^\s*(\S.*?)\s*=([^=]*)$/s.exec(pair) ?? [];
-    const weight = Number(text);
+  for (const pair of option === 'none' ? [] : splitList(option, /(?<==\s*[-+.\de]+\s*),/)) {
+    const [, name, text] = /^\s*(\S.*?)\s*=([^=]*)$/s.exec(pair) ?? [];
+    const [label, weight] = [name && unquoteName(name), Number(text)];
     if (label === undefined || !(weight >= minWeight && weight <= maxWeight))
       return fail(`needs a class and a weight from 1e-9 to 1e9, as in yes=5,no=1; got "${pair}"`);
     const index = findClass(classes, label);

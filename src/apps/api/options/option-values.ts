@@ -5,6 +5,7 @@
 import { resolveWord } from '../../../models/core/check-option.ts';
 import { configError } from '../../../base/errors.ts';
 import { camelCase, type OptionSpec, type OptionTable } from '../../../models/core/options.ts';
+import { quoteName } from '../../../models/core/option-lists.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import type { CommonOptions } from '../estimators/estimator.ts';
 
@@ -41,7 +42,7 @@ const listEntries = (value: object): [unknown, unknown][] =>
 
 function formatMonotone(signs: object): string {
   const parts = listEntries(signs).flatMap(([column, sign]) => {
-    if (sign === 1 || sign === -1) return `${String(column)}:${sign === 1 ? '+' : '-'}`;
+    if (sign === 1 || sign === -1) return `${quoteName(column)}:${sign === 1 ? '+' : '-'}`;
     if (sign === 0) return [];
     throw configError(`monotoneConstraints of ${String(column)} must be 1, -1 or 0`, sign);
   });
@@ -65,12 +66,13 @@ function convertObject(spec: OptionSpec, name: string, value: object): unknown {
   if (name === 'monotoneConstraints') return formatMonotone(value);
   if (name === 'classWeight')
     return listEntries(value)
-      .map((entry) => entry.join('='))
+      .map(([label, weight]) => `${quoteName(label)}=${String(weight)}`)
       .join();
   if (!Array.isArray(value)) return value;
   // XGBoost stops by the last of several metrics.
   if (name === 'evalMetric') return convertValue(spec, name, value.at(-1));
-  if (name === 'interactionConstraints' && value.every(Array.isArray)) return value.join(';');
+  if (name === 'interactionConstraints' && value.every(Array.isArray))
+    return value.map((group) => group.map(quoteName).join()).join(';');
   return name === 'hiddenLayerSizes' || name === 'layers' ? value.join() : value;
 }
 

@@ -2,6 +2,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findColumn } from '../../../engine/dataset/rows/columns.ts';
+import { splitList, unquoteName } from '../../core/option-lists.ts';
 import type { Options } from './options.ts';
 import type { BoostOptions } from './worker-group.ts';
 
@@ -15,13 +16,16 @@ export function parseMonotone(
     const rule = '--monotone-constraints supports regression and binary classification';
     throw new SystemError('ERR_CONFIG', `${rule}, the data has ${data.classes.length} classes`);
   }
-  return monotoneConstraints.split(',').map((part) => {
+  return splitList(monotoneConstraints, ',').map((part) => {
     const [, name = '', sign] = /^(.+):([+-])$/.exec(part.trim()) ?? [];
     if (name === '') {
       const rule = '--monotone-constraints must list columns with + or −, as in age:+,price:-';
       throw new SystemError('ERR_CONFIG', `${rule}; got "${part}"`);
     }
-    return [findColumn(data, name, 'monotone-constraints'), sign === '+' ? 1 : -1] as const;
+    return [
+      findColumn(data, unquoteName(name), 'monotone-constraints'),
+      sign === '+' ? 1 : -1,
+    ] as const;
   });
 }
 
@@ -33,11 +37,11 @@ export function parseInteractions(
   { interactionConstraints }: Options,
 ): BoostOptions['together'] {
   if (interactionConstraints === undefined || interactionConstraints === '') return undefined;
-  const groups = interactionConstraints
-    .split(';')
-    .map((group) =>
-      group.split(',').map((name) => findColumn(data, name.trim(), 'interaction-constraints')),
-    );
+  const groups = splitList(interactionConstraints, ';').map((group) =>
+    group
+      .split(',')
+      .map((name) => findColumn(data, unquoteName(name.trim()), 'interaction-constraints')),
+  );
   const listed = new Set(groups.flat());
   const others = Array.from({ length: data.columns }, (_, column) => column);
   return [...groups, ...others.filter((column) => !listed.has(column)).map((column) => [column])];
