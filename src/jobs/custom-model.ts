@@ -31,6 +31,7 @@ import {
   runProgramReader,
   type ProgramWithOrigin,
 } from './custom-runs.ts';
+import { warnAboutTables } from '../models/custom/unused-fields.ts';
 import { addFeatureUses } from './custom-uses.ts';
 import {
   warnAboutLabels,
@@ -107,7 +108,7 @@ async function runProgram(
   const run = await withDivergenceHint(request.options, () =>
     runWithCheckpoints(
       session,
-      applyWarmStart(session, counted, request),
+      applyWarmStart(session, warnAboutTables(counted, session.warn), request),
       {
         program: origin.source,
         userKernels: origin.userKernels,
@@ -254,7 +255,8 @@ export function createProgramModel({ warnings, input, ...custom }: LoadedProgram
     }),
     noPredictions: (facts) => findNoPredictReason(custom, facts),
     train(session, request) {
-      warnings.forEach(session.warn);
+      const unused = isShortForm(program) ? program.model.warnings : undefined;
+      for (const text of [...warnings, ...(unused ?? [])]) session.warn(text);
       return fit(session, custom, request);
     },
     evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),

@@ -4,6 +4,7 @@
 //     const model = await run('./ridge.mjs', { data: rows, target: 'price' });  // on all cores
 //     model.tables.w[0];  model.sums.loss;  await model.predict(others);
 import { withCallerStack } from './caller-stack.ts';
+import { collectWarnings } from '../../engine/program/module.ts';
 import { upgradeProgram } from '../../base/compat/programs.ts';
 import { fileURLToPath } from 'node:url';
 import { renamedInputOptions, upgradeKeys } from '../../base/compat/flags.ts';
@@ -79,7 +80,8 @@ async function createRunnable(program: ProgramOrModule): Promise<Runnable> {
   }
   const origin = { source: { url: '' }, userKernels: undefined, path: '', hash: '' };
   const input = isShortForm(program) ? program.model.input : 'samples';
-  const opened = { program: upgradeProgram(program), warnings: [], origin, input };
+  const upgraded = upgradeProgram(program);
+  const opened = { program: upgraded, warnings: collectWarnings(upgraded), origin, input };
   return { model: createProgramModel(opened) as Model<never>, here: true };
 }
 

@@ -137,7 +137,7 @@ export function checkFunctions(
 }
 
 /** Warnings about properties of a program that have no effect. */
-function collectWarnings(program: Exports): string[] {
+export function collectWarnings(program: Exports): string[] {
   const unknownKeys = Object.keys(program).filter((name) => !knownKeys.includes(name));
   const warnings = unknownKeys.flatMap((name) => {
     const suggestion = findNearestWord(name, functions);

@@ -24,6 +24,7 @@ import type {
 import { SystemError } from '../../base/errors.ts';
 import { getInternalKernels } from '../../engine/program/internals.ts';
 import { findRowRange, selectSlice } from '../../engine/program/row-slices.ts';
+import { listUnusedFields, type ShortForm } from './unused-fields.ts';
 import { createBatches, type Batch } from './batches.ts';
 import { createCsrReader, type CsrBlock } from './csr-blocks.ts';
 import { createIncrementBuffer } from './increments.ts';
@@ -131,6 +132,8 @@ export type CustomModel = {
   readonly labels: Labelling | undefined;
   /** True if the rows are shuffled before the training. */
   readonly shuffle?: boolean | undefined;
+  /** About fields of the definition that have no effect. */
+  readonly warnings: readonly string[];
   readonly options: Declarations;
   readonly passes: number;
   /** True if the program reads its files itself. */
@@ -181,7 +184,7 @@ export function computeMeanLoss({ loss, rows }: Sums): number | undefined {
 /** Name of a program that declares none: its model is named after the file. */
 export const defaultProgramName = 'program';
 
-type Kind = Pick<CustomModel, 'input' | 'labels' | 'shuffle'>;
+type Kind = Pick<CustomModel, 'input' | 'labels' | 'shuffle' | 'warnings'>;
 /** A program with its types erased. The runtime still passes it the options and data that it declared. */
 type AnyLearning = Learning<Declarations, unknown, Dataset, unknown> & Partial<Loading>;
 
@@ -357,7 +360,8 @@ function createState(
 
 const isReplicated = ({ access }: TableSpec) => access === 'replicated';
 
-const define = (kind: Kind, program: object) => buildProgram(kind, upgradeProgram(program));
+const define = (form: ShortForm, kind: Omit<Kind, 'warnings'>, program: object) =>
+  buildProgram({ ...kind, warnings: listUnusedFields(form, program) }, upgradeProgram(program));
 
 function buildProgram(kind: Kind, program: object): CustomProgram {
   const names = ['tables', 'push', 'start', 'stop', 'predict', 'load', 'prepare', 'local'];
@@ -464,7 +468,7 @@ export function defineSamples<
   },
 ): CustomProgram {
   const { labels, shuffle } = program;
-  return define({ input: 'samples', labels, shuffle }, program);
+  return define('defineSamples', { input: 'samples', labels, shuffle }, program);
 }
 
 /** Defines a program that learns from ratings, like `defineSamples`; its rows are `ctx.ratings()`. */
@@ -473,7 +477,7 @@ export function defineRatings<
   State = undefined,
   Local extends LocalState = {},
 >(program: Learning<O, State, Ratings, RatingRow, Local>): CustomProgram {
-  return define({ input: 'ratings', labels: 'number' }, program);
+  return define('defineRatings', { input: 'ratings', labels: 'number' }, program);
 }
 
 /** Defines a program that learns from documents, like `defineSamples`; its rows are `ctx.documents()`. */
@@ -482,7 +486,7 @@ export function defineDocuments<
   State = undefined,
   Local extends LocalState = {},
 >(program: Learning<O, State, Corpus, DocumentRow, Local>): CustomProgram {
-  return define({ input: 'corpus', labels: 'class' }, program);
+  return define('defineDocuments', { input: 'corpus', labels: 'class' }, program);
 }
 
 /**
@@ -517,5 +521,5 @@ export function defineRows<
       ): void;
     },
 ): CustomProgram {
-  return define({ input: 'samples', labels: 'none' }, program);
+  return define('defineRows', { input: 'samples', labels: 'none' }, program);
 }

@@ -112,11 +112,12 @@ export function predictionOptions({ threads, consistency, memory, copy }: FitOpt
   };
 }
 
-const warningsBySession = new WeakMap<Session, ReadonlySet<string>>();
+/** By a session's `warn`, which its copies share. */
+const warningsBySession = new WeakMap<Session['warn'], ReadonlySet<string>>();
 
 /** The warnings of a job so far. Those of a training become notes of its summary. */
 export const listWarnings = (session: Session): readonly string[] => [
-  ...(warningsBySession.get(session) ?? []),
+  ...(warningsBySession.get(session.warn) ?? []),
 ];
 
 /**
@@ -163,7 +164,7 @@ export function runOnSharedHost<D, T>(
         warn: (text) => void warnings.add(text),
         say: (text) => call(() => options.onMessage?.(toLibraryWording(text))),
       };
-      warningsBySession.set(session, warnings);
+      warningsBySession.set(session.warn, warnings);
       return body(host, session, snapshot);
     });
     if (!hasStarted) snapshot = tryClone(data);

@@ -1,0 +1,90 @@
+// Names the fields of a custom algorithm that have no effect. They are only warnings, since released programs may have such fields.
+import { programAliases } from '../../base/compat/programs.ts';
+import { findNearestWord } from '../../base/suggest.ts';
+import type { AnyProgram, TableSpec } from '../../engine/program/program.ts';
+
+const tableFields: Readonly<Record<keyof TableSpec, true>> = {
+  name: true,
+  rows: true,
+  columns: true,
+  type: true,
+  layout: true,
+  staleness: true,
+  access: true,
+  uses: true,
+  accumulators: true,
+  cacheRows: true,
+  reducer: true,
+  optimizer: true,
+  encoding: true,
+  initial: true,
+};
+
+const common = [
+  'name',
+  'options',
+  'maxIter',
+  'batch',
+  'tables',
+  'local',
+  'start',
+  'reads',
+  'push',
+  'stop',
+  'predict',
+  'probabilities',
+  'load',
+  'prepare',
+];
+
+/** The fields that each function of the short form reads. */
+const shortFormFields = {
+  defineSamples: [...common, 'labels', 'shuffle'],
+  defineRatings: common,
+  defineDocuments: common,
+  defineRows: common,
+};
+
+export type ShortForm = keyof typeof shortFormFields;
+
+/** A method that resembles no field may be a helper, which the program calls itself. */
+function listUnused(owner: string, object: object, fields: readonly string[]): readonly string[] {
+  return Object.entries(object).flatMap(([name, value]) => {
+    if (value === undefined || fields.includes(name)) return [];
+    const nearest = findNearestWord(name, fields) ?? fields.find((field) => name.startsWith(field));
+    if (nearest === undefined && typeof value === 'function') return [];
+    const hint = nearest ? `did you mean ${nearest}?` : `it has ${fields.join(', ')}`;
+    return [`${owner} has no field ${name}, which is ignored: ${hint}`];
+  });
+}
+
+/** `program` may have released names beside the standard ones. */
+export function listUnusedFields(form: ShortForm, program: object): readonly string[] {
+  const fields: readonly string[] = shortFormFields[form];
+  const isAlias = (name: string) => fields.includes(Reflect.get(programAliases, name) as string);
+  const standard = Object.entries(program).filter(([name]) => !isAlias(name));
+  return listUnused(form, Object.fromEntries(standard), fields);
+}
+
+/** The program, which now warns once about each unknown field of its tables. */
+export function warnAboutTables(program: AnyProgram, warn: (text: string) => void): AnyProgram {
+  const warned = new Set<string>();
+  return {
+    ...program,
+    tables(setup) {
+      const specs = program.tables(setup);
+      // Anything but a list of objects is refused when the run is planned.
+      for (const spec of Array.isArray(specs) ? (specs as readonly TableSpec[]) : []) {
+        for (const text of listUnused(
+          `table "${spec?.name}"`,
+          spec ?? {},
+          Object.keys(tableFields),
+        )) {
+          if (!warned.has(text)) warn(text);
+          warned.add(text);
+        }
+      }
+      return specs;
+    },
+  };
+}
