@@ -7,7 +7,12 @@ import type { Metrics } from '../../../models/core/options.ts';
 import type { Predictions } from '../../../models/core/predictions.ts';
 import { dnn } from '../../../models/nets/dnn.ts';
 import type { FitOptions } from './estimator.ts';
-import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import {
+  copyParams,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from '../fitted/fitted-params.ts';
 import type { Fitted, FitSummary } from '../fitted/fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Numbers } from '../inputs/matrix.ts';
@@ -85,9 +90,9 @@ export class AutoencoderModel {
     return getEstimator(this).params;
   }
 
-  /** Returns a copy of `params`. */
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
   getParams(): Hyperparameters {
-    return { ...this.params };
+    return copyParams(this);
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

@@ -46,6 +46,8 @@ type ClassLoadSpec = LoadSpec & {
   readonly spec: ClassSpec;
   /** Gives a loaded model the estimator that its saved options describe. */
   readonly restoreEstimator: <Model extends object>(model: Model, fitted: Fitted) => Model;
+  /** The options of this class that a saved model was fitted with. */
+  readonly restoreParams: (fitted: Fitted) => object;
   /** Makes a class of the same model with another specification. */
   readonly derive: (spec: ClassSpec) => unknown;
 };
@@ -110,6 +112,7 @@ export function createEstimatorClass<
       of: spec.task === undefined ? model.name : `${model.name} ${spec.task}`,
       restoreEstimator: (loaded, fitted) =>
         registerEstimator(loaded, new Estimator(rules.restore(fitted))),
+      restoreParams: rules.restore,
       derive: (other) => createEstimatorClass(model, other, implementation),
     };
     params!: object;

@@ -4,7 +4,7 @@
 import type { ClassificationModel } from '../fitted/classification-model.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
 import type { FitTargets } from './fit-targets.ts';
-import type { AnyLabel, ClassLabel, Label, LabelList, NumberList } from '../inputs/labels.ts';
+import type { AnyLabel, ClassLabel, Label, LabelList } from '../inputs/labels.ts';
 import type { RegressionModel } from '../fitted/regression-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data } from '../inputs/rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
@@ -50,7 +50,7 @@ export interface Regressor<Params> extends BuiltInEstimator<Params>, FitTargets<
    */
   fit<R extends AnyRow, const T extends string, Y extends LabelList>(
     X: Data<R>,
-    y: ColumnOf<R, T> | (Y & NumberList),
+    y: ColumnOf<R, T> | Y,
     options?: FitCallOptions,
   ): Promise<RegressionModel>;
 }

@@ -12,7 +12,12 @@ import { pca } from '../../../models/factors/pca/model.ts';
 import { createEstimatorClass } from './estimator-class.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
-import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import {
+  copyParams,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from '../fitted/fitted-params.ts';
 import type { Fitted, FitSummary } from '../fitted/fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { SupervisedTransformer, Transformer } from './estimator-types.ts';
@@ -191,9 +196,9 @@ export class FactorModel {
     return getEstimator(this).params;
   }
 
-  /** Returns a copy of `params`. */
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
   getParams(): Hyperparameters {
-    return { ...this.params };
+    return copyParams(this);
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

@@ -11,6 +11,8 @@ import { rejectNumericLabels } from '../../../models/core/labels.ts';
 import type { Session, TrainedModel } from '../../../models/core/model.ts';
 import {
   camelCase,
+  kebabCase,
+  listDefaults,
   toModelOptions,
   type Metrics,
   type ModelOptions,
@@ -29,6 +31,9 @@ import type { InputData, LoadedInput, Reload } from '../inputs/input-data.ts';
 import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix, type RowsOptions } from '../inputs/rows.ts';
+import { listUnusedWarnings } from '../../../models/core/unused.ts';
+import { toLibraryWording } from '../options/option-names.ts';
+import { warnOnce } from '../options/resolve-options.ts';
 import { recordHistory } from './history.ts';
 import { toThresholdSpec, type ThresholdOptions } from '../options/threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
@@ -53,6 +58,8 @@ export type Learner = Defined<Samples, OptionTable> & {
 /** The options of an estimator, with what no option table can hold. */
 export type ClassFitOptions = FitOptions &
   WeightOptions & {
+    /** The options that the caller has set; the class may have added others. */
+    readonly givenKeys?: readonly string[];
     /** Options of the model that depend on the rows, by their names on the command line. */
     readonly deriveOptions?: (data: Samples, options: ModelOptions) => ModelOptions;
   };
@@ -170,6 +177,18 @@ async function assignClusters(
     if (predictions.kind === 'classes') assignments.set(predictions.best, first);
   }
   return assignments;
+}
+
+function warnAboutUnused({ model, options, loaded }: TrainingInput, fit: ClassFitOptions): void {
+  const { givenKeys = [], consistency = 'essp' } = fit;
+  // The options of a loaded model include the defaults.
+  const defaults = listDefaults(model.options);
+  const typed = givenKeys
+    .map(kebabCase)
+    .filter((name) => !(name in defaults && defaults[name] === options[name]));
+  const usage = { data: loaded.data, typed, options, consistency };
+  for (const text of listUnusedWarnings(model, usage))
+    warnOnce(toLibraryWording(text), 'UNUSED_OPTION');
 }
 
 type FitCall = {
@@ -310,6 +329,7 @@ export async function fitRows(
         'choose' in model
           ? await selectModel(session, model, undecided)
           : await adaptToData(session, model, undecided);
+      warnAboutUnused(trainingInput, fit);
       // Training may take hours, and needs the memory.
       await reload?.release?.();
       const fitted = await fitModel(session, trainingInput, { fit, labels, validation });

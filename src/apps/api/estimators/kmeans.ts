@@ -5,7 +5,12 @@
 import { kmeans } from '../../../models/clusters/kmeans.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import type { ExplainOptions } from '../fitted/explain-request.ts';
-import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import {
+  copyParams,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from '../fitted/fitted-params.ts';
 import type { Fitted, FitSummary } from '../fitted/fitted.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import { Predictor } from '../fitted/predictor.ts';
@@ -129,9 +134,9 @@ export class KMeansModel {
     return getEstimator(this).params;
   }
 
-  /** Returns a copy of `params`. */
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
   getParams(): Hyperparameters {
-    return { ...this.params };
+    return copyParams(this);
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

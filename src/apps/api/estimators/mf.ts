@@ -33,7 +33,12 @@ import {
   type CommonOptions,
   type FitOptions,
 } from './estimator.ts';
-import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
+import {
+  copyParams,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from '../fitted/fitted-params.ts';
 import {
   findWarmStart,
   readFloatTensor,
@@ -179,9 +184,9 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     return getEstimator(this).params;
   }
 
-  /** Returns a copy of `params`. */
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
   getParams(): Hyperparameters {
-    return { ...this.params };
+    return copyParams(this);
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

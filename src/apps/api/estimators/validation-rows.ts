@@ -11,6 +11,7 @@ import { resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
 import { findRowValues, type DependenceOptions, type WeightOptions } from '../inputs/row-values.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { readRoleColumns } from '../inputs/selection.ts';
+import { isDataTable } from '../tables/data-table.ts';
 import { isList } from '../../../data/cells/values.ts';
 
 /** Rows with their labels, or with the name of their label column. */
@@ -57,7 +58,8 @@ function readEvalSet(evalSet: object): object {
   const last: unknown = Array.isArray(evalSet) ? evalSet.at(-1) : undefined;
   const pair = [evalSet, last].find(isPair);
   if (pair) return { X: pair[0], y: pair[1] };
-  const isTable = isList(last) && typeof (last as ArrayLike<unknown>)[0] === 'object';
+  const isTable =
+    isDataTable(last) || (isList(last) && typeof (last as ArrayLike<unknown>)[0] === 'object');
   return isTable ? (last as object) : evalSet;
 }
 

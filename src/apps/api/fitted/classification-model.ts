@@ -9,7 +9,12 @@ import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { explainUncalibrated } from '../../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import type { ExplainOptions, ShapOptions } from './explain-request.ts';
-import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
+import {
+  copyParams,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import { emptyHistory, type TrainingHistory } from '../estimators/history.ts';
 import type { ClassLabel, Label, LabelList } from '../inputs/labels.ts';
@@ -313,9 +318,9 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return getEstimator(this).params;
   }
 
-  /** Returns a copy of `params`. */
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
   getParams(): Hyperparameters {
-    return { ...this.params };
+    return copyParams(this);
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

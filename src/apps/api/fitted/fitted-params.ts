@@ -30,3 +30,21 @@ export function getEstimator<Model extends object>(model: Model): EstimatorOf<Mo
   if (estimator !== undefined) return estimator as EstimatorOf<Model>;
   throw new SystemError('ERR_CONFIG', 'params and clone are for a model that fit or load returned');
 }
+
+const ownParams = new WeakMap<object, object>();
+
+/** Records the options of the class that fitted a model, if `load` has opened it with another class. */
+export function registerOwnParams(model: object, params: object): void {
+  ownParams.set(model, params);
+}
+
+/**
+ * A copy of a model's options, which the class that fitted it accepts. Other names that its `params` have can be read, but are
+ * not enumerable.
+ */
+export function copyParams(model: { readonly params: Hyperparameters }): Hyperparameters {
+  const copy = { ...(ownParams.get(model) ?? model.params) };
+  for (const [name, value] of Object.entries(model.params))
+    if (!Object.hasOwn(copy, name)) Object.defineProperty(copy, name, { value, writable: true });
+  return copy;
+}

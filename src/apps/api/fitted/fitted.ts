@@ -93,7 +93,7 @@ export function copyModelFromHost(host: JobHost, { model, facts, tensors }: Trai
 }
 
 type FitContext = {
-  readonly fit: FitOptions;
+  readonly fit: FitOptions & { readonly className?: string };
   readonly options: ModelOptions;
   /** Notes about the training rows, and the schema of their columns. */
   readonly read?: Pick<LoadedSamples, 'notes' | 'warnings' | 'schema'> | undefined;
@@ -115,7 +115,12 @@ export function extractFitted(
     facts: schema === undefined ? facts : { ...facts, schema },
     options,
     summary: createSummary(outcome, notes, outcome.trained),
-    training: { seed: fit.randomState ?? 1, threads: host.threads, ...outcome.policy },
+    training: {
+      seed: fit.randomState ?? 1,
+      threads: host.threads,
+      ...outcome.policy,
+      ...(fit.className && { estimator: fit.className }),
+    },
   };
 }
 

@@ -22,7 +22,7 @@ import { loadProgramModel, type ProgramModel, type ProgramOrModule } from '../ru
 import { Pipeline } from '../pipelines/pipeline.ts';
 import { createPipeline } from '../pipelines/pipeline-parts.ts';
 import { PipelineModel, readPipelineCard } from '../pipelines/pipeline-model.ts';
-import { getEstimator, registerEstimator } from './fitted-params.ts';
+import { getEstimator, registerEstimator, registerOwnParams } from './fitted-params.ts';
 import { openScaler } from '../pipelines/scalers.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
@@ -175,8 +175,12 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
   }
   const candidates = listClasses(fitted);
   const chosen = type === undefined && estimator.predicts ? estimator : findLoadSpec(type);
-  if (chosen && candidates.includes(chosen))
-    return chosen.restoreEstimator(await chosen.open(fitted), fitted);
+  if (chosen && candidates.includes(chosen)) {
+    const model = chosen.restoreEstimator(await chosen.open(fitted), fitted);
+    const own = candidates.find(({ spec }) => spec.name === fitted.training['estimator']);
+    if (type === undefined && own) registerOwnParams(model, own.restoreParams(fitted));
+    return model;
+  }
   const rule = `${directory} contains ${fitted.model}: use load(…, ${candidates[0]!.spec.name})`;
   throw new SystemError('ERR_CONFIG', rule);
 }

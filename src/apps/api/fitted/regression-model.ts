@@ -5,10 +5,15 @@ import type { Predictions } from '../../../models/core/predictions.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { copyNumbers, type FitOptions } from '../estimators/estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
-import { getEstimator, type EstimatorOf, type Hyperparameters } from './fitted-params.ts';
+import {
+  copyParams,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from './fitted-params.ts';
 import type { Fitted, FitSummary } from './fitted.ts';
 import { emptyHistory, type TrainingHistory } from '../estimators/history.ts';
-import type { NumberList } from '../inputs/labels.ts';
+import type { LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor, missingIntervalRule } from './predictor.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
@@ -169,7 +174,7 @@ export class RegressionModel {
    */
   async score<R extends AnyRow>(
     X: Data<R>,
-    y?: NumberList,
+    y?: LabelList,
     options?: WeightOptions,
   ): Promise<RegressionScores> {
     return (await this.#predictor.evaluate(X, y, options)).metrics as RegressionScores;
@@ -178,7 +183,7 @@ export class RegressionModel {
   /** Reports the errors separately for small and large target values, beside a baseline that predicts the mean. */
   async report<R extends AnyRow>(
     X: Data<R>,
-    y?: NumberList,
+    y?: LabelList,
     options?: WeightOptions,
   ): Promise<RegressionReport> {
     const { report } = await this.#predictor.evaluate(X, y, options);
@@ -192,7 +197,7 @@ export class RegressionModel {
    */
   explain<R extends AnyRow>(
     X?: Data<R>,
-    options: Omit<ExplainOptions, 'label'> & { readonly y?: NumberList } = {},
+    options: Omit<ExplainOptions, 'label'> & { readonly y?: LabelList } = {},
   ): Promise<Explanation> {
     return this.#predictor.explain(X, options);
   }
@@ -264,9 +269,9 @@ export class RegressionModel {
     return getEstimator(this).params;
   }
 
-  /** Returns a copy of `params`. */
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
   getParams(): Hyperparameters {
-    return { ...this.params };
+    return copyParams(this);
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

@@ -7,6 +7,7 @@ import type { Metrics } from '../../../models/core/options.ts';
 import { splitTargets } from '../../../models/core/targets.ts';
 import { configError } from '../../../base/errors.ts';
 import {
+  copyParams,
   getEstimator,
   registerEstimator,
   type EstimatorOf,
@@ -147,9 +148,9 @@ export class TargetsModel<Name extends string = string, Model extends TargetMode
     return getEstimator(this).params;
   }
 
-  /** Returns a copy of `params`. */
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
   getParams(): Hyperparameters {
-    return { ...this.params };
+    return copyParams(this);
   }
 
   /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */

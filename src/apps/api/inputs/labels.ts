@@ -16,9 +16,8 @@ export type ClassLabel = AnyLabel | bigint;
 /** Labels of rows. Missing ones are null, undefined, NaN, or a string such as NA. */
 export type Labels = ArrayLike<ClassLabel | DriverValue | null | undefined>;
 
-/** Labels as an argument of a call. `object &` excludes strings, since a string argument names a column. */
+/** Labels or numeric targets as an argument of a call. `object &` excludes strings, since a string argument names a column. */
 export type LabelList = object & Labels;
-export type NumberList = object & ArrayLike<number | bigint | DriverValue | null | undefined>;
 
 export function isMissing(value: unknown): boolean {
   const label = toCell(value);

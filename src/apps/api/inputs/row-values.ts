@@ -6,7 +6,7 @@ import { DAY_MS } from '../../../base/format-day.ts';
 import { trimZeroFraction } from '../../../data/cells/categories.ts';
 import { parseDate } from '../../../data/cells/dates.ts';
 import { isCell, toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
-import { formatPlainCell } from '../../../data/convert/tables/cells.ts';
+import { formatPlainCell, type Cell } from '../../../data/convert/tables/cells.ts';
 import { takeValues } from './pack-rows.ts';
 import { openList } from '../tables/sources.ts';
 import { isPlain } from '../../../data/cells/records.ts';
@@ -14,9 +14,9 @@ import { isWeight } from '../../../engine/dataset/rows/row-values.ts';
 import { isDataTable } from '../tables/data-table.ts';
 
 /** A non-negative weight for each row. */
-export type WeightList = object & ArrayLike<number | bigint | DriverValue>;
+export type WeightList = object & ArrayLike<Cell | DriverValue>;
 
-type ValueList = ArrayLike<string | number | bigint | DriverValue>;
+type ValueList = ArrayLike<Cell | DriverValue>;
 
 /** The sample weights of a call. */
 export type WeightOptions = {

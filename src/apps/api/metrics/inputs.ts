@@ -11,7 +11,7 @@ import {
   isMissing,
   type ClassLabel,
   type Labels,
-  type NumberList,
+  type LabelList,
 } from '../inputs/labels.ts';
 import {
   resolveOptions,
@@ -254,7 +254,7 @@ export function encodeScores(
 /** The true and predicted numbers of the labelled rows, and their weights. */
 export function encodeNumbers(
   caller: string,
-  [actual, predicted]: readonly [NumberList, ArrayLike<number>],
+  [actual, predicted]: readonly [LabelList, ArrayLike<number>],
   options: MetricOptions,
 ) {
   const { rows, weights } = listLabelledRows(

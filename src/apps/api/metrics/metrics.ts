@@ -8,7 +8,7 @@ import { evaluateNumbers } from '../../../models/metrics/numbers.ts';
 import { rankInSteps } from '../../../models/metrics/ranking.ts';
 import type * as reports from '../../../models/metrics/report.ts';
 import { summarizeWeights } from '../../../models/metrics/weights.ts';
-import type { LabelList, NumberList } from '../inputs/labels.ts';
+import type { LabelList } from '../inputs/labels.ts';
 import {
   encodePredictions,
   encodeScores,
@@ -251,7 +251,7 @@ export function brierScore(
 
 function reportNumbers(
   caller: string,
-  [actual, predicted]: readonly [NumberList, ArrayLike<number>],
+  [actual, predicted]: readonly [LabelList, ArrayLike<number>],
   options: MetricOptions,
 ): reports.RegressionReport {
   const { truth, values, weights } = encodeNumbers(caller, [actual, predicted], options);
@@ -263,7 +263,7 @@ function reportNumbers(
  * @example const report = regressionReport(yTest, await model.predict(XTest));
  */
 export function regressionReport(
-  actual: NumberList,
+  actual: LabelList,
   predicted: ArrayLike<number>,
   options: MetricOptions = {},
 ): RegressionReport {

@@ -2,14 +2,14 @@
 import { configError } from '../../../base/errors.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
-import type { NumberList } from '../inputs/labels.ts';
+import type { LabelList } from '../inputs/labels.ts';
 import type { MetricOptions } from './inputs.ts';
 
 /** A value or a row of outputs for each sample. A regression metric is the mean over the columns. */
 export type Outputs<Value = number> = ArrayLike<Value | ArrayLike<number>>;
 
 /** True values, which may be missing. */
-export type TrueOutputs = NumberList | Outputs<NumberList[number]>;
+export type TrueOutputs = LabelList | Outputs<LabelList[number]>;
 
 type Rows = readonly ArrayLike<number>[];
 
@@ -17,7 +17,7 @@ type Rows = readonly ArrayLike<number>[];
 export function averageOutputs(
   lists: readonly [TrueOutputs, Outputs],
   options: MetricOptions & { readonly multioutput?: unknown },
-  score: (column: readonly [NumberList, ArrayLike<number>]) => number,
+  score: (column: readonly [LabelList, ArrayLike<number>]) => number,
 ): number {
   const matrices = lists as readonly [Rows, Rows];
   if (!matrices.every((rows) => isList(rows?.[0]))) return score(lists as never);

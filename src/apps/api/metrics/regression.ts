@@ -2,7 +2,7 @@
 import { configError } from '../../../base/errors.ts';
 import { maxBy, upTo } from '../../../base/lists.ts';
 import { averageTerms } from './averages.ts';
-import type { NumberList } from '../inputs/labels.ts';
+import type { LabelList } from '../inputs/labels.ts';
 import { encodeNumbers, type MetricOptions } from './inputs.ts';
 import { computeRowLoss } from '../../../models/metrics/losses.ts';
 import { averageOutputs, type Outputs, type TrueOutputs } from './outputs.ts';
@@ -57,7 +57,7 @@ export function rootMeanSquaredLogError(
 
 /** The largest absolute error. */
 export function maxError(
-  actual: NumberList,
+  actual: LabelList,
   predicted: ArrayLike<number>,
   options: MetricOptions = {},
 ): number {
@@ -98,7 +98,7 @@ export function meanPinballLoss(
 
 /** The mean Poisson deviance. @throws ERR_CONFIG for a negative count, or a prediction that is not positive */
 export function meanPoissonDeviance(
-  actual: NumberList,
+  actual: LabelList,
   predicted: ArrayLike<number>,
   options: MetricOptions = {},
 ): number {

@@ -186,6 +186,7 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       return copyOptions(params, {
         ...(spec.toModelOptions?.(values as never) ?? values),
         ...(task && { task }),
+        ...(isStrict && { className: spec.name, givenKeys: Object.keys(values) }),
       });
     },
     /** A change replaces an option under all of its names. */

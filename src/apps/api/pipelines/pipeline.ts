@@ -7,6 +7,14 @@ import type { AnyLabel } from '../inputs/labels.ts';
 import type { FinalModel, PipelineModel } from './pipeline-model.ts';
 import { createPipeline, type Part } from './pipeline-parts.ts';
 import { nameSteps, StepPipeline } from './pipeline-steps.ts';
+import type {
+  AnyStep,
+  ByName,
+  FittedSteps,
+  NamedSteps,
+  Prediction,
+  WithNames,
+} from './step-types.ts';
 import { checkExtraArguments, warnOnce } from '../options/resolve-options.ts';
 import type { FitCallOptions } from '../estimators/validation-rows.ts';
 
@@ -25,13 +33,13 @@ export type PipelineParams<StepParams, ModelParams> = Prefixed<'step', StepParam
   Prefixed<'model', ModelParams>;
 
 /** A transformer and an estimator that are fitted, tuned and saved as one. */
-export interface Pipeline<Input, Y, P, Params = object> {
+export interface Pipeline<Input, Y, P, Params = object, Parts = unknown> {
   /** The options of both parts, with the prefixes `step.` and `model.`. */
   readonly params: Params;
   /** Returns a new pipeline with the same options, except for `changes`. */
   clone(changes?: Params): this;
   /** Fits the transformer, and then the estimator to the transformed rows. */
-  fit(X: Input, y: Y, options?: FitCallOptions): Promise<PipelineModel<Input, Y, P>>;
+  fit(X: Input, y: Y, options?: FitCallOptions): Promise<PipelineModel<Input, Y, P> & Parts>;
 }
 
 /** @throws ERR_CONFIG unless every part has `fit` */
@@ -48,14 +56,31 @@ type FinalEstimator<Input, Y, P, Params> = {
   fit(X: Input, y: Y): Promise<FinalModel<Input, Y, P>>;
 };
 
+type Fits<Model> = { fit(...data: never): Promise<Model> };
+
 /**
  * Chains a transformer and an estimator. `makePipeline` takes more steps.
  * @example const model = await pipeline(new PCA({ nComponents: 10 }), new LogisticRegression()).fit(X, y);
  */
-export function pipeline<Input, Output, Y, P, StepParams = object, ModelParams = object>(
-  step: Step<Input, Output> & { readonly params?: StepParams },
-  model: FinalEstimator<Output, Y, P, ModelParams>,
-): Pipeline<Input, Y, P, PipelineParams<StepParams, ModelParams>>;
+export function pipeline<
+  Input,
+  Output,
+  Y,
+  P,
+  StepParams = object,
+  ModelParams = object,
+  FittedStep = unknown,
+  FittedModel = unknown,
+>(
+  step: Step<Input, Output> & Fits<FittedStep> & { readonly params?: StepParams },
+  model: FinalEstimator<Output, Y, P, ModelParams> & Fits<FittedModel>,
+): Pipeline<
+  Input,
+  Y,
+  P,
+  PipelineParams<StepParams, ModelParams>,
+  { readonly step: FittedStep; readonly model: FittedModel }
+>;
 export function pipeline(step: Part, model: Part, ...extra: (Part | undefined)[]): object {
   checkParts([step, model]);
   if (extra[0]?.fit === undefined) checkExtraArguments('pipeline', extra);
@@ -64,25 +89,28 @@ export function pipeline(step: Part, model: Part, ...extra: (Part | undefined)[]
 }
 
 type StepOptions = Readonly<Record<string, unknown>>;
-type AnyStep = { readonly fit: (...data: never) => unknown };
 
 /** A pipeline of named steps. In `clone` and in grids, `pca__nComponents` sets an option of the step `pca`, and `pca` replaces the step. */
-export interface NamedPipeline<Input = unknown, Y = unknown, P = AnyLabel> extends Pipeline<
-  Input,
-  Y,
-  P,
-  StepOptions
-> {
+export interface NamedPipeline<
+  Input = unknown,
+  Y = unknown,
+  P = AnyLabel,
+  Steps extends NamedSteps = NamedSteps,
+> extends Pipeline<Input, Y, P, StepOptions> {
   /** The names and the unfitted steps, in order. */
-  readonly steps: readonly (readonly [name: string, step: AnyStep | 'passthrough'])[];
+  readonly steps: Steps;
   /** The unfitted steps by name. The model that `fit` returns has the fitted ones. */
-  readonly namedSteps: Readonly<Record<string, AnyStep | 'passthrough'>>;
+  readonly namedSteps: Readonly<Record<string, AnyStep | 'passthrough'>> & ByName<Steps>;
   /** The options of all steps, as `name__option`. */
   getParams(): StepOptions;
   /** Changes options or steps of this pipeline, and returns it. */
   setParams(changes: StepOptions): this;
   /** Fits each step to the output of the one before. */
-  fit(X: Input, y?: Y, options?: FitCallOptions): Promise<PipelineModel<Input, Y, P>>;
+  fit(
+    X: Input,
+    y?: Y,
+    options?: FitCallOptions,
+  ): Promise<PipelineModel<Input, Y, P> & FittedSteps<Steps>>;
   /** Fits the pipeline, and returns the rows as its last step transforms them. */
   fitTransform(X: Input, y?: Y, options?: FitCallOptions): Promise<ArrayLike<number>[]>;
   /** Fits the pipeline, and returns its predictions for the same rows. */
@@ -93,19 +121,34 @@ export interface NamedPipeline<Input = unknown, Y = unknown, P = AnyLabel> exten
  * The constructor takes named transformers and a final estimator. `perpetuum/tab` has only the type.
  * @example const model = await new Pipeline([['scale', new StandardScaler()], ['clf', new LogisticRegression()]]).fit(X, y);
  */
-export const Pipeline = StepPipeline as unknown as new <P = AnyLabel>(
-  steps: NamedPipeline['steps'] | Pick<NamedPipeline, 'steps'>,
-) => NamedPipeline<unknown, unknown, P>;
+export const Pipeline = StepPipeline as unknown as {
+  new <const Steps extends NamedSteps, P = Prediction<Steps>>(
+    steps: Steps | { readonly steps: Steps },
+  ): NamedPipeline<unknown, unknown, P, Steps>;
+  new <P = AnyLabel>(
+    steps: NamedSteps | { readonly steps: NamedSteps },
+  ): NamedPipeline<unknown, unknown, P>;
+};
 
 /**
  * Like `new Pipeline`, and names each step after its class in lower case, such as `logisticregression`.
  * @example const model = await makePipeline(new PCA({ nComponents: 10 }), new LogisticRegression()).fit(X, y);
  */
+export function makePipeline<
+  const Parts extends readonly AnyStep[],
+  P = Prediction<WithNames<Parts>>,
+>(
+  ...steps: Parts
+): NamedPipeline<
+  Parts[0] extends Step<infer Input, unknown> ? Input : unknown,
+  unknown,
+  P,
+  WithNames<Parts>
+>;
 export function makePipeline<Input, Y, P>(
   step: Step<Input, unknown>,
   ...others: [...Step<never, unknown>[], FinalEstimator<never, Y, P, object>]
 ): NamedPipeline<Input, Y, P>;
-export function makePipeline(...steps: AnyStep[]): NamedPipeline;
 export function makePipeline(...parts: Part[]): object {
   checkParts(parts);
   return new StepPipeline(nameSteps(parts));

@@ -7,9 +7,11 @@ import { estimatorInfos, setInAllParts, snapshotEstimator } from '../estimators/
 import {
   createFolds,
   foldKeys,
+  type AnyEstimator,
   type Estimator,
   type Evaluated,
   type FoldOptions,
+  type FittedBy,
   type FittedFold,
 } from './folds.ts';
 import { indexLabels, type ClassLabel, type LabelList } from '../inputs/labels.ts';
@@ -57,13 +59,13 @@ export type CrossValPredictOptions<Method = 'predict'> = FoldOptions & {
 };
 
 /** Fits a model to each fold in turn, and passes it to `use` with the fold's test rows. */
-async function fitFolds<Params, Fitted extends Evaluated, T>(
+async function fitFolds<Fitted extends Evaluated, T>(
   {
     model: given,
     X,
     y,
   }: {
-    readonly model: Estimator<Params, Fitted>;
+    readonly model: AnyEstimator;
     readonly X: unknown;
     readonly y: Target | undefined;
   },
@@ -71,14 +73,14 @@ async function fitFolds<Params, Fitted extends Evaluated, T>(
   use: (fold: FittedFold<Fitted>) => Promise<T>,
 ) {
   const { signal } = options;
-  const model = snapshotEstimator(given);
+  const model = snapshotEstimator(given as Estimator<object, Fitted>);
   const [data, labels] = captureForEstimator(model, X, y);
   const folds = await withRowList(data, signal, (rows) =>
     createFolds(model, { X: rows, y: labels }, options),
   );
   const threads = toThreadCount(options.nJobs);
   const settings = { ...setInAllParts(model, { signal, threads }), ...folds.settings };
-  const estimator = Object.keys(settings).length > 0 ? model.clone(settings as Params) : model;
+  const estimator = Object.keys(settings).length > 0 ? model.clone(settings) : model;
   // A user's estimator, pipeline step or scorer gets lists of rows.
   const isPrivate =
     estimatorInfos.get(model)?.prefixes[0] === '' &&
@@ -102,12 +104,12 @@ type ScoresOf<Fitted extends Evaluated> = Awaited<ReturnType<Fitted['score']>>;
  * @example const scores = await crossValidate(new LogisticRegression(), customers, 'churned', { cv: 10 });
  */
 export async function crossValidate<
-  Params,
-  Fitted extends Evaluated,
-  R extends AnyRow,
-  const T extends string,
+  Model,
+  Fitted extends Evaluated = FittedBy<Model>,
+  R extends AnyRow = AnyRow,
+  const T extends string = string,
 >(
-  model: Estimator<Params, Fitted>,
+  model: Model & AnyEstimator,
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValidateOptions<NoInfer<Fitted>, R> = {},
@@ -118,7 +120,7 @@ export async function crossValidate<
     { ...foldKeys, scoring: true, returnTrainScore: true, returnEstimator: true },
   );
   const models: Fitted[] = [];
-  const { results } = await mapFolds({ model, X, y }, resolved, (fold) => {
+  const { results } = await mapFolds({ model, X, y }, resolved, (fold: FittedFold<Fitted>) => {
     if (resolved.returnEstimator) models.push(fold.fitted);
     return scoreFold(fold, resolved);
   });
@@ -139,12 +141,12 @@ export async function crossValidate<
  * @throws ERR_CONFIG for an unknown option or metric
  */
 export async function crossValScore<
-  Params,
-  Fitted extends Evaluated,
-  R extends AnyRow,
-  const T extends string,
+  Model,
+  Fitted extends Evaluated = FittedBy<Model>,
+  R extends AnyRow = AnyRow,
+  const T extends string = string,
 >(
-  model: Estimator<Params, Fitted>,
+  model: Model & AnyEstimator,
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValScoreOptions<NoInfer<Fitted>, R> = {},
@@ -167,14 +169,14 @@ type RowResult<Method> = Method extends (X: never) => Promise<readonly (infer P)
  * @example const predicted = await crossValPredict(new LogisticRegression(), customers, 'churned');
  */
 export async function crossValPredict<
-  Params,
-  Fitted extends Evaluated,
-  R extends AnyRow,
-  const T extends string,
+  Model,
+  Fitted extends Evaluated = FittedBy<Model>,
+  R extends AnyRow = AnyRow,
+  const T extends string = string,
   Method extends 'predict' | 'predictProba' | 'decisionFunction' | 'predictProbabilities' =
     'predict',
 >(
-  model: Estimator<Params, Fitted>,
+  model: Model & AnyEstimator,
   X: Numbers | Table<R> | readonly string[],
   y?: ColumnOf<R, T> | LabelList,
   options: CrossValPredictOptions<Method> = {},

@@ -47,6 +47,20 @@ export type Estimator<Params, Fitted extends Evaluated> = {
   fit(X: never, y: never): Promise<Fitted>;
 };
 
+/** An estimator with any options. The members of a list of different estimators have this type in common. */
+export type AnyEstimator = {
+  readonly params: unknown;
+  clone(changes?: never): unknown;
+  fit(X: never, y: never): Promise<Evaluated>;
+};
+
+/** The model that an estimator fits. */
+export type FittedBy<Model> = Model extends {
+  fit(...data: never): Promise<infer Fitted extends Evaluated>;
+}
+  ? Fitted
+  : never;
+
 /** A fitted model that can be evaluated. */
 export type Evaluated = { score(X: never, y: never): Promise<Metrics> };
 

@@ -86,7 +86,7 @@ export type SearchOptions<Fitted = never, Row = never> = GridOptions<Fitted, Row
   readonly trials?: number;
 };
 
-type AnyEstimator = Estimator<object, Evaluated>;
+type Tunable = Estimator<object, Evaluated>;
 type AnyOptions = SearchOptions<Evaluated, unknown>;
 
 /** A rough size of the rows in a host's memory. */
@@ -98,7 +98,7 @@ function estimateBytes(X: Data): number {
 }
 
 /** How many trials run at once, and the options that give a trial its threads. A user's estimator runs alone. */
-function planTrials(model: AnyEstimator, X: Data, trials: number, options: AnyOptions) {
+function planTrials(model: Tunable, X: Data, trials: number, options: AnyOptions) {
   const { prefixes = [] } = estimatorInfos.get(model) ?? {};
   const params = model.params as Readonly<Record<string, number | undefined>>;
   const [own] = prefixes.flatMap(
@@ -128,7 +128,7 @@ export const gridKeys: CallKeys<GridOptions> = {
 export const searchKeys: CallKeys<SearchOptions> = { ...gridKeys, nIter: true };
 
 type SearchCall = {
-  readonly model: AnyEstimator;
+  readonly model: Tunable;
   readonly space: object;
   /** Only the classes set it: the released functions always return a model. */
   readonly refit?: boolean | string | undefined;
@@ -154,7 +154,7 @@ export async function search<Params, Fitted>(
 }
 
 /** A space, or a list of them. @throws ERR_CONFIG */
-function readSpaces(model: AnyEstimator, spaces: object): Space[] {
+function readSpaces(model: Tunable, spaces: object): Space[] {
   return [spaces].flat().map((space: unknown) => {
     if (typeof space !== 'object' || space === null)
       throw configError('a grid must be an object, as in { maxDepth: [4, 8] }', space);

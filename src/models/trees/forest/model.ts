@@ -288,12 +288,17 @@ export const randomForest = defineModel({
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
   defaultPasses: 'same as --n-estimators',
-  unused({ task }) {
+  unused({ task, minSamplesLeaf = 1, classWeight }, { rows, weights }) {
+    const countsRows = weights === undefined && classWeight === 'none';
     const notClasses = task === 'regression' && 'with --task regression';
     return {
       ...lockStepUnusedOptions,
       tol: 'because it grows a fixed number of trees',
       classWeight: notClasses,
+      minSamplesLeaf:
+        countsRows &&
+        minSamplesLeaf < 1 &&
+        `below 1, because it is a number of rows: for that fraction, pass ${Math.ceil(minSamplesLeaf * rows)}`,
     };
   },
   refuseWarmStart: ({ interval }) =>
