@@ -15,10 +15,10 @@ export function listChecks() {
   const pages = listFiles('src').filter((path) => path.endsWith('/tsconfig.json'));
   return [
     checkTypes(
-      'types of the sources, the pages and the tests, each alone (tsc)',
+      'types of the sources, the pages and the benchmarks, each alone (tsc)',
       '.',
       ...pages,
-      'test',
+      'bench',
     ),
     engineCheck,
     ['format (oxfmt)', [tool('oxfmt/bin/oxfmt'), '--check', '.']],

@@ -1,5 +1,5 @@
 // Type checks of a program's rows: interfaces are rows, and an unknown column name is an error. This file is
-// type-checked with all others; `npm run test:all` checks the declarations as projects with other settings see
+// type-checked with the benchmarks; `npm run test:all` checks the declarations as projects with other settings see
 // them.
 import { spawnSync } from 'node:child_process';
 import { readFileSync, symlinkSync, writeFileSync } from 'node:fs';

@@ -39,7 +39,7 @@ function open(rank: number, size = 3, waitForLock = (_memory: Uint8Array) => {},
       hosts: hosts.slice(0, size),
       clocks: 0,
       sending: { bytesPerSecond: undefined, early: false, order: 'first', encoding: 'full' },
-      replicas: [],
+      remoteRows: [],
     },
     outbox: {
       send: (to, { header, payload }) => {
