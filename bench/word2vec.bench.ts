@@ -5,7 +5,7 @@
 // The machine's speed drifts, so every turn begins with one thread of the example, and ratios are taken within turns.
 //
 //   PERPETUUM_BENCH_REPEATS   turns, default 5
-//   PERPETUUM_BENCH_EPOCHS    epochs, default 2
+//   PERPETUUM_BENCH_EPOCHS    epochs, default 5
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';

@@ -5,14 +5,14 @@ import { sumBy } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { smoke } from '../bench.ts';
 
-/** By the names of the example's options. All but the epochs are gensim's defaults. */
+/** By the names of the example's options. These are gensim's defaults. */
 export const settings = {
   size: 100,
   window: 5,
   negative: 5,
   'min-count': 5,
   sample: 1e-3,
-  'max-iter': smoke ? 1 : Number(process.env['PERPETUUM_BENCH_EPOCHS'] ?? 2),
+  'max-iter': smoke ? 1 : Number(process.env['PERPETUUM_BENCH_EPOCHS'] ?? 5),
 } as const;
 
 type Texts = readonly (readonly string[])[];

@@ -126,6 +126,11 @@ onEveryBuild('fm_initialize continues saved features, and penalizes long tails',
   same(readRow(0), [2 / 16, (4 + 4) / 16, 1 + 2, 1 + 2 * 8 * 0.5], 'saved');
   same(readRow(1), [2 / 4, (2 + 4) / 4, 1, 1], 'new');
   same(readRow(2), [2 / 4, (4 + 4) / 4, 1, 16], 'long-tailed');
+  same(
+    [lab.kernels.fm_penalties(0, 0, 0, 0, 0)],
+    [0x0da20da2],
+    'no penalty is a normal float, too',
+  );
   lab.check('fm_initialize');
 });
 

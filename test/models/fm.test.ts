@@ -141,7 +141,7 @@ test('fm: long-tailed columns leave it as accurate as the linear model, for ever
   }
 });
 
-test('fm: beyond the range of the training rows, a score grows only linearly', async () => {
+test('fm: far beyond the range of the training rows, a score grows only linearly', async () => {
   const draw = (size) => upTo(2000).map(() => [size * prng.uniform(), size * prng.uniform()]);
   const fit = (X, more) =>
     new FMRegressor({ threads: 1, maxIter: 5, ...more }).fit(
@@ -160,13 +160,14 @@ test('fm: beyond the range of the training rows, a score grows only linearly', a
     return (scores[0] + scores[1] - scores[2] - scores[3]) / 4;
   };
   const narrow = await fit(draw(1));
-  const limit = await measureInteraction(narrow, 2);
-  // The rows lie within 0.5 of their mean.
-  allClose([limit, await measureInteraction(narrow, 100)], [0.25, limit], 0.03, 'clipped');
-  const wide = await fit(draw(2), { warmStart: narrow });
-  assert.ok((await measureInteraction(wide, 100)) > 1.5, 'a warm start widens the range');
+  // The columns have a variance of 1/12, so they are clipped at a square of √2000 / 12.
+  const found = [];
+  for (const x of [1, 3, 100]) found.push(await measureInteraction(narrow, x));
+  allClose(found, [1, 3.73, 3.73], 0.3, 'the product of the columns');
+  const wide = await fit(draw(4), { warmStart: narrow });
+  assert.ok((await measureInteraction(wide, 100)) > 7, 'a warm start widens the range');
   const again = await fit(draw(1), { warmStart: wide, maxIter: 1 });
-  assert.ok((await measureInteraction(again, 100)) > 1.5, 'and never narrows it');
+  assert.ok((await measureInteraction(again, 100)) > 7, 'and never narrows it');
 });
 
 test('fm: large data is shuffled only if it is sorted, here by a feature', async () => {

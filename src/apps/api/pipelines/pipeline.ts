@@ -12,7 +12,7 @@ import type {
   ByName,
   FittedSteps,
   NamedSteps,
-  Prediction,
+  FinalPrediction,
   WithNames,
 } from './step-types.ts';
 import { checkExtraArguments, warnOnce } from '../options/resolve-options.ts';
@@ -95,12 +95,12 @@ export interface NamedPipeline<
   Input = unknown,
   Y = unknown,
   P = AnyLabel,
-  Steps extends NamedSteps = NamedSteps,
+  StepList extends NamedSteps = NamedSteps,
 > extends Pipeline<Input, Y, P, StepOptions> {
   /** The names and the unfitted steps, in order. */
-  readonly steps: Steps;
+  readonly steps: StepList;
   /** The unfitted steps by name. The model that `fit` returns has the fitted ones. */
-  readonly namedSteps: Readonly<Record<string, AnyStep | 'passthrough'>> & ByName<Steps>;
+  readonly namedSteps: Readonly<Record<string, AnyStep | 'passthrough'>> & ByName<StepList>;
   /** The options of all steps, as `name__option`. */
   getParams(): StepOptions;
   /** Changes options or steps of this pipeline, and returns it. */
@@ -110,7 +110,7 @@ export interface NamedPipeline<
     X: Input,
     y?: Y,
     options?: FitCallOptions,
-  ): Promise<PipelineModel<Input, Y, P> & FittedSteps<Steps>>;
+  ): Promise<PipelineModel<Input, Y, P> & FittedSteps<StepList>>;
   /** Fits the pipeline, and returns the rows as its last step transforms them. */
   fitTransform(X: Input, y?: Y, options?: FitCallOptions): Promise<ArrayLike<number>[]>;
   /** Fits the pipeline, and returns its predictions for the same rows. */
@@ -122,9 +122,9 @@ export interface NamedPipeline<
  * @example const model = await new Pipeline([['scale', new StandardScaler()], ['clf', new LogisticRegression()]]).fit(X, y);
  */
 export const Pipeline = StepPipeline as unknown as {
-  new <const Steps extends NamedSteps, P = Prediction<Steps>>(
-    steps: Steps | { readonly steps: Steps },
-  ): NamedPipeline<unknown, unknown, P, Steps>;
+  new <const StepList extends NamedSteps, P = FinalPrediction<StepList>>(
+    steps: StepList | { readonly steps: StepList },
+  ): NamedPipeline<unknown, unknown, P, StepList>;
   new <P = AnyLabel>(
     steps: NamedSteps | { readonly steps: NamedSteps },
   ): NamedPipeline<unknown, unknown, P>;
@@ -136,7 +136,7 @@ export const Pipeline = StepPipeline as unknown as {
  */
 export function makePipeline<
   const Parts extends readonly AnyStep[],
-  P = Prediction<WithNames<Parts>>,
+  P = FinalPrediction<WithNames<Parts>>,
 >(
   ...steps: Parts
 ): NamedPipeline<

@@ -9,20 +9,20 @@ export type NamedSteps = readonly (readonly [name: string, step: AnyStep | 'pass
 type FittedStep<Step> = Step extends { fit(...data: never): Promise<infer Model> } ? Model : never;
 
 /** The steps without those that are skipped, which a fitted pipeline does not list. */
-type ActiveSteps<Steps> = Steps extends readonly [infer First, ...infer Rest]
+type ActiveSteps<StepList> = StepList extends readonly [infer First, ...infer Rest]
   ? First extends readonly [string, 'passthrough']
     ? ActiveSteps<Rest>
     : readonly [First, ...ActiveSteps<Rest>]
-  : Steps;
+  : StepList;
 
-type FitEach<Steps> = {
-  readonly [At in keyof Steps]: Steps[At] extends readonly [infer Name, infer Step]
+type FitEach<StepList> = {
+  readonly [At in keyof StepList]: StepList[At] extends readonly [infer Name, infer Step]
     ? readonly [name: Name, model: FittedStep<Step>]
     : never;
 };
 
 /** Steps by name, as far as their names are known to the compiler. */
-export type ByName<Steps> = Steps extends readonly (infer Entry extends readonly [
+export type ByName<StepList> = StepList extends readonly (infer Entry extends readonly [
   string,
   unknown,
 ])[]
@@ -30,11 +30,11 @@ export type ByName<Steps> = Steps extends readonly (infer Entry extends readonly
   : unknown;
 
 /** What a fitted pipeline has beyond `PipelineModel`, if its steps are a tuple. */
-export type FittedSteps<Steps extends NamedSteps> = number extends Steps['length']
+export type FittedSteps<StepList extends NamedSteps> = number extends StepList['length']
   ? unknown
   : {
-      readonly steps: FitEach<ActiveSteps<Steps>>;
-      readonly namedSteps: ByName<FitEach<ActiveSteps<Steps>>>;
+      readonly steps: FitEach<ActiveSteps<StepList>>;
+      readonly namedSteps: ByName<FitEach<ActiveSteps<StepList>>>;
     };
 
 /** The steps of `makePipeline`, whose names the compiler does not know. */
@@ -43,7 +43,10 @@ export type WithNames<Parts extends readonly AnyStep[]> = {
 };
 
 /** What the last step predicts for a row. */
-export type Prediction<Steps> = Steps extends readonly [...unknown[], readonly [string, infer Last]]
+export type FinalPrediction<StepList> = StepList extends readonly [
+  ...unknown[],
+  readonly [string, infer Last],
+]
   ? FittedStep<Last> extends RegressionModel
     ? number
     : FittedStep<Last> extends { predict(X: never): Promise<readonly (infer Own)[]> }

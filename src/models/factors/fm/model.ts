@@ -2,8 +2,8 @@
 //
 // The penalty on a feature's factors has two terms. The first grows like the noise in their gradient, so frequent
 // features learn only interactions that stand out from it. The second keeps rare features from memorizing their rows.
-// In predictions, the interactions see each feature clipped to its largest magnitude in training: a product of two
-// outliers would be extrapolated quadratically.
+// In predictions, the interactions clip outliers beyond the range of the training rows: a product of two would be
+// extrapolated quadratically.
 import type { Axes } from '../../core/axes.ts';
 import { defineModel } from '../../core/define.ts';
 import { labellingForTask } from '../../core/labels.ts';

@@ -16,7 +16,7 @@ import { readLabels } from '../../core/read-labels.ts';
 import { storeFloats } from '../../core/row-columns.ts';
 import { countWeights, weightOf } from '../../core/sample-weights.ts';
 import { withScaledRows } from '../../linear/shared/scaled-rows.ts';
-import { countFeatures } from '../../core/parallel/feature-counts.ts';
+import { countFeatures, type FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import type { FmRequest } from './options.ts';
 import type { FmSettings } from './program.ts';
 import type { FmFacts } from './stored.ts';
@@ -93,18 +93,24 @@ export async function prepareFeatures(session: Session, { data, from, options }:
   return count(await fitScaling(session, data));
 }
 
-/** The tensor `peaks`, or none: each feature's largest magnitude in all trainings so far, if that is above 1. */
+/**
+ * The tensor `peaks`, or none: the magnitudes at which predictions clip the features whose values exceed 1. Each is the largest in
+ * all trainings so far, but at least ⁴√n for n occurrences, where a long tail begins (`fm_penalties`).
+ */
 export function collectPeaks(
   { host: { arena } }: Session,
   { data, from }: FmRequest,
-  at: number,
+  { counts, peaks: at }: FeatureCounts,
 ): readonly Tensor[] {
   const saved = from && findTensor(from, 'peaks');
   // Without saved peaks, the range of a warm start's earlier rows is unknown.
   if (at === 0 || (from && !saved)) return saved ? [saved] : [];
   const tensor = { name: 'peaks', shape: [data.columns], at };
-  const peaks = viewFloats(arena, tensor);
-  if (saved) viewFloats(arena, saved).forEach((peak, j) => (peaks[j] = Math.max(peaks[j]!, peak)));
+  const [peaks, before] = [viewFloats(arena, tensor), saved && viewFloats(arena, saved)];
+  peaks.forEach((peak, j) => {
+    const floor = peak && Math.sqrt(Math.sqrt(arena.i32[counts / 4 + j]!));
+    peaks[j] = Math.max(peak, floor, before?.[j] ?? 0);
+  });
   return [tensor];
 }
 

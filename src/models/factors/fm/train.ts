@@ -166,7 +166,7 @@ export async function trainFm(session: Session, request: FmRequest): Promise<Fit
       deviation,
       seenWeight: Math.fround(getSeenWeight(request) + weightOf(request.data)),
     },
-    tensors: [...tables, ...scaling, ...collectPeaks(session, request, counts.peaks)],
+    tensors: [...tables, ...scaling, ...collectPeaks(session, request, counts)],
     metrics: heldOutLoss === undefined ? {} : { heldOutLoss },
   };
 }
