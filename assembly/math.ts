@@ -213,7 +213,7 @@ export function approxNormal(seed: u32, index: u32): f32 {
 export const HASH_RANGE: f64 = 4294967296;
 
 /**
- * True if the row is held out from training. src/models/core/inner-splits.ts has the same rule. By `holdoutLimit`:
+ * True if the row is held out from training. src/models/core/holdout/inner-splits.ts has the same rule. By `holdoutLimit`:
  *
  *   below 0      its negation is the address of a byte for each row, which is 1 for the held-out ones
  *   below 2^32   rows with mix(seed, row) < holdoutLimit

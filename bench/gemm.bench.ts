@@ -1,7 +1,7 @@
 // Products of matrices, as a share of the multiply-adds that this machine does in 128-bit vectors, in the
 // same run. One thread: shares of the rows are independent.
 import { createProbes } from '../src/tools/profiler/probes.ts';
-import { gemmWorkBytes, panelBytes } from '../src/models/core/work-sizes.ts';
+import { gemmWorkBytes, panelBytes } from '../src/models/core/train/work-sizes.ts';
 import { digits, measure, smoke, table, type Case } from './bench.ts';
 import {
   f32,

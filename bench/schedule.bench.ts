@@ -15,7 +15,7 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import { createPrng } from '../src/base/prng.ts';
 import type { Samples } from '../src/engine/dataset/dataset.ts';
-import { readSamples, withLoaders } from '../src/jobs/input.ts';
+import { readSamples, withLoaders } from '../src/jobs/read/input.ts';
 import {
   results,
   trace,

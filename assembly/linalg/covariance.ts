@@ -102,7 +102,7 @@ function addTile(products: usize, rowSteps: usize, columnSteps: usize, tile: usi
 /**
  * Adds at most 512 dense rows, as they are stored, to `sums`. origin, factors: d f32 each, padded to a multiple of 4. For
  * unweighted bytes the origin must be integers from 0 to 255, and the factors 0 or 1. weights: f64 for each row, or 0.
- * work: as in src/models/core/work-sizes.ts.
+ * work: as in src/models/core/train/work-sizes.ts.
  */
 export function covariance_add(
   storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, sums: usize, work: usize,

@@ -3,7 +3,7 @@
 //   gemm_pack   panels ← op(B)                          op(B): k × n, 8 columns side by side in a panel
 //   gemm        C ← op(A) op(B), or C + op(A) op(B)     op(A): m × k; op transposes or does nothing
 //
-//   const panels = arena.allocate(panelBytes(k, n)), work = arena.allocate(gemmWorkBytes);   src/models/core/work-sizes.ts
+//   const panels = arena.allocate(panelBytes(k, n)), work = arena.allocate(gemmWorkBytes);   src/models/core/train/work-sizes.ts
 //   kernels.gemm_pack(0, k, n, bBytes, B, panels);
 //   kernels.gemm(0, 0, m, n, k, aBytes, A, panels, cBytes, C, work);
 //

@@ -179,7 +179,7 @@ function shift(rows: i32, x: usize, m: f64, t: f64, to: usize): void {
 
 /**
  * Like gram_sparse, for dense columns, some rows at a time. sums: count f64 for each row, rounded up to a multiple of
- * 4. work: as in src/models/core/work-sizes.ts.
+ * 4. work: as in src/models/core/train/work-sizes.ts.
  */
 export function gram_dense(
   partitions: i32, places: usize, weights: usize, first: i32, last: i32, base: i32, count: i32,

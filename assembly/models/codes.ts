@@ -65,7 +65,7 @@ const MAX_LANE_K: i32 = 64;
 /**
  * Lowers the objective of each row of W by at most `sweeps` sweeps of coordinate descent. Stops early when a sweep's
  * decrease is at most `tolerance` times the first sweep's. Returns the sum of the objectives.
- * work: as in src/models/core/work-sizes.ts.
+ * work: as in src/models/core/train/work-sizes.ts.
  */
 export function codes_descend(
   count: i32, k: i32, width: i32, G: usize, nonnegative: i32, l1: f32, l2: f32, sweeps: i32, tolerance: f32,
@@ -107,7 +107,7 @@ const BLOCK_ROWS: i32 = 64;
 
 /**
  * W ← w a / (G w + l1 + l2 w), a step that never raises the objective (Lee and Seung 2001). Returns the objective
- * before the step. work: as in src/models/core/work-sizes.ts.
+ * before the step. work: as in src/models/core/train/work-sizes.ts.
  */
 export function codes_scale(
   count: i32, k: i32, width: i32, G: usize, l1: f32, l2: f32, weights: usize, A: usize, W: usize, work: usize,

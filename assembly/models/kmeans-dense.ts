@@ -15,7 +15,7 @@ import {
 } from '../linalg/quantized';
 import { kmeans_compare, kmeans_measure, kmeans_sum_dense, padRow } from './kmeans-rows';
 
-/** Most groups of centres, and most rows of a block. src/models/core/work-sizes.ts has the same numbers. */
+/** Most groups of centres, and most rows of a block. src/models/core/train/work-sizes.ts has the same numbers. */
 const MAX_GROUPS: usize = 64;
 const MAX_BLOCK_ROWS: usize = 128;
 /** Most centres that are multiplied by four rows at once. */
@@ -349,7 +349,7 @@ function listUncertainRows(search: Search, at: usize, end: usize, hasBounds: i32
  *   norms       ‖s (x − m)‖², f64
  *   lower       `groups` f32 for each row: lower bounds for the distance to each group's centres, except the nearest
  *   hasBounds   1 if `lower` and `nearest` are those of the previous centres
- *   work        as in src/models/core/work-sizes.ts
+ *   work        as in src/models/core/train/work-sizes.ts
  */
 export function kmeans_assign_dense(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, groups: i32, packed: usize,

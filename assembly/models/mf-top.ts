@@ -196,7 +196,7 @@ function dropFinished(list: usize, end: usize, reach: f32): usize {
  *   steps, panels   from mf_quantize_items, with room for a multiple of 8 items
  *   starts, known   user u excludes the items known[starts[u] … starts[u + 1]), i32. These lists are sorted in place
  *   items, scores   the result, `most` entries for each user. A shorter list is filled up with the item −1
- *   work            as in src/models/core/work-sizes.ts
+ *   work            as in src/models/core/train/work-sizes.ts
  */
 export function mf_top_users(
   count: i32, n: i32, rowBytes: i32, most: i32, users: usize, rows: usize, order: usize, steps: usize, panels: usize,

@@ -22,7 +22,7 @@ export class Candidates {
   end: usize;
 }
 
-/** Bytes of a row's candidates. src/models/core/work-sizes.ts has the same formula. */
+/** Bytes of a row's candidates. src/models/core/train/work-sizes.ts has the same formula. */
 // @ts-ignore: decorator
 @inline
 export function candidateBytes(k: i32): usize {

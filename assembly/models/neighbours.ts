@@ -26,7 +26,7 @@ export function near_scale(count: i32, d: i32, centres: usize, scales: usize, ro
 /**
  * Searches the points [first, last) for the k nearest of each of `count` rows. Consecutive calls cover [0, total), and
  * the last one completes the rows' lists, which start filled with {infinity, −1}. own: for each row, the index (i32) of
- * a point to skip, or 0 to skip none. candidates, work: as in src/models/core/work-sizes.ts. The entries [ranked, voters)
+ * a point to skip, or 0 to skip none. candidates, work: as in src/models/core/train/work-sizes.ts. The entries [ranked, voters)
  * of a list are the right points, but may be in any order and have approximate distances.
  */
 export function near_search(

@@ -100,7 +100,7 @@ function gradientDense(
  * Returns Σ loss over `count` rows of a row index, and adds the gradient to g, not divided by n. Rows with the target
  * −1 are skipped. weights: one f64 per row, or 0 for weights of 1. w and g have d rows of rowBytes bytes; with
  * `intercept`, row d is the intercept's.
- * work: 2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/models/core/work-sizes.ts.
+ * work: 2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/models/core/train/work-sizes.ts.
  */
 export function mlr_gradient(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32,

@@ -16,7 +16,7 @@ function readCpuSeconds(): number {
   return (user + system) / 1e6;
 }
 
-/** A host monitors its event loop exactly while the model trains (src/jobs/train.ts), which marks that phase. */
+/** A host monitors its event loop exactly while the model trains (src/jobs/train/train.ts), which marks that phase. */
 function watchTraining(onEnd: (cpuSeconds: number) => void): void {
   const { monitorEventLoopDelay } = perfHooks;
   perfHooks.monitorEventLoopDelay = (options) => {

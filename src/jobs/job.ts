@@ -4,12 +4,17 @@ import type { KeepOptions } from '../data/copy/copier.ts';
 import type { TableFormat } from '../base/files/output-formats.ts';
 import type { chooseMove } from './rebalance/policy.ts';
 import type { SizeEstimate } from '../data/load/spill-policy.ts';
-import type { Cluster, Factor, TopicsQuery, TopicsListing } from '../models/core/listings.ts';
+import type {
+  Cluster,
+  Factor,
+  TopicsQuery,
+  TopicsListing,
+} from '../models/core/predict/listings.ts';
 import type { Explanation, ExplainRequest } from '../models/explain/explanation.ts';
 import type { EarlyEnd } from '../base/signals.ts';
-import type { Evaluation } from '../models/core/evaluate.ts';
+import type { Evaluation } from '../models/core/evaluate/evaluate.ts';
 import type { Checkpointer, Session, TrainOutcome } from '../models/core/model.ts';
-import type { Metrics, ModelOptions } from '../models/core/options.ts';
+import type { Metrics, ModelOptions } from '../models/core/options/options.ts';
 import type { ClusterConfig } from '../base/cluster-config.ts';
 import type { Dataset, RatingNames } from '../engine/dataset/dataset.ts';
 import type { LoadOptions } from '../data/load-samples.ts';
@@ -24,8 +29,8 @@ import type { SendOptions } from '../engine/runtime/plan.ts';
 import type { HostOptions, JobHost } from '../engine/supervisor/host.ts';
 import type { Consistency, Policy } from '../engine/parameter-server/freshness.ts';
 import type { ObjectivePoint } from '../engine/simulator/objective.ts';
-import type { Preview } from './preview.ts';
-import type { DataSummary } from './data-summary.ts';
+import type { Preview } from './predict/preview.ts';
+import type { DataSummary } from './read/data-summary.ts';
 import type { NetworkOptions } from '../engine/simulator/options.ts';
 import type { VirtualRun } from '../engine/simulator/simulated-runs.ts';
 import type { SamplesOptions, TableOptions } from '../data/load/sample-options.ts';
@@ -34,7 +39,7 @@ import type { OpenOptions } from '../data/tasks.ts';
 import type { ScalingPrediction } from './scaling/prediction.ts';
 import type { SearchSummary } from '../models/search/tune.ts';
 import type { SearchSpec } from './search/spec.ts';
-import type { HoldoutSpec, HoldoutEvaluation } from './holdout-types.ts';
+import type { HoldoutSpec, HoldoutEvaluation } from './evaluate/holdout-types.ts';
 import type { JsonVersion } from '../base/compat/results.ts';
 import type { RowCounts } from '../base/row-counts.ts';
 

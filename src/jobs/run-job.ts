@@ -1,9 +1,9 @@
 // Runs one job in this process; the host process calls it for the monitor. The code of all jobs except train is
 // imported lazily, which makes small jobs faster.
-import { withRemoteFiles } from './job-files.ts';
+import { withRemoteFiles } from './read/job-files.ts';
 import type { Job, JobDone, JobHooks } from './job.ts';
 import { guardJob } from './guard/output-guard.ts';
-import { trainJob } from './train.ts';
+import { trainJob } from './train/train.ts';
 
 async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
   await guardJob(job, hooks.remote);
@@ -11,25 +11,25 @@ async function dispatchJob(job: Job, hooks: JobHooks): Promise<JobDone> {
     case 'train':
       return { command: 'train', result: await trainJob(job, hooks) };
     case 'predict':
-      return (await import('./predict.ts')).predictJob(job, hooks);
+      return (await import('./predict/predict.ts')).predictJob(job, hooks);
     case 'evaluate':
-      return (await import('./predict.ts')).evaluateJob(job, hooks);
+      return (await import('./predict/predict.ts')).evaluateJob(job, hooks);
     case 'inspect':
-      return (await import('./inspect.ts')).inspectJob(job, hooks);
+      return (await import('./read/inspect.ts')).inspectJob(job, hooks);
     case 'topics':
-      return (await import('./topics.ts')).topicsJob(job, hooks);
+      return (await import('./apply/topics.ts')).topicsJob(job, hooks);
     case 'explain':
-      return (await import('./explain.ts')).explainJob(job, hooks);
+      return (await import('./apply/explain.ts')).explainJob(job, hooks);
     case 'convert':
-      return (await import('./convert.ts')).convertJob(job, hooks);
+      return (await import('./apply/convert.ts')).convertJob(job, hooks);
     case 'recommend':
       return (await import('./recommend/job.ts')).recommendJob(job, hooks);
     case 'simulate': {
-      const { simulateJob } = await import('./simulate.ts');
+      const { simulateJob } = await import('./simulation/simulate.ts');
       return { command: 'simulate', result: await simulateJob(job, hooks) };
     }
     case 'replay': {
-      const { replayJob } = await import('./replay.ts');
+      const { replayJob } = await import('./simulation/replay.ts');
       return { command: 'replay', result: await replayJob(job, hooks) };
     }
   }

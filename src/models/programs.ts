@@ -7,7 +7,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,
   'host-sums': async () => (await import('./core/parallel/host-sums.ts')).hostSumsProgram,
   'occurring-columns': async () =>
-    (await import('./core/non-empty-columns.ts')).nonEmptyColumnsProgram,
+    (await import('./core/prepare/non-empty-columns.ts')).nonEmptyColumnsProgram,
   'boost-grow': async () => (await import('./trees/boosting/program.ts')).boostGrow,
   'forest-grow': async () => (await import('./trees/forest/program.ts')).forestGrow,
   'lasso-solve': async () =>

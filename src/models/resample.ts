@@ -5,8 +5,8 @@ import type { World } from '../base/world.ts';
 import { countCells, type Samples } from '../engine/dataset/dataset.ts';
 import type { Arena } from '../engine/memory/arena.ts';
 import { scanHosts } from './core/parallel/host-scan.ts';
-import { countWeights } from './core/sample-weights.ts';
-import { takeSamples } from './core/subset.ts';
+import { countWeights } from './core/prepare/sample-weights.ts';
+import { takeSamples } from './core/holdout/subset.ts';
 
 /** Fractional weights are resolved to this many rows for a weight of 1. */
 const RESOLUTION = 4;

@@ -7,7 +7,7 @@ import { loadCorpus } from '../../src/data/load-corpus.ts';
 import type { LoaderPool } from '../../src/data/loader-pool.ts';
 import { closeSpill } from '../../src/engine/dataset/spill/file.ts';
 import type { LoaderTask } from '../../src/data/tasks.ts';
-import { readTrainAndTest, type ReadContext } from '../../src/jobs/input.ts';
+import { readTrainAndTest, type ReadContext } from '../../src/jobs/read/input.ts';
 import type { JobHost } from '../../src/engine/supervisor/host.ts';
 import { loadPlainCorpus, loadSpilledCorpus } from '../helpers/corpus.ts';
 import { captureLoadError, put, startHost, withChunks, type TestHost } from '../helpers/loading.ts';

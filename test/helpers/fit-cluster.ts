@@ -4,7 +4,7 @@ import { createWorkerLoaderPool } from '../../src/data/worker-loader-pool.ts';
 import type { LoaderPool } from '../../src/data/loader-pool.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import type { Model } from '../../src/models/core/model.ts';
 import type { Host, JobHost } from '../../src/engine/supervisor/host.ts';
 import { withCluster } from './joined-hosts.ts';

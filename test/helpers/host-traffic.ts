@@ -15,9 +15,9 @@ import {
 } from '../../src/engine/simulator/simulated-runs.ts';
 import { decodeHeader, encodeHeader, frameBytes } from '../../src/engine/transport/frame.ts';
 import { releasePayload } from '../../src/engine/transport/payloads.ts';
-import { createInlineLoader } from '../../src/jobs/inline-host.ts';
+import { createInlineLoader } from '../../src/jobs/host/inline-host.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
-import { trainJob } from '../../src/jobs/train.ts';
+import { trainJob } from '../../src/jobs/train/train.ts';
 
 type OnMessage = (from: number, to: number, bytes: number) => void;
 

@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { limits } from '../../src/base/limits.ts';
 import { lockName } from '../../src/jobs/checkpoint/storage.ts';
 import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
-import { trainJob } from '../../src/jobs/train.ts';
+import { trainJob } from '../../src/jobs/train/train.ts';
 import { withCluster } from './joined-hosts.ts';
 import { parseTrainJob } from './resumed.ts';
 

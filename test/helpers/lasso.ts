@@ -1,6 +1,6 @@
 // Lasso problems for tests: random data of every storage, solved by the model in a test's host.
 import type { Samples, Storage } from '../../src/engine/dataset/dataset.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { LassoMetadata } from '../../src/models/linear/lasso/model.ts';
 import { findModel } from './registry.ts';

@@ -1,7 +1,7 @@
 // Trains mf on triples in the test's own process, with reports after each pass.
 import * as assert from 'uvu/assert';
 import type { Ratings } from '../../src/engine/dataset/dataset.ts';
-import type { Metrics, ModelOptions } from '../../src/models/core/options.ts';
+import type { Metrics, ModelOptions } from '../../src/models/core/options/options.ts';
 import { mf } from '../../src/models/factors/mf/model.ts';
 import type {
   Session,

@@ -1,6 +1,6 @@
 // Places a multinomial logistic regression problem in the lab and runs its kernels.
 import type { Storage } from '../../src/engine/dataset/dataset.ts';
-import { softmaxWorkBytes } from '../../src/models/core/work-sizes.ts';
+import { softmaxWorkBytes } from '../../src/models/core/train/work-sizes.ts';
 import type { Problem } from '../oracle/softmax.ts';
 import { floats, createTestPrng, type Lab } from './lab.ts';
 import { listRowPairs, placeRows, type SampleRows } from './samples.ts';

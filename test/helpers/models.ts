@@ -7,7 +7,7 @@ import { singleHostWorld, type World } from '../../src/base/world.ts';
 import { createHash } from 'node:crypto';
 import type { Ratings, Samples, Storage } from '../../src/engine/dataset/dataset.ts';
 import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../src/jobs/job.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import {
   copyTensor,
   isShardedTensor,
@@ -15,7 +15,7 @@ import {
   readLocalRows,
 } from '../../src/models/store/windows.ts';
 import { tensorSize } from '../../src/models/store/tensors.ts';
-import { trainJob } from '../../src/jobs/train.ts';
+import { trainJob } from '../../src/jobs/train/train.ts';
 import { withDefaults } from '../../src/apps/api/estimators/estimator.ts';
 import { createHostPool } from '../../src/apps/api/hosts/shared-hosts.ts';
 import { isProgramPath } from '../../src/base/program-path.ts';

@@ -3,7 +3,7 @@ import { limits } from '../../src/base/limits.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
 import { compileKernels, type KernelVariant } from '../../src/engine/memory/kernels.ts';
 import type { HostOptions } from '../../src/engine/supervisor/host.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 
 const modules = new Map<KernelVariant, WebAssembly.Module>();
 /** By variant, because a memory keeps only the instance of its last module. */

@@ -1,6 +1,6 @@
 // All models with their code, for tests that go over them. `trainable`: those and auto, which tries some of them.
 import { auto } from '../../src/models/auto/model.ts';
-import type { OptionSpec } from '../../src/models/core/options.ts';
+import type { OptionSpec } from '../../src/models/core/options/options.ts';
 import { loadModels, type AnyModel } from '../../src/models/registry.ts';
 
 export const models = await loadModels();

@@ -4,7 +4,7 @@ import { limits } from '../../src/base/limits.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../src/jobs/checkpoint/snapshot-codec.ts';
 import { defaultSendOptions } from '../../src/engine/runtime/plan.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../../src/jobs/job.ts';
-import { trainJob } from '../../src/jobs/train.ts';
+import { trainJob } from '../../src/jobs/train/train.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
 import { chooseVariant } from '../../src/engine/memory/kernels.ts';
 import type { Checkpointer } from '../../src/models/core/model.ts';
@@ -12,7 +12,7 @@ import type { Snapshot } from '../../src/engine/program/passes.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { awaitAllHosts, createJobHosts } from '../../src/engine/simulator/job-hosts.ts';
 import { simulateRun } from '../../src/engine/simulator/simulated-runs.ts';
-import { createInlineHost, createInlineLoader } from '../../src/jobs/inline-host.ts';
+import { createInlineHost, createInlineLoader } from '../../src/jobs/host/inline-host.ts';
 import { getKernels } from './pooled-hosts.ts';
 import { trainable } from './registry.ts';
 

@@ -2,7 +2,7 @@
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { trainable } from './registry.ts';
 
 /** `@name` stands for a file in the folder. `said`: the notes and warnings of the job, a line each. */

@@ -2,7 +2,7 @@
 import { limits } from '../../src/base/limits.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
 import type { HostOptions, JobHost } from '../../src/engine/supervisor/host.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { trainOn } from './models.ts';
 import { getKernels } from './pooled-hosts.ts';
 

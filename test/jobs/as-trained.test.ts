@@ -9,7 +9,7 @@ import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { close, Lasso, load } from '../../src/index.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { fuzzAsync } from '../helpers/fuzz.ts';
 import { makeTable } from '../helpers/tables.ts';
 

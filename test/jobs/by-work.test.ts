@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { TrainJob } from '../../src/jobs/job.ts';
-import { trainJob } from '../../src/jobs/train.ts';
+import { trainJob } from '../../src/jobs/train/train.ts';
 import { exampleData } from '../helpers/models.ts';
 import { a9aJob } from '../helpers/simulate.ts';
 

@@ -3,7 +3,7 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { limits } from '../../src/base/limits.ts';
 import { singleHostWorld } from '../../src/base/world.ts';
-import { joinHosts } from '../../src/jobs/cluster.ts';
+import { joinHosts } from '../../src/jobs/host/cluster.ts';
 import type { JobEvent, TrainJob } from '../../src/jobs/job.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 

@@ -1,8 +1,8 @@
 // Output that a pool formats arrives in order, and only a few tasks wait for the writer.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { inlineTasks, openFormatQueue } from '../../src/jobs/format-queue.ts';
-import { listFormatTasks } from '../../src/jobs/predictions.ts';
+import { inlineTasks, openFormatQueue } from '../../src/jobs/writers/format-queue.ts';
+import { listFormatTasks } from '../../src/jobs/predict/predictions.ts';
 import { withTableWriter } from '../../src/jobs/writers/table-writer.ts';
 
 const values = Float32Array.from({ length: 3 * (inlineTasks + 50) }, (_, i) => i / 4);

@@ -6,11 +6,11 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobEvent, TrainDone, TrainJob } from '../../src/jobs/job.ts';
-import { formatUnusedTimeWarning } from '../../src/jobs/holdout-evaluation.ts';
+import { formatUnusedTimeWarning } from '../../src/jobs/evaluate/holdout-evaluation.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { formatHeadline } from '../../src/models/metrics/format.ts';
 import { trainable } from '../helpers/registry.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { createTestPrng } from '../helpers/lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-held-back-'));

@@ -1,7 +1,7 @@
 // Inferring classification or regression from the labels: files are reloaded for regression, without repeating messages.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { loadInferringLabels } from '../../src/jobs/infer-labels.ts';
+import { loadInferringLabels } from '../../src/jobs/read/infer-labels.ts';
 import { put } from '../helpers/loading.ts';
 import { closeShares, getTestHost, values } from '../helpers/shares.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';

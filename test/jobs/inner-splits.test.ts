@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import type { RegressionReport } from '../../src/models/metrics/report.ts';

@@ -7,7 +7,7 @@ import { collective } from '../../src/base/collective.ts';
 import { limits } from '../../src/base/limits.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { verifyCopies } from '../../src/data/input-copies.ts';
-import { mapJobPaths } from '../../src/jobs/job-files.ts';
+import { mapJobPaths } from '../../src/jobs/read/job-files.ts';
 import { withFolder } from '../helpers/command.ts';
 import { withLimits } from '../helpers/filled-model.ts';
 import { runInProcess } from '../helpers/jobs-in-process.ts';

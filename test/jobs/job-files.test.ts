@@ -3,7 +3,7 @@ import { resolve } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
-import { toPortableJob } from '../../src/jobs/job-files.ts';
+import { toPortableJob } from '../../src/jobs/read/job-files.ts';
 import { trainable } from '../helpers/registry.ts';
 
 function writtenDown(line: string) {

@@ -9,7 +9,7 @@ import { compileWith, userVariants } from '../../build/kernels/compile.mjs';
 import { close, train as trainFiles } from '../../src/index.ts';
 import { SystemError } from '../../src/base/errors.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
-import { trainJob } from '../../src/jobs/train.ts';
+import { trainJob } from '../../src/jobs/train/train.ts';
 import { packageFolder } from '../helpers/command.ts';
 import { exampleData } from '../helpers/models.ts';
 import { a9aJob, policies, simulate } from '../helpers/simulate.ts';

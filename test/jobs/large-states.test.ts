@@ -5,7 +5,7 @@ import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainCopying, trainWithCheckpoints, withLargeStates } from '../helpers/large-states.ts';
 import { some } from '../helpers/long.ts';

@@ -9,7 +9,7 @@ import type { SystemError } from '../../src/base/errors.ts';
 import type { JobEvent, JobHooks, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import type { ModelCard } from '../../src/models/store/card.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { withFolder } from '../helpers/command.ts';
 import { exampleData } from '../helpers/models.ts';
 import { trainable } from '../helpers/registry.ts';

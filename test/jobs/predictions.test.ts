@@ -5,8 +5,8 @@ import {
   formatPredictions,
   type PredictionFormat,
   type RowNames,
-} from '../../src/jobs/predictions.ts';
-import type { Predictions } from '../../src/models/core/predictions.ts';
+} from '../../src/jobs/predict/predictions.ts';
+import type { Predictions } from '../../src/models/core/predict/predictions.ts';
 
 const classes = ['ham', 'spam, or "worse"'];
 const labelled: Predictions = {

@@ -9,7 +9,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError, type ErrorCode } from '../../src/base/errors.ts';
 import type { JobEvent, TrainDone, TrainJob } from '../../src/jobs/job.ts';
-import { trainJob } from '../../src/jobs/train.ts';
+import { trainJob } from '../../src/jobs/train/train.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
 import { built } from '../helpers/command.ts';
 import { a9aJob, trainSimulated } from '../helpers/simulate.ts';

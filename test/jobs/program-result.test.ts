@@ -1,7 +1,7 @@
 // The tables of a finished program are saved in place, in steps that keep the host responsive.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { tablesToTensors } from '../../src/jobs/program-result.ts';
+import { tablesToTensors } from '../../src/jobs/custom/program-result.ts';
 import type { Session } from '../../src/models/core/model.ts';
 import type { RunResult } from '../../src/engine/supervisor/run-result.ts';
 import { createBench } from '../helpers/wire.ts';

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { exitCodeOf, toFault } from '../../src/base/errors.ts';
-import { loadRecordings, saveRecording } from '../../src/jobs/recording-files.ts';
+import { loadRecordings, saveRecording } from '../../src/jobs/simulation/recording-files.ts';
 import { withFolder } from '../helpers/command.ts';
 
 test('recordings: one of another version is refused, with the version that replays it', () =>

@@ -12,7 +12,7 @@ import { loadRatings } from '../../src/data/load-ratings.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import type { LoaderPool } from '../../src/data/loader-pool.ts';
 import type { LoaderTask, ParseResult } from '../../src/data/tasks.ts';
-import { withLoaders } from '../../src/jobs/input.ts';
+import { withLoaders } from '../../src/jobs/read/input.ts';
 import { findModel } from '../../src/models/registry.ts';
 import { lastEvent, perpetuum, withFolder } from '../helpers/command.ts';
 import { runInProcess } from '../helpers/jobs-in-process.ts';

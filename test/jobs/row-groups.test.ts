@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { loadSamples } from '../../src/data/load-samples.ts';
-import { readCategories, maskCategories } from '../../src/jobs/row-groups.ts';
+import { readCategories, maskCategories } from '../../src/jobs/evaluate/row-groups.ts';
 import { readColumn } from '../../src/engine/dataset/rows/columns.ts';
 import { put, startHost } from '../helpers/loading.ts';
 

@@ -7,7 +7,7 @@ import * as assert from 'uvu/assert';
 import { formatSearch } from '../../src/apps/cli/results/search.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import { close, train, type JobEvent, type SystemError } from '../../src/index.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-search-'));

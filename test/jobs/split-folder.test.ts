@@ -9,7 +9,7 @@ import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobDone, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { pngFile } from '../helpers/images.ts';
 import { createTestPrng } from '../helpers/lab.ts';
 

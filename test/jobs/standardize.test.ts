@@ -8,7 +8,7 @@ import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { createTestPrng } from '../helpers/lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-alike-'));

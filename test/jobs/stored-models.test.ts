@@ -8,7 +8,7 @@ import * as assert from 'uvu/assert';
 import type { SystemError } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
 import { close } from '../../src/index.ts';
-import { openModel } from '../../src/jobs/saved-model.ts';
+import { openModel } from '../../src/jobs/apply/saved-model.ts';
 import { createMemory, openArena } from '../../src/engine/memory/arena.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
 import type { ModelCard } from '../../src/models/store/card.ts';

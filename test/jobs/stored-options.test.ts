@@ -12,7 +12,11 @@ import {
   upgradeParams,
 } from '../../src/base/compat/options.ts';
 import { packageFolder } from '../helpers/command.ts';
-import { listDefaults, type ModelOptions, type OptionSpec } from '../../src/models/core/options.ts';
+import {
+  listDefaults,
+  type ModelOptions,
+  type OptionSpec,
+} from '../../src/models/core/options/options.ts';
 import { createRunCard, createRunStartLine } from '../../src/tools/dashboard/run-card.ts';
 import { createTrainRequest } from '../helpers/models.ts';
 import { specsFor } from '../helpers/registry.ts';

@@ -3,7 +3,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { trainJob } from '../../src/jobs/train.ts';
+import { trainJob } from '../../src/jobs/train/train.ts';
 import { createPolicy } from '../../src/engine/parameter-server/freshness.ts';
 import { withFolder } from '../helpers/command.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';

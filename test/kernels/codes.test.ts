@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, noise, onEveryBuild } from '../helpers/lab.ts';
-import { descentWorkBytes, scaleWorkBytes } from '../../src/models/core/work-sizes.ts';
+import { descentWorkBytes, scaleWorkBytes } from '../../src/models/core/train/work-sizes.ts';
 import { listRowPairs, placeRows, randomRows } from '../helpers/samples.ts';
 
 // Rows for a full group of lanes, and for a partial one.

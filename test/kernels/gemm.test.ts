@@ -4,7 +4,7 @@ import {
   gemmWorkBytes,
   panelBytes,
   sparseGemmWorkBytes,
-} from '../../src/models/core/work-sizes.ts';
+} from '../../src/models/core/train/work-sizes.ts';
 import { allClose, floats, onEveryBuild, createTestPrng, same, type Lab } from '../helpers/lab.ts';
 import { gamma } from '../oracle/rounding.ts';
 

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { assignWorkBytes, packedCentreBytes } from '../../src/models/core/work-sizes.ts';
+import { assignWorkBytes, packedCentreBytes } from '../../src/models/core/train/work-sizes.ts';
 import { allClose, close, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 
 const count = 150;

@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blockBytes, solveBlock } from '../../src/models/linear/shared/block.ts';
-import { gramDenseBytes, gramSumsBytes } from '../../src/models/core/work-sizes.ts';
+import { gramDenseBytes, gramSumsBytes } from '../../src/models/core/train/work-sizes.ts';
 import { assignGramRows } from '../../src/models/linear/shared/gram.ts';
 import { allClose, close, floats, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
 import type { Lab } from '../helpers/lab.ts';

@@ -6,7 +6,7 @@ import {
   padToPanels,
   quantizedBytes,
   topUsersWorkBytes,
-} from '../../src/models/core/work-sizes.ts';
+} from '../../src/models/core/train/work-sizes.ts';
 import { onEveryBuild } from '../helpers/lab.ts';
 
 const prng = createPrng(6);

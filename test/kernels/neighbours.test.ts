@@ -7,7 +7,7 @@ import {
   nearWorkBytes,
   sparseSearchWorkBytes,
   treeWorkBytes,
-} from '../../src/models/core/work-sizes.ts';
+} from '../../src/models/core/train/work-sizes.ts';
 import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 type Search = Readonly<

@@ -10,7 +10,7 @@ import {
   createTestPrng,
   same,
 } from '../helpers/lab.ts';
-import { gemmWorkBytes, panelBytes } from '../../src/models/core/work-sizes.ts';
+import { gemmWorkBytes, panelBytes } from '../../src/models/core/train/work-sizes.ts';
 import { listRowPairs, placeRows, randomRows } from '../helpers/samples.ts';
 import { eigenpairs } from '../oracle/eigen.ts';
 import { gamma } from '../oracle/rounding.ts';

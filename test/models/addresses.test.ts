@@ -10,7 +10,7 @@ import { createHostPool, type HostPool } from '../../src/apps/api/hosts/shared-h
 import { createPrng } from '../../src/base/prng.ts';
 import type { Job, JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import { findModel, models, specsFor } from '../helpers/registry.ts';
 import { longTest } from '../helpers/long.ts';
 

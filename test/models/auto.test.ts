@@ -12,7 +12,7 @@ import { pickBestEntry, signedScore } from '../../src/models/metrics/compare.ts'
 import { listCandidates, formatCandidate } from '../../src/models/auto/candidates.ts';
 import { orderCandidates, extrapolateSeconds } from '../../src/models/auto/trials.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { takeSamples } from '../../src/models/core/subset.ts';
+import { takeSamples } from '../../src/models/core/holdout/subset.ts';
 import { withHost } from '../helpers/hosts.ts';
 import { createTestPrng } from '../helpers/lab.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';

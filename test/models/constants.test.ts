@@ -5,7 +5,7 @@ import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { models } from '../helpers/registry.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { smallData } from '../helpers/small-data.ts';
 
 const { classes, numbers, ratings, texts } = smallData('constants');

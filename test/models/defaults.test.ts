@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import { models, trainable } from '../helpers/registry.ts';
 import { toPageRequest } from '../../src/models/topics/shared/report/report.ts';
 import { smallRows } from '../../src/models/trees/boosting/options.ts';

@@ -1,7 +1,7 @@
 // Test rows that also occur in the training set.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { countOverlap } from '../../src/models/core/duplicate-rows.ts';
+import { countOverlap } from '../../src/models/core/holdout/duplicate-rows.ts';
 
 const createRows = (keys: readonly number[], labels = keys.map(() => 0)) => ({
   keys: Float64Array.from(keys),

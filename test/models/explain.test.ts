@@ -20,7 +20,7 @@ import {
 } from '../../src/index.ts';
 import type { SystemError } from '../../src/index.ts';
 import { createPrng } from '../../src/base/prng.ts';
-import { explainJob } from '../../src/jobs/explain.ts';
+import { explainJob } from '../../src/jobs/apply/explain.ts';
 import { trainOn } from '../helpers/models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-explained-'));

@@ -8,7 +8,7 @@ import { SystemError } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { Host } from '../../src/engine/supervisor/host.ts';
-import { createInlineHost } from '../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { all } from '../helpers/long.ts';
 import { parseTrainJob, trainOnSite, type TrainingSite } from '../helpers/resumed.ts';

@@ -2,8 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { inferLabelKind } from '../../src/models/core/label-shape.ts';
-import { toLabelValues } from '../../src/models/core/label-values.ts';
+import { inferLabelKind } from '../../src/models/core/prepare/label-shape.ts';
+import { toLabelValues } from '../../src/models/core/prepare/label-values.ts';
 
 type Rows = Readonly<Record<string, number>>;
 

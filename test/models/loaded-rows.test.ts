@@ -6,7 +6,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import type { Corpus, Samples, Storage } from '../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { Model } from '../../src/models/core/model.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import { withScaledRows } from '../../src/models/linear/shared/scaled-rows.ts';
 import { readColumn } from '../../src/engine/dataset/rows/columns.ts';
 import { withHost } from '../helpers/hosts.ts';

@@ -18,7 +18,7 @@ import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
 import { singleHostWorld } from '../../src/base/world.ts';
-import { openWarmStartModel } from '../../src/jobs/saved-model.ts';
+import { openWarmStartModel } from '../../src/jobs/apply/saved-model.ts';
 import { createMemory, openArena, type Arena } from '../../src/engine/memory/arena.ts';
 import { planLayout } from '../../src/engine/memory/layout.ts';
 import type { ModelCard } from '../../src/models/store/card.ts';

@@ -17,7 +17,7 @@ import {
   type Row,
 } from '../../src/index.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import { trainOn } from '../helpers/models.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-scales-'));

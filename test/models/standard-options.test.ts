@@ -11,7 +11,7 @@ import {
   Mlr,
   RandomForestClassifier,
 } from '../../src/index.ts';
-import { parseClassWeights } from '../../src/models/core/class-weights.ts';
+import { parseClassWeights } from '../../src/models/core/prepare/class-weights.ts';
 import { parseTrainJob } from '../helpers/resumed.ts';
 
 test.after(() => close());

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Host } from '../../src/engine/supervisor/host.ts';
-import { lockStep } from '../../src/models/core/run.ts';
+import { lockStep } from '../../src/models/core/train/run.ts';
 import { measureTraffic } from '../helpers/fit-cluster.ts';
 import { importProgram, withHost } from '../helpers/hosts.ts';
 import { withCluster } from '../helpers/joined-hosts.ts';

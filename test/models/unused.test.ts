@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import type { ModelOptions, OptionSpec } from '../../src/models/core/options.ts';
+import type { ModelOptions, OptionSpec } from '../../src/models/core/options/options.ts';
 import { largeRows } from '../../src/models/trees/boosting/options.ts';
 import { noData } from '../helpers/hosts.ts';
 import { models } from '../helpers/registry.ts';

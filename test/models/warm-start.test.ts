@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import { lastEvent, start } from '../helpers/command.ts';
 import { exampleData, trainOn } from '../helpers/models.ts';
 import { longTest, some } from '../helpers/long.ts';

@@ -1,10 +1,10 @@
 // Weights of rows: a row of weight n counts like n equal rows.
-import { selectRowColumns } from '../../src/models/core/row-columns.ts';
+import { selectRowColumns } from '../../src/models/core/prepare/row-columns.ts';
 import { takeRowColumns } from '../../src/data/load/row-columns.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Samples, Storage } from '../../src/engine/dataset/dataset.ts';
-import type { ModelOptions } from '../../src/models/core/options.ts';
+import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
 import { withHost } from '../helpers/hosts.ts';
 import { createTestPrng } from '../helpers/lab.ts';

@@ -7,9 +7,9 @@ import {
 } from '../../base/compat/results.ts';
 import type * as events from '../../engine/program/events.ts';
 import type * as jobs from '../../jobs/job.ts';
-import type * as listings from '../../models/core/listings.ts';
+import type * as listings from '../../models/core/predict/listings.ts';
 import type { TrainOutcome } from '../../models/core/model.ts';
-import type * as options from '../../models/core/options.ts';
+import type * as options from '../../models/core/options/options.ts';
 import type * as explanations from '../../models/explain/explanation.ts';
 import type * as reports from '../../models/metrics/report.ts';
 import type * as searches from '../../models/search/tune.ts';

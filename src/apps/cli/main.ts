@@ -5,7 +5,7 @@ import { existsSync } from 'node:fs';
 import { warningSignals } from '../../base/signals.ts';
 import { loadCompiled } from '../../base/code-cache.ts';
 import { isInputSmall } from '../../base/small-files.ts';
-import { computeInlineBytesLimit } from '../../jobs/small.ts';
+import { computeInlineBytesLimit } from '../../jobs/host/small.ts';
 import { preforkHosts, forkHost } from '../../jobs/launcher/fork-host.ts';
 
 // Ignore the warning signals of batch systems first of all: unhandled, they open Node's debugger or end the process.

@@ -46,7 +46,7 @@ export async function listAvailableModels(
   const needsOptions =
     argv.some(isHelpFlag) || argv.slice(argv.indexOf('train')).some(needsDeclarations);
   if (!needsOptions && !(await mayClash(path))) return models;
-  const { loadUserModel } = await import('../../jobs/user-program.ts');
+  const { loadUserModel } = await import('../../jobs/custom/user-program.ts');
   const program = await loadUserModel(path);
   const clash = program.options.find(({ name }) => reserved.includes(name));
   if (clash !== undefined) {

@@ -6,8 +6,8 @@ import { isProgramPath } from '../../base/program-path.ts';
 import { limits } from '../../base/limits.ts';
 import { isInputSmall, estimateInputBytes } from '../../base/small-files.ts';
 import type { Job, TrainJob } from '../../jobs/job.ts';
-import { listJobPaths } from '../../jobs/job-files.ts';
-import { computeInlineBytesLimit } from '../../jobs/small.ts';
+import { listJobPaths } from '../../jobs/read/job-files.ts';
+import { computeInlineBytesLimit } from '../../jobs/host/small.ts';
 import type { HostProcess } from '../../jobs/launcher/in-process-host.ts';
 import { startInProcessHost } from '../../jobs/launcher/in-process-host.ts';
 import type { JobRequest } from './arguments/request.ts';
@@ -61,7 +61,7 @@ export function startSmallHost(request: JobRequest): HostProcess {
     const { runJob } = await import('../../jobs/run-job.ts');
     const hosted = { ...endpoints, folder: undefined };
     if (hasThreads(request)) return serveMonitor({ ...hosted, runJob });
-    const { createInlineHost: makeHost } = await import('../../jobs/inline-host.ts');
+    const { createInlineHost: makeHost } = await import('../../jobs/host/inline-host.ts');
     serveMonitor({ ...hosted, runJob: (job, hooks) => runJob(job, { ...hooks, makeHost }) });
   });
 }

@@ -3,7 +3,7 @@ import type { HostPool } from '../api/hosts/shared-hosts.ts';
 import { createCoreQueue } from '../api/hosts/core-queue.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { createInlineHost } from '../../jobs/inline-host.ts';
+import { createInlineHost } from '../../jobs/host/inline-host.ts';
 import { findPackageFiles } from './kernels.ts';
 
 const memoryBytes = 2 ** 30;

@@ -13,9 +13,14 @@ import { isProgramPath } from '../../base/program-path.ts';
 import { fingerprintFiles, type DataFile } from '../../data/data-files.ts';
 import { toLocalPath } from '../../base/files/address.ts';
 import { catalogue } from '../../models/catalogue.ts';
-import { listDefaults, kebabCase, type ModelOptions } from '../../models/core/options.ts';
+import { listDefaults, kebabCase, type ModelOptions } from '../../models/core/options/options.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
-import { toPortableJob, listOptionPaths, mapJobPaths, listValidationFiles } from '../job-files.ts';
+import {
+  toPortableJob,
+  listOptionPaths,
+  mapJobPaths,
+  listValidationFiles,
+} from '../read/job-files.ts';
 import { hashData, type DataHash } from './data-hash.ts';
 
 /** Identifies files by content, not by path. */

@@ -9,7 +9,7 @@ import { SystemError } from '../../base/errors.ts';
 import { isAddress, isS3, redactAddress, type RemoteFiles } from '../../base/files/address.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { hasModelName, identifyModelFile } from '../../models/store/model-signatures.ts';
-import { groupJobPaths } from '../job-files.ts';
+import { groupJobPaths } from '../read/job-files.ts';
 import type { Job } from '../job.ts';
 import { listJobOutputs, namesByFolder, type FileUse, type Output } from './own-files.ts';
 
@@ -122,7 +122,7 @@ async function protectInputs(inputs: readonly WithPath<FileUse>[], replaced: rea
 /** The programs of the custom models among `inputs`. */
 async function listPrograms(inputs: readonly WithPath<FileUse>[], replaced: readonly Replaced[]) {
   if (!replaced.some(({ path }) => isProgramPath(path))) return [];
-  const { findSavedProgram } = await import('../saved-model.ts');
+  const { findSavedProgram } = await import('../apply/saved-model.ts');
   const models = inputs.filter(({ folder }) => folder === 'model');
   const paths = await Promise.all(
     models.map(({ path }) => findSavedProgram(path).catch(() => undefined)),

@@ -10,7 +10,7 @@
 //
 // The Job controller never restarts an index that has succeeded, and replaces ignored failures without limit. So that
 // the Job always ends: it succeeds with rank 0; a pod whose Job has saved the model exits at once (finished-job.ts); and a
-// join timeout is a counted failure (src/jobs/cluster.ts).
+// join timeout is a counted failure (src/jobs/host/cluster.ts).
 import { exitCodeOf } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { earlyEndCodes } from '../../base/signals.ts';

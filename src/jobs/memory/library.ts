@@ -1,13 +1,13 @@
 // The rules that send rows to disk, for the fits and predictions of the library. These have a session, but no job.
 import type { SpillPolicy } from '../../data/load/spill-policy.ts';
 import type { LooseModel, Session, TrainedModel } from '../../models/core/model.ts';
-import type { ModelOptions } from '../../models/core/options.ts';
+import type { ModelOptions } from '../../models/core/options/options.ts';
 import type { JobHooks } from '../job.ts';
 import { createScoringSpillPolicy } from './scoring.ts';
 import { createSpillPolicy } from './training.ts';
 
 export { findDiskFolder } from './disk.ts';
-export { withSpillCleanup } from '../spill.ts';
+export { withSpillCleanup } from '../read/spill.ts';
 
 /** `memory`: the caller's limit in bytes. */
 type Call = { readonly model: LooseModel; readonly memory: number | undefined };

@@ -4,7 +4,7 @@ import { formatBytes } from '../../base/format.ts';
 import { sumBy } from '../../base/lists.ts';
 import type { SpillPolicy, SizeEstimate } from '../../data/load/spill-policy.ts';
 import type { Session, TrainedModel, LooseModel } from '../../models/core/model.ts';
-import { hasReport } from '../../models/core/evaluate.ts';
+import { hasReport } from '../../models/core/evaluate/evaluate.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { EvaluateJob, PredictJob, RecommendJob } from '../job.ts';
 import { canReadFromDisk, spillBeyond } from './disk.ts';

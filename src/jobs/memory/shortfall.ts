@@ -6,7 +6,7 @@ import { limits } from '../../base/limits.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
 import { isPipe } from '#node/data/convert/pipe';
-import { listDefaults } from '../../models/core/options.ts';
+import { listDefaults } from '../../models/core/options/options.ts';
 import { loadModels } from '../../models/registry.ts';
 import { estimatedShare, computeMemoryBudget, computeEmptyCapacity } from './budget.ts';
 import { canReadFromDisk } from './disk.ts';

@@ -119,7 +119,7 @@ function shouldTryAnyway(
 }
 
 /**
- * The estimate for the threads that the training will use: see models/core/fit-threads.ts. Rows go to disk to make room for
+ * The estimate for the threads that the training will use: see models/core/train/fit-threads.ts. Rows go to disk to make room for
  * threads only if that more than doubles their number.
  */
 function estimateForFittingThreads(

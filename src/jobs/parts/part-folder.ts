@@ -19,7 +19,7 @@ import { awaitAllSettled, formatTruncatedList } from '../../base/lists.ts';
 import type { World } from '../../base/world.ts';
 import { listFiles, removeFile, requireBucket } from '../../data/remote/folder.ts';
 import type { JobHooks, PredictJob, RecommendJob } from '../job.ts';
-import { withOutput } from '../output.ts';
+import { withOutput } from '../writers/output.ts';
 import { namesByFolder } from '../guard/own-files.ts';
 import type { ByteSink } from '../writers/table-writer.ts';
 

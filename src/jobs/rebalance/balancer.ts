@@ -4,7 +4,7 @@
 //   load ─▶ prepare ─▶ passes ─▶ model
 //    ▲ │ cancel          │ pause
 //    └─┴── new shares ◀──┘
-import { canReloadJob } from '../load-partitions.ts';
+import { canReloadJob } from '../read/load-partitions.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
@@ -13,8 +13,8 @@ import type { World } from '../../base/world.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Host } from '../../engine/supervisor/host.ts';
-import { listValidationFiles } from '../job-files.ts';
-import { asThreadedHost } from '../job-host.ts';
+import { listValidationFiles } from '../read/job-files.ts';
+import { asThreadedHost } from '../host/job-host.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { computeMemoryBudget, estimatedShare, textExpansion } from '../memory/budget.ts';
 import {
@@ -23,8 +23,8 @@ import {
   estimateMemory,
   type Training,
 } from '../memory/estimate.ts';
-import type { LoadedTraining } from '../train-result.ts';
-import type { TrainingData } from '../training-data.ts';
+import type { LoadedTraining } from '../save/train-result.ts';
+import type { TrainingData } from '../read/training-data.ts';
 import { describeMove } from './event.ts';
 import { recordFileVersions } from './file-versions.ts';
 import { listShares, Monitor } from './monitor.ts';

@@ -1,23 +1,23 @@
 // The recommend job: uses a saved model of ratings to find the best items for users, or similar items. The lists of
 // users are computed and written in batches, so memory does not grow with the output.
-import { countOffsetDigits } from '../../models/core/label-offset.ts';
+import { countOffsetDigits } from '../../models/core/prepare/label-offset.ts';
 import { SystemError } from '../../base/errors.ts';
 import { isFolderPath } from '../../base/files/folder-path.ts';
 import { hostPartitionRange } from '../../base/world.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
-import { countBatchUsers } from '../../models/core/recommend-batches.ts';
+import { countBatchUsers } from '../../models/core/predict/recommend-batches.ts';
 import {
   applyAlone,
   unsupportedModelError,
   withModel,
   type AppliedModel,
-} from '../applied-model.ts';
-import { createEscapeWatcher } from '../escape-warning.ts';
-import { withLoaders } from '../input.ts';
+} from '../apply/applied-model.ts';
+import { createEscapeWatcher } from '../predict/escape-warning.ts';
+import { withLoaders } from '../read/input.ts';
 import type { JobDone, JobHooks, RecommendJob } from '../job.ts';
-import { filterHooks } from '../job-host.ts';
-import { withOutput } from '../output.ts';
-import { recommendsByRows } from '../saved-model.ts';
+import { filterHooks } from '../host/job-host.ts';
+import { withOutput } from '../writers/output.ts';
+import { recommendsByRows } from '../apply/saved-model.ts';
 import { createLastBatch, layOutLists, type ListBatch, type RankedList } from './format.ts';
 import { parseOutputName } from '../../base/files/output-formats.ts';
 import { openTableWriter, withTableWriter, type ByteSink } from '../writers/table-writer.ts';

@@ -8,12 +8,12 @@ import type { IdTexts, RatingBlock } from '../../engine/dataset/dataset.ts';
 import { allocateRatingReader } from '../../engine/dataset/rows/rating-reader.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { RecommendRequest, UserRating } from '../../models/core/model.ts';
-import { groupByUser, type ItemsByUser } from '../../models/core/recommend-batches.ts';
-import type { AppliedModel } from '../applied-model.ts';
-import { readRatings, withLoaders, type ReadContext } from '../input.ts';
+import { groupByUser, type ItemsByUser } from '../../models/core/predict/recommend-batches.ts';
+import type { AppliedModel } from '../apply/applied-model.ts';
+import { readRatings, withLoaders, type ReadContext } from '../read/input.ts';
 import type { JobHooks, RecommendJob } from '../job.ts';
 import { createScoringSpillPolicy } from '../memory/scoring.ts';
-import { withSpillCleanup } from '../spill.ts';
+import { withSpillCleanup } from '../read/spill.ts';
 import { exchangePairs } from './exchange.ts';
 import { sumRowCounts, type RowCounts } from '../../base/row-counts.ts';
 

@@ -6,9 +6,9 @@ import {
   TimeAccount,
   type PassCount,
 } from '../../engine/simulator/timed-hosts.ts';
-import { createInlineLoader } from '../inline-host.ts';
+import { createInlineLoader } from '../host/inline-host.ts';
 import type { JobEvent, JobHooks, TrainJob } from '../job.ts';
-import { trainJob } from '../train.ts';
+import { trainJob } from '../train/train.ts';
 import type { Measurement } from './extrapolate.ts';
 
 export type Calibration = {

@@ -2,7 +2,7 @@
 import type { SearchState } from '../../models/search/tune.ts';
 import { openCheckpoint, type ResumeInfo } from '../checkpoint/checkpoint.ts';
 import type { TrainJob } from '../job.ts';
-import type { LoadedTraining } from '../train-result.ts';
+import type { LoadedTraining } from '../save/train-result.ts';
 
 export type SearchCheckpoint = {
   readonly resume: SearchState | undefined;

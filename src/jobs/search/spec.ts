@@ -2,9 +2,9 @@
 import { upgradeRunName } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import { didYouMean } from '../../base/suggest.ts';
-import { checkOptions } from '../../models/core/check-option.ts';
-import type { ModelOptions, OptionSpec } from '../../models/core/options.ts';
-import { runOptions } from '../../models/core/run-options.ts';
+import { checkOptions } from '../../models/core/options/check-option.ts';
+import type { ModelOptions, OptionSpec } from '../../models/core/options/options.ts';
+import { runOptions } from '../../models/core/options/run-options.ts';
 import {
   chooseMethod,
   isRange,

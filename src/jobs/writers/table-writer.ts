@@ -12,7 +12,7 @@ import {
 } from '../../base/files/output-formats.ts';
 import { limits } from '../../base/limits.ts';
 import type { ExactField } from '../../data/cells/exact-values.ts';
-import { openFormatQueue } from '../format-queue.ts';
+import { openFormatQueue } from './format-queue.ts';
 import type { TableEncoder, Values } from './encoder.ts';
 import { minBy } from '../../base/lists.ts';
 

@@ -2,7 +2,7 @@
 // arithmetic is in `one-row.ts` of its family in src/models.
 import { SystemError } from '../../base/errors.ts';
 import type { NamedTensor } from '../store/tensors.ts';
-import { splitTargetsWith } from '../core/targets.ts';
+import { splitTargetsWith } from '../core/save/targets.ts';
 import { readTensors } from './tensors.ts';
 
 export type SavedModel = {

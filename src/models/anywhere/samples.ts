@@ -18,7 +18,7 @@ import {
 import { readClassLabels } from './labels.ts';
 import { createRowEncoder } from './rows.ts';
 import type { OperatingPoint } from '../metrics/positive-class.ts';
-import { getLabelOffset } from '../core/label-offset.ts';
+import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
 type Metadata = WithOffsets & {

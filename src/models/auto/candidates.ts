@@ -1,8 +1,8 @@
 // The models that auto compares on a table: first one of each kind, then variants.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Defined } from '../core/define.ts';
-import { formatOptionFlags, type ModelOptions, type OptionTable } from '../core/options.ts';
-import { weightOf } from '../core/sample-weights.ts';
+import { formatOptionFlags, type ModelOptions, type OptionTable } from '../core/options/options.ts';
+import { weightOf } from '../core/prepare/sample-weights.ts';
 import { elasticNet } from '../linear/lasso/model.ts';
 import { logistic } from '../linear/logistic/model.ts';
 import { mlr } from '../linear/mlr/model.ts';

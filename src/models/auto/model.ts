@@ -14,10 +14,10 @@ import { formatMetric } from '../../base/format.ts';
 import { parseSeconds } from '../../base/seconds.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { pickBestEntry, averageMetrics, signedScore } from '../metrics/compare.ts';
-import { checkWarmStart } from '../core/warm-start-checks.ts';
+import { checkWarmStart } from '../core/warm-start/warm-start-checks.ts';
 import type { Defined } from '../core/define.ts';
-import { labellingForTask, resolveTask } from '../core/labels.ts';
-import { metricWords, resolveMetricKey, metricNames } from '../core/metrics.ts';
+import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
+import { metricWords, resolveMetricKey, metricNames } from '../core/options/metrics.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
 import {
   withWords,
@@ -28,12 +28,12 @@ import {
   text,
   resolveOptions,
   type Metrics,
-} from '../core/options.ts';
-import { pickSampleRows } from '../core/row-sample.ts';
-import { weightsOption } from '../core/sample-weights.ts';
+} from '../core/options/options.ts';
+import { pickSampleRows } from '../core/holdout/row-sample.ts';
+import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { runRounds, type Standing } from '../search/rounds.ts';
 import { runTrial } from '../search/trial.ts';
-import { readRowAttributes, takeSamples } from '../core/subset.ts';
+import { readRowAttributes, takeSamples } from '../core/holdout/subset.ts';
 import { listCandidates, formatCandidate, capFolds, type Candidate } from './candidates.ts';
 import { orderCandidates, extrapolateSeconds } from './trials.ts';
 import { assignFolds, createFeasibleSplits } from '../splits/splitter.ts';

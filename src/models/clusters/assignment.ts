@@ -10,7 +10,7 @@ import { callKernel, f32, f64, i32, u8, viewRecord } from '../core/solver/buffer
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import { selectBatch, type Batch } from '../core/solver/partition.ts';
 import { defineState, Solver, type Steps } from '../core/solver/solver.ts';
-import { assignWorkBytes, maxCentreGroups, packedCentreBytes } from '../core/work-sizes.ts';
+import { assignWorkBytes, maxCentreGroups, packedCentreBytes } from '../core/train/work-sizes.ts';
 import { sumCluster } from './sparse-sums.ts';
 
 export type LloydOptions = {

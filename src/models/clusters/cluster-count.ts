@@ -5,7 +5,7 @@
 //
 // This is the variance between clusters divided by the variance within them, each divided by its degrees of freedom.
 // The search tries a coarse grid first, then every number around the best grid point.
-import type { OptionSearch } from '../core/options.ts';
+import type { OptionSearch } from '../core/options/options.ts';
 
 export const maxAutoClusters = 30;
 const coarseGrid = [2, 3, 4, 5, 6, 8, 10, 13, 17, 22, maxAutoClusters];

@@ -1,5 +1,5 @@
 // Human-readable cluster summaries: row counts, and centres in the units of the input file.
-import type { Cluster } from '../core/listings.ts';
+import type { Cluster } from '../core/predict/listings.ts';
 import { listFields, formatValue, type ColumnMetadata, type Field } from '../explain/fields.ts';
 
 const formatPercent = (fraction: number) => `${Math.round(100 * fraction)}%`;

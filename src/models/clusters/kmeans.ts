@@ -11,12 +11,12 @@ import { roundToDigits } from '../../base/decimal.ts';
 import { configError, SystemError } from '../../base/errors.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { checkShape, tensorAddress } from '../core/warm-start-checks.ts';
+import { checkShape, tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../core/define.ts';
 import { chooseRowPartitions } from '../core/parallel/single-host.ts';
-import type { FitResult } from '../core/fit-result.ts';
+import type { FitResult } from '../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
-import { estimateBufferBytes } from '../core/size-estimate.ts';
+import { estimateBufferBytes } from '../core/train/size-estimate.ts';
 import {
   standardizeFlag,
   choice,
@@ -26,7 +26,7 @@ import {
   type OptionValues,
   resolveOptions,
   improvementTolerance,
-} from '../core/options.ts';
+} from '../core/options/options.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import {
   bufferAddress,
@@ -36,16 +36,16 @@ import {
   hasEndedEarly,
   resolveLimits,
   run,
-} from '../core/run.ts';
+} from '../core/train/run.ts';
 import type { ColumnMetadata } from '../explain/fields.ts';
-import { withFeatureStats } from '../core/feature-stats.ts';
+import { withFeatureStats } from '../core/prepare/feature-stats.ts';
 import { hasUniformScale, momentBytes, computeScales } from '../core/parallel/moments.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { chooseClusterCount, maxAutoClusters } from './cluster-count.ts';
 import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
-import { lockStepUnusedOptions } from '../core/unused.ts';
-import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
+import { lockStepUnusedOptions } from '../core/options/unused.ts';
+import { weightsInMemory, weightsOption } from '../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import { parseInlineRows } from '../../base/inline-rows.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';

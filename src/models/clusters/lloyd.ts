@@ -9,7 +9,7 @@ import { callKernel } from '../core/solver/buffers.ts';
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import type { Steps, TaskCall } from '../core/solver/solver.ts';
 import { axpy, clear, copy } from '../core/solver/vectors.ts';
-import { maxDirectCentres } from '../core/work-sizes.ts';
+import { maxDirectCentres } from '../core/train/work-sizes.ts';
 import { assignRows, solver, type Driver, type LloydOptions } from './assignment.ts';
 import { drawSeeds } from './seeds.ts';
 

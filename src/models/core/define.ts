@@ -4,11 +4,11 @@
 import { assert } from '../../base/assert.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
-import type { Axes } from './axes.ts';
-import { checkWarmStart, checkSamples } from './warm-start-checks.ts';
+import type { Axes } from './warm-start/axes.ts';
+import { checkWarmStart, checkSamples } from './warm-start/warm-start-checks.ts';
 import type { Model, Session, Tensor, TrainedModel, TrainOutcome, TrainRequest } from './model.ts';
-import { withPreservedWeights } from './keep-weights.ts';
-import { withNonEmptyEstimate, withNonEmptyColumns } from './non-empty-columns.ts';
+import { withPreservedWeights } from './warm-start/keep-weights.ts';
+import { withNonEmptyEstimate, withNonEmptyColumns } from './prepare/non-empty-columns.ts';
 import {
   kebabCase,
   toOptionSpecs,
@@ -16,18 +16,18 @@ import {
   type ModelOptions,
   type OptionTable,
   type OptionValues,
-} from './options.ts';
+} from './options/options.ts';
 import { listDeclaredTensors } from '../store/stored.ts';
 import type { StateRules } from '../store/stored-rules.ts';
-import type { SizeEstimate } from './size-estimate.ts';
-import type { Unused } from './unused.ts';
-import { addShuffling } from './shuffling.ts';
-import { noMetrics, withSharedMetrics } from './shared-metrics.ts';
-import { withFeatureStats } from './feature-stats.ts';
-import { withSampleWeights, weightsOption, type SampleWeights } from './sample-weights.ts';
-import type { FitMetrics, FitResult, RunField } from './fit-result.ts';
-import { withFittingScorers, withFittingThreads } from './fit-threads.ts';
-import { withLabelScaling } from './label-scaling.ts';
+import type { SizeEstimate } from './train/size-estimate.ts';
+import type { Unused } from './options/unused.ts';
+import { addShuffling } from './prepare/shuffling.ts';
+import { noMetrics, withSharedMetrics } from './evaluate/shared-metrics.ts';
+import { withFeatureStats } from './prepare/feature-stats.ts';
+import { withSampleWeights, weightsOption, type SampleWeights } from './prepare/sample-weights.ts';
+import type { FitMetrics, FitResult, RunField } from './train/fit-result.ts';
+import { withFittingScorers, withFittingThreads } from './train/fit-threads.ts';
+import { withLabelScaling } from './prepare/label-scaling.ts';
 import type { DataSize } from '../../base/world.ts';
 import { withDataPartitions } from './parallel/partition-count.ts';
 
@@ -197,7 +197,7 @@ async function prepareWarmStart(
   checkSamples(from, data);
   const axes = declareAxes(from);
   assert(axes !== undefined, `${model.name} declares the axes of its tensors`);
-  const { createWarmStart } = await import('./warm-start.ts');
+  const { createWarmStart } = await import('./warm-start/warm-start.ts');
   return createWarmStart(
     session,
     { ...request, data, test: undefined, validation: undefined },
@@ -322,7 +322,9 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
       );
       if (warm?.unchanged) return warm.unchanged;
       const request = { ...rawRequest, ...warm?.request } as typeof rawRequest;
-      const each = hasTargets(request.data) ? await import('./fit-each-target.ts') : undefined;
+      const each = hasTargets(request.data)
+        ? await import('./train/fit-each-target.ts')
+        : undefined;
       // TypeScript cannot relate a kind to its data: only samples have targets.
       const fitEach = multiTarget
         ? undefined

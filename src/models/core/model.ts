@@ -1,6 +1,6 @@
 // The interface of a library model, as the supervisor sees it: name, options, training, prediction and saving. The
 // model's programs run on the worker and scheduler threads.
-import type { Cluster, ListingRequest, TopicsSummary, TopicsListing } from './listings.ts';
+import type { Cluster, ListingRequest, TopicsSummary, TopicsListing } from './predict/listings.ts';
 import type { Dataset, Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { TensorType } from '../store/tensors.ts';
 import type {
@@ -11,11 +11,11 @@ import type {
   Path,
   StallReason,
   OptionSearch,
-} from './options.ts';
-import type { CodePredictions, Predictions } from './predictions.ts';
+} from './options/options.ts';
+import type { CodePredictions, Predictions } from './predict/predictions.ts';
 import type { StateRules } from '../store/stored-rules.ts';
-import type { SizeEstimate } from './size-estimate.ts';
-import type { Unused } from './unused.ts';
+import type { SizeEstimate } from './train/size-estimate.ts';
+import type { Unused } from './options/unused.ts';
 import type { Explainer } from '../explain/explanation.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { DataSize, World } from '../../base/world.ts';
@@ -330,7 +330,7 @@ export type Model<Data extends Dataset> = {
   countPartitions?(size: DataSize, options: ModelOptions): number | undefined;
   /**
    * Overrides `countPartitions` on several hosts, unless undefined. With 1, rank 0 trains alone if it has the memory
-   * (src/jobs/partition-count.ts).
+   * (src/jobs/read/partition-count.ts).
    */
   choosePartitions?(data: Data, options: ModelOptions, hosts: number): number | undefined;
   /** True if hosts should load one partition per worker, unless the run is bulk-synchronous or checkpointed. */
@@ -346,7 +346,7 @@ export type Model<Data extends Dataset> = {
   shuffles?(options: ModelOptions, execution: Execution): boolean;
   /** True if these rows need no shuffle after all. All hosts must call it, and get the same answer. */
   skipsShuffle?(session: Session, request: TrainRequest<Data>): Promise<boolean>;
-  /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/word-weights.ts). */
+  /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/adapt/word-weights.ts). */
   readonly weighsWords?: boolean;
   /** For models that can train on data spilled to disk (`spill`): the reason why these options forbid it, if any. */
   mustNotSpill?(options: ModelOptions): string | undefined;

@@ -1,7 +1,12 @@
 // Options that a user's program declares, in the form of a model's options.
 import { SystemError } from '../../base/errors.ts';
-import { checkOptions } from '../core/check-option.ts';
-import { toOptionSpecs, resolveOptions, type ModelOptions, type Option } from '../core/options.ts';
+import { checkOptions } from '../core/options/check-option.ts';
+import {
+  toOptionSpecs,
+  resolveOptions,
+  type ModelOptions,
+  type Option,
+} from '../core/options/options.ts';
 
 type Value = number | string | boolean;
 

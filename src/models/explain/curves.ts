@@ -3,7 +3,7 @@
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
-import { predictRows } from '../core/evaluate.ts';
+import { predictRows } from '../core/evaluate/evaluate.ts';
 import type { Model, Session, TrainedModel } from '../core/model.ts';
 import type { CurvePoint, ScoreUnit } from './explanation.ts';
 import { formatValue, wordTexts, type Field } from './fields.ts';

@@ -6,9 +6,9 @@ import { limits } from '../../base/limits.ts';
 import type { LabelScaling, Samples } from '../../engine/dataset/dataset.ts';
 import { readPositiveClass } from '../metrics/positive-class.ts';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
-import { predictRows } from '../core/evaluate.ts';
+import { predictRows } from '../core/evaluate/evaluate.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
-import { takeSamples } from '../core/subset.ts';
+import { takeSamples } from '../core/holdout/subset.ts';
 import type {
   ColumnExplanation,
   Explainer,
@@ -35,7 +35,7 @@ import {
 } from './permutation-importance.ts';
 import { writeContributions } from '#node/models/explain/contributions';
 import { iterateShapValues, listShapFeatures, type ShapValues } from './shap-values.ts';
-import { countOffsetDigits } from '../core/label-offset.ts';
+import { countOffsetDigits } from '../core/prepare/label-offset.ts';
 
 type Request = ExplainRequest<Samples>;
 

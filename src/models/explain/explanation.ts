@@ -2,7 +2,7 @@
 // computes from its own parameters.
 import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import type { Cluster, Factor } from '../core/listings.ts';
+import type { Cluster, Factor } from '../core/predict/listings.ts';
 import type { Field } from './fields.ts';
 
 /** The score for a value of a column. */

@@ -1,6 +1,6 @@
 // Describes the vectors of a factor model (directions, parts or atoms) by the columns with the largest weights.
-import { tensorAddress } from '../core/warm-start-checks.ts';
-import type { Factor } from '../core/listings.ts';
+import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
+import type { Factor } from '../core/predict/listings.ts';
 import type { Model, Session, TrainedModel } from '../core/model.ts';
 import type { ColumnMetadata } from './fields.ts';
 import { largestIndices } from '../../base/floats.ts';

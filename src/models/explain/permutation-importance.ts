@@ -6,12 +6,12 @@
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { computeRowLoss } from '../metrics/losses.ts';
 import { meanMargin } from '../metrics/margins.ts';
-import { evaluateModel, hasReport, predictRows } from '../core/evaluate.ts';
-import type { ClassPredictions, NumberPredictions } from '../core/predictions.ts';
+import { evaluateModel, hasReport, predictRows } from '../core/evaluate/evaluate.ts';
+import type { ClassPredictions, NumberPredictions } from '../core/predict/predictions.ts';
 import { computeMean, type ExplainContext } from './curves.ts';
 import type { Field } from './fields.ts';
 import { withShuffledColumns } from './sample.ts';
-import { readTrueLabels } from '../core/read-labels.ts';
+import { readTrueLabels } from '../core/prepare/read-labels.ts';
 
 const shuffles = 5;
 

@@ -3,7 +3,7 @@ import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
 import { chooseRowPartitions, countSumPartitions } from '../core/parallel/single-host.ts';
-import type { SizeEstimate } from '../core/size-estimate.ts';
+import type { SizeEstimate } from '../core/train/size-estimate.ts';
 import { estimateRowPartitions } from '../core/parallel/partition-count.ts';
 
 const countPartitions = (data: Samples) => countSumPartitions(data, 8);

@@ -10,7 +10,7 @@
 // assembly/linalg/products.ts has the formulas. For dense rows, the rows of a call are added up in f32.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { align, readAddress } from '../../engine/memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../core/work-sizes.ts';
+import { gemmWorkBytes, panelBytes } from '../core/train/work-sizes.ts';
 import type { Context } from '../../engine/program/program.ts';
 import { storageCode } from '../core/parallel/rows.ts';
 import { f32 } from '../core/solver/buffers.ts';

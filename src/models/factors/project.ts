@@ -3,7 +3,7 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Setup } from '../../engine/program/program.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Session } from '../core/model.ts';
-import { bufferAddress, viewBufferF64, run, runLocal } from '../core/run.ts';
+import { bufferAddress, viewBufferF64, run, runLocal } from '../core/train/run.ts';
 import {
   forEachRowBlock,
   factorBuffers,

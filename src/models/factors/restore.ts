@@ -4,8 +4,8 @@
 // adds m.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
-import type { CodePredictions } from '../core/predictions.ts';
-import { runLocal } from '../core/run.ts';
+import type { CodePredictions } from '../core/predict/predictions.ts';
+import { runLocal } from '../core/train/run.ts';
 import { project } from './project.ts';
 
 type Decoder = {

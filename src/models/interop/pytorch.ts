@@ -11,7 +11,7 @@ import type { NamedTensor } from '../store/tensors.ts';
 import type { Layer, Net } from '../nets/network.ts';
 import { transposeWeights, type NetTensor } from './onnx/nets.ts';
 import { netFromFacts, listTensorNumbers, type NetFacts } from '../nets/stored.ts';
-import { getLabelOffset } from '../core/label-offset.ts';
+import { getLabelOffset } from '../core/prepare/label-offset.ts';
 import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
 
 type Find = (name: string) => { readonly values: NetTensor['values'] | Float64Array };

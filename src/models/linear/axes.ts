@@ -1,5 +1,5 @@
-// The axes of the tensors of linear models, for warm starts. core/keep-weights.ts restores absent columns.
-import { findTensor, type Axes } from '../core/axes.ts';
+// The axes of the tensors of linear models, for warm starts. core/warm-start/keep-weights.ts restores absent columns.
+import { findTensor, type Axes } from '../core/warm-start/axes.ts';
 import type { TrainedModel } from '../core/model.ts';
 
 /** A single vector of weights serves for a number, or for exactly two classes. */

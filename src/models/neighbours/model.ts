@@ -11,19 +11,25 @@
 // would otherwise rule out every small k. The objective is the error of these predictions: the fraction of wrong classes, or the mean
 // squared error. A warm start appends the new rows to the model's rows.
 import { defineModel } from '../core/define.ts';
-import type { FitResult } from '../core/fit-result.ts';
-import { readClassPredictions } from '../core/scoring.ts';
-import { labellingForTask, resolveTask } from '../core/labels.ts';
+import type { FitResult } from '../core/train/fit-result.ts';
+import { readClassPredictions } from '../core/evaluate/scoring.ts';
+import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import type { Axes, Remapping } from '../core/axes.ts';
+import type { Axes, Remapping } from '../core/warm-start/axes.ts';
 import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
-import { dataDependent, choice, flag, integer, type OptionValues } from '../core/options.ts';
-import type { Predictions } from '../core/predictions.ts';
-import { bufferAddress } from '../core/run.ts';
+import {
+  dataDependent,
+  choice,
+  flag,
+  integer,
+  type OptionValues,
+} from '../core/options/options.ts';
+import type { Predictions } from '../core/predict/predictions.ts';
+import { bufferAddress } from '../core/train/run.ts';
 import type { StateRules } from '../store/stored-rules.ts';
-import { countWeights, weightsOption } from '../core/sample-weights.ts';
+import { countWeights, weightsOption } from '../core/prepare/sample-weights.ts';
 import { upTo } from '../../base/lists.ts';
 import { limitResample, resampleRows, takeUnweighted } from '../resample.ts';
 import {

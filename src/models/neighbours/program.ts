@@ -8,16 +8,16 @@ import {
   nearWorkBytes,
   sparseSearchWorkBytes,
   treeWorkBytes,
-} from '../core/work-sizes.ts';
+} from '../core/train/work-sizes.ts';
 import {
   defineProgram,
   type Context,
   type PartitionWork,
   type PushContext,
 } from '../../engine/program/program.ts';
-import { scoringBuffers, predictFromScores } from '../core/scoring.ts';
-import { sumsBytes } from '../core/run.ts';
-import { linkCode } from '../core/link-functions.ts';
+import { scoringBuffers, predictFromScores } from '../core/evaluate/scoring.ts';
+import { sumsBytes } from '../core/train/run.ts';
+import { linkCode } from '../core/predict/link-functions.ts';
 import { storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { chunkRows, scaleRows, type Scaling } from '../core/parallel/points.ts';
 import type { SparseLists } from './sparse-points.ts';

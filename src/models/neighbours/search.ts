@@ -5,29 +5,35 @@ import { roundToDigits } from '../../base/decimal.ts';
 import { singleHostWorld } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
-import { tensorAddress } from '../core/warm-start-checks.ts';
-import { metricsFromSums } from '../core/scoring.ts';
+import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
+import { metricsFromSums } from '../core/evaluate/scoring.ts';
 import type { Session, Tensor, TrainedModel } from '../core/model.ts';
-import { estimateBufferBytes, type SizeEstimate } from '../core/size-estimate.ts';
-import type { Metrics } from '../core/options.ts';
-import type { ExtraColumn } from '../core/predictions.ts';
-import { countWeights } from '../core/sample-weights.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
+import type { Metrics } from '../core/options/options.ts';
+import type { ExtraColumn } from '../core/predict/predictions.ts';
+import { countWeights } from '../core/prepare/sample-weights.ts';
 import { resampleRows } from '../resample.ts';
-import { storeFloats } from '../core/row-columns.ts';
-import { bufferAddress, viewBufferF64, countEntries, runLocal, sumsBytes } from '../core/run.ts';
+import { storeFloats } from '../core/prepare/row-columns.ts';
+import {
+  bufferAddress,
+  viewBufferF64,
+  countEntries,
+  runLocal,
+  sumsBytes,
+} from '../core/train/run.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import {
   columnScales,
   listMeasuredColumns,
   computeMeanAndStdDev,
 } from '../core/parallel/moments.ts';
-import { pickSampleRows } from '../core/row-sample.ts';
-import { takeSamples } from '../core/subset.ts';
+import { pickSampleRows } from '../core/holdout/row-sample.ts';
+import { takeSamples } from '../core/holdout/subset.ts';
 import { appendPointsProgram, type Scaling } from '../core/parallel/points.ts';
 import { neighboursEntries } from './sparse-points.ts';
 import { choiceBytes, countRowGroups, neighboursFind } from './program.ts';
 import type { Votes } from './votes.ts';
-import { createInnerSplits, findDependence } from '../core/inner-splits.ts';
+import { createInnerSplits, findDependence } from '../core/holdout/inner-splits.ts';
 
 /** Maximum number of rows that are predicted to evaluate a setting. */
 const maxEvaluationRows = 1000;

@@ -5,7 +5,7 @@ import { createRowVisitor, type RowVisitor } from '../../engine/dataset/rows/blo
 import { defineProgram, type PartitionWork } from '../../engine/program/program.ts';
 import { chunkRows, type Scaling } from '../core/parallel/points.ts';
 import { storageCode, unpackBytes } from '../core/parallel/rows.ts';
-import { countEntries } from '../core/run.ts';
+import { countEntries } from '../core/train/run.ts';
 import { call } from '../core/parallel/call.ts';
 
 /** Addresses of the arrays that store the lists. */

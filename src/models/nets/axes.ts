@@ -1,5 +1,5 @@
 // The axes of a network's tensors, for warm starts: columns index the first layer, and classes the last.
-import type { Axes, TensorAxes } from '../core/axes.ts';
+import type { Axes, TensorAxes } from '../core/warm-start/axes.ts';
 import type { TrainedModel } from '../core/model.ts';
 import { evaluateNet } from './predict.ts';
 import { netFromFacts, listTensorNumbers, type NetFacts } from './stored.ts';

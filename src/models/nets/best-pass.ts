@@ -3,7 +3,7 @@ import { broadcast } from '../../base/collective.ts';
 import { limits } from '../../base/limits.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import type { Session } from '../core/model.ts';
-import { bufferAddress } from '../core/run.ts';
+import { bufferAddress } from '../core/train/run.ts';
 import { tableBytes } from './network.ts';
 import { findBestPass, lossTable } from './pass-loss.ts';
 import { passClocks } from './program.ts';

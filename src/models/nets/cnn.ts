@@ -7,10 +7,10 @@
 import { netAxes } from './axes.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import { defineModel } from '../core/define.ts';
-import type { FitResult } from '../core/fit-result.ts';
-import { labellingForTask, resolveTask } from '../core/labels.ts';
+import type { FitResult } from '../core/train/fit-result.ts';
+import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
 import type { Session, TrainRequest } from '../core/model.ts';
-import type { OptionValues } from '../core/options.ts';
+import type { OptionValues } from '../core/options/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers } from './description.ts';
 import { readLayersOption } from './read-layers.ts';

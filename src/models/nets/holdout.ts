@@ -3,7 +3,7 @@
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { createRowPermutation } from '../../data/shuffle/permutation.ts';
 import type { WorkerContext } from './state.ts';
-import { encodeHoldout, isHeldOut } from '../core/inner-splits.ts';
+import { encodeHoldout, isHeldOut } from '../core/holdout/inner-splits.ts';
 
 /**
  * Copies the group's row index: training rows to the front of `to`, and held-out rows to its end, in reverse order.

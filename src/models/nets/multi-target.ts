@@ -5,7 +5,7 @@ import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { classMetadata } from '../core/define.ts';
 import type { Session, Tensor, TrainedModel } from '../core/model.ts';
-import type { TargetModel } from '../core/targets.ts';
+import type { TargetModel } from '../core/save/targets.ts';
 import { countLocalRows } from '../core/parallel/rows.ts';
 import { computeTargetStats } from './scaling.ts';
 import { netFromFacts, listTensorNumbers, type NetFacts } from './stored.ts';

@@ -1,5 +1,5 @@
 // The options of networks, and their defaults that depend on the data.
-import { classWeightOption } from '../core/class-weights.ts';
+import { classWeightOption } from '../core/prepare/class-weights.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import {
@@ -10,12 +10,12 @@ import {
   number,
   text,
   type OptionValues,
-} from '../core/options.ts';
+} from '../core/options/options.ts';
 import { optimizers, schedules } from './optimizer.ts';
 import type { TrainRequest } from '../core/model.ts';
-import { evalMetricOption, validationOption } from '../core/holdout.ts';
-import { weightsInMemory, weightsOption } from '../core/sample-weights.ts';
-import type { Unused } from '../core/unused.ts';
+import { evalMetricOption, validationOption } from '../core/holdout/holdout.ts';
+import { weightsInMemory, weightsOption } from '../core/prepare/sample-weights.ts';
+import type { Unused } from '../core/options/unused.ts';
 
 export const formula =
   '(1/n) Σ_i loss(f(x_i), y_i) + λ/2 Σ_l ‖W_l‖²\n' +

@@ -5,7 +5,7 @@
 //
 // In the backward pass, z is overwritten with the gradients with respect to z.
 import type { Arena } from '../../engine/memory/arena.ts';
-import { sparseGemmWorkBytes } from '../core/work-sizes.ts';
+import { sparseGemmWorkBytes } from '../core/train/work-sizes.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import { layerOps, type UserKernels, type LayerArgs } from './kinds.ts';
 import { activations, sampleBytes, type Layer, type Net } from './network.ts';

@@ -11,19 +11,19 @@ import {
   type PartitionWork,
   type PushContext,
 } from '../../engine/program/program.ts';
-import { tensorAddress } from '../core/warm-start-checks.ts';
+import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import {
   scoringBuffers,
   readClassPredictions,
   metricsFromSums,
   predictFromScores,
-} from '../core/scoring.ts';
+} from '../core/evaluate/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
-import type { Metrics } from '../core/options.ts';
-import type { CodePredictions, Predictions } from '../core/predictions.ts';
-import { bufferAddress, runLocal, sumsBytes, sumPartitions } from '../core/run.ts';
+import type { Metrics } from '../core/options/options.ts';
+import type { CodePredictions, Predictions } from '../core/predict/predictions.ts';
+import { bufferAddress, runLocal, sumsBytes, sumPartitions } from '../core/train/run.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAddress } from '../core/parallel/rows.ts';
-import { linkCode } from '../core/link-functions.ts';
+import { linkCode } from '../core/predict/link-functions.ts';
 import { computeLoss, type Loss } from './loss.ts';
 import { paddedRowBytes, type Net } from './network.ts';
 import { forward, allocateWorkspace, createAllocator } from './pass.ts';

@@ -2,9 +2,9 @@
 // scaled columns, so its last layer is changed to return them in the units of the data.
 import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { tensorAddress } from '../core/warm-start-checks.ts';
+import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { Session, Tensor, TrainedModel } from '../core/model.ts';
-import type { CodePredictions } from '../core/predictions.ts';
+import type { CodePredictions } from '../core/predict/predictions.ts';
 import { computeOutputs } from './predict.ts';
 import { codeLayer, type NetFacts } from './stored.ts';
 

@@ -10,7 +10,7 @@ import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../core/model.ts';
 import { computeMoments } from '../core/parallel/moments.ts';
-import { arePixels } from '../core/pixels.ts';
+import { arePixels } from '../core/prepare/pixels.ts';
 import { estimateDeviation } from '../../data/label-scaling.ts';
 
 /** Smallest standard deviation as a share of the mean: below it, a column is constant in the precision of f32. */

@@ -12,7 +12,7 @@ import {
   type RangeLoader,
   type Windows,
 } from '../../engine/dataset/rows/windows.ts';
-import { panelBytes } from '../core/work-sizes.ts';
+import { panelBytes } from '../core/train/work-sizes.ts';
 import type { Context, PushContext, Setup } from '../../engine/program/program.ts';
 import { countLocalRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { getWorkerGroup, memberWeightRows } from './worker-group.ts';
@@ -32,7 +32,7 @@ import {
 import type { LocalSteps, Stage } from './rounds.ts';
 import { sliceBatch, type DutyCycle } from './duty-cycle.ts';
 import { packRows, panelSizes, type Weights } from './weights.ts';
-import type { Holdout } from '../core/inner-splits.ts';
+import type { Holdout } from '../core/holdout/inner-splits.ts';
 
 export type NetOptions = OptimizerOptions &
   Holdout & {

@@ -2,7 +2,11 @@
 // outputs of the evaluated rows to a buffer; in another phase the first member computes the metric and records 1 −
 // metric as the loss of the pass.
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { readIndexedLabels, computeStoppingScore, weighsStopMetric } from '../core/holdout.ts';
+import {
+  readIndexedLabels,
+  computeStoppingScore,
+  weighsStopMetric,
+} from '../core/holdout/holdout.ts';
 import { lossRow, lossTable, toLossUnits } from './pass-loss.ts';
 import { rowWeightsAddress, evaluationRange, type WorkerContext, outputBytes } from './state.ts';
 

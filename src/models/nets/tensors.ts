@@ -5,7 +5,7 @@
 // The moments of W' x are saved too, so a warm start can rebuild a normalized layer with the same outputs.
 import { SystemError } from '../../base/errors.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { tensorAddress } from '../core/warm-start-checks.ts';
+import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { InitialRows } from '../store/initial-rows.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
 import { tableRows, type Net } from './network.ts';

@@ -4,7 +4,7 @@
 //   │ ▢▢▢▢▢   │  ▢▢▢ ────▶ ▢▢▢   or it stays inside (`validWindow`), and the output has fewer pixels
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../core/work-sizes.ts';
+import { gemmWorkBytes, panelBytes } from '../core/train/work-sizes.ts';
 
 export type Window = {
   /** The input image, and the bytes from one pixel to the next. */

@@ -1,7 +1,7 @@
 // Chooses the one metric by which a search compares all its candidates. A metric whose formula or unit an option
 // sets, such as Huber's loss with its δ, cannot compare candidates that differ in this option.
 import { configError, SystemError } from '../../base/errors.ts';
-import type { Metrics } from '../core/options.ts';
+import type { Metrics } from '../core/options/options.ts';
 import { choosePrimaryMetric } from '../metrics/compare.ts';
 import { isRange, type Space } from './space.ts';
 

@@ -7,7 +7,7 @@
 // The trials of a round form a queue, and a lane takes the next one whenever it is free. Scores are recorded by
 // candidate and fold, so the result does not depend on who finishes first.
 import { upTo } from '../../base/lists.ts';
-import type { Metrics } from '../core/options.ts';
+import type { Metrics } from '../core/options/options.ts';
 import { meanSignedScore } from '../metrics/compare.ts';
 
 /** The results of a candidate so far. */

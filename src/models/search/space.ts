@@ -3,7 +3,7 @@ import { configError, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { upTo } from '../../base/lists.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';
-import type { OptionSpec } from '../core/options.ts';
+import type { OptionSpec } from '../core/options/options.ts';
 
 /** An interval from which a search draws values. Both bounds are included. */
 export type SearchRange = {

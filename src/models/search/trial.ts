@@ -1,9 +1,9 @@
 // One trial on loaded data: trains a model on some of the rows, and evaluates it on others.
 import type { Dataset } from '../../engine/dataset/dataset.ts';
-import { evaluateModel } from '../core/evaluate.ts';
+import { evaluateModel } from '../core/evaluate/evaluate.ts';
 import type { Model, Session, TrainRequest } from '../core/model.ts';
-import type { Metrics } from '../core/options.ts';
-import { muteSession, withFoldModel, type Fold } from '../core/fold-model.ts';
+import type { Metrics } from '../core/options/options.ts';
+import { muteSession, withFoldModel, type Fold } from '../core/holdout/fold-model.ts';
 
 /** The metrics on the held-out rows, which count by their sample weights, and the seconds of the training. */
 export function runTrial<Data extends Dataset>(

@@ -2,7 +2,7 @@
 // runs the trials: src/jobs/search on loaded files, src/apps/api/selection/search.ts with estimators.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { Metrics } from '../core/options.ts';
+import type { Metrics } from '../core/options/options.ts';
 import { pickBestEntry } from '../metrics/compare.ts';
 import { chooseSearchMetric, foldDependentMetrics } from './metric.ts';
 import { runRounds, type Rounds, type Standing } from './rounds.ts';

@@ -1,6 +1,6 @@
 // The splitter: every holdout and every cross-validation, of the library and of the command line. Classes keep their
 // proportions, and the rows of a group stay on one side. With times, models learn from the past and are tested on the
-// future. Models that hold out rows during training reach it through core/inner-splits.ts. Pure.
+// future. Models that hold out rows during training reach it through core/holdout/inner-splits.ts. Pure.
 import { SystemError } from '../../base/errors.ts';
 import { lowerBound, upTo } from '../../base/lists.ts';
 import { createPrng, type Prng } from '../../base/prng.ts';

@@ -21,7 +21,11 @@ import type { ModelCard, WeightsPart } from './card.ts';
 import { rowsPerBlock, hashBytes, sha256Digest, shardingInfoKey } from './on-disk-rows.ts';
 import type { Tensor } from '../core/model.ts';
 import { pendingWeightsName, type WeightsDestination } from './model-folder.ts';
-import { exchangeSlices, gatherTensorRows, type TensorSlice as Slice } from '../core/exchange.ts';
+import {
+  exchangeSlices,
+  gatherTensorRows,
+  type TensorSlice as Slice,
+} from '../core/save/exchange.ts';
 import { isShardedTensor } from './windows.ts';
 import type { HostGroup } from './host-group.ts';
 

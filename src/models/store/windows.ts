@@ -91,7 +91,7 @@ export async function* streamTensor(group: HostGroup, tensor: Tensor): AsyncGene
   const { gatherTensorRows } =
     group.comm === singleHostComm
       ? { gatherTensorRows: undefined }
-      : await import('../core/exchange.ts');
+      : await import('../core/save/exchange.ts');
   for (const window of iterateWindows(tensor)) {
     const bytes = gatherTensorRows
       ? await gatherTensorRows(group, tensor, window)

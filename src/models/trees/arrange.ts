@@ -4,7 +4,7 @@ import { collective } from '../../base/collective.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { hostPartitionRange } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { joinValidation, keepKnownLabels } from '../core/holdout.ts';
+import { joinValidation, keepKnownLabels } from '../core/holdout/holdout.ts';
 import type { Session } from '../core/model.ts';
 import { countLocalRows, partitionRows } from '../core/parallel/rows.ts';
 import { findGroupFrom, sortByGroup, storeGroups } from './groups.ts';

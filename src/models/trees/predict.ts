@@ -6,13 +6,13 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { concatHosts } from '../core/parallel/host-scan.ts';
 import { localSamples } from '../core/parallel/rows.ts';
-import { tensorAddress } from '../core/warm-start-checks.ts';
-import { readClassPredictions, metricsFromSums } from '../core/scoring.ts';
+import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
+import { readClassPredictions, metricsFromSums } from '../core/evaluate/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
-import type { Metrics } from '../core/options.ts';
-import type { PredictionIntervals, Predictions } from '../core/predictions.ts';
-import { readExposures, storeFloats } from '../core/row-columns.ts';
-import { bufferAddress, sumPartitions } from '../core/run.ts';
+import type { Metrics } from '../core/options/options.ts';
+import type { PredictionIntervals, Predictions } from '../core/predict/predictions.ts';
+import { readExposures, storeFloats } from '../core/prepare/row-columns.ts';
+import { bufferAddress, sumPartitions } from '../core/train/run.ts';
 import { arrangeRows } from './arrange.ts';
 import {
   includePrediction,

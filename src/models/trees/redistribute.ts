@@ -12,7 +12,7 @@ import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Session } from '../core/model.ts';
 import { localSamples } from '../core/parallel/rows.ts';
-import { takeSamples } from '../core/subset.ts';
+import { takeSamples } from '../core/holdout/subset.ts';
 
 /** Rows, and numbers for each of them: its position in the new order, then its weight and offset if it has them. */
 type Batch = { readonly blocks: readonly SampleBlock[]; readonly numbers: readonly Float64Array[] };

@@ -3,7 +3,7 @@
 import type { Schema } from '../../engine/dataset/schema.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import { findTensor, type Remapping } from '../core/axes.ts';
+import { findTensor, type Remapping } from '../core/warm-start/axes.ts';
 import type { Tensor, TrainedModel } from '../core/model.ts';
 import type { Encoding } from './encodings.ts';
 import { createSplitTest } from './one-row.ts';

@@ -15,11 +15,11 @@ import {
 } from '../../engine/program/program.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
-import { tensorAddress } from '../core/warm-start-checks.ts';
-import { scoringBuffers, predictFromScores } from '../core/scoring.ts';
+import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
+import { scoringBuffers, predictFromScores } from '../core/evaluate/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
-import { storeFloats } from '../core/row-columns.ts';
-import { bufferAddress, countEntries, runLocal, sumsBytes } from '../core/run.ts';
+import { storeFloats } from '../core/prepare/row-columns.ts';
+import { bufferAddress, countEntries, runLocal, sumsBytes } from '../core/train/run.ts';
 import { countLocalRows, storageCode } from '../core/parallel/rows.ts';
 import { partitionGroups, rankBytes, alignPartitionRows, type Groups } from './groups.ts';
 import { call } from '../core/parallel/call.ts';
@@ -33,7 +33,7 @@ import {
 import { type TreesMetadata } from './stored.ts';
 import { createRowExtender, extendShape, type RowEncodings } from './target-encoding/rows.ts';
 import { locateEncodings } from './target-encoding/tensor.ts';
-import { linkCode } from '../core/link-functions.ts';
+import { linkCode } from '../core/predict/link-functions.ts';
 
 type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
   StoredTrees & {

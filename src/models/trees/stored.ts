@@ -4,7 +4,7 @@
 //   starts  I32 [T + 1, 2]   first node and first word of each tree      words   I32 [M]    sets and mixtures
 //
 // A model with target-encoded columns has a fifth tensor, `encodings`: see encodings.ts.
-import { linkCode } from '../core/link-functions.ts';
+import { linkCode } from '../core/predict/link-functions.ts';
 import { readEncodings } from './encodings.ts';
 import { sides, boundTensorName, type Interval } from './interval.ts';
 import type { RegressionLoss } from '../metrics/losses.ts';

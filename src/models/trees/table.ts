@@ -1,19 +1,19 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
 import { readPositiveClass } from '../metrics/positive-class.ts';
 import { throwConfigError } from '../../base/errors.ts';
-import { parseClassWeights, type ClassWeight } from '../core/class-weights.ts';
+import { parseClassWeights, type ClassWeight } from '../core/prepare/class-weights.ts';
 import { collective } from '../../base/collective.ts';
 import { isDateName } from '../../data/table/names.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { MAX_CODES, type FeatureColumn } from '../../engine/dataset/schema.ts';
-import { tensorAddress } from '../core/warm-start-checks.ts';
+import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { scanHosts } from '../core/parallel/host-scan.ts';
-import { balancedWeights, storeFloats } from '../core/row-columns.ts';
-import { countWeights } from '../core/sample-weights.ts';
+import { balancedWeights, storeFloats } from '../core/prepare/row-columns.ts';
+import { countWeights } from '../core/prepare/sample-weights.ts';
 import { binRows } from './bins.ts';
 import type { TreeCounts, TreesMetadata } from './stored.ts';
-import { readLabels } from '../core/read-labels.ts';
+import { readLabels } from '../core/prepare/read-labels.ts';
 
 /** Sizes of leaves count rows, and so do the weights. */
 export const treeWeights = { scale: 'counts', dropsInvalid: true } as const;

@@ -7,7 +7,7 @@ import { downgradeJob } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { DataFile } from '../../data/data-files.ts';
 import { redactSecrets } from '../../base/files/address.ts';
-import { toPortableJob, redactJob } from '../../jobs/job-files.ts';
+import { toPortableJob, redactJob } from '../../jobs/read/job-files.ts';
 import type { TrainJob } from '../../jobs/job.ts';
 import type { RunStartLine } from './log-line.ts';
 

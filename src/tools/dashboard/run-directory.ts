@@ -18,7 +18,7 @@ import { requireLocalPath } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { fingerprintFiles } from '../../data/data-files.ts';
-import { listJobPaths } from '../../jobs/job-files.ts';
+import { listJobPaths } from '../../jobs/read/job-files.ts';
 import { claimLogFolder, eventsName, type LogClaim } from './log-folder.ts';
 import type { LogLine } from './log-line.ts';
 import { cardName, createRunCard, type RunCard } from './run-card.ts';

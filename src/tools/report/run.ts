@@ -1,6 +1,6 @@
 // Runs of the report: each is a command line of perpetuum, so that anyone can repeat it.
 import type { SimulatedPolicy, TrainDone } from '../../jobs/job.ts';
-import type { Metrics } from '../../models/core/options.ts';
+import type { Metrics } from '../../models/core/options/options.ts';
 import type { MachineLimits } from '../profiler/rates.ts';
 
 export type Run = {

@@ -14,7 +14,7 @@ import {
   Neighbours,
   RandomForest,
 } from '../../../src/index.ts';
-import type { Metrics } from '../../../src/models/core/options.ts';
+import type { Metrics } from '../../../src/models/core/options/options.ts';
 import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
 import { captureRefusal } from '../../helpers/refusal.ts';
 

@@ -8,7 +8,7 @@ import { commandNames, listCommandOptions } from '../../../src/apps/cli/argument
 import { inputGroups } from '../../../src/apps/cli/arguments/input.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { catalogue } from '../../../src/models/catalogue.ts';
-import { camelCase } from '../../../src/models/core/options.ts';
+import { camelCase } from '../../../src/models/core/options/options.ts';
 import * as library from '../../../src/index.ts';
 import type { TrainFilesOptions } from '../../../src/index.ts';
 

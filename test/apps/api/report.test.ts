@@ -13,7 +13,7 @@ import { close } from '../../../src/apps/api/hosts/shared-hosts.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { trainable } from '../../helpers/registry.ts';
-import { createInlineHost } from '../../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../../src/jobs/host/inline-host.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-report-'));

@@ -18,7 +18,7 @@ import {
 } from '../../../src/index.ts';
 import type { Estimator } from '../../../src/apps/api/selection/folds.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import type { Metrics } from '../../../src/models/core/options.ts';
+import type { Metrics } from '../../../src/models/core/options/options.ts';
 import { withFolder } from '../../helpers/command.ts';
 
 const options = { threads: 2 };

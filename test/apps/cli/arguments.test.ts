@@ -10,7 +10,7 @@ import { findNearestWord } from '../../../src/base/suggest.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { JobRequest } from '../../../src/apps/cli/arguments/request.ts';
 import { inputGroups } from '../../../src/apps/cli/arguments/input.ts';
-import { readingOptions } from '../../../src/models/core/unused.ts';
+import { readingOptions } from '../../../src/models/core/options/unused.ts';
 import { listAvailableModels } from '../../../src/apps/cli/program-options.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { fakeModels, jsonRoundTrip } from '../../helpers/fake-models.ts';

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { formatPreview } from '../../../src/apps/cli/results/preview.ts';
-import { createPreviewCollector } from '../../../src/jobs/preview.ts';
+import { createPreviewCollector } from '../../../src/jobs/predict/preview.ts';
 import { built, perpetuum, startScript, withFolder } from '../../helpers/command.ts';
 
 /** The command with a terminal as its standard output. */

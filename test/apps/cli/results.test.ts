@@ -6,12 +6,12 @@ import { formatResult } from '../../../src/apps/cli/result.ts';
 import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
 import { evaluateNumbers } from '../../../src/models/metrics/numbers.ts';
 import { extractMetrics, type Report } from '../../../src/models/metrics/report.ts';
-import type { TopicsListing } from '../../../src/models/core/listings.ts';
+import type { TopicsListing } from '../../../src/models/core/predict/listings.ts';
 import type { Explanation } from '../../../src/models/explain/explanation.ts';
 import { metricName } from '../../../src/models/metrics/progress.ts';
 import { fakeModels } from '../../helpers/fake-models.ts';
 import { evaluateAllClasses } from '../../helpers/evaluate-classes.ts';
-import type { HoldoutEvaluation } from '../../../src/jobs/holdout-types.ts';
+import type { HoldoutEvaluation } from '../../../src/jobs/evaluate/holdout-types.ts';
 
 const done: TrainDone = {
   model: 'logistic',

@@ -9,7 +9,7 @@ import { commandNames } from '../../../src/apps/cli/arguments/commands.ts';
 import { formatHelp } from '../../../src/apps/cli/arguments/help.ts';
 import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { Renderer } from '../../../src/apps/cli/render.ts';
-import { createInlineHost } from '../../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../../src/jobs/host/inline-host.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { packageFolder, withFolder } from '../../helpers/command.ts';
 import { trainable } from '../../helpers/registry.ts';

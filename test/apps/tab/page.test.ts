@@ -8,7 +8,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { readZipArchive } from '../../../src/models/anywhere/page/archive.ts';
 import { load, train } from '../../../src/index.ts';
-import { renderModelPage } from '../../../src/jobs/model-page.ts';
+import { renderModelPage } from '../../../src/jobs/apply/model-page.ts';
 import type { ModelCard } from '../../../src/models/store/card.ts';
 import type { WorkerMessage, PageData, Task } from '../../../src/apps/tab/page/messages.ts';
 import { createZip } from '../../../src/apps/tab/page/zip.ts';

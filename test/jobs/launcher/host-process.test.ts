@@ -5,7 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import type { JobDone } from '../../../src/jobs/job.ts';
-import { withOutput } from '../../../src/jobs/output.ts';
+import { withOutput } from '../../../src/jobs/writers/output.ts';
 import type { FromHost, ToHost } from '../../../src/jobs/launcher/channel.ts';
 import { serveMonitor, type HostEnvironment } from '../../../src/jobs/launcher/host-process.ts';
 

@@ -11,7 +11,7 @@ import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { openBalancer } from '../../../src/jobs/rebalance/balancer.ts';
 import type { LooseModel } from '../../../src/models/core/model.ts';
 import { findModel } from '../../../src/models/registry.ts';
-import { trainJob } from '../../../src/jobs/train.ts';
+import { trainJob } from '../../../src/jobs/train/train.ts';
 import { withCluster } from '../../helpers/joined-hosts.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { some } from '../../helpers/long.ts';

@@ -7,7 +7,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemError } from '../../../src/base/errors.ts';
-import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { noFaults, perfectLink, type FaultPlan } from '../../../src/engine/simulator/faults.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
 import { a9aJob, trainSimulated } from '../../helpers/simulate.ts';

@@ -10,7 +10,7 @@ import { planLayout } from '../../../src/engine/memory/layout.ts';
 import type { HostStatus } from '../../../src/engine/program/events.ts';
 import type { RunPlan } from '../../../src/engine/runtime/plan.ts';
 import { Reporter } from '../../../src/engine/supervisor/reporter.ts';
-import { createInlineHost } from '../../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../../src/jobs/host/inline-host.ts';
 import { openControl } from '../../../src/engine/parameter-server/control.ts';
 import { exampleData } from '../../helpers/models.ts';
 import { trainable } from '../../helpers/registry.ts';

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { createWorkerLoaderPool } from '../../../src/data/worker-loader-pool.ts';
 import { usableCores } from '../../../src/base/cores.ts';
 import { limits } from '../../../src/base/limits.ts';
-import { countLoaderThreads, readSamples, withLoaders } from '../../../src/jobs/input.ts';
+import { countLoaderThreads, readSamples, withLoaders } from '../../../src/jobs/read/input.ts';
 import type { TaskRunner, Outcome } from '../../../src/engine/runtime/actor.ts';
 import { createTaskPool, type TaskRunnerHandle } from '../../../src/engine/supervisor/task-pool.ts';
 import { Host } from '../../../src/engine/supervisor/host.ts';

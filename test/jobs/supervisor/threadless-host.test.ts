@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createMemory } from '../../../src/engine/memory/arena.ts';
 import { defineProgram } from '../../../src/engine/program/program.ts';
-import { createInlineHost } from '../../../src/jobs/inline-host.ts';
+import { createInlineHost } from '../../../src/jobs/host/inline-host.ts';
 import { request } from '../../helpers/hosts.ts';
 
 /** Runs 100 passes of one clock each; `planning` is called while the tables get their first values. */

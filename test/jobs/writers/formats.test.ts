@@ -9,7 +9,7 @@ import { chooseOutputFormat } from '../../../src/apps/cli/arguments/output-forma
 import { limits } from '../../../src/base/limits.ts';
 import { upTo } from '../../../src/base/lists.ts';
 import { readTypedRows } from '../../../src/data/copy/typed-files.ts';
-import { layOutPredictions } from '../../../src/jobs/predictions.ts';
+import { layOutPredictions } from '../../../src/jobs/predict/predictions.ts';
 import { openTableWriter, withTableWriter } from '../../../src/jobs/writers/table-writer.ts';
 import { installFromCondaForge } from '../../helpers/conda-forge.ts';
 import { exactColumns, useIdentityModel } from '../../helpers/kept-columns.ts';

@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import { upTo } from '../../../src/base/lists.ts';
-import { listFormatTasks } from '../../../src/jobs/predictions.ts';
+import { listFormatTasks } from '../../../src/jobs/predict/predictions.ts';
 import { runInProcess } from '../../helpers/jobs-in-process.ts';
 import { useIdentityModel } from '../../helpers/kept-columns.ts';
 import { readParts } from '../../helpers/part-folders.ts';

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { close, Dml, load, type DmlFitOptions } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { evaluateModel } from '../../../src/models/core/evaluate.ts';
+import { evaluateModel } from '../../../src/models/core/evaluate/evaluate.ts';
 import { dml } from '../../../src/models/factors/dml/model.ts';
 import { drawPairs } from '../../../src/models/factors/dml/pairs.ts';
 import { noData, withHost } from '../../helpers/hosts.ts';

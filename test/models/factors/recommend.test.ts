@@ -6,8 +6,12 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { loadRatings } from '../../../src/apps/api/inputs/ratings.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { Mf, type Id, type MatrixFactorizationModel, type Rating } from '../../../src/index.ts';
-import { openModel, predictsByRows, recommendsByRows } from '../../../src/jobs/saved-model.ts';
-import type { NumberPredictions } from '../../../src/models/core/predictions.ts';
+import {
+  openModel,
+  predictsByRows,
+  recommendsByRows,
+} from '../../../src/jobs/apply/saved-model.ts';
+import type { NumberPredictions } from '../../../src/models/core/predict/predictions.ts';
 import { copyTensor } from '../../../src/models/store/windows.ts';
 import { readIdMaps } from '../../../src/models/factors/mf/ids.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';

@@ -8,7 +8,7 @@ import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import type { Job, JobEvent, JobHooks, TrainDone, TrainJob } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
 import { chooseVariant } from '../../../src/engine/memory/kernels.ts';
-import type { Metrics } from '../../../src/models/core/options.ts';
+import type { Metrics } from '../../../src/models/core/options/options.ts';
 import { createPooledHost } from '../../helpers/pooled-hosts.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';

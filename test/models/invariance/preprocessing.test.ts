@@ -9,9 +9,9 @@ import { findLoadSpec } from '../../../src/apps/api/estimators/estimator-class.t
 import * as estimators from '../../../src/apps/api/estimators.ts';
 import { load } from '../../../src/apps/api/fitted/load.ts';
 import type { Dataset } from '../../../src/engine/dataset/dataset.ts';
-import { createSession, withHost } from '../../../src/jobs/job-host.ts';
+import { createSession, withHost } from '../../../src/jobs/host/job-host.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
-import { createTrainingRequest, withLoadedTraining } from '../../../src/jobs/load.ts';
+import { createTrainingRequest, withLoadedTraining } from '../../../src/jobs/prepare/load.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 import { makeHost } from '../../helpers/threadless.ts';

@@ -4,7 +4,7 @@
 //   equivalent   also the solver's duality gap, and the spread over seeds and row orders (0 for a deterministic model)
 //   as good      the loss exceeds the reference by at most that spread and the standard error of the test rows
 import * as assert from 'uvu/assert';
-import type { Metrics } from '../../../src/models/core/options.ts';
+import type { Metrics } from '../../../src/models/core/options/options.ts';
 import { shuffleRows, type Row } from './datasets.ts';
 import {
   evaluate,

@@ -1,6 +1,6 @@
 // The rows of the table: every model of the registry with its defaults, and with each option that selects another code
 // path. Choices and flags come from the models' option tables, so a new model or a new choice needs no line here.
-import type { OptionSpec } from '../../../src/models/core/options.ts';
+import type { OptionSpec } from '../../../src/models/core/options/options.ts';
 import type { AnyModel } from '../../../src/models/registry.ts';
 import { models } from '../../helpers/registry.ts';
 

@@ -6,9 +6,9 @@ import { ElasticNet } from '../../../src/apps/api/estimators/predicting.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import { prepareLocalRows } from '../../../src/data/load/row-columns.ts';
-import { selectRowColumns } from '../../../src/models/core/row-columns.ts';
+import { selectRowColumns } from '../../../src/models/core/prepare/row-columns.ts';
 import { elasticNet } from '../../../src/models/linear/lasso/model.ts';
-import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import {
   placeSamples,

@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Logistic } from '../../../src/apps/api/deprecated.ts';
 import { logistic } from '../../../src/models/linear/logistic/model.ts';
-import type { PathPoint } from '../../../src/models/core/options.ts';
+import type { PathPoint } from '../../../src/models/core/options/options.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import { close } from '../../helpers/lab.ts';

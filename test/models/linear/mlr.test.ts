@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Storage } from '../../../src/engine/dataset/dataset.ts';
-import { readSamples, withLoaders } from '../../../src/jobs/input.ts';
+import { readSamples, withLoaders } from '../../../src/jobs/read/input.ts';
 import { mlr } from '../../../src/models/linear/mlr/model.ts';
 import type { TrainOutcome } from '../../../src/models/core/model.ts';
 import type { Policy } from '../../../src/engine/parameter-server/freshness.ts';

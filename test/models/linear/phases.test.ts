@@ -10,7 +10,7 @@ import {
   type Design,
 } from '../../oracle/coordinate.ts';
 import type { SystemError } from '../../../src/base/errors.ts';
-import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { scheduledCdProgram } from '../../../src/models/linear/solvers/scheduled-cd/program.ts';
 import { lasso } from '../../../src/models/linear/lasso/model.ts';
 import { logistic } from '../../../src/models/linear/logistic/model.ts';

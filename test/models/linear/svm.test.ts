@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Svm, Svr } from '../../../src/apps/api/deprecated.ts';
 import type { Checkpointer, TrainOutcome } from '../../../src/models/core/model.ts';
-import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { svm } from '../../../src/models/linear/svm/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { withHost } from '../../helpers/hosts.ts';

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { computeStoppingScore } from '../../../src/models/core/holdout.ts';
+import { computeStoppingScore } from '../../../src/models/core/holdout/holdout.ts';
 import {
   createMergeableMetric,
   mergeTotals,

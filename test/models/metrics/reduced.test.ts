@@ -5,9 +5,12 @@ import { collective } from '../../../src/base/collective.ts';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import { splitRange } from '../../../src/base/ranges.ts';
-import { createEvaluator, evaluatePredictions } from '../../../src/models/core/evaluate.ts';
-import { createHostReducer } from '../../../src/models/core/host-reducer.ts';
-import type { Predictions } from '../../../src/models/core/predictions.ts';
+import {
+  createEvaluator,
+  evaluatePredictions,
+} from '../../../src/models/core/evaluate/evaluate.ts';
+import { createHostReducer } from '../../../src/models/core/evaluate/host-reducer.ts';
+import type { Predictions } from '../../../src/models/core/predict/predictions.ts';
 import { addExactly, mergeSums, roundSum } from '../../../src/models/metrics/exact-sum.ts';
 import { summarizeWeights } from '../../../src/models/metrics/weights.ts';
 import { fakeWorlds } from '../../helpers/worlds.ts';

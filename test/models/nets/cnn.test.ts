@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { close, Cnn, CnnRegressor, load } from '../../../src/index.ts';
-import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { parseLayers } from '../../../src/models/nets/description.ts';
 import { readLayersOption } from '../../../src/models/nets/read-layers.ts';
 import { chooseBatchSize } from '../../../src/models/nets/options.ts';

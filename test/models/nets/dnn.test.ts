@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { Autoencoder, close, Dnn, DnnRegressor, load } from '../../../src/index.ts';
-import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { learningRateAt } from '../../../src/models/nets/optimizer.ts';
 import {
   findBestPass,

@@ -5,7 +5,7 @@ import { createPrng } from '../../../src/base/prng.ts';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import type { JobHooks } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
-import type { Metrics } from '../../../src/models/core/options.ts';
+import type { Metrics } from '../../../src/models/core/options/options.ts';
 import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
 import { makeHost } from '../../helpers/threadless.ts';
 import { readSafetensors } from '../../oracle/safetensors.ts';

@@ -6,7 +6,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { loadRatings } from '../../../src/data/load-ratings.ts';
-import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { logistic } from '../../../src/models/linear/logistic/model.ts';
 import { limits } from '../../../src/base/limits.ts';
 import { mf } from '../../../src/models/factors/mf/model.ts';

@@ -1,5 +1,5 @@
 // Thresholds of the linear models.
-import { columnsMin } from '../../../src/models/core/non-empty-columns.ts';
+import { columnsMin } from '../../../src/models/core/prepare/non-empty-columns.ts';
 import { maxAutoCvCells, minRowsPerColumn } from '../../../src/models/linear/lasso/options.ts';
 import { maxCopiedValues } from '../../../src/models/linear/shared/scaled-rows.ts';
 import { shardedColumns } from '../../../src/models/linear/solvers/primal/solve.ts';

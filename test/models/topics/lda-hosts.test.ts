@@ -7,7 +7,7 @@ import { splitRange, type Range } from '../../../src/base/ranges.ts';
 import { hostPartitionRange } from '../../../src/base/world.ts';
 import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
-import type { ModelOptions } from '../../../src/models/core/options.ts';
+import type { ModelOptions } from '../../../src/models/core/options/options.ts';
 import { hashModel } from '../../../src/models/store/weights.ts';
 import { lda } from '../../../src/models/topics/lda/model.ts';
 import { measureTraffic } from '../../helpers/fit-cluster.ts';

@@ -3,7 +3,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
-import type { Metrics, ModelOptions } from '../../../src/models/core/options.ts';
+import type { Metrics, ModelOptions } from '../../../src/models/core/options/options.ts';
 import { medlda } from '../../../src/models/topics/medlda/model.ts';
 import type { TrainRequest } from '../../../src/models/core/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';

@@ -1,5 +1,5 @@
 // Topics in a terminal.
-import type { TopicRow } from '../../../src/models/core/listings.ts';
+import type { TopicRow } from '../../../src/models/core/predict/listings.ts';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { buildTopicRows } from '../../../src/models/topics/shared/report/report.ts';

@@ -1,7 +1,7 @@
 // Uses of trained topics, on real hosts: held-out scores, mixtures, coherence, distances, the map, time.
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
-import { formatPredictions } from '../../../src/jobs/predictions.ts';
+import { formatPredictions } from '../../../src/jobs/predict/predictions.ts';
 import {
   computeCoherence,
   coherenceFromCounts,

@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
 import { BoostingRegressor, close, load, RandomForestRegressor } from '../../../src/index.ts';
-import { formatPredictions } from '../../../src/jobs/predictions.ts';
+import { formatPredictions } from '../../../src/jobs/predict/predictions.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-intervals-'));
 test.after(() => rmSync(folder, { recursive: true }));

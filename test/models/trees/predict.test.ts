@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { bufferAddress } from '../../../src/models/core/run.ts';
+import { bufferAddress } from '../../../src/models/core/train/run.ts';
 import { boosting } from '../../../src/models/trees/boosting/model.ts';
 import { randomForest } from '../../../src/models/trees/forest/model.ts';
 import { scoreRows } from '../../../src/models/trees/score.ts';

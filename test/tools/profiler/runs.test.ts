@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { JobEvent } from '../../../src/jobs/job.ts';
-import { trainJob } from '../../../src/jobs/train.ts';
+import { trainJob } from '../../../src/jobs/train/train.ts';
 import { compileKernels, instantiateKernels } from '../../../src/engine/memory/kernels.ts';
 import { kernelRows } from '../../../src/tools/profiler/kernel-rows.ts';
 import {

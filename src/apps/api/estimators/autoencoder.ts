@@ -3,8 +3,8 @@
 //     const codes = await new Autoencoder({ hiddenLayerSizes: [64, 8, 64] }).fit(rows);
 //     await codes.transform(rows);                                                  // 8 numbers for each row
 import { assert } from '../../../base/assert.ts';
-import type { Metrics } from '../../../models/core/options.ts';
-import type { Predictions } from '../../../models/core/predictions.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
+import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { dnn } from '../../../models/nets/dnn.ts';
 import type { FitOptions } from './estimator.ts';
 import {

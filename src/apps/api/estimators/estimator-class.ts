@@ -1,7 +1,7 @@
 // Makes the estimator classes of the library: they hold options, and have `clone` and `fit`.
 import { withCallerStack } from '../caller-stack.ts';
-import { runTable } from '../../../models/core/run-options.ts';
-import type { OptionTable } from '../../../models/core/options.ts';
+import { runTable } from '../../../models/core/options/run-options.ts';
+import type { OptionTable } from '../../../models/core/options/options.ts';
 import { estimatorInfos, type RoleColumns } from './estimator-info.ts';
 import { createParamRules, type ClassSpec, type ModelSpec } from '../options/estimator-params.ts';
 import { registerEstimator } from '../fitted/fitted-params.ts';

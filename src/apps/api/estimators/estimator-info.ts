@@ -1,5 +1,5 @@
 // What a search knows about the library's own estimators and pipelines. A user's estimator has no such record.
-import type { OptionSpec } from '../../../models/core/options.ts';
+import type { OptionSpec } from '../../../models/core/options/options.ts';
 
 export type RoleColumns = { readonly weights?: unknown; readonly group?: unknown };
 

@@ -1,6 +1,6 @@
 // Training in memory: arrays in, arrays out. The supervisor runs in the caller's process, and never blocks it.
 import { assert } from '../../../base/assert.ts';
-import { checkOptions } from '../../../models/core/check-option.ts';
+import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
   listDefaults,
   toModelOptions,
@@ -8,8 +8,8 @@ import {
   type ModelOptions,
   type OptionSpec,
   type OptionTable,
-} from '../../../models/core/options.ts';
-import type { Predictions } from '../../../models/core/predictions.ts';
+} from '../../../models/core/options/options.ts';
+import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import type { Session } from '../../../models/core/model.ts';
 import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
 import { defaultThreads } from '../../../base/threads.ts';

@@ -3,8 +3,8 @@
 //     const model = await new PCA({ nComponents: 2 }).fit(rows); // objects, arrays, typed arrays
 //     const scores = await model.transform(rows);                   // two numbers a row
 import { assert } from '../../../base/assert.ts';
-import type { Metrics } from '../../../models/core/options.ts';
-import type { Predictions } from '../../../models/core/predictions.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
+import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { dml } from '../../../models/factors/dml/model.ts';
 import { sparseCoding } from '../../../models/factors/dictionary/model.ts';
 import { nmf } from '../../../models/factors/nmf/model.ts';

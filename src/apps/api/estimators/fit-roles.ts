@@ -1,7 +1,7 @@
 // Decides where a fit gets its weights, groups and times from: columns that the loader reads, or lists beside the rows.
 import type { Model } from '../../../models/core/model.ts';
-import type { ModelOptions } from '../../../models/core/options.ts';
-import { selectRowColumns } from '../../../models/core/row-columns.ts';
+import type { ModelOptions } from '../../../models/core/options/options.ts';
+import { selectRowColumns } from '../../../models/core/prepare/row-columns.ts';
 import { resolveOptions, warnOnce } from '../options/resolve-options.ts';
 import {
   findRowValues,

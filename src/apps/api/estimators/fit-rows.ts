@@ -1,13 +1,13 @@
 // Fits models to rows: the common part of all classes.
-import { resolveDataDefaults, shouldStandardize } from '../../../jobs/data-defaults.ts';
+import { resolveDataDefaults, shouldStandardize } from '../../../jobs/adapt/data-defaults.ts';
 import { countFreeBytes } from '../../../jobs/memory/budget.ts';
-import { findLeakageWarnings } from '../../../jobs/leakage.ts';
-import { importSpillRules, withRowReader } from '../../../jobs/input.ts';
+import { findLeakageWarnings } from '../../../jobs/adapt/leakage.ts';
+import { importSpillRules, withRowReader } from '../../../jobs/read/input.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import { readClassLabels } from '../../../models/anywhere/labels.ts';
 import type { Chooser } from '../../../models/auto/model.ts';
 import type { Defined } from '../../../models/core/define.ts';
-import { rejectNumericLabels } from '../../../models/core/labels.ts';
+import { rejectNumericLabels } from '../../../models/core/prepare/labels.ts';
 import type { Session, TrainedModel } from '../../../models/core/model.ts';
 import {
   camelCase,
@@ -17,12 +17,12 @@ import {
   type Metrics,
   type ModelOptions,
   type OptionTable,
-} from '../../../models/core/options.ts';
+} from '../../../models/core/options/options.ts';
 import {
   readSavedPositiveClass,
   assignPositiveClass,
   prepareThreshold,
-} from '../../../jobs/positive-class.ts';
+} from '../../../jobs/adapt/positive-class.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.ts';
 import { findWarmStart, createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
@@ -31,19 +31,19 @@ import type { InputData, LoadedInput, Reload } from '../inputs/input-data.ts';
 import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix, type RowsOptions } from '../inputs/rows.ts';
-import { listUnusedWarnings } from '../../../models/core/unused.ts';
+import { listUnusedWarnings } from '../../../models/core/options/unused.ts';
 import { toLibraryWording } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import { recordHistory } from './history.ts';
 import { toThresholdSpec, type ThresholdOptions } from '../options/threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
-import { explainOrigin } from '../../../models/core/origin.ts';
+import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { resolveRoles, toColumnOptions } from './fit-roles.ts';
 import { findRowValues, type DependenceOptions, type WeightOptions } from '../inputs/row-values.ts';
 import { hasWrapperColumn } from '../../../data/cells/extended-json.ts';
 import { captureInput } from '../inputs/capture-input.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
-import { muteSession } from '../../../models/core/fold-model.ts';
+import { muteSession } from '../../../models/core/holdout/fold-model.ts';
 
 /** A model, with what an estimator class decides only when it has the data. */
 export type Learner = Defined<Samples, OptionTable> & {

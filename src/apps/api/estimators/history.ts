@@ -1,6 +1,6 @@
 // Collects the loss curves of a fit from its progress reports.
 import type { Session } from '../../../models/core/model.ts';
-import type { Metrics } from '../../../models/core/options.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
 
 /** Learning curves of a training run. The lists have one entry per reported boosting round, epoch or iteration. */
 export type TrainingHistory = {

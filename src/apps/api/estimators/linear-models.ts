@@ -1,7 +1,12 @@
 // scikit-learn's linear estimators and SVMs, as special cases of the models logistic, mlr, elastic-net, svm and svr.
 // test/apps/api/scikit-learn.test.ts compares their coefficients with scikit-learn's.
 import { throwConfigError } from '../../../base/errors.ts';
-import { choice, flag, toOptionSpecs, type OptionTable } from '../../../models/core/options.ts';
+import {
+  choice,
+  flag,
+  toOptionSpecs,
+  type OptionTable,
+} from '../../../models/core/options/options.ts';
 import { elasticNet } from '../../../models/linear/lasso/model.ts';
 import { logistic } from '../../../models/linear/logistic/model.ts';
 import { mlr } from '../../../models/linear/mlr/model.ts';

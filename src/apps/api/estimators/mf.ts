@@ -4,8 +4,8 @@
 //     const scores = await model.predict([{ user: 'alice', item: 'Solaris' }]);
 //     const best = await model.recommend('alice', { top: 5, exclude: ['Dune'] });
 //     for await (const { user, items } of model.recommendAll({ top: 5, exclude: ratings })) …
-import { getLabelOffset } from '../../../models/core/label-offset.ts';
-import { explainOrigin } from '../../../models/core/origin.ts';
+import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
+import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { configError } from '../../../base/errors.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
 import { limits } from '../../../base/limits.ts';

@@ -6,7 +6,7 @@
 //     const order = await new GradientBoostingRanker({ group: 'query' }).fit(found, 'grade'); // scores
 //     const digits = await new CNNClassifier({ layers: 'conv 16, pool, 64' }).fit(pixels, labels);
 import { auto } from '../../../models/auto/model.ts';
-import type { OptionTable } from '../../../models/core/options.ts';
+import type { OptionTable } from '../../../models/core/options/options.ts';
 import { fm } from '../../../models/factors/fm/model.ts';
 import { elasticNet, lasso } from '../../../models/linear/lasso/model.ts';
 import { neighbours } from '../../../models/neighbours/model.ts';

@@ -2,7 +2,7 @@
 import { configError } from '../../../base/errors.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import type { Model, Session } from '../../../models/core/model.ts';
-import type { ModelOptions, OptionTable } from '../../../models/core/options.ts';
+import type { ModelOptions, OptionTable } from '../../../models/core/options/options.ts';
 import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from '../inputs/input-data.ts';
 import { rewordError } from '../options/option-names.ts';
@@ -156,7 +156,7 @@ export async function loadValidationSet(
     }
   }
   if (options['validation'] === undefined) return undefined;
-  const { readValidationOnHost } = await import('#node-lazy/jobs/validation');
+  const { readValidationOnHost } = await import('#node-lazy/jobs/read/validation');
   const fileOptions = { ...loadOptions, ...(table && { table }) };
   return readValidationOnHost(session, fileOptions, { options, data });
 }

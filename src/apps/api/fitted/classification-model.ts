@@ -4,7 +4,7 @@ import { configError, SystemError } from '../../../base/errors.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { readClassLabels } from '../../../models/anywhere/labels.ts';
 import type { OperatingPoint } from '../../../models/metrics/positive-class.ts';
-import type { ClassPredictions, Predictions } from '../../../models/core/predictions.ts';
+import type { ClassPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { explainUncalibrated } from '../../../models/linear/svm/calibrated.ts';
 import type { FitOptions } from '../estimators/estimator.ts';

@@ -4,9 +4,9 @@ import { readCardOptions } from '../../../models/store/card.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { tensorSize, type TensorValues } from '../../../models/store/tensors.ts';
-import { openModel } from '../../../jobs/saved-model.ts';
+import { openModel } from '../../../jobs/apply/saved-model.ts';
 import type { AnyModel } from '../../../models/registry.ts';
-import { checkOptions } from '../../../models/core/check-option.ts';
+import { checkOptions } from '../../../models/core/options/check-option.ts';
 import { getTensorReader } from '#node/models/store/on-disk-rows';
 import { withReservedFolder } from '#node/models/store/model-folder';
 import type {
@@ -16,8 +16,8 @@ import type {
   TrainOutcome,
   TrainRequest,
 } from '../../../models/core/model.ts';
-import type { ModelOptions } from '../../../models/core/options.ts';
-import { runOptions } from '../../../models/core/run-options.ts';
+import type { ModelOptions } from '../../../models/core/options/options.ts';
+import { runOptions } from '../../../models/core/options/run-options.ts';
 import { saveModel, type LoadedModel } from '#node/models/store/saved';
 import {
   serializeModelFiles,

@@ -1,6 +1,6 @@
 // The shared core of the fitted models that take rows. Large batches are predicted on worker threads. A few rows, as in a
 // service's request, are predicted in the caller's thread.
-import { importSpillRules } from '../../../jobs/input.ts';
+import { importSpillRules } from '../../../jobs/read/input.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
 import { isNumberArray, type Row } from '../../../models/anywhere/cells.ts';
 import {
@@ -19,9 +19,13 @@ import {
   type ColumnOffset,
 } from '../../../engine/dataset/dataset.ts';
 import { predictsDates, type Schema } from '../../../engine/dataset/schema.ts';
-import { evaluateModel, predictRows, type Evaluation } from '../../../models/core/evaluate.ts';
+import {
+  evaluateModel,
+  predictRows,
+  type Evaluation,
+} from '../../../models/core/evaluate/evaluate.ts';
 import type { Model, Session, TrainedModel } from '../../../models/core/model.ts';
-import { restoreUnits, type Predictions } from '../../../models/core/predictions.ts';
+import { restoreUnits, type Predictions } from '../../../models/core/predict/predictions.ts';
 import { computeShapValues, explainModel } from '../../../models/explain/explain.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { predictionOptions, type FitOptions } from '../estimators/estimator.ts';

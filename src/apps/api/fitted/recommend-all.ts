@@ -9,7 +9,7 @@ import {
   countBatchUsers,
   groupByUser,
   type PairBlock,
-} from '../../../models/core/recommend-batches.ts';
+} from '../../../models/core/predict/recommend-batches.ts';
 import { checkId, isId, type Id, type IdMaps } from '../../../models/factors/mf/ids.ts';
 import { mf } from '../../../models/factors/mf/model.ts';
 import type { FitOptions } from '../estimators/estimator.ts';

@@ -1,7 +1,7 @@
 // A fitted regressor. It predicts many rows on threads, or one synchronously. Linear models have coefficients.
 import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
 import { configError } from '../../../base/errors.ts';
-import type { Predictions } from '../../../models/core/predictions.ts';
+import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { copyNumbers, type FitOptions } from '../estimators/estimator.ts';
 import type { ExplainOptions } from './explain-request.ts';
@@ -19,7 +19,7 @@ import { Predictor, missingIntervalRule } from './predictor.ts';
 import type { AnyRow, Data } from '../inputs/rows.ts';
 import type { RowChecks } from './strict.ts';
 import type { RegressionScores } from '../metrics/scores.ts';
-import { getLabelOffset } from '../../../models/core/label-offset.ts';
+import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import { declareNoOptions, type OptionKeys } from '../options/resolve-options.ts';
 import { predictOptionKeys, type PredictOptions } from '../options/predict-options.ts';

@@ -3,8 +3,8 @@
 //     const model = await new RandomForestRegressor().fitTargets(flats, ['price', 'rent']);
 //     await model.predict(others);          // [{ price: 310, rent: 12.4 }, …]
 //     model.of('price').explain();
-import type { Metrics } from '../../../models/core/options.ts';
-import { splitTargets } from '../../../models/core/targets.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
+import { splitTargets } from '../../../models/core/save/targets.ts';
 import { configError } from '../../../base/errors.ts';
 import {
   copyParams,

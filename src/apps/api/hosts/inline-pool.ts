@@ -14,7 +14,7 @@ export function createInlinePool(idleMs: number) {
   let timer: NodeJS.Timeout | undefined;
   const createHost = async (variant: KernelVariant) => {
     await findPackageFiles();
-    const { createInlineHost } = await import('../../../jobs/inline-host.ts');
+    const { createInlineHost } = await import('../../../jobs/host/inline-host.ts');
     return createInlineHost({ threads: 1, loaders: 1, variant });
   };
   return {

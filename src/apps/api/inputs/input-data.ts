@@ -4,7 +4,7 @@
 //   rows of numbers ──────────────────────────────────────┤ matrix-input.ts
 //                                              job start  └─▶ Samples in the arena
 import { limits } from '../../../base/limits.ts';
-import { importSpillRules } from '../../../jobs/input.ts';
+import { importSpillRules } from '../../../jobs/read/input.ts';
 import type { Session } from '../../../models/core/model.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import type { InputData, InputOptions, LoadedInput, Reload } from './input-types.ts';

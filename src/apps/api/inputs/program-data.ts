@@ -2,9 +2,9 @@
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { configError } from '../../../base/errors.ts';
 import { createFileOnlySamples, type Dataset } from '../../../engine/dataset/dataset.ts';
-import { withRemote } from '../../../jobs/job-files.ts';
-import { readTrainAndTest, withLoaders } from '../../../jobs/input.ts';
-import { readForModel } from '../../../jobs/applied-model.ts';
+import { withRemote } from '../../../jobs/read/job-files.ts';
+import { readTrainAndTest, withLoaders } from '../../../jobs/read/input.ts';
+import { readForModel } from '../../../jobs/apply/applied-model.ts';
 import type { Model, Session, TrainedModel } from '../../../models/core/model.ts';
 import { copyModelFromHost, type Fitted } from '../fitted/fitted.ts';
 import { loadInput } from './input-data.ts';

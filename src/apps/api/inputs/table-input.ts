@@ -2,7 +2,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { isForTraining, type SamplesOptions } from '../../../data/load/sample-options.ts';
-import { importSpillRules } from '../../../jobs/input.ts';
+import { importSpillRules } from '../../../jobs/read/input.ts';
 import type { Session } from '../../../models/core/model.ts';
 import type { FitOptions } from '../estimators/estimator.ts';
 import type { InputData, InputOptions, LoadedInput } from './input-types.ts';
@@ -16,7 +16,7 @@ import { isStream } from '../tables/sources.ts';
 import type { ColumnTable } from '../../../data/load-samples.ts';
 import { checkRowCount, hasRowValues, takeRowValues } from './row-values.ts';
 import { applyRowValues } from './apply-row-values.ts';
-import { addTimes } from '../../../jobs/row-times.ts';
+import { addTimes } from '../../../jobs/evaluate/row-times.ts';
 import { markCaptured } from './capture-input.ts';
 import { hasNoHeader, isDataTable } from '../tables/data-table.ts';
 

@@ -1,6 +1,6 @@
 // The metrics that `score` returns, with named fields for editors. Each type also has a string index. Fields that some
 // models lack are not marked optional, so that `scores['auc']` stays a number for programs that index by string.
-import type { Metrics } from '../../../models/core/options.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
 
 /** Metrics of a classifier. Those that need probabilities or two classes in the data are absent without them. */
 export type ClassificationScores = Metrics & {

@@ -1,6 +1,6 @@
 // The options of scikit-learn's and XGBoost's boosting that the model here has in another form.
 import { configError, throwConfigError } from '../../../base/errors.ts';
-import { choice, integer, number } from '../../../models/core/options.ts';
+import { choice, integer, number } from '../../../models/core/options/options.ts';
 import { boosting } from '../../../models/trees/boosting/model.ts';
 import type { ClassSpec } from './estimator-params.ts';
 import type { ClassFitOptions } from '../estimators/fit-rows.ts';

@@ -10,13 +10,13 @@ import {
   toStoredOptions,
   upgradeParams,
 } from '../../../base/compat/options.ts';
-import { checkOptions } from '../../../models/core/check-option.ts';
+import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
   camelCase,
   toModelOptions,
   toOptionSpecs,
   type OptionTable,
-} from '../../../models/core/options.ts';
+} from '../../../models/core/options/options.ts';
 import type { OperatingPoint } from '../../../models/metrics/positive-class.ts';
 import { fitOptionKeys } from '../estimators/estimator.ts';
 import type { Fitted } from '../fitted/fitted.ts';
@@ -31,7 +31,7 @@ import {
 } from './resolve-options.ts';
 import { findAdvice } from './option-advice.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
-import { runTable } from '../../../models/core/run-options.ts';
+import { runTable } from '../../../models/core/options/run-options.ts';
 import { describeFix, fixedOptionError, isAccepted, listFixedOptions } from './fixed-options.ts';
 
 type Params = Readonly<Record<string, unknown>>;

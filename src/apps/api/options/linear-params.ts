@@ -1,7 +1,7 @@
 // Translates scikit-learn's hyperparameters of linear models to the options of the models that linear-models.ts trains.
 import { configError, throwConfigError } from '../../../base/errors.ts';
-import type { ModelOptions } from '../../../models/core/options.ts';
-import { sumGivenWeights } from '../../../models/core/sample-weights.ts';
+import type { ModelOptions } from '../../../models/core/options/options.ts';
+import { sumGivenWeights } from '../../../models/core/prepare/sample-weights.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 
 /** The kind of regularization. `null` and `'none'` turn it off. */

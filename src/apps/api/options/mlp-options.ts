@@ -1,7 +1,7 @@
 // The options of scikit-learn's multilayer perceptrons that the networks here have in another form.
 import { configError } from '../../../base/errors.ts';
-import { choice, flag, number } from '../../../models/core/options.ts';
-import { sumGivenWeights } from '../../../models/core/sample-weights.ts';
+import { choice, flag, number } from '../../../models/core/options/options.ts';
+import { sumGivenWeights } from '../../../models/core/prepare/sample-weights.ts';
 import type { ClassSpec } from './estimator-params.ts';
 import type { ClassFitOptions } from '../estimators/fit-rows.ts';
 

@@ -2,8 +2,8 @@
 //
 //     use --solver als, --no-bias or --path 20  ──>  use solver: 'als', bias: false or path: 20
 import { SystemError } from '../../../base/errors.ts';
-import { camelCase } from '../../../models/core/options.ts';
-import { runOptions } from '../../../models/core/run-options.ts';
+import { camelCase } from '../../../models/core/options/options.ts';
+import { runOptions } from '../../../models/core/options/run-options.ts';
 import { catalogue } from '../../../models/catalogue.ts';
 
 /** Options that have a different name in the library, keyed by their command-line name. */

@@ -2,10 +2,14 @@
 // classes and `train` share it.
 //
 //     hiddenLayerSizes: [64, 32]  ──>  '64,32'        monotoneConstraints: { age: 1 }  ──>  'age:+'
-import { resolveWord } from '../../../models/core/check-option.ts';
+import { resolveWord } from '../../../models/core/options/check-option.ts';
 import { configError } from '../../../base/errors.ts';
-import { camelCase, type OptionSpec, type OptionTable } from '../../../models/core/options.ts';
-import { quoteName } from '../../../models/core/option-lists.ts';
+import {
+  camelCase,
+  type OptionSpec,
+  type OptionTable,
+} from '../../../models/core/options/options.ts';
+import { quoteName } from '../../../models/core/options/option-lists.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import type { CommonOptions } from '../estimators/estimator.ts';
 

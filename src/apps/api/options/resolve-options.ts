@@ -1,6 +1,6 @@
 // Checks the keys of every options object of the public API, and resolves aliases. An unknown key is an error in the
 // classes of version 1.0. Elsewhere it is a warning, because existing programs must keep running.
-import { suggestOption } from '../../../models/core/suggest-option.ts';
+import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { upgradeCallOptions, type ReleasedCallOption } from '../../../base/compat/functions.ts';
 

@@ -16,7 +16,7 @@ import { join } from 'node:path';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { attempt } from '../../../base/attempt.ts';
 import { requireLocalPath } from '../../../base/files/address.ts';
-import type { Metrics } from '../../../models/core/options.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
 import { getEstimator, type EstimatorOf, type Hyperparameters } from '../fitted/fitted-params.ts';
 import { findFitted } from '../fitted/fitted.ts';
 import type { LabelList } from '../inputs/labels.ts';

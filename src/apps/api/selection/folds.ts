@@ -2,7 +2,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { lookUpColumn } from '../../../data/cells/records.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
-import type { Metrics } from '../../../models/core/options.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
 import { formatRowCount } from '../../../models/metrics/format.ts';
 import type { RowAttributes, Split } from '../../../models/splits/attributes.ts';
 import { createCrossValidationSplits } from '../../../models/splits/splitter.ts';

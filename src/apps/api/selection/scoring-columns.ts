@@ -2,7 +2,7 @@
 // the lists that releases returned, and not enumerable, so that those lists compare and serialize as before.
 import { maxBy, sumBy, upTo } from '../../../base/lists.ts';
 import { camelCase } from '../../../base/name-case.ts';
-import type { Metrics } from '../../../models/core/options.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
 import { signedScore } from '../../../models/metrics/compare.ts';
 import type { CandidateResult } from '../../../models/search/tune.ts';
 import {

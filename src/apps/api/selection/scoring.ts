@@ -1,7 +1,7 @@
 // Scores the test rows of a fold, and resolves the option `scoring` of cross-validations and searches.
-import { toMetricKey } from '../../../models/core/metrics.ts';
+import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { configError } from '../../../base/errors.ts';
-import type { Metrics } from '../../../models/core/options.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
 import type { Evaluated, FittedFold, Part } from './folds.ts';
 import type { AnyLabel } from '../inputs/labels.ts';
 import {

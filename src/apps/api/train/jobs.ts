@@ -4,7 +4,7 @@ import { hostname } from 'node:os';
 import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { Watcher } from '../../../jobs/launcher/watcher.ts';
 import { guardJob, guardMonitoredJob } from '../../../jobs/guard/output-guard.ts';
-import { trainJob } from '../../../jobs/train.ts';
+import { trainJob } from '../../../jobs/train/train.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { exitCodeOf, toFault } from '../../../base/errors.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
@@ -128,7 +128,7 @@ export async function convert(from: string, to: string, ...extra: unknown[]): Pr
   checkExtraArguments('convert', extra);
   const job = { command: 'convert', from, to } as const;
   await guardJob(job);
-  const { convertJob } = await import('../../../jobs/convert.ts');
+  const { convertJob } = await import('../../../jobs/apply/convert.ts');
   await runOnSharedHost('predict', { threads: 1 }, undefined, (host, { signal }) => {
     const hooks = { signal, onEvent: () => undefined, makeHost: () => host };
     return convertJob(job, hooks);

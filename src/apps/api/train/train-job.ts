@@ -8,8 +8,8 @@ import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
 import { defaultSendOptions } from '../../../engine/runtime/plan.ts';
 import { isDataTable } from '../tables/data-table.ts';
 import { formats } from '../../../data/probe/shapes.ts';
-import { shouldStandardize } from '../../../jobs/data-defaults.ts';
-import { parseDelimiter, parseEncoding } from '../../../jobs/file-options.ts';
+import { shouldStandardize } from '../../../jobs/adapt/data-defaults.ts';
+import { parseDelimiter, parseEncoding } from '../../../jobs/read/file-options.ts';
 import type { InputOptions, TrainJob } from '../../../jobs/job.ts';
 import {
   createSearchSpec,
@@ -17,7 +17,7 @@ import {
   type SearchSpec,
 } from '../../../jobs/search/spec.ts';
 import { catalogue } from '../../../models/catalogue.ts';
-import { checkOptions } from '../../../models/core/check-option.ts';
+import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
   listDefaults,
   camelCase,
@@ -28,9 +28,9 @@ import {
   text,
   type ModelOptions,
   type OptionSpec,
-} from '../../../models/core/options.ts';
-import { toMetricKey } from '../../../models/core/metrics.ts';
-import { runTable } from '../../../models/core/run-options.ts';
+} from '../../../models/core/options/options.ts';
+import { toMetricKey } from '../../../models/core/options/metrics.ts';
+import { runTable } from '../../../models/core/options/run-options.ts';
 import { searchMethods } from '../../../models/search/space.ts';
 import { listGivenOptions } from '../estimators/estimator.ts';
 import { toOptionValues } from '../options/option-values.ts';
@@ -182,7 +182,7 @@ async function createSearch({
   }
   const builtIn = catalogue.find((candidate) => candidate.name === name);
   const model =
-    builtIn ?? (await (await import('../../../jobs/user-program.ts')).loadUserModel(name));
+    builtIn ?? (await (await import('../../../jobs/custom/user-program.ts')).loadUserModel(name));
   return createSearchSpec(model, {
     space: normalizeSpace(builtIn?.options ?? [], upgradeOptions(name, space)),
     method,

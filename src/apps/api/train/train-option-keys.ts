@@ -2,7 +2,7 @@
 import { renamedTrainOptions, upgradeKeys } from '../../../base/compat/flags.ts';
 import { renamedRunOptions } from '../../../base/compat/options.ts';
 import { catalogue } from '../../../models/catalogue.ts';
-import { toMetricKey } from '../../../models/core/metrics.ts';
+import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { isKnownMetric } from '../../../models/metrics/compare.ts';
 import type { SearchRange } from '../../../models/search/space.ts';
 import { tableOptionKeys } from '../estimators/estimator.ts';

@@ -2,7 +2,7 @@
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
 import type { InputOptions } from '../../../jobs/job.ts';
-import type { ModelOptions } from '../../../models/core/options.ts';
+import type { ModelOptions } from '../../../models/core/options/options.ts';
 import type { SearchMethod, SearchRange } from '../../../models/search/space.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import type { JobEvent } from '../results.ts';

@@ -10,7 +10,7 @@ import {
   upgradeValue,
 } from '../../../base/compat/options.ts';
 import { SystemError } from '../../../base/errors.ts';
-import { kebabCase } from '../../../models/core/options.ts';
+import { kebabCase } from '../../../models/core/options/options.ts';
 import { isOption, type CommandOption } from './option.ts';
 
 export type AliasScope = {

@@ -1,7 +1,7 @@
 // A command as a value, from which parsing, help, docs/reference and execution are derived. commands.ts lists them.
 import { quoteForShell } from '../../../base/format.ts';
 import type { Job } from '../../../jobs/job.ts';
-import { formatFlagList } from '../../../models/core/unused.ts';
+import { formatFlagList } from '../../../models/core/options/unused.ts';
 import type { Environment } from '../environment.ts';
 import { toOptionList, resolveValues } from './option.ts';
 import type { CommandOption, Flags, OptionGroup, Options, OptionValues } from './option.ts';

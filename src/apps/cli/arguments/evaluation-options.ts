@@ -1,7 +1,7 @@
 // Training options that control evaluation: held-out rows and misclassification costs.
 import type { TrainJob } from '../../../jobs/job.ts';
 import type { Costs } from '../../../models/metrics/operating-point.ts';
-import { integer, number, text } from '../../../models/core/options.ts';
+import { integer, number, text } from '../../../models/core/options/options.ts';
 import { repeatable, type Flags, type OptionValues } from './option.ts';
 import { optionalGroup, matchPercent, usageError } from './values.ts';
 

@@ -1,5 +1,5 @@
 // perpetuum explain: shows which columns drive the predictions of a saved model.
-import { integer, text } from '../../../models/core/options.ts';
+import { integer, text } from '../../../models/core/options/options.ts';
 import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
 import {
   warnOfUnusedInput,

@@ -10,7 +10,7 @@ import {
   wrapText,
 } from '../results/text-layout.ts';
 import type { Definition } from '../results/text-layout.ts';
-import { describeRange } from '../../../models/core/check-option.ts';
+import { describeRange } from '../../../models/core/options/check-option.ts';
 import type { Command, HelpTopic } from './command.ts';
 import { commands, listOptionGroups } from './commands.ts';
 import { errorMeanings } from './error-meanings.ts';

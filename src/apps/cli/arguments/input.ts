@@ -3,7 +3,7 @@ import { parseByteSize } from '../../../base/byte-sizes.ts';
 import { limits } from '../../../base/limits.ts';
 import { defaultThreads, estimateOverheadBytes } from '../../../base/threads.ts';
 import { formats } from '../../../data/probe/shapes.ts';
-import { parseDelimiter, parseEncoding } from '../../../jobs/file-options.ts';
+import { parseDelimiter, parseEncoding } from '../../../jobs/read/file-options.ts';
 import type { InputOptions } from '../../../jobs/job.ts';
 import {
   dataDependent,
@@ -12,7 +12,7 @@ import {
   number,
   orShare,
   text,
-} from '../../../models/core/options.ts';
+} from '../../../models/core/options/options.ts';
 import { listNoEffectWarnings } from './command.ts';
 import {
   toggle,

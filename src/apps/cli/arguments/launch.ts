@@ -1,6 +1,6 @@
 // perpetuum launch: its own options, then `--`, then the command for all hosts.
 import { limits } from '../../../base/limits.ts';
-import { integer, text } from '../../../models/core/options.ts';
+import { integer, text } from '../../../models/core/options/options.ts';
 import { secondsToMs } from './command.ts';
 import { checkDistributable, parseJoinOptions } from './joining.ts';
 import { switchFlag, type OptionValues } from './option.ts';

@@ -1,5 +1,5 @@
 // Commands for a first look: the models, this machine, and a training on the package's own data.
-import { text } from '../../../models/core/options.ts';
+import { text } from '../../../models/core/options/options.ts';
 import { defineCommand, requireNoArguments, createStandaloneRequest } from './command.ts';
 import { trainOptions } from './train-options.ts';
 

@@ -1,6 +1,6 @@
 // Reads the options of a built-in model (from its option table) or of a user's program.
 import { assert } from '../../../base/assert.ts';
-import type { ModelOptions, OptionSpec } from '../../../models/core/options.ts';
+import type { ModelOptions, OptionSpec } from '../../../models/core/options/options.ts';
 import type { Flags } from './option.ts';
 import type { ModelInfo } from './request.ts';
 import { usageError } from './values.ts';

@@ -6,7 +6,7 @@ import {
   kebabCase,
   type Option,
   type OptionSpec,
-} from '../../../models/core/options.ts';
+} from '../../../models/core/options/options.ts';
 
 export type CommandOption = Omit<OptionSpec, 'type'> & {
   /** switch: no value and no --no- form; the others are as in OptionSpec. */

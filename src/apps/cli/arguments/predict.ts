@@ -1,7 +1,7 @@
 // perpetuum predict and perpetuum evaluate: apply a saved model to rows.
 import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
-import { dataDependent, choice, text } from '../../../models/core/options.ts';
-import { formatFlagList } from '../../../models/core/unused.ts';
+import { dataDependent, choice, text } from '../../../models/core/options/options.ts';
+import { formatFlagList } from '../../../models/core/options/unused.ts';
 import {
   defineCommand,
   listNoEffectWarnings,

@@ -1,5 +1,5 @@
 // perpetuum profile: times kernels in isolation, or profiles the training command after `--`.
-import { text } from '../../../models/core/options.ts';
+import { text } from '../../../models/core/options/options.ts';
 import {
   createStandaloneRequest,
   parseJsonFlags,

@@ -1,7 +1,7 @@
 // perpetuum recommend: the top items for a user, or the items most similar to an item.
 import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
 import { limits } from '../../../base/limits.ts';
-import { choice, dataDependent, integer, text } from '../../../models/core/options.ts';
+import { choice, dataDependent, integer, text } from '../../../models/core/options/options.ts';
 import {
   defineCommand,
   listNoEffectWarnings,

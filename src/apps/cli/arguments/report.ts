@@ -1,7 +1,7 @@
 // perpetuum report: measures the claims of the papers on this machine, and writes a page of figures.
 import { limits } from '../../../base/limits.ts';
 import { figureNames, type FigureName } from '../../../tools/report/figure.ts';
-import { text } from '../../../models/core/options.ts';
+import { text } from '../../../models/core/options/options.ts';
 import {
   defineCommand,
   secondsToMs,

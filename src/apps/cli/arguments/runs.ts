@@ -1,5 +1,5 @@
 // Commands that inspect trainings: status and why read this machine's list of runs; view, diff and rerun read logs.
-import { text } from '../../../models/core/options.ts';
+import { text } from '../../../models/core/options/options.ts';
 import {
   defineCommand,
   secondsToMs,

@@ -19,8 +19,8 @@ import {
   kebabCase,
   text,
   type OptionSpec,
-} from '../../../models/core/options.ts';
-import { toMetricKey } from '../../../models/core/metrics.ts';
+} from '../../../models/core/options/options.ts';
+import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { defaultTrials, searchMethods } from '../../../models/search/space.ts';
 import { pickExplicit, repeatable, type Flags } from './option.ts';
 import type { ModelInfo } from './request.ts';

@@ -1,7 +1,7 @@
 // perpetuum simulate: its own options, then `--`, then the training command for the simulated hosts. perpetuum replay
 // repeats a recorded run in the same way.
 import { limits } from '../../../base/limits.ts';
-import { integer, number, text } from '../../../models/core/options.ts';
+import { integer, number, text } from '../../../models/core/options/options.ts';
 import { parseNetworkFaults, parsePushMs } from '../../../engine/simulator/options.ts';
 import {
   createPolicy,

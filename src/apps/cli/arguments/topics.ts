@@ -1,5 +1,5 @@
 // perpetuum topics: the topics of a saved model.
-import { choice, integer, text } from '../../../models/core/options.ts';
+import { choice, integer, text } from '../../../models/core/options/options.ts';
 import { defineCommand, listNoEffectWarnings, createJobRequest } from './command.ts';
 import {
   warnOfUnusedInput,

@@ -1,7 +1,7 @@
 // The options of a training, grouped by topic. Other commands share some of them.
 import { limits } from '../../../base/limits.ts';
-import { choice, integer, number, text } from '../../../models/core/options.ts';
-import { runTable } from '../../../models/core/run-options.ts';
+import { choice, integer, number, text } from '../../../models/core/options/options.ts';
+import { runTable } from '../../../models/core/options/run-options.ts';
 import { evaluationOptions } from './evaluation-options.ts';
 import { searchOptions } from './search-options.ts';
 import { toggle, switchFlag, toOptionList, repeatable, type OptionGroup } from './option.ts';

@@ -1,15 +1,15 @@
 // perpetuum train. Its options depend on MODEL, but options may come before MODEL. So a first pass finds MODEL, using
 // the options of all models. A second pass parses the line with that model's options.
-import { kebabCase } from '../../../models/core/options.ts';
+import { kebabCase } from '../../../models/core/options/options.ts';
 import { assert } from '../../../base/assert.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import { parseSeconds } from '../../../base/seconds.ts';
 import { didYouMean } from '../../../base/suggest.ts';
-import { shouldStandardize } from '../../../jobs/data-defaults.ts';
+import { shouldStandardize } from '../../../jobs/adapt/data-defaults.ts';
 import type { TrainJob } from '../../../jobs/job.ts';
 import { listSearchedValues, type SearchSpec } from '../../../jobs/search/spec.ts';
-import { readingOptions, runSettings } from '../../../models/core/unused.ts';
+import { readingOptions, runSettings } from '../../../models/core/options/unused.ts';
 import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
 import { releasedFlags, standardizeFlags } from './aliases.ts';
 import { createJobRequest, type Command } from './command.ts';

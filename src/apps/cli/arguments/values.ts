@@ -2,8 +2,12 @@
 // ERR_CONFIG; its first line names option, rule and value, its second line the remedy.
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
-import { resolveWord, isInRange, describeRange } from '../../../models/core/check-option.ts';
-import { suggestOption } from '../../../models/core/suggest-option.ts';
+import {
+  resolveWord,
+  isInRange,
+  describeRange,
+} from '../../../models/core/options/check-option.ts';
+import { suggestOption } from '../../../models/core/options/suggest-option.ts';
 import { listAliasSpellings, resolveAlias, standardizeFlags, type AliasScope } from './aliases.ts';
 import { isOption, unsupportedOptions, type CommandOption, type Flags } from './option.ts';
 

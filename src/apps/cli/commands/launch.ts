@@ -9,7 +9,7 @@ import { defaultThreads } from '../../../base/threads.ts';
 import { limits } from '../../../base/limits.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import { isAddress } from '../../../base/files/address.ts';
-import { listJobPaths } from '../../../jobs/job-files.ts';
+import { listJobPaths } from '../../../jobs/read/job-files.ts';
 import { parseHostFile, parseHostList } from '../../../jobs/launcher/hosts.ts';
 import { launch } from '../../../jobs/launcher/launch.ts';
 import {

@@ -5,8 +5,12 @@ import { join } from 'node:path';
 import { openAny } from '../../../models/anywhere/all-models.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { writeFileAtomic } from '../../../base/files/atomic-file.ts';
-import { requireSingleTarget } from '../../../models/core/targets.ts';
-import { canHavePage, containsTrainingRows, renderModelPage } from '../../../jobs/model-page.ts';
+import { requireSingleTarget } from '../../../models/core/save/targets.ts';
+import {
+  canHavePage,
+  containsTrainingRows,
+  renderModelPage,
+} from '../../../jobs/apply/model-page.ts';
 import { guardOutputs } from '../../../jobs/guard/output-guard.ts';
 import { cardName, weightsName } from '../../../models/store/model-folder.ts';
 import { parseCard, type ModelCard } from '../../../models/store/card.ts';

@@ -15,7 +15,7 @@ async function runForOutput(args: readonly string[]): Promise<string> {
   const line = [...args, '--json', '--quiet'];
   const request = parseCommandLine(line, await listAvailableModels(line, catalogue));
   assert(request.kind === 'job', 'runs of the report are jobs');
-  const { createInlineHost: makeHost } = await import('../../../jobs/inline-host.ts');
+  const { createInlineHost: makeHost } = await import('../../../jobs/host/inline-host.ts');
   const job: Job = request.job.command === 'train' ? { ...request.job, threads: 1 } : request.job;
   let text = '';
   const screen: Screen = {

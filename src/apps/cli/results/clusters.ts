@@ -3,7 +3,7 @@
 //             0      1      2      all          cluster  rows   age  visits  distinctive features
 //   rows     60     41     49      150          0          45  24.6   19.8*  visits, age
 //   age    45.0   24.6*  65.0*    46.0
-import type { CentreCell, Cluster } from '../../../models/core/listings.ts';
+import type { CentreCell, Cluster } from '../../../models/core/predict/listings.ts';
 import { formatTable, textWidth } from '../../../base/format.ts';
 import { printable } from '../../../base/printable.ts';
 import { truncate, wrapText } from './text-layout.ts';

@@ -3,7 +3,7 @@
 //   component     share  cumulative  top loadings
 //           0     43.1%       43.1%  income 0.71, age 0.52, city=Paris −0.3
 import { printable } from '../../../base/printable.ts';
-import type { Factor } from '../../../models/core/listings.ts';
+import type { Factor } from '../../../models/core/predict/listings.ts';
 import { formatFittedTable } from './text-layout.ts';
 
 const columnsShown = 5;

@@ -1,6 +1,6 @@
 // Prints some rows of predictions, and how to get the others.
 import { printable } from '../../../base/printable.ts';
-import type { Preview } from '../../../jobs/preview.ts';
+import type { Preview } from '../../../jobs/predict/preview.ts';
 import { formatRowCount } from '../../../models/metrics/format.ts';
 import { formatFittedTable, wrapText } from './text-layout.ts';
 

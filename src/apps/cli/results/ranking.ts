@@ -1,6 +1,6 @@
 // Prints the ranking metrics of recommendations, with the most popular items as a baseline.
 import { formatNumber, formatPercent, formatTable } from '../../../base/format.ts';
-import type { Metrics } from '../../../models/core/options.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
 
 const measures = ['Precision', 'Recall', 'Ndcg'] as const;
 const modelMetricName = (measure: string) => measure.toLowerCase();

@@ -31,7 +31,7 @@ import {
   describeRmse,
   describeUnknownClasses,
 } from '../../../models/metrics/format.ts';
-import type { TargetEvaluation } from '../../../models/core/evaluate.ts';
+import type { TargetEvaluation } from '../../../models/core/evaluate/evaluate.ts';
 import { wrapText } from './text-layout.ts';
 
 /** Confusion matrix: actual classes by predicted ones, with shorter headers if needed. Undefined if it is too wide. */

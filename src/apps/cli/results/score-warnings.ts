@@ -8,7 +8,7 @@ import type {
   Report,
 } from '../../../models/metrics/report.ts';
 import { formatCount, formatRowCount, formatScoreLine } from '../../../models/metrics/format.ts';
-import type { HoldoutEvaluation } from '../../../jobs/holdout-types.ts';
+import type { HoldoutEvaluation } from '../../../jobs/evaluate/holdout-types.ts';
 
 export type ScoreWarning = {
   /** Whole sentences. */

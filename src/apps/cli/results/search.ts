@@ -1,7 +1,7 @@
 // The result of a hyperparameter search: the best candidates, and the options that train the winner again.
 import { formatMetric, formatTable } from '../../../base/format.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
-import { formatOptionFlags } from '../../../models/core/options.ts';
+import { formatOptionFlags } from '../../../models/core/options/options.ts';
 import { signedScore } from '../../../models/metrics/compare.ts';
 import { metricName } from '../../../models/metrics/progress.ts';
 

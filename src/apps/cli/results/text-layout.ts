@@ -1,6 +1,6 @@
 // Tables and paragraphs for terminals, measured in visible letters instead of bytes.
 import { metricLabel, formatMetric, formatTable, textWidth } from '../../../base/format.ts';
-import type { Metrics } from '../../../models/core/options.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
 
 /** Longest line: longer ones are hard to read. */
 export const widthMax = 100;

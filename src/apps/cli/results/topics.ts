@@ -1,5 +1,9 @@
 // Prints the topics of a model: a table of all, or one with its words, similar topics and documents.
-import type { TopicDetail, TopicsSummary, TopicsListing } from '../../../models/core/listings.ts';
+import type {
+  TopicDetail,
+  TopicsSummary,
+  TopicsListing,
+} from '../../../models/core/predict/listings.ts';
 import { formatNumber, formatPercent, formatTable } from '../../../base/format.ts';
 import { formatTopicTable } from '../../../models/topics/shared/report/table.ts';
 

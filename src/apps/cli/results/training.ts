@@ -12,8 +12,8 @@ import { limits } from '../../../base/limits.ts';
 import { printable } from '../../../base/printable.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import type { InputOptions, TrainDone, TrainJob } from '../../../jobs/job.ts';
-import type { DataSummary } from '../../../jobs/data-summary.ts';
-import type { StallReason } from '../../../models/core/options.ts';
+import type { DataSummary } from '../../../jobs/read/data-summary.ts';
+import type { StallReason } from '../../../models/core/options/options.ts';
 import { isConvergenceMetric, stepInfoNames } from '../../../tools/dashboard/reading/progress.ts';
 import { metricName, formatStepCount } from '../../../models/metrics/progress.ts';
 import { wrapText, type OutputStyle, formatPairs, metricRows } from './text-layout.ts';
@@ -31,7 +31,7 @@ import { formatClusters } from './clusters.ts';
 import { formatFactors } from './factors.ts';
 import { formatTimeShares } from './scaling.ts';
 import { formatTopics } from './topics.ts';
-import type { HoldoutEvaluation } from '../../../jobs/holdout-types.ts';
+import type { HoldoutEvaluation } from '../../../jobs/evaluate/holdout-types.ts';
 
 /** `37 rounds`, in the unit of the model that was trained. */
 const formatSteps = ({ model, bestModel, passes }: TrainDone) =>

@@ -9,12 +9,16 @@ import {
   isAtBaseline,
   type ScoreWarning,
 } from '../../cli/results/score-warnings.ts';
-import { explainTrained } from '../../../jobs/explain.ts';
-import { inspectJob } from '../../../jobs/inspect.ts';
+import { explainTrained } from '../../../jobs/apply/explain.ts';
+import { inspectJob } from '../../../jobs/read/inspect.ts';
 import type { InputOptions, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
-import { canHavePage, containsTrainingRows, renderModelPage } from '../../../jobs/model-page.ts';
-import { createTrainingMetadata } from '../../../jobs/model-saver.ts';
-import { trainJob } from '../../../jobs/train.ts';
+import {
+  canHavePage,
+  containsTrainingRows,
+  renderModelPage,
+} from '../../../jobs/apply/model-page.ts';
+import { createTrainingMetadata } from '../../../jobs/save/model-saver.ts';
+import { trainJob } from '../../../jobs/train/train.ts';
 import type { Report } from '../../../models/metrics/report.ts';
 import {
   describePrecisionRecall,

@@ -7,7 +7,7 @@ import { onTable } from './files.ts';
 import { findTable } from './predictions.ts';
 import { readLines, type TableFile } from './read-table.ts';
 import { showPredictions } from './view.ts';
-import { countOffsetDigits } from '../../core/label-offset.ts';
+import { countOffsetDigits } from '../../core/prepare/label-offset.ts';
 
 /** Data that the command has written into the page. */
 export type PageData = {

@@ -10,7 +10,7 @@ import { defineProgram, type PushContext } from '../../../engine/program/program
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import type { Session } from '../model.ts';
 import { localSamples, storageCode, unpackBytes } from './rows.ts';
-import { countEntries, run, viewBufferF64 } from '../run.ts';
+import { countEntries, run, viewBufferF64 } from '../train/run.ts';
 
 export type FeatureCounts = {
   /** Address of an i32 for each feature. */

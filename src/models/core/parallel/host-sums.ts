@@ -5,7 +5,7 @@ import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import { defineProgram } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import type { Session } from '../model.ts';
-import { run } from '../run.ts';
+import { run } from '../train/run.ts';
 
 /** `length` f64 cells at address `at`, which may differ from host to host. */
 type Vector = { readonly at: number; readonly length: number };

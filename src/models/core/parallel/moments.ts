@@ -11,11 +11,11 @@ import {
   type RowReader,
 } from '../../../engine/dataset/rows/blocks.ts';
 import { defineProgram, type PartitionWork } from '../../../engine/program/program.ts';
-import { tensorAddress } from '../warm-start-checks.ts';
+import { tensorAddress } from '../warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../model.ts';
-import { estimateBufferBytes, type SizeEstimate } from '../size-estimate.ts';
-import { viewBufferF64, runLocal } from '../run.ts';
-import { withFittingThreads } from '../fit-threads.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../train/size-estimate.ts';
+import { viewBufferF64, runLocal } from '../train/run.ts';
+import { withFittingThreads } from '../train/fit-threads.ts';
 import { partitionRows, storageCode, unpackBytes, weightsAddress } from './rows.ts';
 import { call } from './call.ts';
 import { sumOverHosts } from './host-sums.ts';

@@ -9,9 +9,9 @@ import {
 } from '../../../base/world.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { LooseModel, Session } from '../model.ts';
-import type { ModelOptions } from '../options.ts';
-import { countEntries } from '../run.ts';
-import type { SizeEstimate } from '../size-estimate.ts';
+import type { ModelOptions } from '../options/options.ts';
+import { countEntries } from '../train/run.ts';
+import type { SizeEstimate } from '../train/size-estimate.ts';
 
 /** The largest power of 2 up to `count`, but at least `min`. */
 export const roundPartitions = (count: number, min: number): number =>

@@ -4,7 +4,7 @@
 //
 // Costs come from sizes, never from measured times, so that all hosts and all runs decide alike.
 import type { Corpus, Dataset, Samples } from '../../../engine/dataset/dataset.ts';
-import { countEntries } from '../run.ts';
+import { countEntries } from '../train/run.ts';
 
 export type StepCost = {
   /** Steps of a typical training. */

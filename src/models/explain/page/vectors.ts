@@ -1,6 +1,6 @@
 // Cards for cluster centres and for the vectors of factor models. A card shows a bar for each column. A vector of
 // pixels is shown as an enlarged image instead, because the names of pixels would say nothing.
-import type { Cluster, Factor } from '../../core/listings.ts';
+import type { Cluster, Factor } from '../../core/predict/listings.ts';
 import { escapeHtml } from '../../../base/page/escape-html.ts';
 import { formatCount } from '../../metrics/format.ts';
 import { renderBar, percent, type Scale } from './shapes.ts';

@@ -6,12 +6,12 @@
 // every pass, or after batches (Mairal et al. 2010). New rows get their codes by the same lasso, by orthogonal
 // matching pursuit or by a threshold.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import { chooseRowPartitions } from '../../core/parallel/single-host.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { estimateBufferBytes } from '../../core/size-estimate.ts';
+import { estimateBufferBytes } from '../../core/train/size-estimate.ts';
 import {
   withWords,
   choice,
@@ -20,16 +20,16 @@ import {
   improvementTolerance,
   number,
   type OptionValues,
-} from '../../core/options.ts';
+} from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
-import { bufferAddress, countEntries, resolveLimits } from '../../core/run.ts';
+import { bufferAddress, countEntries, resolveLimits } from '../../core/train/run.ts';
 import { checkConvergence } from '../factorize/convergence.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
 import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/moments.ts';
-import { lockStepUnusedOptions } from '../../core/unused.ts';
-import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { lockStepUnusedOptions } from '../../core/options/unused.ts';
+import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 50, tolerance: 1e-3 };

@@ -6,7 +6,7 @@
 import { throwConfigError } from '../../../base/errors.ts';
 import { singleHostWorld } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import {
@@ -16,7 +16,7 @@ import {
   type Metrics,
   number,
   text,
-} from '../../core/options.ts';
+} from '../../core/options/options.ts';
 import {
   bufferAddress,
   viewBufferF64,
@@ -24,20 +24,20 @@ import {
   resolveLimits,
   run,
   runLocal,
-} from '../../core/run.ts';
+} from '../../core/train/run.ts';
 import { allocateDenseRows } from '../../explain/sample.ts';
 import { columnScales, computeMeanAndStdDev } from '../../core/parallel/moments.ts';
 import { computeNearestAccuracy } from '../../neighbours/search.ts';
-import { pickSampleRows } from '../../core/row-sample.ts';
-import { takeSamples } from '../../core/subset.ts';
+import { pickSampleRows } from '../../core/holdout/row-sample.ts';
+import { takeSamples } from '../../core/holdout/subset.ts';
 import { project } from '../project.ts';
 import { resolveDirectionCount } from '../pca/directions.ts';
 import { lanczosProgram } from '../pca/lanczos/program.ts';
 import { drawPairs, readPairs } from './pairs.ts';
 import { findPreconditioner, scaleColumns } from './precondition.ts';
 import { dmlProgram } from './program.ts';
-import { lockStepUnusedOptions } from '../../core/unused.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { lockStepUnusedOptions } from '../../core/options/unused.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 import { minPartitions } from '../../../base/world.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };

@@ -2,7 +2,7 @@
 // sums, which is off by a share of the largest column. If that hides the smaller columns, a pass seems to gain nothing
 // long before they are fitted.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session } from '../../core/model.ts';
 import { computeMoments } from '../../core/parallel/moments.ts';
 import type { factorize } from './codes.ts';

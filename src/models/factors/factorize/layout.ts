@@ -1,7 +1,7 @@
 // Sizes, sums and limits of a factorization, shared by its passes, its schedule and the models.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { descentWorkBytes, scaleWorkBytes } from '../../core/work-sizes.ts';
+import { descentWorkBytes, scaleWorkBytes } from '../../core/train/work-sizes.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import { paddedWidth } from '../products.ts';
 

@@ -1,8 +1,8 @@
 // Prepares the saved vectors of a warm start for a batch that has new columns, or lacks some.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { findAbsentColumns } from '../../core/keep-absent.ts';
+import { findAbsentColumns } from '../../core/warm-start/keep-absent.ts';
 import type { Session } from '../../core/model.ts';
-import { storeFloats } from '../../core/row-columns.ts';
+import { storeFloats } from '../../core/prepare/row-columns.ts';
 import type { FactorizeOptions } from './layout.ts';
 
 export async function prepareWarmStart(

@@ -7,7 +7,7 @@ import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
-import { findTensor, viewFloats } from '../../core/axes.ts';
+import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { localSamples } from '../../core/parallel/rows.ts';
 import { tensorSize } from '../../store/tensors.ts';

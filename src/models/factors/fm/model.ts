@@ -4,14 +4,14 @@
 // features learn only interactions that stand out from it. The second keeps rare features from memorizing their rows.
 // In predictions, the interactions clip outliers beyond the range of the training rows: a product of two would be
 // extrapolated quadratically.
-import type { Axes } from '../../core/axes.ts';
+import type { Axes } from '../../core/warm-start/axes.ts';
 import { defineModel } from '../../core/define.ts';
-import { labellingForTask } from '../../core/labels.ts';
+import { labellingForTask } from '../../core/prepare/labels.ts';
 import type { TrainedModel } from '../../core/model.ts';
-import { countEntries } from '../../core/run.ts';
-import { weightsInMemory } from '../../core/sample-weights.ts';
-import type { SizeEstimate } from '../../core/size-estimate.ts';
-import { throwWarmStartError } from '../../core/warm-start-checks.ts';
+import { countEntries } from '../../core/train/run.ts';
+import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
+import type { SizeEstimate } from '../../core/train/size-estimate.ts';
+import { throwWarmStartError } from '../../core/warm-start/warm-start-checks.ts';
 import { estimateStandardizeBytes } from '../../linear/shared/scaled-rows.ts';
 import { fetchRows } from './fetch-rows.ts';
 import { factorRule } from './layout.ts';

@@ -1,9 +1,9 @@
 // The options of fm, and the defaults that follow from the size of the data.
-import { classWeightOption } from '../../core/class-weights.ts';
+import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { chooseWorkersForShortSteps } from '../../../base/threads.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { validationOption } from '../../core/holdout.ts';
+import { validationOption } from '../../core/holdout/holdout.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import {
   choice,
@@ -12,9 +12,9 @@ import {
   integer,
   number,
   type OptionValues,
-} from '../../core/options.ts';
-import { countEntries } from '../../core/run.ts';
-import { weightsOption } from '../../core/sample-weights.ts';
+} from '../../core/options/options.ts';
+import { countEntries } from '../../core/train/run.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countOutputs } from './stored.ts';
 
 export const defaultPasses = 30;

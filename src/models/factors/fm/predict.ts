@@ -8,7 +8,7 @@ import {
   type Context,
   type PartitionWork,
 } from '../../../engine/program/program.ts';
-import { findTensor, viewFloats } from '../../core/axes.ts';
+import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import {
   countLocalRows,
@@ -16,12 +16,16 @@ import {
   storageCode,
   unpackBytes,
 } from '../../core/parallel/rows.ts';
-import type { Predictions } from '../../core/predictions.ts';
-import { countEntries, runLocal, sumsBytes, viewBufferF64 } from '../../core/run.ts';
-import { predictFromScores, readClassPredictions, scoringBuffers } from '../../core/scoring.ts';
+import type { Predictions } from '../../core/predict/predictions.ts';
+import { countEntries, runLocal, sumsBytes, viewBufferF64 } from '../../core/train/run.ts';
+import {
+  predictFromScores,
+  readClassPredictions,
+  scoringBuffers,
+} from '../../core/evaluate/scoring.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
-import { linkCode } from '../../core/link-functions.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
+import { linkCode } from '../../core/predict/link-functions.ts';
 import { fetchRows } from './fetch-rows.ts';
 import { countOutputs, listCentredColumns, type FmFacts } from './stored.ts';
 

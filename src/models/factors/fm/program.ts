@@ -4,7 +4,7 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { createReusableBuffer, type BufferAllocator } from '../../../engine/memory/arena.ts';
 import type { Context, Reads } from '../../../engine/program/program.ts';
-import { encodeHoldout, type Holdout } from '../../core/inner-splits.ts';
+import { encodeHoldout, type Holdout } from '../../core/holdout/inner-splits.ts';
 import type { CsrBlock } from '../../custom/csr-blocks.ts';
 import { defineSamples, type CustomProgram, type LearningContext } from '../../custom/define.ts';
 import type { Sums } from '../../custom/sums.ts';

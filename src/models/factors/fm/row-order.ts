@@ -5,7 +5,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
 import { sumOverHosts } from '../../core/parallel/host-sums.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 
 const blocks = 256;
 

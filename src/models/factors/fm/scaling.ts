@@ -4,17 +4,17 @@ import { collective } from '../../../base/collective.ts';
 import { sumBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
-import { findTensor, viewFloats } from '../../core/axes.ts';
-import { countClassRows } from '../../core/label-values.ts';
+import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
+import { countClassRows } from '../../core/prepare/label-values.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import {
   computeMoments,
   hasUniformScale,
   listMeasuredColumns,
 } from '../../core/parallel/moments.ts';
-import { readLabels } from '../../core/read-labels.ts';
-import { storeFloats } from '../../core/row-columns.ts';
-import { countWeights, weightOf } from '../../core/sample-weights.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
+import { storeFloats } from '../../core/prepare/row-columns.ts';
+import { countWeights, weightOf } from '../../core/prepare/sample-weights.ts';
 import { withScaledRows } from '../../linear/shared/scaled-rows.ts';
 import { countFeatures, type FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import type { FmRequest } from './options.ts';

@@ -2,13 +2,13 @@
 // model is then trained on all rows. So early stopping needs no copy of the best table.
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { findTensor } from '../../core/axes.ts';
-import type { FitResult } from '../../core/fit-result.ts';
-import { planHoldout } from '../../core/inner-splits.ts';
-import { requireClasses, resolveTask } from '../../core/labels.ts';
+import { findTensor } from '../../core/warm-start/axes.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
+import { planHoldout } from '../../core/holdout/inner-splits.ts';
+import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { countEntries, hasEndedEarly, run } from '../../core/run.ts';
-import { weightOf } from '../../core/sample-weights.ts';
+import { countEntries, hasEndedEarly, run } from '../../core/train/run.ts';
+import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
 import { createTableReader } from '../../custom/trained-tables.ts';
 import { tensorSize } from '../../store/tensors.ts';

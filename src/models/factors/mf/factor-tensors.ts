@@ -6,7 +6,7 @@ import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { openPieces } from '../../../engine/memory/pieces.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { bufferAddress } from '../../core/run.ts';
+import { bufferAddress } from '../../core/train/run.ts';
 import { choiceRowBytes, choiceRank } from './choice-sizes.ts';
 import { mfShape, readResult, type Side } from './layout.ts';
 import type { resolveSolverConfig } from './options.ts';

@@ -7,7 +7,7 @@ import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { sumOverHosts } from '../../core/parallel/host-sums.ts';
-import { storeFloats } from '../../core/row-columns.ts';
+import { storeFloats } from '../../core/prepare/row-columns.ts';
 import { loadTensor } from './initial-rows.ts';
 import { sides, type Side } from './layout.ts';
 import { getMfFacts, getFitSettings } from './packed.ts';

@@ -3,7 +3,7 @@
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { tensorBytes } from '../../store/tensors.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { mapIdsToModelRows } from '../../core/warm-start-checks.ts';
+import { mapIdsToModelRows } from '../../core/warm-start/warm-start-checks.ts';
 import { copyRows } from '#node/models/store/on-disk-rows';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import {

@@ -9,21 +9,27 @@
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import { sumBy } from '../../../base/lists.ts';
 import { fitRatingOffset } from '../../../data/preprocessing.ts';
-import { getLabelOffset } from '../../core/label-offset.ts';
+import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
-import { improvementTolerance, type Metrics } from '../../core/options.ts';
-import { shiftPredictions, type NumberPredictions } from '../../core/predictions.ts';
+import { improvementTolerance, type Metrics } from '../../core/options/options.ts';
+import { shiftPredictions, type NumberPredictions } from '../../core/predict/predictions.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, viewBufferF64, run, runLocal, sumPartitions } from '../../core/run.ts';
+import {
+  bufferAddress,
+  viewBufferF64,
+  run,
+  runLocal,
+  sumPartitions,
+} from '../../core/train/run.ts';
 import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
 import { choiceRank } from './choice-sizes.ts';
 import { packCounts, packRatedUsers } from './counts.ts';
 import { gatherFromShards } from './gather.ts';
 import { loadWarmStartRows } from './initial-rows.ts';
 import { chooseBlocks, readResult, type Side } from './layout.ts';
-import { checkShape } from '../../core/warm-start-checks.ts';
+import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import { createFactorTensors } from './factor-tensors.ts';
 import { chooseMfPartitions, estimateMfMemory, estimateMfDiskBytes } from './size-estimate.ts';
 import {
@@ -47,7 +53,7 @@ import {
 } from './packed.ts';
 import { mfPredict, findUsedRows } from './predict.ts';
 import { listDeclaredTensors } from '../../store/stored.ts';
-import { idTensors } from '../../core/metadata.ts';
+import { idTensors } from '../../core/save/metadata.ts';
 import { evaluateRanking } from './evaluate-ranking.ts';
 import { rankingTopK, rankCells, rankingMetrics } from './ranking.ts';
 import { findSimilarItems, listRatedUsers, recommend } from './recommend.ts';

@@ -9,12 +9,12 @@ import {
   integer,
   number,
   type OptionValues,
-} from '../../core/options.ts';
+} from '../../core/options/options.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import { maxBlocks, type MfOptions } from './layout.ts';
 import { getMfFacts } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
-import { lockStepOnly, type Unused } from '../../core/unused.ts';
+import { lockStepOnly, type Unused } from '../../core/options/unused.ts';
 
 export const defaultPasses = { sgd: 8, als: 10, ccd: 10 } as const;
 /** With few ratings sgd takes more passes, until there are `minUpdates` updates, but at most `maxSgdPasses` passes. */

@@ -1,6 +1,6 @@
 // The facts of a saved factorization, and its rows packed for prediction: consecutive, padded, and with the biases
 // stored inside the rows.
-import { getLabelOffset } from '../../core/label-offset.ts';
+import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 import { runToCompletion, type Steps } from '../../../base/steps.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { tensorSize } from '../../store/tensors.ts';

@@ -1,7 +1,7 @@
 // The recommendations for unknown users: the items that an average user is most likely to choose and to like.
 import type { ScoredItem, Session, TrainedModel } from '../../core/model.ts';
 import { call } from '../../core/parallel/call.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { getTensorReader } from '#node/models/store/on-disk-rows';
 import { tensorSize } from '../../store/tensors.ts';
 import { getMfFacts, rankingFactors, ratingFactors, type FactorSet } from './packed.ts';

@@ -14,7 +14,7 @@ import {
 } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import type { Session } from '../../core/model.ts';
-import { sumsBytes } from '../../core/run.ts';
+import { sumsBytes } from '../../core/train/run.ts';
 import { call } from '../../core/parallel/call.ts';
 import { getRatings, type Side } from './layout.ts';
 

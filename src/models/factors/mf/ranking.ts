@@ -9,7 +9,7 @@
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import type { Kernels } from '../../../engine/memory/signatures.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import type { Metrics } from '../../core/options.ts';
+import type { Metrics } from '../../core/options/options.ts';
 
 /** k: number of items that are recommended to each user. */
 export const rankingTopK = 10;

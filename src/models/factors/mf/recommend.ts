@@ -5,7 +5,7 @@ import { upTo } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange, runToCompletion, type Steps } from '../../../base/steps.ts';
 import { allocateFilled, allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type {
   SimilarItemsRequest,
   UserRating,

@@ -4,7 +4,7 @@
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { overAllocation } from '../../../engine/dataset/rows/buffer-pool.ts';
 import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
-import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { countBytes, mfShape, sides, countUsersOrItems, type MfOptions } from './layout.ts';
 import { resolveSolverConfig, type MfRequest } from './options.ts';

@@ -14,8 +14,8 @@ import {
 } from '../../../engine/program/program.ts';
 import type { ScoredItem, Session } from '../../core/model.ts';
 import { call } from '../../core/parallel/call.ts';
-import { bufferAddress, runLocal } from '../../core/run.ts';
-import { padToPanels, quantizedBytes, topUsersWorkBytes } from '../../core/work-sizes.ts';
+import { bufferAddress, runLocal } from '../../core/train/run.ts';
+import { padToPanels, quantizedBytes, topUsersWorkBytes } from '../../core/train/work-sizes.ts';
 import { predictRatings, type Scorer } from './predict.ts';
 
 export type ItemSearch = {

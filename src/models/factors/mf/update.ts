@@ -9,9 +9,9 @@
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { countRatings } from '../../../data/load/extend-ids.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { findTensor, viewFloats } from '../../core/axes.ts';
-import { mapIdsToModelRows, throwWarmStartError } from '../../core/warm-start-checks.ts';
-import { replicateTensors } from '../../core/exchange.ts';
+import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
+import { mapIdsToModelRows, throwWarmStartError } from '../../core/warm-start/warm-start-checks.ts';
+import { replicateTensors } from '../../core/save/exchange.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { packCounts, packRatedUsers, loadItemCounts, unpackRatedUsers } from './counts.ts';

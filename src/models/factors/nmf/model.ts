@@ -9,12 +9,12 @@
 // warm start begins with the model's parts.
 import { createPrng } from '../../../base/prng.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import { chooseFactorPartitions, estimatePartitions, resolvePartitions } from '../partitions.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { estimateBufferBytes } from '../../core/size-estimate.ts';
+import { estimateBufferBytes } from '../../core/train/size-estimate.ts';
 import {
   withWords,
   choice,
@@ -23,17 +23,23 @@ import {
   number,
   type Metrics,
   type OptionValues,
-} from '../../core/options.ts';
+} from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
-import { bufferAddress, viewBufferF64, countEntries, resolveLimits, run } from '../../core/run.ts';
+import {
+  bufferAddress,
+  viewBufferF64,
+  countEntries,
+  resolveLimits,
+  run,
+} from '../../core/train/run.ts';
 import { checkConvergence } from '../factorize/convergence.ts';
 import { lanczosBytes, lanczosProgram } from '../pca/lanczos/program.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
 import { factorizeRows } from '../factorize/program.ts';
 import { summarizeParts, computePartShares, listParts } from './parts.ts';
-import { lockStepUnusedOptions } from '../../core/unused.ts';
-import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { lockStepUnusedOptions } from '../../core/options/unused.ts';
+import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 500, tolerance: 1e-5 };

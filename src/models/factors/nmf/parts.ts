@@ -4,11 +4,11 @@ import type {
   TopicRow,
   TopicsSummary,
   TopicsListing,
-} from '../../core/listings.ts';
+} from '../../core/predict/listings.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { TrainedModel } from '../../core/model.ts';
 import { largestIndices } from '../../../base/floats.ts';
 

@@ -7,7 +7,7 @@
 // large only for a direction with a tiny share of the variance; Lanczos can then refine the result.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Setup } from '../../../engine/program/program.ts';
-import { covarianceCells, covarianceWorkBytes } from '../../core/work-sizes.ts';
+import { covarianceCells, covarianceWorkBytes } from '../../core/train/work-sizes.ts';
 import { f32, f64, i32 } from '../../core/solver/buffers.ts';
 import { Solver } from '../../core/solver/solver.ts';
 

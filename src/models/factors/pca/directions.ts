@@ -4,8 +4,8 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
-import { bufferAddress, run, viewBufferF64 } from '../../core/run.ts';
-import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
+import { bufferAddress, run, viewBufferF64 } from '../../core/train/run.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import {
   computeCovarianceVectors,
   covarianceProgram,

@@ -5,11 +5,11 @@
 // A row becomes z = Vᵀ y; with --whiten each component is divided by its standard deviation. A warm start begins with
 // the model's components.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { findTensor, viewFloats } from '../../core/axes.ts';
-import { checkShape, tensorAddress } from '../../core/warm-start-checks.ts';
+import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import { chooseFactorPartitions, estimatePartitions, resolvePartitions } from '../partitions.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import {
   standardizeFlag,
@@ -18,9 +18,9 @@ import {
   number,
   orShare,
   type OptionValues,
-} from '../../core/options.ts';
+} from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
-import { bufferAddress, convergenceFields, resolveLimits } from '../../core/run.ts';
+import { bufferAddress, convergenceFields, resolveLimits } from '../../core/train/run.ts';
 import {
   columnScales,
   momentBytes,
@@ -40,8 +40,8 @@ import {
   resolveDirectionCount,
 } from './directions.ts';
 import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './whiten.ts';
-import { lockStepUnusedOptions } from '../../core/unused.ts';
-import { weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { lockStepUnusedOptions } from '../../core/options/unused.ts';
+import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };

@@ -12,7 +12,7 @@ import { describeTensor, encodeOnnxFile } from './file.ts';
 import { createGraph, type Graph } from './graph.ts';
 import { describePrediction, writePrediction } from './prediction.ts';
 import { createMatrixInput } from './columns.ts';
-import { getLabelOffset } from '../../core/label-offset.ts';
+import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 
 export type NetTensor = { readonly shape: readonly number[]; readonly values: Float32Array };
 

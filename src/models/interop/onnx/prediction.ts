@@ -1,5 +1,5 @@
 // Writes the output of a regression model as ONNX.
-import { getLabelOffset } from '../../core/label-offset.ts';
+import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 import { describeTensor } from './file.ts';
 import { types, type Graph } from './graph.ts';
 

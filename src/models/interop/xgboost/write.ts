@@ -9,7 +9,7 @@ import type { TreesMetadata } from '../../trees/stored.ts';
 import { nextFloat } from '../foreign-trees.ts';
 import type { JsonModel, JsonTree } from './json.ts';
 import { f32Max } from '../../../base/floats.ts';
-import { getLabelOffset } from '../../core/label-offset.ts';
+import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 
 type Metadata = TreesMetadata &
   WithOffsets & {

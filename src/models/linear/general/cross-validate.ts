@@ -2,13 +2,13 @@
 // mean loss on the held-out rows.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { computeRowLoss, type RegressionLoss } from '../../metrics/losses.ts';
-import type { FitResult, Train } from '../../core/fit-result.ts';
+import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import type { PathPoint, OptionValues } from '../../core/options.ts';
-import { countWeights } from '../../core/sample-weights.ts';
+import type { PathPoint, OptionValues } from '../../core/options/options.ts';
+import { countWeights } from '../../core/prepare/sample-weights.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
 import { checkCanSplit, fitSplit, type SplitResult } from '../shared/fit-split.ts';
-import { createInnerSplits } from '../../core/inner-splits.ts';
+import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
 
 type Values = OptionValues<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;

@@ -2,8 +2,8 @@
 // assembly/primal/losses.ts, and for evaluations in src/models/metrics/losses.ts.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
-import { lossOptions } from '../../core/regression-loss.ts';
-import { choice, type OptionValues } from '../../core/options.ts';
+import { lossOptions } from '../../core/options/regression-loss.ts';
+import { choice, type OptionValues } from '../../core/options/options.ts';
 import type { Loss } from '../solvers/problem.ts';
 
 export const generalLossOptions = {

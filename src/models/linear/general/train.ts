@@ -11,10 +11,10 @@
 import { throwConfigError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { checkTargets } from '../../core/regression-loss.ts';
-import type { OptionValues } from '../../core/options.ts';
+import { checkTargets } from '../../core/options/regression-loss.ts';
+import type { OptionValues } from '../../core/options/options.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
 import { defaultLambdaRatio } from '../lasso/options.ts';
 import { encodeLoss, resolveLoss } from './losses.ts';

@@ -2,7 +2,7 @@
 import { assert } from '../../../base/assert.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Metrics, PathPoint, StallReason } from '../../core/options.ts';
+import type { Metrics, PathPoint, StallReason } from '../../core/options/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { solveIndependent } from '../shared/independent.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';

@@ -10,10 +10,10 @@
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { number, type PathPoint, type OptionValues } from '../../core/options.ts';
+import { number, type PathPoint, type OptionValues } from '../../core/options/options.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, countEntries, viewBufferF64, run } from '../../core/run.ts';
+import { bufferAddress, countEntries, viewBufferF64, run } from '../../core/train/run.ts';
 import { chooseColumnPartitions } from '../shared/columns.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import {
@@ -31,10 +31,10 @@ import {
   resultCells,
   type LassoOptions,
 } from '../solvers/working-set/layout.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
-import { checkExposure } from '../../core/regression-loss.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
+import { checkExposure } from '../../core/options/regression-loss.ts';
 import { defineModel } from '../../core/define.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import {
   elasticNetOptions,
   chooseLambdaMethod,
@@ -46,16 +46,16 @@ import {
   type LassoValues,
 } from './options.ts';
 import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
-import { weightsInMemory } from '../../core/sample-weights.ts';
-import { estimateBufferBytes, type SizeEstimate } from '../../core/size-estimate.ts';
+import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import {
   estimateDiskColumnBytes,
   estimateColumnFileBytes,
 } from '../solvers/working-set/disk-columns.ts';
 import { rejectSampleWeights } from '../shared/independent.ts';
 import { workingSetProgram } from '../solvers/working-set/program.ts';
-import { warnOfCopiesInFolds } from '../../core/duplicate-rows.ts';
-import { planFolds } from '../../core/inner-splits.ts';
+import { warnOfCopiesInFolds } from '../../core/holdout/duplicate-rows.ts';
+import { planFolds } from '../../core/holdout/inner-splits.ts';
 import { chooseMethod } from '../solvers/choose.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';

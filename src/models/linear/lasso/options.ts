@@ -1,8 +1,8 @@
 // Options of lasso and elastic-net, and their translation for the solver.
-import { flag, integer, number, type OptionValues } from '../../core/options.ts';
-import { lockStepOnly, type Unused } from '../../core/unused.ts';
-import { intervalOption } from '../../core/regression-loss.ts';
-import { weightsOption } from '../../core/sample-weights.ts';
+import { flag, integer, number, type OptionValues } from '../../core/options/options.ts';
+import { lockStepOnly, type Unused } from '../../core/options/unused.ts';
+import { intervalOption } from '../../core/options/regression-loss.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { generalLossOptions, listUnusedLossOptions } from '../general/losses.ts';
 import { maxAllowedLambda, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';

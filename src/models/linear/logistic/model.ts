@@ -7,7 +7,7 @@
 import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
+import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
 import { resolveClassWeights, applyClassWeights } from '../shared/class-weights.ts';
 import { pathIgnoresWarmStart, type LambdaOptions } from '../shared/lambdas.ts';
 import { explainLinearClassifier } from '../shared/explain.ts';
@@ -16,14 +16,14 @@ import { addStandardization } from '../shared/standardize.ts';
 import { unusedIfJoint, rejectSampleWeights, solveIndependent } from '../shared/independent.ts';
 import { loadSoftmax, predictSoftmax, computeLinearAccuracy } from '../shared/predict.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
-import { requireTwoClasses } from '../../core/labels.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
+import { requireTwoClasses } from '../../core/prepare/labels.ts';
 import { defineModel } from '../../core/define.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import { logisticOptions } from './options.ts';
 import { checkLogisticState } from '../stored.ts';
-import { lockStepOnly } from '../../core/unused.ts';
-import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
+import { lockStepOnly } from '../../core/options/unused.ts';
+import { weightOf, weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import {
   type LinearSolution,
   estimateLinearBytes,

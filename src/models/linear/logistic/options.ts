@@ -1,6 +1,6 @@
 // The options of logistic.
-import { flag, number } from '../../core/options.ts';
-import { weightsOption } from '../../core/sample-weights.ts';
+import { flag, number } from '../../core/options/options.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { classWeightOptions } from '../shared/class-weights.ts';
 import { maxAllowedLambda, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';

@@ -2,7 +2,7 @@
 // optimum w₁ = −w₂, so λ/2 (‖w₁‖² + ‖w₂‖²) is λ/4 ‖u‖², the penalty of logistic with λ/2. Objective and gap are equal.
 // With --l1-ratio, the penalty of two classes is defined in the same way, as that of logistic with λ/2.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { tensorAddress, type InitialWeights } from '../../core/warm-start-checks.ts';
+import { tensorAddress, type InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 
 /** Converts a trained two-class mlr model to logistic weights u = w₂ − w₁. */

@@ -9,9 +9,9 @@ import { SystemError, throwConfigError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { batchBytes } from '../../../engine/dataset/rows/windows.ts';
-import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
+import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { run } from '../../core/run.ts';
+import { run } from '../../core/train/run.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
@@ -19,11 +19,11 @@ import { explainLinearClassifier } from '../shared/explain.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
 import { addStandardization } from '../shared/standardize.ts';
-import { tensorAddress, type InitialWeights } from '../../core/warm-start-checks.ts';
+import { tensorAddress, type InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
 import { withInitialRows, type InitialRows } from '../../store/initial-rows.ts';
-import { requireClasses, warnIfNumericLabels } from '../../core/labels.ts';
+import { requireClasses, warnIfNumericLabels } from '../../core/prepare/labels.ts';
 import { defineModel } from '../../core/define.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import { mlrOptions } from './options.ts';
 import {
   predictSoftmax,
@@ -34,7 +34,7 @@ import {
   locateWeights,
 } from '../shared/predict.ts';
 import { checkMlrState } from '../stored.ts';
-import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
+import { weightOf, weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import { toSoftmaxWeights, toBinaryWeights } from './binary.ts';
 import { planSteps } from '../solvers/sgd/step-sizes.ts';
 import { canDrift, clocksPerPass, mlrSgd, type MlrSgdOptions } from '../solvers/sgd/program.ts';

@@ -1,7 +1,7 @@
 // The options of mlr.
-import { classWeightOption } from '../../core/class-weights.ts';
-import { choice, flag, integer, number } from '../../core/options.ts';
-import { weightsOption } from '../../core/sample-weights.ts';
+import { classWeightOption } from '../../core/prepare/class-weights.ts';
+import { choice, flag, integer, number } from '../../core/options/options.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 import { inversePenaltyOption } from '../shared/inverse-penalty.ts';

@@ -1,12 +1,12 @@
 // Weights of rows by their class.
-import { parseClassWeights, classWeightOption } from '../../core/class-weights.ts';
+import { parseClassWeights, classWeightOption } from '../../core/prepare/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
-import { number, type OptionValues } from '../../core/options.ts';
-import { balanceClassWeights, weightOf } from '../../core/sample-weights.ts';
+import { number, type OptionValues } from '../../core/options/options.ts';
+import { balanceClassWeights, weightOf } from '../../core/prepare/sample-weights.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 
 export const classWeightOptions = {
   ...classWeightOption,

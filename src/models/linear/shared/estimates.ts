@@ -3,10 +3,10 @@
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
-import type { FitResult, Train } from '../../core/fit-result.ts';
+import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session } from '../../core/model.ts';
 import { listFields, type Estimate } from '../../explain/fields.ts';
-import { visitSample } from '../../core/visit-sample.ts';
+import { visitSample } from '../../core/holdout/visit-sample.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { toDisplayValue } from '../../explain/units.ts';
 import {
@@ -16,7 +16,7 @@ import {
   computeLinearScores,
   type LinearModel,
 } from './linear-model.ts';
-import { countWeights, weightOf } from '../../core/sample-weights.ts';
+import { countWeights, weightOf } from '../../core/prepare/sample-weights.ts';
 import {
   addSandwichMoments,
   computeCovariances,

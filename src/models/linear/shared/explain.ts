@@ -1,11 +1,11 @@
 // Explains linear models: the effect of a change of a column on the score, in the units of the file.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import type { Explainer, RankedField } from '../../explain/explanation.ts';
 import { listFields, type ColumnMetadata, type Field } from '../../explain/fields.ts';
 import { logOddsSecant } from '../../explain/odds.ts';
-import { computeLocalFeatureStats } from '../../core/feature-stats.ts';
+import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { computePartialDependence, computeLinearEffects } from './effects.ts';
 import {
   selectExplainedScore,

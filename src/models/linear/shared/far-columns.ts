@@ -3,7 +3,7 @@
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
-import { visitSample, type SampledRow } from '../../core/visit-sample.ts';
+import { visitSample, type SampledRow } from '../../core/holdout/visit-sample.ts';
 import { computeMoments } from '../../core/parallel/moments.ts';
 
 const sampleRows = 32;

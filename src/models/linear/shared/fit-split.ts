@@ -2,12 +2,12 @@
 // choose λ.
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Train } from '../../core/fit-result.ts';
+import type { Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import type { NumberPredictions } from '../../core/predictions.ts';
-import { takeSamples } from '../../core/subset.ts';
+import type { NumberPredictions } from '../../core/predict/predictions.ts';
+import { takeSamples } from '../../core/holdout/subset.ts';
 import { predictRegression } from './regression.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 import type { Split } from '../../splits/attributes.ts';
 
 /** @throws ERR_CONFIG unless all rows are in the memory of this host */

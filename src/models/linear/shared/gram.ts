@@ -13,7 +13,7 @@
 // Only the new part of G is computed: a column keeps its slot until all slots are cleared.
 import { align, readAddress } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { gramDenseBytes, gramSumsBytes } from '../../core/work-sizes.ts';
+import { gramDenseBytes, gramSumsBytes } from '../../core/train/work-sizes.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { call } from '../../core/parallel/call.ts';

@@ -11,9 +11,9 @@ import {
   type Metrics,
   type PathPoint,
   type OptionValues,
-} from '../../core/options.ts';
+} from '../../core/options/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
+import { bufferAddress, viewBufferF64, run } from '../../core/train/run.ts';
 import { auditMetrics, type Session, type TrainRequest } from '../../core/model.ts';
 import {
   path,

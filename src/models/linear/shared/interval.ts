@@ -2,13 +2,13 @@
 // Lei et al. 2018). For counts and amounts, each error is divided by its expected spread, which grows with the mean.
 import { sortWeighted, type OrderStatistics } from '../../../base/weighted-quantile.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { checkInterval } from '../../core/regression-loss.ts';
-import type { FitResult, Train } from '../../core/fit-result.ts';
+import { checkInterval } from '../../core/options/regression-loss.ts';
+import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { countWeights } from '../../core/sample-weights.ts';
+import { countWeights } from '../../core/prepare/sample-weights.ts';
 import { computeErrorScale, type LinearInterval } from '../one-row.ts';
 import { checkCanSplit, fitSplit } from './fit-split.ts';
-import { createInnerSplits } from '../../core/inner-splits.ts';
+import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
 
 /** From this many rows on, holding out a fifth gives enough errors. Fewer rows are cross-validated. */
 const minHoldoutRows = 1000;

@@ -2,9 +2,9 @@
 // the weighted mean of the losses + λ · penalty. So λ = 1 / (C Σ_i w_i), over the rows of one fit on all hosts.
 import { throwConfigError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Train } from '../../core/fit-result.ts';
-import { number } from '../../core/options.ts';
-import { sumGivenWeights } from '../../core/sample-weights.ts';
+import type { Train } from '../../core/train/fit-result.ts';
+import { number } from '../../core/options/options.ts';
+import { sumGivenWeights } from '../../core/prepare/sample-weights.ts';
 import { maxAllowedLambda } from './lambdas.ts';
 
 export const inversePenaltyOption = {

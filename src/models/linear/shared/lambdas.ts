@@ -1,5 +1,5 @@
 // The values of λ that a linear model with an L1 penalty is solved for.
-import { integer, number } from '../../core/options.ts';
+import { integer, number } from '../../core/options/options.ts';
 
 /** Maximum λ: with a larger one, λ times a square can overflow float32. */
 export const maxAllowedLambda = 1e15;

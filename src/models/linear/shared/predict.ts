@@ -3,10 +3,10 @@
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
-import type { ClassPredictions } from '../../core/predictions.ts';
-import { bufferAddress, runLocal, viewBufferF64 } from '../../core/run.ts';
+import type { ClassPredictions } from '../../core/predict/predictions.ts';
+import { bufferAddress, runLocal, viewBufferF64 } from '../../core/train/run.ts';
 import { mlrEvaluate, type MlrEvaluateOptions } from '../mlr/evaluate.ts';
 import { mlrShape } from '../mlr/shape.ts';
 

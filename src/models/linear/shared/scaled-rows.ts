@@ -13,7 +13,7 @@ import {
 } from '../../../engine/program/program.ts';
 import { call } from '../../core/parallel/call.ts';
 import type { Session } from '../../core/model.ts';
-import { countEntries, runLocal } from '../../core/run.ts';
+import { countEntries, runLocal } from '../../core/train/run.ts';
 import { storageCode } from '../../core/parallel/rows.ts';
 
 /** Values per kernel call: about a millisecond of work. */

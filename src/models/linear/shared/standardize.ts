@@ -8,9 +8,9 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import type { FitResult, Train } from '../../core/fit-result.ts';
+import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
-import { standardizeFlag } from '../../core/options.ts';
+import { standardizeFlag } from '../../core/options/options.ts';
 import {
   columnScales,
   listMeasuredColumns,

@@ -13,7 +13,7 @@ import {
   countOutputs,
 } from './problem.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { countEntries } from '../../core/run.ts';
+import { countEntries } from '../../core/train/run.ts';
 import { canShardVectors, shouldShard } from './primal/solve.ts';
 
 export type Method = 'primal' | 'dual' | 'working-set';

@@ -1,7 +1,7 @@
 // How several hosts divide the training of a linear model.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
-import { countEntries } from '../../core/run.ts';
+import { countEntries } from '../../core/train/run.ts';
 import { chooseMethod, type Objective } from './choose.ts';
 import { countReplicas } from './dual/solve.ts';
 import { maxWorkingSet } from './primal/layout.ts';

@@ -2,10 +2,10 @@
 // weights (migration/layouts.ts), and broadcasts them.
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { loadSnapshotFiles } from '../../core/checkpoint-hooks.ts';
+import { loadSnapshotFiles } from '../../core/train/checkpoint-hooks.ts';
 import type { SavedRun, Session } from '../../core/model.ts';
 import { computeMeanAndStdDev } from '../../core/parallel/moments.ts';
-import type { InitialWeights } from '../../core/warm-start-checks.ts';
+import type { InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
 import { legacyReaders, type LegacyProgress, type LegacyState } from './migration/layouts.ts';
 import { listOwnedColumns } from './migration/owners.ts';
 import { countOutputs, type Problem, type SolverRequest } from './problem.ts';

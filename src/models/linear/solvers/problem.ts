@@ -4,9 +4,9 @@
 //
 // The costs c are the data set's row weights, which include class weights. A row that a fold holds out has cost 0.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import type { TrainRequest } from '../../core/model.ts';
-import type { InitialWeights } from '../../core/warm-start-checks.ts';
+import type { InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
 
 /** With more than two classes, `hinge` and `squared-hinge` are one-vs-rest: a separate problem for each class. */
 export type LossKind =

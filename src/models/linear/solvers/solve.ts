@@ -1,18 +1,18 @@
 // Solves a linear problem (problem.ts) by the method that choose.ts picks. If that is the dual ascent and it gives up,
 // Newton's method continues from its weights.
 import type { PathResult } from './primal/layout.ts';
-import type { InitialWeights } from '../../core/warm-start-checks.ts';
+import type { InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
 import { type Objective, chooseMethod, estimateNewtonPasses } from './choose.ts';
 import { type PrimalProblem, estimatePrimalBytes, solvePrimal } from './primal/solve.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { type Session, nothingToAudit } from '../../core/model.ts';
-import type { SizeEstimate } from '../../core/size-estimate.ts';
+import type { SizeEstimate } from '../../core/train/size-estimate.ts';
 import { type Solution, type SolverRequest, countOutputs } from './problem.ts';
 import { estimateStandardizeBytes } from '../shared/scaled-rows.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
-import { shareCheckpoint } from '../../core/checkpoint-hooks.ts';
+import { shareCheckpoint } from '../../core/train/checkpoint-hooks.ts';
 import { estimateDualBytes, solveDual } from './dual/solve.ts';
-import { hasEndedEarly } from '../../core/run.ts';
+import { hasEndedEarly } from '../../core/train/run.ts';
 
 /** The L2 penalty with a single λ. */
 const defaults = { alpha: 0, lambdaRatio: 0, path: 0, pathRatio: 1, schedule: 'dynamic' } as const;

@@ -2,11 +2,11 @@
 // trained on the other folds. Logistic regression on these scores gives the map to probabilities: p = σ(a z + b) for
 // two classes (Platt 1999), softmax(Mᵀz + m) for more.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { weightOf } from '../../core/sample-weights.ts';
+import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { solveMargin, type MarginProblem } from './solve.ts';
-import { planFolds, writeFoldMask } from '../../core/inner-splits.ts';
+import { planFolds, writeFoldMask } from '../../core/holdout/inner-splits.ts';
 import { type ClassWeights, computeRowCosts } from '../shared/class-weights.ts';
 import { countPrimalPartitions } from '../solvers/primal/solve.ts';
 import { computeMachineScores, scoreStride } from './scores.ts';

@@ -3,7 +3,7 @@
 // The map is folded into the weights, W ← WM, so the model stays a plain linear one.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { weightOf } from '../../core/sample-weights.ts';
+import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { fitScoreMap } from './calibrate.ts';
 import type { WeightAddresses } from '../shared/predict.ts';
 import { computeMachineScores, scoreStride } from './scores.ts';

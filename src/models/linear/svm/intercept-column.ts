@@ -4,7 +4,7 @@ import { upTo } from '../../../base/lists.ts';
 import type { SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import type { InitialWeights } from '../../core/warm-start-checks.ts';
+import type { InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
 import { countOutputs, type Problem, type Solution } from '../solvers/problem.ts';
 
 /** Kernels may read a vector beyond the last value. */

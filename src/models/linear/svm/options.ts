@@ -1,7 +1,14 @@
 // The options of svm and svr.
-import { dataDependent, choice, flag, integer, number, withWords } from '../../core/options.ts';
-import { intervalOption } from '../../core/regression-loss.ts';
-import { weightsOption } from '../../core/sample-weights.ts';
+import {
+  dataDependent,
+  choice,
+  flag,
+  integer,
+  number,
+  withWords,
+} from '../../core/options/options.ts';
+import { intervalOption } from '../../core/options/regression-loss.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { classWeightOptions } from '../shared/class-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';

@@ -1,10 +1,10 @@
 // Predicts samples with a support vector machine: the class with the largest score wins. A calibrated
 // machine also gives probabilities (calibrate.ts).
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { assert } from '../../../base/assert.ts';
-import { joinPredictions, type ClassPredictions } from '../../core/predictions.ts';
+import { joinPredictions, type ClassPredictions } from '../../core/predict/predictions.ts';
 import { isKernelModel, mapRbfBatches } from './kernel/machine.ts';
 import type { Explainer } from '../../explain/explanation.ts';
 import { explainLinearModel } from '../shared/explain.ts';

@@ -1,7 +1,7 @@
 // Computes the machines' scores for each row. calibrate.ts and couple.ts use them as the features for fitting a map.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
-import { runLocal } from '../../core/run.ts';
+import { runLocal } from '../../core/train/run.ts';
 import type { WeightAddresses } from '../shared/predict.ts';
 import { linearScore } from '../shared/score.ts';
 import { align } from '../../../engine/memory/address.ts';

@@ -7,9 +7,9 @@
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { dualityGapTolerance, type OptionValues } from '../../core/options.ts';
+import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
 import {
   evaluateRegression,
   loadWarmStartWeights,
@@ -21,8 +21,8 @@ import {
 import { addStandardization } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
 import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
-import { lockStepOnly } from '../../core/unused.ts';
-import { weightOf, weightsInMemory } from '../../core/sample-weights.ts';
+import { lockStepOnly } from '../../core/options/unused.ts';
+import { weightOf, weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import type { Loss } from '../solvers/problem.ts';

@@ -7,7 +7,7 @@ import { openPieces } from '../../../engine/memory/pieces.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { bufferAddress } from '../../core/run.ts';
+import { bufferAddress } from '../../core/train/run.ts';
 import { blockStart, countLocalSizes, sumFields, sumOverParts, type LdaOptions } from './layout.ts';
 import { getWordBlock } from './words.ts';
 import { call } from '../../core/parallel/call.ts';

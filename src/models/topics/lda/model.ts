@@ -15,13 +15,13 @@ import { tensorBytes } from '../../store/tensors.ts';
 import { arenaEnd } from '../../../engine/memory/layout.ts';
 import { defineModel } from '../../core/define.ts';
 import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
-import type { FitResult } from '../../core/fit-result.ts';
-import type { PageRequest } from '../../core/listings.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
+import type { PageRequest } from '../../core/predict/listings.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
-import type { Metrics, OptionSearch } from '../../core/options.ts';
-import type { Predictions } from '../../core/predictions.ts';
-import { bufferAddress, hasEndedEarly, run } from '../../core/run.ts';
-import { lockStepOnly } from '../../core/unused.ts';
+import type { Metrics, OptionSearch } from '../../core/options/options.ts';
+import type { Predictions } from '../../core/predict/predictions.ts';
+import { bufferAddress, hasEndedEarly, run } from '../../core/train/run.ts';
+import { lockStepOnly } from '../../core/options/unused.ts';
 import { isShardedTensor, isShardedModel } from '../../store/windows.ts';
 import { computeCoherence } from '../shared/coherence.ts';
 import { countTensorNames } from '../shared/disk-counts.ts';
@@ -202,7 +202,7 @@ async function gatherModel(
   isRead: (name: string) => boolean = () => true,
 ): Promise<TrainedModel> {
   if (session.world.size === 1 || !isShardedModel(trained)) return trained;
-  const { replicateTensors } = await import('../../core/exchange.ts');
+  const { replicateTensors } = await import('../../core/save/exchange.ts');
   return replicateTensors(session, trained, isRead);
 }
 

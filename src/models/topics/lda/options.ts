@@ -1,6 +1,6 @@
 // The options of lda, and the program's options that follow from them.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { choice, integer, number, orAuto, type OptionValues } from '../../core/options.ts';
+import { choice, integer, number, orAuto, type OptionValues } from '../../core/options/options.ts';
 import type { Checkpointer, TrainRequest } from '../../core/model.ts';
 import { pageOptions } from '../shared/report/report.ts';
 import type { LdaOptions, SamplerName } from './layout.ts';

@@ -1,11 +1,11 @@
 // Loads saved topics of lda and medlda, whose tensors are counts.
 import { SystemError } from '../../../base/errors.ts';
-import type { ListingRequest, TopicsListing } from '../../core/listings.ts';
+import type { ListingRequest, TopicsListing } from '../../core/predict/listings.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { computeCoherence } from '../shared/coherence.ts';
 import { openDiskCounts } from '../shared/disk-counts.ts';
 import type { DocTopics, TopicCounts, WordTopics, DiskCounts } from '../shared/trained-topics.ts';

@@ -20,8 +20,8 @@ import { SystemError } from '../../../base/errors.ts';
 import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import type { Metrics } from '../../core/options.ts';
-import type { ClassPredictions } from '../../core/predictions.ts';
+import type { Metrics } from '../../core/options/options.ts';
+import type { ClassPredictions } from '../../core/predict/predictions.ts';
 import {
   corpusFacts,
   getDocumentTopics,
@@ -31,7 +31,7 @@ import {
   type TopicFacts,
 } from '../lda/saved.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, run } from '../../core/run.ts';
+import { bufferAddress, run } from '../../core/train/run.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import { withArenaScope } from '../shared/arena-topics.ts';
 import { toPageRequest, reportTopics } from '../shared/report/report.ts';
@@ -40,19 +40,19 @@ import { medldaState } from '../shared/stored.ts';
 import { scoreHoldout, inferMixtures } from '../shared/run-inference.ts';
 import { medldaChains } from '../shared/inference-settings.ts';
 import { resultFields, viewResults } from './layout.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
-import type { FitResult } from '../../core/fit-result.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 import { defaultPasses, options, resolveMedldaOptions, type MedldaRequest } from './options.ts';
 import { medldaRotation } from './program.ts';
 import { prepareWarmStart } from './warm-start.ts';
 import { predictLabels, formatLabelSet } from './predict-labels.ts';
 import { listLabels, getClassLabels, writeLabelSets, scoreLabelSets } from './sets.ts';
-import { lockStepOnly } from '../../core/unused.ts';
+import { lockStepOnly } from '../../core/options/unused.ts';
 import { call } from '../../core/parallel/call.ts';
-import { takeSubset } from '../../core/subset.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { takeSubset } from '../../core/holdout/subset.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 
 /** `samples`: number of averaged passes. */

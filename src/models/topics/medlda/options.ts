@@ -1,6 +1,6 @@
 // The options of medlda, and the program's options that follow from them.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { integer, number, type OptionValues } from '../../core/options.ts';
+import { integer, number, type OptionValues } from '../../core/options/options.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import { priorOptions } from '../lda/options.ts';
 import { pageOptions } from '../shared/report/report.ts';

@@ -4,7 +4,7 @@ import { collective } from '../../../base/collective.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
-import type { Metrics } from '../../core/options.ts';
+import type { Metrics } from '../../core/options/options.ts';
 
 const splitLabels = (text: string): readonly string[] => [...new Set(text.split(','))];
 

@@ -1,10 +1,10 @@
 // Warm start of medlda: the topics as in ../shared/warm-start.ts, and the class weights. New classes begin with
 // weights of 0, and absent ones keep theirs.
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { findTensor } from '../../core/axes.ts';
-import { growTensor } from '../../core/extend-model.ts';
-import { keepAbsentClasses } from '../../core/keep-absent.ts';
-import { countClassRows } from '../../core/label-values.ts';
+import { findTensor } from '../../core/warm-start/axes.ts';
+import { growTensor } from '../../core/warm-start/extend-model.ts';
+import { keepAbsentClasses } from '../../core/warm-start/keep-absent.ts';
+import { countClassRows } from '../../core/prepare/label-values.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { addSavedCounts, loadWarmStartTopics } from '../shared/warm-start.ts';
 import { listLabels } from './sets.ts';

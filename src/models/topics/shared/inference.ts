@@ -11,7 +11,7 @@ import {
   type PartitionWork,
   type PushContext,
 } from '../../../engine/program/program.ts';
-import { sumsBytes } from '../../core/run.ts';
+import { sumsBytes } from '../../core/train/run.ts';
 import { createDocumentSampler, type DocumentSampler } from './sampler.ts';
 import type { Sweeps } from './inference-settings.ts';
 import { call } from '../../core/parallel/call.ts';

@@ -9,8 +9,12 @@ import { collective } from '../../../base/collective.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { findTensor } from '../../core/axes.ts';
-import { checkShape, throwWarmStartError, tensorAddress } from '../../core/warm-start-checks.ts';
+import { findTensor } from '../../core/warm-start/axes.ts';
+import {
+  checkShape,
+  throwWarmStartError,
+  tensorAddress,
+} from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { loadBlock, stagingBytes } from '../lda/windows.ts';
 import type { WarmStartTopics } from './trained-topics.ts';

@@ -2,7 +2,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findColumn } from '../../../engine/dataset/rows/columns.ts';
-import { splitList, unquoteName } from '../../core/option-lists.ts';
+import { splitList, unquoteName } from '../../core/options/option-lists.ts';
 import type { Options } from './options.ts';
 import type { BoostOptions } from './worker-group.ts';
 

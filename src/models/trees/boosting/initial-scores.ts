@@ -3,7 +3,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { scanHosts } from '../../core/parallel/host-scan.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import { countWeights } from '../../core/sample-weights.ts';
+import { countWeights } from '../../core/prepare/sample-weights.ts';
 import { computeRawScores } from '../score.ts';
 
 /** Address of the rows' initial scores, from exposures and from a warm start's model; 0 if there is neither. */

@@ -10,13 +10,13 @@ import { predictNumbers } from '../score.ts';
 import { gatherLabelSample, resampleLabels } from './labels.ts';
 import { quantileLoss } from './loss.ts';
 import type { BoostOptions } from './worker-group.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 import {
   encodeHoldout,
   planHoldout,
   type HoldoutRule,
   isHeldOut,
-} from '../../core/inner-splits.ts';
+} from '../../core/holdout/inner-splits.ts';
 
 /** Held-out share of the rows, unless --validation-fraction or --validation is given. */
 const defaultHoldout = 0.2;

@@ -4,9 +4,9 @@ import type { World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { concatHosts, scanHosts } from '../../core/parallel/host-scan.ts';
-import { sampleRowsMax } from '../../core/regression-loss.ts';
+import { sampleRowsMax } from '../../core/options/regression-loss.ts';
 import { getResamplingWeights, limitResample, resampleShards } from '../../resample.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 
 /** This host's part of `count` labels. `first`: the index of its first one. */
 export type LabelShard = Readonly<Record<'first' | 'count', number>> & {

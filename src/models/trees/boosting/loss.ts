@@ -9,8 +9,8 @@ import {
   checkTargets,
   estimateQuantiles,
   type lossOptions,
-} from '../../core/regression-loss.ts';
-import type { OptionValues } from '../../core/options.ts';
+} from '../../core/options/regression-loss.ts';
+import type { OptionValues } from '../../core/options/options.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { computeMoments, gatherLabelSample, resampleLabels } from './labels.ts';
 

@@ -3,7 +3,7 @@ import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { areEntriesSmaller, countLocalRows, isMostlyZeros } from '../../core/parallel/rows.ts';
-import type { SizeEstimate } from '../../core/size-estimate.ts';
+import type { SizeEstimate } from '../../core/train/size-estimate.ts';
 import { binnedBytes } from '../bins.ts';
 import { countOutputs } from './worker-group.ts';
 

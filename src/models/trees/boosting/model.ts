@@ -11,11 +11,11 @@
 import { countCells } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
-import { withFeatureStats } from '../../core/feature-stats.ts';
-import { labellingForTask } from '../../core/labels.ts';
+import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
+import { labellingForTask } from '../../core/prepare/labels.ts';
 import type { Session } from '../../core/model.ts';
-import { weightsInMemory } from '../../core/sample-weights.ts';
-import { lockStepUnusedOptions } from '../../core/unused.ts';
+import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
+import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees } from '../stored.ts';

@@ -1,6 +1,6 @@
 // The options of boosting, and the defaults that depend on the data.
-import { classWeightOption } from '../../core/class-weights.ts';
-import { evalMetricOption, validationOption } from '../../core/holdout.ts';
+import { classWeightOption } from '../../core/prepare/class-weights.ts';
+import { evalMetricOption, validationOption } from '../../core/holdout/holdout.ts';
 import {
   withWords,
   dataDependent,
@@ -11,9 +11,9 @@ import {
   orAuto,
   text,
   type OptionValues,
-} from '../../core/options.ts';
-import { intervalOption, lossOptions } from '../../core/regression-loss.ts';
-import { weightsOption } from '../../core/sample-weights.ts';
+} from '../../core/options/options.ts';
+import { intervalOption, lossOptions } from '../../core/options/regression-loss.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 
 /**
  * Tables with at most this many rows are easily overfitted. For them, up to three trial trainings on part of the rows

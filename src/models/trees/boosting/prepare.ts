@@ -1,13 +1,13 @@
 // Turns a training request into the binned rows and the options of the boosting program.
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { stopMetric } from '../../core/holdout.ts';
-import { requireClasses, resolveTask } from '../../core/labels.ts';
+import { stopMetric } from '../../core/holdout/holdout.ts';
+import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import type { OptionValues } from '../../core/options.ts';
-import { checkInterval } from '../../core/regression-loss.ts';
-import { readExposures } from '../../core/row-columns.ts';
-import { checkShape } from '../../core/warm-start-checks.ts';
+import type { OptionValues } from '../../core/options/options.ts';
+import { checkInterval } from '../../core/options/regression-loss.ts';
+import { readExposures } from '../../core/prepare/row-columns.ts';
+import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
 import { arrangeRows } from '../arrange.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';

@@ -1,6 +1,6 @@
 // Chooses the size of the trees and the limits of their leaves from the options and the data.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { countEffectiveRows } from '../../core/sample-weights.ts';
+import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
 import { getRowCurvature, type Loss } from './loss.ts';
 import {
   columnSampling,

@@ -22,8 +22,8 @@ import { readPositiveClass } from '../../metrics/positive-class.ts';
 import { inferLink } from './loss.ts';
 import type { BoostOptions } from './worker-group.ts';
 import { rowRange, type WorkerState } from './worker.ts';
-import { isHeldOut } from '../../core/inner-splits.ts';
-import { weighsStopMetric } from '../../core/holdout.ts';
+import { isHeldOut } from '../../core/holdout/inner-splits.ts';
+import { weighsStopMetric } from '../../core/holdout/holdout.ts';
 
 /** Asks for each partition's totals; with the `totals` of all rows, for the counts. `offset` is added to regression scores. */
 type HoldoutPhase = { readonly kind: 'holdout'; readonly offset: number; readonly totals?: Totals };

@@ -2,13 +2,13 @@
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
+import { bufferAddress, viewBufferF64, run } from '../../core/train/run.ts';
 import { treeTensors } from '../stored.ts';
 import type { TargetEncoder } from '../target-encoding/encoder.ts';
 import { addBlockOptions } from './block-rounds.ts';
 import { boostGrow } from './program.ts';
 import { type BoostOptions, boostStepNs } from './worker-group.ts';
-import { planHoldout } from '../../core/inner-splits.ts';
+import { planHoldout } from '../../core/holdout/inner-splits.ts';
 
 /** Event handler for an auxiliary run: its progress events have only `objective`, as `name`. */
 const renameObjective =

@@ -2,7 +2,7 @@
 // them and pay most, so the trials fade out with size: their candidates, and then their result, approach the defaults.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
-import { countEffectiveRows } from '../../core/sample-weights.ts';
+import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
 import {
   defaultPatience,
   coarseShape,

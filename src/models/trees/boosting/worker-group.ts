@@ -7,7 +7,7 @@ import type { Groups } from '../groups.ts';
 import type { WarmStartTrees } from '../table.ts';
 import { histogramBytes, type HistogramLayout } from './layout.ts';
 import type { Loss } from './loss.ts';
-import type { Holdout } from '../../core/inner-splits.ts';
+import type { Holdout } from '../../core/holdout/inner-splits.ts';
 import type { StepCost } from '../../core/parallel/single-host.ts';
 
 /** Options that the boosting model passes to its program. */

@@ -11,7 +11,7 @@ import { call } from '../../core/parallel/call.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { Phase, RoundParams } from './phases.ts';
 import type { BoostOptions, GroupContext } from './worker-group.ts';
-import { encodeHoldout } from '../../core/inner-splits.ts';
+import { encodeHoldout } from '../../core/holdout/inner-splits.ts';
 
 export type WorkerState = ReturnType<typeof startWorker>;
 

@@ -5,7 +5,7 @@ import type { KernelContext } from '../../../engine/dataset/rows/row-index.ts';
 import { buildRowIndex, storageCode } from '../../core/parallel/rows.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import type { Session } from '../../core/model.ts';
-import { runLocal, viewBufferF64 } from '../../core/run.ts';
+import { runLocal, viewBufferF64 } from '../../core/train/run.ts';
 import { allocateArray, callKernel, f64, i32 } from '../../core/solver/buffers.ts';
 import { defineState, Solver } from '../../core/solver/solver.ts';
 import type { Field } from '../../explain/fields.ts';

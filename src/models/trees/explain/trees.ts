@@ -3,7 +3,7 @@
 import type { KernelContext } from '../../../engine/dataset/rows/row-index.ts';
 import { allocateArray, f64 } from '../../core/solver/buffers.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { tensorAddress } from '../../core/warm-start-checks.ts';
+import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { TrainedModel } from '../../core/model.ts';
 import { viewEncodings } from '../target-encoding/tensor.ts';
 import { listDecodedTrees, type TreeView } from '../nodes.ts';

@@ -3,7 +3,7 @@
 // and only that fold counts as out of its bag.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { findDependence, planFolds } from '../../core/inner-splits.ts';
+import { findDependence, planFolds } from '../../core/holdout/inner-splits.ts';
 import type { Session } from '../../core/model.ts';
 import { planBootstrap } from './draws.ts';
 

@@ -7,15 +7,15 @@
 // it is the share of wrong rows, for numbers the mean squared error. A warm start keeps the model's trees and adds
 // others until there are --n-estimators; its objective is the error of the added trees. With several targets, each tree
 // grows for all of them (multi-target.ts), and the objective is the sum of their errors.
-import { classWeightOption } from '../../core/class-weights.ts';
+import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
 import { averageMetrics } from '../../metrics/compare.ts';
-import { labellingForTask, requireClasses, resolveTask } from '../../core/labels.ts';
+import { labellingForTask, requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import { classMetadata, defineModel } from '../../core/define.ts';
-import { withFeatureStats } from '../../core/feature-stats.ts';
+import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import {
   orShare,
@@ -25,12 +25,12 @@ import {
   number,
   type Metrics,
   type OptionValues,
-} from '../../core/options.ts';
-import { bufferAddress, viewBufferF64, run } from '../../core/run.ts';
+} from '../../core/options/options.ts';
+import { bufferAddress, viewBufferF64, run } from '../../core/train/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
-import { checkInterval, intervalOption } from '../../core/regression-loss.ts';
+import { checkInterval, intervalOption } from '../../core/options/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
-import { countWeights, weightsInMemory, weightsOption } from '../../core/sample-weights.ts';
+import { countWeights, weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
 import { binnedBytes } from '../bins.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees, treeTensors } from '../stored.ts';
@@ -43,8 +43,8 @@ import { agreeOnBudget, sparseCopyBytes, usesSparseRows } from './memory.ts';
 import { replicateBins } from '#node/models/trees/forest/replicate';
 import { drawSamples } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
-import { mergeTargets } from '../../core/targets.ts';
-import { lockStepUnusedOptions } from '../../core/unused.ts';
+import { mergeTargets } from '../../core/save/targets.ts';
+import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { planGroupBags } from './group-bags.ts';
 
 const options = {

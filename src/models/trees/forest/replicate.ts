@@ -6,7 +6,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { BinnedRows } from '../bins.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 
 /** Bytes that all hosts together send in a round. */
 const roundBytes = 16 * 2 ** 20;

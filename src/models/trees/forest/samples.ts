@@ -5,13 +5,13 @@ import { collective } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import type { World } from '../../../base/world.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
-import { storeFloats } from '../../core/row-columns.ts';
+import { storeFloats } from '../../core/prepare/row-columns.ts';
 import { noSample, sampleMetadata, sampleNodes } from '../interval.ts';
 import { forEachTreeSum, replaceNodes } from '../predict.ts';
 import { bagBytes } from '../score.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { resampleBags, type Bagged } from './out-of-bag.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 import { mix } from '../../../base/mix.ts';
 
 /** Each node's index within its tree. */

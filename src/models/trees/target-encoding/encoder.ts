@@ -8,11 +8,11 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { findTensor } from '../../core/axes.ts';
+import { findTensor } from '../../core/warm-start/axes.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import { countWeights } from '../../core/sample-weights.ts';
-import { visitSample } from '../../core/visit-sample.ts';
+import { countWeights } from '../../core/prepare/sample-weights.ts';
+import { visitSample } from '../../core/holdout/visit-sample.ts';
 import { toBinIndex, type Encoding } from '../encodings.ts';
 import type { Groups } from '../groups.ts';
 import { locateWarmStartTrees } from '../table.ts';
@@ -34,7 +34,7 @@ import {
   planFolds,
   isHeldOut,
   type Holdout,
-} from '../../core/inner-splits.ts';
+} from '../../core/holdout/inner-splits.ts';
 
 type EncoderOptions = BinnedTable &
   ResponseOptions & {

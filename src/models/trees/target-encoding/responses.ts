@@ -3,8 +3,8 @@ import { createPrng } from '../../../base/prng.ts';
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import { countWeights } from '../../core/sample-weights.ts';
-import { readLabels } from '../../core/read-labels.ts';
+import { countWeights } from '../../core/prepare/sample-weights.ts';
+import { readLabels } from '../../core/prepare/read-labels.ts';
 
 /** Limits of the number of statistics: of a category, and of all categories together. They bound the memory. */
 export const dimensionLimits = { min: 16, max: 256, total: 2 ** 20 };

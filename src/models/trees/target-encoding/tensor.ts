@@ -1,7 +1,7 @@
 // The tensor of a model's encodings (../encodings.ts) in the host's memory.
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
-import { findTensor } from '../../core/axes.ts';
+import { findTensor } from '../../core/warm-start/axes.ts';
 import type { Tensor, TrainedModel } from '../../core/model.ts';
 import { packEncodings, readEncodings, type Encoding } from '../encodings.ts';
 import type { RowEncodings, TrainingBins } from './rows.ts';

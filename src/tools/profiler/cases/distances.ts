@@ -5,7 +5,7 @@ import {
   descentWorkBytes,
   nearWorkBytes,
   packedCentreBytes,
-} from '../../../models/core/work-sizes.ts';
+} from '../../../models/core/train/work-sizes.ts';
 import type { TimingCases } from '../case.ts';
 
 /** Number of clusters, and of atoms in a dictionary. */

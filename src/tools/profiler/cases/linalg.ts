@@ -1,5 +1,5 @@
 // Timing cases for the kernels on vectors, rows and small systems: see ../cases.ts.
-import { gemmWorkBytes, panelBytes } from '../../../models/core/work-sizes.ts';
+import { gemmWorkBytes, panelBytes } from '../../../models/core/train/work-sizes.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 

@@ -1,5 +1,5 @@
 // Timing cases for the kernels on columns, second moments and blocks: see ../cases.ts.
-import { gramDenseBytes, gramSumsBytes } from '../../../models/core/work-sizes.ts';
+import { gramDenseBytes, gramSumsBytes } from '../../../models/core/train/work-sizes.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 

@@ -1,5 +1,5 @@
 // Turns a checkpoint of the `subspace` solver of earlier releases into initial vectors.
-import { loadSnapshotFiles } from '../../../core/checkpoint-hooks.ts';
+import { loadSnapshotFiles } from '../../../core/train/checkpoint-hooks.ts';
 import type { Session } from '../../../core/model.ts';
 import { createTallOps, tallWorkBytes } from '../../tall.ts';
 

@@ -10,8 +10,8 @@
 // ones, as when columns have other units. The search then refines: it starts again from its Ritz vectors, which hardly
 // touch the large directions.
 import { walkPasses } from '../../../../engine/program/passes.ts';
-import { countEntries } from '../../../core/run.ts';
-import { estimateBufferBytes, type SizeEstimate } from '../../../core/size-estimate.ts';
+import { countEntries } from '../../../core/train/run.ts';
+import { estimateBufferBytes, type SizeEstimate } from '../../../core/train/size-estimate.ts';
 import type { Steps, TaskCall } from '../../../core/solver/solver.ts';
 import type { Eigen } from '../../tall.ts';
 import {

@@ -10,7 +10,7 @@
 import { splitRange } from '../../../../base/ranges.ts';
 import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import { hostOfWorker, rangeItems } from '../../../core/parallel/phases.ts';
-import { countEntries } from '../../../core/run.ts';
+import { countEntries } from '../../../core/train/run.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import { addSums, type Steps } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';

@@ -4,8 +4,8 @@ import { broadcast, collective } from '../../../../base/collective.ts';
 import { sumBy } from '../../../../base/lists.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Session } from '../../../core/model.ts';
-import { estimateShuffleBytes } from '../../../core/shuffling.ts';
-import { readLabels } from '../../../core/read-labels.ts';
+import { estimateShuffleBytes } from '../../../core/prepare/shuffling.ts';
+import { readLabels } from '../../../core/prepare/read-labels.ts';
 
 /** Above this correlation of adjacent labels, the rows count as sorted. */
 const maxAutocorrelation = 0.15;

@@ -1,6 +1,6 @@
 // The schedule of a single replica. Steps change the weights in place, so they always are those that the duals imply.
 import { upTo } from '../../../../base/lists.ts';
-import { countEntries } from '../../../core/run.ts';
+import { countEntries } from '../../../core/train/run.ts';
 import { batchRows, computePenalty, viewIntercepts, viewWeights, type Worker } from './layout.ts';
 import { addRounds, ascendRows, clearDuals, deriveDuals, findNextLimit } from './rows.ts';
 import {

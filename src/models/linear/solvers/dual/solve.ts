@@ -5,12 +5,12 @@ import { withShuffledRows } from '../../../../data/shuffle/samples.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { leasedBytes } from '../../../../engine/dataset/rows/file-blocks.ts';
 import type { Session } from '../../../core/model.ts';
-import { bufferAddress, countEntries, run, viewBufferF64 } from '../../../core/run.ts';
+import { bufferAddress, countEntries, run, viewBufferF64 } from '../../../core/train/run.ts';
 import {
   countTreeVectors,
   estimateBufferBytes,
   type SizeEstimate,
-} from '../../../core/size-estimate.ts';
+} from '../../../core/train/size-estimate.ts';
 import type { Loss, Problem, Solution, SolverRequest } from '../problem.ts';
 import {
   computeShape,

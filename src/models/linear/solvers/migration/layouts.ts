@@ -8,7 +8,7 @@ import { splitRange } from '../../../../base/ranges.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import type { Snapshot } from '../../../../engine/program/passes.ts';
-import type { PathPoint } from '../../../core/options.ts';
+import type { PathPoint } from '../../../core/options/options.ts';
 
 export type LegacyState = Pick<Snapshot, 'state' | 'parts'> & {
   readonly data: Pick<Samples, 'columns' | 'nonzeros'>;

@@ -2,9 +2,9 @@
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
-import type { PathPoint } from '../../../core/options.ts';
+import type { PathPoint } from '../../../core/options/options.ts';
 import { unpackBytes } from '../../../core/parallel/rows.ts';
-import { countEntries } from '../../../core/run.ts';
+import { countEntries } from '../../../core/train/run.ts';
 import { f32, f64, i32, u8 } from '../../../core/solver/buffers.ts';
 import { FeatureVectors } from '../../../core/solver/feature-vectors.ts';
 import { listVectorBuffers, shardPieces } from '../../../core/solver/shards.ts';

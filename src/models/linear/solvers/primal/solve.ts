@@ -6,12 +6,12 @@ import { defaultPartitionCount } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Session } from '../../../core/model.ts';
 import { countSumPartitions } from '../../../core/parallel/single-host.ts';
-import { bufferAddress, countEntries, run } from '../../../core/run.ts';
+import { bufferAddress, countEntries, run } from '../../../core/train/run.ts';
 import {
   countTreeVectors,
   estimateBufferBytes,
   type SizeEstimate,
-} from '../../../core/size-estimate.ts';
+} from '../../../core/train/size-estimate.ts';
 import { estimateShardBytes } from '../../../core/solver/shards.ts';
 import { countOutputs, type Loss, type Solution, type SolverRequest } from '../problem.ts';
 import {

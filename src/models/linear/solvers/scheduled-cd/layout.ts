@@ -1,5 +1,5 @@
 // Options, shapes and shared buffers of coordinate descent by phases (program.ts).
-import type { InitialWeights } from '../../../core/warm-start-checks.ts';
+import type { InitialWeights } from '../../../core/warm-start/warm-start-checks.ts';
 import type { ClassWeights } from '../../shared/class-weights.ts';
 import type { LambdaOptions } from '../../shared/lambdas.ts';
 import { defineResultTable } from '../../shared/results.ts';

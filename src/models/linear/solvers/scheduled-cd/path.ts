@@ -2,7 +2,7 @@
 // after the other, each from the solution of the previous one.
 import { assert } from '../../../../base/assert.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
-import type { InitialWeights } from '../../../core/warm-start-checks.ts';
+import type { InitialWeights } from '../../../core/warm-start/warm-start-checks.ts';
 import { listLambdas } from '../../shared/lambdas.ts';
 import { certify } from './certificate.ts';
 import { isWeighted, path, results, maxTraceRows, sumPartials, type Driver } from './layout.ts';

@@ -12,7 +12,7 @@
 // different scales and means have steps of their own (step-sizes.ts).
 import { assert } from '../../../../base/assert.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { softmaxWorkBytes } from '../../../core/work-sizes.ts';
+import { softmaxWorkBytes } from '../../../core/train/work-sizes.ts';
 import {
   defineProgram,
   type PartitionWork,

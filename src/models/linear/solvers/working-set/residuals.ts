@@ -1,7 +1,7 @@
 // The tasks of the lasso's solver that update the residuals, and sum over the rows of each column.
 import { splitRange } from '../../../../base/ranges.ts';
 import { weightsAddress } from '../../../../engine/dataset/rows/row-index.ts';
-import { writeFoldMask } from '../../../core/inner-splits.ts';
+import { writeFoldMask } from '../../../core/holdout/inner-splits.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import { clear, copy } from '../../../core/solver/vectors.ts';
 import type { ColumnList } from '../../shared/column-file.ts';

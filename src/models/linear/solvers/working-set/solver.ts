@@ -14,7 +14,7 @@
 //
 // Objective, gap and gradient are f64 and computed from the columns. Second moments are f32, and only give
 // directions.
-import type { PathPoint } from '../../../core/options.ts';
+import type { PathPoint } from '../../../core/options/options.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { clear } from '../../../core/solver/vectors.ts';

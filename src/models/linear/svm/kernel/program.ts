@@ -4,7 +4,7 @@
 //   rbfRows   rows ─▶ k(x, l), or with L⁻¹ φ(x)               every row
 import { SystemError } from '../../../../base/errors.ts';
 import { align } from '../../../../engine/memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../../../core/work-sizes.ts';
+import { gemmWorkBytes, panelBytes } from '../../../core/train/work-sizes.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { createRowVisitor, type RowVisitor } from '../../../../engine/dataset/rows/blocks.ts';
 import { defineProgram, type PartitionWork } from '../../../../engine/program/program.ts';

@@ -6,7 +6,7 @@ import type {
   TopicDetail,
   TopicsQuery,
   TopicsListing,
-} from '../../../core/listings.ts';
+} from '../../../core/predict/listings.ts';
 import type { Session } from '../../../core/model.ts';
 import { listWordTopics, type KernelMemory } from '../arena-topics.ts';
 import { computeHellingerDistances } from '../similarity.ts';

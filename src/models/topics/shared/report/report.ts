@@ -1,12 +1,12 @@
 // Reports topics at the end of training: the largest topics as a table, and with --page a page with all topics.
 // Words, names and dates come from the training corpus.
-import type { PageRequest, TopicRow, TopicsSummary } from '../../../core/listings.ts';
+import type { PageRequest, TopicRow, TopicsSummary } from '../../../core/predict/listings.ts';
 import { dirname, resolve } from 'node:path';
 import { toFault } from '../../../../base/errors.ts';
 import { collective } from '../../../../base/collective.ts';
 import { toWriteError } from '#node/base/files/failure';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
-import { text, type OptionValues } from '../../../core/options.ts';
+import { text, type OptionValues } from '../../../core/options/options.ts';
 import type { Session } from '../../../core/model.ts';
 import type { PageData } from '../page/types.ts';
 import { buildPageData, type PageContent } from '#node/models/topics/shared/report/page-data';

@@ -3,7 +3,7 @@
 //
 //        share  1790 ────────────── 2020  words
 //   33   3.1 %  ▄▄▅█▇▅▆▅▆▇▆▃▅▂▂▁▁▁▁▁▁▁▁▁  relations friendly convention intercourse
-import type { TopicRow } from '../../../core/listings.ts';
+import type { TopicRow } from '../../../core/predict/listings.ts';
 import { printable } from '../../../../base/printable.ts';
 import { formatPeriodStart } from '../dates.ts';
 

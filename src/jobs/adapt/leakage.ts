@@ -1,0 +1,175 @@
+// Detects label leakage: columns that give the answer away, but that new rows will not have. They make the score on
+// rows of the same file too good. Training and `inspect` warn of two kinds:
+//
+//   cancel_reason  filled in after the outcome: only rows of one class have it
+//   status         the label in other words: "left" where churned is "yes", "active" where it is "no"
+import { quoteForShell } from '../../base/format.ts';
+import { limits } from '../../base/limits.ts';
+import { countCells, type Dataset, type Samples } from '../../engine/dataset/dataset.ts';
+import { quoteExcerpt } from '../../data/parse/codes.ts';
+import type { FeatureColumn } from '../../engine/dataset/schema.ts';
+import { formatCount } from '../../models/metrics/format.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { readColumn } from '../../engine/dataset/rows/columns.ts';
+import { readCategories, selectCellView, visitCells } from '../evaluate/row-groups.ts';
+import { readLabels } from '../../models/core/prepare/read-labels.ts';
+
+/**
+ * A column that is unrelated to the label would also be filled in rows of the other classes. At least this many such
+ * rows must be expected for a warning: with fewer, their absence may be chance.
+ */
+const othersMin = 10;
+/** Maximum fraction of those expected rows that may be present anyway, as errors in the file. */
+const errorsMax = 0.05;
+
+/** How a feature's missing values are encoded: as `sentinel` or NaN in `column`. */
+type MissingMarker = { readonly column: number; readonly sentinel: number };
+
+/** The `sentinel` of a missing-value indicator column: any nonzero value means missing. */
+const anyValue = Infinity;
+
+/** A missing number is NaN, or has been replaced by the mean of its column. */
+function findMissingMarker(
+  feature: FeatureColumn,
+  { storage }: Samples,
+): MissingMarker | undefined {
+  if (feature.part !== undefined || feature.aside === true) return undefined;
+  const { to, missing } = feature;
+  if (missing !== undefined) return { column: missing, sentinel: anyValue };
+  if (feature.kind === 'category' || feature.kind === 'words') return undefined;
+  const mean = 'mean' in feature && storage !== 'u8' ? feature.mean : undefined;
+  return { column: to, sentinel: mean ?? NaN };
+}
+
+const sum = (counts: Float64Array) => counts.reduce((all, count) => all + count, 0);
+
+type FilledLate = {
+  readonly name: string;
+  /** `rows`: rows in which the column is filled. `labelRows`: number of these rows whose class is `label`. */
+  readonly rows: number;
+  readonly labelRows: number;
+  readonly label: string;
+};
+
+/** Finds the columns of a training set that are filled (almost) only in rows of one class. */
+function findFilledLate(arena: Arena, data: Samples): readonly FilledLate[] {
+  const { classes, columns, schema, rows } = data;
+  const truth = readLabels(arena, data);
+  const all = new Float64Array(classes.length);
+  for (const label of truth) all[label]! += 1;
+  const markers = (schema?.features ?? []).flatMap((feature) => {
+    const marker = findMissingMarker(feature, data);
+    return marker === undefined ? [] : [{ ...marker, name: feature.name, filled: all.slice() }];
+  });
+  if (markers.length === 0) return [];
+  const byColumn: ((typeof markers)[number] | undefined)[] = Array.from({ length: columns });
+  for (const marker of markers) byColumn[marker.column] = marker;
+  // Most cells are not missing. A flat array tests that quickly; thousands of mark objects would not fit in cache.
+  const sentinels = Float64Array.from(byColumn, (marker) => marker?.sentinel ?? NaN);
+  const cells = selectCellView(arena, data);
+  visitCells(arena, data, { start: 0, width: columns }, (row, column, index) => {
+    const value = cells[index]!;
+    const sentinel = sentinels[column]!;
+    const isMissing =
+      sentinel === anyValue ? value !== 0 : value === sentinel || Number.isNaN(value);
+    const marker = isMissing ? byColumn[column] : undefined;
+    if (marker !== undefined) marker.filled[truth[row]!]! -= 1;
+  });
+  return markers.flatMap(({ name, filled }) => {
+    const count = sum(filled);
+    const topClass = filled.indexOf(Math.max(...filled));
+    const labelRows = filled[topClass]!;
+    const expected = count * (1 - all[topClass]! / rows);
+    if (expected < othersMin || count - labelRows > errorsMax * expected) return [];
+    return [{ name, rows: count, labelRows, label: classes[topClass]! }];
+  });
+}
+
+/** Maximum mismatches of a column that restates the label, as a fraction of the rows outside the largest class. */
+const contradictionsMax = 0.01;
+
+/** The value of each row in a column; undefined if the column has more or fewer categories than there are classes. */
+function readColumnValues(arena: Arena, data: Samples, feature: FeatureColumn) {
+  if (feature.part !== undefined || feature.aside === true || feature.kind === 'words') return;
+  if (!('categories' in feature)) return readColumn(arena, data, feature.to);
+  if (feature.categories.length !== data.classes.length) return;
+  return Float32Array.from(readCategories(arena, data, feature), (category) =>
+    category < 0 ? NaN : category,
+  );
+}
+
+/** True if values and classes match one to one, with few exceptions. `sentinel`: value of missing cells, besides NaN. */
+function restatesLabel(
+  values: Float32Array,
+  truth: ArrayLike<number>,
+  { classes, sentinel }: Readonly<Record<'classes' | 'sentinel', number>>,
+): boolean {
+  const labels = new Map<number, number>();
+  const rows = new Float64Array(classes);
+  let wrong = 0;
+  for (const [row, value] of values.entries()) {
+    if (Number.isNaN(value) || value === sentinel) continue;
+    const label = truth[row]!;
+    if (!labels.has(value)) labels.set(value, label);
+    if (labels.size > classes) return false;
+    if (labels.get(value) !== label) wrong += 1;
+    rows[label]! += 1;
+  }
+  const expected = sum(rows) - Math.max(...rows);
+  const hasAll = new Set(labels.values()).size === classes;
+  return hasAll && expected >= othersMin && wrong <= contradictionsMax * expected;
+}
+
+/** Names of the columns that restate the label. */
+function findLabelCopies(arena: Arena, data: Samples, features: readonly FeatureColumn[]) {
+  // Skips large sparse data: extracting each column would scan all rows.
+  if (data.storage === 'csr' && countCells(data) * features.length > limits.holdoutCellsMax)
+    return [];
+  const truth = readLabels(arena, data);
+  return features.flatMap((feature) => {
+    const values = readColumnValues(arena, data, feature);
+    if (values === undefined) return [];
+    // A cell that equals the column's mean may be imputed, or a real value, so both readings are tried.
+    const candidates = 'mean' in feature ? [NaN, feature.mean] : [NaN];
+    const classes = data.classes.length;
+    return candidates.some((sentinel) => restatesLabel(values, truth, { classes, sentinel }))
+      ? [feature.name]
+      : [];
+  });
+}
+
+/** The leakage warning for the columns `names`, with the advice to --drop them. Empty if `names` is empty. */
+function formatWarning(
+  names: readonly string[],
+  rule: string,
+  condition: string,
+): readonly string[] {
+  if (names.length === 0) return [];
+  const reason = `If they are ${condition}, they leak the label and the score is optimistic`;
+  return [
+    `columns that ${rule}. ${reason}: exclude them with --drop ${quoteForShell(names.join())}`,
+  ];
+}
+
+/** Warnings about columns that leak the label. Only for a training set in this host's memory. */
+export function findLeakageWarnings(arena: Arena, data: Dataset): readonly string[] {
+  if (data.kind !== 'samples' || data.schema?.named !== true || data.spill !== undefined) return [];
+  if (data.classes.length < 2 || countCells(data) > limits.holdoutCellsMax) return [];
+  const late = findFilledLate(arena, data);
+  const lateNames = late.map(({ name }) => name);
+  const details = late.map(({ name, rows, labelRows, label }) => {
+    return `${quoteExcerpt(name)} (${formatCount(labelRows)} of ${formatCount(rows)} rows are ${quoteExcerpt(label)})`;
+  });
+  const others = data.schema.features.filter(({ name }) => !lateNames.includes(name));
+  const synonyms = findLabelCopies(arena, data, others);
+  const label = data.schema.label === null ? 'the label' : quoteExcerpt(data.schema.label.name);
+  const restatement = `restate ${label}: ${synonyms.map(quoteExcerpt).join(', ')}`;
+  return [
+    ...formatWarning(
+      lateNames,
+      `are filled in for only one class: ${details.join(', ')}`,
+      'filled in after the outcome',
+    ),
+    ...formatWarning(synonyms, restatement, 'derived from the outcome'),
+  ];
+}

@@ -1,0 +1,79 @@
+// Builds a self-contained HTML page that embeds a model and predicts in the browser.
+import { text as script } from '../../models/anywhere/page/client.ts?page';
+import { listRequiredColumns } from '../../models/anywhere/page/predictions.ts';
+import { text as style } from '../../models/anywhere/page/style.css?page';
+import { renderHtmlPage } from '../../base/page/document.ts';
+import { escapeHtml } from '../../base/page/escape-html.ts';
+import type { Schema } from '../../engine/dataset/schema.ts';
+import type { ModelCard } from '../../models/store/card.ts';
+
+type Card = Pick<ModelCard, 'model' | 'facts'>;
+
+const readSchema = ({ facts }: Card) => facts['schema'] as Schema | undefined;
+
+/** True for models of tables with named columns: the page matches columns by name. */
+export const canHavePage = (card: Card): boolean => readSchema(card)?.named === true;
+
+/** True if the weights of a model contain rows of its training data. */
+export const containsTrainingRows = ({ model, facts }: Card): boolean =>
+  model === 'neighbours' || facts['kernel'] === 'rbf';
+
+const categoriesShown = 8;
+
+/** Tells readers of the page what information from the training data it contains. */
+function describeContents(card: Card): string {
+  const { features } = card.facts['schema'] as Schema;
+  const texts = features.flatMap((feature) =>
+    feature.part !== undefined
+      ? []
+      : 'categories' in feature
+        ? feature.categories
+        : 'words' in feature
+          ? feature.words
+          : [],
+  );
+  const examples = texts.slice(0, categoriesShown).map((text) => `“${text}”`);
+  const more =
+    texts.length > examples.length ? ` and ${texts.length - examples.length} others` : '';
+  const summary = containsTrainingRows(card)
+    ? 'This file contains rows of the training set'
+    : 'This file contains the model, but no rows of the training set';
+  const words =
+    texts.length === 0 ? '' : `, and strings from the data: ${examples.join(', ')}${more}`;
+  return `${summary}. It also contains the column names${words}.`;
+}
+
+function renderBody(title: string, columns: readonly string[], contents: string): string {
+  return `<header><h1>${escapeHtml(title)}</h1>
+<p class="about">Choose a table with the columns ${columns.map((name) => `<b>${escapeHtml(name)}</b>`).join(', ')} to get a prediction for each row.
+The page works offline, and your data never leaves this computer.</p></header>
+<main>
+<div class="drop"><input type="file" id="file" accept=".csv,.tsv,.txt,.xlsx,.json,.jsonl,.ndjson,.gz" aria-label="A table: CSV, TSV, Excel or JSON">
+<p>CSV, TSV, Excel or JSON. You can also drop the file here, or paste cells from a spreadsheet.</p></div>
+<p id="said" role="status"></p>
+<div id="result"></div>
+<details class="holds"><summary>What is in this file?</summary><p>${escapeHtml(contents)}</p>
+<p>“Top features” shows each value's effect: the prediction minus the prediction with that value missing.</p></details>
+</main>`;
+}
+
+/** @returns text of an HTML file */
+export function renderModelPage(
+  { model, facts }: Card,
+  weights: Uint8Array,
+  title?: string,
+): string {
+  // The rest of the card is left out, because it contains local paths.
+  const card = { model, facts };
+  const schema = readSchema(card)!;
+  const label = schema.label?.name || (model === 'kmeans' ? 'cluster' : 'prediction');
+  const columns = listRequiredColumns(schema);
+  const heading = title ?? `Predict ${label}`;
+  return renderHtmlPage({
+    title: heading,
+    style,
+    script,
+    body: renderBody(heading, columns, describeContents(card)),
+    data: { card, weights: Buffer.from(weights).toString('base64'), label, columns },
+  });
+}

@@ -1,0 +1,145 @@
+// Opens a saved model, and finds the code for its kind of model. Every job that uses a saved model starts here.
+import { stat } from 'node:fs/promises';
+import { basename, dirname, join, resolve } from 'node:path';
+import { readCardOptions } from '../../models/store/card.ts';
+import { SystemError } from '../../base/errors.ts';
+import { collective, type Communicator } from '../../base/collective.ts';
+import type { World } from '../../base/world.ts';
+import { isAddress } from '../../base/files/address.ts';
+import { tensorBytes } from '../../models/store/tensors.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { loadModel, type LoadedModel, type OnDiskSelector } from '#node/models/store/saved';
+import { validateSavedModel } from '../../models/store/stored.ts';
+import type { Tensor, TrainedModel } from '../../models/core/model.ts';
+import { splitTargets, listTargetNames } from '../../models/core/save/targets.ts';
+import { findModel, type AnyModel } from '../../models/registry.ts';
+
+/** Path of a saved model's program: as it was given, or in or beside the model's folder. */
+async function locateProgram(directory: string, path: string): Promise<string> {
+  const folder = resolve(directory);
+  const candidates = [path, join(dirname(folder), basename(path)), join(folder, basename(path))];
+  for (const candidate of candidates) {
+    if (await stat(candidate).catch(() => undefined)) return candidate;
+  }
+  const rule = `${directory} was trained by ${path}, which does not exist`;
+  const remedy = `restore the program, or put it next to the folder ${directory}`;
+  throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
+}
+
+/** The program of a custom model; undefined for a built-in one. @throws ERR_CHECKPOINT */
+export async function findSavedProgram(directory: string): Promise<string | undefined> {
+  const { readCardAt } = await import('#node-lazy/models/store/saved');
+  const { program } = (await readCardAt(directory)).card.facts;
+  return typeof program === 'string' ? locateProgram(directory, program) : undefined;
+}
+
+async function resolveModel(directory: string, trained: TrainedModel): Promise<AnyModel> {
+  const { program } = trained.facts;
+  if (program === '') {
+    const rule = `${directory} was trained by a program that was defined inline`;
+    throw new SystemError('ERR_CHECKPOINT', `${rule}\nload it with load(…, program)`);
+  }
+  if (typeof program === 'string' && isAddress(directory)) {
+    const rule = `${directory} was trained by a custom algorithm, which is not saved with the model`;
+    const remedy = `download its folder, and put ${basename(program)} next to it`;
+    throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
+  }
+  if (typeof program === 'string') {
+    const { loadUserModel } = await import('#node-lazy/jobs/custom/user-program');
+    return loadUserModel(await locateProgram(directory, program));
+  }
+  const model = await findModel(trained.model);
+  if (model !== undefined) return model;
+  const rule = `${directory} contains a "${trained.model}" model, which this version does not support`;
+  throw new SystemError('ERR_CHECKPOINT', rule);
+}
+
+/**
+ * Returns a test of whether large tensors may stay on disk, because the model reads only a few of their rows. A
+ * built-in model whose card has no checksum is read in full.
+ */
+const createLazyReadTest =
+  (which: 'predictsByRows' | 'recommendsByRows' | 'servesByRows'): OnDiskSelector =>
+  async ({ card: { model, facts }, sealed }) =>
+    'program' in facts || (sealed && (await findModel(model))?.[which]) || false;
+export const predictsByRows = createLazyReadTest('predictsByRows');
+export const servesByRows = createLazyReadTest('servesByRows');
+export const recommendsByRows = createLazyReadTest('recommendsByRows');
+
+/** @throws ERR_CHECKPOINT if this version does not know the model, or if it was changed after it was saved */
+export async function openModel(
+  directory: string,
+  arena: Arena,
+  readsRows?: OnDiskSelector,
+  isLongLived = false,
+): Promise<LoadedModel & { readonly model: AnyModel }> {
+  const loaded = await loadModel(directory, arena, readsRows, isLongLived);
+  const { trained, sealed } = loaded;
+  const model = await resolveModel(directory, trained);
+  const { rules } = model;
+  const all = listTargetNames(trained.facts)
+    ? splitTargets(trained).map((target) => target.trained)
+    : [trained];
+  for (const target of sealed || rules === undefined ? [] : all) {
+    validateSavedModel(directory, target, { arena, rules: rules! });
+  }
+  return { ...loaded, model };
+}
+
+/** Bytes that rank 0 sends in one round. */
+const chunkBytes = 4 * 1024 * 1024;
+
+/** Broadcasts a tensor from rank 0 to the other hosts. */
+async function broadcastTensor(
+  { gather }: Communicator,
+  { rank, arena }: { readonly rank: number; readonly arena: Arena },
+  tensor: Tensor,
+): Promise<Tensor> {
+  const bytes = tensorBytes(tensor);
+  // Kernels read texts 8 bytes at a time, so they need padding at the end.
+  const at = rank === 0 ? tensor.at : arena.allocate(bytes + 8);
+  for (let done = 0; done < bytes; done += chunkBytes) {
+    const [from, to] = [at + done, at + Math.min(bytes, done + chunkBytes)];
+    const [chunk] = await gather(rank === 0 ? arena.u8.slice(from, to) : new Uint8Array(0));
+    if (rank > 0) arena.u8.set(chunk!, from);
+  }
+  return { ...tensor, at };
+}
+
+/** The model of a warm start, with the options that it was trained with. */
+export type WarmStartModel = TrainedModel & Pick<LoadedModel['card'], 'options'>;
+
+/**
+ * Loads the model in `directory` on rank 0, calls `check` on it, and sends it to all hosts. If its tensors stay on
+ * disk, each host opens it instead, and so needs the folder.
+ * @throws ERR_CHECKPOINT if it is not a model; ERR_LIMIT if a host has too little memory for it; errors of `check`
+ */
+export function openWarmStartModel(
+  directory: string,
+  { world, arena }: { readonly world: World; readonly arena: Arena },
+  check: (trained: TrainedModel) => void,
+): Promise<WarmStartModel> {
+  const { rank, size } = world;
+  const open = async (): Promise<WarmStartModel> => {
+    const { trained, card } = await openModel(directory, arena);
+    return { ...trained, options: readCardOptions(card) };
+  };
+  return collective(world, 'first model', async (comm) => {
+    const local = rank === 0 ? await open() : undefined;
+    if (local !== undefined) check(local);
+    if (size === 1) return local!;
+    const isLarge = local?.tensors.some(({ files }) => files !== undefined);
+    const [first] = await comm.allGather(isLarge ? 'large' : (local ?? null));
+    if (first === 'large') return local ?? (await open());
+    const trained = first as WarmStartModel;
+    const tensors: Tensor[] = [];
+    for (const tensor of trained.tensors) {
+      tensors.push(await broadcastTensor(comm, { rank, arena }, tensor));
+    }
+    return { ...trained, tensors };
+  }).catch((cause: unknown) => {
+    if (!(cause instanceof SystemError) || cause.code !== 'ERR_LIMIT') throw cause;
+    const rule = `--warm-start ${directory}: each host needs the whole model, which does not fit in memory`;
+    throw new SystemError('ERR_LIMIT', `${rule}\nremove --warm-start`, { cause });
+  });
+}

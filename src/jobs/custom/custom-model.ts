@@ -1,0 +1,267 @@
+// Wraps a user's program as a model, so that it is trained, evaluated and saved like the built-in ones.
+// The metrics of a short-form program come from its sums; for other programs, from the last progress report.
+import { basename } from 'node:path';
+import { SystemError } from '../../base/errors.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import { defaultPartitionCount } from '../../base/world.ts';
+import { checkStableIndices } from '../../models/core/warm-start/extend-model.ts';
+import { withInitialRows } from '../../models/store/initial-rows.ts';
+import { datasetMetadata, idTensors } from '../../models/core/save/metadata.ts';
+import { auditMetrics, type Model, type Session } from '../../models/core/model.ts';
+import type { TrainedModel, TrainOutcome, TrainRequest } from '../../models/core/model.ts';
+import { toOptionSpecs, type ModelOptions } from '../../models/core/options/options.ts';
+import { createCheckpointHooks } from '../../models/core/train/checkpoint-hooks.ts';
+import { reportAudit } from '../../models/core/train/run.ts';
+import { isShardedModel } from '../../models/store/windows.ts';
+import { getDeclaration } from '../../models/custom/declared.ts';
+import { withFittingScorers, withFittingThreads } from '../../models/core/train/fit-threads.ts';
+import { addShuffling } from '../../models/core/prepare/shuffling.ts';
+import { isShortForm, defaultProgramName } from '../../models/custom/define.ts';
+import { readOptions, toOptionTable } from '../../models/custom/options.ts';
+import { hasProbabilities, toTrainedTables } from '../../models/custom/scorer.ts';
+import type { AnyProgram } from '../../engine/program/program.ts';
+import type { RunResult } from '../../engine/supervisor/host.ts';
+import { runWithCheckpoints } from '../../engine/supervisor/checkpoint-barrier.ts';
+import { runCooperatively } from '../../base/run-cooperatively.ts';
+import {
+  summarizeRun,
+  evaluateProgram,
+  computeLoss,
+  predictWithProgram,
+  runProgramReader,
+  type ProgramWithOrigin,
+} from './custom-runs.ts';
+import { warnAboutTables } from '../../models/custom/unused-fields.ts';
+import { addFeatureUses } from './custom-uses.ts';
+import {
+  warnAboutLabels,
+  warnAboutRun,
+  withDivergenceHint,
+  tablesToTensors,
+} from './program-result.ts';
+
+/** A loaded program, and likely mistakes in it. */
+export type LoadedProgram = ProgramWithOrigin & {
+  readonly input: Dataset['kind'];
+  readonly warnings: readonly string[];
+};
+
+/** Initialises the program's tables from a trained model, if there is one. */
+function applyWarmStart(
+  { host }: Session,
+  program: AnyProgram,
+  { from, data }: TrainRequest<Dataset>,
+): AnyProgram {
+  if (from === undefined) return program;
+  checkStableIndices(from, data);
+  const tables = Object.entries(toTrainedTables(host.arena, from.tensors));
+  const initializers = tables.map(
+    ([name, rows]) => [name, (row: number) => rows[row] ?? []] as const,
+  );
+  return withInitialRows(program, Object.fromEntries(initializers));
+}
+
+/** A warm start copies rows by their numbers, which may mean something else with other metadata. */
+function warnAboutMetadata({ warn }: Session, data: Dataset, from: TrainedModel | undefined): void {
+  const saved = from?.facts['programMetadata'];
+  if (saved === undefined || JSON.stringify(saved) === JSON.stringify((data as Samples).metadata))
+    return;
+  warn(
+    "prepare's metadata differs from that of the warm start: its table rows may not match the data",
+  );
+}
+
+/** Fills in defaults if the program declares options; otherwise returns `values` unchanged. */
+function resolveOptions({ program }: ProgramWithOrigin, values: ModelOptions): ModelOptions {
+  const { options } = getDeclaration(program);
+  return options === undefined ? values : readOptions(options, values);
+}
+
+type RunOutcome = Pick<TrainOutcome, 'objective' | 'converged' | 'passes' | 'metrics' | 'stalled'>;
+
+/** True if the program reads the files itself. */
+const readsOwnFiles = (data: Dataset): data is Samples =>
+  data.kind === 'samples' && data.files !== undefined;
+
+/** Runs the program, and says how its training ended. */
+async function runProgram(
+  session: Session,
+  custom: ProgramWithOrigin,
+  { request, options }: { readonly request: TrainRequest<Dataset>; readonly options: ModelOptions },
+): Promise<RunOutcome & { readonly run: RunResult }> {
+  const { program, origin } = custom;
+  const { policy, seed, audit, tolerance } = request;
+  const { passes = getDeclaration(program).passes } = request;
+  const checkpointing = await createCheckpointHooks(session, program);
+  const partitions = request.partitions ?? defaultPartitionCount(session.world);
+  const data = readsOwnFiles(request.data)
+    ? await runProgramReader(session, custom, {
+        data: request.data,
+        partitions,
+        programOptions: options,
+      })
+    : request.data;
+  warnAboutMetadata(session, data, request.from);
+  const setup = { data, seed, partitions, options: { ...options, passes, tolerance } };
+  const counted = await addFeatureUses(session, program, setup);
+  let last: Readonly<Record<string, number>> = {};
+  const run = await withDivergenceHint(request.options, () =>
+    runWithCheckpoints(
+      session,
+      applyWarmStart(session, warnAboutTables(counted, session.warn), request),
+      {
+        program: origin.source,
+        userKernels: origin.userKernels,
+        canary: undefined,
+        ...setup,
+        policy,
+        stalenessCap: request.stalenessCap,
+        audit,
+        ...checkpointing.request,
+      },
+      {
+        ...checkpointing.hooks,
+        signal: session.signal,
+        onEvent(event, thread) {
+          if (event.kind === 'progress') last = { ...last, ...event.values };
+          session.onEvent(event, thread);
+        },
+        ...(isShortForm(program) && {
+          objective: (tables: RunResult['plan']['tables']) =>
+            computeLoss(session, { program, origin }, { data, options }, tables),
+        }),
+      },
+    ),
+  );
+  reportAudit(session, run);
+  if (isShortForm(program)) return { ...summarizeRun(session, program, run), run };
+  const { objective = NaN, ...metrics } = last;
+  return { objective, metrics, converged: null, passes: passes ?? 0, run };
+}
+
+/** The reason why --test cannot be scored; undefined if it can. */
+function findUnscoredReason(
+  { program }: ProgramWithOrigin,
+  isSharded: boolean,
+): string | undefined {
+  if (program.scorer === undefined) return '--test is not scored: the program has no predict';
+  return isSharded
+    ? '--test is not scored: with cacheRows no host has all rows; use evaluate'
+    : undefined;
+}
+
+async function train(
+  session: Session,
+  custom: ProgramWithOrigin,
+  request: TrainRequest<Dataset>,
+): Promise<TrainOutcome> {
+  const { program, origin } = custom;
+  const { data, test } = request;
+  const options = resolveOptions(custom, request.options);
+  warnAboutLabels(session, data, getDeclaration(program).labels);
+  const isSharded = session.world.size > 1 && hasCachedTable(custom, data, request.options);
+  const earlyReason = findUnscoredReason(custom, isSharded);
+  if (test !== undefined && earlyReason !== undefined) session.warn(earlyReason);
+  const { run, metrics, ...end } = await runProgram(session, custom, { request, options });
+  const { metadata } = run.plan.data as Samples;
+  await runCooperatively(warnAboutRun(session, run), session.signal);
+  const tables = await runCooperatively(tablesToTensors(session, run), session.signal);
+  const trained = {
+    model: resolveName(custom),
+    facts: {
+      ...datasetMetadata(data),
+      options,
+      program: origin.path,
+      programHash: origin.hash,
+      ...(metadata !== undefined && { programMetadata: metadata }),
+    },
+    tensors: [...tables, ...(data.kind === 'ratings' ? idTensors(data) : [])],
+  };
+  // Checks again: a table's cacheRows may depend on rows that the program read during the run.
+  const unscored = findUnscoredReason(custom, isShardedModel(trained));
+  if (test !== undefined && unscored !== undefined && unscored !== earlyReason)
+    session.warn(unscored);
+  const isTested = test !== undefined && unscored === undefined;
+  const tested = isTested ? await evaluateProgram(session, custom, { trained, data: test }) : {};
+  return {
+    trained,
+    ...end,
+    gap: null,
+    tolerance: null,
+    metrics: { ...metrics, ...auditMetrics(run), ...tested },
+    clocks: run.clocks,
+    stalenessHistogram: run.stalenessHistogram,
+    policy: run.plan.policy,
+    workers: run.plan.workers,
+  };
+}
+
+/** The program's name, or its file's name. */
+const resolveName = ({ program, origin }: ProgramWithOrigin) =>
+  program.name === defaultProgramName ? basename(origin.path).replace(/\.\w+$/, '') : program.name;
+
+/** Why a saved model of the program cannot predict. */
+function findNoPredictReason({ program, origin }: ProgramWithOrigin, facts: TrainedModel['facts']) {
+  if (program.scorer === undefined) {
+    return `${origin.path} has no predict\nwrite predict: ({ w }, row) => row.dot(w[0])`;
+  }
+  if ('operatingPoint' in facts && !hasProbabilities(program)) {
+    return `its decision threshold needs probabilities\nrestore probabilities: true in ${origin.path}`;
+  }
+  if ('programHash' in facts) return undefined;
+  return `it was saved without its column schema\nretrain ${origin.path}`;
+}
+
+/** True if a table of the program has `cacheRows`, and so may be too large for one host. */
+function hasCachedTable(custom: ProgramWithOrigin, data: Dataset, values: ModelOptions): boolean {
+  const singleWorker = { workers: 1, hosts: [{ first: 0, last: 1 }], partitions: 1, seed: 1 };
+  try {
+    const tables = custom.program.tables({
+      ...singleWorker,
+      data,
+      options: resolveOptions(custom, values),
+    });
+    return tables.some(({ cacheRows }) => cacheRows !== undefined);
+  } catch {
+    // The tables may depend on rows that the program has not read yet.
+    return false;
+  }
+}
+
+export function createProgramModel({ warnings, input, ...custom }: LoadedProgram): Model<Dataset> {
+  const { program } = custom;
+  const { labels, options, passes } = getDeclaration(program);
+  if (hasProbabilities(program) && (labels ?? 'class') !== 'class') {
+    const rule = `probabilities: true needs labels: 'class', got '${labels}'`;
+    throw new SystemError('ERR_PROGRAM', `${rule}\nremove probabilities`);
+  }
+  const fit = withFittingThreads(train);
+  const model: Model<Dataset> = addShuffling({
+    name: resolveName(custom),
+    summary: `a custom algorithm, for ${input === 'corpus' ? 'documents' : input}`,
+    input,
+    needsOrigin: 'a custom algorithm receives the values unchanged',
+    ...(labels !== undefined && { labels }),
+    whole: program.sharded !== true || input === 'ratings',
+    spreads: (data, values) => hasCachedTable(custom, data, values),
+    skipsTest: (data, values, hosts) =>
+      findUnscoredReason(custom, hosts > 1 && hasCachedTable(custom, data, values)) !== undefined,
+    readsFiles: isShortForm(program) && program.model.loads,
+    ...(isShortForm(program) && program.model.shuffle === true && { shuffles: () => true }),
+    options: toOptionSpecs(toOptionTable(options ?? {})),
+    defaultPasses: passes ?? 1,
+    ...(!hasProbabilities(program) && {
+      noProbabilities: 'its program does not declare probabilities: true',
+    }),
+    noPredictions: (facts) => findNoPredictReason(custom, facts),
+    train(session, request) {
+      const unused = isShortForm(program) ? program.model.warnings : undefined;
+      for (const text of [...warnings, ...(unused ?? [])]) session.warn(text);
+      return fit(session, custom, request);
+    },
+    evaluate: (session, trained, data) => evaluateProgram(session, custom, { trained, data }),
+    predict: (session, trained, data, { probabilities }) =>
+      predictWithProgram(session, custom, { trained, data, probabilities }),
+  });
+  return withFittingScorers(model);
+}

@@ -1,0 +1,43 @@
+// Reads the time of each row from one of its features, for splits into past and future.
+import { SystemError } from '../../base/errors.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import { readColumn } from '../../engine/dataset/rows/columns.ts';
+import { iterateParts } from '../../engine/dataset/rows/parts.ts';
+import type { Session } from '../../models/core/model.ts';
+import { concatHosts } from '../../models/core/parallel/host-scan.ts';
+import { localSamples } from '../../models/core/parallel/rows.ts';
+
+/** The index of a feature with dates or numbers, or the error that says why `name` is none. */
+function findTimeColumn(data: Dataset, name: string): number | SystemError {
+  const { schema } = data as Samples;
+  const dated = (schema?.features ?? []).filter(
+    ({ kind, part }) => part === undefined && (kind === 'date' || kind === 'number'),
+  );
+  const column = dated.find((feature) => feature.name === name);
+  if (column !== undefined) return column.to;
+  const names = dated.slice(0, 12).map((feature) => feature.name);
+  const rule = '--time must name a date or numeric feature';
+  const hint = names.length === 0 ? 'the data has none' : `candidates: ${names.join(', ')}`;
+  return new SystemError('ERR_CONFIG', `${rule}, got "${name}"\n${hint}`);
+}
+
+/** Adds the times of the rows of all hosts, which must all call this. @throws ERR_CONFIG on a single host; several warn */
+export async function addTimes<Data extends Dataset>(
+  { host, world, warn }: Pick<Session, 'host' | 'world' | 'warn'>,
+  data: Data,
+  name: string | undefined,
+): Promise<Data> {
+  if (name === undefined) return data;
+  const column = findTimeColumn(data, name);
+  if (typeof column !== 'number') {
+    if (world.size === 1) throw column;
+    warn(column.message);
+    return data;
+  }
+  const local = localSamples(data as Samples);
+  const times = new Float32Array(local.rows);
+  for (const [first, part] of iterateParts(host, local))
+    times.set(readColumn(host.arena, part, column), first);
+  // A model that needs all rows has them on every host.
+  return { ...data, times: (await concatHosts(world, times)).slice(0, (data as Samples).rows) };
+}

@@ -1,0 +1,396 @@
+// Prepares a training on all hosts: connects them, finds the model and any checkpoint to resume from, and reads the
+// data in the form that the model needs.
+import { resolveNeighbourWeights } from './neighbour-weights.ts';
+import { SystemError } from '../../base/errors.ts';
+import { isProgramPath } from '../../base/program-path.ts';
+import { collective } from '../../base/collective.ts';
+import { singleHostWorld, type World } from '../../base/world.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
+import { catalogue } from '../../models/catalogue.ts';
+import { checkWarmStart } from '../../models/core/warm-start/warm-start-checks.ts';
+import type { TrainRequest, LooseModel } from '../../models/core/model.ts';
+import { reserveFolder, type ModelFolder } from '../../models/store/model-folder.ts';
+import { listUnusedWarnings } from '../../models/core/options/unused.ts';
+import type { Chooser } from '../../models/auto/model.ts';
+import { findModel, loadModels } from '../../models/registry.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import { adaptPolicyToHosts } from '../../engine/parameter-server/freshness.ts';
+import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
+import { resolveDataDefaults } from '../adapt/data-defaults.ts';
+import type { TrainingSetup } from '../adapt/data-defaults-types.ts';
+import { choosePartitionCount } from '../read/partition-count.ts';
+import { findLeakageWarnings } from '../adapt/leakage.ts';
+import { createSession, filterHooks, joinWorld } from '../host/job-host.ts';
+import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
+import { createOwnFileTest } from '../guard/own-files.ts';
+import { resolveSplitFolder } from './split-folder.ts';
+import { readTrainingData, type TrainingData, type Trainable } from '../read/training-data.ts';
+import type { Balancer } from '../rebalance/balancer.ts';
+import type { WarmStartModel } from '../apply/saved-model.ts';
+import { removeSpill } from '../read/spill.ts';
+import type { LoadedTraining } from '../save/train-result.ts';
+import {
+  checkEvaluationPossible,
+  checkHoldoutAllowed,
+  formatUnusedTimeWarning,
+} from '../evaluate/holdout-evaluation.ts';
+import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
+import { createPartitionRule } from '../read/load-partitions.ts';
+
+async function resolveModel(name: string): Promise<Trainable | Chooser> {
+  if (name === 'auto') return (await import('../../models/auto/model.ts')).auto;
+  const builtIn = await findModel(name);
+  if (builtIn !== undefined) return builtIn as unknown as Trainable;
+  if (isProgramPath(name))
+    return (await import('#node-lazy/jobs/custom/user-program')).loadUserModel(name);
+  const names = catalogue.map((model) => model.name).join(', ');
+  const rule = `the model must be one of ${names}, or the path of a program (.js, .mjs, .ts)`;
+  throw new SystemError('ERR_CONFIG', `${rule}, got "${name}"`);
+}
+
+async function checkSpill({ spill, options }: TrainJob, model: LooseModel): Promise<void> {
+  if (spill === undefined) return;
+  if (model.mustNotSpill === undefined) {
+    const models = await loadModels();
+    const supported = models.filter(({ mustNotSpill }) => mustNotSpill).map(({ name }) => name);
+    const rule = `--spill is for ${supported.join(', ')}`;
+    throw new SystemError('ERR_CONFIG', `${rule}; ${model.name} keeps its data in memory`);
+  }
+  const reason = model.mustNotSpill(options);
+  if (reason !== undefined) throw new SystemError('ERR_CONFIG', `--spill: ${reason} in memory`);
+}
+
+/** The checkpoints to resume from, if the job has a folder for them. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
+async function findCheckpoints(
+  job: TrainJob,
+  world: World,
+  hooks: JobHooks,
+): Promise<ResumeInfo | undefined> {
+  const { checkpoint } = job;
+  if (checkpoint === undefined) return undefined;
+  const { loadResumeInfo } = await import('#node-lazy/jobs/checkpoint/checkpoint');
+  return loadResumeInfo({ ...job, checkpoint }, { world, hooks });
+}
+
+/** The job for a resumed training. Options that were not given keep the defaults of the original run. */
+function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined): TrainJob {
+  const { typed } = requestedJob;
+  const job = {
+    ...requestedJob,
+    ...(resumed?.warmStartPath !== undefined && { warmStart: resumed.warmStartPath }),
+    ...(resumed?.legacySplits && { legacySplits: true as const }),
+    ...(resumed?.legacyWeights && { legacyWeights: true as const }),
+    ...(resumed?.hasManyCategories === false && { fewCategories: true as const }),
+    ...(resumed?.states.some((state) => state.gradualTrees !== true) && {
+      dropsRareCategories: true as const,
+    }),
+    ...(resumed?.hasIntegerTags === false && { positionalLists: true as const }),
+    ...(resumed?.legacyTypes && { legacyTypes: true as const }),
+    ...(resumed?.hasOffsets === false && {
+      needsOrigin: 'the checkpoint was created without offsets',
+    }),
+  };
+  // Library calls have no `typed` list, so every option with a value counts as given.
+  const isExplicit = (name: string) => typed?.includes(name) ?? job.options[name] !== undefined;
+  const inherited = Object.entries(resumed?.defaults ?? {}).filter(([name]) => !isExplicit(name));
+  if (inherited.length === 0) return job;
+  const options = { ...job.options, ...Object.fromEntries(inherited) } as TrainJob['options'];
+  return { ...job, options };
+}
+
+/** Creates all output folders first, so that a bad path fails before hours of work. */
+async function reserveFolders(job: TrainJob, { rank }: World): Promise<readonly ModelFolder[]> {
+  const { out, fallbackOut, record } = job;
+  const reserve = (path: string) => reserveFolder(path, { isOwn: createOwnFileTest(job, path) });
+  if (record !== undefined) {
+    await (await import('../simulation/recording-files.ts')).prepareRecordingFolder(record);
+  }
+  if (out === undefined || rank > 0) return [];
+  const folder = await reserve(out);
+  if (fallbackOut === undefined) return [folder];
+  try {
+    return [folder, await reserve(fallbackOut)];
+  } catch (thrown) {
+    folder.release();
+    throw thrown;
+  }
+}
+
+export function createTrainingRequest(
+  {
+    job,
+    world,
+    model,
+  }: Pick<LoadedTraining, 'job' | 'world'> & {
+    readonly model: Pick<LoadedTraining['model'], 'defaultStalenessMax'>;
+  },
+  { from, ...datasets }: Pick<LoadedTraining, 'data' | 'test' | 'validation' | 'from'>,
+): TrainRequest<never> {
+  const { consistency, staleness, partitions, passes, tolerance, seed, audit, options } = job;
+  const requested = { consistency, staleness };
+  const isLoose = job.byHosts === true && world.size > 1;
+  const loose = adaptPolicyToHosts(requested, world.size);
+  const capped = Math.min(loose.staleness, model.defaultStalenessMax ?? Infinity);
+  const policy = isLoose ? { ...loose, staleness: capped } : requested;
+  const { stalenessCap } = job;
+  const run = { options, policy, stalenessCap, partitions, passes, tolerance, seed, audit };
+  return { ...datasets, ...run, ...(from && { from }) } as unknown as TrainRequest<never>;
+}
+
+export type LoadRequest = {
+  readonly job: TrainJob;
+  readonly hooks: JobHooks;
+  /** The hosts of the job. Default: the hosts that this host has joined. */
+  readonly explicitWorld: World | undefined;
+  readonly startMs: number;
+  /** Folders to release when the job ends, with or without an error. */
+  readonly folders: Pick<ModelFolder, 'release'>[];
+};
+
+/** Opens the warm-start model, if any, on every host. */
+async function openWarmStart(
+  { warmStart, options }: TrainJob,
+  model: LooseModel,
+  context: { readonly world: World; readonly arena: JobHost['arena'] },
+): Promise<WarmStartModel | undefined> {
+  if (warmStart === undefined) return undefined;
+  const { openWarmStartModel } = await import('../apply/saved-model.ts');
+  return openWarmStartModel(warmStart, context, (trained) =>
+    checkWarmStart(model, options, trained),
+  );
+}
+
+/** The requested threshold or costs for two classes; undefined without a request. */
+export function resolveThresholdSpec({ wish }: TrainJob, data: Dataset): ThresholdSpec | undefined {
+  if (wish?.threshold === undefined && wish?.costs === undefined) return undefined;
+  const label = 'wanted' in data ? data.wanted : undefined;
+  return { ...wish, ...(label !== undefined && { label }) };
+}
+
+/** The steps before the data is read: joins the hosts, finds checkpoints and model, and adapts the job to them. */
+async function prepareJob(
+  host: JobHost,
+  { job: requestedJob, hooks, explicitWorld, folders }: LoadRequest,
+) {
+  host.wake();
+  const joined = await joinWorld(host, requestedJob, hooks);
+  const resumed = await findCheckpoints(requestedJob, explicitWorld ?? joined, hooks);
+  if (resumed) folders.push(resumed);
+  const continued = applyResumeInfo(requestedJob, resumed);
+  const world = resumed?.world ?? explicitWorld ?? joined;
+  const { model, job: located } = await collective(world, 'model', async (comm) => {
+    const resolved = await resolveModel(continued.model);
+    folders.push(...(await reserveFolders(continued, world)));
+    return {
+      model: resolved,
+      job: await resolveSplitFolder(continued, { model: resolved, world, comm, hooks }),
+    };
+  });
+  await checkSpill(located, model);
+  // A program that reads its own files may expect other ones on each host.
+  if (located.cluster !== undefined && world.size > 1 && (model as LooseModel).readsFiles !== true)
+    await (await import('#node-lazy/jobs/host/cluster')).verifyJobFiles(world, located, hooks);
+  const job = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
+  const from = await openWarmStart(job, model, { world, arena: host.arena });
+  // After a search, rank 0 trains alone and has all rows.
+  checkHoldoutAllowed(job.heldBack, job.search ? singleHostWorld(host.threads) : world, from);
+  return { job, resumed, world, model, from };
+}
+
+type PreparedJob = Awaited<ReturnType<typeof prepareJob>>;
+
+/** Warns of problems in the data, and sets the job's word weighting and column scaling. */
+async function tunePreprocessing(
+  host: JobHost,
+  { job, resumed, world, model, from }: PreparedJob,
+  { hooks, read }: { readonly hooks: JobHooks; readonly read: TrainingData },
+): Promise<{ readonly job: TrainJob; readonly read: TrainingData }> {
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  // TypeScript cannot know that the data has the kind that the model reads.
+  const usage = { ...job, typed: job.typed ?? [], data: read.data as Samples };
+  listUnusedWarnings(model, usage).forEach(warn);
+  if (world.size === 1) findLeakageWarnings(host.arena, read.data).forEach(warn);
+  const updateJob = ({ options, table }: Omit<TrainingSetup<unknown>, 'read'>): TrainJob => ({
+    ...job,
+    options,
+    input: { ...job.input, ...(table && { table }) },
+  });
+  const quiet = { ...hooks, onEvent: () => undefined };
+  const tuned = await resolveDataDefaults(
+    {
+      session: createSession(host, hooks, world),
+      model,
+      alike: job.alike === true,
+      typed: usage.typed,
+      request: createTrainingRequest(
+        { job, world, model },
+        { data: read.data, test: undefined, from },
+      ),
+      hasCheckpoint: job.checkpoint !== undefined,
+      keepsScaling: resumed?.defaults['standardize'] !== undefined,
+      reload: (settings) =>
+        readTrainingData(host, model, { job: updateJob(settings), hooks: quiet, world }),
+    },
+    { options: job.options, table: job.input.table, read },
+  );
+  if (tuned.note !== undefined) hooks.onEvent({ kind: 'facts', text: tuned.note });
+  return { job: updateJob(tuned), read: tuned.read };
+}
+
+/** The steps after the data is read. */
+async function finishLoading(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  prepared: PreparedJob,
+  raw: TrainingData,
+): Promise<LoadedTraining> {
+  const { hooks: allHooks, startMs } = loadRequest;
+  const { resumed, world, model, from } = prepared;
+  const hooks = filterHooks(world, allHooks);
+  const timeWarning = formatUnusedTimeWarning(prepared.job, world, from);
+  if (timeWarning) hooks.onEvent({ kind: 'warning', text: timeWarning });
+  const { job, read } = await tunePreprocessing(host, prepared, { hooks, read: raw });
+  const loadedMs = performance.now();
+  const loaded = { job, resumed, allHooks, hooks, host, world, ...read, from, startMs, loadedMs };
+  const request = createTrainingRequest({ job, world, model }, { ...read, from });
+  const trial = { model, request, heldBack: job.heldBack };
+  checkEvaluationPossible(
+    createSession(host, hooks, world),
+    trial,
+    resolveThresholdSpec(job, read.data),
+  );
+  if (!('choose' in model)) return { ...loaded, model };
+  const { selectBestModel } = await import('../adapt/choose.ts');
+  return selectBestModel(model, loaded, request);
+}
+
+/** Makes rank 0 the only host of a training, and reopens the checkpoints for that single host. */
+async function switchToSingleHost(
+  host: JobHost,
+  { hooks, folders }: LoadRequest,
+  prepared: PreparedJob,
+): Promise<PreparedJob> {
+  const reason = `${prepared.model.name} is faster on one host with data of this size`;
+  const text = `${reason}: rank 0 trains alone; --partitions N would use all hosts`;
+  hooks.onEvent({ kind: 'facts', text });
+  const world = singleHostWorld(host.threads);
+  prepared.resumed?.release();
+  const resumed = await findCheckpoints(prepared.job, world, {
+    ...hooks,
+    onEvent: () => undefined,
+  });
+  if (resumed) folders.push(resumed);
+  return { ...prepared, resumed, world: resumed?.world ?? world };
+}
+
+/** Runs a job with a hyperparameter search, for which every host reads all the data. */
+async function searchAndTrain(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  prepared: PreparedJob,
+  train: (loaded: LoadedTraining) => Promise<TrainDone>,
+): Promise<TrainDone> {
+  const { trainWithSearch } = await import('../search/search-job.ts');
+  const { model } = prepared;
+  const hooks = filterHooks(prepared.world, loadRequest.hooks);
+  const world = singleHostWorld(host.threads);
+  return trainWithSearch(host, {
+    ...prepared,
+    job: { ...prepared.job, search: prepared.job.search! },
+    hooks,
+    async load(job) {
+      const read = await readTrainingData(host, model, { job, hooks, world });
+      return finishLoading(
+        host,
+        { ...loadRequest, hooks },
+        { ...prepared, job, world, resumed: undefined },
+        read,
+      );
+    },
+    createRequest: (loaded) => {
+      const { data, validation } = loaded;
+      return createTrainingRequest(loaded, { data, validation, test: undefined, from: undefined });
+    },
+    train,
+  });
+}
+
+const withWorld = (prepared: PreparedJob, world: World): PreparedJob => ({
+  ...prepared,
+  world,
+  resumed: prepared.resumed && { ...prepared.resumed, world },
+});
+
+const withPartitions = (prepared: PreparedJob, partitions: number | undefined): PreparedJob =>
+  partitions === undefined ? prepared : withWorld(prepared, { ...prepared.world, partitions });
+
+/** Reads the data, and runs `train` on all hosts or on rank 0 alone. */
+async function loadAndTrain(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  { balancer, ...prepared }: PreparedJob & { readonly balancer?: Balancer },
+  train: (loaded: LoadedTraining) => Promise<TrainDone>,
+): Promise<TrainDone> {
+  const { job, resumed, world, model, from } = prepared;
+  const hooks = filterHooks(world, loadRequest.hooks);
+  const mark = host.arena.mark();
+  const partitionRule = await createPartitionRule({ job, model, world, hooks });
+  const read = (own: JobHooks) =>
+    readTrainingData(host, model, { job, hooks: own, world, from, partitionRule });
+  const loaded = await (balancer?.load(hooks, read) ?? read(hooks));
+  const { partitions, reloads } = await choosePartitionCount(
+    { job, model, world, host, hooks },
+    { loaded, resumed },
+  );
+  const partitioned = withPartitions(prepared, partitions);
+  if (!reloads) return train(await finishLoading(host, loadRequest, partitioned, loaded));
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  for (const data of [loaded.data, loaded.test]) await removeSpill(data, warn);
+  host.arena.release(mark);
+  const reloadAndTrain = async (updated: PreparedJob) => {
+    const quiet = { ...hooks, onEvent: () => undefined };
+    const rows = await readTrainingData(host, model, {
+      job,
+      hooks: quiet,
+      world: updated.world,
+      from,
+    });
+    return train(await finishLoading(host, loadRequest, updated, rows));
+  };
+  if (partitions !== 1) return reloadAndTrain(partitioned);
+  const { runOnRankZero } = await import('../host/rank-zero.ts');
+  const trainSingleHost = async () => {
+    const alone = await switchToSingleHost(host, loadRequest, prepared);
+    const count = countDataPartitions({ ...alone, options: job.options }, measureData(loaded.data));
+    return reloadAndTrain(withPartitions(alone, count));
+  };
+  return runOnRankZero(host, { world, hooks: loadRequest.hooks }, trainSingleHost);
+}
+
+/** Finds the model and reads the data on all hosts. Runs `train` on all or on rank 0 alone; all get the result. */
+export async function withLoadedTraining(
+  host: JobHost,
+  loadRequest: LoadRequest,
+  train: (loaded: LoadedTraining) => Promise<TrainDone>,
+): Promise<TrainDone> {
+  const prepared = await prepareJob(host, loadRequest);
+  const { job, world, model, from } = prepared;
+  if (job.search !== undefined) return searchAndTrain(host, loadRequest, prepared, train);
+  const { openBalancer } = world.size > 1 ? await import('#node-lazy/jobs/rebalance/balancer') : {};
+  const balancer = await openBalancer?.({
+    job,
+    model,
+    world,
+    host,
+    from,
+    hooks: loadRequest.hooks,
+  });
+  if (balancer === undefined) return loadAndTrain(host, loadRequest, prepared, train);
+  return balancer.repeat((moved, hooks) => {
+    const attempt = { ...withWorld(prepared, moved), balancer };
+    return loadAndTrain(host, { ...loadRequest, hooks }, attempt, (loaded) =>
+      train(balancer.attach(loaded)),
+    );
+  });
+}

@@ -1,0 +1,183 @@
+// The files that a job reads, local or at URLs. Remote files are read like local ones. They get names without
+// credentials, which are safe to show in messages, logs and models.
+import { resolve } from 'node:path';
+import { isProgramPath } from '../../base/program-path.ts';
+import { isLanguage } from '../../data/corpus/stop-words.ts';
+import {
+  absolutePath,
+  isAddress,
+  requireLocalPath,
+  redactAddress,
+} from '../../base/files/address.ts';
+import type { ModelOptions } from '../../models/core/options/options.ts';
+import type { InputOptions, Job, JobHooks, TrainJob } from '../job.ts';
+import { parseInlineRows } from '../../base/inline-rows.ts';
+
+/** `option`: the option that holds the path; undefined for data and ratings. */
+type Rename = (path: string, option?: string) => string;
+
+/** The file of validation rows for early stopping, if there is one. */
+export const listValidationFiles = ({ validation }: ModelOptions): readonly string[] =>
+  typeof validation === 'string' ? [validation] : [];
+
+/** Options of models that name a file of rows. */
+const fileOptions = ['validation', 'centers'];
+
+/** Applies `rename` to the file paths in a model's options. */
+export function mapOptionPaths<O extends ModelOptions>(options: O, rename: Rename): O {
+  const named = Object.entries(options).map(([name, value]) => {
+    const isFile =
+      fileOptions.includes(name) && typeof value === 'string' && !parseInlineRows(value);
+    return [name, isFile ? rename(value, name) : value];
+  });
+  return Object.fromEntries(named) as O;
+}
+
+function mapInputPaths(input: InputOptions, rename: Rename): InputOptions {
+  const { corpus } = input;
+  if (corpus === undefined) return input;
+  const { vocabulary, stopWords } = corpus;
+  const isFile = stopWords !== undefined && stopWords !== 'none' && !isLanguage(stopWords);
+  const files = {
+    ...(vocabulary !== undefined && { vocabulary: rename(vocabulary, 'vocabulary') }),
+    ...(isFile && { stopWords: rename(stopWords, 'stopWords') }),
+  };
+  return { ...input, corpus: { ...corpus, ...files } };
+}
+
+/** Applies `rename` to the path of every file that the job reads. */
+export function mapJobPaths<J extends Job>(job: J, rename: Rename): J {
+  const list = (paths: readonly string[]) => paths.map((path) => rename(path));
+  return {
+    ...job,
+    ...('data' in job && { data: list(job.data) }),
+    ...('test' in job && { test: list(job.test) }),
+    ...('ratings' in job && job.ratings && { ratings: list(job.ratings) }),
+    ...('usersFile' in job &&
+      job.usersFile !== undefined && { usersFile: rename(job.usersFile, 'users') }),
+    ...('ranking' in job &&
+      job.ranking && { ranking: { ...job.ranking, seen: list(job.ranking.seen) } }),
+    ...('input' in job && { input: mapInputPaths(job.input, rename) }),
+    ...('options' in job && { options: mapOptionPaths(job.options, rename) }),
+  };
+}
+
+/** Paths of the files that a job reads, besides a saved model. */
+export function listJobPaths(job: Job): readonly string[] {
+  const paths: string[] = [];
+  mapJobPaths(job, (path) => {
+    paths.push(path);
+    return path;
+  });
+  return paths;
+}
+
+/** Paths of the files that options name, by option. */
+export function listOptionPaths(job: Job): ReadonlyMap<string, string> {
+  const paths = new Map<string, string>();
+  mapJobPaths(job, (path, option) => {
+    if (option !== undefined) paths.set(option, path);
+    return path;
+  });
+  return paths;
+}
+
+/** Local files that a built-in model opens itself. */
+function listModelFiles(job: Job): readonly string[] {
+  if (job.command !== 'train' || isProgramPath(job.model)) return [];
+  const select = (...names: readonly string[]) =>
+    names.map((name) => job.options[name]).filter((value) => typeof value === 'string');
+  const layers = select('layers', 'hidden-layer-sizes').filter((value) => value.endsWith('.txt'));
+  return [...select('similar', 'dissimilar', 'kernels'), ...layers];
+}
+
+/** All paths that a job reads, besides a saved model and a program. Those of a group are loaded together. */
+export function groupJobPaths(job: Job): readonly (readonly string[])[] {
+  return [
+    'data' in job ? job.data : [],
+    'test' in job ? job.test : [],
+    ('ratings' in job && job.ratings) || [],
+    ('ranking' in job && job.ranking?.seen) || [],
+    ...[...listOptionPaths(job).values(), ...listModelFiles(job)].map((path) => [path]),
+  ];
+}
+
+/** The job as it is logged: without credentials in URLs. */
+export const redactJob = <J extends Job>(job: J): J => mapJobPaths(job, redactAddress);
+
+/**
+ * The job in a form that can be saved and rerun from any folder: paths are absolute, URLs have no credentials, and the
+ * host's place in the cluster is left out.
+ */
+export function toPortableJob(original: TrainJob): TrainJob {
+  const job = mapJobPaths(redactJob(original), absolutePath);
+  const {
+    cluster: _,
+    record: __,
+    checkpoint: ___,
+    launch: ____,
+    model,
+    spill,
+    warmStart,
+    ...rest
+  } = job;
+  return {
+    ...rest,
+    model: isProgramPath(model) ? resolve(model) : model,
+    ...(spill !== undefined && { spill: resolve(spill) }),
+    ...(warmStart !== undefined && { warmStart: absolutePath(warmStart) }),
+  };
+}
+
+/** True if the job's program reads its files itself. It then gets the URLs unchanged. */
+async function readsOwnFiles(job: Job): Promise<boolean> {
+  if (job.command !== 'train' || !isProgramPath(job.model)) return false;
+  const { loadUserModel } = await import('#node-lazy/jobs/custom/user-program');
+  const model = await loadUserModel(job.model).catch(() => undefined);
+  return model?.readsFiles === true;
+}
+
+type RemoteHooks = Pick<JobHooks, 'signal' | 'remote'>;
+
+/**
+ * Opens the URLs among `paths`, and runs `body`. `rename` maps each URL to the name to use for its file.
+ * @throws ERR_DATA, ERR_CONFIG if a file cannot be read
+ */
+export async function withRemote<H extends RemoteHooks, T>(
+  paths: readonly string[],
+  hooks: H,
+  body: (rename: Rename, hooks: H) => Promise<T>,
+): Promise<T> {
+  const addresses = paths.filter((path) => isAddress(path) && hooks.remote?.has(path) !== true);
+  if (addresses.length === 0) return body((path) => path, hooks);
+  const { openRemoteFiles } = await import('#node-lazy/data/remote/files');
+  const { files, names, close } = await openRemoteFiles(addresses, hooks.signal);
+  try {
+    const remote = new Map([...(hooks.remote ?? []), ...files]);
+    return await body((path) => names.get(path) ?? path, { ...hooks, remote });
+  } finally {
+    await close();
+  }
+}
+
+/** Opens the job's remote files, and runs the job with one list of files. @throws ERR_DATA, ERR_CONFIG if a file cannot be read */
+export async function withRemoteFiles<J extends Job, T>(
+  job: J,
+  given: JobHooks,
+  run: (job: J, hooks: JobHooks) => Promise<T>,
+): Promise<T> {
+  const hooks: JobHooks = { fileLists: new Map(), ...given };
+  const paths = listJobPaths(job);
+  const address = paths.find(isAddress);
+  if (address === undefined || (await readsOwnFiles(job))) return run(job, hooks);
+  if ('record' in job && job.record !== undefined) {
+    requireLocalPath(
+      address,
+      `--record: ${address}`,
+      'replay has to read it again: download it first',
+    );
+  }
+  return withRemote(paths, hooks, (rename, remoteHooks) =>
+    run(mapJobPaths(job, rename), remoteHooks),
+  );
+}

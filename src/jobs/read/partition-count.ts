@@ -1,0 +1,107 @@
+// Fixes the number of partitions of a job. It depends on the size of the data, which is known only after the first read.
+// Several hosts read the data again if they hold other rows than their partitions have. With one partition, rank 0 trains alone.
+import { splitRange } from '../../base/ranges.ts';
+import { hostPartitionRange, type World } from '../../base/world.ts';
+import { collective } from '../../base/collective.ts';
+import type { Corpus, Samples } from '../../engine/dataset/dataset.ts';
+import type { TrainJob } from '../job.ts';
+import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
+import { estimateMemory, type Training as SizedTraining } from '../memory/estimate.ts';
+import { computeMemoryBudget, estimateRowBytes } from '../memory/budget.ts';
+import { canReloadJob, countInitialPartitions } from './load-partitions.ts';
+import type { TrainingData } from './training-data.ts';
+import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
+
+type Training = SizedTraining & { readonly job: TrainJob };
+
+/** Rank 0 trains alone only if that needs at most this fraction of its memory. The rest covers estimation errors. */
+const singleHostShare = 0.5;
+
+/** Generous bytes of a topic model's training for each token and each word. */
+const corpusItemBytes = 32;
+
+/** Bytes that the training takes on one host, with its test data. */
+function estimateSingleHostBytes({ job, model, host }: Training, loaded: TrainingData): number {
+  if (loaded.data.kind === 'corpus') {
+    const { tokens, words } = loaded.data;
+    return corpusItemBytes * (tokens + words + ((loaded.test as Corpus | undefined)?.tokens ?? 0));
+  }
+  const { data, test } = loaded as { readonly data: Samples; readonly test?: Samples };
+  const { numbers = 0, others = 0 } = test === undefined ? {} : estimateRowBytes(test);
+  const { inMemory } = estimateMemory(model, job.options, data, { threads: host.threads });
+  return inMemory + numbers + others;
+}
+
+/** True if the whole training fits into rank 0's memory. False for simulated and recorded runs: they use all hosts. */
+async function fitsFirstHost(training: Training, loaded: TrainingData): Promise<boolean> {
+  const { job, world, host } = training;
+  if (host.workAlone === undefined) return false;
+  const { budgetBytes } = computeMemoryBudget(host, job);
+  const fits = estimateSingleHostBytes(training, loaded) <= singleHostShare * budgetBytes;
+  const agrees = job.record === undefined && (fits || world.rank > 0);
+  return (await collective(world, 'room', (comm) => comm.allGather(agrees))).every(Boolean);
+}
+
+/** True if there is no checkpoint, or it matches `count`. A resumed training keeps its partitions, or its single host. */
+function matchesCheckpoint({ states: [state] }: ResumeInfo, count: number): boolean {
+  return state === undefined || (count === 1 ? state.kept.hosts : state.kept.partitions) === count;
+}
+
+type Loaded = { readonly loaded: TrainingData; readonly resumed: ResumeInfo | undefined };
+
+/** The model's number of partitions for several hosts, if it has one. */
+async function chooseForHosts(training: Training, { loaded, resumed }: Loaded) {
+  const { job, model, world } = training;
+  const askModel = (hosts: number) => {
+    const count = model.choosePartitions?.(loaded.data as never, job.options, hosts);
+    const isUsable =
+      count !== undefined && (resumed === undefined || matchesCheckpoint(resumed, count));
+    return isUsable ? count : undefined;
+  };
+  let count = askModel(world.size);
+  if (count === 1 && !(await fitsFirstHost(training, loaded))) {
+    // All hosts train after all. The partitions of one host give its bits.
+    count = askModel(1);
+    if (count === 1) return undefined;
+  }
+  return count;
+}
+
+/** True if every host holds the rows of its share of `count` partitions. */
+async function holdsPartitions(
+  world: World,
+  { data, test, validation }: TrainingData,
+  count: number,
+) {
+  const { first } = hostPartitionRange(world, count, world.rank);
+  const holds = [data, test, validation].every((set) => {
+    if (set === undefined || set.kind === 'ratings') return true;
+    const rows = set.kind === 'corpus' ? set.documents : set.rows;
+    return set.first === splitRange(rows, count, first).first;
+  });
+  return (await collective(world, 'shares', (comm) => comm.allGather(holds))).every(Boolean);
+}
+
+/** The number of partitions, unless the user or the workers set it, and whether to read again. All hosts must call this. */
+export async function choosePartitionCount(
+  training: Training,
+  state: Loaded,
+): Promise<{ readonly partitions?: number | undefined; readonly reloads?: true }> {
+  const { job, model, world } = training;
+  if (job.partitions !== undefined) return {};
+  const bySize = countDataPartitions(
+    { model, options: job.options, world },
+    measureData(state.loaded.data),
+  );
+  if (world.size === 1 || model.whole) return { partitions: bySize };
+  const preferred = await chooseForHosts(training, state);
+  const partitions = preferred ?? bySize;
+  if (partitions === undefined) return {};
+  if (
+    preferred !== 1 &&
+    (partitions === world.partitions || (await holdsPartitions(world, state.loaded, partitions)))
+  )
+    return { partitions };
+  if (await canReloadJob(training)) return { partitions, reloads: true };
+  return { partitions: bySize && countInitialPartitions(training) };
+}

@@ -1,0 +1,146 @@
+// Reads the data of a training in the form that its model needs.
+import type { World } from '../../base/world.ts';
+import { hasWrapperColumn } from '../../data/cells/extended-json.ts';
+import { hasItemColumn } from '../../data/cells/integer-tags.ts';
+import { createFileOnlySamples, type Dataset, type Samples } from '../../engine/dataset/dataset.ts';
+import type {
+  Model,
+  Session,
+  TrainedModel,
+  TrainOutcome,
+  TrainRequest,
+  LooseModel,
+} from '../../models/core/model.ts';
+import { selectRowColumns } from '../../models/core/prepare/row-columns.ts';
+import { readSavedPositiveClass, assignPositiveClass } from '../adapt/positive-class.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import { readTrainAndTest, withLoaders, type ReadContext } from './input.ts';
+import { readValidation } from './validation.ts';
+import type { JobHooks, TrainJob } from '../job.ts';
+import { createSpillPolicy, createTestSpillPolicy } from '../memory/training.ts';
+import { listValidationFiles } from './job-files.ts';
+import { explainOrigin } from '../../models/core/prepare/origin.ts';
+import { addTimes } from '../evaluate/row-times.ts';
+import { countInitialPartitions } from './load-partitions.ts';
+
+export type Trainable = LooseModel &
+  Pick<Model<Samples>, 'evaluate' | 'predict'> & {
+    train(session: Session, request: TrainRequest<never>): Promise<TrainOutcome>;
+  };
+
+export type TrainingData = Pick<TrainRequest<Dataset>, 'data' | 'test' | 'validation'>;
+
+/** The options for reading tables that a model needs. `settings`: its training options, or its saved metadata. */
+export function selectTableOptions(
+  model: Pick<LooseModel, 'labels' | 'labelsBy' | 'groupBy' | 'coded' | 'several'>,
+  settings: Readonly<Record<string, unknown>>,
+) {
+  const { coded } = model;
+  const labels = model.labelsBy?.(settings) ?? model.labels;
+  const group = model.groupBy?.(settings);
+  return {
+    ...(labels !== undefined && { labels }),
+    ...(coded !== undefined && { coded }),
+    ...(group !== undefined && { group }),
+    ...(model.several === true && labels !== 'none' && !group && { several: true }),
+  };
+}
+
+/** Keeps the wrappers of Extended JSON, or the positions in lists, if an option of the model or split names one. */
+function keepNamedColumns(
+  input: TrainJob['input'],
+  { options, apart, positionalLists, legacyTypes }: TrainJob,
+): TrainJob['input'] {
+  const names = Object.values({ ...options, ...apart }).filter(
+    (value) => typeof value === 'string',
+  );
+  const opening = {
+    ...input.opening,
+    ...(legacyTypes && { legacyTypes }),
+    ...(hasWrapperColumn(names) && { namesWrappers: true }),
+    ...((positionalLists ?? hasItemColumn(names)) && { keepsPositions: true }),
+  };
+  return { ...input, opening };
+}
+
+/** How to read repeated user-item pairs: events are summed, and the latest explicit rating wins. */
+function selectPairOptions(model: LooseModel, options: TrainJob['options']): Partial<ReadContext> {
+  if (model.takesPairs === undefined) return {};
+  const takes = model.takesPairs(options);
+  return {
+    ...(takes !== false && { values: 'optional' }),
+    repeated: takes === true ? 'sum' : 'latest',
+  };
+}
+
+type ReadRequest = Pick<ReadContext, 'partitionRule'> & {
+  readonly job: TrainJob;
+  readonly hooks: JobHooks;
+  readonly world: World;
+  /** The model of a warm start. */
+  readonly from?: TrainedModel | undefined;
+};
+
+/** The data of a training, and its test data with the same classes and columns. */
+export async function readTrainingData(
+  host: JobHost,
+  model: LooseModel,
+  request: ReadRequest,
+): Promise<TrainingData> {
+  const { job, hooks, world, from } = request;
+  const { data, test, apart } = job;
+  if (model.readsFiles === true) return { data: createFileOnlySamples(data), test: undefined };
+  const tableOptions = selectTableOptions(model, job.options);
+  const spillPolicy = createSpillPolicy({ ...request, model, host });
+  const isSplitByGroup = apart?.group !== undefined && tableOptions.group === undefined;
+  const common = {
+    host,
+    hooks,
+    world,
+    partitions: countInitialPartitions({ job, model, world, hooks }),
+    partitionRule: request.partitionRule,
+    input: keepNamedColumns(job.input, job),
+    ...(isSplitByGroup && { group: apart.group, groupRole: 'split' as const }),
+    ...tableOptions,
+    ...selectRowColumns(model, job.options),
+    ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
+    whole: model.whole === true,
+    ids: model.ids,
+    manyCategories:
+      job.fewCategories !== true &&
+      model.takesManyCategories?.(job.options) &&
+      (job.dropsRareCategories ? ('recurring' as const) : true),
+    needsOrigin: job.needsOrigin ?? explainOrigin(model, job.options),
+    ...(job.spill !== undefined && { spill: { directory: job.spill } }),
+    ...(spillPolicy !== undefined && {
+      spillPolicy,
+      testSpillPolicy: (train: Dataset) =>
+        createTestSpillPolicy({ ...request, model, host }, train),
+    }),
+    ...selectPairOptions(model, job.options),
+  };
+  const datasets = await withLoaders(
+    host,
+    async (pool) => {
+      const readContext = { ...common, pool };
+      const both = await readTrainAndTest(model.input, { readContext, data, test, from });
+      const validationContext = job.legacySplits
+        ? { ...readContext, rowColumns: undefined }
+        : readContext;
+      return {
+        ...both,
+        validation: await readValidation(validationContext, job.options, both.data),
+      };
+    },
+    [...data, ...test, ...listValidationFiles(job.options)],
+  );
+  const { arena } = host;
+  const labelled = await assignPositiveClass(
+    datasets.data,
+    { arena, world },
+    job.wish?.label ?? readSavedPositiveClass(from),
+  );
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  const timed = await addTimes({ host, world, warn }, labelled, apart?.time);
+  return { ...datasets, data: { ...timed, ...(job.legacySplits && { legacySplits: true }) } };
+}

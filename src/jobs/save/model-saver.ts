@@ -1,0 +1,193 @@
+// Saves the model of a training. If a run is asked to end, its model is saved before it is scored, because scoring may
+// take longer than a batch scheduler waits. If the write fails, the model stays in memory and the write is retried.
+//
+//   onTrained the model is trained but not scored yet; it is saved at once if the run is asked to end
+//   finish    saves the model with its scores, at the end
+import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
+import type { EarlyEnd } from '../../base/signals.ts';
+import type { World } from '../../base/world.ts';
+import type { TrainedModel, TrainOutcome } from '../../models/core/model.ts';
+import { saveModel } from '#node/models/store/saved';
+import { hashModel } from '../../models/store/weights.ts';
+import { isShardedModel } from '../../models/store/windows.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
+import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
+import type { HoldoutEvaluation } from '../evaluate/holdout-types.ts';
+
+declare const PERPETUUM_VERSION: string;
+
+type ScoredOutcome = TrainOutcome &
+  Pick<TrainDone, 'stoppedEarly'> & { readonly test: HoldoutEvaluation | undefined };
+
+/** `out`: the folder where the model was saved; null if none was given. */
+type SaveResult = { readonly modelHash: string; readonly out: string | null };
+
+export type ModelSaver = {
+  /** @returns the reason if the run cannot end with a model; otherwise undefined */
+  endEarly(by: EarlyEnd): string | undefined;
+  onTrained(trained: TrainedModel): Promise<void>;
+  finish(scored: ScoredOutcome): Promise<SaveResult>;
+};
+
+/** Metadata about the training, for the model card. */
+export function createTrainingMetadata(job: TrainJob, scored: ScoredOutcome) {
+  const { objective, metrics, converged, gap, tolerance, clocks, passes, policy } = scored;
+  const { stoppedEarly, test } = scored;
+  return {
+    data: job.data,
+    objective,
+    metrics,
+    converged,
+    gap,
+    tolerance,
+    clocks,
+    passes,
+    seed: job.seed,
+    threads: scored.workers,
+    ...policy,
+    ...(stoppedEarly !== undefined && { stoppedEarly }),
+    ...(stoppedEarly === undefined &&
+      job.launch?.isKubernetesJob && { kubernetesJob: job.launch.id }),
+    ...(test !== undefined && { unseen: { from: test.from, metrics: test.metrics } }),
+  };
+}
+
+/** Resolves after `ms`, or when the job is stopped. */
+function pause(ms: number, signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const done = () => {
+      clearTimeout(timer);
+      signal.removeEventListener('abort', done);
+      resolve();
+    };
+    const timer = setTimeout(done, ms);
+    signal.addEventListener('abort', done);
+  });
+}
+
+/** A sharded model cannot be saved without one of its hosts: neither later nor elsewhere. */
+const isPeerLost = (thrown: unknown) =>
+  thrown instanceof SystemError && thrown.code === 'ERR_PEER_LOST';
+
+type SaveContext = { readonly host: JobHost; readonly world: World };
+
+/** Functions that save the job's model with its training metadata, and return its hash. */
+function createWriter(
+  job: TrainJob,
+  { host: { arena }, world }: SaveContext,
+  warn: (text: string) => void,
+) {
+  const { options, fallbackOut } = job;
+  const write = (directory: string, trained: TrainedModel, training: object) =>
+    saveModel(directory, arena, trained, {
+      version: PERPETUUM_VERSION,
+      options,
+      training: { ...training },
+      world,
+    });
+  /** Writes to `path`, or to the fallback `fallbackOut` if that fails. */
+  const writeWithFallback = async (path: string, scored: ScoredOutcome): Promise<SaveResult> => {
+    const training = createTrainingMetadata(job, scored);
+    try {
+      return { modelHash: await write(path, scored.trained, training), out: path };
+    } catch (thrown) {
+      if (fallbackOut === undefined || isPeerLost(thrown)) throw thrown;
+      const modelHash = await write(fallbackOut, scored.trained, training).catch(() => {
+        throw thrown;
+      });
+      warn(`${(thrown as Error).message.split('\n')[0]}; the model is in ${fallbackOut}`);
+      return { modelHash, out: fallbackOut };
+    }
+  };
+  return { write, writeSomewhere: writeWithFallback };
+}
+
+export function createModelSaver(job: TrainJob, context: SaveContext, hooks: JobHooks): ModelSaver {
+  const { host, world } = context;
+  const { out } = job;
+  const { onEvent, signal } = hooks;
+  const isMain = world.rank === 0;
+  const warn = (text: string) => void (isMain && onEvent({ kind: 'warning', text }));
+  let unscored: TrainedModel | undefined;
+  let by: EarlyEnd | undefined;
+  let earlySave: Promise<void> | undefined;
+  /** The reason why the finished model is not saved yet. */
+  let saveProblem: string | undefined;
+
+  const { write, writeSomewhere: writeWithFallback } = createWriter(job, context, warn);
+  const saveUnscored = async () => {
+    if (unscored === undefined || out === undefined || !isMain) return;
+    const { data, seed, threads } = job;
+    try {
+      await write(out, unscored, { data, seed, threads, stoppedEarly: by });
+      onEvent({ kind: 'saved', out });
+      onEvent({ kind: 'facts', text: `model saved to ${out}; evaluating it now` });
+    } catch (thrown) {
+      warn(`${(thrown as Error).message}\nthe model stays in memory until it has been evaluated`);
+    }
+  };
+  return {
+    endEarly(cause) {
+      if (saveProblem !== undefined) return saveProblem;
+      const reason = host.endEarly?.(cause);
+      if (reason !== undefined) return reason;
+      by ??= cause;
+      earlySave ??= unscored && saveUnscored();
+      return undefined;
+    },
+    async onTrained(trained) {
+      by ??= host.endedBy;
+      host.arrived?.();
+      // No early save for a model that is sharded across several hosts: all hosts must save it together.
+      if (isShardedModel(trained) && world.size > 1) return;
+      unscored = trained;
+      if (by !== undefined) await (earlySave ??= saveUnscored());
+    },
+    async finish(scored) {
+      await earlySave;
+      unscored = undefined;
+      if (out === undefined) {
+        return { modelHash: await hashModel(host.arena, scored.trained, world), out: null };
+      }
+      for (;;) {
+        try {
+          const saved = await writeWithFallback(out, scored);
+          saveProblem = undefined;
+          return saved;
+        } catch (thrown) {
+          // Library callers get the error instead of retries.
+          if (hooks.onCanEndEarly === undefined || !(thrown instanceof SystemError)) throw thrown;
+          if (isPeerLost(thrown)) throw thrown;
+          const [reason = ''] = thrown.message.split('\n');
+          const isNew = saveProblem !== reason;
+          saveProblem = reason;
+          if (isNew) warn(formatRetryNote(reason));
+        }
+        await pause(limits.saveRetryMs, signal);
+        if (signal.aborted) throw new SystemError('ERR_ABORTED', `${saveProblem}: it was stopped`);
+      }
+    },
+  };
+}
+
+function formatRetryNote(reason: string): string {
+  const every = `retrying every ${limits.saveRetryMs / 1000} s, until you or --deadline stop the run`;
+  return `${reason}\nthe model is kept in memory, and will be saved once space is free; ${every}`;
+}
+
+/** Adds the scores on test files to the training's metrics, and the operating point to the model's metadata. */
+export function addHoldoutResults(
+  outcome: TrainOutcome,
+  evaluation: HoldoutEvaluation | undefined,
+): TrainOutcome {
+  if (evaluation === undefined) return outcome;
+  const { operatingPoint, metrics, from } = evaluation;
+  const { trained } = outcome;
+  const facts = operatingPoint === undefined ? {} : { operatingPoint };
+  return {
+    ...outcome,
+    trained: { ...trained, facts: { ...trained.facts, ...facts } },
+    ...(from === 'files' && { metrics: { ...outcome.metrics, ...metrics } }),
+  };
+}

@@ -1,0 +1,173 @@
+// A recording on disk, with one folder per host: record.json holds the job and its outcome, and record.bin the
+// concatenated replay logs.
+import { createHash } from 'node:crypto';
+import { constants } from 'node:fs';
+import { access, readdir, readFile, stat } from 'node:fs/promises';
+import { join, resolve } from 'node:path';
+import { SystemError } from '../../base/errors.ts';
+import { requireLocalPath } from '../../base/files/address.ts';
+import { toWriteError } from '../../base/files/failure.ts';
+import { makeFolder, writeFilesAtomic } from '#node/base/files/atomic-file';
+import type { RunRecording } from '../../engine/runtime/record/run-recording.ts';
+
+declare const PERPETUUM_VERSION: string;
+
+/** Format version of record.json. */
+const formatVersion = 1;
+
+/** Byte range of a replay log in record.bin. */
+type ByteRange = readonly [from: number, to: number];
+type RunLayout =
+  | { readonly kind: 'plain'; readonly scheduled: boolean }
+  | {
+      readonly kind: 'timed';
+      readonly tickets: ByteRange;
+      readonly workers: readonly ByteRange[];
+      readonly inputs: ByteRange | null;
+    };
+
+/** A host's metadata about its run. `Job` is the job as the user gave it. */
+export type RecordingHeader<Job> = {
+  readonly version: string;
+  readonly variant: string;
+  readonly rank: number;
+  /** Number of worker threads on each host. */
+  readonly threads: readonly number[];
+  readonly job: Job;
+  readonly files: readonly { readonly path: string; readonly bytes: number }[];
+  readonly modelHash: string;
+};
+
+type SavedRecording<Job> = RecordingHeader<Job> & {
+  readonly format: number;
+  readonly runs: readonly RunLayout[];
+  readonly sha256: string;
+};
+
+export type HostRecording<Job> = RecordingHeader<Job> & { readonly runs: readonly RunRecording[] };
+
+const sha256 = (bytes: Uint8Array) => createHash('sha256').update(bytes).digest('hex');
+
+function recordingError(path: string, reason: string, cause?: unknown): SystemError {
+  const next = 'perpetuum train --record DIR writes a recording';
+  return new SystemError('ERR_DATA', `${path}: ${reason}\n${next}`, { cause });
+}
+
+export function readFileSizes(paths: readonly string[]): Promise<RecordingHeader<never>['files']> {
+  return Promise.all(paths.map(async (path) => ({ path, bytes: (await stat(path)).size })));
+}
+
+/** Creates the folder for recordings and checks that it is writable. @throws ERR_CONFIG, ERR_LIMIT */
+export async function prepareRecordingFolder(directory: string): Promise<void> {
+  requireLocalPath(directory, `--record ${directory}`, 'name a folder');
+  try {
+    await makeFolder(resolve(directory));
+    await access(directory, constants.W_OK);
+  } catch (cause) {
+    throw toWriteError(`--record ${directory}`, cause);
+  }
+}
+
+/** Writes the recording of host `header.rank` under `directory`. @throws ERR_CONFIG, ERR_LIMIT */
+export async function saveRecording<Job>(
+  directory: string,
+  header: RecordingHeader<Job>,
+  runs: readonly RunRecording[],
+): Promise<void> {
+  const chunks: Uint8Array[] = [];
+  let offset = 0;
+  const append = (bytes: Uint8Array): ByteRange => {
+    chunks.push(bytes);
+    const from = offset;
+    offset += bytes.length;
+    return [from, offset];
+  };
+  const layouts = runs.map((run): RunLayout =>
+    run.kind === 'plain'
+      ? run
+      : {
+          kind: 'timed',
+          tickets: append(run.tickets),
+          workers: run.workers.map(append),
+          inputs: run.inputs ? append(run.inputs) : null,
+        },
+  );
+  const bytes = Buffer.concat(chunks);
+  const saved: SavedRecording<Job> = {
+    format: formatVersion,
+    ...header,
+    runs: layouts,
+    sha256: sha256(bytes),
+  };
+  const folder = join(resolve(directory), `host-${header.rank}`);
+  const what = `--record ${directory}`;
+  await makeFolder(folder).catch((cause: unknown) => {
+    throw toWriteError(what, cause);
+  });
+  await writeFilesAtomic(what, [
+    [join(folder, 'record.bin'), [bytes]],
+    [join(folder, 'record.json'), [`${JSON.stringify(saved, null, 2)}\n`]],
+  ]);
+}
+
+async function loadHost<Job>(folder: string): Promise<HostRecording<Job>> {
+  const path = join(folder, 'record.json');
+  const parsed = await readFile(path, 'utf8').then(
+    (text) => JSON.parse(text) as Partial<SavedRecording<Job>>,
+    (cause: unknown) => {
+      throw recordingError(path, 'cannot be read: it is missing, or not a recording', cause);
+    },
+  );
+  // The logs follow the engine's messages and clocks, which change between versions.
+  const { version = PERPETUUM_VERSION } = parsed;
+  if (version !== PERPETUUM_VERSION) {
+    const rule = `${path} was recorded by version ${version}, and this is ${PERPETUUM_VERSION}`;
+    const remedy = `replay it with perpetuum ${version}, or record the run again`;
+    throw new SystemError('ERR_CHECKPOINT', `${rule}\n${remedy}`);
+  }
+  if (parsed.format !== formatVersion) {
+    throw recordingError(path, `must have format ${formatVersion}, got ${String(parsed.format)}`);
+  }
+  const saved = parsed as SavedRecording<Job>;
+  const bytes = await readFile(join(folder, 'record.bin'));
+  if (sha256(bytes) !== saved.sha256) {
+    throw recordingError(join(folder, 'record.bin'), 'is corrupt: checksum mismatch');
+  }
+  const slice = ([from, to]: ByteRange) => new Uint8Array(bytes.subarray(from, to));
+  const runs = saved.runs.map((run): RunRecording =>
+    run.kind === 'plain'
+      ? run
+      : {
+          kind: 'timed',
+          tickets: slice(run.tickets),
+          workers: run.workers.map(slice),
+          inputs: run.inputs ? slice(run.inputs) : undefined,
+        },
+  );
+  return { ...saved, runs };
+}
+
+/** The recordings of all hosts of a run, by rank. @throws ERR_DATA when one is missing or changed, ERR_CHECKPOINT for another version. */
+export async function loadRecordings<Job>(
+  directory: string,
+): Promise<readonly HostRecording<Job>[]> {
+  const names = await readdir(directory).catch((cause: unknown) => {
+    throw recordingError(directory, 'cannot be read', cause);
+  });
+  const count = names.filter((name) => /^host-\d+$/.test(name)).length;
+  if (count === 0) throw recordingError(directory, 'has no folder host-0');
+  const hosts = await Promise.all(
+    Array.from({ length: count }, (_, rank) => loadHost<Job>(join(directory, `host-${rank}`))),
+  );
+  const [first] = hosts;
+  for (const [rank, host] of hosts.entries()) {
+    const same = host.modelHash === first?.modelHash && host.threads.length === count;
+    if (same && host.rank === rank) continue;
+    const rule = `needs the records of all ${host.threads.length} hosts of one run`;
+    throw recordingError(
+      directory,
+      `${rule}, but host-${rank} belongs to another run, or some hosts are missing`,
+    );
+  }
+  return hosts;
+}

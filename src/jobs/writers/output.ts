@@ -1,0 +1,49 @@
+// Writes the bytes of a job's result to standard output, a file or a bucket.
+import { SystemError } from '../../base/errors.ts';
+import { isAddress } from '../../base/files/address.ts';
+import { openAtomicFile, type AtomicFile } from '../../base/files/atomic-file.ts';
+import type { JobHooks } from '../job.ts';
+import type { ByteSink } from './table-writer.ts';
+
+/** Destination of the text. */
+type Sink = Pick<AtomicFile, 'write' | 'finish' | 'discard'>;
+
+const createStdoutSink = (hooks: JobHooks): Sink => ({
+  async write(text) {
+    hooks.onEvent({
+      kind: 'output',
+      text: typeof text === 'string' ? text : Buffer.from(text).toString(),
+    });
+    await hooks.outputDrained?.();
+  },
+  finish: () => Promise.resolve(),
+  discard: () => Promise.resolve(),
+});
+
+async function openFile(out: string, stagingPath: string | undefined): Promise<Sink> {
+  if (isAddress(out)) return (await import('../../data/remote/upload.ts')).openUpload(out);
+  const file = await openAtomicFile(stagingPath ?? out, `--out ${out}`);
+  return stagingPath === undefined ? file : { ...file, finish: () => file.finish(out) };
+}
+
+/** Runs `body`, which passes its bytes to the file `out` or to standard output. `stagingPath`: names the unfinished file. */
+export async function withOutput<T>(
+  out: string | undefined,
+  hooks: JobHooks,
+  body: (write: ByteSink) => Promise<T>,
+  stagingPath?: string,
+): Promise<T> {
+  // Opened before any input is read, so that a bad path fails at once.
+  const sink = out === undefined ? createStdoutSink(hooks) : await openFile(out, stagingPath);
+  try {
+    const result = await body(async (bytes) => {
+      await sink.write(bytes);
+      await new Promise((resolve) => setImmediate(resolve));
+      if (hooks.signal.aborted) throw new SystemError('ERR_ABORTED', 'the output was stopped');
+    });
+    await sink.finish();
+    return result;
+  } finally {
+    await sink.discard();
+  }
+}

@@ -1,0 +1,123 @@
+// Evaluates labelled rows that are sharded over several hosts. Each host scores its own rows, and the statistics are
+// reduced.
+import { collective } from '../../../base/collective.ts';
+import { upTo } from '../../../base/lists.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { singleHostWorld, type World } from '../../../base/world.ts';
+import { countRecords, type Corpus, type Samples } from '../../../engine/dataset/dataset.ts';
+import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
+import { reduceSums, type Reducer } from '../../metrics/reducer.ts';
+import { reduceWeights, type RowWeights } from '../../metrics/weights.ts';
+import { countOverlap, type HashedRows } from '../holdout/duplicate-rows.ts';
+import { createEvaluator } from './evaluate.ts';
+import { createHostReducer } from './host-reducer.ts';
+import { localSamples } from '../parallel/rows.ts';
+import type { Session } from '../model.ts';
+import type { Predictions } from '../predict/predictions.ts';
+import type { TrueLabels } from '../prepare/read-labels.ts';
+
+type Scoring = {
+  /** The labels and weights of this host's rows. */
+  readonly truth: TrueLabels;
+  readonly weights: RowWeights;
+  predict(session: Session, part: Samples | Corpus): Promise<Predictions>;
+};
+
+/** The number of rows that each host evaluates. If every host has all rows, only those of rank 0 count. */
+function* countShares(
+  { gather }: Reducer,
+  localRows: number,
+  rows: number,
+): Steps<readonly number[]> {
+  const counts = yield* gather(localRows);
+  return counts.map((count, rank) => (rank > 0 && counts[0] === rows ? 0 : count));
+}
+
+/** Predictions of the same form, for no rows. Functions, which no metric reads, are dropped. */
+function dropRows(value: unknown): unknown {
+  if (ArrayBuffer.isView(value)) return (value as Float64Array).slice(0, 0);
+  if (Array.isArray(value)) return value.map(dropRows);
+  if (typeof value === 'function') return undefined;
+  if (typeof value !== 'object' || value === null) return value;
+  return Object.fromEntries(Object.entries(value).map(([name, field]) => [name, dropRows(field)]));
+}
+
+/** Returns the evaluation of all rows, on every host. All hosts must call this. */
+export async function evaluateShards(
+  session: Session,
+  data: Samples | Corpus,
+  { predict, ...labelled }: Scoring,
+) {
+  const { world, host } = session;
+  // All hosts predict documents in one step, in which they exchange values.
+  const documents = data.kind === 'corpus' ? await predict(session, data) : undefined;
+  return collective(world, 'evaluation', async (comm) => {
+    const { reducer, run } = createHostReducer(world, comm);
+    const rows = countRecords(data);
+    const shares = await run(countShares(reducer, labelled.truth.length, rows));
+    const share = shares[world.rank]!;
+    const [truth, weights] = [
+      labelled.truth.subarray(0, share),
+      labelled.weights?.subarray(0, share),
+    ];
+    const { total } = await run(reduceWeights(reducer, weights, rows));
+    const { unknownClasses } = data;
+    const evaluator = createEvaluator(truth, { weights, unknownClasses, whole: { rows, total } });
+    let last = documents;
+    if (share > 0 && data.kind === 'samples') {
+      // Hosts have different numbers of parts, so each predicts without the others.
+      const local = { ...session, world: singleHostWorld(host.threads) };
+      for (const [first, part] of iterateParts(host, localSamples(data))) {
+        last = await predict(local, part);
+        evaluator.add(last, first);
+      }
+    } else if (share > 0 && last !== undefined) {
+      evaluator.add(
+        last.kind === 'classes' ? { ...last, best: last.best.subarray(0, share) } : last,
+        0,
+      );
+    }
+    // A host without rows takes part in the same reductions, so it needs the form of the predictions.
+    const sender = shares.findIndex((count) => count > 0);
+    const forms = shares.map((count) =>
+      count === 0 && world.rank === sender ? dropRows(last) : undefined,
+    );
+    const form = (await run(reducer.allToAll(forms)))[sender];
+    if (form !== undefined) evaluator.add(form as Predictions, 0);
+    return run(evaluator.end(reducer));
+  });
+}
+
+/** `countOverlap` of sharded rows, as a hash join. All hosts must call this. */
+export function countShardedOverlap(world: World, test: HashedRows, train: HashedRows) {
+  return collective(world, 'overlap', (comm) => {
+    const { reducer, run } = createHostReducer(world, comm);
+    /** Equal rows meet on one host, in their original order. */
+    function* partition({ keys, labels, rows }: HashedRows): Steps<HashedRows> {
+      const share = (yield* countShares(reducer, keys.length, rows))[world.rank]!;
+      const buckets = upTo(world.size).map(() => ({
+        keys: [] as number[],
+        labels: [] as number[],
+      }));
+      for (let row = 0; row < share; row++) {
+        const bucket = buckets[keys[row]! % world.size]!;
+        bucket.keys.push(keys[row]!);
+        bucket.labels.push(labels[row]!);
+      }
+      const received = yield* reducer.allToAll(buckets);
+      const join = (name: 'keys' | 'labels') =>
+        new Float64Array(received.flatMap((bucket) => bucket[name]));
+      return { keys: join('keys'), labels: join('labels'), rows };
+    }
+    function* count() {
+      const { same, other, duplicated } = countOverlap(
+        yield* partition(test),
+        yield* partition(train),
+      );
+      return (yield* reduceSums(reducer, [
+        { same: [same], other: [other], duplicated: [duplicated] },
+      ]))[0]!;
+    }
+    return run(count());
+  });
+}

@@ -1,0 +1,286 @@
+// Evaluates a trained model on labelled rows. All classifiers and regressors share this report, which is computed from
+// their predictions alone.
+import { assert } from '../../../base/assert.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { runToCompletion, type Steps } from '../../../base/steps.ts';
+import type { Corpus, Dataset, Ratings, Samples } from '../../../engine/dataset/dataset.ts';
+import { predictsDates } from '../../../engine/dataset/schema.ts';
+import { withTarget } from '../../../engine/dataset/targets.ts';
+import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
+import { createClassEvaluator, type ClassEvaluator } from '../../metrics/classes.ts';
+import {
+  computeClassCurves,
+  computeNumberCurves,
+  type ClassCurves,
+  type NumberCurves,
+} from '../../metrics/curves.ts';
+import { createNumberEvaluator, type NumberEvaluator } from '../../metrics/numbers.ts';
+import { applyThreshold } from '../../metrics/operating-point.ts';
+import {
+  extractMetrics,
+  type ClassificationReport,
+  type RegressionReport,
+  type Report,
+} from '../../metrics/report.ts';
+import { readPositiveClass, type OperatingPoint } from '../../metrics/positive-class.ts';
+import { averageMetrics } from '../../metrics/compare.ts';
+import type { Model, Session, TrainedModel } from '../model.ts';
+import type { Metrics } from '../options/options.ts';
+import type { Predictions } from '../predict/predictions.ts';
+import { readTrueLabels, type TrueLabels } from '../prepare/read-labels.ts';
+import type { Reducer } from '../../metrics/reducer.ts';
+import { summarizeWeights, type RowWeights } from '../../metrics/weights.ts';
+import { countWeights, weightOf } from '../prepare/sample-weights.ts';
+import { limitResample, resampleSamples } from '../../resample.ts';
+
+export type ReportWithCurves =
+  | { readonly report: ClassificationReport; readonly curves: readonly ClassCurves[] }
+  | { readonly report: RegressionReport; readonly curves: NumberCurves };
+
+type Evaluator = {
+  /** Adds the predictions for a batch that starts at row `first`. The caller may reuse the arrays afterwards. */
+  add(predictions: Predictions, first: number): void;
+  /** Undefined if the predictions are neither classes nor numbers, or if no row has a label. */
+  end(
+    reducer?: Reducer,
+  ): Steps<
+    | { readonly report: Report; readonly isUnranked: boolean; withCurves(): ReportWithCurves }
+    | undefined
+  >;
+};
+
+type EvaluatorOptions = {
+  readonly weights?: RowWeights;
+  /** If the rows are one host's share: the number and the total weight of all rows. */
+  readonly whole?: Readonly<Record<'rows' | 'total', number>>;
+  readonly maxBytes?: number | undefined;
+  readonly unknownClasses?: readonly string[] | undefined;
+};
+
+/**
+ * Evaluates predictions batch by batch. `truth`: the labels of all rows, as classes or as numbers. `maxBytes`: memory limit
+ * in bytes for ranking the rows (AUC, average precision). `unknownClasses`: see `Samples`.
+ */
+export function createEvaluator(
+  truth: TrueLabels,
+  { maxBytes, unknownClasses, weights: given, whole }: EvaluatorOptions = {},
+): Evaluator {
+  const rows = whole?.rows ?? truth.length;
+  const meanWeight = (whole ?? summarizeWeights(given, rows)).total / rows;
+  // With a mean weight of 1, the weighted counts of a report add up to its number of rows.
+  const weights = given?.map((weight) => weight / meanWeight);
+  let classes: ClassEvaluator | undefined;
+  let numbers: NumberEvaluator | undefined;
+  return {
+    add(predictions, first) {
+      if (!(truth instanceof Int32Array)) {
+        if (predictions.kind !== 'numbers') return;
+        numbers ??= createNumberEvaluator(predictions, truth, weights);
+        numbers.add(predictions, first);
+      } else if (predictions.kind === 'classes' && rows > 0 && predictions.classes.length > 0) {
+        classes ??= createClassEvaluator({ ...predictions, unknownClasses, weights }, truth, {
+          maxBytes,
+          rows,
+        });
+        classes.add(predictions, first);
+      }
+    },
+    *end(reducer) {
+      if (classes !== undefined) {
+        const { report, scored } = yield* classes.end(reducer);
+        const withCurves = () => ({ report, curves: computeClassCurves(scored, report) });
+        return { report, isUnranked: classes.isUnranked, withCurves };
+      }
+      const report = numbers && (yield* numbers.end(reducer));
+      if (numbers === undefined || report === undefined) return undefined;
+      const { values } = numbers;
+      const withCurves = () => ({ report, curves: computeNumberCurves(truth, values, report) });
+      return { report, isUnranked: false, withCurves };
+    },
+  };
+}
+
+/** Compares predictions with labels. Undefined if there are no rows, or the predictions are not classes or numbers. */
+export function evaluatePredictions(
+  predictions: Predictions,
+  truth: TrueLabels,
+  weights?: RowWeights,
+): Report | undefined {
+  const evaluator = createEvaluator(truth, { weights });
+  evaluator.add(predictions, 0);
+  return runToCompletion(evaluator.end())?.report;
+}
+
+/** True if predictions of a model can be compared with the labels of these rows. */
+export function hasReport(
+  model: Pick<Model<never>, 'labels' | 'labelsBy'>,
+  facts: object,
+  data: Pick<Samples | Ratings, 'kind'> | Pick<Corpus, 'kind' | 'classes'>,
+) {
+  if ('task' in facts && (facts.task === 'ranking' || facts.task === 'autoencoder')) return false;
+  // Documents with several labels are evaluated by the model's own metrics.
+  if ('sets' in facts) return false;
+  if (data.kind === 'corpus') return data.classes.length > 0;
+  return data.kind === 'samples' && (model.labelsBy !== undefined || model.labels !== 'none');
+}
+
+/** Decides classes by an operating point, instead of the largest probability. */
+export function applyOperatingPoint(predictions: Predictions, point: OperatingPoint): Predictions {
+  if (predictions.kind !== 'classes') return predictions;
+  const { classes, probabilities } = predictions;
+  assert(probabilities !== undefined, 'a model with an operating point has probabilities');
+  return { ...predictions, best: applyThreshold(classes, probabilities, point) };
+}
+
+/** Predictions of a model, at its operating point if it has one. */
+export async function predictRows<Data extends Dataset>(
+  session: Session,
+  model: Pick<Model<Data>, 'predict'>,
+  trained: TrainedModel,
+  data: Data,
+  { probabilities }: { readonly probabilities: boolean },
+): Promise<Predictions> {
+  if ('targets' in trained.facts) {
+    const { splitTargets } = await import('../save/targets.ts');
+    const targets = [];
+    for (const { name, trained: targetModel } of splitTargets(trained)) {
+      const predictions = await predictRows(session, model, targetModel, data, { probabilities });
+      assert(
+        predictions.kind === 'classes' || predictions.kind === 'numbers',
+        'a target has classes or numbers',
+      );
+      targets.push({ name, found: predictions });
+    }
+    return { kind: 'targets', targets };
+  }
+  const point = trained.facts['operatingPoint'] as OperatingPoint | undefined;
+  const options = { probabilities: probabilities || point !== undefined };
+  const predictions = await model.predict(session, trained, data, options);
+  const decided = point === undefined ? predictions : applyOperatingPoint(predictions, point);
+  if (decided.kind === 'numbers' && predictsDates(trained.facts))
+    return { ...decided, dated: true };
+  if (decided.kind !== 'classes') return decided;
+  return { ...decided, wanted: readPositiveClass(trained.facts) };
+}
+
+/** Evaluation of one of several targets. */
+export type TargetEvaluation = {
+  readonly name: string;
+  readonly metrics: Metrics;
+  readonly report?: Report;
+};
+
+export type Evaluation = {
+  readonly metrics: Metrics;
+  readonly report?: Report;
+  /** For models of several targets: the evaluation of each target. `metrics` holds their means. */
+  readonly targets?: readonly TargetEvaluation[];
+};
+type EvaluationHooks = {
+  /** Only on a single host. Receives the report and curves for an HTML page, if the predictions are classes or numbers. */
+  readonly onCurves?: (result: ReportWithCurves) => void;
+  /** Memory limit in bytes for ranking the rows (AUC, average precision). */
+  readonly maxBytes?: number;
+};
+
+/** The parts of a model that an evaluation uses. */
+export type EvaluableModel<Data extends Dataset> = Pick<
+  Model<Data>,
+  'labels' | 'labelsBy' | 'purpose' | 'predict' | 'evaluate' | 'fetchShards'
+>;
+
+const unrankedNotice = 'too many rows to rank in memory: ROC AUC and average precision are omitted';
+
+/** Compares the predictions for the rows of all hosts with their labels. All hosts must call this. */
+async function computeReport(
+  session: Session,
+  data: Samples | Corpus,
+  predict: (session: Session, part: Samples | Corpus) => Promise<Predictions>,
+  { maxBytes, onCurves }: EvaluationHooks,
+): Promise<Report | undefined> {
+  const { host, world } = session;
+  const truth = readTrueLabels(host.arena, data);
+  const weights = data.kind === 'samples' ? countWeights(host.arena, data) : undefined;
+  let result;
+  if (world.size > 1) {
+    const { evaluateShards } = await import('#node-lazy/models/core/evaluate/evaluate-hosts');
+    result = await evaluateShards(session, data, { truth, weights, predict });
+  } else {
+    const { add, end } = createEvaluator(truth, {
+      maxBytes,
+      weights,
+      unknownClasses: data.unknownClasses,
+    });
+    const parts = data.kind === 'samples' ? iterateParts(host, data) : [[0, data] as const];
+    for (const [first, part] of parts) add(await predict(session, part), first);
+    result = await runCooperatively(end(), undefined);
+    if (result !== undefined) onCurves?.(result.withCurves());
+  }
+  if (result?.isUnranked === true && world.rank === 0) session.say?.(unrankedNotice);
+  return result?.report;
+}
+
+/** A model's own metrics, such as the inertia, count all rows alike. They get each row as often as it weighs. */
+function repeatByWeight({ host, world }: Session, data: Dataset): Dataset {
+  if (data.kind !== 'samples' || world.size > 1) return data;
+  return resampleSamples(
+    host.arena,
+    data,
+    Math.min(Math.ceil(weightOf(data)), limitResample(data)),
+  );
+}
+
+/**
+ * Computes the standard classification or regression metrics, and the model's own metrics where needed. Rows count by
+ * their sample weights. All hosts must call this.
+ */
+export async function evaluateModel<Data extends Dataset>(
+  session: Session,
+  model: EvaluableModel<Data>,
+  trained: TrainedModel,
+  data: Data,
+  hooks: EvaluationHooks = {},
+): Promise<Evaluation> {
+  if ('targets' in trained.facts && data.kind === 'samples') {
+    const targets = await evaluateTargets(trained, data, async (name, targetModel, rows) => {
+      return {
+        name,
+        ...(await evaluateModel(session, model, targetModel, rows as Dataset as Data, hooks)),
+      };
+    });
+    return { metrics: averageMetrics(targets.map(({ metrics }) => metrics)), targets };
+  }
+  // A metric learner (purpose `patterns`) trains on labels, but predicts coordinates.
+  if (model.purpose === 'patterns' || !hasReport(model, trained.facts, data)) {
+    const rows = trained.facts['task'] === 'ranking' ? data : repeatByWeight(session, data);
+    return { metrics: await model.evaluate(session, trained, rows as Data) };
+  }
+  const isSharded = trained.tensors.some(({ own }) => own !== undefined);
+  const local = (isSharded && (await model.fetchShards?.(session, trained, data))) || trained;
+  const predict = (localSession: Session, part: Dataset) =>
+    predictRows(localSession, model, local, part as Data, { probabilities: true });
+  // Ratings have no report.
+  const report = await computeReport(session, data as Samples | Corpus, predict, hooks);
+  const needsModelMetrics = report === undefined || data.kind === 'corpus';
+  const modelMetrics = needsModelMetrics ? await model.evaluate(session, trained, data) : {};
+  return {
+    metrics: { ...modelMetrics, ...(report && extractMetrics(report)) },
+    ...(report && { report }),
+  };
+}
+
+/** Calls `evaluate` in turn for each of the model's targets that is present in `data`. */
+async function evaluateTargets<T>(
+  trained: TrainedModel,
+  data: Samples,
+  evaluate: (name: string, targetModel: TrainedModel, rows: Samples) => Promise<T>,
+): Promise<readonly T[]> {
+  const { splitTargets } = await import('../save/targets.ts');
+  const results: T[] = [];
+  for (const { name, trained: targetModel } of splitTargets(trained)) {
+    const target = data.targets?.find((candidate) => candidate.name === name);
+    if (target !== undefined)
+      results.push(await evaluate(name, targetModel, withTarget(data, target)));
+  }
+  return results;
+}

@@ -1,0 +1,130 @@
+// The reducer of metrics on several hosts. It sorts by a sample sort, so each host receives about its share of the rows:
+//
+//   all-gather samples ─▶ splitters ─▶ all-to-all of the buckets ─▶ all-gather their weights ─▶ sort locally
+import { deserialize, serialize } from 'node:v8';
+import type { Communicator } from '../../../base/collective.ts';
+import { concatArrays } from '../../../base/concat.ts';
+import { lowerBound, sumBy, upTo } from '../../../base/lists.ts';
+import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachRange, type Steps } from '../../../base/steps.ts';
+import type { World } from '../../../base/world.ts';
+import { addExactly, mergeSums, roundSum, type ExactSum } from '../../metrics/exact-sum.ts';
+import type { Reducer } from '../../metrics/reducer.ts';
+import { sortScores, type ScoreList, type SortedScores } from '../../metrics/sorted-scores.ts';
+
+type Peers = Pick<Reducer, 'hosts' | 'gather'> & {
+  readonly rank: number;
+  /** Takes a value for each host, and returns one from each. */
+  allToAll<T>(values: readonly T[]): Steps<readonly T[]>;
+};
+
+/** Scores that each host samples. Buckets then deviate from their mean size by about a sixth. */
+const samplesPerHost = 32;
+
+function sampleScores(lists: readonly ScoreList[]): number[] {
+  const step = sumBy(lists, ({ scores }) => scores.length) / samplesPerHost;
+  return lists.flatMap(({ scores }) =>
+    upTo(Math.round(scores.length / step) || 0).map((i) => scores[Math.floor(i * step)]!),
+  );
+}
+
+/** The largest score of each host but the last. */
+function chooseSplitters(samples: readonly number[], hosts: number): Float64Array {
+  const sorted = Float64Array.from(samples.filter((score) => !Number.isNaN(score))).sort();
+  return Float64Array.from(
+    upTo(hosts - 1),
+    (i) => sorted[Math.floor(((i + 1) * sorted.length) / hosts)] ?? 0,
+  );
+}
+
+/** A frequent score becomes a splitter. Its rows are sent as one weight, or they would all go to one host. */
+function* fillBuckets({ scores, weights }: ScoreList, splitters: Float64Array) {
+  const buckets = upTo(splitters.length + 1).map(() => ({
+    scores: [] as number[],
+    weights: [] as number[],
+    tied: [] as ExactSum,
+  }));
+  yield* forEachRange(scores.length, 8, (first, last) => {
+    for (let row = first; row < last; row++) {
+      const [score, weight] = [scores[row]!, weights?.[row] ?? 1];
+      const host = Number.isNaN(score) ? splitters.length : lowerBound(splitters, score);
+      const bucket = buckets[host]!;
+      if (score === splitters[host]) addExactly(bucket.tied, weight);
+      else {
+        bucket.scores.push(score);
+        bucket.weights.push(weight);
+      }
+    }
+  });
+  return buckets.map((bucket, host) => ({
+    scores: new Float64Array(bucket.scores.concat(bucket.tied.map(() => splitters[host]!))),
+    weights: new Float64Array(bucket.weights.concat(bucket.tied)),
+  }));
+}
+
+function* sortOverHosts(
+  { hosts, rank, gather, allToAll }: Peers,
+  groups: readonly (readonly ScoreList[])[],
+) {
+  const samples = yield* gather(groups.map(sampleScores));
+  const outgoing = upTo(hosts).map((): Record<keyof ScoreList, Float64Array>[] => []);
+  for (const [i, lists] of groups.entries()) {
+    const splitters = chooseSplitters(
+      samples.flatMap((host) => host[i]!),
+      hosts,
+    );
+    for (const list of lists) {
+      (yield* fillBuckets(list, splitters)).forEach((bucket, to) => outgoing[to]!.push(bucket));
+    }
+  }
+  const incoming = yield* allToAll(outgoing);
+  const ranges = groups.flat().map((_, i) => {
+    const join = (name: keyof ScoreList) =>
+      concatArrays(
+        incoming.map((host) => host[i]![name]),
+        Float64Array,
+      );
+    const [weights, sum] = [join('weights'), [] as ExactSum];
+    for (const weight of weights) addExactly(sum, weight);
+    return { scores: join('scores'), weights, sum };
+  });
+  const sums = yield* gather(ranges.map(({ sum }) => sum));
+  const sorted: SortedScores[] = [];
+  for (const [i, range] of ranges.entries()) {
+    const sumFrom = (first: number) => mergeSums(sums.slice(first).map((host) => host[i]!));
+    sorted.push({ ...(yield* sortScores(range, sumFrom(rank + 1))), total: roundSum(sumFrom(0)) });
+  }
+  return groups.map(({ length }) => sorted.splice(0, length));
+}
+
+/** Steps that use `reducer` must be run by `run`, which waits for the other hosts in between. */
+export function createHostReducer({ rank, size: hosts }: World, comm: Communicator) {
+  let pending: Promise<unknown> | undefined;
+  function* receive<T>(messages: Promise<readonly Uint8Array[]>): Steps<readonly T[]> {
+    let values: readonly T[] = [];
+    pending = messages.then((all) => (values = all.map((bytes) => deserialize(bytes) as T)));
+    yield;
+    return values;
+  }
+  const peers: Peers = {
+    hosts,
+    rank,
+    gather: (value) => receive(comm.gather(serialize(value))),
+    allToAll: (values) => receive(comm.allToAll(values.map((value) => serialize(value)))),
+  };
+  const reducer: Reducer & Peers = { ...peers, sort: (groups) => sortOverHosts(peers, groups) };
+  function* runUntilBlocked<T>(steps: Steps<T>): Steps<IteratorResult<void, T>> {
+    for (pending = undefined; ; yield) {
+      const step = steps.next();
+      if (step.done === true || pending !== undefined) return step;
+    }
+  }
+  async function run<T>(steps: Steps<T>): Promise<T> {
+    for (;;) {
+      const step = await runCooperatively(runUntilBlocked(steps), undefined);
+      if (step.done === true) return step.value;
+      await pending;
+    }
+  }
+  return { reducer, run };
+}

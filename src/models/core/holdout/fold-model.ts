@@ -1,0 +1,67 @@
+// Trains a model on one fold of loaded data, for held-out evaluations and searches.
+import { countRecords, type Dataset } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { attachSchema } from '../save/attach-schema.ts';
+import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
+import type { ModelOptions } from '../options/options.ts';
+import { createSplitUnits, takeSubset, type SplitUnits } from './subset.ts';
+import type { Split } from '../../splits/attributes.ts';
+
+/** The session of a trial: it reports no progress or warnings, and saves nothing. */
+export const muteSession = (session: Session): Session => ({
+  ...session,
+  arrived: undefined,
+  checkpointer: undefined,
+  onProgress: () => undefined,
+  warn: () => undefined,
+  say: () => undefined,
+  onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
+});
+
+/** Drops the `page` option: the page shows only the model trained on all rows. */
+const trialOptions = ({ options }: Pick<TrainRequest<Dataset>, 'options'>): ModelOptions => {
+  const { page: _, ...others } = options;
+  return others;
+};
+
+/** Prepares rows, ratings or documents for splitting, without stratifying by label. */
+export function createDivision<Data extends Dataset>(arena: Arena, data: Data): SplitUnits<Data> {
+  const all: Dataset = data;
+  if (all.kind === 'samples' && all.spill !== undefined) {
+    // TypeScript cannot know that the data has the kind that the model reads.
+    return createSplitUnits(arena, all) as SplitUnits<Dataset> as SplitUnits<Data>;
+  }
+  const dependence = all.kind === 'samples' && { groups: all.groups, times: all.times };
+  return {
+    facts: { rows: countRecords(data), ...dependence },
+    take: (ids) => takeSubset(arena, data, ids),
+  };
+}
+
+/** A split, and the function that takes its parts from the data. */
+export type Fold<Data> = Split & Pick<SplitUnits<Data>, 'take'>;
+
+export type TrainingInput<Data extends Dataset> = {
+  readonly model: Pick<Model<Data>, 'train'>;
+  readonly request: TrainRequest<Data>;
+};
+
+/** Trains on the `train` rows, and passes the model and the held-out rows to `use`. Frees both afterwards. */
+export async function withFoldModel<Data extends Dataset, T>(
+  session: Session,
+  { model, request }: TrainingInput<Data>,
+  { take, train, holdout }: Fold<Data>,
+  use: (trained: TrainedModel, test: Data) => Promise<T>,
+): Promise<T> {
+  const { arena } = session.host;
+  const mark = arena.mark();
+  try {
+    const options = trialOptions(request);
+    const trial = { ...request, data: take(train), test: undefined, options };
+    const { trained } = await model.train(session, trial);
+    // The model needs the column schema to tell whether the numbers are dates.
+    return await use(attachSchema(trained, request.data), take(holdout));
+  } finally {
+    arena.release(mark);
+  }
+}

@@ -1,0 +1,284 @@
+// Takes a subset of a data set's rows as a new data set. Rows in memory are copied; spilled rows stay on disk.
+import type {
+  Corpus,
+  Dataset,
+  Ratings,
+  SampleBlock,
+  Samples,
+  Target,
+} from '../../../engine/dataset/dataset.ts';
+import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { splitRange } from '../../../base/ranges.ts';
+import { allocateExactLabels, readExactLabels } from '../../../data/exact-labels.ts';
+import { readLabels } from '../prepare/read-labels.ts';
+import type { RowAttributes } from '../../splits/attributes.ts';
+import { takeGroupsAndTimes } from '../../../engine/dataset/rows/row-values.ts';
+
+/** Finds the block of each row, and the row's index in that block. */
+function* locateRows<Block>(
+  blocks: readonly Block[],
+  countRows: (block: Block) => number,
+  rows: ArrayLike<number>,
+) {
+  const starts: number[] = [];
+  let all = 0;
+  for (const block of blocks) {
+    starts.push(all);
+    all += countRows(block);
+  }
+  let b = 0;
+  for (const row of Array.from(rows)) {
+    while (starts[b]! > row) b -= 1;
+    while (b + 1 < starts.length && starts[b + 1]! <= row) b += 1;
+    yield { block: blocks[b]!, at: row - starts[b]! };
+  }
+}
+
+/** Attributes of the rows that decide how they are divided into parts, such as classes, groups and times. */
+export function readRowAttributes(arena: Arena, data: Samples): RowAttributes {
+  const { rows, groups, times, labels } = data;
+  return {
+    rows,
+    labels: labels === 'none' ? undefined : readLabels(arena, data),
+    groups,
+    times,
+  };
+}
+
+/** Copies the targets and sparse entries of rows. `valuesAddress`: address of a block's values; absent for dense rows. */
+function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'index'>>(
+  { i32, u8, allocate }: Arena,
+  locations: readonly { readonly block: Block; readonly at: number }[],
+  valuesAddress: ((block: Block) => number) | undefined,
+) {
+  const entryRange = ({ block, at }: (typeof locations)[number]) => {
+    const start = block.rowStart / 4 + at;
+    return valuesAddress === undefined
+      ? ([0, 0] as const)
+      : ([i32[start]!, i32[start + 1]!] as const);
+  };
+  const nonzeros = locations.reduce((sum, location) => {
+    const [from, to] = entryRange(location);
+    return sum + to - from;
+  }, 0);
+  const alloc = (cells: number) => allocate(cells * 4 + 16);
+  const [target, rowStart] = [alloc(locations.length), alloc(locations.length + 1)];
+  const [index, values] = [alloc(nonzeros), alloc(nonzeros)];
+  let entry = 0;
+  locations.forEach((location, i) => {
+    const { block, at } = location;
+    i32[target / 4 + i] = i32[block.target / 4 + at]!;
+    i32[rowStart / 4 + i] = entry;
+    const [from, to] = entryRange(location);
+    const copy = (target: number, source: number) =>
+      u8.copyWithin(target + entry * 4, source + from * 4, source + to * 4);
+    copy(index, block.index);
+    copy(values, valuesAddress?.(block) ?? 0);
+    entry += to - from;
+  });
+  i32[rowStart / 4 + locations.length] = entry;
+  return { own: { nonzeros, target, rowStart, index }, values };
+}
+
+/** Copies the f64 labels of rows, if they have any. */
+function takeExactLabels(
+  arena: Arena,
+  locations: readonly { readonly block: SampleBlock; readonly at: number }[],
+): Pick<SampleBlock, 'exact'> {
+  if (locations.length === 0 || locations.some(({ block }) => block.exact === undefined)) return {};
+  const labels = locations.map(({ block, at }) => arena.f64[block.exact! / 8 + at]!);
+  return { exact: allocateExactLabels(arena, labels) };
+}
+
+export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>): Samples {
+  const { i32, f64 } = arena;
+  const count = rows.length;
+  // Kernels read dense rows 16 bytes at a time.
+  const alloc = (bytes: number) => arena.allocate(bytes + 16);
+  const rowBytes = data.stride * (data.storage === 'u8' ? 1 : 4);
+  const locations = [...locateRows(data.blocks, (block) => block.rows, rows)];
+  const isSparse = data.storage === 'csr';
+  const { own, values } = takeEntries(
+    arena,
+    locations,
+    isSparse ? ({ value }) => value : undefined,
+  );
+  const x = alloc(count * rowBytes);
+  if (!isSparse) {
+    locations.forEach(({ block, at }, i) => {
+      const from = block.x + at * rowBytes;
+      arena.copy(x + i * rowBytes, from, rowBytes);
+    });
+  }
+  const { weights, offsets, targets, rowNumbers } = data;
+  const takeTarget = (target: Target): Target => {
+    const place = alloc(count * 4);
+    for (let i = 0; i < count; i++) i32[place / 4 + i] = i32[target.place / 4 + rows[i]!]!;
+    return {
+      ...target,
+      place,
+      ...(target.exact !== undefined && { exact: takeF64(target.exact) }),
+    };
+  };
+  const takeF64 = (from: number) => {
+    const at = alloc(count * 8);
+    for (let i = 0; i < count; i++) f64[at / 8 + i] = f64[from / 8 + rows[i]!]!;
+    return at;
+  };
+  const takeWeights = (all: NonNullable<Samples['weights']>) => {
+    const at = takeF64(all.at);
+    const total = f64.subarray(at / 8, at / 8 + count).reduce((sum, weight) => sum + weight, 0);
+    return { ...all, at, total, sum: (all.sum * total) / all.total };
+  };
+  return {
+    ...data,
+    rows: count,
+    first: 0,
+    nonzeros: own.nonzeros,
+    blocks: [{ ...own, ...takeExactLabels(arena, locations), rows: count, x, value: values }],
+    ...takeGroupsAndTimes(data, rows),
+    ...(rowNumbers && { rowNumbers: Int32Array.from(rows, (row) => rowNumbers[row]!) }),
+    ...(weights && { weights: takeWeights(weights) }),
+    ...(offsets !== undefined && { offsets: takeF64(offsets) }),
+    ...(targets && { targets: targets.map(takeTarget) }),
+  };
+}
+
+function takeRatings(arena: Arena, data: Ratings, ratings: ArrayLike<number>): Ratings {
+  const { i32, f32 } = arena;
+  const count = ratings.length;
+  const alloc = () => arena.allocate(count * 4 + 16);
+  const [user, item, value] = [alloc(), alloc(), alloc()];
+  let [sum, minimum, maximum, i] = [0, Infinity, -Infinity, 0];
+  for (const { block, at } of locateRows(data.blocks, ({ count: size }) => size, ratings)) {
+    i32[user / 4 + i] = i32[block.user / 4 + at]!;
+    i32[item / 4 + i] = i32[block.item / 4 + at]!;
+    const rating = f32[block.value / 4 + at]!;
+    f32[value / 4 + i] = rating;
+    sum += rating;
+    minimum = Math.min(minimum, rating);
+    maximum = Math.max(maximum, rating);
+    i += 1;
+  }
+  const blocks = [{ count, user, item, value }];
+  return { ...data, count, mean: sum / count, minimum, maximum, blocks };
+}
+
+function takeDocuments(arena: Arena, data: Corpus, documents: ArrayLike<number>): Corpus {
+  const locations = [...locateRows(data.blocks, (block) => block.documents, documents)];
+  const { own, values } = takeEntries(arena, locations, ({ count }) => count);
+  const { nonzeros } = own;
+  const tokens = arena.i32
+    .subarray(values / 4, values / 4 + nonzeros)
+    .reduce((sum, count) => sum + count, 0);
+  const { names, dates } = data;
+  return {
+    ...data,
+    documents: locations.length,
+    first: 0,
+    tokens,
+    nonzeros,
+    names: names.length === 0 ? names : Array.from(documents, (document) => names[document]!),
+    ...(dates && { dates: Float64Array.from(documents, (document) => dates[document]!) }),
+    blocks: [{ ...own, documents: locations.length, tokens, count: values }],
+  };
+}
+
+/** Copies some of the rows, ratings or documents on this host into a data set of their own. */
+export function takeSubset<Data extends Dataset>(
+  arena: Arena,
+  data: Data,
+  indices: ArrayLike<number>,
+): Data {
+  const all: Dataset = data;
+  // TypeScript cannot infer the type of the data from its kind.
+  const take = (): Dataset => {
+    if (all.kind === 'samples') return takeSamples(arena, all, indices);
+    return all.kind === 'ratings'
+      ? takeRatings(arena, all, indices)
+      : takeDocuments(arena, all, indices);
+  };
+  return take() as Data;
+}
+
+/**
+ * Minimum number of segments that spilled rows are divided into. It is large, so that a random sample of the segments has
+ * rows from all over the file.
+ */
+const segmentsMin = 4096;
+
+/** Consecutive rows of a block. `first`: the index of the first one among this host's rows. */
+type Segment = { readonly first: number; readonly block: SampleBlock };
+
+function splitIntoSegments(arena: Arena, data: Samples): readonly Segment[] {
+  const each = Math.ceil(segmentsMin / data.blocks.length);
+  let before = 0;
+  return data.blocks.flatMap((block) => {
+    const single = { ...data, blocks: [block], first: 0 };
+    const parts = Math.min(each, block.rows);
+    const start = before;
+    before += block.rows;
+    return Array.from({ length: parts }, (_, i) => splitRange(block.rows, parts, i)).flatMap(
+      (range) =>
+        sliceSamples(arena, single, range).map((part) => ({
+          first: start + range.first,
+          block: part,
+        })),
+    );
+  });
+}
+
+/** Makes a data set from some segments. Their values stay in the file. */
+function takeSegments(arena: Arena, data: Samples, segments: readonly Segment[]): Samples {
+  const { i32, allocate } = arena;
+  const sum = (select: (block: SampleBlock) => number) =>
+    segments.reduce((all, { block }) => all + select(block), 0);
+  const rows = sum((block) => block.rows);
+  const takeTarget = (target: Target): Target => {
+    const place = allocate(rows * 4);
+    let to = place / 4;
+    for (const { first, block } of segments) {
+      const from = target.place / 4 + first;
+      i32.copyWithin(to, from, from + block.rows);
+      to += block.rows;
+    }
+    const { exact } = target;
+    if (exact === undefined) return { ...target, place };
+    const blocks = segments.map(({ first, block }) => ({ ...block, exact: exact + 8 * first }));
+    return {
+      ...target,
+      place,
+      exact: allocateExactLabels(arena, readExactLabels(arena, { blocks })),
+    };
+  };
+  return {
+    ...data,
+    rows,
+    first: 0,
+    nonzeros: sum((block) => block.nonzeros),
+    blocks: segments.map(({ block }) => block),
+    ...(data.targets && { targets: data.targets.map(takeTarget) }),
+  };
+}
+
+/** The units that a data set is split by: rows, or segments of a spill file. `take` makes a data set from some. */
+export type SplitUnits<Data> = {
+  readonly facts: RowAttributes;
+  take(indices: ArrayLike<number>): Data;
+};
+
+export function createSplitUnits(arena: Arena, data: Samples): SplitUnits<Samples> {
+  if (data.spill === undefined) {
+    return {
+      facts: readRowAttributes(arena, data),
+      take: (indices) => takeSamples(arena, data, indices),
+    };
+  }
+  const segments = splitIntoSegments(arena, data);
+  const at = (indices: ArrayLike<number>) => Array.from(indices, (segment) => segments[segment]!);
+  return {
+    facts: { rows: segments.length },
+    take: (indices) => takeSegments(arena, data, at(indices)),
+  };
+}

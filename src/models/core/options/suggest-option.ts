@@ -1,0 +1,60 @@
+// Finds the option that an unknown name probably means, for messages of the command line and the API.
+import { findNearestWord } from '../../../base/suggest.ts';
+
+/**
+ * Maps other libraries' option names, in lower case, to our equivalents. The first equivalent that the model
+ * supports is suggested.
+ */
+const foreignAliases: Readonly<Record<string, readonly string[]>> = {
+  alpha: ['C', 'weightDecay', 'lambda'],
+  baggingfraction: ['subsample'],
+  c: ['alpha', 'lambda'],
+  cv: ['crossValidate'],
+  earlystoppingrounds: ['nIterNoChange'],
+  eta: ['learningRate'],
+  evalset: ['validation'],
+  factors: ['nComponents'],
+  featurefraction: ['colsampleBytree'],
+  folds: ['cv'],
+  iterations: ['nEstimators', 'maxIter'],
+  k: ['nClusters', 'nNeighbors', 'nComponents', 'top', 'cv'],
+  l2regularization: ['regLambda'],
+  label: ['target'],
+  lambda: ['alpha', 'C'],
+  lambdal2: ['regLambda'],
+  learningrateinit: ['learningRate'],
+  lr: ['learningRate'],
+  maxleafnodes: ['maxLeaves'],
+  minchildweight: ['minSamplesLeaf'],
+  mindatainleaf: ['minSamplesLeaf', 'minChildWeight'],
+  minsamplesleaf: ['minChildWeight'],
+  monotoniccst: ['monotoneConstraints'],
+  n: ['top'],
+  nfactors: ['nComponents'],
+  niter: ['maxIter'],
+  niternochange: ['earlyStoppingRounds'],
+  njobs: ['threads'],
+  nsplits: ['cv'],
+  numboostround: ['nEstimators'],
+  numleaves: ['maxLeaves'],
+  numtopics: ['nComponents'],
+  regularization: ['lambda'],
+  seed: ['randomState'],
+  target: ['label'],
+  topk: ['top'],
+  validationdata: ['evalSet', 'validation'],
+  weights: ['sampleWeight'],
+  y: ['label', 'target'],
+};
+
+const normalize = (name: string) => name.replace(/[_-]/g, '').toLowerCase();
+
+/** One of `known`, which may be in camel case or kebab case; undefined if none is similar. */
+export function suggestOption(name: string, known: readonly string[]): string | undefined {
+  const key = normalize(name);
+  const aliases = Object.hasOwn(foreignAliases, key) ? foreignAliases[key]! : [];
+  const [match] = [name, ...aliases].flatMap((candidate) =>
+    known.filter((option) => normalize(option) === normalize(candidate)),
+  );
+  return match ?? findNearestWord(name, known);
+}

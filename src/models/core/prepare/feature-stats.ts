@@ -1,0 +1,162 @@
+// Statistics of the training data's columns. They are saved with models that can be explained by their parameters:
+// weights alone do not show which values occur, or how large a typical change is.
+import { concatArrays } from '../../../base/concat.ts';
+import { roundToDigits } from '../../../base/decimal.ts';
+import { runToCompletion } from '../../../base/steps.ts';
+import { collective } from '../../../base/collective.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Train } from '../train/fit-result.ts';
+import type { Session } from '../model.ts';
+import { visitSampleInMemory, visitSample, type SampledRow } from '../holdout/visit-sample.ts';
+import { countWeights } from './sample-weights.ts';
+import type { FeatureStats } from '../../explain/fields.ts';
+
+/** Wider data gets no statistics: they would be the largest part of the saved model. */
+const columnsMax = 5_000;
+
+/** Sums per column, and per class and column. The per-class arrays are empty if they would be too large. */
+type Sums = Readonly<
+  Record<'counts' | 'sums' | 'squares' | 'least' | 'most' | 'classRows' | 'classSums', Float64Array>
+>;
+
+/** Adds one row to the sums. V8 optimises a function that is called per row much sooner than one long loop. */
+function addRow(all: Sums, row: SampledRow, label: number, weight: number): void {
+  const { counts, sums, squares, least, most, classRows, classSums } = all;
+  const { cells, from, count, scale, columns } = row;
+  const hasClass = label >= 0 && label < classRows.length;
+  const first = label * counts.length;
+  if (hasClass) classRows[label]! += weight;
+  for (let i = 0; i < count; i++) {
+    const x = cells[from + i]! * scale;
+    if (Number.isNaN(x)) continue;
+    const column = columns === undefined ? i : columns[from + i]!;
+    counts[column]! += weight;
+    sums[column]! += weight * x;
+    squares[column]! += weight * x * x;
+    if (x < least[column]!) least[column] = x;
+    if (x > most[column]!) most[column] = x;
+    if (hasClass) classSums[first + column]! += weight * x;
+  }
+}
+
+/** Adds rows to the sums. `rows` is their number so far, each counted by its weight. */
+function createAdder(arena: Arena, data: Samples, all: Sums) {
+  const weights = countWeights(arena, data);
+  const adder = {
+    rows: 0,
+    add: (row: SampledRow) => {
+      const weight = weights === undefined ? 1 : weights[row.localIndex]!;
+      adder.rows += weight;
+      addRow(all, row, arena.i32[row.target]!, weight);
+    },
+  };
+  return adder;
+}
+
+/** Maximum number of cells sampled for the statistics. Reading them takes a few milliseconds. */
+const cellsMax = 1_000_000;
+
+const samplingStep = ({ rows, columns }: Samples): number =>
+  Math.max(1, Math.ceil((rows * columns) / cellsMax));
+
+const roundTo7Digits = (x: number) => roundToDigits(x, 7);
+
+function createSums({ columns, classes }: Pick<Samples, 'columns' | 'classes'>): Sums {
+  const cells = (x: number) => new Float64Array(columns).fill(x);
+  const classCount = columns * classes.length <= columnsMax ? classes.length : 0;
+  return {
+    counts: cells(0),
+    sums: cells(0),
+    squares: cells(0),
+    least: cells(Infinity),
+    most: cells(-Infinity),
+    classRows: new Float64Array(classCount),
+    classSums: new Float64Array(classCount * columns),
+  };
+}
+
+function summarizeSums(data: Samples, rows: number, totals: Sums): FeatureStats | undefined {
+  const { counts, sums, squares, least, most, classRows, classSums } = totals;
+  if (rows === 0) return undefined;
+  // The implicit zeros of sparse rows count as known values.
+  const countKnown = (column: number) => (data.storage === 'csr' ? rows : counts[column]! || 1);
+  const isFull = (column: number) => counts[column]! === countKnown(column);
+  const bound = (x: number, column: number, pick: typeof Math.min) =>
+    Number.isFinite(x) && isFull(column) ? x : pick(Number.isFinite(x) ? x : 0, 0);
+  const means = sums.map((sum, j) => sum / countKnown(j));
+  const deviations = squares.map((square, j) =>
+    Math.sqrt(Math.max(0, square / countKnown(j) - means[j]! ** 2)),
+  );
+  const toRounded = (values: Float64Array) => Array.from(values, roundTo7Digits);
+  const classes = Array.from(classRows, (classSize, k) => {
+    const first = k * data.columns;
+    const inClass = classSums.subarray(first, first + data.columns);
+    return {
+      share: roundTo7Digits(classSize / rows),
+      means: toRounded(inClass.map((sum) => sum / (classSize || 1))),
+    };
+  });
+  return {
+    means: toRounded(means),
+    deviations: toRounded(deviations),
+    least: toRounded(least.map((x, j) => bound(x, j, Math.min))),
+    most: toRounded(most.map((x, j) => bound(x, j, Math.max))),
+    ...(classes.length > 0 && { classes }),
+  };
+}
+
+/** Statistics of this host's rows in memory; undefined for data with too many columns. */
+export function computeLocalFeatureStats(arena: Arena, data: Samples): FeatureStats | undefined {
+  if (data.columns > columnsMax) return undefined;
+  const sums = createSums(data);
+  const adder = createAdder(arena, data, sums);
+  runToCompletion(visitSampleInMemory(arena, data, samplingStep(data), adder.add));
+  return summarizeSums(data, adder.rows, sums);
+}
+
+/** Adds the sums of the other hosts to `local`, and returns the number of rows on all hosts. */
+async function reduceSums({ world }: Session, rows: number, local: Sums): Promise<number> {
+  if (world.size === 1) return rows;
+  const { least, most, ...added } = local;
+  const counted = Float64Array.of(rows);
+  const lists = [least, most, counted, ...Object.values(added)];
+  const sent = new Uint8Array(concatArrays(lists, Float64Array).buffer);
+  const all = await collective(world, 'seen', (comm) => comm.gather(sent));
+  lists.forEach((list, i) => list.fill([Infinity, -Infinity][i] ?? 0));
+  for (const bytes of all) {
+    const values = new Float64Array(bytes.slice().buffer);
+    let at = 0;
+    lists.forEach((list, i) => {
+      const join = [Math.min, Math.max][i] ?? ((a: number, b: number) => a + b);
+      for (let j = 0; j < list.length; j++) list[j] = join(list[j]!, values[at++]!);
+    });
+  }
+  return counted[0]!;
+}
+
+/** Statistics of the rows of all hosts, the same on each host; undefined for data with too many columns. */
+async function computeFeatureStats(
+  session: Session,
+  data: Samples,
+  classes: readonly string[],
+): Promise<FeatureStats | undefined> {
+  if (data.columns > columnsMax) return undefined;
+  const sums = createSums({ ...data, classes });
+  const adder = createAdder(session.host.arena, data, sums);
+  await visitSample(session, data, samplingStep(data), adder.add);
+  return summarizeSums(data, await reduceSums(session, adder.rows, sums), sums);
+}
+
+/** Wraps `train`: adds the statistics of the data's columns to the model. `eachClass`: also for each class. */
+export function withFeatureStats<Values>(
+  train: Train<Values>,
+  { eachClass = false }: { readonly eachClass?: boolean } = {},
+): Train<Values> {
+  return async (session, request) => {
+    const { data } = request;
+    const seen = await computeFeatureStats(session, data, eachClass ? data.classes : []);
+    const fitResult = await train(session, request);
+    return { ...fitResult, facts: { ...fitResult.facts, ...(seen && { seen }) } };
+  };
+}

@@ -1,0 +1,190 @@
+// Makes a regression model independent of its labels' offset, and gives it their scale (data/label-scaling.ts).
+// `defineModel` wraps every model in this, so a model only sees labels near 0, and takes its defaults from
+// `labelScale` of its data. Predictions and explanations get the offset back, in float64.
+import { collective } from '../../../base/collective.ts';
+import type { LabelScaling, Samples, Target } from '../../../engine/dataset/dataset.ts';
+import { readExactLabels } from '../../../data/exact-labels.ts';
+import {
+  findRoundedMedian,
+  fitLabelScaling,
+  fitLogLinkScaling,
+  sampleLabels,
+} from '../../../data/label-scaling.ts';
+import { withLabelsAt, withTarget } from '../../../engine/dataset/targets.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Explainer } from '../../explain/explanation.ts';
+import { getLabelOffset } from './label-offset.ts';
+import { shiftPredictions } from '../predict/predictions.ts';
+import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
+import { hasLogLink } from '../options/regression-loss.ts';
+
+/** Rows that the scaling is fitted on. Huber's δ is the scale itself, so it is worth the time to sort more. */
+const SAMPLE_ROWS = { usual: 10_000, huber: 100_000 };
+
+/** Copies the labels minus `offset` as f32, and returns their address. */
+function storeShiftedLabels(arena: Arena, data: Samples, offset: number): number {
+  const labels = readExactLabels(arena, data);
+  const at = arena.allocate(labels.length * 4 + 16);
+  const shifted = arena.f32.subarray(at / 4, at / 4 + labels.length);
+  for (let row = 0; row < labels.length; row++) shifted[row] = labels[row]! - offset;
+  return at;
+}
+
+/** The rows with the scaling, and with their labels minus its offset. The given rows do not change. */
+function applyScaling(arena: Arena, data: Samples, scaling: LabelScaling): Samples {
+  const offset = getLabelOffset(scaling);
+  if (offset === 0 || data.labels !== 'number') return { ...data, ...scaling };
+  const blocks = withLabelsAt(data.blocks, storeShiftedLabels(arena, data, offset));
+  return { ...data, ...scaling, blocks };
+}
+
+/** The scaling of the label, or of each numeric target by its name. */
+type Scalings = {
+  readonly label?: LabelScaling;
+  readonly targets?: ReadonlyMap<string, LabelScaling>;
+};
+
+function applyScalings(arena: Arena, data: Samples, { label, targets }: Scalings): Samples {
+  if (label !== undefined) return applyScaling(arena, data, label);
+  const scaleTarget = (target: Target): Target => {
+    const scaling = targets?.get(target.name);
+    if (scaling === undefined) return target;
+    if (scaling.labelOffset === undefined) return { ...target, scaling };
+    const { exact: _, ...rest } = target;
+    const address = storeShiftedLabels(arena, withTarget(data, target), scaling.labelOffset);
+    return { ...rest, scaling, place: address };
+  };
+  return { ...data, ...(data.targets && { targets: data.targets.map(scaleTarget) }) };
+}
+
+/** The offset of a training that cannot choose one, and the option that causes it. */
+function findFixedOffset({ checkpointer }: Session, { options, from }: TrainRequest<Samples>) {
+  const { loss, task } = options;
+  // These models depend on where 0 is.
+  if (hasLogLink(loss)) return { offset: 0, cause: `--loss ${String(loss)}` };
+  if (options['fit-intercept'] === false) return { offset: 0, cause: '--no-fit-intercept' };
+  if (options['intercept-scaling'] !== undefined)
+    return { offset: 0, cause: '--intercept-scaling' };
+  if (task === 'ranking') return { offset: 0, cause: '--task ranking' };
+  if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: '--warm-start' };
+  return checkpointer?.hasRawLabels === true
+    ? { offset: 0, cause: 'this --checkpoint' }
+    : undefined;
+}
+
+/** Fits the scaling of one numeric label. `whole`: every host has all rows. */
+async function fitScaling(
+  session: Session,
+  request: TrainRequest<Samples>,
+  whole: boolean,
+): Promise<LabelScaling> {
+  const { data, options } = request;
+  const size = options['loss'] === 'huber' ? SAMPLE_ROWS.huber : SAMPLE_ROWS.usual;
+  const { arena } = session.host;
+  const sample = await (whole
+    ? sampleLabels(arena, data, { size, gather: (local) => Promise.resolve([local]) })
+    : collective(session.world, 'labels', ({ gather }) =>
+        sampleLabels(arena, data, { size, gather }),
+      ));
+  const fixed = findFixedOffset(session, request);
+  if (fixed === undefined) return fitLabelScaling(sample);
+  const median = findRoundedMedian(sample, fixed.offset);
+  if (median !== undefined) {
+    const what = `labels near ${Number(median.toPrecision(6))} lose precision as 32-bit floats`;
+    session.warn(`${what}, because ${fixed.cause} rules out a fitted offset: train without it`);
+  }
+  return hasLogLink(options['loss'])
+    ? fitLogLinkScaling(sample)
+    : fitLabelScaling(sample, fixed.offset);
+}
+
+async function fitScalings(
+  session: Session,
+  request: TrainRequest<Samples>,
+  whole: boolean,
+): Promise<Scalings> {
+  const { data, from } = request;
+  if (data.targets === undefined) {
+    // A warm start keeps the scale of its model, and so its defaults.
+    const { labelScale } = (from?.facts ?? {}) as LabelScaling;
+    const fitted = await fitScaling(session, request, whole);
+    return { label: { ...fitted, ...(labelScale !== undefined && { labelScale }) } };
+  }
+  const targets = new Map<string, LabelScaling>();
+  for (const target of data.targets.filter(({ labels }) => labels === 'number')) {
+    const single = { ...request, data: withTarget(data, target) };
+    targets.set(target.name, await fitScaling(session, single, whole));
+  }
+  return { targets };
+}
+
+/** The fields of a scaling that are saved. */
+const toMetadata = ({ labelMedian: _, ...facts }: LabelScaling = {}) => facts;
+
+function addMetadata(trained: TrainedModel, { label, targets }: Scalings): TrainedModel {
+  const { facts } = trained;
+  if (targets === undefined) return { ...trained, facts: { ...facts, ...toMetadata(label) } };
+  const each = (facts['targets'] as readonly { name: string; facts: object }[]).map((target) => ({
+    ...target,
+    facts: { ...target.facts, ...toMetadata(targets.get(target.name)) },
+  }));
+  return { ...trained, facts: { ...facts, targets: each } };
+}
+
+function shiftExplainer(explainer: Explainer, offset: number): Explainer {
+  const { mean, intercept } = explainer;
+  return {
+    ...explainer,
+    mean: mean + offset,
+    ...(intercept !== undefined && { intercept: intercept + offset }),
+    ...(explainer.curveOf && {
+      curveOf: (field) =>
+        explainer.curveOf!(field).map((point) => ({ ...point, score: point.score + offset })),
+    }),
+    async sharesOf(row) {
+      const shares = await explainer.sharesOf(row);
+      return { ...shares, mean: shares.mean + offset };
+    },
+  };
+}
+
+const hasNumericLabels = ({ labels, targets = [] }: Samples): boolean =>
+  labels === 'number' || targets.some((target) => target.labels === 'number');
+
+function wrapTraining(model: Model<Samples>): Model<Samples>['train'] {
+  return async (session, request) => {
+    if (!hasNumericLabels(request.data)) return model.train(session, request);
+    const scalings = await fitScalings(session, request, model.whole === true);
+    const scale = (rows: Samples) => applyScalings(session.host.arena, rows, scalings);
+    const { data, test, validation } = request;
+    const { arrived } = session;
+    const outcome = await model.train(
+      { ...session, arrived: arrived && ((trained) => arrived(addMetadata(trained, scalings))) },
+      {
+        ...request,
+        data: scale(data),
+        test: test && scale(test),
+        validation: validation && scale(validation),
+      },
+    );
+    return { ...outcome, trained: addMetadata(outcome.trained, scalings) };
+  };
+}
+
+export function withLabelScaling<M extends Model<Samples>>(model: M): M {
+  const explain: Model<Samples>['explain'] = async (session, trained, request) => {
+    const explainer = await model.explain!(session, trained, request);
+    const offset = getLabelOffset(trained.facts);
+    return explainer && offset !== 0 ? shiftExplainer(explainer, offset) : explainer;
+  };
+  const wrapped: Pick<Model<Samples>, 'train' | 'predict' | 'evaluate'> = {
+    train: wrapTraining(model),
+    predict: async (session, trained, data, options) =>
+      shiftPredictions(await model.predict(session, trained, data, options), trained.facts),
+    evaluate(session, trained, data) {
+      const scaling = { labelOffset: getLabelOffset(trained.facts) };
+      return model.evaluate(session, trained, applyScaling(session.host.arena, data, scaling));
+    },
+  };
+  return { ...model, ...wrapped, ...(model.explain && { explain }) };
+}

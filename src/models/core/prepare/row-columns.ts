@@ -1,0 +1,47 @@
+// Columns that describe the rows but are not features, such as a row's weight or exposure. Models do not
+// learn from them, and later files may lack them.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { SamplesOptions } from '../../../data/load/sample-options.ts';
+import { readColumn } from '../../../engine/dataset/rows/columns.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { countLocalRows } from '../parallel/rows.ts';
+
+/** Options that name such a column. */
+const options = { weights: 'sample-weight', exposure: 'exposure' };
+
+/** The reading options for the columns that a model's options name; none if the model takes no sample weights. */
+export function selectRowColumns(
+  { weightRules }: Pick<SamplesOptions, 'weightRules'>,
+  settings: Readonly<Record<string, unknown>>,
+): Pick<SamplesOptions, 'rowColumns' | 'weightRules'> {
+  const named = Object.entries(options).flatMap(([role, option]) => {
+    const name = settings[option];
+    return typeof name === 'string' ? [[role, name] as const] : [];
+  });
+  if (weightRules === undefined || named.length === 0) return {};
+  return { rowColumns: Object.fromEntries(named), weightRules };
+}
+
+/** Exposures of rows to predict; 1 for rows without exposure, so that their prediction is a rate. */
+export function readExposures(arena: Arena, data: Samples, column: number): Float32Array {
+  const { offsets } = data;
+  if (offsets === undefined) return readColumn(arena, data, column).map((x) => (x > 0 ? x : 1));
+  return Float32Array.from(
+    arena.f64.subarray(offsets / 8, offsets / 8 + countLocalRows(data)),
+    Math.exp,
+  );
+}
+
+/** Copies per-row values into the host's memory, and returns their address. */
+export function storeFloats(arena: Arena, values: Float32Array): number {
+  const at = arena.allocate(values.byteLength + 16);
+  arena.f32.set(values, at / 4);
+  return at;
+}
+
+/** Class weights inversely proportional to the row counts, so that all classes have the same total weight. */
+export function balancedWeights(counts: ArrayLike<number>): Float32Array {
+  const all = Array.from(counts);
+  const rows = all.reduce((sum, count) => sum + count, 0);
+  return Float32Array.from(all, (count) => rows / all.length / (count || 1));
+}

@@ -1,0 +1,134 @@
+// Hands sample weights to a model in the scale that its objective needs. They were taken out of the data when it was
+// loaded (data/load/row-columns.ts). `defineModel` applies this to every model; kernels read Samples.weights.
+//
+//   --sample-weight COLUMN   a row of weight 2 counts like two rows
+//   --class-weight     balanced: each class has the same total weight
+import { parseClassWeights, type ClassWeight } from './class-weights.ts';
+import { SystemError } from '../../../base/errors.ts';
+import { collective } from '../../../base/collective.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { allocateRowValues } from '../../../engine/dataset/rows/row-values.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { countLocalRows } from '../parallel/rows.ts';
+import type { Train } from '../train/fit-result.ts';
+import type { Session } from '../model.ts';
+import { text } from '../options/options.ts';
+import { readLabels } from './read-labels.ts';
+
+export const weightsOption = {
+  sampleWeight: text('sample weight column', { placeholder: 'COLUMN' }),
+};
+
+/** The reason that `mustNotSpill` gives with --sample-weight. */
+export const weightsInMemory = '--sample-weight keeps rows';
+
+/** Sums each number over all hosts. */
+async function sumOverHosts(
+  { world }: Session,
+  local: readonly number[],
+): Promise<readonly number[]> {
+  const all = await collective(world, 'weights', (comm) => comm.allGather(local));
+  // The order of addition depends on the number of hosts: rounding to f32 removes the bits that differ.
+  return local.map((_, i) => Math.fround(all.reduce((sum, host) => sum + host[i]!, 0)));
+}
+
+/** Multiplies the weights so that every class has the same sum, except classes whose rows all weigh 0. */
+export async function balanceClassWeights(
+  session: Session,
+  data: Samples,
+  weights: Float64Array,
+): Promise<void> {
+  const classes = readLabels(session.host.arena, data);
+  const local = new Array<number>(data.classes.length).fill(0);
+  weights.forEach((weight, row) => (local[classes[row]!]! += weight));
+  const totals = await sumOverHosts(session, local);
+  const perClass = data.rows / totals.filter((total) => total > 0).length;
+  weights.forEach((weight, row) => {
+    const total = totals[classes[row]!]!;
+    weights[row] = total > 0 ? (weight * perClass) / total : 0;
+  });
+}
+
+/** Multiplies by `factor` / `divisor` in place. `map` would box every number. */
+function rescale(weights: Float64Array, factor: number, divisor: number): void {
+  for (let row = 0; row < weights.length; row++) weights[row] = (weights[row]! * factor) / divisor;
+}
+
+/** The number of rows that each row of this host stands for; undefined without weights. */
+export function countWeights({ f64 }: Pick<Arena, 'f64'>, data: Samples): Float64Array | undefined {
+  if (data.weights === undefined) return undefined;
+  const { at, total, sum, areWhole = false } = data.weights;
+  const counts = f64.slice(at / 8, at / 8 + countLocalRows(data));
+  if (total !== sum) rescale(counts, sum, total);
+  return areWhole ? counts.map(Math.round) : counts;
+}
+
+/** How a model takes sample weights. */
+export type SampleWeights = {
+  /**
+   * 'mean' (default): they have a mean of 1, for an objective that is a mean over rows. 'given': as in the data, for an
+   * objective that is their sum. 'counts': as numbers of rows.
+   */
+  readonly scale?: 'mean' | 'given' | 'counts';
+  /** --class-weight is handled here: the model has no implementation of its own. */
+  readonly byClass?: boolean;
+  /** See `WeightRules`. */
+  readonly dropsInvalid?: boolean;
+};
+
+/** Wraps `train`: scales the weights of its data, and multiplies them by class weights if options ask for them. */
+export function withSampleWeights<Options extends { readonly classWeight?: ClassWeight }>(
+  train: Train<Options>,
+  { byClass = false, scale = 'mean' }: SampleWeights,
+): Train<Options> {
+  const scaleWeights = async (
+    session: Session,
+    data: Samples,
+    classWeight: ClassWeight,
+  ): Promise<Samples> => {
+    const isByClass = classWeight !== 'none';
+    if (isByClass && data.classes.length === 0) {
+      const why = data.targets ? 'supports only one target' : 'is for classification';
+      const rule =
+        `--class-weight ${classWeight} ${why}, but ${data.targets ? 'several' : 'numbers'} are ` +
+        'predicted here';
+      throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
+    }
+    if (!isByClass && (data.weights === undefined || scale === 'counts')) return data;
+    const { arena } = session.host;
+    const { sum = data.rows, unit = 1 } = data.weights ?? {};
+    const weights = countWeights(arena, data) ?? new Float64Array(countLocalRows(data)).fill(1);
+    if (scale === 'given') rescale(weights, unit, 1);
+    else rescale(weights, data.rows, sum);
+    if (classWeight === 'balanced') await balanceClassWeights(session, data, weights);
+    else if (isByClass) {
+      const factors = parseClassWeights(classWeight, data.classes);
+      readLabels(arena, data).forEach((k, row) => (weights[row]! *= factors[k]!));
+    }
+    const total = scale === 'given' ? sum * unit : data.rows;
+    const at = allocateRowValues(arena, weights);
+    const balanced = isByClass && ({ byClass: true, areWhole: false } as const);
+    return { ...data, weights: { ...data.weights, at, total, sum, ...balanced } };
+  };
+  return async (session, request) => {
+    const classWeight = (byClass && request.options.classWeight) || 'none';
+    const data = await scaleWeights(session, request.data, classWeight);
+    const fitResult = await train(session, { ...request, data });
+    const { exposureColumn: exposure } = data;
+    return exposure === undefined
+      ? fitResult
+      : { ...fitResult, facts: { ...fitResult.facts, exposure } };
+  };
+}
+
+/** The number of rows that defaults follow: `weightOf`, except for a checkpoint of a release that did not do so. */
+export const countEffectiveRows = (data: Pick<Samples, 'rows' | 'weights'>): number =>
+  data.weights?.legacy === true ? data.rows : weightOf(data);
+
+/** The number of rows, each counted by its weight. */
+export const weightOf = ({ rows, weights }: Pick<Samples, 'rows' | 'weights'>): number =>
+  weights?.sum ?? rows;
+
+/** The sum of the sample weights as the user gave them, or the number of rows. */
+export const sumGivenWeights = (data: Pick<Samples, 'rows' | 'weights'>): number =>
+  weightOf(data) * (data.weights?.unit ?? 1);

@@ -1,0 +1,93 @@
+// Learns several targets with a model that predicts one: trains a model for each target, one after the other.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { withTarget } from '../../../engine/dataset/targets.ts';
+import { tensorBytes } from '../../store/tensors.ts';
+import { averageMetrics } from '../../metrics/compare.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { columnMetadata } from '../define.ts';
+import type { FitResult, Train } from './fit-result.ts';
+import type { Tensor } from '../model.ts';
+import type { Metrics } from '../options/options.ts';
+import { listDeclaredTensors } from '../../store/stored.ts';
+import type { StateRules } from '../../store/stored-rules.ts';
+import { mergeTargets, type TargetModel } from '../save/targets.ts';
+
+/** Moves the tensors down to `mark`, and frees all other memory after it. */
+function keepOnly(arena: Arena, mark: number, tensors: readonly Tensor[]): readonly Tensor[] {
+  const copies = tensors.map((tensor) =>
+    arena.u8.slice(tensor.at, tensor.at + tensorBytes(tensor)),
+  );
+  arena.release(mark);
+  return tensors.map((tensor, i) => {
+    const at = arena.allocate(copies[i]!.length + 16);
+    arena.u8.set(copies[i]!, at);
+    return { ...tensor, at };
+  });
+}
+
+type TargetResult = Pick<FitResult, 'run' | 'passes' | 'converged'> & {
+  readonly model: TargetModel<Tensor>;
+  readonly objective: number;
+  readonly metrics: Metrics;
+};
+
+/** Wraps `train` so that it trains one model per target. `model`: the model's name. `state`: declares its tensors. */
+export function fitEachTarget<Values>(
+  train: Train<Values>,
+  { model, state }: { readonly model: string; readonly state: (stored: StateRules) => void },
+): Train<Values> {
+  return async (session, request) => {
+    const { data } = request;
+    const { arena } = session.host;
+    const all: TargetResult[] = [];
+    for (const target of data.targets ?? []) {
+      const mark = arena.mark();
+      const targetData = withTarget(data, target);
+      const fitResult = await train(session, { ...request, data: targetData, test: undefined });
+      const {
+        facts: extraFacts,
+        objective,
+        metrics = {},
+      } = fitResult.evaluate ? await fitResult.evaluate() : fitResult;
+      const facts = { ...columnMetadata(targetData), ...fitResult.facts, ...extraFacts };
+      const tensors = Array.isArray(fitResult.tensors)
+        ? (fitResult.tensors as readonly Tensor[])
+        : listDeclaredTensors(state, facts, fitResult.tensors as Readonly<Record<string, number>>);
+      const trained = { model, facts, tensors: keepOnly(arena, mark, tensors) };
+      all.push({ ...fitResult, model: { name: target.name, trained }, objective, metrics });
+    }
+    return mergeResults(data, all);
+  };
+}
+
+/** Joins the results of several targets: objectives are added, metrics are averaged. */
+function mergeResults(data: Samples, all: readonly TargetResult[]): FitResult {
+  const { run } = all.at(-1)!;
+  const total = (select: (result: TargetResult) => number) =>
+    all.reduce((sum, result) => sum + select(result), 0);
+  const convergence = all.map(({ converged = null }) => converged);
+  return {
+    run: { ...run, clocks: total((result) => result.run.clocks) },
+    ...combineModels(
+      data,
+      all.map(({ model }) => model),
+    ),
+    passes: total((result) => result.passes),
+    converged: convergence.includes(null) ? null : convergence.every(Boolean),
+    objective: total((result) => result.objective),
+    metrics: averageMetrics(all.map(({ metrics }) => metrics)),
+  };
+}
+
+/** Combines the per-target models into one model, whose schema covers all targets. */
+function combineModels(
+  { schema }: Samples,
+  models: readonly TargetModel<Tensor>[],
+): Pick<FitResult, 'facts'> & { readonly tensors: readonly Tensor[] } {
+  const { facts, tensors } = mergeTargets(models);
+  if (schema === undefined) return { facts, tensors };
+  // The schema in a model's facts may have more detail about the columns than the data's schema.
+  const modelSchema = models[0]!.trained.facts['schema'] as typeof schema | undefined;
+  const { features } = modelSchema ?? schema;
+  return { facts: { ...facts, schema: { ...schema, features } }, tensors };
+}

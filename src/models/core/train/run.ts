@@ -1,0 +1,194 @@
+// Runs programs of the library, and reads their buffers.
+import { unreachable } from '../../../base/assert.ts';
+import { chooseWorkerCount } from '../../../base/threads.ts';
+import { collective } from '../../../base/collective.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
+import type { AnyProgram } from '../../../engine/program/program.ts';
+import { runWithCheckpoints } from '#node/engine/supervisor/checkpoint-barrier';
+import { describeAudit } from '../../../engine/supervisor/audit-summary.ts';
+import type { Policy, RunHooks, RunResult } from '../../../engine/supervisor/host.ts';
+import { localSamples } from '../parallel/rows.ts';
+import { createCheckpointHooks } from './checkpoint-hooks.ts';
+import type { Session, TrainRequest } from '../model.ts';
+
+/** All clocks in step: the result is bit-identical on any number of threads and hosts. */
+export const lockStep: Policy = { consistency: 'bsp', staleness: 0 };
+
+export type RunOptions = {
+  readonly data: Dataset;
+  readonly options: unknown;
+  readonly partitions: number;
+  /** Location of the user's kernels; absent if there are none. */
+  readonly userKernels?: string | undefined;
+  /** Approximate nanoseconds of a step on one thread, for `chooseWorkerCount`; default: a few for each entry of the data. */
+  readonly stepNs?: number;
+  /** Workers on this host; default: by `stepNs`. */
+  readonly workers?: number;
+  /** Seed of the run; default 1. */
+  readonly seed?: number;
+  readonly audit?: boolean;
+  /** Policy of the run; default `lockStep`. */
+  readonly policy?: Policy;
+  /** See `RunPlan`. */
+  readonly stalenessCap?: number | undefined;
+  /** Handler of the run's events; by default the session's. */
+  readonly onEvent?: Session['onEvent'];
+  /** See RunHooks. */
+  readonly objective?: RunHooks['objective'];
+};
+
+/**
+ * The description of the data for programs of the library. Every thread gets a copy, so it contains nothing that
+ * grows with the columns: a program that needs column names or the like gets them in its options.
+ */
+function stripForWorkers(data: Dataset): Dataset {
+  if (data.kind !== 'samples') return data;
+  const { schema: _schema, ids: _ids, groups: _groups, times: _times, ...samples } = data;
+  return { ...samples, columnNames: [] };
+}
+
+/** True if a run of the job was ended early. Only rank 0 knows this, so it tells the others: all hosts must agree. */
+export const hasEndedEarly = ({ host, world }: Session): Promise<boolean> =>
+  collective(world, 'early end', async (comm) => {
+    return (await comm.allGather(host.endedBy !== undefined))[0] === true;
+  });
+
+/** Passes, tolerance and partitions of a training: from the request, or else the defaults. */
+export const resolveLimits = (
+  { world }: Session,
+  {
+    passes,
+    tolerance,
+    partitions = defaultPartitionCount(world),
+  }: Pick<TrainRequest<never>, 'passes' | 'tolerance' | 'partitions'>,
+  defaults: Readonly<Record<'passes' | 'tolerance', number>>,
+) => ({
+  passes: passes ?? defaults.passes,
+  tolerance: tolerance ?? defaults.tolerance,
+  partitions,
+});
+
+/** The convergence fields of an outcome, for a solver that stops when `gap` ≤ `tolerance`. */
+export const convergenceFields = (gap: number, { tolerance }: { readonly tolerance: number }) => ({
+  tolerance,
+  converged: gap <= tolerance,
+  gap,
+});
+
+/** Number of entries that a pass over the data reads. */
+export function countEntries(data: Dataset): number {
+  switch (data.kind) {
+    case 'samples':
+      return data.storage === 'csr' ? data.nonzeros : data.rows * data.columns;
+    case 'ratings':
+      return data.count;
+    case 'corpus':
+      return data.tokens;
+    default:
+      return unreachable(data);
+  }
+}
+
+const entryNs = 4;
+
+/** Number of workers to use on this host. `stepNs`: the duration of a step on a single thread. */
+function countRunWorkers({ host, world, byWork }: Session, stepNs: number): number {
+  return byWork === true && world.size === 1
+    ? chooseWorkerCount(stepNs, host.threads)
+    : host.threads;
+}
+
+/** Says what --audit has verified. */
+export function reportAudit(session: Session, result: RunResult): void {
+  const text = describeAudit(result);
+  if (text !== undefined) session.say?.(text);
+}
+
+async function start(
+  session: Session,
+  program: AnyProgram,
+  request: RunOptions,
+  local: boolean,
+): Promise<RunResult> {
+  const { data, options, partitions, seed = 1, audit = false, policy = lockStep } = request;
+  const { onEvent = session.onEvent.bind(session), objective } = request;
+  const { stepNs = entryNs * countEntries(data) } = request;
+  const checkpoint = await createCheckpointHooks(
+    local ? { ...session, checkpointer: undefined } : session,
+    program,
+  );
+  const result = await runWithCheckpoints(
+    session,
+    program,
+    {
+      program: { builtIn: program.name },
+      userKernels: request.userKernels,
+      canary: undefined,
+      data: stripForWorkers(data),
+      options,
+      partitions,
+      seed,
+      audit,
+      policy,
+      stalenessCap: request.stalenessCap,
+      local,
+      workers:
+        request.workers ??
+        Math.min(countRunWorkers(session, stepNs), local ? partitions : Infinity),
+      ...checkpoint.request,
+    },
+    {
+      onEvent,
+      signal: session.signal,
+      ...(objective && { objective }),
+      ...checkpoint.hooks,
+    },
+  );
+  reportAudit(session, result);
+  return result;
+}
+
+/** Runs a program on all hosts of the session. */
+export function run(
+  session: Session,
+  program: AnyProgram,
+  request: RunOptions,
+): Promise<RunResult> {
+  return start(session, program, request, false);
+}
+
+/** Default number of partitions for a run on one host. It exceeds the core count of most machines. */
+const localPartitions = 64;
+
+/** Runs a program on this host alone, over its part of the data. */
+export function runLocal(
+  session: Session,
+  program: AnyProgram,
+  request: Omit<RunOptions, 'partitions'> & { readonly partitions?: number },
+): Promise<RunResult> {
+  const data = request.data.kind === 'samples' ? localSamples(request.data) : request.data;
+  const useful = Math.min(localPartitions, data.kind === 'samples' ? data.rows : Infinity);
+  const { partitions = Math.max(session.host.threads, useful) } = request;
+  return start(session, program, { ...request, data, partitions }, true);
+}
+
+export const bufferAddress = ({ plan }: RunResult, name: string): number => plan.buffers[name] ?? 0;
+
+/** The f64 cells of a buffer, from its start to the end of memory. */
+export function viewBufferF64({ host }: Session, result: RunResult, name: string): Float64Array {
+  return host.arena.f64.subarray(bufferAddress(result, name) / 8);
+}
+
+/** Bytes of one partition's part of the buffer `sums`: a cache line, which no other thread writes. */
+export const sumsBytes = 64;
+
+/** Σ over the partitions, in their order, of the first `count` cells of the buffer `sums`. */
+export function sumPartitions(session: Session, result: RunResult, count: number): number[] {
+  const cells = viewBufferF64(session, result, 'sums');
+  const totals = new Array<number>(count).fill(0);
+  for (let p = 0; p < result.plan.partitions; p++) {
+    for (let i = 0; i < count; i++) totals[i]! += cells[(p * sumsBytes) / 8 + i]!;
+  }
+  return totals;
+}

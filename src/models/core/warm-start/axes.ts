@@ -1,0 +1,58 @@
+// What a model declares for warm starts: which axes of its tensors are indexed by column or by class. From this,
+// extend-model.ts makes room for new columns and classes, and keep-absent.ts keeps the parameters of absent ones.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Session, Tensor, TrainedModel } from '../model.ts';
+
+/** The axes of an f32 tensor, counted from 0. */
+export type TensorAxes = {
+  readonly column?: number;
+  /** The tensor holds class scores that only count relative to each other, as in a softmax. */
+  readonly class?: number;
+  /** Initial value for new columns; default 0. */
+  readonly initial?: number;
+  /** A column that is 0 in all rows of the batch gets its saved values back after training. */
+  readonly keepsAbsent?: boolean;
+  /**
+   * For the biases of a softmax: absent classes get the probability 0 during training. Otherwise the layers that all
+   * classes share would learn to avoid them.
+   */
+  readonly masksAbsent?: boolean;
+};
+
+export type Axes = {
+  readonly tensors?: Readonly<Record<string, TensorAxes>>;
+  /** The tensor that is subtracted from the columns. A column of zeros is absent only if its value there is 0. */
+  readonly centre?: string;
+  /** The model's shape depends on the number of columns or classes in a way that cannot be extended. */
+  readonly fixedColumns?: boolean;
+  readonly fixedClasses?: boolean;
+  /** The model gains from a batch that has a single class. */
+  readonly learnsFromOneClass?: boolean;
+  /** The parameters that serve all categories, such as "hidden layers". Training them also affects absent ones. */
+  readonly sharedParameters?: string;
+  /** Required with `masksAbsent`: the weighted sum of the log losses of all hosts' rows, divided by their number. */
+  measureLoss?(session: Session, model: TrainedModel, data: Samples): Promise<number>;
+  /** For tensors whose values are column indices or category codes: returns the rewritten tensors. */
+  remap?(arena: Arena, from: TrainedModel, batch: Remapping): readonly Tensor[];
+};
+
+/** `columns`: the batch's column for each column of the saved model. */
+export type Remapping = { readonly data: Samples; readonly columns: Int32Array };
+
+export const hasSharedLayers = ({ tensors = {} }: Axes): boolean =>
+  Object.values(tensors).some(({ masksAbsent }) => masksAbsent);
+
+/** Strides of a tensor around one axis: the cell [o, i, k] is at (o · length + i) · inner + k. */
+export function splitShape(shape: readonly number[], axis: number) {
+  const multiply = (sizes: readonly number[]) => sizes.reduce((all, size) => all * size, 1);
+  const [outer, inner] = [multiply(shape.slice(0, axis)), multiply(shape.slice(axis + 1))];
+  return { outer, length: shape[axis]!, inner };
+}
+
+/** A view of the values of an f32 tensor in the host's memory. */
+export const viewFloats = ({ f32 }: Arena, { at, shape }: Pick<Tensor, 'at' | 'shape'>) =>
+  f32.subarray(at / 4, at / 4 + shape.reduce((all, size) => all * size, 1));
+
+export const findTensor = ({ tensors }: Pick<TrainedModel, 'tensors'>, name: string) =>
+  tensors.find((tensor) => tensor.name === name);

@@ -1,0 +1,169 @@
+// The warm start of a model of samples, the same for all models: `defineModel` calls it around the training.
+//
+//   saved model ──▶ extended to the batch ──▶ training ──▶ absent columns and classes restored
+import { findLostDigits } from '../../../data/load/rounded-formats.ts';
+import { formatTruncatedList } from '../../../base/lists.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { FeatureStats } from '../../explain/fields.ts';
+import { findAbsentCategories } from './absent-categories.ts';
+import { hasSharedLayers, type Axes } from './axes.ts';
+import { extendModel, findColumnMapping } from './extend-model.ts';
+import { keepAbsentClasses, keepAbsentColumns, maskAbsentClasses } from './keep-absent.ts';
+import { countClassRows } from '../prepare/label-values.ts';
+import type { Session, TrainedModel, TrainOutcome, TrainRequest } from '../model.ts';
+import { averageWithSaved, calibrateAbsentClasses } from './shared-layers.ts';
+
+type SavedMetadata = Pick<Samples, 'schema' | 'columnNames' | 'classes' | 'wanted'> & {
+  readonly features: number;
+  readonly seen?: FeatureStats;
+  readonly labels?: readonly unknown[];
+};
+
+export type WarmStart = {
+  /** The fields of the training request that change. */
+  readonly request: Pick<TrainRequest<Samples>, 'data' | 'from' | 'newColumns'>;
+  /** Set if there is nothing to learn from the batch. */
+  readonly unchanged?: TrainOutcome;
+  /** Restores what the batch lacks, and carries over the saved metadata that is still valid. */
+  finish(trained: TrainedModel): Promise<TrainedModel>;
+};
+
+/** Widens the saved range of each column to that of the batch. Ranges tell `outOfRangeFeatures` what the model has seen. */
+function mergeRanges(
+  saved: FeatureStats,
+  batch: FeatureStats,
+  mapping: Int32Array | undefined,
+): FeatureStats {
+  const [min, max] = [[...batch.least], [...batch.most]];
+  saved.least.forEach((low, j) => {
+    const to = mapping?.[j] ?? j;
+    min[to] = Math.min(min[to]!, low);
+    max[to] = Math.max(max[to]!, saved.most[j]!);
+  });
+  return { ...batch, least: min, most: max };
+}
+
+/** Adds what the saved model knows about the batch. */
+function completeBatch(data: Samples, { schema, columnNames, classes }: SavedMetadata): Samples {
+  const { label = { name: '', at: -1, isGuessed: false } } = data;
+  return {
+    ...data,
+    // Rows of numbers have no schema of their own.
+    ...(schema && data.schema === undefined && { schema, columnNames }),
+    // In a small batch, many numeric classes would look like numbers to predict.
+    ...(classes.length > 0 && {
+      label: { ...label, labels: 'class', why: 'as in the saved model' },
+    }),
+  };
+}
+
+/** A mask of the batch's columns that the saved model lacks. */
+function markNewColumns(columns: number, mapping: Int32Array): Uint8Array {
+  const mask = new Uint8Array(columns).fill(1);
+  for (const column of mapping) mask[column] = 0;
+  return mask;
+}
+
+function leaveUnchanged(
+  { warn }: Session,
+  { policy }: TrainRequest<Samples>,
+  trained: TrainedModel,
+  label: string,
+): TrainOutcome {
+  const rule = `warm start: all rows have the class "${label}"`;
+  warn(`${rule}, so the model is unchanged; add these rows to a later batch`);
+  const limits = { converged: null, gap: null, tolerance: null };
+  const run = { clocks: 0, passes: 0, stalenessHistogram: [], policy, workers: 1 };
+  return { trained, objective: NaN, metrics: {}, ...limits, ...run };
+}
+
+/** Hidden layers serve all classes, so training them on some classes harms the others. */
+function warnOfAbsentClasses({ warn }: Session, axes: Axes, absent: readonly string[]): void {
+  if (absent.length === 0 || !hasSharedLayers(axes)) return;
+  const rule = `warm start: the batch has no row of ${formatTruncatedList(absent.map((name) => `"${name}"`))}`;
+  warn(`${rule}, so the network may forget them; add some earlier rows of every class`);
+}
+
+async function warnOfAbsentCategories(session: Session, axes: Axes, data: Samples): Promise<void> {
+  if (axes.sharedParameters === undefined) return;
+  const absent = await findAbsentCategories(session, data);
+  if (absent.length === 0) return;
+  session.warn(
+    `warm start: the batch has no row with ${formatTruncatedList(absent)}, but the ` +
+      `${axes.sharedParameters} apply to such rows too, so their predictions may get worse; ` +
+      'add some earlier rows of every category',
+  );
+}
+
+/** Options that change what the rows mean, or what the model predicts. A warm start does not inherit them. */
+const significantOptions = ['sample-weight', 'exposure', 'interval'];
+
+function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest<Samples>): void {
+  for (const name of significantOptions) {
+    const value = from?.options?.[name];
+    if (typeof value !== 'string' && typeof value !== 'number') continue;
+    if (options[name] !== undefined) continue;
+    warn(
+      `warm start: the model was trained with --${name} ${value}, but this run is not; pass ` +
+        'it again to keep it',
+    );
+  }
+}
+
+/** Prepares a training from `request.from`. @throws ERR_CONFIG if the model cannot be extended to the batch */
+export async function createWarmStart(
+  session: Session,
+  request: TrainRequest<Samples>,
+  axes: Axes,
+): Promise<WarmStart> {
+  const { arena } = session.host;
+  const saved = request.from!;
+  const { classes, seen, labels, features } = saved.facts as SavedMetadata;
+  const data = completeBatch(request.data, saved.facts as SavedMetadata);
+  warnOfOmittedOptions(session, request);
+  const reason = 'the model has no offset for it';
+  for (const text of findLostDigits(arena, data, 'warm start', reason)) session.warn(text);
+  const mapping = findColumnMapping(saved, data);
+  const from = extendModel(arena, saved, data, axes);
+  const rows =
+    classes.length === 0 ? [] : await countClassRows(data, { arena, world: session.world });
+  const { operatingPoint, labelType } = saved.facts;
+  const carried = {
+    ...(data.schema && { schema: data.schema }),
+    ...(labels && { labels: [...labels, ...data.classes.slice(labels.length)] }),
+    ...(labelType !== undefined && { labelType }),
+    ...(operatingPoint !== undefined && data.classes.length === 2 && { operatingPoint }),
+  };
+  const present = data.classes.filter((_, k) => rows[k]! > 0);
+  const hasNothingToLearn =
+    present.length === 1 && data.classes.length === classes.length && !axes.learnsFromOneClass;
+  const absent = data.classes.filter((_, k) => rows[k] === 0);
+  if (!hasNothingToLearn) {
+    warnOfAbsentClasses(session, axes, absent);
+    await warnOfAbsentCategories(session, axes, data);
+  }
+  const { seen: _, ...withoutStats } = from.facts;
+  const same = data.columns === features ? from : { ...from, facts: withoutStats };
+  return {
+    request: {
+      data,
+      from: maskAbsentClasses(arena, from, { rows, axes }),
+      ...(mapping && { newColumns: markNewColumns(data.columns, mapping) }),
+    },
+    ...(hasNothingToLearn && { unchanged: leaveUnchanged(session, request, same, present[0]!) }),
+    async finish(trained) {
+      const update = { from, tensors: trained.tensors };
+      await keepAbsentColumns(session, update, { data, axes });
+      keepAbsentClasses(arena, update, { rows, savedClassCount: classes.length, axes });
+      if (absent.length > 0 && hasSharedLayers(axes)) {
+        // The batch speaks only for its share of the classes. A new class has no saved weights to average with.
+        if (data.classes.length === classes.length)
+          averageWithSaved(arena, { from, trained }, absent.length / classes.length);
+        await calibrateAbsentClasses(session, { from, trained }, { data, rows, axes });
+      }
+      const batch = trained.facts['seen'] as FeatureStats | undefined;
+      const ranges = seen && batch && { seen: mergeRanges(seen, batch, mapping) };
+      return { ...trained, facts: { ...carried, ...trained.facts, ...ranges } };
+    },
+  };
+}
