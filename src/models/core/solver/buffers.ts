@@ -16,6 +16,7 @@ export type Arrays<L extends Layout> = { readonly [Name in keyof L]: ArrayOf<L[N
 export const f32 = (length: number) => ({ type: 'f32', length }) as const;
 export const f64 = (length: number) => ({ type: 'f64', length }) as const;
 export const i32 = (length: number) => ({ type: 'i32', length }) as const;
+export const u32 = (length: number) => ({ type: 'u32', length }) as const;
 export const u8 = (length: number) => ({ type: 'u8', length }) as const;
 
 /** Record `index` of an array that consists of records of `length` elements. */
@@ -52,4 +53,22 @@ export function callKernel<K extends KernelName, Common extends object = object>
   });
   const kernel: (...args: readonly number[]) => number = kernels[name];
   return kernel(...values);
+}
+
+/** Cells of a partition's sums: a cache line, which no other thread writes. */
+const sumCells = 8;
+
+/** A buffer with a few sums for each partition. */
+export const partitionSums = (partitions: number) => f64(partitions * sumCells);
+
+export const viewSums = (sums: Float64Array, partition: number) =>
+  viewRecord(sums, partition, sumCells);
+
+/** Σ over the partitions, in their order, of their first `count` sums. */
+export function addPartitionSums(sums: Float64Array, count: number): number[] {
+  const totals = new Array<number>(count).fill(0);
+  for (let at = 0; at < sums.length; at += sumCells) {
+    for (let i = 0; i < count; i++) totals[i]! += sums[at + i]!;
+  }
+  return totals;
 }

@@ -4,11 +4,13 @@ import { chooseWorkerCount } from '../../../base/threads.ts';
 import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
-import type { AnyProgram } from '../../../engine/program/program.ts';
+import type { AnyProgram, Setup } from '../../../engine/program/program.ts';
 import { runWithCheckpoints } from '#node/engine/supervisor/checkpoint-barrier';
 import { describeAudit } from '../../../engine/supervisor/audit-summary.ts';
 import type { Policy, RunHooks, RunResult } from '../../../engine/supervisor/host.ts';
 import { localSamples } from '../parallel/rows.ts';
+import type { Layout } from '../solver/buffers.ts';
+import { listBuffers, viewBuffers, type WithBuffers } from '../solver/typed-program.ts';
 import { createCheckpointHooks } from './checkpoint-hooks.ts';
 import type { Session, TrainRequest } from '../model.ts';
 
@@ -105,12 +107,19 @@ export function reportAudit(session: Session, result: RunResult): void {
   if (text !== undefined) session.say?.(text);
 }
 
-async function start(
+/** A program, with the layout of its buffers if they are typed: see typed-program.ts. */
+type Runnable<L extends Layout> = AnyProgram & { bufferLayout?(setup: Setup<unknown>): L };
+type NoBuffers = Record<never, never>;
+
+/** A finished run, with this host's buffers. */
+export type TypedRun<L extends Layout> = RunResult & WithBuffers<L>;
+
+async function start<L extends Layout>(
   session: Session,
-  program: AnyProgram,
+  program: Runnable<L>,
   request: RunOptions,
   local: boolean,
-): Promise<RunResult> {
+): Promise<TypedRun<L>> {
   const { data, options, partitions, seed = 1, audit = false, policy = lockStep } = request;
   const { onEvent = session.onEvent.bind(session), objective } = request;
   const { stepNs = entryNs * countEntries(data) } = request;
@@ -118,9 +127,12 @@ async function start(
     local ? { ...session, checkpointer: undefined } : session,
     program,
   );
+  // Only the planner knows the whole setup, so the layout is taken when it asks for the buffers.
+  let layout = {} as L;
+  const buffers = (setup: Setup<unknown>) => listBuffers((layout = program.bufferLayout!(setup)));
   const result = await runWithCheckpoints(
     session,
-    program,
+    program.bufferLayout ? { ...program, buffers } : program,
     {
       program: { builtIn: program.name },
       userKernels: request.userKernels,
@@ -146,15 +158,16 @@ async function start(
     },
   );
   reportAudit(session, result);
-  return result;
+  const buffer = (name: string) => result.plan.buffers[name]!;
+  return { ...result, buffers: viewBuffers({ arena: session.host.arena, buffer }, layout) };
 }
 
 /** Runs a program on all hosts of the session. */
-export function run(
+export function run<L extends Layout = NoBuffers>(
   session: Session,
-  program: AnyProgram,
+  program: Runnable<L>,
   request: RunOptions,
-): Promise<RunResult> {
+): Promise<TypedRun<L>> {
   return start(session, program, request, false);
 }
 
@@ -162,11 +175,11 @@ export function run(
 const localPartitions = 64;
 
 /** Runs a program on this host alone, over its part of the data. */
-export function runLocal(
+export function runLocal<L extends Layout = NoBuffers>(
   session: Session,
-  program: AnyProgram,
+  program: Runnable<L>,
   request: Omit<RunOptions, 'partitions'> & { readonly partitions?: number },
-): Promise<RunResult> {
+): Promise<TypedRun<L>> {
   const data = request.data.kind === 'samples' ? localSamples(request.data) : request.data;
   const useful = Math.min(localPartitions, data.kind === 'samples' ? data.rows : Infinity);
   const { partitions = Math.max(session.host.threads, useful) } = request;

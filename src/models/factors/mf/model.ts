@@ -14,13 +14,8 @@ import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { improvementTolerance, type Metrics } from '../../core/options/options.ts';
 import { shiftPredictions, type NumberPredictions } from '../../core/predict/predictions.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import {
-  bufferAddress,
-  viewBufferF64,
-  run,
-  runLocal,
-  sumPartitions,
-} from '../../core/train/run.ts';
+import { bufferAddress, viewBufferF64, run, runLocal } from '../../core/train/run.ts';
+import { addPartitionSums } from '../../core/solver/buffers.ts';
 import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
 import { choiceRank } from './choice-sizes.ts';
 import { packCounts, packRatedUsers } from './counts.ts';
@@ -218,7 +213,7 @@ function runPredict(
   trained: TrainedModel,
   data: Ratings,
   storePredictions: boolean,
-): Promise<RunResult> {
+) {
   const facts = getMfFacts(trained);
   const [low, high] = storePredictions ? [facts.minimum, facts.maximum] : [-Infinity, Infinity];
   const factors = ratingFactors(trained);
@@ -246,7 +241,7 @@ function runPredict(
 
 async function evaluate(session: Session, trained: TrainedModel, data: Ratings): Promise<Metrics> {
   const runResult = await runPredict(session, trained, data, false);
-  const shards = await gatherFromShards(session, data, sumPartitions(session, runResult, 2));
+  const shards = await gatherFromShards(session, data, addPartitionSums(runResult.buffers.sums, 2));
   const [squares = 0, absolutes = 0] = [0, 1].map((i) => sumBy(shards, (sums) => sums[i]!));
   return { rmse: Math.sqrt(squares / data.count), mae: absolutes / data.count };
 }
@@ -256,8 +251,7 @@ async function predict(
   trained: TrainedModel,
   data: Ratings,
 ): Promise<NumberPredictions> {
-  const first = bufferAddress(await runPredict(session, trained, data, true), 'predictions') / 4;
-  const values = session.host.arena.f32.subarray(first, first + data.count);
+  const values = (await runPredict(session, trained, data, true)).buffers.predictions;
   return shiftPredictions({ kind: 'numbers', values }, trained.facts);
 }
 

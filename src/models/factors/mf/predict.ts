@@ -3,18 +3,12 @@
 //
 //   sums: Σ e², Σ |e|
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
-import {
-  allocateRatingReader,
-  type RatingReader,
-} from '../../../engine/dataset/rows/rating-reader.ts';
-import {
-  defineProgram,
-  type Context,
-  type PartitionWork,
-} from '../../../engine/program/program.ts';
+import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
+import type { Context, PartitionWork, Setup } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import type { Session } from '../../core/model.ts';
-import { sumsBytes } from '../../core/train/run.ts';
+import { f32, partitionSums, viewSums } from '../../core/solver/buffers.ts';
+import { defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { call } from '../../core/parallel/call.ts';
 import { getRatings, type Side } from './layout.ts';
 
@@ -52,23 +46,22 @@ type MfPredictOptions = { readonly scorer: Scorer; readonly kept: boolean };
 /** Ratings per kernel call: about a millisecond of work. */
 const chunkRatings = 32_768;
 
-export const mfPredict = defineProgram<MfPredictOptions, PartitionWork, RatingReader>({
+export const mfPredict = defineTypedProgram({
   name: 'mf-predict',
   tables: () => [],
   clocks: () => 1,
-  buffers: ({ data, partitions, options }) => [
-    { name: 'predictions', bytes: options.kept ? getRatings({ data }).count * 4 : 0 },
-    { name: 'sums', bytes: partitions * sumsBytes },
-  ],
+  buffers: ({ data, partitions, options }: Setup<MfPredictOptions>) => ({
+    predictions: f32(options.kept ? getRatings({ data }).count : 0),
+    sums: partitionSums(partitions),
+  }),
   start: (ctx) => allocateRatingReader(ctx.arena, getRatings(ctx)),
-  push(ctx, { partition }) {
-    const { arena, options } = ctx;
+  push(ctx, { partition }: PartitionWork) {
+    const { buffers, options } = ctx;
     const { blocks } = getRatings(ctx);
     const range = ranges(blocks.length, ctx.partitions)[partition]!;
     const ratingsBefore = blocks.slice(0, range.first).reduce((sum, block) => sum + block.count, 0);
-    let out = options.kept ? ctx.buffer('predictions') + ratingsBefore * 4 : 0;
-    const sums = ctx.buffer('sums') + partition * sumsBytes;
-    arena.f64.fill(0, sums / 8, sums / 8 + 2);
+    let out = options.kept ? buffers.predictions.byteOffset + ratingsBefore * 4 : 0;
+    const sums = viewSums(buffers.sums, partition).fill(0).byteOffset;
     for (const blockRef of blocks.slice(range.first, range.last)) {
       const { count: total, ...block } = ctx.state.read(blockRef);
       for (let first = 0; first < total; first += chunkRatings) {
