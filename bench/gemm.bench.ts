@@ -1,7 +1,7 @@
 // Products of matrices, as a share of the multiply-adds that this machine does in 128-bit vectors, in the
 // same run. One thread: shares of the rows are independent.
+import { GEMM_WORK_BYTES, panelBytes } from '../src/engine/memory/bindings/linalg/gemm.ts';
 import { createProbes } from '../src/tools/profiler/probes.ts';
-import { gemmWorkBytes, panelBytes } from '../src/models/core/train/work-sizes.ts';
 import { digits, measure, smoke, table, type Case } from './bench.ts';
 import {
   f32,
@@ -40,7 +40,7 @@ const products: readonly Product[] = smoke
     ];
 
 const peak = 'multiply-adds alone';
-const work = allocate(gemmWorkBytes);
+const work = allocate(GEMM_WORK_BYTES);
 
 function createCases({ name, m, n, k, transposed, zeros }: Product): Case[] {
   const { floats, uniform } = sequence(3);

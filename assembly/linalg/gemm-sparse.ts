@@ -6,16 +6,18 @@
 //
 // There is a list for each slice of the columns and each row. An entry is a value, and the offset of its row in a panel.
 import { madd } from '../simd';
-import { COLUMN, DEPTH, HEAD, multiplyStrips, packStrips, ROWS, storeTileRow, STRIP, TILE } from './gemm';
+import { COLUMN, DEPTH, GEMM_WORK_BYTES, HEAD, multiplyStrips, packStrips, ROWS, storeTileRow, STRIP, TILE } from './gemm';
 
 /** Columns of a slice, chosen so that their part of 4 panels fits into the L1 cache. */
 const SLICE: i32 = 176;
 /** With fewer columns in C, listing costs more than it saves. */
 const MIN_COLUMNS: i32 = 128;
-const SUMS: usize = TILE + STRIP * (ROWS / 4);
+const SUMS: usize = GEMM_WORK_BYTES;
 const CURSORS: usize = SUMS + 128 * ROWS;
 const ENDS: usize = CURSORS + ROWS;
 const LISTS: usize = ENDS + 16 * ROWS;
+/** Rows are listed only if less than 5/8 of their values are nonzero. */
+@binding const SPARSE_GEMM_WORK_BYTES: usize = LISTS + ROWS * (DEPTH * 5 / 8) * 8;
 
 /** True if less than 5/8 of the values in the strips are nonzero. */
 function isSparse(rows: i32, strip: usize): bool {

@@ -3,7 +3,7 @@
 //   gemm_pack   panels ← op(B)                          op(B): k × n, 8 columns side by side in a panel
 //   gemm        C ← op(A) op(B), or C + op(A) op(B)     op(A): m × k; op transposes or does nothing
 //
-//   const panels = arena.allocate(panelBytes(k, n)), work = arena.allocate(gemmWorkBytes);   src/models/core/train/work-sizes.ts
+//   const panels = arena.allocate(panelBytes(k, n)), work = arena.allocate(GEMM_WORK_BYTES);
 //   kernels.gemm_pack(0, k, n, bBytes, B, panels);
 //   kernels.gemm(0, 0, m, n, k, aBytes, A, panels, cBytes, C, work);
 //
@@ -17,9 +17,9 @@
 import { madd } from '../simd';
 
 /** Rows of op(B) multiplied at once, chosen so that this part of a panel and a strip fit into the L1 cache. */
-export const DEPTH: i32 = 512;
+@binding export const DEPTH: i32 = 512;
 /** Rows of op(A) packed at once, chosen so that their strips fit into the L2 cache. */
-export const ROWS: i32 = 64;
+@binding export const ROWS: i32 = 64;
 /**
  * Bytes of a strip's header, which holds the total byte length of the columns. Each column has 4 values, then the
  * offset (u32) of the panel row that they are multiplied by.
@@ -29,6 +29,15 @@ export const COLUMN: usize = 20;
 export const STRIP: usize = HEAD + COLUMN * DEPTH;
 /** Bytes of a tile of 4 × 8 elements. */
 export const TILE: usize = 128;
+/** Work memory of a thread: a tile, and the strips. */
+@binding export const GEMM_WORK_BYTES: usize = TILE + STRIP * (ROWS / 4);
+
+/** Bytes of the panels that hold op(B), a k × n matrix. */
+@binding
+@inline
+export function panelBytes(k: i32, n: i32): usize {
+  return 32 * <usize>k * <usize>((n + 7) >> 3);
+}
 
 /** Appends a column to a strip, unless all 4 values are 0. Returns the address for the next column. */
 // @ts-ignore: decorator

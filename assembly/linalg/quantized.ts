@@ -21,9 +21,17 @@ const ROUNDER: f32 = 12582912;
 
 /** Bytes of a quantized vector of d values. The same vector as padded f32 has twice as many. */
 // @ts-ignore: decorator
+@binding
 @inline
 export function quantizedBytes(d: i32): usize {
   return <usize>(d + 7 & -8) << 1;
+}
+
+/** Rounds a number of vectors up to whole panels. */
+@binding
+@inline
+export function padToPanels(count: i32): i32 {
+  return count + 7 & -8;
 }
 
 /** Bound on the relative rounding error of an f32 sum over a vector, such as a norm or a distance. */

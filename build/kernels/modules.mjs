@@ -7,6 +7,7 @@ import { collectImports } from '../imports.mjs';
 import { hashInputs, listFiles, runStep, writeIfChanged } from '../incremental.mjs';
 import { root } from '../setup.mjs';
 import { writeKernelArguments } from './arguments.mjs';
+import { writeBindings } from './bindings.mjs';
 import { readCached, writeCached } from './cache.mjs';
 import { unoptimized, userVariants, variants } from './compile.mjs';
 
@@ -79,6 +80,7 @@ const writeModule = (module) =>
  */
 export async function buildKernels({ optimize = true } = {}) {
   writeKernelArguments();
+  await writeBindings();
   mkdirSync(out, { recursive: true });
   const frozen = readFileSync(join(root, 'build/kernels/frozen.wasm'));
   writeIfChanged(join(out, 'frozen.release.wasm'), frozen);

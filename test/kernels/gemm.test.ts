@@ -1,10 +1,7 @@
 // assembly/linalg/gemm.ts against products in float64: sizes around those of tiles and of blocks.
 import { test } from 'uvu';
-import {
-  gemmWorkBytes,
-  panelBytes,
-  sparseGemmWorkBytes,
-} from '../../src/models/core/train/work-sizes.ts';
+import { SPARSE_GEMM_WORK_BYTES } from '../../src/engine/memory/bindings/linalg/gemm-sparse.ts';
+import { GEMM_WORK_BYTES, panelBytes } from '../../src/engine/memory/bindings/linalg/gemm.ts';
 import { allClose, floats, onEveryBuild, createTestPrng, same, type Lab } from '../helpers/lab.ts';
 import { gamma } from '../oracle/rounding.ts';
 
@@ -42,7 +39,7 @@ function multiply(
   const [from, to] = [lab.input(a.cells), lab.output(C.cells)];
   const panels = lab.output(panelBytes(k, n));
   lab.kernels.gemm_pack(ask.b, k, n, b.rowBytes, lab.input(b.cells), panels);
-  const work = lab.output(gemmWorkBytes);
+  const work = lab.output(GEMM_WORK_BYTES);
   const { share = m } = ask;
   for (let i = 0; i < m; i += share) {
     const at = [from + i * (ask.a ? 4 : a.rowBytes), to + i * C.rowBytes] as const;
@@ -143,7 +140,7 @@ onEveryBuild('gemm_sparse is bit-identical to gemm at any density', (lab) => {
       lab.reset();
       const prng = createTestPrng(5);
       const A = lab.input(values.map((value) => (prng.uniform() < density ? value : 0)));
-      const [panels, work] = [lab.output(panelBytes(k, n)), lab.output(sparseGemmWorkBytes)];
+      const [panels, work] = [lab.output(panelBytes(k, n)), lab.output(SPARSE_GEMM_WORK_BYTES)];
       lab.kernels.gemm_pack(0, k, n, 4 * n, lab.input(B), panels);
       for (const flags of [0, 1, 2, 3]) {
         const args = [

@@ -3,14 +3,10 @@ import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { createPrng } from '../../src/base/prng.ts';
 import { upTo } from '../../src/base/lists.ts';
+import { Grower } from '../../src/engine/memory/bindings/trees/grower/state.ts';
+import { viewStruct } from '../../src/engine/memory/struct.ts';
 import { planCapacity } from '../../src/models/trees/boosting/grower-plan.ts';
-import {
-  growerBytes,
-  initGrower,
-  readField,
-  writeFields,
-  type GrowerPlan,
-} from '../../src/models/trees/boosting/grower-state.ts';
+import { initGrower, type GrowerPlan } from '../../src/models/trees/boosting/grower-state.ts';
 import type { GroupContext } from '../../src/models/trees/boosting/worker-group.ts';
 import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 
@@ -115,12 +111,13 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
       offsetsAt: lab.input(Int32Array.from(offsets)),
     },
   } as unknown as GroupContext;
-  const state = lab.output(growerBytes);
+  const state = lab.output(Grower.bytes);
   const whole = { host: 0, workers: 1, copies: 1, shards: 1, sliceColumns: [0, d] };
   initGrower(ctx, state, { ...planCapacity(ctx.options, false), ...whole, ...plan });
-  arena.i32.set([...upTo(d), ...upTo(d)], readField(ctx.arena, state, 'choices') / 4);
+  const grower = viewStruct(ctx.arena, Grower, state);
+  arena.i32.set([...upTo(d), ...upTo(d)], grower.get('choices') / 4);
   const priors = lab.input(Float32Array.of(prior, 0));
-  writeFields(ctx.arena, state, {
+  grower.set({
     gradientUnit: unit,
     hessianUnit: unit,
     refinements: 0,

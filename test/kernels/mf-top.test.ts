@@ -2,11 +2,8 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import {
-  padToPanels,
-  quantizedBytes,
-  topUsersWorkBytes,
-} from '../../src/models/core/train/work-sizes.ts';
+import { padToPanels, quantizedBytes } from '../../src/engine/memory/bindings/linalg/quantized.ts';
+import { topUsersWorkBytes } from '../../src/models/core/train/work-sizes.ts';
 import { onEveryBuild } from '../helpers/lab.ts';
 
 const prng = createPrng(6);

@@ -1,6 +1,7 @@
 // assembly/linalg/products.ts, gemm-strided.ts, basis.ts and eigen.ts against float64.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { GEMM_WORK_BYTES, panelBytes } from '../../src/engine/memory/bindings/linalg/gemm.ts';
 import {
   allClose,
   close,
@@ -10,7 +11,6 @@ import {
   createTestPrng,
   same,
 } from '../helpers/lab.ts';
-import { gemmWorkBytes, panelBytes } from '../../src/models/core/train/work-sizes.ts';
 import { listRowPairs, placeRows, randomRows } from '../helpers/samples.ts';
 import { eigenpairs } from '../oracle/eigen.ts';
 import { gamma } from '../oracle/rounding.ts';
@@ -254,7 +254,7 @@ onEveryBuild('f32_gemm_strided is bit-identical to gemm, including for a transpo
         panels,
         n * 4,
         want,
-        lab.output(gemmWorkBytes),
+        lab.output(GEMM_WORK_BYTES),
       );
       lab.kernels.f32_gemm_strided(flag, m, n, k, across, along, A, n * 4, B, n * 4, got);
       same(lab.f32(got, m * n), lab.f32(want, m * n), `${m} × ${n} × ${k}`);

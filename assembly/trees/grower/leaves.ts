@@ -10,7 +10,7 @@ import { partitionNode } from './rows';
 import { Grower, Node, Worker, getItem, gradientsOf, nodeAt, segmentAt, setItem, setOf } from './state';
 
 /** Counters of a leaf's residuals, 8 bytes each: underflow, the buckets, overflow. */
-const COUNTERS: i32 = 258;
+@binding const COUNTERS: i32 = 258;
 
 function isLeaf(g: Grower, node: Node): bool {
   return !node.isSplit && (node.level == 0 || nodeAt(g, node.parent).isSplit);

@@ -1,6 +1,7 @@
 // The state of a grower of boosted trees (run.ts), which the workers of a host share.
 
-/** src/models/trees/boosting/grower-state.ts writes the fields up to `leafCount`, in this order, and `alpha`. */
+/** The caller sets the fields before `fillCount`, and `alpha`. */
+@binding
 @unmanaged
 export class Grower {
   // The arguments of boost_find (../find.ts). `low` and `high` bound the value of a leaf.
@@ -112,6 +113,7 @@ export class Grower {
 }
 
 /** See ../sparse.ts. */
+@binding
 @unmanaged
 export class SparseRows {
   starts: usize;
@@ -120,6 +122,7 @@ export class SparseRows {
 }
 
 /** A worker's own state. The caller sets the addresses, and zeroes the rest. */
+@binding
 @unmanaged
 export class Worker {
   /** 36 KiB, 5 bytes per row of a shard, or with interaction constraints 4 KiB + 5 bytes per column: the largest. */
@@ -137,6 +140,7 @@ export class Worker {
   rowsDone: i32;
 }
 
+@binding
 @unmanaged
 export class Tree {
   /** Size of its heap, which has the leaves that can be split. */
@@ -147,6 +151,7 @@ export class Tree {
 }
 
 /** The results of boost_find, and the score that it returns. */
+@binding
 @unmanaged
 export class Split {
   gain: f64;
@@ -189,6 +194,7 @@ export class Node extends Split {
 }
 
 /** A histogram to add up from the rows of `node`. Subtracting it gives that of `sibling`, unless that is 0. */
+@binding
 @unmanaged
 export class Fill {
   node: i32;
@@ -196,6 +202,7 @@ export class Fill {
 }
 
 /** The rows of a node in one shard, as addresses in `order`. */
+@binding
 @unmanaged
 export class Segment {
   start: usize;
@@ -206,27 +213,30 @@ export class Segment {
   }
 }
 
-export const SPLIT_BYTES: usize = 96;
+export const SPLIT_BYTES: usize = offsetof<Split>();
+/** Workers' states are this far apart, so that they share no cache line. */
+@binding const WORKER_BYTES: usize = 128;
+@binding const NODE_BYTES: usize = offsetof<Node>() + 7 & ~7;
 
 @inline
 export function workerAt(g: Grower, index: i32): Worker {
-  return changetype<Worker>(g.workerStates + <usize>index * 128);
+  return changetype<Worker>(g.workerStates + <usize>index * WORKER_BYTES);
 }
 
 @inline
 export function treeAt(g: Grower, index: i32): Tree {
-  return changetype<Tree>(g.trees + <usize>index * 12);
+  return changetype<Tree>(g.trees + <usize>index * offsetof<Tree>());
 }
 
 /** The root of tree t is node t. */
 @inline
 export function nodeAt(g: Grower, id: i32): Node {
-  return changetype<Node>(g.nodes + <usize>id * 152);
+  return changetype<Node>(g.nodes + <usize>id * NODE_BYTES);
 }
 
 @inline
 export function fillAt(g: Grower, index: i32): Fill {
-  return changetype<Fill>(g.fills + <usize>index * 8);
+  return changetype<Fill>(g.fills + <usize>index * offsetof<Fill>());
 }
 
 @inline
@@ -236,7 +246,7 @@ export function heapAt(g: Grower, tree: i32): usize {
 
 @inline
 export function segmentAt(g: Grower, shard: i32, node: i32): Segment {
-  return changetype<Segment>(g.segments + <usize>(shard * g.treeCount * g.maxNodes + node) * 8);
+  return changetype<Segment>(g.segments + <usize>(shard * g.treeCount * g.maxNodes + node) * offsetof<Segment>());
 }
 
 @inline

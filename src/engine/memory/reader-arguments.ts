@@ -1,4 +1,4 @@
-// Names and arguments of the kernels that read files. The build writes this file from assembly/parse/.
+// Names and arguments of the kernels that read files. The build writes this file from assembly/.
 export const readerArguments = {
   parse_libsvm: ['text', 'end', 'state', 'base', 'columns', 'indexMax', 'rowsMax', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'labelling', 'bare', 'target', 'rowStart', 'index', 'value', 'queries', 'exact', 'shifted', 'offsets'],
   parse_ratings: ['text', 'end', 'state', 'separator', 'fields', 'least', 'userMax', 'itemMax', 'countMax', 'after', 'entriesMax', 'labelsMax', 'labelBytesMax', 'labels', 'user', 'item', 'value'],

@@ -10,7 +10,7 @@
 // assembly/linalg/products.ts has the formulas. For dense rows, the rows of a call are added up in f32.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { align, readAddress } from '../../engine/memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../core/train/work-sizes.ts';
+import { GEMM_WORK_BYTES, panelBytes } from '../../engine/memory/bindings/linalg/gemm.ts';
 import type { Context } from '../../engine/program/program.ts';
 import { storageCode } from '../core/parallel/rows.ts';
 import { f32 } from '../core/solver/buffers.ts';
@@ -57,7 +57,7 @@ function computeLayout(data: DataShape, width: number) {
     z: reserve(rows * width * 4),
     x: reserve(denseBlockBytes(data)),
     panels: reserve(dense * panelBytes(rows, width)),
-    gemm: reserve(dense * gemmWorkBytes),
+    gemm: reserve(dense * GEMM_WORK_BYTES),
     sums: reserve(dense * data.columns * width * 4),
     end,
   };

@@ -5,7 +5,7 @@
 //
 // In the backward pass, z is overwritten with the gradients with respect to z.
 import type { Arena } from '../../engine/memory/arena.ts';
-import { sparseGemmWorkBytes } from '../core/train/work-sizes.ts';
+import { SPARSE_GEMM_WORK_BYTES } from '../../engine/memory/bindings/linalg/gemm-sparse.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import { layerOps, type UserKernels, type LayerArgs } from './kinds.ts';
 import { activations, sampleBytes, type Layer, type Net } from './network.ts';
@@ -87,7 +87,9 @@ function biasAddress({ layers }: Net, weights: Weights, l: number): number {
 
 function countWorkBytes(layer: Layer): number {
   if (layer.kind === 'winograd') return winogradWorkBytes(layer);
-  return layer.kind === 'conv' ? windowWorkBytes(layer.window!, layer.units) : sparseGemmWorkBytes;
+  return layer.kind === 'conv'
+    ? windowWorkBytes(layer.window!, layer.units)
+    : SPARSE_GEMM_WORK_BYTES;
 }
 
 /** Allocates the workspace for a pass with at most `rows` rows. */

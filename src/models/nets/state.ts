@@ -12,7 +12,7 @@ import {
   type RangeLoader,
   type Windows,
 } from '../../engine/dataset/rows/windows.ts';
-import { panelBytes } from '../core/train/work-sizes.ts';
+import { panelBytes } from '../../engine/memory/bindings/linalg/gemm.ts';
 import type { Context, PushContext, Setup } from '../../engine/program/program.ts';
 import { countLocalRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { getWorkerGroup, memberWeightRows } from './worker-group.ts';

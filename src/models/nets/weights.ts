@@ -1,6 +1,6 @@
 // Weights in the form that products read: rows of a table, and packed copies of the weights and their transpose.
+import { panelBytes } from '../../engine/memory/bindings/linalg/gemm.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
-import { panelBytes } from '../core/train/work-sizes.ts';
 import type { Layer } from './network.ts';
 
 /** Addresses of the weights by layer: rows of the tables, and packed copies for products. */

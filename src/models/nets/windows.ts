@@ -4,7 +4,7 @@
 //   │ ▢▢▢▢▢   │  ▢▢▢ ────▶ ▢▢▢   or it stays inside (`validWindow`), and the output has fewer pixels
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../core/train/work-sizes.ts';
+import { GEMM_WORK_BYTES, panelBytes } from '../../engine/memory/bindings/linalg/gemm.ts';
 
 export type Window = {
   /** The input image, and the bytes from one pixel to the next. */
@@ -75,7 +75,7 @@ function computeWorkLayout(window: Window, units: number) {
   const weights = across * down * image.channels;
   const row = ((width - 1) * stride + across) * image.channels * 4;
   const images = imagesPerCopy(window) * ((height - 1) * stride + down) * row;
-  const offsets = gemmWorkBytes;
+  const offsets = GEMM_WORK_BYTES;
   const products = offsets + 4 * (depth + 4);
   const panels = products + strips * 32 * Math.ceil(weights / 8);
   const copies = panels + panelBytes(depth, units);

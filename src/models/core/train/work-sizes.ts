@@ -1,23 +1,16 @@
 // Sizes of the work memory for matrix products: see assembly/linalg/gemm.ts and quantized.ts.
-
-/** Bytes of the panels that hold op(B), a k × n matrix. */
-export const panelBytes = (k: number, n: number): number => 32 * k * Math.ceil(n / 8);
-
-/** Work memory of a thread: a tile, and 16 strips of 512 columns. */
-export const gemmWorkBytes = 128 + 16 * (16 + 512 * 20);
-
-/** Work memory of gemm_sparse: gemm's, and for each of 64 rows its sums, its list ends and 320 list entries. */
-export const sparseGemmWorkBytes = gemmWorkBytes + 64 + 64 * (128 + 16 + 320 * 8);
+import { GEMM_WORK_BYTES, panelBytes } from '../../../engine/memory/bindings/linalg/gemm.ts';
+import { padToPanels, quantizedBytes } from '../../../engine/memory/bindings/linalg/quantized.ts';
 
 /** Work memory of mlr_gradient for dense rows of d numbers: scores of 128 rows, and panels of rows and weights. */
 export function softmaxWorkBytes(d: number, classes: number): number {
   const rows = 128;
-  return rows * 4 * (4 * Math.ceil(classes / 4)) + panelBytes(d + rows, classes) + gemmWorkBytes;
+  return rows * 4 * (4 * Math.ceil(classes / 4)) + panelBytes(d + rows, classes) + GEMM_WORK_BYTES;
 }
 
 /** Work memory of codes_scale for rows of `width` codes: 64 rows, and a square matrix. */
 export const scaleWorkBytes = (width: number): number =>
-  64 * 4 * width + panelBytes(width, width) + gemmWorkBytes;
+  64 * 4 * width + panelBytes(width, width) + GEMM_WORK_BYTES;
 
 /** Work memory of codes_descend for rows of `width` codes: see assembly/models/codes-lanes.ts. */
 export const descentWorkBytes = (width: number): number => 4 * (48 + 32 * width);
@@ -33,15 +26,9 @@ export function gramDenseBytes(rows: number, columns: number): number {
     rows * 4 * (4 * Math.ceil(columns / 4)) +
     (rows + 8) * 4 * chunk +
     panelBytes(chunk, columns) +
-    gemmWorkBytes
+    GEMM_WORK_BYTES
   );
 }
-
-/** Bytes of a vector of d 16-bit integers. */
-export const quantizedBytes = (d: number): number => 16 * Math.ceil(d / 8);
-
-/** Rounds a number of vectors up to whole panels. */
-export const padToPanels = (count: number): number => 8 * Math.ceil(count / 8);
 
 /** Most groups of centres that kmeans_assign_dense keeps bounds for. */
 export const maxCentreGroups = 64;

@@ -7,6 +7,7 @@
 import { splitRange } from '../../../base/ranges.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { padToPanels, quantizedBytes } from '../../../engine/memory/bindings/linalg/quantized.ts';
 import {
   defineProgram,
   type PartitionWork,
@@ -15,7 +16,7 @@ import {
 import type { ScoredItem, Session } from '../../core/model.ts';
 import { call } from '../../core/parallel/call.ts';
 import { bufferAddress, runLocal } from '../../core/train/run.ts';
-import { padToPanels, quantizedBytes, topUsersWorkBytes } from '../../core/train/work-sizes.ts';
+import { topUsersWorkBytes } from '../../core/train/work-sizes.ts';
 import { predictRatings, type Scorer } from './predict.ts';
 
 export type ItemSearch = {

@@ -6,11 +6,15 @@
 import { upTo } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Range } from '../../../base/ranges.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
+import { Grower, Split } from '../../../engine/memory/bindings/trees/grower/state.ts';
+import { viewStruct } from '../../../engine/memory/struct.ts';
 import type { Context, PushContext } from '../../../engine/program/program.ts';
 import { locateWorker } from '../shards.ts';
 import { createRoundCache } from './block-rounds.ts';
-import { planCapacity, planTasks, residualCells, type Capacity } from './grower-plan.ts';
-import { candidateBytes, growerBytes, initGrower, readField, writeFields } from './grower-state.ts';
+import { planCapacity, planTasks, type Capacity } from './grower-plan.ts';
+import { initGrower } from './grower-state.ts';
 import { listHostColumns } from './layout.ts';
 import type { RoundParams } from './phases.ts';
 import type { BoostOptions, GroupContext } from './worker-group.ts';
@@ -52,7 +56,8 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
   const freeBytes = arena.layout.bytes - arena.mark() - capacity.trees * capacity.treeBytes;
   const tasks = planTasks(ctx, capacity, { workers, freeBytes });
   initGrower(ctx, state, { ...capacity, ...tasks, host, workers });
-  const choices = readField(arena, state, 'choices') / 4;
+  const grower = viewStruct(arena, Grower, state);
+  const choices = grower.get('choices') / 4;
   const listed: (readonly number[])[] = [];
   return ({ turn, scales, noise, offset, residuals }: RoundParams, first: number, last: number) => {
     for (let i = 0; i < last - first; i++) {
@@ -60,7 +65,7 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
       if (columns !== listed[i]) arena.i32.set((listed[i] = columns), choices + i * columns.length);
     }
     const [min, max] = residuals ?? [0, 0];
-    writeFields(arena, state, {
+    grower.set({
       gradientUnit: 1 / scales[0],
       hessianUnit: 1 / scales[1],
       noise,
@@ -78,7 +83,7 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
 /** Returns a function that grows some trees of a round on this thread alone, one after the other. */
 export const createLocalGrower = (context: Context<BoostOptions>) =>
   createRoundCache(context, (ctx) => {
-    const group = { state: ctx.arena.allocate(growerBytes), host: 0, workers: 1 };
+    const group = { state: ctx.arena.allocate(Grower.bytes), host: 0, workers: 1 };
     const begin = createTreeStarter(ctx, planCapacity(ctx.options, true), group);
     return (round: RoundParams & Range) => {
       for (let k = round.first; k < round.last; k++) {
@@ -95,22 +100,24 @@ function createExchange(ctx: WorkerContext, state: number, isLeader: boolean) {
   const { arena, options, hosts } = ctx;
   const hostCells = listHostColumns(options, hosts).map((column) => options.offsets[column]! / 8);
   const [ranks, sparse] = [upTo(hosts.length + 1), options.sparse !== undefined];
-  const read = readField.bind(undefined, arena, state);
+  const read = viewStruct(arena, Grower, state).get;
   return (request: number): void => {
     if (request === requests.histograms) {
       const [fills, terms] = [read('fillCount'), isLeader ? read('terms') : undefined];
       const [into, shards] = [read('reduced'), hostCells.map((cells) => fills * cells)];
       ctx.reduceScatter({ type: 'i64', length: shards.at(-1)!, terms, into, shards, sparse });
     } else if (request === requests.candidates) {
-      const bytes = 2 * read('fillCount') * candidateBytes;
+      const bytes = 2 * read('fillCount') * Split.bytes;
       ctx.allGather({ at: read('hostCandidates'), shards: ranks.map((rank) => rank * bytes) });
     } else if (request === requests.residuals) {
-      const [into, length] = [read('residuals'), read('leafCount') * residualCells];
+      const [into, length] = [read('residuals'), read('leafCount') * COUNTERS];
       const terms = isLeader ? into : undefined;
       ctx.allReduce({ type: 'i64', length, terms, into, sparse: true });
     }
   };
 }
+
+const growerBytes = align(Grower.bytes, 256);
 
 /** The states of the shared growers, for rounds without and with category blocks. */
 export const growerBuffer = { name: 'growers', bytes: 2 * growerBytes };

@@ -3,6 +3,8 @@
 import { upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
+import { NODE_BYTES } from '../../../engine/memory/bindings/trees/grower/state.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { findColumnFrom, histogramBytes } from './layout.ts';
@@ -16,9 +18,6 @@ const treeBudgetBytes = 256 * 2 ** 20;
 /** A tree that grows best first keeps this many histograms even beyond the budget, or it would refill them too often. */
 const minBestFirstPool = 64;
 const [maxPoolSize, maxSpeculativeSplits] = [4096, 16_384];
-export const nodeBytes = 152;
-/** Number of 8-byte counters for a leaf's residuals. */
-export const residualCells = 258;
 
 export type Capacity = ReturnType<typeof planCapacity>;
 
@@ -38,7 +37,7 @@ export function planCapacity(options: BoostOptions, isLocal: boolean) {
   const pool = Math.min(need, Math.max(fitting, isBestFirst ? minBestFirstPool : depth + 1));
   // Depth first, each fill of a batch can leave a histogram behind on every level.
   const fills = Math.min(leaves, Math.floor(pool / (pool < need && !isBestFirst ? depth : 2)));
-  const treeBytes = pool * bytes + maxNodes * nodeBytes;
+  const treeBytes = pool * bytes + maxNodes * NODE_BYTES;
   const maxTrees = isLocal ? 1 : Math.max(1, Math.floor(treeBudgetBytes / treeBytes));
   const trees = Math.ceil(outputs / Math.ceil(outputs / maxTrees));
   const [poolSize, maxFills] = [trees * pool, isLocal ? 1 : trees * fills];
@@ -101,7 +100,7 @@ export function planTasks(
   const [rows, bytes] = [countLocalRows(input.data as Samples), histogramBytes(options)];
   const countFitting = (size: number, max: number) =>
     Math.max(1, Math.floor(Math.min(max, Math.min(treeBudgetBytes, freeBytes / 2) / 2 / size)));
-  const counters = options.loss.kind === 'quantile' ? options.leaves * residualCells : 0;
+  const counters = options.loss.kind === 'quantile' ? options.leaves * COUNTERS : 0;
   const shardBytes = 8 * (trees * maxNodes + counters);
   // Every worker has scratch memory for a shard's rows, so up to this number more shards save memory.
   const smallest = Math.ceil(Math.sqrt((5 * rows * workers) / shardBytes));

@@ -1,5 +1,5 @@
 // Timing cases for the kernels on vectors, rows and small systems: see ../cases.ts.
-import { gemmWorkBytes, panelBytes } from '../../../models/core/train/work-sizes.ts';
+import { GEMM_WORK_BYTES, panelBytes } from '../../../engine/memory/bindings/linalg/gemm.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 
@@ -78,7 +78,7 @@ export const linalg: TimingCases = {
         panels,
         cBytes: rowBytes,
         C: lab.allocate(4 * order ** 2),
-        work: lab.allocate(gemmWorkBytes),
+        work: lab.allocate(GEMM_WORK_BYTES),
         steps: order ** 3,
       };
     },

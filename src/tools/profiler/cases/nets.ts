@@ -1,5 +1,5 @@
 // Timing cases for the kernels of neural networks: see ../cases.ts.
-import { panelBytes } from '../../../models/core/train/work-sizes.ts';
+import { panelBytes } from '../../../engine/memory/bindings/linalg/gemm.ts';
 import { samePaddedWindow, windowRecord, windowWorkBytes } from '../../../models/nets/windows.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';

@@ -8,7 +8,7 @@ import { throwConfigError } from '../../../../base/errors.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../../../engine/dataset/rows/slice.ts';
-import { gemmWorkBytes, panelBytes } from '../../../core/train/work-sizes.ts';
+import { GEMM_WORK_BYTES, panelBytes } from '../../../../engine/memory/bindings/linalg/gemm.ts';
 import { tensorAddress } from '../../../core/warm-start/warm-start-checks.ts';
 import type { FitResult } from '../../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../../core/model.ts';
@@ -226,7 +226,7 @@ function unwhitenWeights(
     arena.allocate(panelBytes(count, width)),
   ];
   kernels.gemm_pack(0, count, width, width * 4, weights, panels);
-  const work = arena.allocate(gemmWorkBytes);
+  const work = arena.allocate(GEMM_WORK_BYTES);
   call({ kernels }, 'gemm', {
     transposed: 1,
     add: 0,

@@ -4,9 +4,9 @@
 //   rbfRows   rows ─▶ k(x, l), or with L⁻¹ φ(x)               every row
 import { SystemError } from '../../../../base/errors.ts';
 import { align } from '../../../../engine/memory/address.ts';
-import { gemmWorkBytes, panelBytes } from '../../../core/train/work-sizes.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { createRowVisitor, type RowVisitor } from '../../../../engine/dataset/rows/blocks.ts';
+import { GEMM_WORK_BYTES, panelBytes } from '../../../../engine/memory/bindings/linalg/gemm.ts';
 import { defineProgram, type PartitionWork } from '../../../../engine/program/program.ts';
 import { unpackBytes } from '../../../core/parallel/rows.ts';
 import { chunkRows, scaleRows, visitChunks, type Scaling } from '../../../core/parallel/points.ts';
@@ -39,7 +39,7 @@ export const whitenPoints = defineProgram<Points, PartitionWork, null>({
       { name: 'square', bytes: count * count * 8 },
       { name: 'turned', bytes: count * rowBytes },
       { name: 'turnedPanels', bytes: panelBytes(count, count) },
-      { name: 'work', bytes: Math.max(gemmWorkBytes, count * 8) },
+      { name: 'work', bytes: Math.max(GEMM_WORK_BYTES, count * 8) },
     ];
   },
   start: () => null,
@@ -117,7 +117,7 @@ export const rbfRows = defineProgram<RowsOptions, PartitionWork, WorkBuffers>({
       work: arena.allocate(unpackBytes(data, 0)),
       rows: arena.allocate((chunkRows + 1) * data.columns * 4 + 64),
       near: arena.allocate(chunkRows * rbfStride(options.count) * 4 + 64),
-      product: arena.allocate(gemmWorkBytes),
+      product: arena.allocate(GEMM_WORK_BYTES),
     };
   },
   push(ctx, { partition }) {
