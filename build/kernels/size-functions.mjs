@@ -4,6 +4,7 @@ import { LiteralKind, NodeKind, operatorTokenToString, Token } from 'assemblyscr
 
 const sameOperators = new Set('+ - * % < <= > >= && ||'.split(' '));
 
+/** @returns {never} */
 function refuse({ range }, { path }) {
   throw new Error(`${path}: a size function cannot contain "${range.toString()}"`);
 }
