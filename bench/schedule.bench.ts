@@ -25,6 +25,7 @@ import { scheduledCdProgram } from '../src/models/linear/solvers/scheduled-cd/pr
 import type { ScheduleKind } from '../src/engine/scheduler/schedule.ts';
 import { Host } from '../src/engine/supervisor/host.ts';
 import { parameter, smoke, table } from './bench.ts';
+import { viewBuffers } from '../src/models/core/solver/typed-program.ts';
 
 type ScheduleOptions = {
   readonly kind: ScheduleKind;
@@ -129,9 +130,13 @@ async function solve(host: Host, problem: Problem, ask: ScheduleOptions): Promis
     audit: false,
     policy: { consistency: 'bsp', staleness: 0 },
   });
-  const { rows, start, diverged, objective } = results.read({ host }, run);
+  const buffers = viewBuffers(
+    { arena: host.arena, buffer: (name) => run.plan.buffers[name]! },
+    scheduledCdProgram.bufferLayout(run.plan as never),
+  );
+  const { rows, start, diverged, objective } = results.read({ buffers });
   const certified = Array.from({ length: rows }, (_, row): Certified => {
-    const found = trace.read({ host }, run, row);
+    const found = trace.read({ buffers }, row);
     const { updates, phases, gap } = found;
     return { updates, phases, gap: gap / start };
   });

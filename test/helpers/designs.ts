@@ -3,7 +3,6 @@
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import {
-  getPhasesShape,
   results,
   trace,
   type PhaseSchedule,
@@ -16,6 +15,7 @@ import type { Prng } from '../../src/base/prng.ts';
 import type { Design } from '../oracle/coordinate.ts';
 import { createTestPrng } from './lab.ts';
 import { placeSamples } from './models.ts';
+import { viewBuffers } from '../../src/models/core/solver/typed-program.ts';
 
 /** Standard normal (Box and Muller 1958). */
 function drawNormal(prng: Prng): number {
@@ -198,12 +198,17 @@ export function readSolution(
     readonly plan: { readonly buffers: Readonly<Record<string, number>> } & RunRequest;
   },
 ): Solution {
-  const { variables } = getPhasesShape(run.plan as never);
-  const found = results.read({ host }, run);
-  const certified = Array.from({ length: found.rows }, (_, row) => trace.read({ host }, run, row));
-  const out = (run.plan.buffers['out'] ?? 0) / 8;
-  const v = host.arena.f64.slice(out, out + variables);
-  return { ...found, v, b: host.arena.f64[out + variables]!, trace: certified };
+  const { plan } = run;
+  const layout = scheduledCdProgram.bufferLayout(plan as never);
+  const buffers = viewBuffers({ arena: host.arena, buffer: (name) => plan.buffers[name]! }, layout);
+  const found = results.read({ buffers });
+  const certified = Array.from({ length: found.rows }, (_, row) => trace.read({ buffers }, row));
+  return {
+    ...found,
+    v: buffers.out.slice(0, -1),
+    b: buffers.out[buffers.out.length - 1]!,
+    trace: certified,
+  };
 }
 
 /** Places a design and solves it, on one host. */

@@ -29,8 +29,6 @@ import {
 } from '../core/options/options.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
 import {
-  bufferAddress,
-  viewBufferF64,
   convergenceFields,
   countEntries,
   hasEndedEarly,
@@ -98,17 +96,12 @@ async function findNearestCentres(session: Session, trained: TrainedModel, data:
   };
   const partitions = defaultPartitionCount(session.world);
   const runResult = await run(session, kmeansProgram, { data, partitions, options: lloydOptions });
-  const [inertia = NaN] = viewBufferF64(session, runResult, 'results');
-  const { i32, f32 } = session.host.arena;
-  const [nearestIndex, distanceIndex] = [
-    bufferAddress(runResult, 'nearest') / 4,
-    bufferAddress(runResult, 'near') / 4,
-  ];
+  const { results, nearest, near } = runResult.buffers;
   return {
-    inertia,
-    best: i32.subarray(nearestIndex, nearestIndex + data.rows),
+    inertia: results[0]!,
+    best: nearest,
     /** Squared distances of the rows from their centres. */
-    apart: f32.subarray(distanceIndex, distanceIndex + data.rows),
+    apart: near,
   };
 }
 
@@ -194,7 +187,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
   const runResult = await run(session, kmeansProgram, runRequest);
-  const results = viewBufferF64(session, runResult, 'results');
+  const { results, best } = runResult.buffers;
   const [objective = NaN, passes = 0, improvement = 0] = results;
   return {
     run: runResult,
@@ -203,7 +196,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
       sizes: Array.from(results.subarray(3, 3 + clusters)),
       ...(data.weights !== undefined && { areWeights: true }),
     },
-    tensors: { centres: bufferAddress(runResult, 'best'), scales },
+    tensors: { centres: best.byteOffset, scales },
     objective,
     passes,
     ...convergenceFields(improvement, limits),

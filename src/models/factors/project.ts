@@ -3,7 +3,7 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Setup } from '../../engine/program/program.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Session } from '../core/model.ts';
-import { bufferAddress, viewBufferF64, run, runLocal } from '../core/train/run.ts';
+import { run, runLocal } from '../core/train/run.ts';
 import {
   forEachRowBlock,
   factorBuffers,
@@ -102,9 +102,6 @@ export async function project(
   runner: typeof run | typeof runLocal = run,
 ) {
   const partitions = defaultPartitionCount(session.world);
-  const runResult = await runner(session, projectRows, { data, partitions, options });
-  const [squares = NaN] = viewBufferF64(session, runResult, 'sums');
-  const codes = bufferAddress(runResult, 'codes') / 4;
-  const values = session.host.arena.f32.subarray(codes, codes + data.rows * options.count);
-  return { squares, values };
+  const { buffers } = await runner(session, projectRows, { data, partitions, options });
+  return { squares: buffers.sums[0]!, values: buffers.codes };
 }

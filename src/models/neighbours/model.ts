@@ -27,7 +27,6 @@ import {
   type OptionValues,
 } from '../core/options/options.ts';
 import type { Predictions } from '../core/predict/predictions.ts';
-import { bufferAddress } from '../core/train/run.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 import { countWeights, weightsOption } from '../core/prepare/sample-weights.ts';
 import { upTo } from '../../base/lists.ts';
@@ -211,11 +210,10 @@ export const neighbours = defineModel({
     const { classes, votes: kind } = trained.facts as NeighboursMetadata;
     const { run, beside } = await findNeighbours(session, trained, data);
     if (classes.length === 0) {
-      const at = bufferAddress(run, 'numbers') / 8;
-      const values = session.host.arena.f64.subarray(at, at + data.rows);
+      const values = run.buffers.numbers;
       const numbers = kind === 'nearer' ? Float32Array.from(values) : values;
       return { kind: 'numbers', values: numbers, beside };
     }
-    return { ...readClassPredictions(session, run, data.rows, classes), beside };
+    return { ...readClassPredictions(run, classes), beside };
   },
 });

@@ -2,27 +2,20 @@
 import { addInverseDistanceVotes } from './inverse-distance.ts';
 import { splitRange } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { createRowVisitor } from '../../engine/dataset/rows/blocks.ts';
 import {
   candidateBytes,
   nearWorkBytes,
   sparseSearchWorkBytes,
   treeWorkBytes,
 } from '../core/train/work-sizes.ts';
-import {
-  defineProgram,
-  type Context,
-  type PartitionWork,
-  type PushContext,
-} from '../../engine/program/program.ts';
 import { scoringBuffers, predictFromScores } from '../core/evaluate/scoring.ts';
-import { sumsBytes } from '../core/train/run.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
-import { storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { chunkRows, scaleRows, type Scaling } from '../core/parallel/points.ts';
 import type { SparseLists } from './sparse-points.ts';
-import { callKernel } from '../core/solver/buffers.ts';
+import { callKernel, f32, viewSums } from '../core/solver/buffers.ts';
 import { sharedVotes, type Votes } from './votes.ts';
+import type { Chunk } from '../core/solver/partition.ts';
+import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
 
 /** Up to this many columns, a k-d tree is faster than products. */
 export const maxTreeColumns = 11;
@@ -35,7 +28,7 @@ const rowChunk = { maxRows: 2048, bytes: 2 ** 21 } as const;
 /** Metrics are summed by groups of this many rows, so that they do not depend on the number of partitions. */
 const groupRows = 16;
 
-export const countRowGroups = ({ rows }: Samples): number => Math.ceil(rows / groupRows);
+const countRowGroups = ({ rows }: Samples): number => Math.ceil(rows / groupRows);
 
 type FindOptions = Scaling & {
   /** Address of the points' coordinates. */
@@ -56,19 +49,39 @@ type FindOptions = Scaling & {
   readonly kept: number;
 };
 
-/** Bytes of the sums of a group of rows. */
-export const choiceBytes = ({ choices }: Pick<FindOptions, 'choices'>): number =>
-  choices.length * sumsBytes;
-
 /** Number of points to find per row: k + 1, as the last one's distance scales the votes, but at least `kept`. */
 const listLength = ({ choices, kept }: Pick<FindOptions, 'choices' | 'kept'>): number =>
   Math.max(choices.at(-1)! + 1, kept);
 
-type Rows = Readonly<Record<'first' | 'count' | 'directory', number>>;
+function countChunkRows({ data: { columns: d }, options }: SolverSetup<FindOptions>): number {
+  const k = listLength(options);
+  const denseBytes = d <= maxTreeColumns ? 4 * d : 6 * d + candidateBytes(k) / 2;
+  const rowBytes = (options.listed ? 0 : denseBytes) + 8 * k;
+  const fitting = 2 ** Math.floor(Math.log2(rowChunk.bytes / rowBytes));
+  return Math.max(chunkRows, Math.min(rowChunk.maxRows, fitting));
+}
+
+const solver = new Solver({
+  name: 'neighbours-find',
+  shape: (setup: SolverSetup<FindOptions>) => ({
+    ...setup.options,
+    rows: setup.data.rows,
+    groups: countRowGroups(setup.data),
+    chunkRows: countChunkRows(setup),
+  }),
+  buffers: ({ rows, K, groups, choices, kept }) => ({
+    // The sums of all groups of rows for the first choice of k, then those for the second, and so on.
+    ...scoringBuffers(rows, K, choices.length * groups),
+    // For each point its squared distance, and its index as an i32.
+    near: f32(rows * kept * 2),
+  }),
+  chunkRows: (shape) => shape.chunkRows,
+});
+type Worker = typeof solver.DirectWorker;
 
 /** The kernel for these points, the most points of a call, and the bytes of its buffers. */
-function planSearch({ arena, options }: Context<FindOptions>, d: number) {
-  const { listed, count } = options;
+function planSearch({ arena, options, data }: Worker) {
+  const [{ listed, count }, d] = [options, data.columns];
   const candidates = candidateBytes(listLength(options));
   if (listed) {
     const readStart = (point: number) => arena.i32[listed.starts / 4 + Math.min(point, count)]!;
@@ -83,7 +96,7 @@ function planSearch({ arena, options }: Context<FindOptions>, d: number) {
         candidates,
         work: sparseSearchWorkBytes(d, points, entries),
       });
-      return { kernel: 'near_search_sparse', points, rowBytes: 0, bytes } as const;
+      return { kernel: 'near_search_sparse', points, bytes } as const;
     }
   }
   if (d <= maxTreeColumns) {
@@ -93,68 +106,53 @@ function planSearch({ arena, options }: Context<FindOptions>, d: number) {
       candidates: 0,
       work: treeWorkBytes(rows, d, points),
     });
-    return { kernel: 'near_search_tree', points, rowBytes: 4 * d, bytes } as const;
+    return { kernel: 'near_search_tree', points, bytes } as const;
   }
   const bytes = (rows: number) => ({
     rows: rows * d * 4,
     candidates: rows * candidates,
     work: nearWorkBytes(rows, d),
   });
-  return {
-    kernel: 'near_search',
-    points: chunkPoints.products,
-    rowBytes: 6 * d + candidates / 2,
-    bytes,
-  } as const;
+  return { kernel: 'near_search', points: chunkPoints.products, bytes } as const;
 }
 
-function createState(ctx: Context<FindOptions>) {
-  const { arena, options } = ctx;
-  const data = ctx.data as Samples;
-  const [plan, listBytes] = [planSearch(ctx, data.columns), 8 * listLength(options)];
-  const fitting = 2 ** Math.floor(Math.log2(rowChunk.bytes / (plan.rowBytes + listBytes)));
-  const grain = Math.max(chunkRows, Math.min(rowChunk.maxRows, fitting));
-  const rows = Math.min(grain, data.rows);
+const getState = defineState((ctx: Worker) => {
+  const { arena, options, shape } = ctx;
+  const [plan, rows] = [planSearch(ctx), Math.min(shape.chunkRows, shape.rows)];
   const bytes = plan.bytes(rows);
   return {
     plan,
-    visit: createRowVisitor(ctx, data, grain),
     buffers: {
       rows: arena.allocate(bytes.rows),
       candidates: arena.allocate(bytes.candidates),
       work: arena.allocate(bytes.work),
     },
-    work: arena.allocate(unpackBytes(data, 0)),
-    lists: arena.allocate(rows * listBytes),
+    lists: arena.allocate(rows * 8 * listLength(options)),
     scores: arena.allocate(groupRows * (options.K + 2) * 4),
   };
-}
+});
 
-type FindState = ReturnType<typeof createState>;
-type Worker = PushContext<FindOptions, FindState>;
-
-/** Fills the lists of the nearest points of some rows. */
-function findPoints(ctx: Worker, rows: Rows): void {
-  const { arena, options, state } = ctx;
+/** Fills the lists of the nearest points of a chunk's rows. */
+function findPoints(ctx: Worker, chunk: Chunk): void {
+  const { arena, options } = ctx;
   const { points, count: total, listed, scales } = options;
-  const { lists, buffers, plan } = state;
-  const { columns: d, storage, scale } = ctx.data as Samples;
-  const [{ count, directory }, k] = [rows, listLength(options)];
+  const { lists, buffers, plan } = getState(ctx);
+  const [{ count, row }, k] = [chunk, listLength(options)];
   arena.f32[lists / 4] = Infinity;
   arena.i32[lists / 4 + 1] = -1;
   for (let filled = 8, bytes = count * k * 8; filled < bytes; filled *= 2) {
     arena.copy(lists + filled, lists, Math.min(filled, bytes - filled));
   }
-  if (!listed) scaleRows(ctx, { count, directory, to: buffers.rows });
-  const own = options.own && options.own + rows.first * 4;
+  if (!listed) scaleRows(ctx, chunk, buffers.rows);
+  const own = options.own && options.own + row * 4;
   // Equal votes for classes are only counted, so their order does not matter.
   const { votes, K, weights, choices, kept: ranked } = options;
   const voters = votes === 'equal' && K > 0 && weights === 0 ? choices[0]! : 0;
-  const source = { storage: storageCode[storage], count, directory, d, scale, scales };
   const common = {
-    ...source,
+    ...chunk,
     ...listed!,
     ...buffers,
+    scales,
     total,
     points,
     own,
@@ -170,16 +168,20 @@ function findPoints(ctx: Worker, rows: Rows): void {
 }
 
 /** Predicts a group of rows from their `lists`, for each choice of k. */
-function countVotes(ctx: Worker, { first, count, directory }: Rows, lists: number): void {
-  const { options } = ctx;
+function countVotes(
+  ctx: Worker,
+  rows: Pick<Chunk, 'row' | 'count' | 'directory'>,
+  lists: number,
+): void {
+  const { options, shape, buffers } = ctx;
   const { choices, K, targets, weights, votes } = options;
-  const { scores } = ctx.state;
+  const { scores } = getState(ctx);
   const isNearer = votes === 'nearer';
   const link = linkCode[isNearer && K > 0 ? 'softmax' : 'votes'];
   // Inverse distances sum to far fewer votes than there are neighbours.
   const votesMin = votes === 'distance' ? 0.01 : 0.5;
   const common = {
-    count,
+    count: rows.count,
     k: listLength(options),
     lists,
     targets,
@@ -191,52 +193,31 @@ function countVotes(ctx: Worker, { first, count, directory }: Rows, lists: numbe
   choices.forEach((most, i) => {
     if (votes === 'distance') addInverseDistanceVotes(ctx.arena, { ...common, most });
     else callKernel(ctx, isNearer ? 'near_shares' : 'near_votes', { most }, common);
-    const sums = ctx.buffer('sums') + (first / groupRows) * choiceBytes(options) + i * sumsBytes;
-    ctx.arena.wipe(sums, sumsBytes);
+    const sums = viewSums(buffers.sums, i * shape.groups + rows.row / groupRows).fill(0).byteOffset;
     const scoring = { K, width: K, link, base: 0, factors: 0, scores, sums, votesMin };
-    predictFromScores(ctx, { row: first, count, directory }, scoring);
+    predictFromScores(ctx, rows, scoring);
   });
 }
 
-export const neighboursFind = defineProgram<FindOptions, PartitionWork, FindState>({
-  name: 'neighbours-find',
-  tables: () => [],
-  clocks: () => 1,
-  buffers({ data, options: { K, choices, kept } }) {
-    const { rows } = data as Samples;
-    return [
-      ...scoringBuffers(rows, K, countRowGroups(data as Samples) * choices.length),
-      { name: 'near', bytes: rows * kept * 8 },
-    ];
-  },
-  start: createState,
-  push(ctx, { partition }) {
-    const { arena, options, state } = ctx;
-    const data = ctx.data as Samples;
-    const [listBytes, keptBytes] = [listLength(options) * 8, options.kept * 8];
-    const groups = splitRange(countRowGroups(data), ctx.partitions, partition);
-    const toRow = (group: number) => Math.min(data.rows, group * groupRows);
-    state.visit(
-      { first: toRow(groups.first), last: toRow(groups.last) },
-      ({ first, last, directory }) => {
-        const count = last - first;
-        findPoints(ctx, { first, count, directory });
-        for (let i = 0; i < count && keptBytes > 0; i++) {
-          arena.copy(
-            ctx.buffer('near') + (first + i) * keptBytes,
-            state.lists + i * listBytes,
-            keptBytes,
-          );
-        }
-        for (let i = 0; i < count; i += groupRows) {
-          const group = {
-            first: first + i,
-            count: Math.min(groupRows, count - i),
-            directory: directory + 16 * i,
-          };
-          countVotes(ctx, group, state.lists + i * listBytes);
-        }
-      },
-    );
-  },
+export const neighboursFind = solver.localProgram((ctx, { index, scan }) => {
+  const { arena, options, shape, buffers } = ctx;
+  const { lists } = getState(ctx);
+  const [listBytes, keptBytes] = [listLength(options) * 8, options.kept * 8];
+  const search = (chunk: Chunk) => {
+    const { row, count, directory } = chunk;
+    findPoints(ctx, chunk);
+    for (let i = 0; i < count && keptBytes > 0; i++)
+      arena.copy(buffers.near.byteOffset + (row + i) * keptBytes, lists + i * listBytes, keptBytes);
+    for (let i = 0; i < count; i += groupRows) {
+      const group = {
+        row: row + i,
+        count: Math.min(groupRows, count - i),
+        directory: directory + 16 * i,
+      };
+      countVotes(ctx, group, lists + i * listBytes);
+    }
+  };
+  const { first, last } = splitRange(shape.groups, ctx.partitions, index);
+  const toRow = (group: number) => Math.min(shape.rows, group * groupRows);
+  scan(search, { first: toRow(first), last: toRow(last) });
 });

@@ -4,7 +4,6 @@ import { isMostlyZeros } from '../core/parallel/rows.ts';
 import { roundToDigits } from '../../base/decimal.ts';
 import { singleHostWorld } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import type { RunResult } from '../../engine/supervisor/host.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import { metricsFromSums } from '../core/evaluate/scoring.ts';
 import type { Session, Tensor, TrainedModel } from '../core/model.ts';
@@ -14,13 +13,7 @@ import type { ExtraColumn } from '../core/predict/predictions.ts';
 import { countWeights } from '../core/prepare/sample-weights.ts';
 import { resampleRows } from '../resample.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
-import {
-  bufferAddress,
-  viewBufferF64,
-  countEntries,
-  runLocal,
-  sumsBytes,
-} from '../core/train/run.ts';
+import { countEntries, runLocal } from '../core/train/run.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import {
   columnScales,
@@ -31,9 +24,10 @@ import { pickSampleRows } from '../core/holdout/row-sample.ts';
 import { takeSamples } from '../core/holdout/subset.ts';
 import { appendPointsProgram, type Scaling } from '../core/parallel/points.ts';
 import { neighboursEntries } from './sparse-points.ts';
-import { choiceBytes, countRowGroups, neighboursFind } from './program.ts';
+import { neighboursFind } from './program.ts';
 import type { Votes } from './votes.ts';
 import { createInnerSplits, findDependence } from '../core/holdout/inner-splits.ts';
+import { addPartitionSums, viewRecord } from '../core/solver/buffers.ts';
 
 /** Maximum number of rows that are predicted to evaluate a setting. */
 const maxEvaluationRows = 1000;
@@ -98,11 +92,7 @@ type SearchInput = {
   readonly kept?: number;
 };
 
-function runSearch(
-  session: Session,
-  { facts, tensors }: TrainedModel,
-  input: SearchInput,
-): Promise<RunResult> {
+function runSearch(session: Session, { facts, tensors }: TrainedModel, input: SearchInput) {
   const { rows: count, classes, entries, votes = 'equal' } = facts as NeighboursMetadata;
   const at = (name: string) => tensorAddress({ model: '', facts, tensors }, name);
   return runLocal(session, neighboursFind, {
@@ -130,23 +120,10 @@ function runSearch(
 }
 
 /** Metrics for each choice of k. */
-function readMetrics(
-  session: Session,
-  run: RunResult,
-  { choices, data }: SearchInput,
-  K: number,
-): Metrics[] {
-  const cells = viewBufferF64(session, run, 'sums');
+function readMetrics(sums: Float64Array, { choices }: SearchInput, K: number): Metrics[] {
   return choices.map((_, i): Metrics => {
-    const sum = (cell: number) => {
-      let total = 0;
-      for (let p = 0; p < countRowGroups(data); p++) {
-        total += cells[(p * choiceBytes({ choices }) + i * sumsBytes) / 8 + cell]!;
-      }
-      return total;
-    };
-    const sums = [0, 1, 2, 3].map(sum);
-    return sums[3] === 0 ? {} : metricsFromSums(sums, K > 0);
+    const totals = addPartitionSums(viewRecord(sums, i, sums.length / choices.length), 4);
+    return totals[3] === 0 ? {} : metricsFromSums(totals, K > 0);
   });
 }
 
@@ -200,7 +177,7 @@ async function storeDensePoints(
     data,
     options: { ...scaling, before, isTargetsOnly },
   });
-  const points = isTargetsOnly ? data.blocks[0]!.x : bufferAddress(run, 'points');
+  const points = isTargetsOnly ? data.blocks[0]!.x : run.buffers.points.byteOffset;
   if (from !== undefined) {
     const existing = tensorAddress(from, 'points');
     arena.copy(points, existing, before * columns * 4);
@@ -222,8 +199,8 @@ async function storeSparsePoints(
   const { entries: existingEntries = 0 } = (from?.facts ?? {}) as Partial<NeighboursMetadata>;
   const options = { ...scaling, before, entries: existingEntries };
   const run = await runLocal(session, neighboursEntries, { data, options });
-  const copyExisting = (name: string, count: number) => {
-    const at = bufferAddress(run, name);
+  const copyExisting = (name: keyof typeof run.buffers, count: number) => {
+    const at = run.buffers[name].byteOffset;
     const first = from && tensorAddress(from, name);
     if (first !== undefined) arena.copy(at, first, count * 4);
     return at;
@@ -234,7 +211,7 @@ async function storeSparsePoints(
     copyExisting('points', existingEntries),
   ];
   const rows = before + data.rows;
-  const entries = arena.i32[starts / 4 + rows]!;
+  const entries = run.buffers.starts[rows]!;
   const tensors = [
     { name: 'starts', shape: [rows + 1], at: starts, type: 'I32' },
     { name: 'columns', shape: [entries], at: columns, type: 'I32' },
@@ -272,7 +249,7 @@ export async function storePoints(
     data,
     input,
   );
-  const targets = bufferAddress(run, 'targets');
+  const targets = run.buffers.targets.byteOffset;
   if (before > 0) arena.copy(targets, at('targets'), before * 4);
   const { columns, classes } = data;
   const rows = before + data.rows;
@@ -314,7 +291,8 @@ async function scoreChoices(
   );
   const input = { data: takeSamples(arena, data, rows), choices, own: areStored ? selfIndices : 0 };
   const trained = { model: 'neighbours', tensors, facts: { ...facts, neighbours: 1, votes } };
-  return readMetrics(session, await runSearch(session, trained, input), input, data.classes.length);
+  const { buffers } = await runSearch(session, trained, input);
+  return readMetrics(buffers.sums, input, data.classes.length);
 }
 
 /**
@@ -415,7 +393,7 @@ export async function findNeighbours(session: Session, trained: TrainedModel, da
   const { neighbours: k, names } = trained.facts as NeighboursMetadata;
   const run = await runSearch(session, trained, { data, choices: [k], kept: distanceNeighbours });
   const { f32, i32 } = session.host.arena;
-  const first = bufferAddress(run, 'near') / 4;
+  const first = run.buffers.near.byteOffset / 4;
   const listNeighbours = (row: number) => {
     const indices: number[] = [];
     for (

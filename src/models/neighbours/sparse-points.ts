@@ -1,12 +1,10 @@
 // Sparse points, stored as lists of their nonzero entries: assembly/models/near-sparse.ts has the layout. A model
 // with such points predicts rows of any storage.
-import type { Samples } from '../../engine/dataset/dataset.ts';
-import { createRowVisitor, type RowVisitor } from '../../engine/dataset/rows/blocks.ts';
-import { defineProgram, type PartitionWork } from '../../engine/program/program.ts';
-import { chunkRows, type Scaling } from '../core/parallel/points.ts';
-import { storageCode, unpackBytes } from '../core/parallel/rows.ts';
+import { chunkRows, copyTargets, type Scaling } from '../core/parallel/points.ts';
 import { countEntries } from '../core/train/run.ts';
-import { call } from '../core/parallel/call.ts';
+import { callKernel, f32, i32 } from '../core/solver/buffers.ts';
+import type { Chunk } from '../core/solver/partition.ts';
+import { Solver, type SolverSetup } from '../core/solver/solver.ts';
 
 /** Addresses of the arrays that store the lists. */
 export type SparseLists = Readonly<Record<'starts' | 'columns' | 'values', number>>;
@@ -17,57 +15,36 @@ type EntriesOptions = Scaling & {
   readonly entries: number;
 };
 
-type State = { readonly work: number; readonly visit: RowVisitor };
+const solver = new Solver({
+  name: 'neighbours-entries',
+  shape: ({ data, options }: SolverSetup<EntriesOptions>) => ({
+    count: options.before + data.rows,
+    // Kernels read up to a vector beyond the last entry.
+    entries: options.entries + countEntries(data) + 4,
+  }),
+  buffers: ({ count, entries }) => ({
+    starts: i32(count + 1),
+    columns: i32(entries),
+    points: f32(entries),
+    targets: i32(count),
+  }),
+  chunkRows: () => chunkRows,
+});
 
 /**
  * Appends the rows' entries to the existing points' entries. The first partition processes all rows, since each row
  * begins where the previous one ends.
  */
-export const neighboursEntries = defineProgram<EntriesOptions, PartitionWork, State>({
-  name: 'neighbours-entries',
-  tables: () => [],
-  clocks: () => 1,
-  buffers({ data, options: { before, entries } }) {
-    const samples = data as Samples;
-    const bytes = (entries + countEntries(samples)) * 4 + 16;
-    return [
-      { name: 'starts', bytes: (before + samples.rows + 1) * 4 },
-      { name: 'columns', bytes },
-      { name: 'points', bytes },
-      { name: 'targets', bytes: (before + samples.rows) * 4 },
-    ];
-  },
-  start: (ctx) => ({
-    work: ctx.arena.allocate(unpackBytes(ctx.data as Samples, 0)),
-    visit: createRowVisitor(ctx, ctx.data as Samples, chunkRows),
-  }),
-  push(ctx, { partition }) {
-    if (partition > 0) return;
-    const { i32 } = ctx.arena;
-    const { before, entries } = ctx.options;
-    const data = ctx.data as Samples;
-    const [starts, columns, values] = [
-      ctx.buffer('starts'),
-      ctx.buffer('columns'),
-      ctx.buffer('points'),
-    ];
-    i32[starts / 4 + before] = entries;
-    ctx.state.visit({ first: 0, last: data.rows }, ({ first, last, directory }) => {
-      const [point, count] = [before + first, last - first];
-      call(ctx, 'near_entries', {
-        storage: storageCode[data.storage],
-        count,
-        directory,
-        d: data.columns,
-        scale: data.scale,
-        scales: ctx.options.scales,
-        starts: starts + point * 4,
-        columns,
-        values,
-        work: ctx.state.work,
-      });
-      const targets = ctx.buffer('targets') / 4 + point;
-      for (let i = 0; i < count; i++) i32[targets + i] = i32[directory / 4 + 4 * i + 3]!;
-    });
-  },
+export const neighboursEntries = solver.localProgram((ctx, { index, scan }) => {
+  if (index > 0) return;
+  const { before, entries, scales } = ctx.options;
+  const { starts, columns, points: values, targets } = ctx.buffers;
+  starts[before] = entries;
+  const append = (chunk: Chunk) => {
+    const point = before + chunk.row;
+    const lists = { starts: starts.byteOffset + point * 4, columns, values, scales };
+    callKernel(ctx, 'near_entries', lists, chunk);
+    copyTargets(ctx.arena, chunk, targets, point);
+  };
+  scan(append, { first: 0, last: ctx.data.rows });
 });

@@ -3,11 +3,11 @@ import { broadcast } from '../../base/collective.ts';
 import { limits } from '../../base/limits.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import type { Session } from '../core/model.ts';
-import { bufferAddress } from '../core/train/run.ts';
+import type { TypedRun } from '../core/train/run.ts';
 import { tableBytes } from './network.ts';
 import { findBestPass, lossTable } from './pass-loss.ts';
 import { passClocks } from './program.ts';
-import { layerTableName, type NetOptions } from './state.ts';
+import { layerTableName, type NetOptions, type NetBuffers } from './state.ts';
 
 /** Returns a function that reads the recorded losses of a pass; undefined if passes were not evaluated. */
 export function createLossReader({ host }: Session, { plan }: RunResult) {
@@ -34,7 +34,7 @@ async function broadcastCopy({ host, world }: Session, at: number, bytes: number
 /** Addresses of the best pass's weights: in the tables if it was the last one, else in the copy. All hosts must call this. */
 export async function locateBestWeights(
   session: Session,
-  runResult: RunResult,
+  runResult: TypedRun<NetBuffers>,
   options: NetOptions,
 ): Promise<readonly number[]> {
   const { tables } = runResult.plan;
@@ -44,7 +44,7 @@ export async function locateBestWeights(
   const losses = createLossReader(session, runResult);
   const passes = countPasses(runResult, options);
   if (losses === undefined || findBestPass(losses, passes, options) === passes - 1) return layers;
-  const best = bufferAddress(runResult, 'best');
+  const best = runResult.buffers.best.byteOffset;
   if (session.world.size > 1) await broadcastCopy(session, best, tableBytes(options.net));
   return layers.map((_, l) => best + tableBytes(options.net, l));
 }

@@ -102,7 +102,7 @@ function trackBestPass({ ctx, workerGroup, partition }: WorkerContext, pass: num
   options.net.layers.forEach((layer, l) => {
     if (tableRows(layer) === 0) return;
     const from = layerAddress(ctx, l);
-    const to = ctx.buffer('best') + tableBytes(options.net, l);
+    const to = ctx.buffers.best.byteOffset + tableBytes(options.net, l);
     const { first, last } = memberTableRows(workerGroup, layer);
     const [start, end] = [from + first * layer.rowBytes, from + last * layer.rowBytes];
     arena.u8.copyWithin(to + first * layer.rowBytes, start, end);
@@ -121,7 +121,10 @@ function restoreBestWeights(worker: WorkerContext): void {
   net.layers.forEach((layer, l) => {
     if (tableRows(layer) === 0) return;
     const { rowBytes } = layer;
-    const [best, weights] = [ctx.buffer('best') + tableBytes(net, l), layerAddress(ctx, l)];
+    const [best, weights] = [
+      ctx.buffers.best.byteOffset + tableBytes(net, l),
+      layerAddress(ctx, l),
+    ];
     const { first, last } = memberTableRows(workerGroup, layer);
     if (ownsTables(options)) {
       arena.copy(weights + first * rowBytes, best + first * rowBytes, (last - first) * rowBytes);
@@ -137,7 +140,7 @@ function restoreBestWeights(worker: WorkerContext): void {
       kernels.f32_axpy(cells, -1, weights + at, change);
     }
   });
-  if (localSteps) restartReplica(worker, ctx.buffer('best'));
+  if (localSteps) restartReplica(worker, ctx.buffers.best.byteOffset);
 }
 
 /** The first phase of a pass. */

@@ -4,13 +4,6 @@
 //   sums: the four sums of assembly/trees/predict.ts, then Σ loss and the number of rows
 import { collective } from '../../base/collective.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { createRowVisitor } from '../../engine/dataset/rows/blocks.ts';
-import {
-  defineProgram,
-  type Context,
-  type PartitionWork,
-  type PushContext,
-} from '../../engine/program/program.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import {
   scoringBuffers,
@@ -21,8 +14,8 @@ import {
 import type { Session, TrainedModel } from '../core/model.ts';
 import type { Metrics } from '../core/options/options.ts';
 import type { CodePredictions, Predictions } from '../core/predict/predictions.ts';
-import { bufferAddress, runLocal, sumsBytes, sumPartitions } from '../core/train/run.ts';
-import { partitionRows, storageCode, unpackBytes, weightsAddress } from '../core/parallel/rows.ts';
+import { runLocal } from '../core/train/run.ts';
+import { unpackBytes } from '../core/parallel/rows.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
 import { computeLoss, type Loss } from './loss.ts';
 import { paddedRowBytes, type Net } from './network.ts';
@@ -31,6 +24,9 @@ import { layOutActivations, rowsPerChunk } from './activations.ts';
 import type { Weights } from './weights.ts';
 import { codeLayer, lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { loadWeights } from './tensors.ts';
+import { addPartitionSums, callKernel, f32, viewSums } from '../core/solver/buffers.ts';
+import type { Chunk } from '../core/solver/partition.ts';
+import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
 
 type ScoreOptions = {
   readonly net: Net;
@@ -47,107 +43,88 @@ type ScoreOptions = {
   readonly isSumsOnly: boolean;
 };
 
-/** Bytes per row: of the scores (with one extra cell at the end), and of an autoencoder's code. */
-const scoreBytes = ({ net }: ScoreOptions) => (net.layers.at(-1)!.units + 1) * 4;
-const codeBytes = ({ net, code }: ScoreOptions) => (net.layers[code]?.units ?? 0) * 4;
-
-type State = ReturnType<typeof createState>;
-type ScoreContext = PushContext<ScoreOptions, State>;
-
 /** Rows of a chunk, which one call scores. */
 const chunkRows = (net: Net): number => rowsPerChunk(net, 128);
 
-function createState(ctx: Context<ScoreOptions>) {
-  const { arena, options } = ctx;
-  const data = ctx.data as Samples;
-  const { net } = options;
+const solver = new Solver({
+  name: 'net-score',
+  shape({
+    data,
+    options: { net, code, K, isSumsOnly },
+    workers,
+    partitions,
+  }: SolverSetup<ScoreOptions>) {
+    return {
+      net,
+      K,
+      partitions,
+      rows: isSumsOnly ? workers * chunkRows(net) : data.rows,
+      /** Cells per row: of the scores (with one extra cell at the end), and of an autoencoder's code. */
+      scoreWidth: net.layers.at(-1)!.units + 1,
+      codeWidth: net.layers[code]?.units ?? 0,
+      workBytes: (net.sparse ? paddedRowBytes(net.features + 16) : 0) + unpackBytes(data, 0),
+    };
+  },
+  buffers: ({ rows, scoreWidth, codeWidth, K, partitions }) => ({
+    scores: f32(rows * scoreWidth),
+    codes: f32(rows * codeWidth),
+    ...scoringBuffers(rows, K, partitions),
+  }),
+  chunkRows: ({ net }) => chunkRows(net),
+  workBytes: (shape) => shape.workBytes,
+});
+type Worker = typeof solver.DirectWorker;
+
+const getState = defineState(({ arena, kernels, userKernels, work, shape: { net } }: Worker) => {
   const allocator = createAllocator(arena);
   const activations = layOutActivations(net, chunkRows(net), 0);
-  const sparse = net.sparse ? paddedRowBytes(net.features + 16) : 0;
+  const workspace = allocateWorkspace(net, 0, allocator);
   return {
-    visit: createRowVisitor(ctx, data, chunkRows(net)),
-    tools: {
-      ...allocateWorkspace(net, 0, allocator),
-      row: arena.allocate(sparse + unpackBytes(data, 0)),
-    },
+    tools: { kernels, userKernels, ...workspace, row: work.byteOffset },
     activations,
     at: allocator.allocate(activations.bytes),
     /** Buffer for the row weights of a chunk. */
     costs: arena.allocate(chunkRows(net) * 16),
   };
-}
+});
 
 /** Scores a chunk of rows, and adds to the sums. */
-function scoreChunk(
-  ctx: ScoreContext,
-  { row, count, directory }: Record<'row' | 'count' | 'directory', number>,
-  sums: number,
-) {
-  const { kernels, arena, options, state } = ctx;
+function scoreChunk(ctx: Worker, chunk: Chunk, sums: Float64Array) {
+  const { kernels, options, buffers } = ctx;
   const { net, weights, means, scales, loss, K, code } = options;
-  const { storage, columns, scale } = ctx.data as Samples;
-  const part = { ...state, first: 0, count, groups: undefined, group: 0, seed: 0 };
-  const tools = { kernels, userKernels: ctx.userKernels, ...state.tools };
-  const x = state.at + state.activations.x;
-  const rowArgs = [storageCode[storage], count, directory, columns, scale, means, scales] as const;
-  if (!net.sparse) kernels.net_rows(...rowArgs, paddedRowBytes(columns), x, state.tools.row);
-  const sparseRows = { storage: storageCode[storage], directory, columns, scale, scales };
-  const rows = net.sparse ? { rows: sparseRows } : {};
+  const { row, storage, count, directory, d: columns, scale } = chunk;
+  const { tools, activations, at, costs } = getState(ctx);
+  const part = { activations, at, first: 0, count, groups: undefined, group: 0, seed: 0 };
+  const inputs = { means, scales, toBytes: paddedRowBytes(columns), to: at + activations.x };
+  if (!net.sparse) callKernel(ctx, 'net_rows', inputs, chunk);
+  const rows = net.sparse ? { rows: { storage, directory, columns, scale, scales } } : {};
   const outputs = forward(tools, net, weights, part, rows);
   const { units, rowBytes } = net.layers.at(-1)!;
+  const [scoreBytes, codeBytes] = [ctx.shape.scoreWidth * 4, ctx.shape.codeWidth * 4];
   /** Row index of this chunk's outputs in the buffers. */
   const to = options.isSumsOnly ? ctx.worker * chunkRows(net) : row;
-  const scores = ctx.buffer('scores') + to * scoreBytes(options);
-  kernels.rows_repack(count, units * 4, rowBytes, scoreBytes(options), outputs, scores);
+  const scores = buffers.scores.byteOffset + to * scoreBytes;
+  kernels.rows_repack(count, units * 4, rowBytes, scoreBytes, outputs, scores);
   if (loss === undefined) return;
   if (loss.target === 'columns') {
-    const bytes = codeBytes(options);
-    const a = state.at + state.activations.a[code]!;
-    const codes = ctx.buffer('codes') + to * bytes;
-    kernels.rows_repack(count, bytes, net.layers[code]!.rowBytes, bytes, a, codes);
+    const [a, codes] = [at + activations.a[code]!, buffers.codes.byteOffset + to * codeBytes];
+    kernels.rows_repack(count, codeBytes, net.layers[code]!.rowBytes, codeBytes, a, codes);
   } else {
     if (K === 0) kernels.f32_scale(2 * count, 1 / loss.factor, scores);
     const link = linkCode[K === 0 ? 'sum' : units === 1 ? 'logistic' : 'softmax'];
-    const scoring = { K, width: units, link, base: loss.mean, factors: 0, scores, sums };
-    predictFromScores(ctx, { row: to, count, directory }, scoring);
+    const scoring = { K, width: units, link, base: loss.mean, factors: 0, scores };
+    predictFromScores(ctx, { row: to, count, directory }, { ...scoring, sums: sums.byteOffset });
   }
   if (!options.isSumsOnly) return;
-  const sourceWeights = weightsAddress(ctx.data as Samples, row);
-  const sampleWeights = sourceWeights === 0 ? 0 : state.costs;
-  if (sourceWeights > 0) kernels.weights_narrow(count, 1, 8, sourceWeights, 16, sampleWeights + 12);
-  arena.f64[sums / 8 + 4]! += computeLoss(kernels, {
-    net,
-    loss,
-    part,
-    directory,
-    sampleWeights,
-    share: 0,
-  });
-  arena.f64[sums / 8 + 5]! += count;
+  const sampleWeights = chunk.weights === 0 ? 0 : costs;
+  if (chunk.weights > 0) kernels.weights_narrow(count, 1, 8, chunk.weights, 16, costs + 12);
+  sums[4]! += computeLoss(kernels, { net, loss, part, directory, sampleWeights, share: 0 });
+  sums[5]! += count;
 }
 
-export const netScore = defineProgram<ScoreOptions, PartitionWork, State>({
-  name: 'net-score',
-  tables: () => [],
-  clocks: () => 1,
-  buffers({ data, options, partitions, workers }) {
-    const rows = options.isSumsOnly ? workers * chunkRows(options.net) : (data as Samples).rows;
-    return [
-      { name: 'scores', bytes: rows * scoreBytes(options) },
-      { name: 'codes', bytes: rows * codeBytes(options) },
-      ...scoringBuffers(rows, options.K, partitions),
-    ];
-  },
-  start: createState,
-  push(ctx, { partition }) {
-    const data = ctx.data as Samples;
-    const range = partitionRows(data.rows, ctx.partitions, partition);
-    const sums = ctx.buffer('sums') + partition * sumsBytes;
-    ctx.arena.wipe(sums, sumsBytes);
-    ctx.state.visit(range, ({ first: row, last, directory }) =>
-      scoreChunk(ctx, { row, count: last - row, directory }, sums),
-    );
-  },
+export const netScore = solver.localProgram((ctx, { index, scan }) => {
+  const sums = viewSums(ctx.buffers.sums, index).fill(0);
+  scan((chunk) => scoreChunk(ctx, chunk, sums));
 });
 
 function createScoreOptions(
@@ -186,12 +163,11 @@ export async function computeOutputs(
   data: Samples,
 ): Promise<CodePredictions> {
   const { outputs: columns } = trained.facts as NetFacts;
-  const { kernels, arena } = session.host;
   const options = { ...createScoreOptions(session, trained, false), loss: undefined, K: 0 };
-  const scores = bufferAddress(await runLocal(session, netScore, { data, options }), 'scores');
-  kernels.rows_repack(data.rows, columns * 4, (columns + 1) * 4, columns * 4, scores, scores);
-  const values = arena.f32.subarray(scores / 4, scores / 4 + data.rows * columns);
-  return { kind: 'codes', columns, values };
+  const { scores } = (await runLocal(session, netScore, { data, options })).buffers;
+  const at = scores.byteOffset;
+  session.host.kernels.rows_repack(data.rows, columns * 4, (columns + 1) * 4, columns * 4, at, at);
+  return { kind: 'codes', columns, values: scores.subarray(0, data.rows * columns) };
 }
 
 /** Metrics of the predictions, and the mean loss. */
@@ -202,7 +178,7 @@ export async function evaluateNet(
 ): Promise<{ readonly loss: number; readonly metrics: Metrics }> {
   const totals = await collective(session.world, 'scores', async (comm) => {
     const run = await scoreRows(session, trained, data, { isSumsOnly: true });
-    const hostSums = await comm.allGather(sumPartitions(session, run, 6));
+    const hostSums = await comm.allGather(addPartitionSums(run.buffers.sums, 6));
     return hostSums.reduce((sum, hostSum) => sum.map((x, i) => x + hostSum[i]!));
   });
   const loss = totals[4]! / totals[5]!;
@@ -219,16 +195,9 @@ export async function predictNet(
   const run = await scoreRows(session, trained, data, { isSumsOnly: false });
   const facts = trained.facts as NetFacts;
   const { classes, task } = facts;
-  const { f32, f64 } = session.host.arena;
-  const { rows } = data;
-  if (task === 'autoencoder') {
-    const columns = facts.hidden[codeLayer(facts)]!;
-    const at = bufferAddress(run, 'codes') / 4;
-    return { kind: 'codes', columns, values: f32.subarray(at, at + rows * columns) };
-  }
-  if (task === 'regression') {
-    const at = bufferAddress(run, 'numbers') / 8;
-    return { kind: 'numbers', values: Float32Array.from(f64.subarray(at, at + rows)) };
-  }
-  return readClassPredictions(session, run, rows, classes);
+  const { codes, numbers } = run.buffers;
+  if (task === 'autoencoder')
+    return { kind: 'codes', columns: facts.hidden[codeLayer(facts)]!, values: codes };
+  if (task === 'regression') return { kind: 'numbers', values: Float32Array.from(numbers) };
+  return readClassPredictions(run, classes);
 }

@@ -12,7 +12,7 @@
 // With --partitions and with AdaRevision each phase is a clock. A gradient is bit-identical for any number of threads: each
 // of its sums goes over the batch in the order of the rows.
 import { upTo } from '../../base/lists.ts';
-import { defineProgram, type PartitionWork, type TableSpec } from '../../engine/program/program.ts';
+import type { PartitionWork, TableSpec } from '../../engine/program/program.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { resolveSlot } from '../../engine/dataset/rows/windows.ts';
 import { beginPass, computeGradients, evaluatePass } from './clocks.ts';
@@ -36,9 +36,11 @@ import {
   type NetSetup,
   type TrainState,
   type WorkerContext,
+  type NetBuffers,
 } from './state.ts';
 import { recordStopMetric } from './stop-by.ts';
 import { loadWindow, shuffleWindow } from '#node/models/nets/spill';
+import { defineTypedProgram } from '../core/solver/typed-program.ts';
 
 type Initial = NonNullable<TableSpec['initial']>;
 
@@ -107,7 +109,7 @@ function runPhase(worker: WorkerContext, pass: number, phase: number): void {
   else updateWeights(worker, pass, slot.step);
 }
 
-export const netTrain = defineProgram<NetOptions, PartitionWork, TrainState>({
+export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork, TrainState>({
   name: 'net-train',
 
   tables({ options }) {
@@ -158,8 +160,9 @@ export const netTrain = defineProgram<NetOptions, PartitionWork, TrainState>({
 
   start(ctx) {
     // Cleared here, before a checkpoint is restored, because one of fewer hosts has no velocity.
+    const { velocity } = ctx.buffers;
     const isFirst = ctx.hosts.some(({ first }) => first === ctx.worker);
-    if (isFirst) ctx.arena.wipe(ctx.buffer('velocity'), velocityBytes(ctx.options));
+    if (isFirst) ctx.arena.wipe(velocity.byteOffset, velocity.byteLength);
     return createTrainState(ctx);
   },
 

@@ -37,9 +37,9 @@ function listSpans({ ctx, workerGroup }: WorkerContext) {
           offset,
           bytes: range.count * layer.rowBytes,
           combined: table.at + range.first * layer.rowBytes,
-          replica: ctx.buffer('replica') + offset,
-          anchor: ctx.buffer('anchor') + offset,
-          velocity: ctx.buffer('velocity') + offset,
+          replica: ctx.buffers.replica.byteOffset + offset,
+          anchor: ctx.buffers.anchor.byteOffset + offset,
+          velocity: ctx.buffers.velocity.byteOffset + offset,
         };
       });
   });

@@ -13,7 +13,7 @@ import {
   type Windows,
 } from '../../engine/dataset/rows/windows.ts';
 import { panelBytes } from '../../engine/memory/bindings/linalg/gemm.ts';
-import type { Context, PushContext, Setup } from '../../engine/program/program.ts';
+import type { Context, Setup } from '../../engine/program/program.ts';
 import { countLocalRows, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { getWorkerGroup, memberWeightRows } from './worker-group.ts';
 import type { Loss } from './loss.ts';
@@ -33,6 +33,8 @@ import type { LocalSteps, Stage } from './rounds.ts';
 import { sliceBatch, type DutyCycle } from './duty-cycle.ts';
 import { packRows, panelSizes, type Weights } from './weights.ts';
 import type { Holdout } from '../core/holdout/inner-splits.ts';
+import { u8 } from '../core/solver/buffers.ts';
+import type { TypedPushContext } from '../core/solver/typed-program.ts';
 
 export type NetOptions = OptimizerOptions &
   Holdout & {
@@ -150,27 +152,29 @@ export const velocityBytes = ({ net, localSteps }: NetOptions): number =>
 
 const hasWeights = (data: Dataset): boolean => (data as Samples).weights !== undefined;
 
-/** Bytes of the buffers that all threads of a host share. A buffer has the parts of all groups, one after the other. */
+/** The buffers that all threads of a host share. A buffer has the parts of all groups, one after the other. */
 export function netBuffers(setup: Setup<NetOptions>) {
   const { data, options, partitions } = setup;
   const groupCount = options.together ? 1 : partitions;
   const { most, rooms } = planActivations({ data, options });
   const weights = tableBytes(options.net);
-  return [
-    { name: 'order', bytes: orderBytes(setup) },
-    { name: 'costs', bytes: hasWeights(data) ? orderBytes(setup) : 0 },
-    { name: 'counts', bytes: groupCount * 64 },
-    { name: 'rooms', bytes: groupCount * rooms.bytes },
-    { name: 'gradientPanels', bytes: groupCount * layOutGradientPanels(options.net, most).bytes },
-    { name: 'moments', bytes: groupCount * weights * countOptimizerSlots(options) },
-    { name: 'panels', bytes: options.inPlace ? panelsBytes(options.net) : 0 },
-    { name: 'replica', bytes: options.localSteps ? weights : 0 },
-    { name: 'anchor', bytes: options.localSteps ? weights : 0 },
-    { name: 'velocity', bytes: velocityBytes(options) },
-    { name: 'best', bytes: weights },
-    { name: 'kept', bytes: storedOutputBytes(data as Samples, options) },
-  ];
+  return {
+    order: u8(orderBytes(setup)),
+    costs: u8(hasWeights(data) ? orderBytes(setup) : 0),
+    counts: u8(groupCount * 64),
+    rooms: u8(groupCount * rooms.bytes),
+    gradientPanels: u8(groupCount * layOutGradientPanels(options.net, most).bytes),
+    moments: u8(groupCount * weights * countOptimizerSlots(options)),
+    panels: u8(options.inPlace ? panelsBytes(options.net) : 0),
+    replica: u8(options.localSteps ? weights : 0),
+    anchor: u8(options.localSteps ? weights : 0),
+    velocity: u8(velocityBytes(options)),
+    best: u8(weights),
+    kept: u8(storedOutputBytes(data as Samples, options)),
+  };
 }
+
+export type NetBuffers = ReturnType<typeof netBuffers>;
 
 /** Private memory of a thread. */
 export type TrainState = ReturnType<typeof createTrainState>;
@@ -257,7 +261,10 @@ export function getStepSchedule({ options, state }: WorkerContext['ctx']): StepS
 export type WorkerContext = ReturnType<typeof createWorkerContext>;
 
 /** The context of a push: its worker group, its partition, and the addresses of the group's parts of the buffers. */
-export function createWorkerContext(ctx: PushContext<NetOptions, TrainState>, partition: number) {
+export function createWorkerContext(
+  ctx: TypedPushContext<NetOptions, TrainState, NetBuffers>,
+  partition: number,
+) {
   const { kernels, userKernels, options, state } = ctx;
   const { spill, first } = ctx.data as Samples;
   const workerGroup = getWorkerGroup(ctx, partition, options.together);
@@ -268,11 +275,11 @@ export function createWorkerContext(ctx: PushContext<NetOptions, TrainState>, pa
     partition,
     tools: { kernels, userKernels, ...state.tools } satisfies PassWorkspace,
     /** Address of the batch's activations. */
-    activations: ctx.buffer('rooms') + workerGroup.index * state.activations.bytes,
+    activations: ctx.buffers.rooms.byteOffset + workerGroup.index * state.activations.bytes,
     /** Index of the group's rows: training rows, then held-out rows. For rows in a file it has the current window. */
-    order: ctx.buffer('order') + 16 * before,
+    order: ctx.buffers.order.byteOffset + 16 * before,
     /** Index in `arena.i32` of the count of training rows. */
-    training: ctx.buffer('counts') / 4 + 16 * workerGroup.index,
+    training: ctx.buffers.counts.byteOffset / 4 + 16 * workerGroup.index,
   };
 }
 
@@ -282,14 +289,14 @@ export function gradientPanelsAddress({ ctx, workerGroup }: WorkerContext, layer
   const offset = offsets[layer];
   return offset === undefined
     ? 0
-    : ctx.buffer('gradientPanels') + workerGroup.index * bytes + offset;
+    : ctx.buffers.gradientPanels.byteOffset + workerGroup.index * bytes + offset;
 }
 
 /** Address of a layer's optimizer state. */
 export function optimizerStateAddress({ ctx, workerGroup }: WorkerContext, layer: number): number {
   const { net } = ctx.options;
   const offset = workerGroup.index * tableBytes(net) + tableBytes(net, layer);
-  return ctx.buffer('moments') + offset * countOptimizerSlots(ctx.options);
+  return ctx.buffers.moments.byteOffset + offset * countOptimizerSlots(ctx.options);
 }
 
 /** Clears the worker group's buffers, which an earlier run may have used. */
@@ -297,7 +304,7 @@ export function clearBuffers({ ctx, workerGroup, activations }: WorkerContext): 
   const clear = (at: number, bytes: number) => ctx.arena.wipe(at, bytes);
   clear(activations, ctx.state.activations.bytes);
   const bytes = tableBytes(ctx.options.net) * countOptimizerSlots(ctx.options);
-  clear(ctx.buffer('moments') + workerGroup.index * bytes, bytes);
+  clear(ctx.buffers.moments.byteOffset + workerGroup.index * bytes, bytes);
 }
 
 export function notFiniteError({ clock }: WorkerContext['ctx'], layer: number): SystemError {
@@ -309,14 +316,14 @@ export function notFiniteError({ clock }: WorkerContext['ctx'], layer: number): 
 export function layerAddress(ctx: WorkerContext['ctx'], layer: number): number {
   const { localSteps, net } = ctx.options;
   if (localSteps === undefined) return ctx.table(layerTableName(layer)).at;
-  return ctx.buffer('replica') + tableBytes(net, layer);
+  return ctx.buffers.replica.byteOffset + tableBytes(net, layer);
 }
 
 /** Addresses of the weights and of their packed forms. */
 export function locateWeights({ ctx }: WorkerContext): Weights {
   const { options, state } = ctx;
   if (state.weights !== undefined) return state.weights;
-  let end = options.inPlace ? ctx.buffer('panels') : state.packed;
+  let end = options.inPlace ? ctx.buffers.panels.byteOffset : state.packed;
   const addresses = options.net.layers.map((layer) => {
     const [forwardBytes, back] = panelSizes(layer);
     end += forwardBytes + back;
@@ -371,7 +378,9 @@ export function getSpillWindows({
 
 /** Address of the row weights for a row index, in the same order; 0 if the rows are unweighted. */
 export function rowWeightsAddress({ ctx }: WorkerContext, directory: number): number {
-  return hasWeights(ctx.data) ? ctx.buffer('costs') + directory - ctx.buffer('order') : 0;
+  return hasWeights(ctx.data)
+    ? ctx.buffers.costs.byteOffset + directory - ctx.buffers.order.byteOffset
+    : 0;
 }
 
 /** Range of the group's row index on which each pass is evaluated: the held-out rows, or all if none are held out. */

@@ -12,7 +12,8 @@ import { rowWeightsAddress, evaluationRange, type WorkerContext, outputBytes } f
 
 /** Address of the outputs of the row at `directory`. */
 const storedOutputAddress = (worker: WorkerContext, directory: number): number =>
-  worker.ctx.buffer('kept') + ((directory - worker.order) / 16) * outputBytes(worker.ctx.options);
+  worker.ctx.buffers.kept.byteOffset +
+  ((directory - worker.order) / 16) * outputBytes(worker.ctx.options);
 
 /** Writes the outputs z of some rows to the buffer. */
 export function storeOutputs(

@@ -12,7 +12,6 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
 import { averageMetrics } from '../metrics/compare.ts';
 import { windowBytes } from '../../engine/dataset/rows/windows.ts';
-import type { RunResult } from '../../engine/supervisor/host.ts';
 import { checkShape, tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import { preferSingleHost } from '../core/parallel/single-host.ts';
 import { joinValidation, stopMetric } from '../core/holdout/holdout.ts';
@@ -23,7 +22,7 @@ import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
 import type { Metrics } from '../core/options/options.ts';
 import { mergeTargets } from '../core/save/targets.ts';
-import { lockStep, run } from '../core/train/run.ts';
+import { lockStep, run, type TypedRun } from '../core/train/run.ts';
 import { momentBytes } from '../core/parallel/moments.ts';
 import { countLocalMembers } from './worker-group.ts';
 import { estimateStepNs } from './network.ts';
@@ -52,7 +51,7 @@ import { countRowGroups, layOutActivations } from './activations.ts';
 import { evaluateNet } from './predict.ts';
 import { findBestPass, findPlateauPass } from './pass-loss.ts';
 import { dropObsoleteParts } from './obsolete-parts.ts';
-import { countSteps, type NetOptions } from './state.ts';
+import { countSteps, type NetOptions, type NetBuffers } from './state.ts';
 import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { createWarmStartRows, exportWeights } from './tensors.ts';
 import { planDutyCycle } from './duty-cycle.ts';
@@ -322,7 +321,7 @@ export function estimateNetMemory(
  */
 async function runTrial(
   session: Session,
-  start: (options: NetOptions) => Promise<RunResult>,
+  start: (options: NetOptions) => Promise<TypedRun<NetBuffers>>,
   options: NetOptions,
 ): Promise<NetOptions> {
   const trial = { ...options, held: trialHoldoutShare, isRehearsal: true } as const;

@@ -5,7 +5,7 @@ import type { AnyProgram } from '../../engine/program/program.ts';
 export type InitialRows = Readonly<Record<string, (row: number) => ArrayLike<number>>>;
 
 /** A copy of the program in which the tables named in `rows` start with those rows. */
-export function withInitialRows(program: AnyProgram, rows: InitialRows): AnyProgram {
+export function withInitialRows<P extends AnyProgram>(program: P, rows: InitialRows): P {
   return {
     ...program,
     tables: (setup) =>

@@ -16,7 +16,7 @@ import {
 import { allocateCleared } from '../../engine/memory/arena.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
-import { scoringBuffers, predictFromScores } from '../core/evaluate/scoring.ts';
+import { scoringBuffers, predictFromScores } from '../core/evaluate/untyped-scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
 import { bufferAddress, countEntries, runLocal, sumsBytes } from '../core/train/run.ts';

@@ -1,26 +1,26 @@
 // Turns the scores of rows into predicted classes or numbers, and into metrics (assembly/trees/predict.ts).
-import type { PushContext } from '../../../engine/program/program.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
-import type { Session } from '../model.ts';
+import type { Context } from '../../../engine/program/program.ts';
 import type { Metrics } from '../options/options.ts';
 import type { ClassPredictions } from '../predict/predictions.ts';
-import { bufferAddress, sumsBytes } from '../train/run.ts';
 import { call } from '../parallel/call.ts';
+import { f32, f64, i32, partitionSums } from '../solver/buffers.ts';
+import type { WithBuffers } from '../solver/typed-program.ts';
 
 /** Buffers for the predictions, and for the sums of each partition. `K`: number of classes, 0 for regression. */
-export const scoringBuffers = (rows: number, K: number, partitions: number) => [
-  { name: 'classes', bytes: K > 0 ? rows * 4 : 0 },
-  { name: 'probabilities', bytes: rows * K * 4 },
-  { name: 'numbers', bytes: K > 0 ? 0 : rows * 8 },
-  { name: 'sums', bytes: partitions * sumsBytes },
-];
+export const scoringBuffers = (rows: number, K: number, partitions: number) => ({
+  classes: i32(K > 0 ? rows : 0),
+  probabilities: f32(rows * K),
+  numbers: f64(K > 0 ? 0 : rows),
+  sums: partitionSums(partitions),
+});
+type Scored = WithBuffers<ReturnType<typeof scoringBuffers>>;
 
 /**
  * Turns scores (`width` per row) into predictions, and adds to the sums for the metrics. `row`: index of the first row
  * in the buffers. For `base`, `factors` and `votesMin` see the kernel.
  */
 export function predictFromScores(
-  { kernels, buffer }: Pick<PushContext<unknown, unknown>, 'kernels' | 'buffer'>,
+  { kernels, buffers }: Pick<Context<unknown>, 'kernels'> & Scored,
   { row, count, directory }: Readonly<Record<'row' | 'count' | 'directory', number>>,
   options: Readonly<
     Record<'K' | 'width' | 'link' | 'base' | 'factors' | 'scores' | 'sums', number>
@@ -30,7 +30,7 @@ export function predictFromScores(
 ): void {
   const { K, width, link, base, factors, scores, sums, votesMin = 0 } = options;
   if (K === 0) {
-    const numbers = buffer('numbers') + row * 8;
+    const numbers = buffers.numbers.byteOffset + row * 8;
     call({ kernels }, 'trees_numbers', {
       count,
       directory,
@@ -51,8 +51,8 @@ export function predictFromScores(
     link,
     votesMin,
     scores,
-    probabilities: buffer('probabilities') + row * K * 4,
-    best: buffer('classes') + row * 4,
+    probabilities: buffers.probabilities.byteOffset + row * K * 4,
+    best: buffers.classes.byteOffset + row * 4,
     sums,
   });
 }
@@ -69,17 +69,8 @@ export function metricsFromSums(
 
 /** Reads the predicted classes of this host's rows from the buffers of a finished run. */
 export function readClassPredictions(
-  { host }: Session,
-  run: RunResult,
-  rows: number,
+  { buffers }: Scored,
   classes: readonly string[],
 ): ClassPredictions {
-  const { i32, f32 } = host.arena;
-  const [best, all] = [bufferAddress(run, 'classes') / 4, bufferAddress(run, 'probabilities') / 4];
-  return {
-    kind: 'classes',
-    classes,
-    best: i32.subarray(best, best + rows),
-    probabilities: f32.subarray(all, all + rows * classes.length),
-  };
+  return { kind: 'classes', classes, best: buffers.classes, probabilities: buffers.probabilities };
 }

@@ -1,16 +1,17 @@
 // Counts the rows in which each feature occurs, and finds its largest value, over all hosts. For `fm`, and for the `uses` of
 // a custom algorithm's replicated tables.
 import { collective } from '../../../base/collective.ts';
-import { sumBy, upTo } from '../../../base/lists.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { createRowReader, rowIndexBytes, visitRows } from '../../../engine/dataset/rows/blocks.ts';
+import { createRowVisitor } from '../../../engine/dataset/rows/blocks.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
-import { defineProgram, type PushContext } from '../../../engine/program/program.ts';
-import { stepwise, type StepState } from '../../../engine/program/steps.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import type { Session } from '../model.ts';
 import { localSamples, storageCode, unpackBytes } from './rows.ts';
-import { countEntries, run, viewBufferF64 } from '../train/run.ts';
+import { countEntries, run } from '../train/run.ts';
+import { callKernel, f64 } from '../solver/buffers.ts';
+import { Solver } from '../solver/solver.ts';
 
 export type FeatureCounts = {
   /** Address of an i32 for each feature. */
@@ -22,51 +23,41 @@ export type FeatureCounts = {
 };
 type Options = Pick<FeatureCounts, 'counts' | 'peaks'>;
 
+const solver = new Solver({
+  name: 'feature-counts',
+  shape: ({ options }: Setup<Options>) => options,
+  // Σ x², and the number of kernel calls that found a peak.
+  buffers: () => ({ squares: f64(2) }),
+  workBytes: () => 0,
+});
+
 /** Counts this worker's share of its host's rows. Returns the addresses of its sums, if it has a share. */
-function countShare(ctx: PushContext<Options, null>) {
+function countShare(ctx: typeof solver.DirectWorker) {
   const { arena, hosts, worker } = ctx;
-  const data = localSamples(ctx.data as Samples);
-  const { storage, columns, scale } = data;
-  const { peaks } = ctx.options;
+  const data = localSamples(ctx.data);
+  const { storage, columns: d, scale } = data;
   const host = hosts.find(({ last }) => worker < last)!;
   // Each share needs a counter per feature, which must not cost more than its entries.
-  const affordable = Math.floor(countEntries(ctx.data) / hosts.length / columns / 4);
+  const affordable = Math.floor(countEntries(ctx.data) / hosts.length / d / 4);
   const shares = Math.max(1, Math.min(host.last - host.first, affordable));
   if (worker - host.first >= shares) return undefined;
-  const [counts, squares] = [allocateCleared(arena, 4 * columns), allocateCleared(arena, 16)];
+  const sums = { counts: allocateCleared(arena, 4 * d), squares: allocateCleared(arena, 16) };
   const work = storage === 'csr' ? 0 : arena.allocate(unpackBytes(data, 0));
-  const range = splitRange(data.rows, shares, worker - host.first);
-  const reader = createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain: 1024 });
-  reader.open(range);
-  visitRows(reader, range, ({ first, last, directory }) => {
-    ctx.poll();
-    const rows = [storageCode[storage], last - first, columns, scale, directory] as const;
-    arena.f64[squares / 8 + 1]! += ctx.kernels.fm_count(...rows, counts, peaks, squares, work);
+  const common = { ...ctx.shape, ...sums, storage: storageCode[storage], d, scale, work };
+  const visit = createRowVisitor(ctx, data, 1024);
+  visit(splitRange(data.rows, shares, worker - host.first), ({ first, last, directory }) => {
+    const rows = { count: last - first, directory };
+    arena.f64[sums.squares / 8 + 1]! += callKernel(ctx, 'fm_count', rows, common);
   });
-  return { counts, squares };
+  return sums;
 }
 
-export const featureCountsProgram = defineProgram<Options, null, null, StepState<null, void>, void>(
-  {
-    name: 'feature-counts',
-    tables: () => [],
-    buffers: ({ data }) => [
-      { name: 'directory', bytes: rowIndexBytes(localSamples(data as Samples)) },
-      // Σ x², and the number of kernel calls that found a peak.
-      { name: 'squares', bytes: 16 },
-    ],
-    start: () => null,
-    push(ctx) {
-      const [share, length] = [countShare(ctx), (ctx.data as Samples).columns];
-      const into = ctx.options.counts;
-      ctx.allReduce({ type: 'i32', length, terms: share?.counts, into, sparse: true });
-      ctx.allReduce({ type: 'f64', length: 2, terms: share?.squares, into: ctx.buffer('squares') });
-    },
-    ...stepwise<Options, null, void>(function* ({ workers }) {
-      yield upTo(workers).map(() => null);
-    }),
-  },
-);
+export const featureCountsProgram = solver.workerProgram((ctx) => {
+  const { counts, squares } = countShare(ctx) ?? {};
+  const length = ctx.data.columns;
+  ctx.allReduce({ type: 'i32', length, terms: counts, into: ctx.shape.counts, sparse: true });
+  ctx.allReduce({ type: 'f64', length: 2, terms: squares, into: ctx.buffers.squares.byteOffset });
+});
 
 /** Replaces the peaks by their maxima over all hosts. */
 async function reducePeaks({ host, world }: Session, at: number, columns: number): Promise<void> {
@@ -94,7 +85,7 @@ export async function countFeatures(
   const partitions = sumBy(session.world.threads, Number);
   const unsaved = { ...session, checkpointer: undefined, onEvent: () => undefined };
   const result = await run(unsaved, featureCountsProgram, { data, options, partitions });
-  const [squares = 0, hasPeaks] = viewBufferF64(session, result, 'squares');
+  const [squares = 0, hasPeaks] = result.buffers.squares;
   arena.release(mark);
   if (hasPeaks) await reducePeaks(session, options.peaks, data.columns);
   // Rounding removes the bits that depend on the number of workers.

@@ -2,26 +2,24 @@
 // receives do not grow with the number of hosts.
 import { collective } from '../../../base/collective.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
-import { defineProgram } from '../../../engine/program/program.ts';
-import { stepwise, type StepState } from '../../../engine/program/steps.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import type { Session } from '../model.ts';
 import { run } from '../train/run.ts';
+import { Solver } from '../solver/solver.ts';
 
 /** `length` f64 cells at address `at`, which may differ from host to host. */
 type Vector = { readonly at: number; readonly length: number };
 
-export const hostSumsProgram = defineProgram<Vector, null, undefined, StepState<null, void>, void>({
+const solver = new Solver({
   name: 'host-sums',
-  tables: () => [],
-  deltaBytes: () => 0,
-  start: () => undefined,
-  push({ options: { at, length }, hosts, worker, allReduce }) {
-    const terms = hosts.some(({ first }) => first === worker) ? at : undefined;
-    allReduce({ type: 'f64', length, terms, into: at, sparse: true });
-  },
-  ...stepwise<Vector, null, void>(function* ({ workers }) {
-    yield Array.from({ length: workers }, () => null);
-  }),
+  shape: ({ options }: Setup<Vector>) => options,
+  buffers: () => ({}),
+  workBytes: () => 0,
+});
+
+export const hostSumsProgram = solver.workerProgram(({ shape, hosts, worker, allReduce }) => {
+  const terms = hosts.some(({ first }) => first === worker) ? shape.at : undefined;
+  allReduce({ type: 'f64', length: shape.length, terms, into: shape.at, sparse: true });
 });
 
 /** For a shorter vector, starting a run takes longer than sending the vector to every host. */

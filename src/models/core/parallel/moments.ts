@@ -4,22 +4,15 @@
 import { collective } from '../../../base/collective.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import {
-  rowIndexBytes,
-  createRowReader,
-  visitRows,
-  type RowReader,
-} from '../../../engine/dataset/rows/blocks.ts';
-import { defineProgram, type PartitionWork } from '../../../engine/program/program.ts';
 import { tensorAddress } from '../warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../train/size-estimate.ts';
-import { viewBufferF64, runLocal } from '../train/run.ts';
+import { runLocal } from '../train/run.ts';
 import { withFittingThreads } from '../train/fit-threads.ts';
-import { partitionRows, storageCode, unpackBytes, weightsAddress } from './rows.ts';
-import { call } from './call.ts';
 import { sumOverHosts } from './host-sums.ts';
 import { measureData, roundPartitions } from './partition-count.ts';
+import { callKernel, f64, viewRecord } from '../solver/buffers.ts';
+import { Solver, type SolverSetup } from '../solver/solver.ts';
 
 /** f64 cells per column, as in assembly/data.ts. The last one is padding. */
 const momentCells = 4;
@@ -37,58 +30,30 @@ const partitionCounts = {
 const countChunkRows = ({ storage, columns }: Samples): number =>
   storage === 'csr' ? 4096 : Math.min(4096, 8 * Math.ceil(2 ** 14 / columns));
 
-type ThreadState = { readonly work: number; readonly rows: RowReader };
-
-export const columnMoments = defineProgram<null, PartitionWork, ThreadState>({
+const solver = new Solver({
   name: 'column-moments',
-  tables: () => [],
-  clocks: () => 2,
-  hostLockstep: () => true,
-  buffers: ({ data, partitions }) => [
-    { name: 'directory', bytes: rowIndexBytes(data as Samples) },
-    { name: 'moments', bytes: partitions * (data as Samples).columns * momentCells * 8 },
-  ],
-  start(ctx) {
-    const data = ctx.data as Samples;
-    return {
-      work: ctx.arena.allocate(unpackBytes(data, 0)),
-      rows: createRowReader(ctx, data, {
-        directory: ctx.buffer('directory'),
-        grain: countChunkRows(data),
-      }),
-    };
-  },
-  push(ctx, { partition, clock }) {
-    const { arena, kernels, state } = ctx;
-    const data = ctx.data as Samples;
-    const bytes = data.columns * momentCells * 8;
-    const all = ctx.buffer('moments');
-    if (clock === 1) {
-      const { first, last } = splitRange(data.columns * momentCells, ctx.partitions, partition);
-      for (let p = 1; p < ctx.partitions; p++) {
-        kernels.f64_axpy(last - first, 1, all + p * bytes + first * 8, all + first * 8);
-      }
-      return;
-    }
-    const range = partitionRows(data.rows, ctx.partitions, partition);
-    const moments = all + partition * bytes;
-    arena.wipe(moments, bytes);
-    state.rows.open(range);
-    visitRows(state.rows, range, ({ first, last, directory }) => {
-      ctx.poll();
-      call(ctx, 'columns_moments', {
-        storage: storageCode[data.storage],
-        count: last - first,
-        directory,
-        d: data.columns,
-        scale: data.scale,
-        weights: weightsAddress(data, first),
-        moments,
-        work: state.work,
-      });
-    });
-  },
+  shape: ({ data, partitions }: SolverSetup<null>) => ({
+    partitions,
+    cells: data.columns * momentCells,
+    chunkRows: countChunkRows(data),
+  }),
+  buffers: ({ partitions, cells }) => ({ moments: f64(partitions * cells) }),
+  chunkRows: (shape) => shape.chunkRows,
 });
+
+export const columnMoments = solver.localProgram(
+  (ctx, { index, scan }) => {
+    const moments = viewRecord(ctx.buffers.moments, index, ctx.shape.cells);
+    ctx.arena.wipe(moments.byteOffset, moments.byteLength);
+    scan((chunk) => callKernel(ctx, 'columns_moments', { moments }, chunk));
+  },
+  ({ kernels, buffers, shape: { partitions, cells } }, { index }) => {
+    const { first, last } = splitRange(cells, partitions, index);
+    const total = buffers.moments.byteOffset + first * 8;
+    for (let p = 1; p < partitions; p++)
+      kernels.f64_axpy(last - first, 1, total + p * cells * 8, total);
+  },
+);
 
 function choosePartitions(data: Samples): number {
   const { entries, columns } = measureData(data);
@@ -117,9 +82,11 @@ export async function computeMoments(session: Session, data: Samples): Promise<C
   const partitions = choosePartitions(data);
   // In a collective, so that a failure on one host is a failure on all.
   const run = await collective(world, 'moments', () =>
-    withFittingThreads(runLocal)(session, columnMoments, { data, options: null, partitions }),
+    withFittingThreads((fitting) =>
+      runLocal(fitting, columnMoments, { data, options: null, partitions }),
+    )(session),
   );
-  const cells = viewBufferF64(session, run, 'moments').subarray(0, data.columns * momentCells);
+  const cells = run.buffers.moments.subarray(0, data.columns * momentCells);
   await sumOverHosts(session, data, cells);
   const reader = (cell: number) => (column: number) => cells[column * momentCells + cell] ?? 0;
   const [count, squares] = [reader(0), reader(2)];

@@ -11,17 +11,13 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { createBlockCopier } from '#node/engine/dataset/rows/file-blocks';
 import { tensorBytes } from '../../store/tensors.ts';
 import { align } from '../../../engine/memory/address.ts';
-import {
-  defineProgram,
-  type Context,
-  type PartitionWork,
-} from '../../../engine/program/program.ts';
 import type { Train } from '../train/fit-result.ts';
 import type { Session, Tensor, TrainedModel, TrainRequest } from '../model.ts';
 import type { SizeEstimate } from '../train/size-estimate.ts';
 import { runLocal } from '../train/run.ts';
 import { listDeclaredTensors } from '../../store/stored.ts';
 import type { StateRules } from '../../store/stored-rules.ts';
+import { Solver, type SolverSetup } from '../solver/solver.ts';
 
 /** Minimum number of columns for renumbering. Shorter vectors take hardly any memory. */
 export const columnsMin = 1 << 14;
@@ -53,9 +49,17 @@ type Task = Numbering & {
   }[];
 };
 
+const solver = new Solver({
+  name: 'occurring-columns',
+  shape: ({ data }: SolverSetup<Task>) => ({ words: countBitmapWords(data.columns) }),
+  buffers: () => ({}),
+  workBytes: () => 0,
+});
+type Worker = typeof solver.DirectWorker;
+
 /** Yields a partition's entries in chunks, as [count, address of the column indices]. Loads spilled blocks. */
-function* iterateEntries(ctx: Context<unknown>, partition: number) {
-  const data = ctx.data as Samples;
+function* iterateEntries(ctx: Worker, partition: number) {
+  const { data } = ctx;
   const { blocks, spill } = data;
   const copier = spill && createBlockCopier(ctx, data, spill);
   const bytes = copier ? Math.max(0, ...blocks.map(copier.copiedBytes)) : 0;
@@ -73,26 +77,19 @@ function* iterateEntries(ctx: Context<unknown>, partition: number) {
 }
 
 /** Fills this partition's share of `list`. */
-function listColumns(
-  { arena, kernels, data, options, partitions }: Context<Task>,
-  partition: number,
-) {
+function listColumns({ arena, kernels, shape, options, partitions }: Worker, partition: number) {
   const { marks, before, list } = options;
-  const { first, last } = splitRange(
-    countBitmapWords((data as Samples).columns),
-    partitions,
-    partition,
-  );
+  const { first, last } = splitRange(shape.words, partitions, partition);
   const out = list + arena.i32[before / 4 + first]! * 4;
   kernels.occurring_list(last - first, first * 32, marks + first * 4, out);
 }
 
 /** Scatters this partition's share of the weights to the original columns. Columns that do not occur get zeros. */
-function widen(ctx: Context<Task>, partition: number): void {
+function widen(ctx: Worker, partition: number): void {
   const { arena, kernels, options, partitions } = ctx;
   const { before, list, weights = [] } = options;
-  const { columns } = ctx.data as Samples;
-  const words = splitRange(countBitmapWords(columns), partitions, partition);
+  const { columns } = ctx.data;
+  const words = splitRange(ctx.shape.words, partitions, partition);
   const [first, last] = [words.first, words.last].map((word) => arena.i32[before / 4 + word]!);
   for (const { from, to, width } of weights) {
     const [begin, end] = [words.first * 32, Math.min(columns, words.last * 32)];
@@ -102,23 +99,17 @@ function widen(ctx: Context<Task>, partition: number): void {
   }
 }
 
-export const nonEmptyColumnsProgram = defineProgram<Task, PartitionWork, null>({
-  name: 'occurring-columns',
-  tables: () => [],
-  clocks: () => 1,
-  start: () => null,
-  push(ctx, { partition }) {
-    const { kernels, options } = ctx;
-    const { kind, marks, before, list } = options;
-    if (kind === 'number') listColumns(ctx, partition);
-    if (kind === 'restore') widen(ctx, partition);
-    if (kind !== 'mark' && (ctx.data as Samples).spill !== undefined) return;
-    for (const [count, index] of iterateEntries(ctx, partition)) {
-      if (kind === 'mark') kernels.occurring_mark(count, index, marks);
-      else if (kind === 'number') kernels.occurring_number(count, index, marks, before);
-      else kernels.i32_remap(count, list, index, index);
-    }
-  },
+export const nonEmptyColumnsProgram = solver.localProgram((ctx, { index: partition }) => {
+  const { kernels, options } = ctx;
+  const { kind, marks, before, list } = options;
+  if (kind === 'number') listColumns(ctx, partition);
+  if (kind === 'restore') widen(ctx, partition);
+  if (kind !== 'mark' && ctx.data.spill !== undefined) return;
+  for (const [count, index] of iterateEntries(ctx, partition)) {
+    if (kind === 'mark') kernels.occurring_mark(count, index, marks);
+    else if (kind === 'number') kernels.occurring_number(count, index, marks, before);
+    else kernels.i32_remap(count, list, index, index);
+  }
 });
 
 const countBitmapWords = (columns: number): number => Math.ceil(columns / 32);

@@ -23,6 +23,12 @@ export const u8 = (length: number) => ({ type: 'u8', length }) as const;
 export const viewRecord = <T extends TypedArray>(array: T, index: number, length: number) =>
   array.subarray(index * length, (index + 1) * length) as T;
 
+/** The addresses of arrays, for kernels that are called directly. */
+export const toAddresses = <Name extends string>(arrays: Readonly<Record<Name, TypedArray>>) =>
+  Object.fromEntries(
+    Object.entries<TypedArray>(arrays).map(([name, { byteOffset }]) => [name, byteOffset]),
+  ) as Readonly<Record<Name, number>>;
+
 /** Allocates an array for the rest of the run. Its memory is not cleared. */
 export const allocateArray = <T extends ArrayType>(
   { arena }: Pick<Context<unknown>, 'arena'>,

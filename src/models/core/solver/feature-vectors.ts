@@ -233,10 +233,7 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
     const viewWhole = this.#viewWhole.bind(this);
     return function* (driver, argument) {
       const [ctx, { shard, queue }] = [driver as Base['Driver'], viewWhole(driver)];
-      if (reads !== undefined) {
-        const { byteOffset, byteLength } = shard[reads];
-        ctx.share('vectors', byteOffset - ctx.buffers.vectors.byteOffset, byteLength);
-      }
+      if (reads !== undefined) ctx.shareArray(shard[reads]);
       const totals = addSums((yield* call(ctx, [queue.splice(0), argument])).flat());
       const [intercepts, { width }] = [totals['(intercepts)'], shard];
       if (typeof intercepts === 'object') {

@@ -1,11 +1,11 @@
 // The rows of a partition, as a solver's tasks see them.
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { visitRows, type RowReader } from '../../../engine/dataset/rows/blocks.ts';
+import type { RowVisitor } from '../../../engine/dataset/rows/blocks.ts';
 import { storageCode, weightsAddress } from '../../../engine/dataset/rows/row-index.ts';
-import { arrayBytes } from '../../../engine/memory/arrays.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Layout } from './buffers.ts';
+import type { WithBuffers } from './typed-program.ts';
 
 /**
  * Consecutive rows, under the names of the kernels' arguments. `row`: the number of the first. `weights` (0 if the rows
@@ -34,25 +34,22 @@ export const selectBatch = ({ first, last }: Range, { part = 0, parts = 1 }: Bat
   last: first + Math.floor(((last - first) * (part + 1)) / parts),
 });
 
-type PartitionContext = Pick<Context<unknown>, 'buffer' | 'partitions' | 'poll'> & {
-  readonly data: Samples;
-  readonly reader: RowReader;
-  readonly work: Uint8Array;
-};
+type PartitionContext = Pick<Context<unknown>, 'partitions'> &
+  WithBuffers<Layout> & { readonly data: Samples; readonly work: Uint8Array };
 
 export function createPartition<PerRow extends Layout>(
   ctx: PartitionContext,
-  perRow: PerRow,
+  { perRow, visitRows }: { readonly perRow: PerRow; readonly visitRows: RowVisitor },
   index: number,
 ): Partition<PerRow> {
-  const { data, reader } = ctx;
+  const { data } = ctx;
   const rows = splitRange(data.rows, ctx.partitions, index);
-  const buffers = Object.entries(perRow).map(([name, { type, length }]) => {
-    return { name, at: ctx.buffer(name), rowBytes: length * arrayBytes(type)! };
+  const buffers = Object.entries(perRow).map(([name, { length }]) => {
+    const { byteOffset: at, BYTES_PER_ELEMENT } = ctx.buffers[name]!;
+    return { name, at, rowBytes: length * BYTES_PER_ELEMENT };
   });
   const scan: Partition<PerRow>['scan'] = (visit, range = rows) =>
-    visitRows(reader, range, ({ first, last, directory }) => {
-      ctx.poll();
+    visitRows(range, ({ first, last, directory }) => {
       const chunk: Record<string, number> = {
         row: first,
         storage: storageCode[data.storage],

@@ -6,6 +6,7 @@
 //
 // A task sees only the buffers that it declares, and those are sent to all hosts first. The numbers that it returns,
 // and its vector, are summed in a fixed order. So results are bit-identical on any number of threads and hosts.
+// A single pass over the rows needs no driver: see `localProgram` and `workerProgram`.
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
@@ -13,17 +14,19 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   createRowReader,
   rowIndexBytes,
+  createRowVisitor,
+  visitRows,
   type RowReader,
+  type RowVisitor,
 } from '../../../engine/dataset/rows/blocks.ts';
-import { arrayBytes, viewArray } from '../../../engine/memory/arrays.ts';
+import { viewArray } from '../../../engine/memory/arrays.ts';
 import { sumPartitions } from '../../../engine/program/partition-sums.ts';
-import {
-  defineProgram,
-  type Context,
-  type PushContext,
-  type ScheduleContext,
-  type Setup,
-  type Sharing,
+import type {
+  Context,
+  PushContext,
+  ScheduleContext,
+  Setup,
+  PartitionWork,
 } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { assignPartitions, rangeItems } from '../parallel/phases.ts';
@@ -36,6 +39,7 @@ import {
   type Reduction,
 } from '../../../engine/collectives/operations.ts';
 import { sendInput, usesScatter, type Extent, type ScatteredInput } from './broadcast.ts';
+import { defineTypedProgram, type ArraySharing, type TypedPushContext } from './typed-program.ts';
 
 export type TaskCall = Range & { readonly task: string; readonly argument: unknown };
 /** Steps of a driver that end with a T. */
@@ -59,9 +63,11 @@ export function addSums<S extends Sums>(terms: readonly S[]): S {
 
 type NoBuffers = Record<never, never>;
 
+export type SolverSetup<Options> = Setup<Options> & { readonly data: Samples };
+
 type Definition<Options, Shape, Shared, Local, PerRow> = {
   readonly name: string;
-  shape(setup: Setup<Options> & { readonly data: Samples }): Shape;
+  shape(setup: SolverSetup<Options>): Shape;
   /** The driver's buffers. Their memory is not cleared. */
   buffers(shape: Shape): Shared;
   /** Those of `buffers` that do not change once a task has read them. They are sent only once. */
@@ -78,12 +84,10 @@ type Definition<Options, Shape, Shared, Local, PerRow> = {
   workBytes?(shape: Shape): number;
 };
 
-type Scope<Shape, Buffers> = {
+type Scope<Shape, Buffers> = ArraySharing & {
   readonly data: Samples;
   readonly shape: Shape;
   readonly buffers: Buffers;
-  /** Sends a view of a buffer: from a task to the driver, and from the driver to all hosts or to that of worker `to`. */
-  shareArray(array: TypedArray, to?: number): void;
 };
 
 type Inputs<Shape, Argument, Read extends string> = {
@@ -137,11 +141,12 @@ function createTermAllocator(
 }
 
 type WorkerScope<PerRow> = {
-  readonly reader: RowReader;
   /** The thread's scratch memory for kernels. */
   readonly work: Uint8Array;
   partition(index: number): Partition<PerRow>;
 };
+
+type WorkerState = { scope?: unknown };
 
 export class Solver<
   Options,
@@ -150,11 +155,15 @@ export class Solver<
   Local extends Layout = NoBuffers,
   PerRow extends Layout = NoBuffers,
 > {
-  /** These three exist only as types, as in `typeof solver.Driver`. */
+  /** These exist only as types, as in `typeof solver.Driver`. */
   declare readonly Driver: ScheduleContext<Options, StepState<TaskCall, unknown>> &
     Scope<Shape, Arrays<Shared & Local & PerRow>>;
   declare readonly Worker: Omit<PushContext<Options, unknown>, 'buffer'> &
     Scope<Shape, Arrays<Local & PerRow>> &
+    WorkerScope<PerRow> & { readonly reader: RowReader };
+  /** The worker of a program without a driver. It sees all buffers. */
+  declare readonly DirectWorker: Omit<PushContext<Options, unknown>, 'buffer'> &
+    Scope<Shape, Arrays<Shared & Local & PerRow>> &
     WorkerScope<PerRow>;
   declare readonly Partition: Partition<PerRow>;
 
@@ -172,48 +181,47 @@ export class Solver<
     this.#definition = definition;
   }
 
-  #plan({ options, data: dataset, workers, hosts, partitions, seed }: Setup<Options>) {
-    const [definition, data] = [this.#definition, dataset as Samples];
-    const shape = definition.shape({ options, data, workers, hosts, partitions, seed });
-    const perRow: Layout = definition.perRow?.(shape) ?? {};
-    const buffers = [
-      ...Object.entries({ ...definition.buffers(shape), ...definition.local?.(shape) } as Layout),
-      ...Object.entries(perRow).map(([name, { type, length }]) => {
-        return [name, { type, length: length * data.rows }] as const;
-      }),
-      ['directory', u8(rowIndexBytes(data))] as const,
-    ];
-    return { data, shape, perRow, buffers };
+  #computeShape({ options, data, workers, hosts, partitions, seed }: Setup<Options>): Shape {
+    const setup = { options, data: data as Samples, workers, hosts, partitions, seed };
+    return this.#definition.shape(setup);
   }
 
-  /** Adds the shape and the typed buffers to a thread's context, whose getters stay live. */
-  #extend<Ctx extends Context<Options> & Sharing>(ctx: Ctx): Ctx & Scope<Shape, never> {
-    const { shape, buffers } = this.#plan(ctx);
-    const views = buffers.map(([name, { type, length }]) => {
-      return [name, viewArray(ctx.arena, type, { at: ctx.buffer(name), length })] as const;
-    });
-    const shareArray = ({ byteOffset: at, byteLength }: TypedArray, to?: number) => {
-      if (ctx.hosts.length === 1 || byteLength === 0) return;
-      const [name, buffer] = views.find(
-        ([, x]) => x.byteOffset <= at && at < x.byteOffset + x.byteLength,
-      )!;
-      ctx.share(name, at - buffer.byteOffset, byteLength, to);
-    };
-    const scope = { shape, shareArray, buffers: Object.fromEntries(views) } as Scope<Shape, never>;
+  #layOut(setup: Setup<Options>) {
+    const [definition, shape] = [this.#definition, this.#computeShape(setup)];
+    const perRow = Object.entries<Layout[string]>(definition.perRow?.(shape) ?? {}).map(
+      ([name, { type, length }]) => [name, { type, length: length * (setup.data as Samples).rows }],
+    );
+    const whole = { ...definition.buffers(shape), ...definition.local?.(shape) };
+    return { ...whole, ...Object.fromEntries(perRow) } as Shared & Local & PerRow;
+  }
+
+  /** Adds the shape to a thread's context, whose getters stay live. */
+  #extend<Ctx extends Context<Options>>(ctx: Ctx) {
+    const scope = { data: ctx.data as Samples, shape: this.#computeShape(ctx) };
     return Object.assign(Object.create(ctx) as Ctx, scope);
   }
 
-  #extendWorker(ctx: PushContext<Options, unknown>) {
-    const { data, shape, perRow } = this.#plan(ctx);
+  /** `directory`: memory for the index of all rows. Without it, rows are indexed while they are scanned. */
+  #extendWorker(ctx: TypedPushContext<Options, unknown, Layout>, directory?: number) {
+    const scope = this.#extend(ctx);
+    const { data, shape } = scope;
     const grain = this.#definition.chunkRows?.(shape) ?? countChunkRows(data);
     const length = this.#definition.workBytes?.(shape) ?? unpackBytes(data, 0);
-    const worker = Object.assign(this.#extend(ctx), {
-      reader: createRowReader(ctx, data, { directory: ctx.buffer('directory'), grain }),
-      work: allocateArray(ctx, u8(length)),
-    });
+    const reader =
+      directory === undefined ? undefined : createRowReader(ctx, data, { directory, grain });
+    const worker = Object.assign(scope, { reader, work: allocateArray(ctx, u8(length)) });
+    let visitor: RowVisitor | undefined;
+    const visit: RowVisitor = (range, use) => {
+      if (reader === undefined) return (visitor ??= createRowVisitor(ctx, data, grain))(range, use);
+      visitRows(reader, range, (rows) => {
+        ctx.poll();
+        use(rows);
+      });
+    };
+    const source = { perRow: this.#definition.perRow?.(shape) ?? {}, visitRows: visit };
     const partitions: Partition<Layout>[] = [];
     const partition = (index: number) =>
-      (partitions[index] ??= createPartition(worker, perRow, index));
+      (partitions[index] ??= createPartition(worker, source, index));
     return Object.assign(worker, { partition });
   }
 
@@ -387,27 +395,25 @@ export class Solver<
     function* steps(ctx: Parameters<typeof drive>[0]): Steps<void> {
       yield* openRows(ctx);
       yield* drive(ctx);
-      for (const output of outputs) ctx.share(output, 0, ctx.buffers[output].byteLength);
+      for (const output of outputs) ctx.shareArray(ctx.buffers[output]);
     }
-    const program = defineProgram<
-      Options,
-      TaskCall,
-      { scope?: unknown },
-      StepState<TaskCall, unknown>
-    >({
+    const program = defineTypedProgram({
       name,
       canStopEarly: true,
       tables: () => [],
       deltaBytes: () => 0,
-      buffers: (setup) =>
-        this.#plan(setup).buffers.map(([buffer, { type, length }]) => {
-          return { name: buffer, bytes: length * arrayBytes(type)! };
-        }),
+      buffers: (setup: Setup<Options>) => ({
+        ...this.#layOut(setup),
+        directory: u8(rowIndexBytes(setup.data as Samples)),
+      }),
       pieces: ({ partitions }) => Object.fromEntries(pieces.map((piece) => [piece, partitions])),
-      start: () => ({}),
-      push: (ctx, call) =>
-        this.#tasks.get(call.task)!((ctx.state.scope ??= this.#extendWorker(ctx)) as never, call),
-      ...stepwise<Options, TaskCall, unknown>((ctx) => steps(this.#extend(ctx))),
+      start: (): WorkerState => ({}),
+      push: (ctx, call: TaskCall) => {
+        const { directory } = ctx.buffers as Arrays<Layout>;
+        ctx.state.scope ??= this.#extendWorker(ctx, directory!.byteOffset);
+        return this.#tasks.get(call.task)!(ctx.state.scope as never, call);
+      },
+      ...stepwise<Options, TaskCall, unknown>((ctx) => steps(this.#extend(ctx) as never)),
     });
     const termBytes = (setup: Setup<Options>) =>
       Math.max(
@@ -417,5 +423,37 @@ export class Solver<
         ),
       );
     return { ...program, termBytes };
+  }
+
+  /** What the programs without a driver have in common. */
+  #defineDirect<Work>(run: (ctx: this['DirectWorker'], work: Work) => void) {
+    return defineTypedProgram({
+      name: this.#definition.name,
+      tables: () => [],
+      buffers: (setup: Setup<Options>) => this.#layOut(setup),
+      start: (): WorkerState => ({}),
+      push: (ctx, work: Work) => run((ctx.state.scope ??= this.#extendWorker(ctx)) as never, work),
+    });
+  }
+
+  /**
+   * A program for `runLocal`: each step runs on every partition, in a clock of its own. Without a scheduler and an
+   * index of all rows, it suits predictions.
+   */
+  localProgram(
+    ...steps: readonly ((ctx: this['DirectWorker'], partition: Partition<PerRow>) => void)[]
+  ) {
+    const program = this.#defineDirect((ctx, { clock, partition }: PartitionWork) =>
+      steps[clock]!(ctx, ctx.partition(partition)),
+    );
+    return { ...program, clocks: () => steps.length, hostLockstep: () => steps.length > 1 };
+  }
+
+  /** A program of one clock, in which every worker of every host calls `run`. That may call collectives. */
+  workerProgram(run: (ctx: this['DirectWorker']) => void) {
+    const schedule = stepwise<Options, null, void>(function* ({ workers }) {
+      yield Array.from({ length: workers }, () => null);
+    });
+    return { ...this.#defineDirect<null>(run), ...schedule };
   }
 }

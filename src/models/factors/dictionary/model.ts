@@ -22,7 +22,7 @@ import {
   type OptionValues,
 } from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
-import { bufferAddress, countEntries, resolveLimits } from '../../core/train/run.ts';
+import { countEntries, resolveLimits } from '../../core/train/run.ts';
 import { checkConvergence } from '../factorize/convergence.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
 import { defineCoding, encodeRows, factorize, relativeError } from '../factorize/codes.ts';
@@ -134,7 +134,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
   return {
     run: runResult,
     facts,
-    tensors: { dictionary: bufferAddress(runResult, 'parts') },
+    tensors: { dictionary: runResult.buffers.parts.byteOffset },
     objective,
     passes,
     metrics: computeMetrics([objective, left, squares], data.weights?.total ?? data.rows),

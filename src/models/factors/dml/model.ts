@@ -17,14 +17,7 @@ import {
   number,
   text,
 } from '../../core/options/options.ts';
-import {
-  bufferAddress,
-  viewBufferF64,
-  convergenceFields,
-  resolveLimits,
-  run,
-  runLocal,
-} from '../../core/train/run.ts';
+import { convergenceFields, resolveLimits, run, runLocal } from '../../core/train/run.ts';
 import { allocateDenseRows } from '../../explain/sample.ts';
 import { columnScales, computeMeanAndStdDev } from '../../core/parallel/moments.ts';
 import { computeNearestAccuracy } from '../../neighbours/search.ts';
@@ -97,10 +90,8 @@ async function computePrincipalAxes(
     means,
     origin: 0,
   };
-  return bufferAddress(
-    await run(session, lanczosProgram, { data, partitions, options: pcaOptions }),
-    'vectors',
-  );
+  const { buffers } = await run(session, lanczosProgram, { data, partitions, options: pcaOptions });
+  return buffers.vectors.byteOffset;
 }
 
 /** Addresses of the column scales, the principal components, the initial L, and the preconditioner if there is one. */
@@ -308,8 +299,8 @@ export const dml = defineModel({
       return { model: 'dml', facts: { rank }, tensors: listTensors(matrix) };
     };
     let runResult = await fit(programOptions, limits.passes);
-    const [, steps = 0, improvement = 0] = viewBufferF64(session, runResult, 'results');
-    const fitted = toTrainedModel(bufferAddress(runResult, 'matrix'));
+    const [, steps = 0, improvement = 0] = runResult.buffers.results;
+    const fitted = toTrainedModel(runResult.buffers.matrix.byteOffset);
     const blend =
       data.classes.length > 0 && similar === undefined
         ? await findBestBlend(session, data, { axes, trained: fitted })
@@ -317,8 +308,8 @@ export const dml = defineModel({
     // A single pass evaluates the objective of the blend.
     if (blend !== undefined)
       runResult = await fit({ ...programOptions, initialMap: blend, isScaled: true }, 1);
-    const [objective = NaN] = viewBufferF64(session, runResult, 'results');
-    const tensors = { matrix: bufferAddress(runResult, 'matrix'), scales };
+    const [objective = NaN] = runResult.buffers.results;
+    const tensors = { matrix: runResult.buffers.matrix.byteOffset, scales };
     const trained = toTrainedModel(tensors.matrix);
     return {
       run: runResult,

@@ -2,10 +2,9 @@
 import { SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Model, Session, TrainedModel } from '../../core/model.ts';
-import { bufferAddress, viewBufferF64, run, type RunOptions } from '../../core/train/run.ts';
+import { run, type RunOptions } from '../../core/train/run.ts';
 import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { paddedWidth } from '../products.ts';
 import type { FactorizeOptions } from './layout.ts';
@@ -47,7 +46,7 @@ export async function factorize(session: Session, data: Samples, request: Factor
       ? request.options
       : await prepareWarmStart(session, data, request.options);
   const runResult = await run(session, factorizeRows, { ...request, options, data });
-  const results = viewBufferF64(session, runResult, 'results').slice(0, rank + 6);
+  const { results } = runResult.buffers;
   const [objective = NaN, passes = 0, improvement = 0, loss = NaN, squares = NaN] = results;
   checkObjective(session, data, objective);
   return {
@@ -88,7 +87,7 @@ type CodingSpec = {
   readonly count: string;
   readonly tensor: string;
   /** Computes the codes of rows. */
-  solve(session: Session, trained: TrainedModel, data: Samples): Promise<{ done: RunResult }>;
+  solve(session: Session, trained: TrainedModel, data: Samples): ReturnType<typeof encodeRows>;
 };
 
 /** The fields of a model's definition that deal with codes. */
@@ -102,10 +101,11 @@ export function defineCoding({ name, count, tensor, solve }: CodingSpec) {
     async predict(session, trained, data) {
       const codes = describeCodes(trained.facts);
       const { done: runResult } = await solve(session, trained, data);
-      const { kernels, arena } = session.host;
-      const [w, rowBytes] = [bufferAddress(runResult, 'w'), codes.columns * 4];
-      kernels.rows_repack(data.rows, rowBytes, paddedWidth(codes.columns) * 4, rowBytes, w, w);
-      const values = arena.f32.subarray(w / 4, w / 4 + data.rows * codes.columns);
+      const { w } = runResult.buffers;
+      const [at, rowBytes] = [w.byteOffset, codes.columns * 4];
+      const paddedBytes = paddedWidth(codes.columns) * 4;
+      session.host.kernels.rows_repack(data.rows, rowBytes, paddedBytes, rowBytes, at, at);
+      const values = w.subarray(0, data.rows * codes.columns);
       return { kind: 'codes', ...codes, values };
     },
     codes: {

@@ -1,33 +1,23 @@
 // Predicts this host's rows with a factorization machine.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { createRowReader, rowIndexBytes, visitRows } from '../../../engine/dataset/rows/blocks.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
+import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
-import {
-  defineProgram,
-  type Context,
-  type PartitionWork,
-} from '../../../engine/program/program.ts';
 import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
-import {
-  countLocalRows,
-  partitionRows,
-  storageCode,
-  unpackBytes,
-} from '../../core/parallel/rows.ts';
+import { unpackBytes } from '../../core/parallel/rows.ts';
 import type { Predictions } from '../../core/predict/predictions.ts';
-import { countEntries, runLocal, sumsBytes, viewBufferF64 } from '../../core/train/run.ts';
+import { countEntries, runLocal } from '../../core/train/run.ts';
 import {
   predictFromScores,
   readClassPredictions,
   scoringBuffers,
 } from '../../core/evaluate/scoring.ts';
-import { callKernel } from '../../core/solver/buffers.ts';
+import { callKernel, viewSums } from '../../core/solver/buffers.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { linkCode } from '../../core/predict/link-functions.ts';
 import { fetchRows } from './fetch-rows.ts';
 import { countOutputs, listCentredColumns, type FmFacts } from './stored.ts';
+import { defineState, Solver, type SolverSetup } from '../../core/solver/solver.ts';
 
 type Address =
   | 'table'
@@ -44,50 +34,31 @@ type Options = Pick<FmFacts, 'rank' | 'mean' | 'deviation'> &
 
 const chunkRows = 256;
 
-function start(ctx: Context<Options>) {
-  const data = ctx.data as Samples;
-  const { outputs, entriesMax } = ctx.options;
-  const operands = {
-    ...ctx.options,
-    storage: storageCode[data.storage],
-    d: data.columns,
-    scale: data.scale,
-    scores: ctx.array('f32', chunkRows * (outputs + 1)).byteOffset,
-    address: ctx.array('i32', entriesMax),
-    value: ctx.array('f32', entriesMax),
-    clipped: ctx.array('f32', entriesMax),
-    work: data.storage === 'csr' ? 0 : ctx.arena.allocate(unpackBytes(data, 0)),
-  };
-  const reader = createRowReader(ctx, data, {
-    directory: ctx.buffer('directory'),
-    grain: chunkRows,
-  });
-  return { operands, reader };
-}
-
-export const fmPredict = defineProgram<Options, PartitionWork, ReturnType<typeof start>>({
+const solver = new Solver({
   name: 'fm-predict',
-  tables: () => [],
-  clocks: () => 1,
-  buffers: ({ data, options, partitions }) => [
-    { name: 'directory', bytes: rowIndexBytes(data as Samples) },
-    ...scoringBuffers((data as Samples).rows, options.K, partitions),
-  ],
-  start,
-  push(ctx, { partition }) {
-    const { operands, reader } = ctx.state;
-    const { K, outputs: width, mean: base, scores } = operands;
-    const link = linkCode[K === 0 ? 'sum' : K === 2 ? 'logistic' : 'softmax'];
-    const sums = ctx.buffer('sums') + partition * sumsBytes;
-    const range = partitionRows((ctx.data as Samples).rows, ctx.partitions, partition);
-    reader.open(range);
-    visitRows(reader, range, ({ first, last, directory }) => {
-      ctx.poll();
-      const chunk = { row: first, count: last - first, directory };
-      callKernel(ctx, 'fm_scores', operands, chunk);
-      predictFromScores(ctx, chunk, { K, width, link, base, factors: 0, scores, sums });
-    });
-  },
+  shape: ({ data, options: { K }, partitions }: SolverSetup<Options>) => ({ data, K, partitions }),
+  buffers: ({ data, K, partitions }) => scoringBuffers(data.rows, K, partitions),
+  chunkRows: () => chunkRows,
+  workBytes: ({ data }) => (data.storage === 'csr' ? 0 : unpackBytes(data, 0)),
+});
+
+const getOperands = defineState(({ arena, options }: typeof solver.DirectWorker) => ({
+  ...options,
+  scores: allocateCleared(arena, chunkRows * (options.outputs + 1) * 4),
+  address: arena.allocate(options.entriesMax * 4),
+  value: arena.allocate(options.entriesMax * 4),
+  clipped: arena.allocate(options.entriesMax * 4),
+}));
+
+export const fmPredict = solver.localProgram((ctx, { index, scan }) => {
+  const operands = getOperands(ctx);
+  const { K, outputs: width, mean: base, scores } = operands;
+  const link = linkCode[K === 0 ? 'sum' : K === 2 ? 'logistic' : 'softmax'];
+  const sums = viewSums(ctx.buffers.sums, index).byteOffset;
+  scan((chunk) => {
+    callKernel(ctx, 'fm_scores', operands, chunk);
+    predictFromScores(ctx, chunk, { K, width, link, base, factors: 0, scores, sums });
+  });
 });
 
 function measureLongestRow({ i32 }: Arena, { storage, columns, blocks }: Samples): number {
@@ -128,10 +99,6 @@ export async function predictFm(
   };
   const stepNs = countEntries(data) * options.outputs * rank;
   const result = await runLocal(session, fmPredict, { data, options, stepNs });
-  const rows = countLocalRows(data);
-  if (classes.length > 0) return readClassPredictions(session, result, rows, classes);
-  return {
-    kind: 'numbers',
-    values: Float32Array.from(viewBufferF64(session, result, 'numbers').subarray(0, rows)),
-  };
+  if (classes.length > 0) return readClassPredictions(result, classes);
+  return { kind: 'numbers', values: Float32Array.from(result.buffers.numbers) };
 }

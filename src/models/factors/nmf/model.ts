@@ -25,13 +25,7 @@ import {
   type OptionValues,
 } from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
-import {
-  bufferAddress,
-  viewBufferF64,
-  countEntries,
-  resolveLimits,
-  run,
-} from '../../core/train/run.ts';
+import { countEntries, resolveLimits, run } from '../../core/train/run.ts';
 import { checkConvergence } from '../factorize/convergence.ts';
 import { lanczosBytes, lanczosProgram } from '../pca/lanczos/program.ts';
 import type { FactorizeOptions } from '../factorize/layout.ts';
@@ -119,8 +113,8 @@ async function initializeNndsvd(
       gaps: data.storage === 'f32',
     },
   });
-  const [, , ...values] = viewBufferF64(session, runResult, 'values').slice(0, components + 2);
-  const vectors = bufferAddress(runResult, 'vectors') / 4;
+  const [, , ...values] = runResult.buffers.values;
+  const { vectors } = runResult.buffers;
   const parts = arena.allocate(rank * d * 4);
   const { f32 } = arena;
   f32.fill(0, parts / 4, parts / 4 + rank * d);
@@ -131,7 +125,7 @@ async function initializeNndsvd(
     const part = f32.subarray(parts / 4 + t * d, parts / 4 + (t + 1) * d);
     let squares = 0;
     for (let j = 0; j < d && from < components; j++) {
-      const value = Math.max(0, sign * f32[vectors + from * d + j]!);
+      const value = Math.max(0, sign * vectors[from * d + j]!);
       part[j] = size * value;
       squares += value ** 2;
     }
@@ -191,7 +185,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
   });
   const { done: runResult, objective, passes, left, squares, weights } = result;
   const isDivergence = loss === 'kullback-leibler';
-  const parts = bufferAddress(runResult, 'parts');
+  const parts = runResult.buffers.parts.byteOffset;
   const shares = computePartShares(session.host.arena, { parts, weights, columns: data.columns });
   return {
     run: runResult,

@@ -4,7 +4,7 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
-import { bufferAddress, run, viewBufferF64 } from '../../core/train/run.ts';
+import { run } from '../../core/train/run.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import {
   computeCovarianceVectors,
@@ -39,10 +39,7 @@ async function runLanczos(
     partitions,
     options: programOptions,
   });
-  const [gap = NaN, count = 0, ...variances] = viewBufferF64(session, runResult, 'values').slice(
-    0,
-    components + 2,
-  );
+  const [gap = NaN, count = 0, ...variances] = runResult.buffers.values;
   return { done: runResult, gap, count, variances };
 }
 
@@ -100,7 +97,7 @@ async function runCovariance(session: Session, data: Samples, request: Direction
   };
   const stepNs = (data.rows * data.columns * (data.columns + 64)) / 64;
   const done = await run(session, covarianceProgram, { data, seed, partitions, options, stepNs });
-  const cells = viewBufferF64(session, done, 'values');
+  const cells = done.buffers.values;
   const [gap = NaN, found = 0] = cells;
   return { done, gap, count: 1, variances: Array.from(cells.subarray(2, 2 + found)) };
 }
@@ -120,7 +117,7 @@ export async function findDirections(session: Session, data: Samples, request: D
     const found = direct.variances.length;
     if (found > 0) {
       if (direct.gap <= tolerance || passes === 1) return direct;
-      const start = { initialVectors: bufferAddress(direct.done, 'vectors'), initialPasses: 1 };
+      const start = { initialVectors: direct.done.buffers.vectors.byteOffset, initialPasses: 1 };
       return runLanczos(session, data, { ...search, ...start, components: found });
     }
   }

@@ -20,7 +20,7 @@ import {
   type OptionValues,
 } from '../../core/options/options.ts';
 import { sumOverParts } from '../../../engine/dataset/rows/parts.ts';
-import { bufferAddress, convergenceFields, resolveLimits } from '../../core/train/run.ts';
+import { convergenceFields, resolveLimits } from '../../core/train/run.ts';
 import {
   columnScales,
   momentBytes,
@@ -165,7 +165,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
   const components = variances.length;
   const explained = biasFactor * variances.reduce((sum, x) => sum + x, 0);
   const shares = variances.map((variance) => (total > 0 ? (biasFactor * variance) / total : 0));
-  const vectors = session.host.arena.f32.subarray(bufferAddress(runResult, 'vectors') / 4);
+  const { vectors } = runResult.buffers;
   const corrected = variances.map((variance) => correction * variance);
   const isPrecise = total - explained > 1000 * varianceError * total;
   return {
@@ -178,7 +178,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
       ...(modelOptions.whiten && createWhitenFacts(corrected)),
     },
     tensors: {
-      components: bufferAddress(runResult, 'vectors'),
+      components: vectors.byteOffset,
       means: addresses.means,
       scales: addresses.scales,
     },

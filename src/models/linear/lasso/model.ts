@@ -12,8 +12,7 @@ import { defaultPartitionCount, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { number, type PathPoint, type OptionValues } from '../../core/options/options.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, countEntries, viewBufferF64, run } from '../../core/train/run.ts';
+import { countEntries, run } from '../../core/train/run.ts';
 import { chooseColumnPartitions } from '../shared/columns.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import {
@@ -123,8 +122,7 @@ function usesNewton(data: Samples, options: LassoOptions, hosts: number): boolea
 }
 
 /** Reads the solver's results for every λ. */
-function readPath(session: Session, runResult: RunResult, options: LassoOptions) {
-  const results = viewBufferF64(session, runResult, 'results');
+function readPath(results: Float64Array, options: LassoOptions) {
   const readCell = (index: number) => results[index]!;
   const values = Array.from({ length: readCell(result.count) }, (_, index) => {
     const readField = (cell: number) => results[resultCells + index * lambdaCells + cell]!;
@@ -163,12 +161,11 @@ const maxScaleRatio = 100;
 /** Warns that columns may have been left out only because of their units. */
 function warnAboutUnits(
   session: Session,
-  runResult: RunResult,
+  inverse: Float64Array,
   { data, options, nonzeros }: Request & { readonly nonzeros: number },
 ): void {
   const isTable = data.storage === 'f32' || data.columnNames.length > 0;
   if (options.standardize || !isTable || session.world.rank > 0) return;
-  const inverse = viewBufferF64(session, runResult, 'scales').subarray(0, data.columns);
   const varying = inverse.filter((x) => x > 0).sort();
   const [minInverse = 0] = varying;
   if ((varying.at(-1) ?? 0) <= maxScaleRatio * minInverse) return;
@@ -197,14 +194,14 @@ async function solveJointly(
     options,
     partitions,
   });
-  const { values, readCell } = readPath(session, runResult, options);
+  const { values, readCell } = readPath(runResult.buffers.results, options);
   const chosen = values[readCell(result.chosen)] ?? values[0]!;
   if (readCell(result.columns) === 0) {
     session.warn('all features are constant: all coefficients are 0');
   }
   const { nonzeros } = chosen;
   if (nonzeros < readCell(result.columns))
-    warnAboutUnits(session, runResult, { ...request, nonzeros });
+    warnAboutUnits(session, runResult.buffers.scales, { ...request, nonzeros });
   const maxGap = options.tolerance * readCell(result.scale);
   // Without --cv the user has not asked for a path, so the warning would not help.
   if (request.options.cv > 0) warnIfBestIsLast(session, values, options);
@@ -217,7 +214,7 @@ async function solveJointly(
     intercept: readCell(result.intercept),
     metrics: {},
     passes: readCell(result.passes),
-    at: bufferAddress(runResult, 'out'),
+    at: runResult.buffers.out.byteOffset,
     gapScale: readCell(result.scale),
     converged:
       !hasUnconvergedFold &&

@@ -13,7 +13,7 @@ import {
   type OptionValues,
 } from '../../core/options/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, viewBufferF64, run } from '../../core/train/run.ts';
+import { run } from '../../core/train/run.ts';
 import { auditMetrics, type Session, type TrainRequest } from '../../core/model.ts';
 import {
   path,
@@ -160,22 +160,20 @@ export async function solveIndependent(
     partitions: request.partitions ?? Math.min(preferred, data.rows),
     options: toSolverOptions(request, problem, passes),
   });
-  const summary = results.read(session, runResult);
+  const summary = results.read(runResult);
   const { updates, phases, certificates, diverged } = summary;
   if (diverged === 1) {
     const remedy = 'use --damping, a smaller --dependency-threshold or a smaller --phase-size';
     session.warn(`updates diverged; keeping the best model so far: ${remedy}`);
   }
-  const values = Array.from({ length: summary.values }, (_, row) =>
-    path.read(session, runResult, row),
-  );
+  const values = Array.from({ length: summary.values }, (_, row) => path.read(runResult, row));
   const isSolved = ({ gap, objective }: PathPoint) =>
     gap <= problem.tolerance * (problem.relativeTo === 'start' ? summary.start : objective);
   return {
     run: runResult,
     found: summary,
-    coefficients: bufferAddress(runResult, 'coefficients'),
-    intercept: viewBufferF64(session, runResult, 'out')[data.columns]!,
+    coefficients: runResult.buffers.coefficients.byteOffset,
+    intercept: runResult.buffers.out[data.columns]!,
     metrics: {
       updates,
       phases,

@@ -2,11 +2,10 @@
 // rows, in a separate run.
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import type { ClassPredictions } from '../../core/predict/predictions.ts';
-import { bufferAddress, runLocal, viewBufferF64 } from '../../core/train/run.ts';
+import { runLocal } from '../../core/train/run.ts';
 import { mlrEvaluate, type MlrEvaluateOptions } from '../mlr/evaluate.ts';
 import { mlrShape } from '../mlr/shape.ts';
 
@@ -57,13 +56,9 @@ export const loadSoftmax = (session: Session, trained: TrainedModel): Softmax =>
   layOutWeights(session, locateWeights(trained), trained.facts as ClassifierMetadata);
 
 /** Evaluates this host's rows, in a single-host run. */
-async function evaluateLocal(
-  session: Session,
-  data: Samples,
-  options: MlrEvaluateOptions,
-): Promise<{ readonly run: RunResult; readonly sums: Totals }> {
+async function evaluateLocal(session: Session, data: Samples, options: MlrEvaluateOptions) {
   const run = await runLocal(session, mlrEvaluate, { data, options });
-  const [loss = 0, known = 0, wrong = 0] = viewBufferF64(session, run, 'sums');
+  const [loss = 0, known = 0, wrong = 0] = run.buffers.sums;
   return { run, sums: { loss, known, wrong } };
 }
 
@@ -98,18 +93,11 @@ export async function predictSoftmax(
 ): Promise<ClassPredictions> {
   const { run } = await evaluateLocal(session, data, softmax);
   const { classes, probabilities } = softmax;
-  const { i32, f32 } = session.host.arena;
-  const view = <T extends Int32Array | Float32Array>(cells: T, name: string, count: number) => {
-    const at = bufferAddress(run, name) / 4;
-    return cells.subarray(at, at + count) as T;
-  };
   return {
     kind: 'classes',
     classes,
-    best: view(i32, 'classes', data.rows),
-    ...(probabilities && {
-      probabilities: view(f32, 'probabilities', data.rows * classes.length),
-    }),
+    best: run.buffers.classes,
+    ...(probabilities && { probabilities: run.buffers.probabilities }),
   };
 }
 

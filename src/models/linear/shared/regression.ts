@@ -7,9 +7,8 @@ import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import type { Metrics } from '../../core/options/options.ts';
 import type { NumberPredictions } from '../../core/predict/predictions.ts';
-import { viewBufferF64, runLocal } from '../../core/train/run.ts';
+import { runLocal } from '../../core/train/run.ts';
 import { readExposures } from '../../core/prepare/row-columns.ts';
-import { countLocalRows } from '../../core/parallel/rows.ts';
 import { computeIntervalBounds, scoreToPrediction, type LinearInterval } from '../one-row.ts';
 import type { Explainer } from '../../explain/explanation.ts';
 import { linearAxes } from '../axes.ts';
@@ -20,8 +19,8 @@ import { linearScore, type LinearScoreOptions } from './score.ts';
 
 async function scoreLocal(session: Session, options: LinearScoreOptions, data: Samples) {
   const runResult = await runLocal(session, linearScore, { data, options });
-  const [errors = 0, labels = 0, squares = 0] = viewBufferF64(session, runResult, 'sums');
-  return { sums: { errors, labels, squares }, scores: viewBufferF64(session, runResult, 'scores') };
+  const [errors = 0, labels = 0, squares = 0] = runResult.buffers.sums;
+  return { sums: { errors, labels, squares }, scores: runResult.buffers.scores };
 }
 
 const locateCoefficients = ({ facts, tensors }: TrainedModel): LinearScoreOptions => ({
@@ -54,13 +53,12 @@ export async function predictRegression(
 ): Promise<NumberPredictions> {
   const facts = trained.facts as ScoringMetadata;
   const { scores } = await scoreLocal(session, locateCoefficients(trained), data);
-  const localScores = scores.subarray(0, countLocalRows(data));
   const { loss, exposure = data.exposureColumn } = facts;
   if (loss === undefined)
-    return { kind: 'numbers', values: localScores, ...computeIntervals(facts, localScores) };
+    return { kind: 'numbers', values: scores, ...computeIntervals(facts, scores) };
   const exposures =
     exposure === undefined ? undefined : readExposures(session.host.arena, data, exposure);
-  const values = localScores.map((score, row) => scoreToPrediction(facts, score, exposures?.[row]));
+  const values = scores.map((score, row) => scoreToPrediction(facts, score, exposures?.[row]));
   return {
     kind: 'numbers',
     values,

@@ -1,29 +1,25 @@
 // Results of a run, as rows of named numbers in a buffer. The schedule writes them; the model reads them after the run.
-import type { Arena } from '../../../engine/memory/arena.ts';
-import type { ScheduleContext } from '../../../engine/program/program.ts';
+import { f64, viewRecord } from '../../core/solver/buffers.ts';
+import type { ArraySharing } from '../../core/solver/typed-program.ts';
 
-type Host = { readonly arena: Pick<Arena, 'f64'> };
-type Run = { readonly plan: { readonly buffers: Readonly<Record<string, number>> } };
-type Schedule = Pick<ScheduleContext<unknown, unknown>, 'arena' | 'buffer' | 'share'>;
-
-export function defineResultTable<Name extends string>(buffer: string, names: readonly Name[]) {
-  const rowBytes = names.length * 8;
+export function defineResultTable<Buffer extends string, Name extends string>(
+  buffer: Buffer,
+  names: readonly Name[],
+) {
+  type Holder = { readonly buffers: Readonly<Record<Buffer, Float64Array>> };
+  const viewRow = ({ buffers }: Holder, row: number) =>
+    viewRecord<Float64Array>(buffers[buffer], row, names.length);
   return {
-    rowBytes,
+    layout: (rows = 1) => f64(rows * names.length),
     /** Writes a row, for all hosts. */
-    write(ctx: Schedule, values: Readonly<Record<Name, number>>, row = 0): void {
-      const cells = names.map((name) => values[name]);
-      ctx.arena.f64.set(cells, (ctx.buffer(buffer) + row * rowBytes) / 8);
-      ctx.share(buffer, row * rowBytes, rowBytes);
+    write(ctx: Holder & ArraySharing, values: Readonly<Record<Name, number>>, row = 0): void {
+      const cells = viewRow(ctx, row);
+      cells.set(names.map((name) => values[name]));
+      ctx.shareArray(cells);
     },
-    read(
-      { host }: { readonly host: Host },
-      { plan }: Run,
-      row = 0,
-    ): Readonly<Record<Name, number>> {
-      const first = (plan.buffers[buffer]! + row * rowBytes) / 8;
-      const cells = names.map((name, i) => [name, host.arena.f64[first + i]!]);
-      return Object.fromEntries(cells) as Record<Name, number>;
+    read(run: Holder, row = 0): Readonly<Record<Name, number>> {
+      const cells = viewRow(run, row);
+      return Object.fromEntries(names.map((name, i) => [name, cells[i]])) as Record<Name, number>;
     },
   };
 }

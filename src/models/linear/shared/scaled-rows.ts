@@ -6,15 +6,12 @@
 //                      2 bits a value (assembly/linear/standardize.ts). A block that they cannot restore is copied.
 import type { SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
-import {
-  defineProgram,
-  type Context,
-  type PartitionWork,
-} from '../../../engine/program/program.ts';
+import type { Context, Setup } from '../../../engine/program/program.ts';
 import { call } from '../../core/parallel/call.ts';
 import type { Session } from '../../core/model.ts';
 import { countEntries, runLocal } from '../../core/train/run.ts';
 import { storageCode } from '../../core/parallel/rows.ts';
+import { Solver } from '../../core/solver/solver.ts';
 
 /** Values per kernel call: about a millisecond of work. */
 const chunkValues = 1 << 19;
@@ -126,17 +123,18 @@ const borrowBlock: BlockOperation = (ctx, data, task, b) => {
 
 const operations = { copy: copyBlock, borrow: borrowBlock, restore: restoreBlock };
 
-export const standardizeColumns = defineProgram<Task, PartitionWork, null>({
+const solver = new Solver({
   name: 'standardize-columns',
-  tables: () => [],
-  clocks: () => 1,
-  start: () => null,
-  push(ctx, { partition }) {
-    const [data, task] = [ctx.data as Samples, ctx.options];
-    for (let b = partition; b < data.blocks.length; b += ctx.partitions) {
-      if (task.addresses[b] !== 0) operations[task.kind](ctx, data, task, b);
-    }
-  },
+  shape: ({ options }: Setup<Task>) => options,
+  buffers: () => ({}),
+  workBytes: () => 0,
+});
+
+export const standardizeColumns = solver.localProgram((ctx, { index }) => {
+  const { data, shape: task } = ctx;
+  for (let b = index; b < data.blocks.length; b += ctx.partitions) {
+    if (task.addresses[b] !== 0) operations[task.kind](ctx, data, task, b);
+  }
 });
 
 const asFloatSamples = (data: Samples): Samples =>

@@ -209,7 +209,7 @@ export const dualProgram = solver.program(['results'], function* (ctx) {
       home: (partition) => findPartitionWorker(hosts, partitions, partition),
     },
   });
-  if (partitions === 1) ctx.share('solution', 0, buffers.solution.byteLength);
+  if (partitions === 1) ctx.shareArray(buffers.solution);
   const { objective, gap, pass } = summarize(ctx, problems);
   const solved = problems.map(({ status }) => Number(status === 'solved'));
   const bounds = problems.map(({ dual }, k) =>

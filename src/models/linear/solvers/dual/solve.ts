@@ -5,7 +5,7 @@ import { withShuffledRows } from '../../../../data/shuffle/samples.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { leasedBytes } from '../../../../engine/dataset/rows/file-blocks.ts';
 import type { Session } from '../../../core/model.ts';
-import { bufferAddress, countEntries, run, viewBufferF64 } from '../../../core/train/run.ts';
+import { countEntries, run } from '../../../core/train/run.ts';
 import {
   countTreeVectors,
   estimateBufferBytes,
@@ -117,11 +117,11 @@ export async function solveDual(
   const result = await (order === 'shuffled'
     ? withShuffledRows({ arena, world, data, seed }, train)
     : train(data));
-  const results = viewBufferF64(session, result, 'results').subarray(0, 4 + 2 * problems);
+  const { results, solution } = result.buffers;
   const [objective = 0, gap = 0, passes = 0, wrong = 0, ...rest] = results;
   const [bounds, solved] = [rest.slice(0, problems), rest.slice(problems).map(Boolean)];
   arena.release(mark);
-  const [from, bytes] = [bufferAddress(result, 'solution'), (data.columns + 1) * outputs * 4];
+  const [from, bytes] = [solution.byteOffset, (data.columns + 1) * outputs * 4];
   const at = arena.allocate(bytes);
   arena.u8.copyWithin(at, from, from + bytes);
   return {

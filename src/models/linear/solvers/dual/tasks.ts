@@ -104,9 +104,7 @@ export const sumRows = defineProblemTask(
     ),
 );
 
-const sendWeights = solver.task('send', {}, (ctx) =>
-  ctx.share('weights', 0, ctx.buffers.weights.byteLength),
-);
+const sendWeights = solver.task('send', {}, (ctx) => ctx.shareArray(ctx.buffers.weights));
 
 /** Brings the weights to the driver's host. Only a single replica on another host has to send them. */
 export function* gatherWeights(ctx: Driver): Steps<void> {

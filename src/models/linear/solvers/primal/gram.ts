@@ -202,13 +202,14 @@ const gatherActiveRows = solver.task(
   (ctx, rows, counts: readonly number[]) => {
     const { activeRows, centre: means } = ctx.buffers;
     const [stride, { U, kept: directory }] = [align(ctx.shape.columns, 4), getMemory(ctx)];
-    const first = sumBy(counts.slice(0, rows.index)) * stride * 4;
-    let out = activeRows.byteOffset + first;
+    const first = sumBy(counts.slice(0, rows.index)) * stride;
+    const own = activeRows.subarray(first, first + counts[rows.index]! * stride);
+    let out = own.byteOffset;
     scanSample(ctx, rows, allRows, (chunk, count) => {
       callKernel(ctx, 'rows_centre', { count, directory, U, means, stride, out }, chunk);
       out += count * stride * 4;
     });
-    ctx.share('activeRows', first, counts[rows.index]! * stride * 4);
+    ctx.shareArray(own);
   },
 );
 

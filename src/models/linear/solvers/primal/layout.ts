@@ -153,8 +153,8 @@ function listBuffers(shape: Shape) {
     floors: f64(order),
     column: f64(order + 4),
     subproblem: u8(hasL1 ? blockBytes(order) + order * (4 * order + 48) : 0),
-    results: u8(results.rowBytes),
-    solutions: u8(shape.solutions * solutionRecords.rowBytes),
+    results: results.layout(),
+    solutions: solutionRecords.layout(shape.solutions),
   };
 }
 

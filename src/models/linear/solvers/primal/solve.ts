@@ -6,7 +6,7 @@ import { defaultPartitionCount } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Session } from '../../../core/model.ts';
 import { countSumPartitions } from '../../../core/parallel/single-host.ts';
-import { bufferAddress, countEntries, run } from '../../../core/train/run.ts';
+import { countEntries, run } from '../../../core/train/run.ts';
 import {
   countTreeVectors,
   estimateBufferBytes,
@@ -141,13 +141,13 @@ export async function solvePrimal(
     partitions,
     stepNs,
   });
-  const { passes, wrong, solved, exhausted } = results.read(session, result);
-  const values = upTo(solved).map((row) => solutionRecords.read(session, result, row));
+  const { passes, wrong, solved, exhausted } = results.read(result);
+  const values = upTo(solved).map((row) => solutionRecords.read(result, row));
   // Only the weights outlive the run.
   arena.release(mark);
   const bytes = (data.columns + 1) * outputs * 4;
   const at = arena.allocate(bytes);
-  arena.copy(at, bufferAddress(result, 'model'), bytes);
+  arena.copy(at, result.buffers.model.byteOffset, bytes);
   const sum = (name: 'objective' | 'gap') => sumBy(values.slice(-problems), (value) => value[name]);
   const total = { objective: sum('objective'), gap: sum('gap') };
   const converged =

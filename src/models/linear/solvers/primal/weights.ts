@@ -179,6 +179,6 @@ export function* storeWeights(run: Run): Steps<void> {
 
 /** Sends the part of `model` that only the driver has written. */
 export function shareModel(ctx: Driver): void {
-  const bytes = (vectors.view(ctx).columns + 1) * ctx.shape.outputs * 4;
-  ctx.share('model', ctx.buffers.model.byteLength - bytes, bytes);
+  const cells = (vectors.view(ctx).columns + 1) * ctx.shape.outputs;
+  ctx.shareArray(ctx.buffers.model.subarray(-cells));
 }

@@ -6,7 +6,7 @@ import { defineResultTable } from '../../shared/results.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Setup } from '../../../../engine/program/program.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
-import { f32, f64, i32, u8, viewRecord } from '../../../core/solver/buffers.ts';
+import { f32, f64, i32, viewRecord } from '../../../core/solver/buffers.ts';
 import { Solver } from '../../../core/solver/solver.ts';
 
 export type Loss = 'square' | 'logistic';
@@ -81,7 +81,7 @@ export const isWeighted = ({ loss, classWeights }: PhasesOptions) =>
   loss === 'logistic' &&
   (classWeights === 'balanced' || classWeights.some((weight) => weight !== 1));
 
-export function getPhasesShape({ data, options, partitions }: Setup<PhasesOptions>) {
+function getPhasesShape({ data, options, partitions }: Setup<PhasesOptions>) {
   const { rows, columns: variables } = data as Samples;
   const { pipeline, schedule } = options;
   const size = Math.min(schedule.phaseSize, variables);
@@ -113,9 +113,9 @@ export const phaseSolver = new Solver({
     // The result: one coefficient per column, then the intercept.
     out: f64(variables + 1),
     coefficients: f32(variables + 4),
-    results: u8(results.rowBytes),
-    trace: u8(maxTraceRows * trace.rowBytes),
-    path: u8(lambdas * path.rowBytes),
+    results: results.layout(),
+    trace: trace.layout(maxTraceRows),
+    path: path.layout(lambdas),
   }),
   constants: ['means', 'classWeights'],
   local: ({ variables, partitions, size, slots, candidates }) => ({

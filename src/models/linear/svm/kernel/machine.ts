@@ -13,7 +13,7 @@ import { tensorAddress } from '../../../core/warm-start/warm-start-checks.ts';
 import type { FitResult } from '../../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../../core/model.ts';
 import type { OptionValues } from '../../../core/options/options.ts';
-import { bufferAddress, runLocal } from '../../../core/train/run.ts';
+import { runLocal } from '../../../core/train/run.ts';
 import { countEffectiveRows, weightOf } from '../../../core/prepare/sample-weights.ts';
 import { computeMeanAndStdDev, computeScales } from '../../../core/parallel/moments.ts';
 import { appendPointsProgram, type Scaling } from '../../../core/parallel/points.ts';
@@ -24,6 +24,7 @@ import type { svmOptions } from '../options.ts';
 import { rbfRows, rbfStride, whitenPoints, type Points } from './program.ts';
 import { call } from '../../../core/parallel/call.ts';
 import { createInnerSplits } from '../../../core/holdout/inner-splits.ts';
+import { toAddresses } from '../../../core/solver/buffers.ts';
 
 type Values = OptionValues<typeof svmOptions>;
 export type SvmRequest = TrainRequest<Samples, Values>;
@@ -94,20 +95,15 @@ async function drawLandmarks(
     data: rows,
     options: { ...scaling, before: 0 },
   });
-  return { ...scaling, points: bufferAddress(run, 'points'), count };
+  return { ...scaling, points: run.buffers.points.byteOffset, count };
 }
 
 type WhitenedPoints = Points & Readonly<Record<'norms' | 'panels' | 'turned' | 'inverse', number>>;
 
 async function whiten(session: Session, data: Samples, points: Points): Promise<WhitenedPoints> {
   const run = await runLocal(session, whitenPoints, { data, options: points });
-  const address = (name: string) => bufferAddress(run, name);
-  const addresses = {
-    norms: address('norms'),
-    panels: address('panels'),
-    inverse: address('turned'),
-  };
-  return { ...points, ...addresses, turned: address('turnedPanels') };
+  const { norms, panels, turned, turnedPanels } = toAddresses(run.buffers);
+  return { ...points, norms, panels, inverse: turned, turned: turnedPanels };
 }
 
 /** Converts the rows to samples of RBF similarities, with one column per landmark. */
@@ -118,7 +114,7 @@ async function computeRbfFeatures(
 ): Promise<Samples> {
   const run = await runLocal(session, rbfRows, { data, options: points });
   const stride = rbfStride(points.count);
-  let at = bufferAddress(run, 'features');
+  let at = run.buffers.features.byteOffset;
   const blocks = data.blocks.map((block) => {
     const x = at;
     at += block.rows * stride * 4;

@@ -5,12 +5,11 @@
 import { SystemError } from '../../../../base/errors.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { createRowVisitor, type RowVisitor } from '../../../../engine/dataset/rows/blocks.ts';
 import { GEMM_WORK_BYTES, panelBytes } from '../../../../engine/memory/bindings/linalg/gemm.ts';
-import { defineProgram, type PartitionWork } from '../../../../engine/program/program.ts';
-import { unpackBytes } from '../../../core/parallel/rows.ts';
-import { chunkRows, scaleRows, visitChunks, type Scaling } from '../../../core/parallel/points.ts';
-import { call } from '../../../core/parallel/call.ts';
+import type { Context } from '../../../../engine/program/program.ts';
+import { chunkRows, scaleRows, type Scaling } from '../../../core/parallel/points.ts';
+import { callKernel, f32, f64, toAddresses, u8 } from '../../../core/solver/buffers.ts';
+import { defineState, Solver, type SolverSetup } from '../../../core/solver/solver.ts';
 
 /** Points, `count` × columns f32, scaled like the rows that are compared with them. */
 export type Points = Scaling & {
@@ -25,70 +24,55 @@ export const rbfStride = (count: number): number => align(count, 4);
 /** Added to the diagonal of K: nearly equal points would make L⁻¹ huge. */
 const jitter = 1e-4;
 
-export const whitenPoints = defineProgram<Points, PartitionWork, null>({
+type Similarities = Readonly<Record<'count' | 'rows' | 'norms' | 'panels' | 'z' | 'work', number>>;
+
+/** Writes the RBF similarities of `count` scaled rows to `z`. */
+function computeSimilarities(
+  ctx: Pick<Context<Points>, 'kernels' | 'options'> & { readonly data: Samples },
+  operands: Similarities,
+): void {
+  const { points: landmarks, count: m, gamma } = ctx.options;
+  const [{ count, rows, z }, d, rowBytes] = [operands, ctx.data.columns, rbfStride(m) * 4];
+  const product = { m: count, n: m, k: d, aBytes: d * 4, A: rows, cBytes: rowBytes, C: z };
+  callKernel(ctx, 'gemm', { transposed: 0, add: 0, ...product }, operands);
+  callKernel(ctx, 'rows_likeness', { d, m, gamma, landmarks, rowBytes }, operands);
+}
+
+const whitener = new Solver({
   name: 'turn-points',
-  tables: () => [],
-  clocks: () => 1,
-  buffers({ data, options: { count } }) {
-    const d = (data as Samples).columns;
-    const rowBytes = rbfStride(count) * 4;
-    return [
-      { name: 'norms', bytes: rowBytes },
-      { name: 'panels', bytes: panelBytes(d, count) },
-      { name: 'kernelValues', bytes: count * rowBytes },
-      { name: 'square', bytes: count * count * 8 },
-      { name: 'turned', bytes: count * rowBytes },
-      { name: 'turnedPanels', bytes: panelBytes(count, count) },
-      { name: 'work', bytes: Math.max(GEMM_WORK_BYTES, count * 8) },
-    ];
-  },
-  start: () => null,
-  push(ctx, { partition }) {
-    if (partition > 0) return;
-    const { kernels, arena, options } = ctx;
-    const { points, count, gamma } = options;
-    const d = (ctx.data as Samples).columns;
-    const rowBytes = rbfStride(count) * 4;
-    const at = (name: string) => ctx.buffer(name);
-    kernels.rows_squares(count, d, points, at('norms'));
-    kernels.gemm_pack(1, d, count, d * 4, points, at('panels'));
-    call(ctx, 'gemm', {
-      transposed: 0,
-      add: 0,
-      m: count,
-      n: count,
-      k: d,
-      aBytes: d * 4,
-      A: points,
-      panels: at('panels'),
-      cBytes: rowBytes,
-      C: at('kernelValues'),
-      work: at('work'),
-    });
-    call(ctx, 'rows_likeness', {
-      count,
-      d,
-      m: count,
-      gamma,
-      rows: points,
-      landmarks: points,
-      norms: at('norms'),
-      rowBytes,
-      z: at('kernelValues'),
-    });
-    for (let i = 0; i < count; i++) {
-      const row = at('square') + i * count * 8;
-      kernels.f32_widen(count, at('kernelValues') + i * rowBytes, row);
-      arena.f64[row / 8 + i]! += jitter;
-    }
-    ctx.poll();
-    if (kernels.cholesky(count, at('square')) !== 0) {
-      throw new SystemError('ERR_NOT_FINITE', 'the feature values are too large: scale them');
-    }
-    ctx.poll();
-    kernels.triangle_inverse(count, at('square'), rowBytes, at('turned'), at('work'));
-    kernels.gemm_pack(1, count, count, rowBytes, at('turned'), at('turnedPanels'));
-  },
+  shape: ({ data, options: { count } }: SolverSetup<Points>) => ({ d: data.columns, count }),
+  buffers: ({ d, count }) => ({
+    norms: f32(rbfStride(count)),
+    panels: u8(panelBytes(d, count)),
+    kernelValues: f32(count * rbfStride(count)),
+    square: f64(count * count),
+    turned: f32(count * rbfStride(count)),
+    turnedPanels: u8(panelBytes(count, count)),
+    work: u8(Math.max(GEMM_WORK_BYTES, count * 8)),
+  }),
+  workBytes: () => 0,
+});
+
+export const whitenPoints = whitener.localProgram((ctx, { index }) => {
+  if (index > 0) return;
+  const { kernels, buffers } = ctx;
+  const [{ points }, { d, count }] = [ctx.options, ctx.shape];
+  const rowBytes = rbfStride(count) * 4;
+  const { norms, panels, kernelValues, square, turned, turnedPanels, work } = toAddresses(buffers);
+  kernels.rows_squares(count, d, points, norms);
+  kernels.gemm_pack(1, d, count, d * 4, points, panels);
+  computeSimilarities(ctx, { count, rows: points, norms, panels, z: kernelValues, work });
+  for (let i = 0; i < count; i++) {
+    kernels.f32_widen(count, kernelValues + i * rowBytes, square + i * count * 8);
+    buffers.square[i * count + i]! += jitter;
+  }
+  ctx.poll();
+  if (kernels.cholesky(count, square) !== 0) {
+    throw new SystemError('ERR_NOT_FINITE', 'the feature values are too large: scale them');
+  }
+  ctx.poll();
+  kernels.triangle_inverse(count, square, rowBytes, turned, work);
+  kernels.gemm_pack(1, count, count, rowBytes, turned, turnedPanels);
 });
 
 type RowsOptions = Points & {
@@ -98,69 +82,35 @@ type RowsOptions = Points & {
   /** Address of the packed panels of L⁻¹; 0 to return the RBF similarities without whitening. */
   readonly turned: number;
 };
-type WorkBuffers = Readonly<Record<'work' | 'rows' | 'near' | 'product', number>> & {
-  readonly visit: RowVisitor;
-};
 
-export const rbfRows = defineProgram<RowsOptions, PartitionWork, WorkBuffers>({
+const mapper = new Solver({
   name: 'likeness-rows',
-  tables: () => [],
-  clocks: () => 1,
-  buffers: ({ data, options: { count } }) => [
-    { name: 'features', bytes: (data as Samples).rows * rbfStride(count) * 4 + 16 },
-  ],
-  start(ctx) {
-    const { arena, options } = ctx;
-    const data = ctx.data as Samples;
-    return {
-      visit: createRowVisitor(ctx, data, chunkRows),
-      work: arena.allocate(unpackBytes(data, 0)),
-      rows: arena.allocate((chunkRows + 1) * data.columns * 4 + 64),
-      near: arena.allocate(chunkRows * rbfStride(options.count) * 4 + 64),
-      product: arena.allocate(GEMM_WORK_BYTES),
-    };
-  },
-  push(ctx, { partition }) {
-    const { arena, options, state } = ctx;
-    const { count: m, points: landmarks, gamma, norms, panels, turned } = options;
-    const d = (ctx.data as Samples).columns;
-    const rowBytes = rbfStride(m) * 4;
-    const { rows, near, product } = state;
-    visitChunks(ctx, partition, ({ first, count, directory }) => {
-      scaleRows(ctx, { count, directory, to: rows });
-      call(ctx, 'gemm', {
-        transposed: 0,
-        add: 0,
-        m: count,
-        n: m,
-        k: d,
-        aBytes: d * 4,
-        A: rows,
-        panels,
-        cBytes: rowBytes,
-        C: near,
-        work: product,
-      });
-      call(ctx, 'rows_likeness', { count, d, m, gamma, rows, landmarks, norms, rowBytes, z: near });
-      const to = ctx.buffer('features') + first * rowBytes;
-      if (turned === 0) {
-        arena.copy(to, near, count * rowBytes);
-        return;
-      }
-      arena.wipe(to, count * rowBytes);
-      call(ctx, 'gemm', {
-        transposed: 0,
-        add: 0,
-        m: count,
-        n: m,
-        k: m,
-        aBytes: rowBytes,
-        A: near,
-        panels: turned,
-        cBytes: rowBytes,
-        C: to,
-        work: product,
-      });
-    });
-  },
+  shape: ({ data, options }: SolverSetup<RowsOptions>) => ({
+    rows: data.rows,
+    stride: rbfStride(options.count),
+  }),
+  buffers: ({ rows, stride }) => ({ features: f32(rows * stride + 4) }),
+  chunkRows: () => chunkRows,
+});
+
+const getWorkspace = defineState(({ arena, data, shape }: typeof mapper.DirectWorker) => ({
+  rows: arena.allocate((chunkRows + 1) * data.columns * 4 + 64),
+  z: arena.allocate(chunkRows * shape.stride * 4 + 64),
+  work: arena.allocate(GEMM_WORK_BYTES),
+}));
+
+export const rbfRows = mapper.localProgram((ctx, { scan }) => {
+  const { count: m, norms, panels, turned } = ctx.options;
+  const rowBytes = ctx.shape.stride * 4;
+  const { rows, z, work } = getWorkspace(ctx);
+  const whitening = { n: m, k: m, aBytes: rowBytes, A: z, panels: turned, cBytes: rowBytes, work };
+  scan((chunk) => {
+    const { row, count } = chunk;
+    scaleRows(ctx, chunk, rows);
+    computeSimilarities(ctx, { count, rows, norms, panels, z, work });
+    const to = ctx.buffers.features.byteOffset + row * rowBytes;
+    if (turned === 0) return ctx.arena.copy(to, z, count * rowBytes);
+    ctx.arena.wipe(to, count * rowBytes);
+    callKernel(ctx, 'gemm', { transposed: 0, add: 0, m: count, C: to }, whitening);
+  });
 });
