@@ -10,9 +10,11 @@
 import { hostPartitions, workerPartitions } from '../../../base/assignment.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
-import type { PushContext, ScheduleContext, Setup } from '../../../engine/program/program.ts';
-import { stepwise, type StepState } from '../../../engine/program/steps.ts';
+import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
+import type { StepState } from '../../../engine/program/steps.ts';
 import { balance, ranges } from '../../../engine/scheduler/rotation.ts';
+import type { Layout } from '../solver/buffers.ts';
+import type { TypedPushContext, TypedScheduleContext } from '../solver/typed-program.ts';
 import { listRoundBlocks, pushRound, type Round } from './rotation.ts';
 
 /** A phase, with the partitions [first, last) that a worker carries it out for. */
@@ -146,9 +148,10 @@ export type PhaseTask = {
   /** Set if the items are the blocks of a round of a rotation. */
   readonly round?: Round;
 };
-export type Scheduler<Options, Answer = void> = ScheduleContext<
+export type Scheduler<Options, L extends Layout, Answer = void> = TypedScheduleContext<
   Options,
-  StepState<PhaseTask, readonly Answer[]>
+  StepState<PhaseTask, readonly Answer[]>,
+  L
 >;
 export type PhaseSteps<T, Answer = void> = ScheduleSteps<PhaseTask, readonly Answer[], T>;
 
@@ -192,18 +195,21 @@ export function* inFlight<T, Answer>(
   return result;
 }
 
-/** Builds the functions of a program from its phases and its schedule. */
-export const definePhases = <Options, State, Answer = void>(
+/** Builds the members of a typed program from its phases and its schedule. */
+export const definePhases = <Options, State, L extends Layout, Answer = void>(
   phases: Readonly<
-    Record<string, (ctx: PushContext<Options, State>, item: number, argument: never) => Answer>
+    Record<
+      string,
+      (ctx: TypedPushContext<Options, State, L>, item: number, argument: never) => Answer
+    >
   >,
-  steps: (ctx: Scheduler<Options, Answer>) => PhaseSteps<void, Answer>,
+  steps: (ctx: Scheduler<Options, L, Answer>) => PhaseSteps<void, Answer>,
 ) => ({
   canStopEarly: true,
   tables: () => [],
   deltaBytes: () => 0,
   push(
-    ctx: PushContext<Options, State>,
+    ctx: TypedPushContext<Options, State, L>,
     { phase, items, argument, round }: PhaseTask,
   ): readonly Answer[] {
     const process = (item: number) => {
@@ -212,5 +218,5 @@ export const definePhases = <Options, State, Answer = void>(
     };
     return round ? pushRound(ctx, { round, blocks: items }, process) : items.map(process);
   },
-  ...stepwise<Options, PhaseTask, readonly Answer[]>(steps),
+  steps,
 });

@@ -19,6 +19,7 @@
 // that several programs share asks only for its own buffers: `ctx: WithBuffers<ReturnType<typeof ownLayout>>`.
 // Each thread makes its views once. `callKernel` takes them as they are; a direct call takes their `byteOffset`.
 import { arrayBytes, viewArray } from '../../../engine/memory/arrays.ts';
+import type { Parts } from '../../../engine/program/pass-state.ts';
 import type {
   Context,
   LocalRows,
@@ -86,6 +87,10 @@ export function viewBuffers<L extends Layout>(
   });
   return Object.fromEntries(views) as Arrays<L>;
 }
+
+/** The parts of a checkpoint, from views of the leading elements of buffers, under the buffers' names. */
+export const toParts = (views: Readonly<Record<string, TypedArray>>): Parts =>
+  Object.fromEntries(Object.entries(views).map(([name, view]) => [name, view.byteLength]));
 
 function createArraySharer(
   { hosts, share }: Pick<Setup<unknown> & Sharing, 'hosts' | 'share'>,

@@ -9,6 +9,8 @@ import { createBufferPool, type PooledBuffer } from '../../../engine/dataset/row
 import { withSpill, type SpillIo } from '#node/engine/dataset/spill/file';
 import { align } from '../../../engine/memory/address.ts';
 import type { Context } from '../../../engine/program/program.ts';
+import { i32 } from '../../core/solver/buffers.ts';
+import type { WithBuffers } from '../../core/solver/typed-program.ts';
 
 /** File positions are counted in units of this size, so that 32 bits can address 256 GiB. */
 const unitBytes = 64;
@@ -36,10 +38,11 @@ export type ArrayStore = {
   save(location: StoreLocation, from: number): void;
 };
 
-type StoreContext = Pick<Context<unknown>, 'arena' | 'buffer'>;
+/** Two counters, in multiples of `unitBytes`: the end of this host's file, and memory left for arrays. */
+export const storeBuffers = { storeEnds: i32(2) };
+const [fileEnd, unitsLeft] = [0, 1];
 
-/** A buffer with two counters, in multiples of `unitBytes`: the end of this host's file, and memory left for arrays. */
-export const storeCountersBuffer = { name: 'storeEnds', bytes: 8 };
+type StoreContext = Pick<Context<unknown>, 'arena'> & WithBuffers<typeof storeBuffers>;
 
 /** Creates the store of a worker. All workers must have created theirs before any builds an array. */
 export const createArrayStore = (ctx: StoreContext, { spill }: Ratings): ArrayStore =>
@@ -54,15 +57,14 @@ const createMemoryStore = ({ arena }: StoreContext): ArrayStore => ({
   save: () => undefined,
 });
 
-function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): ArrayStore {
-  const fileEnd = buffer(storeCountersBuffer.name) / 4;
-  const unitsLeft = fileEnd + 1;
-  Atomics.store(arena.i32, fileEnd, Math.max(1, Math.ceil(spill.bytes / unitBytes)));
-  Atomics.store(arena.i32, unitsLeft, Math.floor(spill.arrayBytes / unitBytes));
+function createFileStore({ arena, buffers }: StoreContext, spill: RatingFile): ArrayStore {
+  const counters = buffers.storeEnds;
+  Atomics.store(counters, fileEnd, Math.max(1, Math.ceil(spill.bytes / unitBytes)));
+  Atomics.store(counters, unitsLeft, Math.floor(spill.arrayBytes / unitBytes));
   const pool = createBufferPool({ arena });
   let allocated: PooledBuffer[] = [];
   let opened: (PooledBuffer & StoreLocation) | undefined;
-  const reserveUnits = (units: number) => Atomics.add(arena.i32, fileEnd, units) >>> 0;
+  const reserveUnits = (units: number) => Atomics.add(counters, fileEnd, units) >>> 0;
   const copyToMemory = (arrays: ArrayGroup): StoredGroup => {
     const offsets = arrays.map(({ at, bytes }) => {
       const address = arena.allocate(bytes + 16);
@@ -74,8 +76,8 @@ function createFileStore({ arena, buffer }: StoreContext, spill: RatingFile): Ar
   const storeGroup = (file: SpillIo) => (arrays: ArrayGroup) => {
     const bytes = arrays.reduce((sum, array) => sum + align(array.bytes, 16), 0);
     const units = Math.ceil(bytes / unitBytes);
-    if (Atomics.sub(arena.i32, unitsLeft, units) >= units) return copyToMemory(arrays);
-    Atomics.add(arena.i32, unitsLeft, units);
+    if (Atomics.sub(counters, unitsLeft, units) >= units) return copyToMemory(arrays);
+    Atomics.add(counters, unitsLeft, units);
     const unit = reserveUnits(units);
     const offsets: number[] = [];
     let end = 0;

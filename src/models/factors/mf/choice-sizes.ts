@@ -1,6 +1,6 @@
 // Sizes of the choice factors, which choices.ts learns: their number, their rows and their buffers.
 import { align } from '../../../engine/memory/address.ts';
-import type { BufferSpec } from '../../../engine/program/program.ts';
+import { f32, u8 } from '../../core/solver/buffers.ts';
 import { tallWorkBytes } from '../tall.ts';
 import { getRatings, type SizeInputs } from './layout.ts';
 
@@ -27,12 +27,11 @@ export const choiceRank = (setup: SizeInputs): number =>
 export const choiceRowBytes = (setup: SizeInputs): number =>
   setup.options.implicit ? 0 : choiceWidth(setup) * 4;
 
-export function choiceBuffers(setup: SizeInputs, grid: number): readonly BufferSpec[] {
-  const bytes = choiceRowBytes(setup);
-  if (bytes === 0) return [];
-  return [
-    { name: 'choiceMoments', bytes: (grid * bytes * bytes) / 4 },
-    { name: 'choiceTurn', bytes: (bytes * bytes) / 4 },
-    { name: 'choiceWork', bytes: tallWorkBytes(bytes / 4) },
-  ];
+export function choiceBuffers(setup: SizeInputs, grid: number) {
+  const width = choiceRowBytes(setup) / 4;
+  return {
+    choiceMoments: f32(grid * width * width),
+    choiceTurn: f32(width * width),
+    choiceWork: u8(width === 0 ? 0 : tallWorkBytes(width)),
+  };
 }

@@ -11,25 +11,16 @@ import {
   runPhase,
   runRound,
   type PhaseRunner,
-  type Scheduler,
   type PhaseSteps,
 } from '../../core/parallel/phases.ts';
+import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
 import { createTallOps } from '../tall.ts';
-import {
-  dequantizerAddress,
-  mfShape,
-  openGridBlock,
-  countBlockRatings,
-  getRatings,
-  sides,
-  type MfOptions,
-  type Side,
-} from './layout.ts';
-import type { MfContext } from './context.ts';
+import { mfShape, getRatings, sides, type Side } from './layout.ts';
+import type { MfContext, MfScheduler, SgdContext, SgdScheduler } from './context.ts';
 import { forwardItems, listPassRounds } from './rotation.ts';
 import { getPartIds, ensurePiece, getPartRows } from './shards.ts';
 import { choiceRank, choiceRowBytes, choiceWidth } from './choice-sizes.ts';
-import { call } from '../../core/parallel/call.ts';
+import { countBlockRatings, openGridBlock, dequantizerAddress } from './grid.ts';
 
 /** Approximate number of ratings in the sample. */
 const sampleRatings = 500_000;
@@ -42,15 +33,15 @@ const noiseShare = 0.25;
  * Writes the matrix that orthonormalises the item rows. In the last round it yields the final factors instead: each
  * direction is shrunk according to the noise level, and directions that are only noise become 0.
  */
-function computeRotation(ctx: Scheduler<MfOptions>, grid: number, isLast: boolean): void {
-  const { arena, kernels } = ctx;
+function computeRotation(ctx: MfScheduler, grid: number, isLast: boolean): void {
+  const { choiceMoments: sums, choiceTurn: rotation, choiceWork } = ctx.buffers;
   const { users, items } = getRatings(ctx);
   const [width, rank] = [choiceWidth(ctx), choiceRank(ctx)];
   const cells = width * width;
-  const sums = ctx.buffer('choiceMoments');
-  for (let part = 1; part < grid; part++) kernels.f32_add(cells, sums + part * cells * 4, sums);
-  const { eigen } = createTallOps(ctx, { d: 0, maxColumns: width, work: ctx.buffer('choiceWork') });
-  const { values, vectors } = eigen(width, (i, j) => arena.f32[sums / 4 + i * width + j]!);
+  for (let part = 1; part < grid; part++)
+    ctx.kernels.f32_add(cells, viewRecord(sums, part, cells).byteOffset, sums.byteOffset);
+  const { eigen } = createTallOps(ctx, { d: 0, maxColumns: width, work: choiceWork.byteOffset });
+  const { values, vectors } = eigen(width, (i, j) => sums[i * width + j]!);
   // The rows were multiplied by XᵀX, so `values` are the squared eigenvalues of XᵀX.
   const strengths = values.map((value) => Math.sqrt(Math.max(0, value)));
   const mean = strengths.reduce((sum, value) => sum + value, 0) / Math.min(users, items);
@@ -60,13 +51,10 @@ function computeRotation(ctx: Scheduler<MfOptions>, grid: number, isLast: boolea
     if (!isLast) return 1 / strength;
     return t < rank && strength > noise ? Math.sqrt(1 - noise / strength) / strength : 0;
   });
-  const rotation = ctx.buffer('choiceTurn');
   for (let i = 0; i < width; i++) {
-    for (let t = 0; t < width; t++) {
-      arena.f32[rotation / 4 + i * width + t] = vectors(i, t) * scales[t]!;
-    }
+    for (let t = 0; t < width; t++) rotation[i * width + t] = vectors(i, t) * scales[t]!;
   }
-  ctx.share('choiceTurn', 0, cells * 4);
+  ctx.shareArray(rotation);
 }
 
 /** The items of a part, for the phases below. */
@@ -82,7 +70,7 @@ export const choiceFactorPhases = {
     for (const side of sides) ensurePiece(ctx, `${side}Choices`, { side, part, bytesPerRow });
     const { rows, rowBytes, count } = getItemChoiceRows(ctx, part);
     const { ids } = getPartIds(ctx, 'item', part);
-    call(ctx, 'mf_start_rows', {
+    callKernel(ctx, 'mf_start_rows', {
       n: count,
       rowBytes,
       lanes: rowBytes / 4,
@@ -96,14 +84,20 @@ export const choiceFactorPhases = {
   },
   turnMoments(ctx: MfContext, part: number) {
     const { rows, rowBytes, count } = getItemChoiceRows(ctx, part);
-    const bytes = (rowBytes * rowBytes) / 4;
-    ctx.kernels.mf_moments(count, rowBytes, rows, ctx.buffer('choiceMoments') + part * bytes);
-    ctx.share('choiceMoments', part * bytes, bytes);
+    const moments = viewRecord(ctx.buffers.choiceMoments, part, (rowBytes / 4) ** 2);
+    ctx.kernels.mf_moments(count, rowBytes, rows, moments.byteOffset);
+    ctx.shareArray(moments);
   },
   turnChoices(ctx: MfContext, part: number) {
     const { rows, rowBytes, count } = getItemChoiceRows(ctx, part);
     const scratch = ctx.state.scratchPool.acquire(rowBytes);
-    ctx.kernels.mf_choice_turn(count, rowBytes, rows, ctx.buffer('choiceTurn'), scratch.at);
+    ctx.kernels.mf_choice_turn(
+      count,
+      rowBytes,
+      rows,
+      ctx.buffers.choiceTurn.byteOffset,
+      scratch.at,
+    );
     ctx.state.scratchPool.release(scratch);
   },
   scoreChoices(ctx: MfContext, part: number) {
@@ -117,7 +111,7 @@ export const choiceFactorPhases = {
  * the other, using the ratings of the given share of the users.
  */
 export function* learnChoices(
-  ctx: Scheduler<MfOptions>,
+  ctx: MfScheduler,
   grid: number,
   accumulate: (side: Side, share: number) => PhaseSteps<void>,
 ): PhaseSteps<void> {
@@ -142,7 +136,7 @@ export const gridChoicePhases = {
   ...choiceFactorPhases,
   /** Adds a block's ratings to the user or item rows. Then sends the block's items to the host that needs them next. */
   choose(
-    ctx: MfContext,
+    ctx: SgdContext,
     block: number,
     { side, share }: { readonly side: Side; readonly share: number },
   ) {
@@ -155,7 +149,7 @@ export const gridChoicePhases = {
     const target = side === 'user' ? users : items;
     // The first stratum (the diagonal) starts new sums, so the rows are cleared.
     if (row === column) arena.wipe(target.rows, target.count * rowBytes);
-    call(ctx, side === 'user' ? 'mf_choice_users' : 'mf_choice_items', {
+    callKernel(ctx, side === 'user' ? 'mf_choice_users' : 'mf_choice_items', {
       ...openGridBlock(ctx, block),
       end: Math.ceil(users.count * share),
       rowBytes,
@@ -171,7 +165,7 @@ export const gridChoicePhases = {
  * `learnChoices` for sgd. On several hosts items rotate as in its passes. On a single host a worker processes all
  * blocks of a part, in the order of the strata, without waiting for other workers.
  */
-export function* learnGridChoices(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
+export function* learnGridChoices(ctx: SgdScheduler): PhaseSteps<void> {
   const { grid } = mfShape(ctx);
   const run: PhaseRunner<typeof gridChoicePhases> = runPhase;
   const strata = Array.from({ length: grid }, (_, t) => t);

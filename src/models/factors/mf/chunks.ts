@@ -8,9 +8,10 @@ import { sumBy } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { RatingBlock, Ratings } from '../../../engine/dataset/dataset.ts';
 import { baseColumns, createRatingBlock } from '../../../engine/dataset/rows/rating-reader.ts';
-import type { Setup } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import { hostParts, rangeItems, type Assignment } from '../../core/parallel/phases.ts';
+import { viewRecord } from '../../core/solver/buffers.ts';
 import type { MfContext } from './context.ts';
 import { countChunks, getRatings, type SizeInputs } from './layout.ts';
 
@@ -45,13 +46,13 @@ export const onChunks = (topology: Hosts, data: Ratings): Assignment =>
 export const getChunkBlock = (ctx: MfContext, data: Ratings, chunk: number): RatingBlock =>
   data.blocks[chunk - findHostChunks(data, ctx.state.host).first]!;
 
-export const chunkEndsAddress = (ctx: MfContext, set: RatingSet, chunk: number): number =>
-  ctx.buffer(`${set}Ends`) + chunk * ctx.state.shape.grid * 4;
+export const viewChunkEnds = (ctx: MfContext, set: RatingSet, chunk: number): Int32Array =>
+  viewRecord(ctx.buffers[`${set}Ends`], chunk, ctx.state.shape.grid);
 
 /** The ratings of a range of parts in a sorted chunk. */
 function findPartRatings(ctx: MfContext, set: RatingSet, chunk: number, parts: Range): Range {
-  const ends = chunkEndsAddress(ctx, set, chunk) / 4;
-  const findStart = (part: number) => (part === 0 ? 0 : ctx.arena.i32[ends + part - 1]!);
+  const ends = viewChunkEnds(ctx, set, chunk);
+  const findStart = (part: number) => (part === 0 ? 0 : ends[part - 1]!);
   return { first: findStart(parts.first), last: findStart(parts.last) };
 }
 
@@ -73,7 +74,7 @@ export function forEachSegment(
   const data = selectRatings(ctx, set);
   const local = findHostChunks(data, host);
   const readReceived = (chunk: number, { first, last }: Range) => {
-    const place = ctx.arena.f64[ctx.buffer(`${set}Places`) / 8 + chunk]!;
+    const place = ctx.buffers[`${set}Places`][chunk]!;
     const received = findHostRatings(ctx, set, chunk, host);
     const count = received.last - received.first;
     const block = createRatingBlock(count, baseColumns, (name) => {

@@ -1,9 +1,11 @@
-// The state of a worker of mf, and the context that its phases get. `startWorker` (prepare.ts) creates the state.
+// The state of a worker of mf, and the contexts that phases and schedules get. `startWorker` (prepare.ts) creates the state.
 import type { RatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
 import type { BufferPool } from '../../../engine/dataset/rows/buffer-pool.ts';
-import type { PushContext } from '../../../engine/program/program.ts';
+import type { TypedPushContext } from '../../core/solver/typed-program.ts';
 import type { ArrayStore } from './array-store.ts';
 import type { MfOptions, MfShape } from './layout.ts';
+import type { MfBuffers, SgdBuffers } from './buffers.ts';
+import type { Scheduler } from '../../core/parallel/phases.ts';
 
 export type MfState = {
   readonly shape: MfShape;
@@ -17,4 +19,7 @@ export type MfState = {
   readonly scratchPool: BufferPool;
 };
 
-export type MfContext = PushContext<MfOptions, MfState>;
+export type MfContext = TypedPushContext<MfOptions, MfState, MfBuffers>;
+export type MfScheduler = Scheduler<MfOptions, MfBuffers>;
+export type SgdContext = TypedPushContext<MfOptions, MfState, SgdBuffers>;
+export type SgdScheduler = Scheduler<MfOptions, SgdBuffers>;

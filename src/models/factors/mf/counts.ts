@@ -5,9 +5,9 @@ import { deflate, inflate } from 'node:zlib';
 import { SystemError } from '../../../base/errors.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 
-export async function packCounts({ host }: Session, at: number, items: number): Promise<string> {
+export async function packCounts(counts: Int32Array): Promise<string> {
   // A copy, since zlib does not accept shared memory.
-  const bytes = host.arena.u8.slice(at, at + items * 4);
+  const bytes = new Uint8Array(counts.slice().buffer);
   return (await promisify(deflate)(bytes)).toString('base64');
 }
 
@@ -40,15 +40,11 @@ async function unpackOnce(
 }
 
 /** Packs a byte for each user: 1 if the user has ratings. */
-export async function packRatedUsers(
-  { host }: Session,
-  counts: number,
-  users: number,
-): Promise<string> {
+export async function packRatedUsers(counts: Int32Array): Promise<string> {
   // A plain loop, because `Uint8Array.from` with a callback would first copy the counts to an array.
-  const rated = new Uint8Array(users);
-  for (let user = 0; user < users; user++) {
-    if (host.arena.i32[counts / 4 + user]! > 0) rated[user] = 1;
+  const rated = new Uint8Array(counts.length);
+  for (let user = 0; user < counts.length; user++) {
+    if (counts[user]! > 0) rated[user] = 1;
   }
   return (await promisify(deflate)(rated)).toString('base64');
 }

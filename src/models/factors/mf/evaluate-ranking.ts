@@ -2,10 +2,12 @@
 // some of the users.
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
-import { defineProgram, type PartitionWork } from '../../../engine/program/program.ts';
+import type { PartitionWork, Setup } from '../../../engine/program/program.ts';
 import type { RankingRequest, Session, TrainedModel } from '../../core/model.ts';
 import type { Metrics } from '../../core/options/options.ts';
-import { runLocal, sumsBytes, sumPartitions } from '../../core/train/run.ts';
+import { runLocal } from '../../core/train/run.ts';
+import { partitionSums, viewSums, addPartitionSums } from '../../core/solver/buffers.ts';
+import { defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { loadItemCounts } from './counts.ts';
 import { gatherFromShards } from './gather.ts';
 import { getRatings } from './layout.ts';
@@ -35,13 +37,13 @@ type MfRankOptions = {
   readonly users: number;
 };
 
-export const mfRank = defineProgram<MfRankOptions, PartitionWork, number>({
+export const mfRank = defineTypedProgram({
   name: 'mf-rank',
   tables: () => [],
   clocks: () => 1,
-  buffers: ({ partitions }) => [{ name: 'sums', bytes: partitions * sumsBytes }],
+  buffers: ({ partitions }: Setup<MfRankOptions>) => ({ sums: partitionSums(partitions) }),
   start: (ctx) => ctx.arena.allocate(rankerBytes(getRatings(ctx).items, ctx.options.k) + 64),
-  push(ctx, { partition }) {
+  push(ctx, { partition }: PartitionWork) {
     const { kernels, arena, options, state: work } = ctx;
     const { items } = getRatings(ctx);
     const { i32 } = arena;
@@ -62,7 +64,7 @@ export const mfRank = defineProgram<MfRankOptions, PartitionWork, number>({
     const { k, rowBytes, itemRows } = options;
     const tools = { kernels, arena, work, poll: () => ctx.poll() };
     const sums = rankUsers({ ...tools, k, items, itemRows, rowBytes, popular }, rankedUsers);
-    arena.f64.set(sums, (ctx.buffer('sums') + partition * sumsBytes) / 8);
+    viewSums(ctx.buffers.sums, partition).set(sums);
   },
 });
 
@@ -146,6 +148,6 @@ export async function evaluateRanking(
     lists: allocateIntegers(arena, lists.flat()),
     users: users.length,
   };
-  const runResult = await runLocal(session, mfRank, { data, options });
-  return rankingMetrics(sumPartitions(session, runResult, rankCells), k);
+  const { buffers } = await runLocal(session, mfRank, { data, options });
+  return rankingMetrics(addPartitionSums(buffers.sums, rankCells), k);
 }

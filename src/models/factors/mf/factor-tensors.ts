@@ -4,14 +4,14 @@
 import type { Range } from '../../../base/ranges.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { openPieces } from '../../../engine/memory/pieces.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { bufferAddress } from '../../core/train/run.ts';
+import type { TypedRun } from '../../core/train/run.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import { choiceRowBytes, choiceRank } from './choice-sizes.ts';
 import { mfShape, readResult, type Side } from './layout.ts';
 import type { resolveSolverConfig } from './options.ts';
-import { call } from '../../core/parallel/call.ts';
 import { rowsShape } from './rows/layout.ts';
+import type { MfBuffers } from './buffers.ts';
 
 /** A slice of each row of a table: `width` floats, starting at index `from`. */
 type RowSlice = {
@@ -27,25 +27,23 @@ type CopyRows = (side: Side, slice: RowSlice, ids: Range) => number;
 
 type MfRun = {
   readonly session: Session;
-  readonly run: RunResult;
+  readonly run: TypedRun<MfBuffers>;
   readonly data: Ratings;
   readonly chosen: ReturnType<typeof resolveSolverConfig>;
 };
 
 function createRowCopier({ session, run, data, chosen: config }: MfRun): CopyRows {
   const { arena } = session.host;
-  const out = bufferAddress(run, 'laid');
+  const { buffers } = run;
   const { options, solver } = config;
   const { grid, rowBytes } =
     solver === 'sgd' ? mfShape({ data, options }) : rowsShape({ data, options });
-  const partAddresses = bufferAddress(run, 'places');
   return (side, { table, from, width, unit }, { first, last }) => {
     const pieces = openPieces(arena, run.plan.pieces[table]!);
     for (let part = 0; part < grid; part++) {
-      arena.u32[partAddresses / 4 + part] = pieces.has(part) ? pieces.at(part) : 0;
+      buffers.places[part] = pieces.has(part) ? pieces.at(part) : 0;
     }
-    const [ranks, starts] = ['Rank', 'Starts'].map((name) => bufferAddress(run, side + name));
-    return call(session.host, 'mf_lay', {
+    return callKernel(session.host, 'mf_lay', {
       first,
       last,
       G: grid,
@@ -53,11 +51,11 @@ function createRowCopier({ session, run, data, chosen: config }: MfRun): CopyRow
       from,
       lanes: width,
       unit,
-      rank: ranks!,
-      starts: starts!,
-      parts: partAddresses,
-      list: out + (last - first) * width * 4,
-      out,
+      rank: buffers[`${side}Rank`],
+      starts: buffers[`${side}Starts`],
+      parts: buffers.places,
+      list: buffers.laid.byteOffset + (last - first) * width * 4,
+      out: buffers.laid,
     });
   };
 }
@@ -68,9 +66,8 @@ export function createFactorTensors(trained: MfRun, tensors: readonly Tensor[]):
   const { options } = config;
   const { arena } = session.host;
   const copyRows = createRowCopier(trained);
-  const buffer = (name: string) => bufferAddress(run, name);
-  const at = buffer('laid');
-  const scale = config.solver === 'sgd' ? readResult({ arena, buffer }, 'scale') : 1;
+  const at = run.buffers.laid.byteOffset;
+  const scale = config.solver === 'sgd' ? readResult(run, 'scale') : 1;
   const skip = options.bias ? 2 : 0;
   return tensors.map((tensor) => {
     const side = tensor.name.startsWith('user') ? 'user' : 'item';

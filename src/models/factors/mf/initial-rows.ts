@@ -1,6 +1,7 @@
 // Initial rows of users and items. Biases are damped means, item factors are small and random, and user factors are 0.
 // A warm start copies the rows that the trained model has. Sums over all hosts are accumulated from host to host.
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import { tensorBytes } from '../../store/tensors.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { mapIdsToModelRows } from '../../core/warm-start/warm-start-checks.ts';
@@ -14,26 +15,21 @@ import {
   runPhase,
   firstWorkerOfPart,
   type PhaseRunner,
-  type Scheduler,
   type PhaseSteps,
 } from '../../core/parallel/phases.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
 import {
-  dequantizerAddress,
   mfShape,
-  openGridBlock,
-  getRatings,
   readResult,
-  type MfOptions,
   type Side,
   type WarmStartRows,
   type WarmStartSide,
 } from './layout.ts';
 import { getFitSettings, getMfFacts } from './packed.ts';
-import type { MfContext } from './context.ts';
-import { call } from '../../core/parallel/call.ts';
+import type { MfContext, SgdContext, SgdScheduler } from './context.ts';
 import { getPartIds, ensurePiece, partRange } from './shards.ts';
+import { openGridBlock, dequantizerAddress } from './grid.ts';
 
 /** Address of a tensor, which is loaded first if it is still on disk. 0 if the model has no such tensor. */
 export function loadTensor(arena: Arena, { tensors }: TrainedModel, name: string): number {
@@ -82,7 +78,7 @@ export function copyWarmStartRows(
   const { count: n, ids } = getPartIds(ctx, side, part);
   const { skip, columns } = ctx.state.shape;
   const unit = 1 / Math.sqrt(scale);
-  call(ctx, 'mf_begin', {
+  callKernel(ctx, 'mf_begin', {
     ...from[side],
     n,
     lanes: columns,
@@ -105,7 +101,7 @@ const itemInitScale = 0.1;
  * Adds the ratings of this host's user parts to Σ v of item part b, which already includes those from earlier hosts.
  * All terms are thus added in user-part order, on any number of hosts. The last host sends the sums to the owner of b.
  */
-function sumItems(ctx: MfContext, b: number): void {
+function sumItems(ctx: SgdContext, b: number): void {
   const { kernels, arena, state } = ctx;
   const { grid } = state.shape;
   const users = hostParts(ctx, grid, state.host);
@@ -123,9 +119,11 @@ function sumItems(ctx: MfContext, b: number): void {
   ctx.pass(itemSumsPiece, b, firstWorkerOfPart(ctx, grid, users.last < grid ? users.last : b));
 }
 
-/** Address of the biases of item part b. Every host keeps all item biases in the buffer `itemPart`, which is reused. */
-const itemBiasAddress = (ctx: MfContext, b: number): number =>
-  ctx.buffer('itemPart') + partRange(ctx, 'item', b).first * 4;
+/** The biases of item part b, as the bits of f32. Every host keeps all item biases in the buffer `itemPart`, which is reused. */
+function viewItemBiases(ctx: MfContext, b: number): Int32Array {
+  const { first, last } = partRange(ctx, 'item', b);
+  return ctx.buffers.itemPart.subarray(first, last);
+}
 
 /** Initialises the rows of item part b: bias Σ v / (n + 5), factors small and random. */
 function startItems(ctx: MfContext, b: number): void {
@@ -134,7 +132,7 @@ function startItems(ctx: MfContext, b: number): void {
   const { count, ids } = getPartIds(ctx, 'item', b);
   const rows = ensurePiece(ctx, 'items', { side: 'item', part: b, bytesPerRow: rowBytes });
   const [constantIndex, sums] = [options.bias ? 0 : -1, ctx.pieces(itemSumsPiece).at(b)];
-  call(ctx, 'mf_start_rows', {
+  callKernel(ctx, 'mf_start_rows', {
     n: count,
     rowBytes,
     lanes,
@@ -149,13 +147,13 @@ function startItems(ctx: MfContext, b: number): void {
   if (ctx.hosts.length > 1) ctx.pieces(itemSumsPiece).drop(b);
   copyWarmStartRows(ctx, 'item', b, { rows, scale: readResult(ctx, 'scale') });
   if (!options.bias) return;
-  const biases = itemBiasAddress(ctx, b);
-  kernels.rows_repack(count, 4, rowBytes, 4, rows + 4, biases);
-  ctx.share('itemPart', biases - ctx.buffer('itemPart'), count * 4);
+  const biases = viewItemBiases(ctx, b);
+  kernels.rows_repack(count, 4, rowBytes, 4, rows + 4, biases.byteOffset);
+  ctx.shareArray(biases);
 }
 
 /** Initialises the rows of user part a: bias Σ (v − b_i) / (n + 5), factors 0. */
-function startUsers(ctx: MfContext, a: number): void {
+function startUsers(ctx: SgdContext, a: number): void {
   const { arena, state, options, seed } = ctx;
   const { grid, rowBytes, lanes } = state.shape;
   const { count, ids } = getPartIds(ctx, 'user', a);
@@ -164,8 +162,8 @@ function startUsers(ctx: MfContext, a: number): void {
   arena.wipe(sums, count * 8);
   for (let b = 0; options.bias && b < grid; b++) {
     // The kernel reads the bias from a row's second float, so the address is shifted down by 4 bytes.
-    const rows = itemBiasAddress(ctx, b) - 4;
-    call(ctx, 'mf_user_sums', {
+    const rows = viewItemBiases(ctx, b).byteOffset - 4;
+    callKernel(ctx, 'mf_user_sums', {
       ...openGridBlock(ctx, a * grid + b),
       rowBytes: 4,
       items: rows,
@@ -175,7 +173,7 @@ function startUsers(ctx: MfContext, a: number): void {
   }
   const rows = ensurePiece(ctx, 'users', { side: 'user', part: a, bytesPerRow: rowBytes });
   const constantIndex = options.bias ? 1 : -1;
-  call(ctx, 'mf_start_rows', {
+  callKernel(ctx, 'mf_start_rows', {
     n: count,
     rowBytes,
     lanes,
@@ -198,7 +196,7 @@ const run: PhaseRunner<typeof initPhases> = runPhase;
  * Initialises the rows of items and users. The item sums are pipelined through the hosts that have user parts, one
  * share of the items at a time: the first host processes share s in step s, the next host in step s + 1.
  */
-export function* initializeRows(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
+export function* initializeRows(ctx: SgdScheduler): PhaseSteps<void> {
   const { grid } = mfShape(ctx);
   const chain = ctx.hosts.flatMap((_, host) => {
     const { first, last } = hostParts(ctx, grid, host);
@@ -213,6 +211,6 @@ export function* initializeRows(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
     yield* run('sumItems', items);
   }
   yield* run('startItems', onParts(ctx, grid));
-  ctx.share('itemPart', 0, getRatings(ctx).items * 4);
+  ctx.shareArray(ctx.buffers.itemPart);
   yield* run('startUsers', onParts(ctx, grid));
 }

@@ -1,17 +1,15 @@
-// The memory layout of matrix factorization: options, shapes, and access to the buffers (buffers.ts).
+// The memory layout of matrix factorization: options, shapes, and the results of a run.
 //
 //   row of a user   [b_u, 1, f_1 … f_rank, 0…]     row of an item   [1, b_i, f_1 … f_rank, 0…]
 //   without biases  [f_1 … f_rank, 0…]             K = lanes padded to 4
-//
-//   grid buffer, one entry of 32 bytes per block (a, b), at (a·G + b)·32:
-//     { runs, runCount, ix, values, count, unit, bytes }   counts and offsets, i32; unit, bytes: see array-store.ts
 import { assert } from '../../../base/assert.ts';
 import { sumBy } from '../../../base/lists.ts';
 import type { Dataset, Ratings } from '../../../engine/dataset/dataset.ts';
-import { align, readAddress, readInteger } from '../../../engine/memory/address.ts';
-import type { Context, Setup } from '../../../engine/program/program.ts';
-import type { ArrayStore } from './array-store.ts';
+import { align } from '../../../engine/memory/address.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
+import { f64 } from '../../core/solver/buffers.ts';
+import type { WithBuffers } from '../../core/solver/typed-program.ts';
 
 /** One side of a trained model for a warm start: addresses in the host's memory. */
 export type WarmStartSide = {
@@ -118,36 +116,15 @@ export function mfShape(setup: SizeInputs): MfShape {
   return { grid, skip, lanes, columns, rowBytes: columns * 4 };
 }
 
-export const gridEntryBytes = 32;
-
-export type BufferAccess = Pick<Context<unknown>, 'arena' | 'buffer'>;
-
-export const countBlockRatings = ({ arena, buffer }: BufferAccess, block: number): number =>
-  readInteger(arena, buffer('grid') + block * gridEntryBytes + 16);
-
-/** Opens a block: its arrays are in memory until this thread opens another one. */
-export function openGridBlock(
-  { arena, buffer, state }: BufferAccess & { readonly state: { readonly store: ArrayStore } },
-  block: number,
-) {
-  const entry = buffer('grid') + block * gridEntryBytes;
-  const unit = readAddress(arena, entry + 20);
-  const base = state.store.open({ unit, bytes: readInteger(arena, entry + 24) });
-  return {
-    runs: base + readAddress(arena, entry),
-    runCount: readInteger(arena, entry + 4),
-    ix: base + readAddress(arena, entry + 8),
-    values: base + readAddress(arena, entry + 12),
-  };
-}
+/** Words of a block's entry in the buffer `grid`: see grid.ts. */
+export const gridEntryWords = 8;
 
 /** Bytes of the rating counts of all users and items: │ users × i32 │ items × i32 │. */
 export const countBytes = (setup: { readonly data: Dataset }): number =>
   (countUsersOrItems(setup, 'user') + countUsersOrItems(setup, 'item')) * 4;
 
-export const resultsBytes = 80;
 /** f64 cells of the results buffer. */
-export const resultCells = {
+const resultCells = {
   mean: 0,
   scale: 1,
   objective: 2,
@@ -163,29 +140,27 @@ export const resultCells = {
   longest: 9,
 } as const;
 
-export const readResult = (
-  { arena, buffer }: BufferAccess,
-  name: keyof typeof resultCells,
-): number => arena.f64[buffer('results') / 8 + resultCells[name]]!;
+export const resultBuffers = { results: f64(Object.keys(resultCells).length) };
+type WithResults = WithBuffers<typeof resultBuffers>;
+
+export const readResult = ({ buffers }: WithResults, name: keyof typeof resultCells): number =>
+  buffers.results[resultCells[name]]!;
 
 export function writeResults(
-  { arena, buffer }: BufferAccess,
+  { buffers }: WithResults,
   values: Partial<Record<keyof typeof resultCells, number>>,
 ): void {
   for (const [name, value] of Object.entries(values)) {
-    arena.f64[buffer('results') / 8 + resultCells[name as keyof typeof resultCells]] = value;
+    buffers.results[resultCells[name as keyof typeof resultCells]] = value;
   }
 }
 
-/** Mean and standard deviation of the ratings, from the sums of the chunks in their order. */
-export function computeRatingStats(ctx: BufferAccess & { readonly data: Dataset }) {
-  const { count } = getRatings(ctx);
-  const chunks = countChunks(getRatings(ctx));
-  const sums = ctx.buffer('chunkSums') / 8;
+/** Mean and standard deviation of the ratings, from Σ r and Σ r² of the chunks in their order. */
+export function computeRatingStats({ count }: Ratings, chunkSums: Float64Array) {
   let [sum, squares] = [0, 0];
-  for (let cell = sums; cell < sums + 2 * chunks; cell += 2) {
-    sum += ctx.arena.f64[cell]!;
-    squares += ctx.arena.f64[cell + 1]!;
+  for (let cell = 0; cell < chunkSums.length; cell += 2) {
+    sum += chunkSums[cell]!;
+    squares += chunkSums[cell + 1]!;
   }
   const mean = sum / count;
   return { mean, deviation: Math.sqrt(Math.max(0, squares / count - mean * mean)) };
@@ -200,7 +175,3 @@ export const resolveLambda = ({ lambda, relative }: MfOptions, deviation: number
  * multiple of `ratingSteps[i]`.
  */
 export const ratingSteps = [1, 0.5, 0.25, 0.1] as const;
-
-/** Address of the {scale, base} that decodes quantised ratings; 0 if the grid has f32 ratings. */
-export const dequantizerAddress = (ctx: BufferAccess): number =>
-  readResult(ctx, 'step') === 0 ? 0 : ctx.buffer('code');

@@ -8,14 +8,13 @@
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import { sumBy } from '../../../base/lists.ts';
+import { addPartitionSums } from '../../core/solver/buffers.ts';
 import { fitRatingOffset } from '../../../data/preprocessing.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { improvementTolerance, type Metrics } from '../../core/options/options.ts';
 import { shiftPredictions, type NumberPredictions } from '../../core/predict/predictions.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, viewBufferF64, run, runLocal } from '../../core/train/run.ts';
-import { addPartitionSums } from '../../core/solver/buffers.ts';
+import { run, runLocal, type TypedRun } from '../../core/train/run.ts';
 import { auditMetrics, type Session, type TrainedModel } from '../../core/model.ts';
 import { choiceRank } from './choice-sizes.ts';
 import { packCounts, packRatedUsers } from './counts.ts';
@@ -50,10 +49,12 @@ import { mfPredict, findUsedRows } from './predict.ts';
 import { listDeclaredTensors } from '../../store/stored.ts';
 import { idTensors } from '../../core/save/metadata.ts';
 import { evaluateRanking } from './evaluate-ranking.ts';
-import { rankingTopK, rankCells, rankingMetrics } from './ranking.ts';
+import { rankingTopK, rankingMetrics } from './ranking.ts';
 import { findSimilarItems, listRatedUsers, recommend } from './recommend.ts';
 import { mfRows } from './rows/program.ts';
 import { findSavedGrid, mfSgd } from './sgd.ts';
+import type { MfBuffers } from './buffers.ts';
+import { viewCounts } from './prepare.ts';
 
 /** Warns if all ratings are equal: there is no negative feedback, and all predictions would be this number. */
 function warnIfRatingsEqual(
@@ -75,20 +76,20 @@ function warnIfRatingsRounded(session: Session, data: Ratings): void {
 }
 
 /** Metrics of the test set: errors of explicit ratings, and how well recommendations rank. */
-function testMetrics(session: Session, runResult: RunResult, rmse: number | undefined): Metrics {
-  const sums = [...viewBufferF64(session, runResult, 'ranking').subarray(0, rankCells)];
-  return { ...(rmse !== undefined && { rmse }), ...rankingMetrics(sums, rankingTopK) };
+function testMetrics({ buffers }: TypedRun<MfBuffers>, rmse: number | undefined): Metrics {
+  return {
+    ...(rmse !== undefined && { rmse }),
+    ...rankingMetrics([...buffers.ranking], rankingTopK),
+  };
 }
 
 /** Counts the ratings of each item, and marks users with ratings: recommendations need both besides the factors. */
-async function packCountFacts(session: Session, runResult: RunResult, data: Ratings) {
+async function packCountFacts(session: Session, { buffers }: TypedRun<MfBuffers>, data: Ratings) {
   if (session.world.rank > 0) return {};
-  const { items, users, userIds } = data;
-  const counts = bufferAddress(runResult, 'counts');
-  const itemRatings = await packCounts(session, counts + users * 4, items);
+  const itemRatings = await packCounts(viewCounts({ data, buffers }, 'item'));
   // With text ids, every user has ratings.
-  if (userIds !== undefined) return { itemRatings };
-  return { itemRatings, userRated: await packRatedUsers(session, counts, users) };
+  if (data.userIds !== undefined) return { itemRatings };
+  return { itemRatings, userRated: await packRatedUsers(viewCounts({ data, buffers }, 'user')) };
 }
 
 /** The lowest and the highest rating, including those of a warm start's model. */
@@ -128,10 +129,14 @@ async function trainBatch(session: Session, request: MfRequest) {
   };
   const partitions = session.host.threads;
   const program = solver === 'sgd' ? mfSgd : mfRows;
-  const runResult = await run(session, program, { data, seed, audit, partitions, options });
-  const { arena } = session.host;
-  const readCell = (name: Parameters<typeof readResult>[1]) =>
-    readResult({ arena, buffer: (buffer) => bufferAddress(runResult, buffer) }, name);
+  const runResult = await run<MfBuffers>(session, program, {
+    data,
+    seed,
+    audit,
+    partitions,
+    options,
+  });
+  const readCell = (name: Parameters<typeof readResult>[1]) => readResult(runResult, name);
   const implicit = 'confidence' in options && options.confidence > 0;
   const { columns } = data;
   const baseFacts = createBaseFacts(request, options, { implicit, mean: readCell('mean') });
@@ -173,7 +178,7 @@ async function trainBatch(session: Session, request: MfRequest) {
       ...(!implicit && { trainRmse: readCell('rmse') }),
       ...auditMetrics(runResult),
       ...(test !== undefined &&
-        testMetrics(session, runResult, implicit ? undefined : readCell('testRmse'))),
+        testMetrics(runResult, implicit ? undefined : readCell('testRmse'))),
     },
     ...convergence,
   };

@@ -7,6 +7,7 @@
 //
 // k: the shrinkage of sgd, which counts like k ratings of 0 for every row. λ and k come from the training.
 import type { UserRating, Session, TrainedModel } from '../../core/model.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import {
   getMfFacts,
   getFitSettings,
@@ -77,7 +78,16 @@ export function solveNewUserRows(
     arena.i32.set([0, n], bounds / 4);
     const addresses = [0, bounds, bounds + 4, ids, values, isImplicit ? weights : 0, 0];
     arena.i32.set(addresses, descriptor / 4);
-    kernels.mf_rows(0, 1, 0, 1, -1, plan, descriptor, sums);
+    callKernel(session.host, 'mf_rows', {
+      first: 0,
+      last: 1,
+      from: 0,
+      to: 1,
+      applied: -1,
+      plan,
+      part: descriptor,
+      sums,
+    });
   }
 }
 
@@ -88,7 +98,7 @@ export function sumNewUserChoices(
   users: readonly (readonly UserRating[])[],
   { items, to }: RowAddresses,
 ): void {
-  const { arena, kernels } = session.host;
+  const { arena } = session.host;
   const allRatings = users.flat();
   let end = 0;
   const ends = [0, ...users.map((ratings) => (end += ratings.length))];
@@ -107,5 +117,14 @@ export function sumNewUserChoices(
   const { mean = 0 } = getFitSettings(trained);
   const unit = getMfFacts(trained).choices?.deviation ?? 1;
   const rowBytes = packedRowBytes(rankingFactors(trained));
-  kernels.mf_choice_rows(users.length, rowBytes, mean, unit, 1, descriptor, to, items);
+  callKernel(session.host, 'mf_choice_rows', {
+    n: users.length,
+    rowBytes,
+    middle: mean,
+    unit,
+    areScores: true,
+    part: descriptor,
+    own: to,
+    others: items,
+  });
 }

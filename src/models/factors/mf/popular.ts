@@ -1,7 +1,7 @@
 // The recommendations for unknown users: the items that an average user is most likely to choose and to like.
 import type { ScoredItem, Session, TrainedModel } from '../../core/model.ts';
-import { call } from '../../core/parallel/call.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import { getTensorReader } from '#node/models/store/on-disk-rows';
 import { tensorSize } from '../../store/tensors.ts';
 import { getMfFacts, rankingFactors, ratingFactors, type FactorSet } from './packed.ts';
@@ -49,7 +49,7 @@ function scoreItems(
   const [means, scores] = [arena.allocate(rank * 8), arena.allocate(items * 16)];
   const average = loadRowsToAverage(session, trained, tensors.user);
   const itemRows = tensorAddress(trained, tensors.item);
-  call(session.host, 'mf_liked', {
+  callKernel(session.host, 'mf_liked', {
     users: average.count,
     items,
     rank,

@@ -4,12 +4,11 @@
 //   sums: Σ e², Σ |e|
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
-import type { Context, PartitionWork, Setup } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
+import type { Context, PartitionWork, Setup } from '../../../engine/program/program.ts';
 import type { Session } from '../../core/model.ts';
-import { f32, partitionSums, viewSums } from '../../core/solver/buffers.ts';
+import { f32, partitionSums, viewSums, callKernel } from '../../core/solver/buffers.ts';
 import { defineTypedProgram } from '../../core/solver/typed-program.ts';
-import { call } from '../../core/parallel/call.ts';
 import { getRatings, type Side } from './layout.ts';
 
 /** Arguments of mf_predict in assembly/models/mf.ts that stay the same for all ratings. */
@@ -32,12 +31,12 @@ export type Scorer = {
 /** Predicts some ratings. `out`, `sums`: addresses for the predictions and the error sums; 0 if not needed. */
 export function predictRatings(
   ctx: Pick<Context<unknown>, 'kernels'>,
-  { bias, scale = 1, userRows: userRow, itemRows: itemRow, ...scorer }: Scorer,
+  { scale = 1, userRows: userRow, itemRows: itemRow, ...scorer }: Scorer,
   { count, user, item, value }: Readonly<Record<'count' | 'user' | 'item' | 'value', number>>,
   to: Readonly<Record<'out' | 'sums', number>>,
 ): void {
   const rows = { userRow, itemRow, count, user, item, value };
-  call(ctx, 'mf_predict', { bias: bias ? 1 : 0, scale, ...scorer, ...rows, ...to });
+  callKernel(ctx, 'mf_predict', { scale, ...scorer, ...rows, ...to });
 }
 
 /** `kept`: predictions are stored, 4 bytes each; otherwise there are only the sums. */

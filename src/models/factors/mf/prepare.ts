@@ -5,7 +5,6 @@ import { maxBy, upTo } from '../../../base/lists.ts';
 import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
 import { createBufferPool } from '../../../engine/dataset/rows/buffer-pool.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
-import type { Context } from '../../../engine/program/program.ts';
 import {
   onHosts,
   hostOfWorker,
@@ -14,22 +13,22 @@ import {
   runPhase,
   rangeItems,
   type PhaseRunner,
-  type Scheduler,
   type PhaseSteps,
 } from '../../core/parallel/phases.ts';
+import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
+import type { TypedStartContext } from '../../core/solver/typed-program.ts';
 import { createArrayStore } from './array-store.ts';
 import {
-  chunkEndsAddress,
   findHostRatings,
   forEachSegment,
   getChunkBlock,
   onChunks,
+  viewChunkEnds,
 } from './chunks.ts';
 import { shareChunkEnds } from './redistribute.ts';
 import { redistributeRatings, redistributionPhases } from '#node/models/factors/mf/redistribute';
 import {
   countBytes,
-  gridEntryBytes,
   mfShape,
   otherSide,
   getRatings,
@@ -40,13 +39,15 @@ import {
   type MfOptions,
   type MfShape,
   type Side,
+  gridEntryWords,
 } from './layout.ts';
-import { call } from '../../core/parallel/call.ts';
 import { partRange, allocatePart, getPartIds } from './shards.ts';
-import type { MfState, MfContext } from './context.ts';
+import type { MfState, MfContext, MfScheduler, SgdContext } from './context.ts';
+import { viewGridEntry } from './grid.ts';
+import type { MfBuffers } from './buffers.ts';
 
 export function startWorker(
-  ctx: Context<MfOptions> & { readonly worker: number },
+  ctx: TypedStartContext<MfOptions, MfBuffers>,
   shape: MfShape = mfShape(ctx),
 ): MfState {
   const data = getRatings(ctx);
@@ -67,37 +68,39 @@ export function startWorker(
 
 /** Counts n_u and n_i in a chunk. Also computes Σ r and Σ r², and which `ratingSteps` fit all its ratings. */
 function countChunk(ctx: MfContext, index: number): void {
-  const { kernels, arena, state } = ctx;
+  const { kernels, buffers, state } = ctx;
   const data = getRatings(ctx);
   const { users, minimum } = data;
   const { count, user, item, value } = state.readers.train.read(getChunkBlock(ctx, data, index));
-  const sums = ctx.buffer('chunkSums') + index * 16;
-  arena.f64.fill(0, sums / 8, sums / 8 + 2);
-  kernels.mf_count(count, user, item, value, state.counts, state.counts + users * 4, sums);
+  const sums = viewRecord(buffers.chunkSums, index, 2).fill(0);
+  kernels.mf_count(
+    count,
+    user,
+    item,
+    value,
+    state.counts,
+    state.counts + users * 4,
+    sums.byteOffset,
+  );
   const steps = ratingSteps.map((step, bit) =>
     kernels.mf_codable(count, value, minimum, step) === 1 ? 1 << bit : 0,
   );
-  arena.i32[ctx.buffer('chunkSteps') / 4 + index] = steps.reduce((mask, bit) => mask | bit, 0);
-  ctx.share('chunkSums', index * 16, 16);
-  ctx.share('chunkSteps', index * 4, 4);
+  buffers.chunkSteps[index] = steps.reduce((mask, bit) => mask | bit, 0);
+  ctx.shareArray(sums);
+  ctx.shareArray(viewRecord(buffers.chunkSteps, index, 1));
 }
 
 /** Adds up the counts of all workers, on every host. */
 function sumCounts(ctx: MfContext): void {
-  const length = countBytes(ctx) / 4;
-  ctx.allReduce({ type: 'i32', length, terms: ctx.state.counts, into: ctx.buffer('counts') });
-}
-
-/** Addresses of the total rating counts per user and per item. */
-export function locateCounts(ctx: Pick<Context<unknown>, 'buffer' | 'data'>) {
-  const user = ctx.buffer('counts');
-  return { user, item: user + countUsersOrItems(ctx, 'user') * 4 };
+  const { length, byteOffset: into } = ctx.buffers.counts;
+  ctx.allReduce({ type: 'i32', length, terms: ctx.state.counts, into });
 }
 
 /** The number of ratings of each user or item. */
-export function viewCounts(ctx: Pick<Context<unknown>, 'arena' | 'buffer' | 'data'>, side: Side) {
-  const at = locateCounts(ctx)[side] / 4;
-  return ctx.arena.i32.subarray(at, at + countUsersOrItems(ctx, side));
+export function viewCounts(ctx: Pick<MfContext, 'buffers' | 'data'>, side: Side): Int32Array {
+  const { users } = getRatings(ctx);
+  const { counts } = ctx.buffers;
+  return side === 'user' ? counts.subarray(0, users) : counts.subarray(users);
 }
 
 type OrderOptions = {
@@ -111,21 +114,22 @@ type OrderOptions = {
 /** Orders one side, and cuts it into parts. Returns the addresses of the ids and of their counts, in that order. */
 function orderSide(ctx: MfContext, side: Side, { seeds, rowCost, maxItems }: OrderOptions) {
   const { grid } = ctx.state.shape;
+  const { buffers } = ctx;
   const size = countUsersOrItems(ctx, side);
-  const counts = locateCounts(ctx)[side];
+  const counts = viewCounts(ctx, side);
   // Two arrays serve as scratch: the worker's counts are already summed, and the parts are not marked yet.
-  const order = ctx.state.counts + counts - ctx.buffer('counts');
-  const sorted = ctx.buffer(`${side}Part`);
-  const [rank, starts] = [ctx.buffer(`${side}Rank`), ctx.buffer(`${side}Starts`)];
+  const order = ctx.state.counts + counts.byteOffset - buffers.counts.byteOffset;
+  const sorted = buffers[`${side}Part`].byteOffset;
+  const [rank, starts] = [buffers[`${side}Rank`], buffers[`${side}Starts`]];
   const args = { n: size, G: grid, seed: seeds[side], counts, order, rank, sorted, starts };
-  call(ctx, 'mf_order', { ...args, each: rowCost });
+  callKernel(ctx, 'mf_order', { ...args, each: rowCost });
   const largest = maxBy(upTo(grid), (part) => {
     const { first, last } = partRange(ctx, side, part);
     return last - first;
   });
   // If a few items have most of the ratings, balance the parts by item count instead of rating count.
   if (side === 'item' && largest > (maxItems ?? Infinity)) {
-    call(ctx, 'mf_order', { ...args, each: 4 * Math.ceil(getRatings(ctx).count / size) });
+    callKernel(ctx, 'mf_order', { ...args, each: 4 * Math.ceil(getRatings(ctx).count / size) });
   }
   return { order, sorted };
 }
@@ -147,10 +151,9 @@ function orderSides(ctx: MfContext, host: number, options: OrderOptions): void {
       arena.copy(ids, order + first * 4, count * 4);
       arena.copy(counts, sorted + first * 4, count * 4);
     }
-    const parts = ctx.buffer(`${side}Part`) / 4;
     for (const part of upTo(grid)) {
       const { first, last } = partRange(ctx, side, part);
-      arena.i32.fill(part, parts + first, parts + last);
+      ctx.buffers[`${side}Part`].fill(part, first, last);
     }
   }
 }
@@ -164,7 +167,7 @@ function partitionChunk(
   index: number,
   { side, isLast }: { readonly side: Side; readonly isLast: boolean },
 ): void {
-  const { state } = ctx;
+  const { state, buffers } = ctx;
   const other = otherSide(side);
   const { grid } = state.shape;
   const data = getRatings(ctx);
@@ -172,19 +175,19 @@ function partitionChunk(
   const chunk = state.readers.train.read(block);
   const isFiltered = isLast && data.countsByHost === undefined;
   const parts = isFiltered ? hostParts(ctx, grid, state.host) : { first: 0, last: grid };
-  const starts = ctx.buffer(`${side}Starts`) / 4;
-  call(ctx, 'mf_partition', {
+  const starts = buffers[`${side}Starts`];
+  callKernel(ctx, 'mf_partition', {
     count: chunk.count,
     G: grid,
-    firstUser: ctx.arena.i32[starts + parts.first]!,
-    lastUser: ctx.arena.i32[starts + parts.last]!,
+    firstUser: starts[parts.first]!,
+    lastUser: starts[parts.last]!,
     user: chunk[side],
     item: chunk[other],
     value: chunk.value,
-    userRank: ctx.buffer(`${side}Rank`),
-    itemRank: ctx.buffer(`${other}Rank`),
-    userPart: ctx.buffer(`${side}Part`),
-    ends: chunkEndsAddress(ctx, 'train', index),
+    userRank: buffers[`${side}Rank`],
+    itemRank: buffers[`${other}Rank`],
+    userPart: buffers[`${side}Part`],
+    ends: viewChunkEnds(ctx, 'train', index),
     work: state.work,
   });
   const kept = isFiltered ? findHostRatings(ctx, 'train', index, state.host) : undefined;
@@ -202,7 +205,7 @@ export const commonPhases = {
 const run: PhaseRunner<typeof commonPhases> = runPhase;
 
 /** Counts the ratings of each user and item, and then orders both sides. */
-export function* countAndOrder(ctx: Scheduler<MfOptions>, options: OrderOptions): PhaseSteps<void> {
+export function* countAndOrder(ctx: MfScheduler, options: OrderOptions): PhaseSteps<void> {
   const data = getRatings(ctx);
   yield* run('count', data.countsByHost ? onChunks(ctx, data) : onParts(ctx, data.blocks.length));
   yield* run('sumCounts', onParts(ctx, ctx.workers));
@@ -211,28 +214,27 @@ export function* countAndOrder(ctx: Scheduler<MfOptions>, options: OrderOptions)
 
 /** Sorts the ratings by the parts of a side, and gives each host those of its parts. `isLast`: no other side follows. */
 export function* sortRatings(
-  ctx: Scheduler<MfOptions>,
-  grid: number,
+  ctx: MfScheduler,
   order: { readonly side: Side; readonly isLast: boolean },
 ): PhaseSteps<void> {
   yield* run('partition', onChunks(ctx, getRatings(ctx)), order);
-  yield* redistributeRatings(ctx, 'train', grid);
+  yield* redistributeRatings(ctx, 'train');
 }
 
 /** Builds the blocks (a, 0 … G−1): counts the runs, sets their offsets, and writes the ratings. */
-export function buildPart(ctx: MfContext, a: number): void {
+export function buildPart(ctx: SgdContext, a: number): void {
   const { kernels, arena, state } = ctx;
   const { store, shape } = state;
   const { grid } = shape;
   const { first, last } = partRange(ctx, 'user', a);
   const users = last - first;
-  const itemPart = ctx.buffer('itemPart');
+  const { itemPart, itemStarts } = ctx.buffers;
   const countBuffer = state.scratchPool.acquire(users * grid * 4 + 16);
   const cells = countBuffer.at;
   arena.wipe(cells, users * grid * 4);
   let total = 0;
   forEachSegment(ctx, 'train', a, ({ count, user, item }) => {
-    kernels.mf_count_runs(count, grid, first, user, item, itemPart, cells);
+    kernels.mf_count_runs(count, grid, first, user, item, itemPart.byteOffset, cells);
     total += count;
   });
   // Space for 4 more ratings after each block, as a batch loads 4 values at once.
@@ -253,9 +255,8 @@ export function buildPart(ctx: MfContext, a: number): void {
   });
   const mean = step === 0 ? readResult(ctx, 'mean') : getRatings(ctx).minimum;
   const scale = 1 / readResult(ctx, 'scale');
-  const itemStarts = ctx.buffer('itemStarts');
   forEachSegment(ctx, 'train', a, ({ count, user, item, value }) => {
-    call(ctx, 'mf_place', {
+    callKernel(ctx, 'mf_place', {
       count,
       G: grid,
       firstUser: first,
@@ -283,9 +284,8 @@ export function buildPart(ctx: MfContext, a: number): void {
   blocks.forEach(({ runCount, count }, b) => {
     const { unit, bytes, offsets } = stored[b]!;
     const [runsAt = 0, ixAt = 0, valuesAt = 0] = offsets;
-    const entry = [runsAt, runCount, ixAt, valuesAt, count, unit, bytes];
-    arena.i32.set(entry, (ctx.buffer('grid') + (a * grid + b) * gridEntryBytes) / 4);
+    viewGridEntry(ctx, a * grid + b).set([runsAt, runCount, ixAt, valuesAt, count, unit, bytes]);
   });
   // The scheduler balances the work by these counts. The addresses in the entries are only valid on this host.
-  ctx.share('grid', a * grid * gridEntryBytes, grid * gridEntryBytes);
+  ctx.shareArray(viewRecord(ctx.buffers.grid, a, grid * gridEntryWords));
 }

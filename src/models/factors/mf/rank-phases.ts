@@ -1,11 +1,11 @@
 // Ranking metrics at the end of a training with a test set, computed for one part of the users at a time: ranking.ts.
 import { readInteger } from '../../../engine/memory/address.ts';
-import type { Scheduler } from '../../core/parallel/phases.ts';
+import { viewRecord } from '../../core/solver/buffers.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
-import { getRatings, type MfOptions } from './layout.ts';
+import { getRatings } from './layout.ts';
 import { forEachSegment } from './chunks.ts';
-import { locateCounts } from './prepare.ts';
-import type { MfContext } from './context.ts';
+import { viewCounts } from './prepare.ts';
+import type { MfContext, MfScheduler } from './context.ts';
 import {
   sortByPopularity,
   sampleEvenly,
@@ -25,24 +25,18 @@ import { partRange, virtualUserBase, contiguousRowsAddress } from './shards.ts';
 type KnownItemsLookup = (users: readonly number[]) => (user: number) => ArrayLike<number>;
 
 /** Writes the row indices of the items to the buffer `popular`, the most popular first. */
-export function writePopularItems(ctx: Scheduler<MfOptions>): void {
-  const { items } = getRatings(ctx);
-  const cells = (at: number) => ctx.arena.i32.subarray(at / 4, at / 4 + items);
-  const itemRows = cells(ctx.buffer('itemRank'));
-  const order = sortByPopularity(cells(locateCounts(ctx).item));
-  cells(ctx.buffer('popular')).set(order.map((item) => itemRows[item]!));
-  ctx.share('popular', 0, items * 4);
+export function writePopularItems(ctx: MfScheduler): void {
+  const { itemRank, popular } = ctx.buffers;
+  popular.set(sortByPopularity(viewCounts(ctx, 'item')).map((item) => itemRank[item]!));
+  ctx.shareArray(popular);
 }
 
 /** Adds up the parts' sums in order, and shares the totals with all hosts. */
-export function sumRankingMetrics(ctx: Scheduler<MfOptions>, grid: number): void {
-  const { f64 } = ctx.arena;
-  const [parts, all] = [ctx.buffer('ranks') / 8, ctx.buffer('ranking') / 8];
-  f64.fill(0, all, all + rankCells);
-  for (let cell = 0; cell < grid * rankCells; cell++) {
-    f64[all + (cell % rankCells)]! += f64[parts + cell]!;
-  }
-  ctx.share('ranking', 0, rankCells * 8);
+export function sumRankingMetrics(ctx: MfScheduler): void {
+  const { ranks, ranking } = ctx.buffers;
+  ranking.fill(0);
+  ranks.forEach((value, cell) => (ranking[cell % rankCells]! += value));
+  ctx.shareArray(ranking);
 }
 
 /** Calls `visit` with the user's and the item's row index for every test rating of the part that counts as liked. */
@@ -52,13 +46,13 @@ function forEachLiked(
   visit: (user: number, item: number) => void,
 ): void {
   const { i32, f32 } = ctx.arena;
-  const [userRank, itemRank] = [ctx.buffer('userRank') / 4, ctx.buffer('itemRank') / 4];
+  const { userRank, itemRank } = ctx.buffers;
   const minRating = likedThreshold(getRatings(ctx), ctx.options.implicit);
   forEachSegment(ctx, 'test', part, ({ count, user: users, item: items, value }) => {
     for (let j = 0; j < count; j++) {
       const [user, item] = [i32[users / 4 + j]!, i32[items / 4 + j]!];
       if (user < 0 || item < 0 || !(f32[value / 4 + j]! >= minRating)) continue;
-      visit(i32[userRank + user]!, i32[itemRank + item]!);
+      visit(userRank[user]!, itemRank[item]!);
     }
   });
 }
@@ -90,7 +84,6 @@ function rankPart(ctx: MfContext, part: number, lookUpKnown: KnownItemsLookup): 
   const rows = virtualUserBase(ctx, part, { name: isImplicit ? 'users' : 'userChoices', rowBytes });
   const likedByUser = sampleLikedItems(ctx, part, rankedUserLimit(items, isImplicit) / grid);
   const known = lookUpKnown([...likedByUser.keys()]);
-  const popular = ctx.buffer('popular') / 4;
   const ranker = {
     kernels,
     arena,
@@ -98,16 +91,16 @@ function rankPart(ctx: MfContext, part: number, lookUpKnown: KnownItemsLookup): 
     items,
     rowBytes,
     itemRows: contiguousRowsAddress(ctx, isImplicit ? 'items' : 'itemChoices'),
-    popular: arena.i32.subarray(popular, popular + items),
+    popular: ctx.buffers.popular,
     work: ctx.scratch.at,
     poll: () => ctx.poll(),
   };
   const users = Array.from(likedByUser, ([user, liked]) => {
     return { row: rows + user * rowBytes, liked, known: known(user) };
   });
-  const bytes = rankCells * 8;
-  arena.f64.set(rankUsers(ranker, users), (ctx.buffer('ranks') + part * bytes) / 8);
-  ctx.share('ranks', part * bytes, bytes);
+  const sums = viewRecord(ctx.buffers.ranks, part, rankCells);
+  sums.set(rankUsers(ranker, users));
+  ctx.shareArray(sums);
 }
 
 /** `rankPart` for sgd, which stores a part's ratings in chunks. */
@@ -134,7 +127,7 @@ export function rankRowsPart(ctx: RowsContext, part: number): void {
     16 + (neededMask === 0 ? 0 : 4 * kernels.mf_needed(items, neededMask)),
   );
   if (neededMask !== 0) {
-    kernels.mf_near_rows(0, items, 4, 4, neededMask, ctx.buffer('itemRank'), scratch.at);
+    kernels.mf_near_rows(0, items, 4, 4, neededMask, ctx.buffers.itemRank.byteOffset, scratch.at);
   }
   rankPart(ctx, part, () => (user) => {
     const startAddress = starts + 4 * (user - first);

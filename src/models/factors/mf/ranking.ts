@@ -84,13 +84,6 @@ type Ranker = {
 /** Scratch size: a one-byte mark for each item, plus the top k items with their scores. */
 export const rankerBytes = (items: number, k: number) => items + 16 + k * 8;
 
-/** Buffers for the metrics in a training: sums of each part, and of all parts. */
-export const rankBuffers = (grid: number, items: number) => [
-  { name: 'ranks', bytes: grid * rankCells * 8 },
-  { name: 'ranking', bytes: rankCells * 8 },
-  { name: 'popular', bytes: items * 4 },
-];
-
 /** The most popular items that are not marked as known. */
 function listMostPopular({ popular, k, arena, work }: Ranker): number[] {
   const top: number[] = [];

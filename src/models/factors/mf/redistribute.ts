@@ -19,7 +19,6 @@ import {
   runPhase,
   type PhaseRunner,
   type PhaseSteps,
-  type Scheduler,
 } from '../../core/parallel/phases.ts';
 import {
   findHostRatings,
@@ -27,9 +26,9 @@ import {
   selectRatings,
   splitHostChunks,
   type RatingSet,
+  viewChunkEnds,
 } from './chunks.ts';
-import type { MfContext } from './context.ts';
-import { countChunks, type MfOptions } from './layout.ts';
+import type { MfContext, MfScheduler } from './context.ts';
 import { touchPages } from './shards.ts';
 
 /** Each host has one inbox for each set of ratings. */
@@ -66,8 +65,7 @@ function listDeliveries(ctx: MfContext, round: Round, host: number) {
 
 /** Tells the scheduler where the parts of a chunk end, if other hosts will need that. */
 export function shareChunkEnds(ctx: MfContext, set: RatingSet, chunk: number): void {
-  const bytes = ctx.state.shape.grid * 4;
-  if (selectRatings(ctx, set).countsByHost) ctx.share(`${set}Ends`, chunk * bytes, bytes);
+  if (selectRatings(ctx, set).countsByHost) ctx.shareArray(viewChunkEnds(ctx, set, chunk));
 }
 
 /** Allocates this host's inbox, and decides where the ratings from each chunk are stored. */
@@ -89,7 +87,7 @@ function allocateInbox(ctx: MfContext, host: number, { set }: Pick<Round, 'set'>
       set === 'test' ? data.spill.bytes : ctx.state.store.reserve(sumBy(sizes)),
     );
   for (const { chunk, bytes } of rounds.flat()) {
-    ctx.arena.f64[ctx.buffer(`${set}Places`) / 8 + chunk] = place;
+    ctx.buffers[`${set}Places`][chunk] = place;
     place += bytes;
   }
 }
@@ -123,7 +121,7 @@ function spillInbox(ctx: MfContext, host: number, round: Round): void {
   const inbox = ctx.pieces(`${set}Inbox`).at(0);
   withSpill(ctx.arena, { ...selectRatings(ctx, set).spill!, mode: 'write' }, (file) => {
     for (const { chunk, bytes, offset } of listDeliveries(ctx, round, host)) {
-      const fileOffset = toFileOffset(ctx.arena.f64[ctx.buffer(`${set}Places`) / 8 + chunk]!);
+      const fileOffset = toFileOffset(ctx.buffers[`${set}Places`][chunk]!);
       file.write({ fileOffset, address: inbox + offset, bytes });
     }
   });
@@ -133,14 +131,10 @@ export const redistributionPhases = { allocateInbox, sendChunks, spillInbox };
 const run: PhaseRunner<typeof redistributionPhases> = runPhase;
 
 /** Gives every host the ratings of its parts, if the ratings are sharded. The chunks must be sorted by part. */
-export function* redistributeRatings(
-  ctx: Scheduler<MfOptions>,
-  set: RatingSet,
-  grid: number,
-): PhaseSteps<void> {
+export function* redistributeRatings(ctx: MfScheduler, set: RatingSet): PhaseSteps<void> {
   const data = selectRatings(ctx, set);
   if (data.countsByHost === undefined) return;
-  ctx.share(`${set}Ends`, 0, countChunks(data) * grid * 4);
+  ctx.shareArray(ctx.buffers[`${set}Ends`]);
   yield* run('allocateInbox', onHosts(ctx), { set });
   for (const round of upTo(countRounds(ctx, data))) {
     yield* run('sendChunks', onParts(ctx, ctx.workers), { set, round });

@@ -22,7 +22,6 @@
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
-import { defineProgram } from '../../../engine/program/program.ts';
 import { createCosts, type Costs } from '../../../engine/scheduler/costs.ts';
 import {
   blockConflict,
@@ -33,24 +32,20 @@ import {
   definePhases,
   runPhase,
   type PhaseRunner,
-  type Scheduler,
   type PhaseSteps,
 } from '../../core/parallel/phases.ts';
+import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
+import { defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { gridChoicePhases, learnGridChoices } from './choices.ts';
 import { initPhases, initializeRows } from './initial-rows.ts';
 import {
-  dequantizerAddress,
   resolveLambda,
   mfShape,
-  openGridBlock,
   maxPartItems,
-  countBlockRatings,
   countCacheBlocks,
-  countChunks,
   getRatings,
   ratingSteps,
   readResult,
-  resultsBytes,
   writeResults,
   sides,
   countUsersOrItems,
@@ -59,17 +54,16 @@ import {
   type MfOptions,
   type Side,
 } from './layout.ts';
-import { mfBuffers } from './buffers.ts';
+import { sgdBuffers, type SgdBuffers } from './buffers.ts';
 import { sortTestRatings, computeTestError, testPhases } from './test-error.ts';
 import { buildPart, commonPhases, countAndOrder, sortRatings, startWorker } from './prepare.ts';
 import { findStratum, listUnorderedBlocks } from '../../core/parallel/rotation.ts';
 import { forwardItems, listPassRounds } from './rotation.ts';
 import { inboxPieces } from './redistribute.ts';
-import type { MfContext, MfState } from './context.ts';
+import type { MfState, SgdContext, SgdScheduler } from './context.ts';
 import { writePopularItems, rankGridPart, sumRankingMetrics } from './rank-phases.ts';
 import { rankerBytes, rankingTopK } from './ranking.ts';
 import type { Session } from '../../core/model.ts';
-import { call } from '../../core/parallel/call.ts';
 import {
   getPartIds,
   ensurePiece,
@@ -79,28 +73,27 @@ import {
   sidePieces,
 } from './shards.ts';
 import { collective } from '../../../base/collective.ts';
+import { countBlockRatings, openGridBlock, dequantizerAddress } from './grid.ts';
 
 /** Computes mean, standard deviation and step of the ratings. */
-function computeRatingScale(ctx: Scheduler<MfOptions>): void {
+function computeRatingScale(ctx: SgdScheduler): void {
+  const { chunkSums, chunkSteps, code, results } = ctx.buffers;
   const { minimum } = getRatings(ctx);
-  const { mean: measured, deviation } = computeRatingStats(ctx);
+  const { mean: measured, deviation } = computeRatingStats(getRatings(ctx), chunkSums);
   const mean = ctx.options.from?.mean ?? measured;
   // Avoids a division by zero if all ratings are equal.
   const scale = deviation > 1e-12 ? deviation : 1;
-  const masks = ctx.buffer('chunkSteps') / 4;
-  const mask = ctx.arena.i32
-    .subarray(masks, masks + countChunks(getRatings(ctx)))
-    .reduce((combined, chunkMask) => combined & chunkMask, -1);
+  const mask = chunkSteps.reduce((combined, chunkMask) => combined & chunkMask, -1);
   const step = ratingSteps.find((_, bit) => (mask & (1 << bit)) !== 0) ?? 0;
   writeResults(ctx, { mean, scale, step, lambda: resolveLambda(ctx.options, scale) });
   // Scale and base that decode a quantised rating k to its normalized value v = (minimum + step·k − μ)/σ.
-  ctx.arena.f32.set([step / scale, (minimum - mean) / scale], ctx.buffer('code') / 4);
-  ctx.share('code', 0, 8);
-  ctx.share('results', 0, resultsBytes);
+  code.set([step / scale, (minimum - mean) / scale]);
+  ctx.shareArray(code.subarray(0, 2));
+  ctx.shareArray(results);
 }
 
 /** Addresses of the per-row `decay`, `prior` and step size (`base`) arrays of a part with `count` rows. */
-function locateRates(ctx: MfContext, side: Side, part: number, count: number) {
+function locateRates(ctx: SgdContext, side: Side, part: number, count: number) {
   const decay = ctx.pieces(`${side}Rates`).at(part);
   const prior = decay + count * 4;
   // Step sizes of users are all 1, and never read.
@@ -108,7 +101,7 @@ function locateRates(ctx: MfContext, side: Side, part: number, count: number) {
 }
 
 /** Computes the step sizes of a part. */
-function computeRates(ctx: MfContext, side: Side, part: number): void {
+function computeRates(ctx: SgdContext, side: Side, part: number): void {
   const { count, counts } = getPartIds(ctx, side, part);
   const isItem = side === 'item' ? 1 : 0;
   ensurePiece(ctx, `${side}Rates`, { side, part, bytesPerRow: isItem ? 12 : 8 });
@@ -117,7 +110,7 @@ function computeRates(ctx: MfContext, side: Side, part: number): void {
   const { shrinkage: c } = ctx.options;
   const mean = getRatings(ctx).count / countUsersOrItems(ctx, side);
   const decaysPerPass = isItem ? ctx.state.shape.grid * slicesPerBlock : 1;
-  call(ctx, 'mf_rates', {
+  callKernel(ctx, 'mf_rates', {
     n: count,
     items: isItem,
     lambda,
@@ -144,11 +137,11 @@ const currentLearningRate = (
  * to the host that needs them next.
  */
 function processBlock(
-  ctx: MfContext,
+  ctx: SgdContext,
   block: number,
   { step }: { readonly step: State | undefined },
 ): void {
-  const { arena, state, options } = ctx;
+  const { buffers, state, options } = ctx;
   const { grid, rowBytes } = state.shape;
   const [row, column] = [Math.floor(block / grid), block % grid];
   const { runs, runCount, ix, values } = openGridBlock(ctx, block);
@@ -158,11 +151,11 @@ function processBlock(
     const progress = (pass + findStratum(block, grid) / grid) / options.passes;
     const eta = currentLearningRate(options, { tried }) * (1 - progress);
     const { decay: userDecay, prior: userPrior } = locateRates(ctx, 'user', row, users.count);
-    return call(ctx, 'mf_block', {
+    return callKernel(ctx, 'mf_block', {
       runCount,
       rowBytes,
       slices: slicesPerBlock,
-      bias: options.bias ? 1 : 0,
+      bias: options.bias,
       itemCount: items.count,
       eta,
       weight,
@@ -179,7 +172,7 @@ function processBlock(
   };
   const loss = step
     ? train(step)
-    : call(ctx, 'mf_block_error', {
+    : callKernel(ctx, 'mf_block_error', {
         runCount,
         rowBytes,
         runs,
@@ -189,21 +182,21 @@ function processBlock(
         items: items.rows,
         code,
       });
-  arena.f64[ctx.buffer('losses') / 8 + block] = loss;
+  buffers.losses[block] = loss;
   forwardItems(ctx, block, step ? ['items', 'itemRates'] : ['items']);
-  if (findStratum(block, grid) === grid - 1) ctx.share('losses', row * grid * 8, grid * 8);
+  if (findStratum(block, grid) === grid - 1) ctx.shareArray(viewRecord(buffers.losses, row, grid));
 }
 
 /** Adds up Σ n ‖row‖² of part a's users and items, for the penalty. */
-function addPenalties(ctx: MfContext, a: number): void {
-  const { kernels, arena, state } = ctx;
+function addPenalties(ctx: SgdContext, a: number): void {
+  const { kernels, buffers, state } = ctx;
   const { rowBytes, skip } = state.shape;
   const [users, items] = sides.map((side) => {
     const { count, counts } = getPartIds(ctx, side, a);
     return kernels.mf_penalty(count, rowBytes, skip, counts, getPartRows(ctx, side, a).rows);
   });
-  arena.f64[ctx.buffer('penalties') / 8 + a] = users! + items!;
-  ctx.share('penalties', a * 8, 8);
+  buffers.penalties[a] = users! + items!;
+  ctx.shareArray(viewRecord(buffers.penalties, a, 1));
 }
 
 const phases = {
@@ -211,7 +204,7 @@ const phases = {
   ...testPhases,
   ...initPhases,
   ...gridChoicePhases,
-  build(ctx: MfContext, part: number) {
+  build(ctx: SgdContext, part: number) {
     buildPart(ctx, part);
     for (const side of sides) computeRates(ctx, side, part);
   },
@@ -221,14 +214,11 @@ const phases = {
 };
 const run: PhaseRunner<typeof phases> = runPhase;
 
-/** Sum of a buffer's first `count` cells, in their order. */
-function sumBuffer({ arena, buffer }: Scheduler<MfOptions>, name: string, count: number): number {
-  const at = buffer(name) / 8;
-  return arena.f64.subarray(at, at + count).reduce((sum, value) => sum + value, 0);
-}
+/** Sum of the cells, in their order. */
+const sumCells = (cells: Float64Array) => cells.reduce((sum, value) => sum + value, 0);
 
 /** Processes each block once, and returns the loss. Without `state` it only measures. */
-function* runStrata(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): PhaseSteps<number> {
+function* runStrata(ctx: SgdScheduler, costs: Costs, state?: State): PhaseSteps<number> {
   for (const round of listPassRounds(ctx)) {
     const blocks = onRound(ctx, round, costs.estimate);
     const body = runRound<void>('blocks', { round, blocks }, { step: state && { ...state } });
@@ -239,11 +229,11 @@ function* runStrata(ctx: Scheduler<MfOptions>, costs: Costs, state?: State): Pha
     yield* inFlight(ctx, [listUnorderedBlocks(blocks.flat(), round)], body);
     blocks.forEach((workerBlocks, worker) => costs.recordTime(workerBlocks, ctx.pushMs(worker)));
   }
-  return sumBuffer(ctx, 'losses', mfShape(ctx).grid ** 2);
+  return sumCells(ctx.buffers.losses);
 }
 
 /** Restarts with half the learning rate. @throws ERR_NOT_FINITE if the user set the rate, or no halvings are left */
-function* restartWithLowerRate(ctx: Scheduler<MfOptions>, state: State): PhaseSteps<void> {
+function* restartWithLowerRate(ctx: SgdScheduler, state: State): PhaseSteps<void> {
   if (state.tried === ctx.options.maxHalvings) {
     const where = `tables "users" and "items": the error is not finite`;
     const remedy = `training diverged: use a --learning-rate below ${currentLearningRate(ctx.options, state)}`;
@@ -253,7 +243,7 @@ function* restartWithLowerRate(ctx: Scheduler<MfOptions>, state: State): PhaseSt
   Object.assign(state, { tried: state.tried + 1, pass: 0, weight: 1 });
 }
 
-function* trainPasses(ctx: Scheduler<MfOptions>, costs: Costs): PhaseSteps<void> {
+function* trainPasses(ctx: SgdScheduler, costs: Costs): PhaseSteps<void> {
   const { options } = ctx;
   const { count } = getRatings(ctx);
   const shape = mfShape(ctx);
@@ -283,7 +273,7 @@ function* trainPasses(ctx: Scheduler<MfOptions>, costs: Costs): PhaseSteps<void>
 }
 
 /** Computes the objective at the top of this file, in the units of the ratings. */
-function* finish(ctx: Scheduler<MfOptions>, costs: Costs): PhaseSteps<void> {
+function* finish(ctx: SgdScheduler, costs: Costs): PhaseSteps<void> {
   const { grid } = mfShape(ctx);
   const loss = yield* runStrata(ctx, costs);
   yield* run('penalties', onParts(ctx, grid));
@@ -291,26 +281,26 @@ function* finish(ctx: Scheduler<MfOptions>, costs: Costs): PhaseSteps<void> {
     yield* gatherItemRows(ctx, 'itemChoices');
     writePopularItems(ctx);
     yield* run('rank', onParts(ctx, grid));
-    sumRankingMetrics(ctx, grid);
+    sumRankingMetrics(ctx);
   }
   const scale = readResult(ctx, 'scale');
   const squares = scale * scale * loss;
-  const penalty = scale * sumBuffer(ctx, 'penalties', grid);
+  const penalty = scale * sumCells(ctx.buffers.penalties);
   writeResults(ctx, {
     objective: squares + readResult(ctx, 'lambda') * penalty,
     rmse: Math.sqrt(squares / getRatings(ctx).count),
   });
-  ctx.share('results', 0, resultsBytes);
+  ctx.shareArray(ctx.buffers.results);
 }
 
-function* steps(ctx: Scheduler<MfOptions>): PhaseSteps<void> {
+function* steps(ctx: SgdScheduler): PhaseSteps<void> {
   const { grid } = mfShape(ctx);
   const deriveSeed = (salt: number) => (Math.imul(ctx.seed, 0x9e3779b1) + salt) | 1;
   const seeds = { user: deriveSeed(0x9e37), item: deriveSeed(0x85eb) };
   yield* countAndOrder(ctx, { seeds, rowCost: 0, maxItems: maxPartItems });
   computeRatingScale(ctx);
-  yield* sortRatings(ctx, grid, { side: 'user', isLast: true });
-  yield* sortTestRatings(ctx, grid);
+  yield* sortRatings(ctx, { side: 'user', isLast: true });
+  yield* sortTestRatings(ctx);
   yield* run('build', onParts(ctx, grid));
   // Blocks are distributed by their measured time, because the time per rating depends on the cache. The result is
   // the same whichever thread updates a block.
@@ -331,10 +321,10 @@ export async function findSavedGrid(
   return (await collective(world, 'grid', (comm) => comm.allGather(grid)))[0]!;
 }
 
-export const mfSgd = defineProgram({
+export const mfSgd = defineTypedProgram({
   name: 'mf-sgd',
   canRepartition: () => true,
-  buffers: mfBuffers,
+  buffers: sgdBuffers,
   pieces: (setup) => ({
     ...sidePieces(mfShape(setup).grid, ['s', 'Ids', 'Rates', 'Choices']),
     ...inboxPieces,
@@ -344,5 +334,5 @@ export const mfSgd = defineProgram({
   start: (ctx) => startWorker(ctx),
   conflict: (setup, a, b) =>
     blockConflict([a, b], { grid: mfShape(setup).grid, rows: 'user', columns: 'item' }),
-  ...definePhases<MfOptions, MfState>(phases, steps),
+  ...definePhases<MfOptions, MfState, SgdBuffers>(phases, steps),
 });

@@ -13,7 +13,7 @@
 // later the choice factors.
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { ShardedState } from '../../../engine/program/pass-state.ts';
-import type { BufferSpec, Context, Setup } from '../../../engine/program/program.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import {
   firstWorkerOfPart,
   hostParts,
@@ -22,7 +22,6 @@ import {
   runPhase,
   type PhaseRunner,
   type PhaseSteps,
-  type Scheduler,
 } from '../../core/parallel/phases.ts';
 import { choiceRowBytes } from './choice-sizes.ts';
 import {
@@ -33,58 +32,24 @@ import {
   type MfShape,
   type Side,
 } from './layout.ts';
-import type { MfContext } from './context.ts';
-
-const rowNames = ['users', 'items', 'userChoices', 'itemChoices'] as const;
-export type RowName = (typeof rowNames)[number];
-
-const isItems = (name: RowName) => name === 'items' || name === 'itemChoices';
-
-/** True for pieces that are trained directly in the contiguous array of all rows. */
-const isContiguous = (
-  { hosts, options }: Pick<Setup<MfOptions>, 'hosts' | 'options'>,
-  name: string,
-): name is RowName => {
-  const rowName = rowNames.find((candidate) => candidate === name);
-  if (hosts.length > 1 || rowName === undefined) return false;
-  return options.byRow === true || (options.test !== undefined && isItems(rowName));
-};
-
-export function contiguousBuffers(
-  setup: Setup<MfOptions>,
-  rowBytes: number,
-): readonly BufferSpec[] {
-  const { options, hosts } = setup;
-  if (hosts.length > 1) {
-    const bytes = countUsersOrItems(setup, 'item') * Math.max(rowBytes, choiceRowBytes(setup));
-    return options.test === undefined ? [] : [{ name: 'shownItems', bytes }];
-  }
-  return rowNames
-    .filter((name) => isContiguous(setup, name))
-    .map((name) => {
-      const bytesPerRow = name.endsWith('Choices') ? choiceRowBytes(setup) : rowBytes;
-      return {
-        name: `all ${name}`,
-        bytes: countUsersOrItems(setup, isItems(name) ? 'item' : 'user') * bytesPerRow,
-      };
-    });
-}
+import type { MfContext, MfScheduler } from './context.ts';
+import { type RowName, isContiguous } from './buffers.ts';
 
 export const contiguousRowsAddress = (
-  { buffer, hosts }: Pick<Context<unknown>, 'buffer' | 'hosts'>,
+  { buffers, hosts }: Pick<MfContext, 'buffers' | 'hosts'>,
   name: RowName,
-) => buffer(hosts.length === 1 ? `all ${name}` : 'shownItems');
+) => (hosts.length === 1 ? buffers[`all ${name}`] : buffers.shownItems).byteOffset;
 
-type PieceAccess = Pick<Context<MfOptions>, 'arena' | 'buffer' | 'pieces'>;
+type PieceAccess = Pick<MfContext, 'buffers' | 'pieces'>;
 
 /** The row indices, in training order, that belong to a part of a side. */
 export function partRange(
-  { arena, buffer }: Pick<PieceAccess, 'arena' | 'buffer'>,
+  { buffers }: Pick<MfContext, 'buffers'>,
   side: Side,
   part: number,
 ): Range {
-  const at = buffer(`${side}Starts`) / 4 + part;
-  return { first: arena.i32[at]!, last: arena.i32[at + 1]! };
+  const starts = side === 'user' ? buffers.userStarts : buffers.itemStarts;
+  return { first: starts[part]!, last: starts[part + 1]! };
 }
 
 /** Declares `grid` pieces under each name. The names are "user" and "item" followed by each of `kinds`. */
@@ -204,7 +169,7 @@ export function virtualUserBase(ctx: MfContext, a: number, { name, rowBytes }: R
 function showItemRows(ctx: MfContext, worker: number, name: 'items' | 'itemChoices'): void {
   const { grid, rowBytes: factorRowBytes } = ctx.state.shape;
   const rowBytes = name === 'items' ? factorRowBytes : choiceRowBytes(ctx);
-  const at = ctx.buffer('shownItems');
+  const at = ctx.buffers.shownItems.byteOffset;
   for (const part of rangeItems(splitRange(grid, ctx.workers, worker))) {
     const { first, count, rows } = getPartRows(ctx, 'item', part, name);
     ctx.arena.copy(at + first * rowBytes, rows, count * rowBytes);
@@ -217,10 +182,7 @@ function showItemRows(ctx: MfContext, worker: number, name: 'items' | 'itemChoic
 export const gatherPhases = { showItemRows };
 
 /** With several hosts, gives each a copy of all item rows. The item parts must be on their home hosts. */
-export function* gatherItemRows(
-  ctx: Scheduler<MfOptions>,
-  name: 'items' | 'itemChoices',
-): PhaseSteps<void> {
+export function* gatherItemRows(ctx: MfScheduler, name: 'items' | 'itemChoices'): PhaseSteps<void> {
   const run: PhaseRunner<typeof gatherPhases> = runPhase;
   if (ctx.hosts.length > 1) yield* run('showItemRows', onParts(ctx, ctx.workers), name);
 }

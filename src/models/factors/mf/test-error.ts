@@ -3,36 +3,34 @@ import {
   onParts,
   runPhase,
   type PhaseRunner,
-  type Scheduler,
   type PhaseSteps,
 } from '../../core/parallel/phases.ts';
-import { countChunks, readResult, writeResults, type MfOptions } from './layout.ts';
+import { viewRecord } from '../../core/solver/buffers.ts';
+import { countChunks, readResult, writeResults } from './layout.ts';
 import {
-  chunkEndsAddress,
   findHostRatings,
   forEachSegment,
   getChunkBlock,
   onChunks,
+  viewChunkEnds,
 } from './chunks.ts';
 import { shareChunkEnds } from './redistribute.ts';
 import { redistributeRatings } from '#node/models/factors/mf/redistribute';
-import type { MfContext } from './context.ts';
+import type { MfContext, MfScheduler } from './context.ts';
 import { predictRatings } from './predict.ts';
 import { virtualUserBase, contiguousRowsAddress, gatherItemRows, gatherPhases } from './shards.ts';
 
 /** Sorts a chunk of the test set by user part, in place. Ratings of unknown users (−1) go to part 0. */
 function sortTest(ctx: MfContext, index: number): void {
   const { i32 } = ctx.arena;
-  const { shape, readers, host } = ctx.state;
+  const { readers, host } = ctx.state;
   const test = ctx.options.test!;
-  const ranks = ctx.buffer('userRank') / 4;
-  const parts = ctx.buffer('userPart') / 4;
-  const findPart = (user: number) => (user < 0 ? 0 : i32[parts + i32[ranks + user]!]!);
+  const { userRank, userPart } = ctx.buffers;
+  const findPart = (user: number) => (user < 0 ? 0 : userPart[userRank[user]!]!);
   const block = getChunkBlock(ctx, test, index);
   const chunk = readers.test.read(block);
   const { count, user, item, value } = chunk;
-  const starts = chunkEndsAddress(ctx, 'test', index) / 4;
-  const ends = i32.subarray(starts, starts + shape.grid).fill(0);
+  const ends = viewChunkEnds(ctx, 'test', index).fill(0);
   const columns = [user, item, value].map((at) => ({
     at: at / 4,
     cells: i32.slice(at / 4, at / 4 + count),
@@ -56,11 +54,9 @@ function sortTest(ctx: MfContext, index: number): void {
  * rows of als and ccd are already in these units.
  */
 function measureTest(ctx: MfContext, a: number): void {
-  const { arena, state, options } = ctx;
+  const { buffers, state, options } = ctx;
   const { rowBytes } = state.shape;
-  const bytes = countChunks(options.test!) * 16;
-  const sums = ctx.buffer('testSums') + a * bytes;
-  arena.wipe(sums, bytes);
+  const sums = viewRecord(buffers.testSums, a, countChunks(options.test!) * 2).fill(0);
   const scorer = {
     rowBytes,
     bias: options.bias,
@@ -70,13 +66,13 @@ function measureTest(ctx: MfContext, a: number): void {
     high: Infinity,
     users: virtualUserBase(ctx, a, { name: 'users', rowBytes }),
     items: contiguousRowsAddress(ctx, 'items'),
-    userRows: ctx.buffer('userRank'),
-    itemRows: ctx.buffer('itemRank'),
+    userRows: buffers.userRank.byteOffset,
+    itemRows: buffers.itemRank.byteOffset,
   };
   forEachSegment(ctx, 'test', a, (segment) => {
-    predictRatings(ctx, scorer, segment, { out: 0, sums: sums + segment.chunk * 16 });
+    predictRatings(ctx, scorer, segment, { out: 0, sums: sums.byteOffset + segment.chunk * 16 });
   });
-  ctx.share('testSums', a * bytes, bytes);
+  ctx.shareArray(sums);
 }
 
 /** Phases of trainings with a test set. */
@@ -84,24 +80,21 @@ export const testPhases = { ...gatherPhases, sortTest, test: measureTest };
 const run: PhaseRunner<typeof testPhases> = runPhase;
 
 /** Sorts the test ratings by user part, and gives each host those of its parts. */
-export function* sortTestRatings(ctx: Scheduler<MfOptions>, grid: number): PhaseSteps<void> {
+export function* sortTestRatings(ctx: MfScheduler): PhaseSteps<void> {
   const { test } = ctx.options;
   if (test === undefined) return;
   yield* run('sortTest', onChunks(ctx, test));
-  yield* redistributeRatings(ctx, 'test', grid);
+  yield* redistributeRatings(ctx, 'test');
 }
 
 /** Computes the error of the test set, from the sums of the parts. */
-export function* computeTestError(ctx: Scheduler<MfOptions>, grid: number): PhaseSteps<number> {
+export function* computeTestError(ctx: MfScheduler, grid: number): PhaseSteps<number> {
   const { count } = ctx.options.test!;
-  const chunks = countChunks(ctx.options.test!);
+  const { testSums } = ctx.buffers;
   yield* gatherItemRows(ctx, 'items');
   yield* run('test', onParts(ctx, grid));
   let squares = 0;
-  const sums = ctx.buffer('testSums') / 8;
-  for (let cell = 0; cell < grid * chunks; cell++) {
-    squares += ctx.arena.f64[sums + cell * 2]!;
-  }
+  for (let cell = 0; cell < testSums.length; cell += 2) squares += testSums[cell]!;
   const testRmse = Math.sqrt(squares / count);
   writeResults(ctx, { testRmse });
   return testRmse;

@@ -8,15 +8,12 @@ import { splitRange } from '../../../base/ranges.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { padToPanels, quantizedBytes } from '../../../engine/memory/bindings/linalg/quantized.ts';
-import {
-  defineProgram,
-  type PartitionWork,
-  type PushContext,
-} from '../../../engine/program/program.ts';
+import type { PartitionWork, Setup } from '../../../engine/program/program.ts';
 import type { ScoredItem, Session } from '../../core/model.ts';
-import { call } from '../../core/parallel/call.ts';
-import { bufferAddress, runLocal } from '../../core/train/run.ts';
+import { runLocal } from '../../core/train/run.ts';
 import { topUsersWorkBytes } from '../../core/train/work-sizes.ts';
+import { f32, i32, u8, viewRecord, callKernel } from '../../core/solver/buffers.ts';
+import { type TypedPushContext, defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { predictRatings, type Scorer } from './predict.ts';
 
 export type ItemSearch = {
@@ -69,33 +66,39 @@ type TopOptions = ItemSearch &
 /** Users that share one pass over the items. */
 const blockUsers = 64;
 
+const topBuffers = ({ options: { itemCount, userCount, top, ranking } }: Setup<TopOptions>) => ({
+  sorting: u8(16_384 + itemCount * 4 + ranking.rowBytes + 16),
+  sorted: i32(1),
+  order: i32(itemCount),
+  steps: f32(padToPanels(itemCount)),
+  panels: u8(padToPanels(itemCount) * quantizedBytes(ranking.rowBytes / 4)),
+  items: i32(userCount * top),
+  scores: f32(userCount * top),
+});
+
 /** Addresses of a thread's work memory, and of the user index of each entry in a block's lists. */
 type ThreadState = { readonly work: number; readonly owners: number };
-type Ctx = PushContext<TopOptions, ThreadState>;
+type Ctx = TypedPushContext<TopOptions, ThreadState, ReturnType<typeof topBuffers>>;
 
 function searchBlock(ctx: Ctx, first: number, count: number): void {
-  const { arena, options, state } = ctx;
+  const { arena, buffers, options, state } = ctx;
   const { ranking, ratings, top } = options;
-  const [items, scores] = [
-    ctx.buffer('items') + first * top * 4,
-    ctx.buffer('scores') + first * top * 4,
-  ];
-  call(ctx, 'mf_top_users', {
+  const items = viewRecord(buffers.items, first, top).byteOffset;
+  const scores = viewRecord(buffers.scores, first, top).byteOffset;
+  const block = {
     count,
-    n: arena.i32[ctx.buffer('sorted') / 4]!,
+    n: buffers.sorted[0]!,
     rowBytes: ranking.rowBytes,
     most: top,
     users: ranking.users + first * ranking.rowBytes,
     rows: ranking.items,
-    order: ctx.buffer('order'),
-    steps: ctx.buffer('steps'),
-    panels: ctx.buffer('panels'),
     starts: options.starts + first * 4,
     known: options.known,
     items,
     scores,
     work: state.work,
-  });
+  };
+  callKernel(ctx, 'mf_top_users', block, buffers);
   const owners = state.owners / 4;
   for (let u = 0; u < count; u++)
     arena.i32.fill(first + u, owners + u * top, owners + (u + 1) * top);
@@ -103,37 +106,29 @@ function searchBlock(ctx: Ctx, first: number, count: number): void {
   predictRatings(ctx, ratings, pairs, { out: scores, sums: 0 });
 }
 
-export const mfRecommend = defineProgram<TopOptions, PartitionWork, ThreadState>({
+export const mfRecommend = defineTypedProgram({
   name: 'mf-recommend',
   tables: () => [],
   clocks: () => 3,
   hostLockstep: () => true,
-  buffers: ({ options: { itemCount, userCount, top, ranking } }) => [
-    { name: 'sorting', bytes: 16_384 + itemCount * 4 + ranking.rowBytes + 16 },
-    { name: 'sorted', bytes: 4 },
-    { name: 'order', bytes: itemCount * 4 },
-    { name: 'steps', bytes: padToPanels(itemCount) * 4 },
-    { name: 'panels', bytes: padToPanels(itemCount) * quantizedBytes(ranking.rowBytes / 4) },
-    { name: 'items', bytes: userCount * top * 4 },
-    { name: 'scores', bytes: userCount * top * 4 },
-  ],
+  buffers: topBuffers,
   start: ({ arena, options: { ranking, top, userCount } }) => ({
     work: arena.allocate(topUsersWorkBytes(blockUsers, ranking.rowBytes)),
     owners: arena.allocate(Math.min(blockUsers, userCount) * top * 4),
   }),
-  push(ctx, { partition, clock }) {
-    const { arena, kernels, options, partitions } = ctx;
+  push(ctx, { partition, clock }: PartitionWork) {
+    const { buffers, kernels, options, partitions } = ctx;
     const { rowBytes, items: rows } = options.ranking;
-    const [order, sorted] = [ctx.buffer('order'), ctx.buffer('sorted') / 4];
+    const { sorted } = buffers;
     if (clock === 0) {
       if (partition > 0) return;
       const { itemCount, marks } = options;
-      const work = ctx.buffer('sorting');
-      arena.i32[sorted] = kernels.mf_sort_items(itemCount, rowBytes, marks, rows, order, work);
+      const [order, work] = [buffers.order.byteOffset, buffers.sorting.byteOffset];
+      sorted[0] = kernels.mf_sort_items(itemCount, rowBytes, marks, rows, order, work);
     } else if (clock === 1) {
-      const { first, last } = splitRange(arena.i32[sorted]!, partitions, partition);
-      const [steps, panels, { work }] = [ctx.buffer('steps'), ctx.buffer('panels'), ctx.state];
-      call(ctx, 'mf_quantize_items', { first, last, rowBytes, rows, order, steps, panels, work });
+      const { first, last } = splitRange(sorted[0]!, partitions, partition);
+      const { work } = ctx.state;
+      callKernel(ctx, 'mf_quantize_items', { first, last, rowBytes, rows, work }, buffers);
     } else {
       const { first, last } = splitRange(options.userCount, partitions, partition);
       for (let user = first; user < last; user += blockUsers) {
@@ -186,6 +181,6 @@ export async function searchUsers(
   const options: TopOptions = { userCount, ...search, ...allocateLists(arena, excluded) };
   const stepNs = (userCount * itemCount * ranking.rowBytes) / 128;
   const run = await runLocal(session, mfRecommend, { data, partitions: threads, options, stepNs });
-  const [items, scores] = [bufferAddress(run, 'items'), bufferAddress(run, 'scores')];
+  const [items, scores] = [run.buffers.items.byteOffset, run.buffers.scores.byteOffset];
   return (user) => readList(arena, items + user * top * 4, scores + user * top * 4, top);
 }

@@ -71,16 +71,13 @@ function blendRows(arena: Arena, tensor: Tensor, saved: number, counts: Counts):
 }
 
 /** The facts that count the ratings of the saved model and of the batch together. */
-async function mergeCountFacts(session: Session, { user, item }: Readonly<Record<Side, Counts>>) {
+async function mergeCountFacts({ user, item }: Readonly<Record<Side, Counts>>) {
   const [users, items] = [user, item].map(({ before, batch }) =>
-    allocateIntegers(
-      session.host.arena,
-      before.map((count, row) => count + batch[row]!),
-    ),
+    before.map((count, row) => count + batch[row]!),
   );
   return {
-    itemRatings: await packCounts(session, items!, item.batch.length),
-    userRated: await packRatedUsers(session, users!, user.batch.length),
+    itemRatings: await packCounts(items!),
+    userRated: await packRatedUsers(users!),
   };
 }
 
@@ -138,7 +135,7 @@ export async function planUpdate(session: Session, from: TrainedModel, data: Rat
     const facts = {
       ...unranked,
       ...(choices.length > 0 && { choices: getMfFacts(from).choices }),
-      ...(await mergeCountFacts(session, counts)),
+      ...(await mergeCountFacts(counts)),
       fit: { ...getFitSettings(trained), ...(mean !== undefined && { mean }) },
     };
     return { ...trained, facts, tensors: [...tensors, ...choices] };

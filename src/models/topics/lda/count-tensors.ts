@@ -4,16 +4,22 @@ import type { Range } from '../../../base/ranges.ts';
 import { hostPartitionRange } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { openPieces } from '../../../engine/memory/pieces.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Session, Tensor } from '../../core/model.ts';
-import { bufferAddress } from '../../core/train/run.ts';
-import { blockStart, countLocalSizes, sumFields, sumOverParts, type LdaOptions } from './layout.ts';
+import type { TypedRun } from '../../core/train/run.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
+import {
+  blockStart,
+  countLocalSizes,
+  sumFields,
+  sumOverParts,
+  type LdaOptions,
+  type LdaBuffers,
+} from './layout.ts';
 import { getWordBlock } from './words.ts';
-import { call } from '../../core/parallel/call.ts';
 
 /** Gives access to a finished run's buffers and pieces, like a program's context. `parts`: the parts on this host. */
-function viewRunMemory({ host: { arena, kernels }, world }: Session, run: RunResult) {
+function viewRunMemory({ host: { arena, kernels }, world }: Session, run: TypedRun<LdaBuffers>) {
   const { plan } = run;
   return {
     arena,
@@ -21,7 +27,7 @@ function viewRunMemory({ host: { arena, kernels }, world }: Session, run: RunRes
     grid: plan.partitions,
     parts: hostPartitionRange(world, plan.partitions, world.rank),
     isSharded: world.size > 1,
-    buffer: (name: string) => bufferAddress(run, name),
+    buffers: run.buffers,
     pieces: (name: string) => openPieces(arena, plan.pieces[name]!),
   };
 }
@@ -51,7 +57,7 @@ function* exportWords(memory: RunMemory): Generator<void, CountAddresses> {
   for (let part = parts.first; part < parts.last; part++) {
     const block = getWordBlock(memory, part);
     // Subtracting `first` may give an address before the array, or below 0. That is safe: kernels wrap modulo 2^32.
-    end = call(memory, 'lda_export_words', {
+    end = callKernel(memory, 'lda_export_words', {
       count: block.count,
       place: end,
       rows: block.rows,
@@ -100,11 +106,11 @@ function createListTensors(
 }
 
 function documentTensors(memory: RunMemory, data: Corpus): readonly Tensor[] {
-  const { buffer } = memory;
+  const { buffers } = memory;
   const addresses: CountAddresses = {
-    starts: buffer('docStarts'),
-    topics: buffer('docTopics'),
-    counts: buffer('docCounts'),
+    starts: buffers.docStarts.byteOffset,
+    topics: buffers.docTopics.byteOffset,
+    counts: buffers.docCounts.byteOffset,
   };
   if (data.spill !== undefined) {
     // Topics of documents in files are not saved.
@@ -124,11 +130,11 @@ function documentTensors(memory: RunMemory, data: Corpus): readonly Tensor[] {
 
 export async function createCountTensors(
   session: Session,
-  run: RunResult,
+  run: TypedRun<LdaBuffers>,
   data: Corpus,
 ): Promise<readonly Tensor[]> {
   const memory = viewRunMemory(session, run);
-  const { buffer, parts } = memory;
+  const { buffers, parts } = memory;
   const [first, last] = [blockStart(memory, parts.first), blockStart(memory, parts.last)];
   const words: CountLists = {
     name: 'word',
@@ -143,7 +149,7 @@ export async function createCountTensors(
       words,
       await runCooperatively(exportWords(memory), session.signal),
     ),
-    { name: 'topic_totals', shape: [topics], at: buffer('totals'), type: 'I32' },
+    { name: 'topic_totals', shape: [topics], at: buffers.totals.byteOffset, type: 'I32' },
     ...documentTensors(memory, data),
   ];
 }

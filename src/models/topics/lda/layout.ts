@@ -17,12 +17,18 @@
 //   the word-topic table is sharded over the hosts: words.ts
 //   buffers `lentRows`, `lentLengths`, `lentEntries`    the table plus a warm-start model's counts: sampler.ts
 //   buffer `totals`    n_k, as of the end of the last stratum; `copies`: G copies of it, one for each part
+import type { Setup } from '../../../engine/program/program.ts';
+import { f32, f64, i32, u32, viewRecord } from '../../core/solver/buffers.ts';
+import type {
+  WithBuffers,
+  TypedContext,
+  TypedPushContext,
+} from '../../core/solver/typed-program.ts';
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { SystemError } from '../../../base/errors.ts';
-import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { wordFrequencyBuffer } from '../shared/word-counts.ts';
+import { wordFrequencyBuffers } from '../shared/word-counts.ts';
 
 export type LdaOptions = {
   readonly topics: number;
@@ -93,7 +99,7 @@ export const windowFields = {
   mutableBytes: 6,
   bytes: 7,
 } as const;
-export const descriptorBytes = 32;
+export const descriptorWords = 8;
 
 /** Indices of a part's f64 sums: over its documents, and over the word block with the same index. */
 export const sumFields = { documents: 0, documentEntries: 1, words: 2, wordEntries: 3 } as const;
@@ -101,7 +107,6 @@ export const sumCells = 4;
 
 /** f64 results that outlive the run. */
 export const resultFields = { likelihood: 0, beta: 1, alphaSum: 2, drift: 3, sampled: 4 } as const;
-export const resultsBytes = 64;
 
 export type LdaState = {
   readonly shape: LdaShape;
@@ -114,88 +119,72 @@ export type LdaState = {
   /** File offsets of the windows' images; empty until the first image is moved. */
   readonly images: number[];
 };
-export type LdaContext = PushContext<LdaOptions, LdaState>;
-type BufferAccess = Pick<Context<unknown>, 'arena' | 'buffer'>;
 
-/** A view of the descriptor of a part's current window. It is unsigned, since addresses may be above 2 GiB. */
-export const currentWindow = ({ arena, buffer }: BufferAccess, part: number): Uint32Array =>
-  new Uint32Array(
-    arena.memory.buffer,
-    buffer('lines') + part * descriptorBytes,
-    descriptorBytes / 4,
-  );
-
-export function windowDescriptors(
-  ctx: BufferAccess & Pick<Setup<LdaOptions>, 'options'>,
-  part: number,
-) {
-  const { arena, buffer, options } = ctx;
-  const at = buffer('windows') + part * options.windows * descriptorBytes;
-  return (window: number) =>
-    new Uint32Array(arena.memory.buffer, at + window * descriptorBytes, descriptorBytes / 4);
-}
-
-export const partSumsAddress = ({ buffer }: Pick<BufferAccess, 'buffer'>, part: number) =>
-  buffer('sums') + part * sumCells * 8;
-
-/** Adds up entry `cell` of `sums` over parts 0 … `part` − 1, in that order. */
-export function sumOverParts(ctx: BufferAccess, part: number, cell: number): number {
-  let total = 0;
-  for (let p = 0; p < part; p++) total += ctx.arena.f64[partSumsAddress(ctx, p) / 8 + cell] ?? 0;
-  return total;
-}
-
-export function viewResults({ arena, buffer }: BufferAccess): Float64Array {
-  const at = buffer('results') / 8;
-  return arena.f64.subarray(at, at + resultsBytes / 8);
-}
-
-/** First word of block `block`; for block G, the number of words. */
-export function blockStart({ arena, buffer }: BufferAccess, block: number): number {
-  return arena.i32[buffer('blocks') / 4 + block] ?? 0;
-}
-
-/** Number of entries reserved for the words of all blocks before `block`. */
-export function entriesBefore(
-  ctx: BufferAccess & Pick<Setup<LdaOptions>, 'partitions'>,
-  block: number,
-): number {
-  return blockStart(ctx, ctx.partitions + 1 + block);
-}
-
-export function ldaBuffers(setup: Setup<LdaOptions>): readonly BufferSpec[] {
+export function ldaBuffers(setup: Setup<LdaOptions>) {
   const { partitions: grid } = setup;
   const { words, tokens } = asCorpus(setup.data);
   const { topics, padded } = ldaShape(setup);
   const { windows, from } = setup.options;
   const local = countLocalSizes(asCorpus(setup.data));
-  const bytes: Readonly<Record<string, number>> = {
-    lines: grid * descriptorBytes,
-    windows: grid * windows * descriptorBytes,
-    blockTokens: grid * grid * 4,
-    blocks: 2 * (grid + 1) * 4,
-    ...(from && {
-      lentRows: words * 4,
-      lentLengths: words * 4,
-      // An upper bound, as a word has no more topics than tokens. The exact total is known only after counting.
-      lentEntries: (Math.min(tokens, words * topics) + from.entries) * 8,
-    }),
-    totals: topics * 4,
-    copies: grid * topics * 4,
-    alpha: padded * 8,
-    alpha32: padded * 4,
-    sums: grid * sumCells * 8,
-    documentTotals: grid * topics * 4,
-    wordTotals: grid * topics * 4,
-    slopes: grid * (topics + 2) * 8,
-    results: resultsBytes,
-    docStarts: (local.documents + 1) * 4,
-    docTopics: local.tokens * 4,
-    docCounts: local.tokens * 4,
+  return {
+    ...wordFrequencyBuffers(setup),
+    // Descriptors are unsigned, since addresses may be above 2 GiB.
+    lines: u32(grid * descriptorWords),
+    windows: u32(grid * windows * descriptorWords),
+    blockTokens: i32(grid * grid),
+    blocks: i32(2 * (grid + 1)),
+    lentRows: i32(from ? words : 0),
+    lentLengths: i32(from ? words : 0),
+    // An upper bound, as a word has no more topics than tokens. The exact total is known only after counting.
+    lentEntries: i32(from ? 2 * (Math.min(tokens, words * topics) + from.entries) : 0),
+    totals: i32(topics),
+    copies: i32(grid * topics),
+    alpha: f64(padded),
+    alpha32: f32(padded),
+    sums: f64(grid * sumCells),
+    documentTotals: i32(grid * topics),
+    wordTotals: i32(grid * topics),
+    slopes: f64(grid * (topics + 2)),
+    results: f64(8),
+    docStarts: i32(local.documents + 1),
+    docTopics: i32(local.tokens),
+    docCounts: i32(local.tokens),
   };
-  const others = Object.entries(bytes).map(([name, size]) => ({ name, bytes: size }));
-  return [wordFrequencyBuffer(setup), ...others];
 }
+
+export type LdaBuffers = ReturnType<typeof ldaBuffers>;
+export type LdaContext = TypedPushContext<LdaOptions, LdaState, LdaBuffers>;
+/** What workers and the scheduler both have. */
+export type LdaBaseContext = TypedContext<LdaOptions, LdaBuffers>;
+/** One of the buffers, some of which medlda has too. */
+type With<Name extends keyof LdaBuffers> = WithBuffers<Pick<LdaBuffers, Name>>;
+
+/** The descriptor of a part's current window. */
+export const currentWindow = ({ buffers }: With<'lines'>, part: number): Uint32Array =>
+  viewRecord(buffers.lines, part, descriptorWords);
+
+export const windowDescriptors =
+  ({ buffers, options }: LdaBaseContext, part: number) =>
+  (window: number) =>
+    viewRecord(buffers.windows, part * options.windows + window, descriptorWords);
+
+export const viewPartSums = ({ buffers }: With<'sums'>, part: number) =>
+  viewRecord(buffers.sums, part, sumCells);
+
+/** Adds up entry `cell` of `sums` over parts 0 … `part` − 1, in that order. */
+export function sumOverParts({ buffers }: With<'sums'>, part: number, cell: number): number {
+  let total = 0;
+  for (let p = 0; p < part; p++) total += buffers.sums[p * sumCells + cell]!;
+  return total;
+}
+
+/** First word of block `block`; for block G, the number of words. */
+export const blockStart = ({ buffers }: With<'blocks'>, block: number): number =>
+  buffers.blocks[block]!;
+
+/** Number of entries reserved for the words of all blocks before `block`. */
+export const entriesBefore = (ctx: LdaBaseContext, block: number): number =>
+  blockStart(ctx, ctx.partitions + 1 + block);
 
 /** The ERR_LIMIT error for a document so long that a topic's count could overflow its bit field. */
 export function documentTooLongError({ topics, tokensMax }: LdaShape): SystemError {

@@ -1,49 +1,34 @@
 // Measurements of lda: the joint log-likelihood, a check that no count was lost, and updates of α and β; also writes
 // the topics of documents for saving.
 import { assert } from '../../../base/assert.ts';
-import type { Context } from '../../../engine/program/program.ts';
 import { hostOfWorker, hostParts } from '../../core/parallel/phases.ts';
+import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
+import type { TypedContext } from '../../core/solver/typed-program.ts';
 import {
   asCorpus,
   ldaShape,
   windowFields,
   currentWindow,
   resultFields,
-  viewResults,
   sumFields,
   sumOverParts,
-  sumCells,
-  partSumsAddress,
   windowDescriptors,
   type LdaContext,
-  type LdaOptions,
+  type LdaBuffers,
+  type LdaBaseContext,
+  viewPartSums,
 } from './layout.ts';
 import { partDocumentRange } from './windows.ts';
 import { getWordBlock, wordCountsAddress } from './words.ts';
-import { call } from '../../core/parallel/call.ts';
 
 /** Minimum α of a topic, so that a topic without tokens can gain some again. */
 const minAlpha = 1e-6;
 
-type MeasureContext = Pick<
-  Context<LdaOptions>,
-  'arena' | 'kernels' | 'buffer' | 'data' | 'options' | 'partitions'
->;
-
-type TotalsName = 'documentTotals' | 'wordTotals';
-
-/** Address of a part's per-topic totals, over its documents or over its words. */
-function sharePartTotals(ctx: LdaContext, name: TotalsName, part: number): number {
-  const { topics } = ctx.state.shape;
-  const offset = part * topics * 4;
-  ctx.share(name, offset, topics * 4);
-  return ctx.buffer(name) + offset;
-}
-
-function clearTotals(ctx: LdaContext, name: TotalsName, part: number): number {
-  const at = sharePartTotals(ctx, name, part);
-  ctx.arena.i32.fill(0, at / 4, at / 4 + ctx.state.shape.topics);
-  return at;
+/** A part's per-topic totals, over its documents or over its words. */
+function sharePartTotals(ctx: LdaContext, totals: Int32Array, part: number): Int32Array {
+  const own = viewRecord(totals, part, ctx.state.shape.topics);
+  ctx.shareArray(own);
+  return own;
 }
 
 /**
@@ -51,23 +36,24 @@ function clearTotals(ctx: LdaContext, name: TotalsName, part: number): number {
  * sums.
  */
 export function measureDocuments(ctx: LdaContext, part: number, window: number): boolean {
-  const { arena } = ctx;
+  const { buffers } = ctx;
   const { topics, bits } = ctx.state.shape;
   const descriptor = currentWindow(ctx, part);
-  const sums = partSumsAddress(ctx, part);
+  const sums = viewPartSums(ctx, part);
+  const totals = sharePartTotals(ctx, buffers.documentTotals, part);
   if (window === 0) {
-    arena.f64.fill(0, sums / 8, sums / 8 + sumCells);
-    clearTotals(ctx, 'documentTotals', part);
+    sums.fill(0);
+    totals.fill(0);
   }
-  ctx.share('sums', sums - ctx.buffer('sums'), sumCells * 8);
-  const lost = call(ctx, 'lda_documents', {
+  ctx.shareArray(sums);
+  const lost = callKernel(ctx, 'lda_documents', {
     count: descriptor[windowFields.count]!,
     k: topics,
     bits,
-    alphaSum: viewResults(ctx)[resultFields.alphaSum]!,
+    alphaSum: ctx.buffers.results[resultFields.alphaSum]!,
     documents: descriptor[windowFields.documents]!,
-    alpha: ctx.buffer('alpha'),
-    totals: sharePartTotals(ctx, 'documentTotals', part),
+    alpha: buffers.alpha,
+    totals,
     sums,
   });
   return lost === 0;
@@ -76,32 +62,45 @@ export function measureDocuments(ctx: LdaContext, part: number, window: number):
 /** Measures the words of block `part`, after all documents; returns false if a count was lost. */
 export function measureBlock(ctx: LdaContext, part: number): boolean {
   const { count, rows, lengths, entries } = getWordBlock(ctx, part);
-  const sums = partSumsAddress(ctx, part);
-  ctx.share('sums', sums - ctx.buffer('sums'), sumCells * 8);
-  const lost = call(ctx, 'lda_words', {
+  const sums = viewPartSums(ctx, part);
+  ctx.shareArray(sums);
+  const lost = callKernel(ctx, 'lda_words', {
     first: 0,
     last: count,
-    beta: viewResults(ctx)[resultFields.beta]!,
+    beta: ctx.buffers.results[resultFields.beta]!,
     counts: wordCountsAddress(ctx, part),
     rows,
     lengths,
     entries,
-    totals: clearTotals(ctx, 'wordTotals', part),
-    sums: sums + sumFields.words * 8,
+    totals: sharePartTotals(ctx, ctx.buffers.wordTotals, part).fill(0),
+    sums: sums.subarray(sumFields.words),
   });
   return lost === 0;
 }
 
+/** Asserts that the parts' totals, over their documents and over their words, add up to n_k. */
+export function checkTotals(
+  {
+    kernels,
+    partitions,
+    buffers,
+  }: TypedContext<unknown, Pick<LdaBuffers, 'totals' | 'documentTotals' | 'wordTotals'>>,
+  model: string,
+): void {
+  const { totals, documentTotals, wordTotals } = buffers;
+  for (const [name, parts] of Object.entries({ documentTotals, wordTotals })) {
+    const lost = kernels.lda_lost(totals.length, partitions, totals.byteOffset, parts.byteOffset);
+    assert(lost === 0, `${model}: ${name} of ${lost} topics add up to n_k`);
+  }
+}
+
 /** The log-likelihood per token, from the sums of the parts. Checks that their counts add up to n_k exactly. */
-export function computeLikelihood(ctx: MeasureContext): number {
+export function computeLikelihood(ctx: LdaBaseContext): number {
   const { kernels, partitions: grid } = ctx;
   const { topics, words } = ldaShape(ctx);
-  const totals = ctx.buffer('totals');
-  for (const name of ['documentTotals', 'wordTotals']) {
-    const lost = kernels.lda_lost(topics, grid, totals, ctx.buffer(name));
-    assert(lost === 0, `lda: ${name} of ${lost} topics add up to n_k`);
-  }
-  const results = viewResults(ctx);
+  checkTotals(ctx, 'lda');
+  const { results } = ctx.buffers;
+  const totals = ctx.buffers.totals.byteOffset;
   const topicTerm = kernels.lda_totals(topics, words * results[resultFields.beta]!, totals);
   const total =
     sumOverParts(ctx, grid, sumFields.documents) +
@@ -111,56 +110,61 @@ export function computeLikelihood(ctx: MeasureContext): number {
   return results[resultFields.likelihood]!;
 }
 
-const gradientCells = (ctx: LdaContext) => ctx.state.shape.topics + 2;
-
-/** Address of a part's gradient sums: K for α, one for Σα, one for β. */
-function sharePartGradients(ctx: LdaContext, part: number): number {
-  const bytes = gradientCells(ctx) * 8;
-  ctx.share('slopes', part * bytes, bytes);
-  return ctx.buffer('slopes') + part * bytes;
+/** A part's gradient sums: K for α, one for Σα, one for β. */
+function sharePartGradients(ctx: LdaContext, part: number): Float64Array {
+  const gradients = viewRecord(ctx.buffers.slopes, part, ctx.state.shape.topics + 2);
+  ctx.shareArray(gradients);
+  return gradients;
 }
 
 /** Adds a part's current window of documents to the gradient sums for α. The first window clears the sums. */
 export function addDocumentGradients(ctx: LdaContext, part: number, window: number): void {
-  const { kernels, arena } = ctx;
+  const { kernels, buffers } = ctx;
   const { topics, bits } = ctx.state.shape;
-  const [descriptor, results] = [currentWindow(ctx, part), viewResults(ctx)];
+  const descriptor = currentWindow(ctx, part);
   const gradients = sharePartGradients(ctx, part);
-  if (window === 0) arena.f64.fill(0, gradients / 8, gradients / 8 + gradientCells(ctx));
+  if (window === 0) gradients.fill(0);
   kernels.lda_document_slopes(
     descriptor[windowFields.count]!,
     topics,
     bits,
-    results[resultFields.alphaSum]!,
+    buffers.results[resultFields.alphaSum]!,
     descriptor[windowFields.documents]!,
-    ctx.buffer('alpha'),
-    gradients,
+    buffers.alpha.byteOffset,
+    gradients.byteOffset,
   );
 }
 
 /** Computes the gradient sum for β from the words of block `part`. */
 export function computeWordGradient(ctx: LdaContext, part: number): void {
   const { count, rows, lengths, entries } = getWordBlock(ctx, part);
-  const beta = viewResults(ctx)[resultFields.beta]!;
-  const cell = sharePartGradients(ctx, part) / 8 + gradientCells(ctx) - 1;
-  ctx.arena.f64[cell] = ctx.kernels.lda_word_slopes(0, count, beta, rows, lengths, entries);
+  const beta = ctx.buffers.results[resultFields.beta]!;
+  const gradients = sharePartGradients(ctx, part);
+  gradients[gradients.length - 1] = ctx.kernels.lda_word_slopes(
+    0,
+    count,
+    beta,
+    rows,
+    lengths,
+    entries,
+  );
 }
 
 /** One step of Minka's fixed-point iteration for α and β, from the parts' sums. */
-export function updatePriors(ctx: MeasureContext): void {
-  const { kernels, arena, partitions: grid } = ctx;
+export function updatePriors(ctx: LdaBaseContext): void {
+  const { kernels, buffers, partitions: grid } = ctx;
   const { topics, words } = ldaShape(ctx);
   const cells = topics + 2;
-  const gradients = ctx.buffer('slopes');
-  const results = viewResults(ctx);
+  const { slopes, results } = buffers;
+  const gradients = slopes.byteOffset;
   for (let part = 1; part < grid; part++) {
     kernels.f64_axpy(cells, 1, gradients + part * cells * 8, gradients);
   }
-  const [alpha, alpha32] = [ctx.buffer('alpha'), ctx.buffer('alpha32')];
+  const [alpha, alpha32] = [buffers.alpha.byteOffset, buffers.alpha32.byteOffset];
   results[resultFields.alphaSum] = kernels.lda_alpha(topics, minAlpha, gradients, alpha, alpha32);
   const beta = results[resultFields.beta]!;
-  const topicTerm = kernels.lda_total_slopes(topics, words * beta, ctx.buffer('totals'));
-  const wordTerm = arena.f64[gradients / 8 + cells - 1] ?? 0;
+  const topicTerm = kernels.lda_total_slopes(topics, words * beta, buffers.totals.byteOffset);
+  const wordTerm = slopes[cells - 1]!;
   results[resultFields.beta] = Math.max(minAlpha, (beta * wordTerm) / (words * topicTerm));
 }
 
@@ -169,27 +173,27 @@ export function updatePriors(ctx: MeasureContext): void {
  * this host's earlier parts. All parts must have been measured.
  */
 export function exportDocuments(ctx: LdaContext, part: number): void {
-  const { arena, partitions: grid, state } = ctx;
+  const { buffers, partitions: grid, state } = ctx;
   const { topics, bits } = state.shape;
   const localParts = hostParts(ctx, grid, hostOfWorker(ctx, ctx.worker));
   const before = sumOverParts(ctx, localParts.first, sumFields.documentEntries);
   const { first, last } = partDocumentRange(ctx, part);
-  const starts = ctx.buffer('docStarts') - asCorpus(ctx.data).first * 4;
+  const firstOnHost = asCorpus(ctx.data).first;
   const descriptors = windowDescriptors(ctx, part);
   let [document, end] = [first, sumOverParts(ctx, part, sumFields.documentEntries)];
   for (let window = 0; window < ctx.options.windows; window++) {
     const descriptor = descriptors(window);
-    end = call(ctx, 'lda_export_documents', {
+    end = callKernel(ctx, 'lda_export_documents', {
       count: descriptor[windowFields.count]!,
       k: topics,
       bits,
       place: end,
       documents: descriptor[windowFields.documents]!,
-      starts: starts + document * 4,
-      topics: ctx.buffer('docTopics') - before * 4,
-      counts: ctx.buffer('docCounts') - before * 4,
+      starts: buffers.docStarts.subarray(document - firstOnHost),
+      topics: buffers.docTopics.byteOffset - before * 4,
+      counts: buffers.docCounts.byteOffset - before * 4,
     });
     document += descriptor[windowFields.count]!;
   }
-  arena.i32[starts / 4 + last] = end;
+  buffers.docStarts[last - firstOnHost] = end;
 }

@@ -20,7 +20,7 @@ import type { PageRequest } from '../../core/predict/listings.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import type { Metrics, OptionSearch } from '../../core/options/options.ts';
 import type { Predictions } from '../../core/predict/predictions.ts';
-import { bufferAddress, hasEndedEarly, run } from '../../core/train/run.ts';
+import { hasEndedEarly, run } from '../../core/train/run.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
 import { isShardedTensor, isShardedModel } from '../../store/windows.ts';
 import { computeCoherence } from '../shared/coherence.ts';
@@ -35,7 +35,7 @@ import {
   type InferenceInput,
 } from '../shared/run-inference.ts';
 import { ldaState } from '../shared/stored.ts';
-import { resultFields, viewResults } from './layout.ts';
+import { resultFields } from './layout.ts';
 import {
   defaultBeta,
   defaultPasses,
@@ -136,14 +136,11 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
   const stepNs = (65 * data.tokens) / partitions;
   const runRequest = { data, seed, audit, partitions, options: ldaOptions, stepNs };
   const runResult = await run(session, ldaRotation, runRequest);
-  const { arena } = session.host;
-  const buffer = (name: string) => bufferAddress(runResult, name);
-  const results = viewResults({ arena, buffer });
+  const { results, alpha } = runResult.buffers;
   const [likelihood, drift] = [results[resultFields.likelihood]!, results[resultFields.drift]!];
-  const alpha = arena.f64.subarray(buffer('alpha') / 8, buffer('alpha') / 8 + ldaOptions.topics);
   const facts: LdaFacts = {
     topics: ldaOptions.topics,
-    alpha: [...alpha],
+    alpha: [...alpha.subarray(0, ldaOptions.topics)],
     beta: results[resultFields.beta]!,
     particles: request.options.particles,
     ...corpusFacts(data),

@@ -23,8 +23,8 @@ import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { Parts, ShardedState } from '../../../engine/program/pass-state.ts';
-import { defineProgram, type Context } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
+import type { Context } from '../../../engine/program/program.ts';
 import {
   blockConflict,
   inFlight,
@@ -45,20 +45,20 @@ import {
   listRounds,
   type Round,
 } from '../../core/parallel/rotation.ts';
+import { viewRecord } from '../../core/solver/buffers.ts';
+import { toParts, defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { allocateWorkerCounts, sumWordCounts } from '../shared/word-counts.ts';
 import {
   blockStart,
   asCorpus,
   ldaBuffers,
   ldaShape,
-  descriptorBytes,
   resultFields,
-  resultsBytes,
-  viewResults,
-  sumCells,
   type LdaContext,
   type LdaOptions,
   type LdaState,
+  descriptorWords,
+  type LdaBuffers,
 } from './layout.ts';
 import {
   addDocumentGradients,
@@ -90,7 +90,7 @@ import { buildBlock, partitionWords, getWordTable, tableSizes, wordPieces } from
 
 /** Result of a phase: false if its check finds that token counts were lost. */
 type CountCheck = boolean | void;
-type Scheduler = Scheduling<LdaOptions, CountCheck>;
+type Scheduler = Scheduling<LdaOptions, LdaBuffers, CountCheck>;
 type Walk<T> = Walking<T, CountCheck>;
 
 /** Approximate number of tokens in one call of the sampler: a few milliseconds. */
@@ -121,14 +121,15 @@ function sampleBlock(
   block: number,
   { firstStep, mergeInterval, depth }: Sweep,
 ): CountCheck {
-  const { arena, seed, partitions: grid } = ctx;
+  const { arena, buffers, seed, partitions: grid } = ctx;
   const { topics } = ctx.state.shape;
   const [row, column] = [Math.floor(block / grid), block % grid];
   const step = firstStep + findStratum(block, grid);
   receiveBlock(ctx, column, { step, depth });
   const sender = createBlockSender(ctx, { part: row, block: column }, { step, depth });
-  const copy = ctx.buffer('copies') + row * topics * 4;
-  if (step % mergeInterval === 0) arena.copy(copy, ctx.buffer('totals'), topics * 4);
+  const ownTotals = viewRecord(buffers.copies, row, topics);
+  const copy = ownTotals.byteOffset;
+  if (step % mergeInterval === 0) arena.copy(copy, buffers.totals.byteOffset, topics * 4);
   const isFirstPass = step < ctx.options.windows * grid;
   const { from } = ctx.options;
   const prior = isFirstPass || from?.isPrior === true ? from : undefined;
@@ -142,7 +143,7 @@ function sampleBlock(
   sampler.begin(plan);
   const prng = createPrng(seed, step * grid + row);
   const [first, last] = [blockStart(ctx, column), blockStart(ctx, column + 1)];
-  const tokens = arena.i32[ctx.buffer('blockTokens') / 4 + block]!;
+  const tokens = buffers.blockTokens[block]!;
   const calls = ranges(last - first, Math.max(1, Math.ceil(tokens / tokensPerCall)));
   let isConsistent = true;
   for (const call of calls) {
@@ -160,7 +161,7 @@ function sampleBlock(
   }
   sender?.close();
   if (prior !== undefined) ctx.kernels.lda_gain(topics, prior.totals, copy, copy);
-  if ((step + 1) % mergeInterval === 0) ctx.share('copies', row * topics * 4, topics * 4);
+  if ((step + 1) % mergeInterval === 0) ctx.shareArray(ownTotals);
   return isConsistent;
 }
 
@@ -172,8 +173,7 @@ const partPhases = {
   /** Computes the sizes of the windows, and adds to this worker's word counts. */
   count(ctx: LdaContext, part: number) {
     computeWindowSizes(ctx, part);
-    const bytes = ctx.options.windows * descriptorBytes;
-    ctx.share('windows', part * bytes, bytes);
+    ctx.shareArray(viewRecord(ctx.buffers.windows, part, ctx.options.windows * descriptorWords));
   },
   enter: enterWindow,
   documents: measureDocuments,
@@ -184,7 +184,7 @@ const partPhases = {
   export(ctx: LdaContext, part: number) {
     // Topics of documents in files are not saved.
     if (isInMemory(ctx)) exportDocuments(ctx, part);
-    else ctx.arena.i32[ctx.buffer('docStarts') / 4] = 0;
+    else ctx.buffers.docStarts[0] = 0;
   },
 };
 type PartPhase = keyof typeof partPhases;
@@ -213,26 +213,22 @@ const swapsWindows = (ctx: Scheduler) => ctx.options.windows > 1 || !isInMemory(
 
 /** Clears the topic totals, and sets the initial α and β. */
 function initializePriors(ctx: Scheduler): void {
-  const { arena, options } = ctx;
-  const { topics, padded } = ldaShape(ctx);
-  const [totals, alpha32] = [ctx.buffer('totals') / 4, ctx.buffer('alpha32') / 4];
-  const alpha = ctx.buffer('alpha') / 8;
-  arena.i32.fill(0, totals, totals + topics);
-  arena.f32.fill(0, alpha32, alpha32 + padded);
-  arena.f32.fill(options.alpha, alpha32, alpha32 + topics);
-  arena.f64.fill(options.alpha, alpha, alpha + topics);
-  const results = viewResults(ctx).fill(0);
-  results[resultFields.beta] = options.beta;
-  results[resultFields.alphaSum] = options.alpha * topics;
-  ctx.share('totals', 0, topics * 4);
+  const { topics, alpha, beta } = ctx.options;
+  const { buffers } = ctx;
+  buffers.alpha32.fill(0).fill(alpha, 0, topics);
+  buffers.alpha.fill(alpha, 0, topics);
+  const results = buffers.results.fill(0);
+  results[resultFields.beta] = beta;
+  results[resultFields.alphaSum] = alpha * topics;
+  ctx.shareArray(buffers.totals.fill(0));
   sharePriors(ctx);
 }
 
 function sharePriors(ctx: Scheduler): void {
-  const { topics, padded } = ldaShape(ctx);
-  ctx.share('alpha', 0, topics * 8);
-  ctx.share('alpha32', 0, padded * 4);
-  ctx.share('results', 0, resultsBytes);
+  const { alpha, alpha32, results } = ctx.buffers;
+  ctx.shareArray(alpha.subarray(0, ctx.options.topics));
+  ctx.shareArray(alpha32);
+  ctx.shareArray(results);
 }
 
 /** Counts words and cuts them into blocks, and builds the documents. */
@@ -247,22 +243,22 @@ function* prepare(ctx: Scheduler): Walk<void> {
 
 /** Samples the strata of a round. Returns Δ_t, or 0 if no merge is due. */
 function* sampleRound(ctx: Scheduler, round: Round, position: Sweep): Walk<number> {
-  const { kernels, arena, partitions: grid } = ctx;
+  const { kernels, buffers, partitions: grid } = ctx;
   const { topics } = ldaShape(ctx);
   const { tokens } = asCorpus(ctx.data);
-  const cost = (block: number) => arena.i32[ctx.buffer('blockTokens') / 4 + block]!;
+  const cost = (block: number) => buffers.blockTokens[block]!;
   const blocks = onRound(ctx, round, cost);
   const body = runRound<CountCheck>('sample', { round, blocks }, position);
   const checks = yield* inFlight(ctx, [listUnorderedBlocks(blocks.flat(), round)], body);
   assert(!checks.includes(false), 'lda: Σ_k n_wk = N_w after a stratum');
-  const results = viewResults(ctx);
+  const { results } = ctx.buffers;
   const sampled = blocks.flat().reduce((total, block) => total + cost(block), 0);
   results[resultFields.sampled] = Math.min(tokens, results[resultFields.sampled]! + sampled);
   if (round.last % position.mergeInterval !== 0) return 0;
-  const [totals, copies] = [ctx.buffer('totals'), ctx.buffer('copies')];
+  const [totals, copies] = [buffers.totals.byteOffset, buffers.copies.byteOffset];
   const distance = kernels.lda_fold(topics, grid, results[resultFields.sampled]!, totals, copies);
   assert(distance >= 0, 'lda: Σ_k n_k is the tokens that have a topic');
-  ctx.share('totals', 0, topics * 4);
+  ctx.shareArray(buffers.totals);
   return distance / (grid * tokens);
 }
 
@@ -311,7 +307,7 @@ type State = { pass: number; isStable?: true };
 /** Samples all tokens once, with the measurements and updates due in this pass; returns true after the last pass. */
 function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const { passes, evaluateInterval, optimizeInterval } = ctx.options;
-  const results = viewResults(ctx);
+  const { results } = ctx.buffers;
   const pass = state.pass++;
   const isMeasured = pass % evaluateInterval === 0 || pass === passes;
   const fitsPriors = optimizeInterval > 0 && pass % optimizeInterval === 0 && pass < passes;
@@ -339,8 +335,8 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
 /** Buffers that the next pass needs. */
 function checkpointBuffers(ctx: Scheduler): Parts | undefined {
   if (!isInMemory(ctx)) return undefined;
-  const { topics, padded } = ldaShape(ctx);
-  return { totals: topics * 4, alpha: topics * 8, alpha32: padded * 4, results: resultsBytes };
+  const { totals, alpha, alpha32, results } = ctx.buffers;
+  return toParts({ totals, alpha: alpha.subarray(0, ctx.options.topics), alpha32, results });
 }
 
 /** Pieces, distributed over the hosts, that the next pass needs. */
@@ -368,12 +364,12 @@ function* steps(ctx: Scheduler): Walk<void> {
     gather: (state: State) => receiveBlocks(ctx, state.pass - 1),
     ...(isInMemory(ctx) && { sharded: checkpointPieces(ctx) }),
   });
-  ctx.share('sums', 0, ctx.partitions * sumCells * 8);
-  ctx.share('results', 0, resultsBytes);
+  ctx.shareArray(ctx.buffers.sums);
+  ctx.shareArray(ctx.buffers.results);
   yield* runOnParts(ctx, 'export');
 }
 
-export const ldaRotation = defineProgram({
+export const ldaRotation = defineTypedProgram({
   name: 'lda-rotation',
   buffers: ldaBuffers,
   pieces({ partitions }) {
@@ -396,5 +392,5 @@ export const ldaRotation = defineProgram({
   },
   conflict: ({ partitions: grid }, a, b) =>
     blockConflict([a, b], { grid, rows: 'document', columns: 'word' }),
-  ...definePhases<LdaOptions, LdaState, CountCheck>(phases, steps),
+  ...definePhases<LdaOptions, LdaState, LdaBuffers, CountCheck>(phases, steps),
 });

@@ -13,14 +13,19 @@ import type { Range } from '../../../base/ranges.ts';
 import { align } from '../../../engine/memory/address.ts';
 import { firstWorkerOfPart, hostOfWorker, hostParts } from '../../core/parallel/phases.ts';
 import { chooseDepth } from '../../core/parallel/rotation.ts';
-import type { Context } from '../../../engine/program/program.ts';
-import { blockStart, entriesBefore, ldaShape, type LdaContext, type LdaOptions } from './layout.ts';
+import {
+  blockStart,
+  entriesBefore,
+  ldaShape,
+  type LdaContext,
+  type LdaBaseContext,
+} from './layout.ts';
 import { buildBlock, dropBlock, getWordBlock, tableSizes, wordCountsAddress } from './words.ts';
 
 /** Packed bytes are sent in messages of at least this size. */
 const minMessageBytes = 256 * 1024;
 
-const codeBytes = (ctx: Context<LdaOptions>) => (ldaShape(ctx).bits < 16 ? 2 : 4);
+const codeBytes = (ctx: LdaBaseContext) => (ldaShape(ctx).bits < 16 ? 2 : 4);
 
 const localParts = (ctx: LdaContext): Range =>
   hostParts(ctx, ctx.partitions, hostOfWorker(ctx, ctx.worker));
@@ -32,7 +37,7 @@ function sendsBlocks(ctx: LdaContext, part: number): boolean {
 }
 
 /** Upper bound of the bytes of a packed block. */
-function maxPackedBytes(ctx: Context<LdaOptions>, block: number): number {
+function maxPackedBytes(ctx: LdaBaseContext, block: number): number {
   const words = blockStart(ctx, block + 1) - blockStart(ctx, block);
   const entries = entriesBefore(ctx, block + 1) - entriesBefore(ctx, block);
   const tokens = ctx.kernels.i32_total(words, wordCountsAddress(ctx, block));
@@ -44,7 +49,7 @@ function maxPackedBytes(ctx: Context<LdaOptions>, block: number): number {
 /** `depth`: maximum number of strata in a round. `boxBytes`: size of an inbox or outbox. */
 export type RotationPlan = Readonly<Record<'depth' | 'boxBytes', number>>;
 
-export function planRotation(ctx: Context<LdaOptions>): RotationPlan {
+export function planRotation(ctx: LdaBaseContext): RotationPlan {
   const { partitions: grid } = ctx;
   const boxBytes = align(
     maxBy(upTo(grid), (block) => maxPackedBytes(ctx, block), 0),

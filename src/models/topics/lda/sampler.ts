@@ -6,21 +6,19 @@
 import { assert } from '../../../base/assert.ts';
 import { align, readAddress, writeAddress } from '../../../engine/memory/address.ts';
 import type { Kernels } from '../../../engine/memory/signatures.ts';
-import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
 import {
   entriesBefore,
   windowFields,
   currentWindow,
   resultFields,
-  viewResults,
   type LdaContext,
-  type LdaOptions,
   type LdaShape,
   type SamplerName,
+  type LdaBaseContext,
 } from './layout.ts';
-import { call } from '../../core/parallel/call.ts';
 import { getWordTable, type WordTable } from './words.ts';
 
 /** Bytes reserved for the plan in scratch. The arrays that it points to follow it. */
@@ -29,7 +27,6 @@ const planBytes = 128;
 const visitTokens = 16_384;
 const mhSteps = 2;
 
-type SamplerContext = Context<LdaOptions>;
 /** A plan in a thread's scratch, and a function that allocates cleared memory there. */
 type Scratch = {
   readonly shape: LdaShape;
@@ -46,12 +43,12 @@ export type Sampler = {
   /** Bytes of a token's topic in a part's `topics`. */
   readonly topicBytes: number;
   /** Writes the fields of the plan that only this sampler uses. */
-  readonly plan: (ctx: SamplerContext, to: Scratch) => void;
+  readonly plan: (ctx: LdaBaseContext, to: Scratch) => void;
 };
 
 /** Allocates the exact sampler's per-topic arrays (assembly/lda/sample.ts). `maxWordTopics`: maximum topics per word. */
 function planSums(
-  { arena }: SamplerContext,
+  { arena }: LdaBaseContext,
   { shape, at, room }: Scratch,
   maxWordTopics = shape.topics,
 ) {
@@ -63,7 +60,7 @@ function planSums(
 }
 
 /** Allocates the tables of assembly/lda/proposals.ts, and the exact sampler's sums, which the first pass needs. */
-function planMh(ctx: SamplerContext, to: Scratch): void {
+function planMh(ctx: LdaBaseContext, to: Scratch): void {
   const { room, at } = to;
   const { topics } = to.shape;
   planSums(ctx, to, Math.max(topics, visitTokens));
@@ -96,7 +93,7 @@ const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
 export const getSampler = ({
   kernels,
   options,
-}: Pick<SamplerContext, 'kernels' | 'options'>): Sampler => samplers[options.sampler](kernels);
+}: Pick<LdaBaseContext, 'kernels' | 'options'>): Sampler => samplers[options.sampler](kernels);
 
 /** Scratch of a sampler: 46 bytes for each topic, 8 for each token of a visit, and padding. */
 export function samplerBytes({ padded }: Pick<LdaShape, 'padded'>): number {
@@ -104,7 +101,7 @@ export function samplerBytes({ padded }: Pick<LdaShape, 'padded'>): number {
 }
 
 /** Writes the sampler's plan to this thread's scratch. Its arrays are zeroed once; kernels clear them for reuse. */
-export function writePlan(ctx: SamplerContext, shape: LdaShape): number {
+export function writePlan(ctx: LdaBaseContext, shape: LdaShape): number {
   const { arena, scratch } = ctx;
   let top = scratch.at + planBytes;
   const allocate = (bytes: number) => {
@@ -116,7 +113,7 @@ export function writePlan(ctx: SamplerContext, shape: LdaShape): number {
   };
   arena.u8.fill(0, scratch.at, top);
   arena.i32.set([shape.topics, shape.bits], scratch.at / 4);
-  writeAddress(arena, scratch.at + 32, ctx.buffer('alpha32'));
+  writeAddress(arena, scratch.at + 32, ctx.buffers.alpha32.byteOffset);
   getSampler(ctx).plan(ctx, { shape, at: scratch.at, room: allocate });
   return scratch.at;
 }
@@ -156,7 +153,7 @@ export function bindPlan(
   );
   writeAddress(arena, plan + 36, totals);
   writeAddress(arena, plan + 68, descriptor[windowFields.documents]!);
-  const fitted = viewResults(ctx)[resultFields.beta]!;
+  const fitted = ctx.buffers.results[resultFields.beta]!;
   const beta = isFirstPass ? Math.max(firstPassBeta, fitted) : fitted;
   arena.f64.set([beta, beta * shape.words], plan / 8 + 9);
   return plan;
@@ -185,13 +182,13 @@ export function withPriorCounts(
   const at = state.plan / 4;
   const blockTable = getWordTable(ctx, block);
   // Rows are numbered from the first of their block; each call of `sample` gets several rows.
-  const lentRows = ctx.buffer('lentRows');
-  const lentLengths = ctx.buffer('lentLengths');
-  const lentEntries = ctx.buffer('lentEntries') + entriesBefore(ctx, block) * 8;
+  const lentRows = ctx.buffers.lentRows.byteOffset;
+  const lentLengths = ctx.buffers.lentLengths.byteOffset;
+  const lentEntries = ctx.buffers.lentEntries.byteOffset + entriesBefore(ctx, block) * 8;
   const [rows, lengths, entries] = blockTable;
   const marks = readAddress(arena, state.plan + 4 * planFields.marks);
   const table = { first, last, starts, topics, counts, rows, lengths, entries, marks };
-  call(ctx, 'lda_lend', {
+  callKernel(ctx, 'lda_lend', {
     ...table,
     outRows: lentRows,
     outLengths: lentLengths,
@@ -199,7 +196,7 @@ export function withPriorCounts(
   });
   arena.i32.set([lentRows, lentLengths, lentEntries], at + planFields.rows);
   const changed = sample();
-  call(ctx, 'lda_take_back', { ...table, lentRows, lentLengths, lentEntries });
+  callKernel(ctx, 'lda_take_back', { ...table, lentRows, lentLengths, lentEntries });
   arena.i32.set(blockTable, at + planFields.rows);
   return changed;
 }

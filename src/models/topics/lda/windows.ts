@@ -18,8 +18,8 @@ import type { Corpus, CorpusBlock } from '../../../engine/dataset/dataset.ts';
 import { withSpill, type Extent } from '#node/engine/dataset/spill/file';
 import { toFileOffset } from '../../../engine/dataset/spill/locations.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import type { Context } from '../../../engine/program/program.ts';
 import { hostOfWorker, hostParts } from '../../core/parallel/phases.ts';
+import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
 import {
   blockStart,
   asCorpus,
@@ -28,11 +28,10 @@ import {
   documentTooLongError,
   windowDescriptors,
   type LdaContext,
-  type LdaOptions,
   type LdaShape,
+  type LdaBaseContext,
 } from './layout.ts';
 import { getSampler } from './sampler.ts';
-import { call } from '../../core/parallel/call.ts';
 
 const getSpill = (ctx: Pick<LdaContext, 'data'>) => asCorpus(ctx.data).spill;
 
@@ -222,7 +221,7 @@ function setImageAddresses(ctx: LdaContext, descriptor: Uint32Array, region: num
 }
 
 /** A part's totals over all windows: bytes of its documents, number of tokens, and bytes of the tokens' topics. */
-export function partBytes(ctx: Context<LdaOptions>, part: number) {
+export function partBytes(ctx: LdaBaseContext, part: number) {
   const descriptors = windowDescriptors(ctx, part);
   let [documents, tokens] = [0, 0];
   for (let window = 0; window < ctx.options.windows; window++) {
@@ -234,16 +233,16 @@ export function partBytes(ctx: Context<LdaOptions>, part: number) {
 
 /** Sets the addresses of all windows of an in-memory part. Registers its documents and topics as pieces. */
 function allocateInMemory(ctx: LdaContext, part: number, windows: readonly Uint32Array[]): void {
-  const { arena } = ctx;
+  const { arena, buffers } = ctx;
   const { first } = hostParts(ctx, ctx.partitions, hostOfWorker(ctx, ctx.worker));
   let tokens = 0;
   for (let before = first; before < part; before++) tokens += partBytes(ctx, before).tokens;
   const { documents, topics } = partBytes(ctx, part);
   let at = ctx.pieces('documents').lay(part, documents, arena.allocate(documents));
-  ctx.pieces('docTopics').lay(part, topics, ctx.buffer('docTopics') + tokens * 4);
+  const [tokenTopics, places] = [buffers.docTopics.byteOffset, buffers.docCounts.byteOffset];
+  ctx.pieces('docTopics').lay(part, topics, tokenTopics + tokens * 4);
   for (const descriptor of windows) {
     const starts = arena.allocate(windowListBytes(descriptor)) + 8;
-    const [tokenTopics, places] = [ctx.buffer('docTopics'), ctx.buffer('docCounts')];
     descriptor.set([places + tokens * 4, tokenTopics + tokens * 4, starts, at]);
     at += documentsBytes(ctx, descriptor);
     tokens += descriptor[windowFields.tokens]!;
@@ -264,7 +263,7 @@ function buildWindow(ctx: LdaContext, descriptor: Uint32Array, range: Range): vo
   let offset = 0;
   forEachSegment(getBlockSource(ctx), range, ({ rowStart, index, count }, first, last) => {
     ctx.poll();
-    offset = call(ctx, getSampler(ctx).layoutKernel, {
+    offset = callKernel(ctx, getSampler(ctx).layoutKernel, {
       first,
       last,
       k: topics,
@@ -302,13 +301,13 @@ function countBlockTokens(ctx: LdaContext, part: number): void {
   const { arena, partitions: grid } = ctx;
   const list = currentWindow(ctx, part)[windowFields.starts]! / 4;
   const tokensBefore = (position: number) => arena.i32[list + 2 * position + 1]!;
+  const blockTokens = viewRecord(ctx.buffers.blockTokens, part, grid);
   for (let block = 0; block < grid; block++) {
     const words = { first: blockStart(ctx, block), last: blockStart(ctx, block + 1) };
     const { first, last } = findWordListRange(ctx, part, words);
-    const cell = ctx.buffer('blockTokens') / 4 + part * grid + block;
-    arena.i32[cell] = tokensBefore(last) - tokensBefore(first);
+    blockTokens[block] = tokensBefore(last) - tokensBefore(first);
   }
-  ctx.share('blockTokens', part * grid * 4, grid * 4);
+  ctx.shareArray(blockTokens);
 }
 
 /** Makes window `window` of a part the current one. */

@@ -5,16 +5,22 @@
 //   rows      i32, words + 1      the first entry of each word, and the end of the last
 //   lengths   i32, words          number of topics of each word
 //   entries   { topic, n_kw }     described in assembly/lda/sample.ts
-import type { Context, ScheduleContext } from '../../../engine/program/program.ts';
-import { blockStart, entriesBefore, ldaShape, type LdaContext, type LdaOptions } from './layout.ts';
+import type { ArraySharing } from '../../core/solver/typed-program.ts';
+import {
+  blockStart,
+  entriesBefore,
+  ldaShape,
+  type LdaContext,
+  type LdaBaseContext,
+} from './layout.ts';
 
-type PieceAccess = Pick<Context<LdaOptions>, 'arena' | 'buffer' | 'pieces'>;
+type PieceAccess = Pick<LdaBaseContext, 'buffers' | 'pieces'>;
 
 export const wordPieces = ['rows', 'lengths', 'entries'] as const;
 
 /** Address of N_w of a block's first word. */
 export const wordCountsAddress = (ctx: PieceAccess, block: number): number =>
-  ctx.buffer('wordFrequencies') + blockStart(ctx, block) * 4;
+  ctx.buffers.wordFrequencies.byteOffset + blockStart(ctx, block) * 4;
 
 /** A block of words that is on this host: its first word, the number of words, and the byte offsets of their table. */
 export function getWordBlock(ctx: PieceAccess, block: number) {
@@ -38,7 +44,7 @@ export function getWordTable(ctx: PieceAccess, block: number): WordTable {
 }
 
 /** Size in bytes of each block's `lengths` and `entries`, the pieces that go into a checkpoint. */
-export function tableSizes(ctx: PieceAccess & Pick<Context<LdaOptions>, 'partitions'>) {
+export function tableSizes(ctx: LdaBaseContext) {
   const sizes = (bytes: number, before: (block: number) => number) =>
     Array.from({ length: ctx.partitions }, (_, b) => bytes * (before(b + 1) - before(b)));
   return {
@@ -48,11 +54,11 @@ export function tableSizes(ctx: PieceAccess & Pick<Context<LdaOptions>, 'partiti
 }
 
 /** Splits the words into blocks, by the counts of all hosts. */
-export function partitionWords(ctx: ScheduleContext<LdaOptions, unknown>): void {
+export function partitionWords(ctx: LdaBaseContext & ArraySharing): void {
   const { words, topics } = ldaShape(ctx);
-  const counts = ctx.buffer('wordFrequencies');
-  ctx.kernels.lda_blocks(words, topics, ctx.partitions, counts, ctx.buffer('blocks'));
-  ctx.share('blocks', 0, 2 * (ctx.partitions + 1) * 4);
+  const { wordFrequencies: counts, blocks } = ctx.buffers;
+  ctx.kernels.lda_blocks(words, topics, ctx.partitions, counts.byteOffset, blocks.byteOffset);
+  ctx.shareArray(blocks);
 }
 
 /** Makes the table of a block, without topics. */

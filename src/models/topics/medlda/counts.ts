@@ -2,20 +2,16 @@
 // computes their likelihood. On each host one worker does this for the host's documents.
 import type { Range } from '../../../base/ranges.ts';
 import type { Context } from '../../../engine/program/program.ts';
-import type { Scheduler as Scheduling } from '../../core/parallel/phases.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
+import type { ArraySharing } from '../../core/solver/typed-program.ts';
 import { asCorpus, countLocalSizes } from '../lda/layout.ts';
-import { viewResults, tableRowBytes, type MedldaContext, type MedldaOptions } from './layout.ts';
-import { call } from '../../core/parallel/call.ts';
-
-type Scheduler = Scheduling<MedldaOptions, number | void>;
-
-function clearBuffer(
-  { arena, buffer }: Pick<Context<unknown>, 'arena' | 'buffer'>,
-  name: string,
-  bytes: number,
-) {
-  arena.wipe(buffer(name), bytes);
-}
+import {
+  tableRowBytes,
+  type MedldaContext,
+  type MedldaBaseContext,
+  viewRows,
+  viewCountLists,
+} from './layout.ts';
 
 /** Range of the documents on this host; empty if it has no part. */
 function localDocumentRange({ data }: Pick<Context<unknown>, 'data'>): Range {
@@ -35,20 +31,16 @@ export function countLocalWords(ctx: MedldaContext): number {
 }
 
 /** Splits the vocabulary into blocks, using the word counts summed over all hosts. */
-export function partitionWords(ctx: Scheduler): void {
+export function partitionWords(ctx: MedldaBaseContext & ArraySharing): void {
   const { kernels, partitions: grid } = ctx;
-  const { words } = asCorpus(ctx.data);
-  const { topics } = ctx.options;
-  const at = ctx.buffer.bind(ctx);
-  const counts = at('wordFrequencies');
-  kernels.lda_blocks(words, topics, grid, counts, at('blocks'));
-  kernels.lda_starts(words, counts, at('wordTokens'));
-  clearBuffer(ctx, 'totals', topics * 4);
-  clearBuffer(ctx, 'meanTotals', topics * 4);
-  viewResults(ctx).fill(0);
-  ctx.share('blocks', 0, (grid + 1) * 4);
-  ctx.share('wordTokens', 0, (words + 1) * 4);
-  ctx.share('totals', 0, topics * 4);
+  const { wordFrequencies, blocks, wordTokens, totals, meanTotals, results } = ctx.buffers;
+  const { length: words, byteOffset: counts } = wordFrequencies;
+  kernels.lda_blocks(words, ctx.options.topics, grid, counts, blocks.byteOffset);
+  kernels.lda_starts(words, counts, wordTokens.byteOffset);
+  for (const array of [totals, meanTotals, results]) array.fill(0);
+  ctx.shareArray(blocks.subarray(0, grid + 1));
+  ctx.shareArray(wordTokens);
+  ctx.shareArray(totals);
 }
 
 /**
@@ -61,70 +53,63 @@ export function writeLocalTokens(
   { tokenOffsets }: { readonly tokenOffsets: readonly number[] },
 ): void {
   const firstToken = tokenOffsets[host]!;
-  const { kernels, arena, options } = ctx;
-  const { words, classes, blocks } = asCorpus(ctx.data);
-  const row = tableRowBytes(options);
-  const at = ctx.buffer.bind(ctx);
+  const { kernels, arena, buffers, options } = ctx;
+  const { classes, blocks } = asCorpus(ctx.data);
+  const { tokenStarts, wordRows, meanRows, eta, etaSums } = buffers;
+  const tokenWords = buffers.tokenWords.byteOffset;
   const local = localDocumentRange(ctx);
   let [document, end] = [local.first, firstToken];
   for (const { documents, rowStart, index, count, target } of blocks) {
     ctx.poll();
-    const starts = at('tokenStarts') + document * 4;
-    end = kernels.medlda_tokens(documents, end, rowStart, index, count, starts, at('tokenWords'));
-    const targets = at('targets') + document * 4;
-    arena.copy(targets, target, documents * 4);
+    const starts = tokenStarts.byteOffset + document * 4;
+    end = kernels.medlda_tokens(documents, end, rowStart, index, count, starts, tokenWords);
+    arena.copy(buffers.targets.byteOffset + document * 4, target, documents * 4);
     document += documents;
   }
-  const rows = at('documentRows');
-  arena.u8.fill(0, rows + local.first * row, rows + local.last * row);
-  clearBuffer(ctx, 'wordRows', words * row);
-  clearBuffer(ctx, 'meanRows', words * row);
-  clearBuffer(ctx, 'eta', classes.length * row);
+  const documentRows = viewRows(ctx, buffers.documentRows, local);
+  for (const array of [documentRows, wordRows, meanRows, eta, etaSums])
+    arena.wipe(array.byteOffset, array.byteLength);
   for (let t = 0; options.from !== undefined && t < classes.length; t++) {
     const weights = options.from.weights + t * options.topics * 4;
-    arena.copy(at('eta') + t * row, weights, options.topics * 4);
+    arena.copy(eta.byteOffset + t * tableRowBytes(options), weights, options.topics * 4);
   }
-  clearBuffer(ctx, 'etaSums', classes.length * options.topics * 8);
-  ctx.share('tokenStarts', local.first * 4, (local.last + 1 - local.first) * 4);
+  ctx.shareArray(tokenStarts.subarray(local.first, local.last + 1));
 }
 
 /** Converts the dense count tables to the sparse form that is saved. */
-export function exportCounts(ctx: Scheduler): void {
-  const { options } = ctx;
+export function exportCounts(ctx: MedldaBaseContext): void {
+  const { buffers, options } = ctx;
   const { documents, words } = asCorpus(ctx.data);
-  const row = tableRowBytes(options);
-  const at = ctx.buffer.bind(ctx);
   const tables = [
-    [words, 'wordRows', 'word'],
-    [words, 'meanRows', 'mean'],
-    [documents, 'documentRows', 'doc'],
+    [words, buffers.wordRows, 'word'],
+    [words, buffers.meanRows, 'mean'],
+    [documents, buffers.documentRows, 'doc'],
   ] as const;
   for (const [count, rows, name] of tables) {
-    call(ctx, 'medlda_export', {
+    callKernel(ctx, 'medlda_export', {
       count,
       k: options.topics,
-      rowBytes: row,
+      rowBytes: tableRowBytes(options),
       place: 0,
-      rows: at(rows),
-      starts: at(`${name}Starts`),
-      topics: at(`${name}Topics`),
-      counts: at(`${name}Counts`),
+      rows,
+      starts: buffers[`${name}Starts`],
+      topics: buffers[`${name}Topics`],
+      counts: buffers[`${name}Counts`],
     });
   }
 }
 
 /** log p(w, z) of the counts that `exportCounts` wrote: the first two lines of the objective. */
-export function computeTopicLikelihood(ctx: Scheduler): number {
-  const { kernels, arena, options } = ctx;
+export function computeTopicLikelihood(ctx: MedldaBaseContext): number {
+  const { kernels, buffers, options } = ctx;
   const { topics, alpha, beta } = options;
   const { documents, words } = asCorpus(ctx.data);
-  const at = ctx.buffer.bind(ctx);
-  const wordEntries = arena.i32[at('wordStarts') / 4 + words] ?? 0;
-  const documentEntries = arena.i32[at('docStarts') / 4 + documents] ?? 0;
+  const wordCounts = viewCountLists(ctx, 'word').counts;
+  const documentCounts = viewCountLists(ctx, 'doc').counts;
   return (
-    kernels.lda_rises(wordEntries, beta, at('wordCounts')) +
-    kernels.lda_totals(topics, words * beta, at('totals')) +
-    kernels.lda_rises(documentEntries, alpha, at('docCounts')) -
-    kernels.lda_length_rises(documents, topics * alpha, at('tokenStarts'))
+    kernels.lda_rises(wordCounts.length, beta, wordCounts.byteOffset) +
+    kernels.lda_totals(topics, words * beta, buffers.totals.byteOffset) +
+    kernels.lda_rises(documentCounts.length, alpha, documentCounts.byteOffset) -
+    kernels.lda_length_rises(documents, topics * alpha, buffers.tokenStarts.byteOffset)
   );
 }

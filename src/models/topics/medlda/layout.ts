@@ -18,11 +18,18 @@
 // assembly/medlda/plan.ts draws the plan through which kernels find these arrays.
 import { createPrng } from '../../../base/prng.ts';
 import type { Parts } from '../../../engine/program/pass-state.ts';
-import type { BufferSpec, Context, PushContext, Setup } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import { type TypedArray, f32, f64, i32 } from '../../core/solver/buffers.ts';
+import {
+  type WithBuffers,
+  type TypedContext,
+  type TypedPushContext,
+  toParts,
+} from '../../core/solver/typed-program.ts';
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
-import { allocateWorkerCounts, wordFrequencyBuffer } from '../shared/word-counts.ts';
+import { allocateWorkerCounts, wordFrequencyBuffers } from '../shared/word-counts.ts';
 import { asCorpus, sumCells } from '../lda/layout.ts';
 import { align, writeAddress } from '../../../engine/memory/address.ts';
 
@@ -46,7 +53,6 @@ export type MedldaOptions = {
 
 /** Indices of the f64 results that outlive the run; saved states rely on them. `summed`: number of averaged passes. */
 export const resultFields = { objective: 0, drift: 2, summed: 3 } as const;
-const resultsBytes = 32;
 
 /** Indices of a part's f64 sums (lda/layout.ts): hinge loss, labelled documents, correctly classified documents. */
 export const sumFields = { hinge: 0, labelled: 1, correct: 2 } as const;
@@ -61,19 +67,24 @@ export type MedldaState = {
   /** Address of the kernels' work memory. */
   readonly work: number;
 };
-export type MedldaContext = PushContext<MedldaOptions, MedldaState>;
-export type BufferAccess = Pick<Context<MedldaOptions>, 'arena' | 'buffer'>;
+export type MedldaBuffers = ReturnType<typeof medldaBuffers>;
+export type MedldaContext = TypedPushContext<MedldaOptions, MedldaState, MedldaBuffers>;
+/** What workers and the scheduler both have. */
+export type MedldaBaseContext = TypedContext<MedldaOptions, MedldaBuffers>;
 
-export const tableRowBytes = ({ topics }: MedldaOptions): number => align(topics, 8) * 4;
+/** Numbers in a row of a table. */
+export const tableWidth = ({ topics }: MedldaOptions): number => align(topics, 8);
+export const tableRowBytes = (options: MedldaOptions): number => tableWidth(options) * 4;
 
-export function viewResults({ arena, buffer }: BufferAccess): Float64Array {
-  const at = buffer('results') / 8;
-  return arena.f64.subarray(at, at + resultsBytes / 8);
-}
+/** Some rows of a table. */
+export const viewRows = <T extends TypedArray>(
+  { options }: MedldaBaseContext,
+  table: T,
+  { first, last }: Range,
+) => table.subarray(first * tableWidth(options), last * tableWidth(options)) as T;
 
-export function tokenStart({ arena, buffer }: BufferAccess, document: number): number {
-  return arena.i32[buffer('tokenStarts') / 4 + document] ?? 0;
-}
+export const tokenStart = ({ buffers }: MedldaBaseContext, document: number): number =>
+  buffers.tokenStarts[document]!;
 
 /** Bytes of a K × K system of f64, followed by its right-hand side. */
 export const systemBytes = ({ topics }: MedldaOptions): number => topics * (topics + 1) * 8;
@@ -85,72 +96,73 @@ const groupBytes = 8 * 2 ** 20;
 export const classesPerGroup = ({ options, data }: Setup<MedldaOptions>): number =>
   Math.min(asCorpus(data).classes.length, Math.ceil(groupBytes / systemBytes(options)));
 
-/** Size in bytes of each buffer, by name. */
-function computeBufferSizes(setup: Setup<MedldaOptions>) {
+export function medldaBuffers(setup: Setup<MedldaOptions>) {
   const { partitions: grid, options } = setup;
   const { words, tokens, documents, classes } = asCorpus(setup.data);
   const { topics } = options;
-  const row = tableRowBytes(options);
+  const width = tableWidth(options);
   const wordEntries = Math.min(tokens, words * topics);
   const documentEntries = Math.min(tokens, documents * topics);
   const meanEntries = Math.min(tokens * options.samples, words * topics);
+  const hostSystems = Math.ceil(classesPerGroup(setup) / setup.hosts.length);
   return {
-    tokenStarts: (documents + 1) * 4,
-    tokenWords: tokens * 4,
-    tokenTopics: tokens * 4,
-    documentRows: documents * row,
-    targets: documents * 4,
-    lambda: documents * classes.length * 4,
-    wordTokens: (words + 1) * 4,
-    blocks: 2 * (grid + 1) * 4,
-    wordRows: words * row,
-    meanRows: words * row,
-    totals: topics * 4,
-    copies: grid * topics * 4,
-    documentTotals: grid * topics * 4,
-    wordTotals: grid * topics * 4,
-    eta: classes.length * row,
-    etaSums: classes.length * topics * 8,
-    weights: classes.length * topics * 4,
-    systems: Math.ceil(classesPerGroup(setup) / setup.hosts.length) * systemBytes(options),
-    sums: grid * sumCells * 8,
-    results: resultsBytes,
-    wordStarts: (words + 1) * 4,
-    wordTopics: wordEntries * 4,
-    wordCounts: wordEntries * 4,
-    meanStarts: (words + 1) * 4,
-    meanTopics: meanEntries * 4,
-    meanCounts: meanEntries * 4,
-    meanTotals: topics * 4,
-    docStarts: (documents + 1) * 4,
-    docTopics: documentEntries * 4,
-    docCounts: documentEntries * 4,
+    ...wordFrequencyBuffers(setup),
+    tokenStarts: i32(documents + 1),
+    tokenWords: i32(tokens),
+    tokenTopics: i32(tokens),
+    documentRows: i32(documents * width),
+    targets: i32(documents),
+    lambda: f32(documents * classes.length),
+    wordTokens: i32(words + 1),
+    blocks: i32(2 * (grid + 1)),
+    wordRows: i32(words * width),
+    meanRows: i32(words * width),
+    totals: i32(topics),
+    copies: i32(grid * topics),
+    documentTotals: i32(grid * topics),
+    wordTotals: i32(grid * topics),
+    eta: f32(classes.length * width),
+    etaSums: f64(classes.length * topics),
+    weights: f32(classes.length * topics),
+    systems: f64((hostSystems * systemBytes(options)) / 8),
+    sums: f64(grid * sumCells),
+    results: f64(4),
+    wordStarts: i32(words + 1),
+    wordTopics: i32(wordEntries),
+    wordCounts: i32(wordEntries),
+    meanStarts: i32(words + 1),
+    meanTopics: i32(meanEntries),
+    meanCounts: i32(meanEntries),
+    meanTotals: i32(topics),
+    docStarts: i32(documents + 1),
+    docTopics: i32(documentEntries),
+    docCounts: i32(documentEntries),
   };
 }
 
-export function medldaBuffers(setup: Setup<MedldaOptions>): readonly BufferSpec[] {
-  const others = Object.entries(computeBufferSizes(setup)).map(([name, bytes]) => ({
-    name,
-    bytes,
-  }));
-  return [wordFrequencyBuffer(setup), ...others];
-}
+/** The sparse counts that `exportCounts` writes: of words, of words over the last passes, or of documents. */
+export const viewCountLists = (
+  { buffers }: WithBuffers<MedldaBuffers>,
+  name: 'word' | 'mean' | 'doc',
+) => ({
+  starts: buffers[`${name}Starts`],
+  topics: buffers[`${name}Topics`].subarray(0, buffers[`${name}Starts`].at(-1)),
+  counts: buffers[`${name}Counts`].subarray(0, buffers[`${name}Starts`].at(-1)),
+});
 
 /** Buffers that the next pass needs. */
-export function checkpointBuffers(ctx: BufferAccess & Setup<MedldaOptions>): Parts {
-  const { tokenTopics, documentRows, wordRows, totals, lambda, eta, ...others } =
-    computeBufferSizes(ctx);
-  const { meanRows, meanTotals, etaSums, results } = others;
-  const summed = viewResults(ctx)[resultFields.summed]! > 0;
-  return {
+export function checkpointBuffers({ buffers }: MedldaBaseContext): Parts {
+  const { tokenTopics, documentRows, wordRows, totals, lambda, eta } = buffers;
+  const { meanRows, meanTotals, etaSums, results } = buffers;
+  return toParts({
     tokenTopics,
     documentRows,
     wordRows,
     totals,
     lambda,
     eta,
-    ...(summed && { meanRows, meanTotals, etaSums, results }),
-  };
+    ...(results[resultFields.summed]! > 0 && { meanRows, meanTotals, etaSums, results }),
+  });
 }
 
 const planBytes = 128;
@@ -175,7 +187,7 @@ export function stateBytes(setup: Setup<MedldaOptions>): number {
 }
 
 /** Writes a thread's plan to its scratch, and allocates its private arrays. */
-export function writePlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'perWord'> {
+export function writePlan(ctx: MedldaBaseContext): Omit<MedldaState, 'perWord'> {
   const { arena, scratch, options } = ctx;
   const { topics, alpha, beta, cost, margin } = options;
   const { words, classes } = asCorpus(ctx.data);
@@ -184,17 +196,28 @@ export function writePlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'perWo
   const addresses = threadArraySizes(ctx).map((bytes) => (top += bytes) - bytes);
   const [inverse, running, factors, stamps, residuals, gains, without, stayWeights] = addresses;
   const [random, work] = addresses.slice(8);
+  const {
+    tokenStarts,
+    tokenWords,
+    tokenTopics,
+    documentRows,
+    wordRows,
+    totals,
+    targets,
+    lambda,
+    eta,
+  } = ctx.buffers;
   const shared = [
-    'tokenStarts',
-    'tokenWords',
-    'tokenTopics',
-    'documentRows',
-    'wordRows',
-    'totals',
-    'targets',
-    'lambda',
-    'eta',
-  ].map((name) => ctx.buffer(name));
+    tokenStarts,
+    tokenWords,
+    tokenTopics,
+    documentRows,
+    wordRows,
+    totals,
+    targets,
+    lambda,
+    eta,
+  ].map((array) => array.byteOffset);
   const threadArrays = [
     inverse,
     running,
@@ -211,7 +234,7 @@ export function writePlan(ctx: Context<MedldaOptions>): Omit<MedldaState, 'perWo
   return { plan: scratch.at, random: random!, work: work! };
 }
 
-export const createState = (ctx: Context<MedldaOptions>): MedldaState => ({
+export const createState = (ctx: MedldaBaseContext): MedldaState => ({
   ...writePlan(ctx),
   perWord: allocateWorkerCounts(ctx),
 });

@@ -15,6 +15,8 @@
 //
 // The variables λ_dt turn the hinge loss into a mixture of Gaussians (Polson and Scott 2011), so that every draw is
 // from a known distribution: program.ts, assembly/medlda.
+import { callKernel } from '../../core/solver/buffers.ts';
+import type { WithBuffers } from '../../core/solver/typed-program.ts';
 import { countLocalSizes } from '../lda/layout.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { collective } from '../../../base/collective.ts';
@@ -30,8 +32,7 @@ import {
   prepareInference,
   type TopicFacts,
 } from '../lda/saved.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
-import { bufferAddress, run } from '../../core/train/run.ts';
+import { run } from '../../core/train/run.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import { withArenaScope } from '../shared/arena-topics.ts';
 import { toPageRequest, reportTopics } from '../shared/report/report.ts';
@@ -39,7 +40,7 @@ import { countTensorNames } from '../shared/disk-counts.ts';
 import { medldaState } from '../shared/stored.ts';
 import { scoreHoldout, inferMixtures } from '../shared/run-inference.ts';
 import { medldaChains } from '../shared/inference-settings.ts';
-import { resultFields, viewResults } from './layout.ts';
+import { resultFields, type MedldaBuffers, viewCountLists } from './layout.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
@@ -50,7 +51,6 @@ import { prepareWarmStart } from './warm-start.ts';
 import { predictLabels, formatLabelSet } from './predict-labels.ts';
 import { listLabels, getClassLabels, writeLabelSets, scoreLabelSets } from './sets.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { call } from '../../core/parallel/call.ts';
 import { takeSubset } from '../../core/holdout/subset.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
@@ -85,7 +85,7 @@ function expandLabelSets({ host }: Session, request: MedldaRequest) {
 }
 
 async function train(session: Session, original: MedldaRequest): Promise<FitResult> {
-  const { host, world } = session;
+  const { world } = session;
   const { request, sets } = expandLabelSets(session, original);
   checkCorpus(request);
   const { data, seed, audit } = request;
@@ -103,8 +103,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
     stepNs: (150 * data.tokens) / partitions,
     options: program,
   });
-  const buffer = (name: string) => bufferAddress(runResult, name);
-  const results = viewResults({ arena: host.arena, buffer });
+  const { results, weights: classWeights } = runResult.buffers;
   const { topics, beta } = program;
   const facts: MedldaFacts = {
     samples: results[resultFields.summed]!,
@@ -116,11 +115,11 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
     ...(data.sets && { sets: data.sets }),
   };
   const shape = [data.classes.length, topics];
-  const weights: Tensor = { name: 'class_weights', shape, at: buffer('weights') };
+  const weights: Tensor = { name: 'class_weights', shape, at: classWeights.byteOffset };
   const batch = {
     model: 'medlda',
     facts,
-    tensors: [...countTensors(runResult, host, data), weights],
+    tensors: [...countTensors(runResult), weights],
   };
   const trained: TrainedModel = warmStart?.merge(batch) ?? batch;
   const objective = results[resultFields.objective]!;
@@ -143,25 +142,20 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
 }
 
 /** A run's counts as tensors, on every host. Inference uses `mean_*`, the word counts summed over the last passes. */
-function countTensors({ plan }: RunResult, { arena }: Session['host'], data: Corpus): Tensor[] {
-  const { topics } = plan.options as { readonly topics: number };
-  const tensor = (name: string, count: number, buffer: string): Tensor => {
-    return { name, shape: [count], at: plan.buffers[buffer] ?? 0, type: 'I32' };
+function countTensors(trained: WithBuffers<MedldaBuffers>): Tensor[] {
+  const tensor = (name: string, { length, byteOffset }: Int32Array): Tensor => {
+    return { name, shape: [length], at: byteOffset, type: 'I32' };
   };
-  const sparse = (name: 'word' | 'doc' | 'mean', lists: number) => {
-    const entries = arena.i32[plan.buffers[`${name}Starts`]! / 4 + lists] ?? 0;
-    return [
-      tensor(`${name}_starts`, lists + 1, `${name}Starts`),
-      tensor(`${name}_topics`, entries, `${name}Topics`),
-      tensor(`${name}_counts`, entries, `${name}Counts`),
-    ];
-  };
+  const sparse = (name: 'word' | 'doc' | 'mean') =>
+    Object.entries(viewCountLists(trained, name)).map(([part, array]) =>
+      tensor(`${name}_${part}`, array),
+    );
   return [
-    ...sparse('word', data.words),
-    tensor('topic_totals', topics, 'totals'),
-    ...sparse('doc', data.documents),
-    ...sparse('mean', data.words),
-    tensor('mean_totals', topics, 'meanTotals'),
+    ...sparse('word'),
+    tensor('topic_totals', trained.buffers.totals),
+    ...sparse('doc'),
+    ...sparse('mean'),
+    tensor('mean_totals', trained.buffers.meanTotals),
   ];
 }
 
@@ -202,7 +196,7 @@ async function classify(session: Session, trained: TrainedModel, data: Corpus) {
     let document = 0;
     correct = 0;
     for (const { documents, rowStart, index, count, target } of data.blocks) {
-      correct += call(session.host, 'medlda_classes', {
+      correct += callKernel(session.host, 'medlda_classes', {
         documents,
         T: classes.length,
         k: topics,
@@ -212,7 +206,7 @@ async function classify(session: Session, trained: TrainedModel, data: Corpus) {
         index,
         count,
         targets: target,
-        mixtures: mixtures + document * topics * 8,
+        mixtures: mixtures.byteOffset + document * topics * 8,
         eta: weights,
         classes: predictedClasses + document * 4,
         scores: scores + document * scoresBytes,

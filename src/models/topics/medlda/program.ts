@@ -14,7 +14,6 @@
 // A run can resume after any pass: see checkpointBuffers.
 import { assert } from '../../../base/assert.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
-import { defineProgram } from '../../../engine/program/program.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import {
   balanceByCost,
@@ -31,6 +30,7 @@ import {
   type Scheduler as Scheduling,
   type PhaseSteps as Walking,
 } from '../../core/parallel/phases.ts';
+import { defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { asCorpus, sumOverParts } from '../lda/layout.ts';
 import { partDocumentRange } from '../lda/windows.ts';
 import { partitionWords, exportCounts, computeTopicLikelihood } from './counts.ts';
@@ -41,18 +41,19 @@ import {
   writePlan,
   createState,
   resultFields,
-  viewResults,
-  tableRowBytes,
   stateBytes,
   sumFields,
   tokenStart,
   type MedldaOptions,
   type MedldaState,
+  type MedldaBuffers,
+  viewCountLists,
 } from './layout.ts';
 import { hostClasses, type WeightArgs } from './weights.ts';
 import { type PhaseResult, phases } from './worker.ts';
+import { checkTotals } from '../lda/measure.ts';
 
-type Scheduler = Scheduling<MedldaOptions, PhaseResult>;
+type Scheduler = Scheduling<MedldaOptions, MedldaBuffers, PhaseResult>;
 
 type Walk<T> = Walking<T, PhaseResult>;
 
@@ -66,7 +67,7 @@ function* drawAllWeights(ctx: Scheduler, draw: Omit<WeightArgs, 'classes'>): Wal
     const owned = (host: number) => rangeItems(hostClasses(classes, ctx.hosts.length, host));
     yield* run('weights', balanceByCost(ctx, owned), { ...draw, classes });
   }
-  ctx.share('eta', 0, length * tableRowBytes(ctx.options));
+  ctx.shareArray(ctx.buffers.eta);
 }
 
 const total = (counts: readonly PhaseResult[]) =>
@@ -102,14 +103,15 @@ const firstRound = ({ partitions: grid }: Scheduler, pass: number): number =>
 function* sweep(ctx: Scheduler, pass: number): Walk<number> {
   const { kernels, partitions: grid, options } = ctx;
   const { tokens } = asCorpus(ctx.data);
+  const { totals, copies } = ctx.buffers;
   let [drift, assignedTokens] = [0, pass > 1 ? tokens : 0];
   for (let t = 0; t < grid; t++) {
     const changed = yield* sampleStratum(ctx, t, pass);
     if (pass === 1) assignedTokens += changed;
-    const tables = [ctx.buffer('totals'), ctx.buffer('copies')] as const;
+    const tables = [totals.byteOffset, copies.byteOffset] as const;
     const distance = kernels.lda_fold(options.topics, grid, assignedTokens, ...tables);
     assert(distance >= 0, 'medlda: Σ_k n_k is the tokens that have a topic');
-    ctx.share('totals', 0, options.topics * 4);
+    ctx.shareArray(totals);
     drift = Math.max(drift, distance / (grid * tokens));
   }
   return drift;
@@ -117,13 +119,9 @@ function* sweep(ctx: Scheduler, pass: number): Walk<number> {
 
 /** Draws λ of all documents, and checks that no count was lost. */
 function* drawAllLambdas(ctx: Scheduler, round: number, addsToMean: boolean): Walk<void> {
-  const { kernels, partitions: grid, options } = ctx;
-  const lost = yield* run('lambda', onParts(ctx, grid), { round, addsToMean });
+  const lost = yield* run('lambda', onParts(ctx, ctx.partitions), { round, addsToMean });
   assert(total(lost) === 0, 'medlda: Σ_k n_dk = N_d and Σ_k n_kw = N_w');
-  for (const name of ['documentTotals', 'wordTotals']) {
-    const wrong = kernels.lda_lost(options.topics, grid, ctx.buffer('totals'), ctx.buffer(name));
-    assert(wrong === 0, `medlda: ${name} of ${wrong} topics add up to n_k`);
-  }
+  checkTotals(ctx, 'medlda');
 }
 
 /** Adds up one entry of `sums` over all parts. */
@@ -136,7 +134,7 @@ type State = { pass: number };
 function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const { kernels } = ctx;
   const { passes, samples, topics } = ctx.options;
-  const results = viewResults(ctx);
+  const { results, totals, meanTotals } = ctx.buffers;
   const pass = state.pass++;
   const drift = yield* sweep(ctx, pass);
   results[resultFields.drift] = drift;
@@ -145,7 +143,7 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   const addsToMean = isLast || pass > passes - samples;
   if (addsToMean) results[resultFields.summed]! += 1;
   yield* drawAllLambdas(ctx, round, addsToMean);
-  if (addsToMean) kernels.i32_add(topics, ctx.buffer('totals'), ctx.buffer('meanTotals'));
+  if (addsToMean) kernels.i32_add(topics, totals.byteOffset, meanTotals.byteOffset);
   const labelled = sumField(ctx, sumFields.labelled);
   // This accuracy is far above the accuracy on new documents: topics are drawn with the labels, and reveal them.
   const fit = {
@@ -160,25 +158,23 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
 /** Writes the result. Rank 0 exports all counts for saving; every host gets the word counts that inference needs. */
 function* finish(ctx: Scheduler): Walk<void> {
   const { options, kernels } = ctx;
-  const { passes, cost, topics } = options;
-  const { classes, tokens, words } = asCorpus(ctx.data);
-  const [weights, results] = [ctx.buffer('weights'), viewResults(ctx)];
+  const { passes, cost } = options;
+  const { tokens } = asCorpus(ctx.data);
+  const { eta, etaSums, weights, meanTotals, results } = ctx.buffers;
   const { plan } = writePlan(ctx);
   const summed = results[resultFields.summed]!;
-  const squares = kernels.medlda_mean(summed, ctx.buffer('etaSums'), weights, plan);
-  ctx.share('eta', 0, classes.length * tableRowBytes(options));
-  ctx.share('weights', 0, classes.length * topics * 4);
+  const squares = kernels.medlda_mean(summed, etaSums.byteOffset, weights.byteOffset, plan);
+  ctx.shareArray(eta);
+  ctx.shareArray(weights);
   yield* drawAllLambdas(ctx, firstRound(ctx, passes + 1), false);
   yield* run('collect', onParts(ctx, ctx.partitions));
   exportCounts(ctx);
   const loss = 2 * cost * sumField(ctx, sumFields.hinge) + squares / 2;
   results[resultFields.objective] = (computeTopicLikelihood(ctx) - loss) / tokens;
-  ctx.share('results', 0, results.byteLength);
-  ctx.share('meanTotals', 0, topics * 4);
-  for (const prefix of ['word', 'mean']) {
-    const entries = ctx.arena.i32[ctx.buffer(`${prefix}Starts`) / 4 + words] ?? 0;
-    ctx.share(`${prefix}Starts`, 0, (words + 1) * 4);
-    for (const name of [`${prefix}Topics`, `${prefix}Counts`]) ctx.share(name, 0, entries * 4);
+  ctx.shareArray(results);
+  ctx.shareArray(meanTotals);
+  for (const name of ['word', 'mean'] as const) {
+    for (const array of Object.values(viewCountLists(ctx, name))) ctx.shareArray(array);
   }
 }
 
@@ -196,12 +192,12 @@ function* steps(ctx: Scheduler): Walk<void> {
   yield* finish(ctx);
 }
 
-export const medldaRotation = defineProgram({
+export const medldaRotation = defineTypedProgram({
   name: 'medlda-rotation',
   buffers: medldaBuffers,
   scratchBytes: stateBytes,
   start: createState,
   conflict: ({ partitions: grid }, a, b) =>
     blockConflict([a, b], { grid, rows: 'document', columns: 'word' }),
-  ...definePhases<MedldaOptions, MedldaState, PhaseResult>(phases, steps),
+  ...definePhases<MedldaOptions, MedldaState, MedldaBuffers, PhaseResult>(phases, steps),
 });

@@ -7,13 +7,14 @@ import { assert } from '../../../base/assert.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import { sumPartitions } from '../../../engine/program/partition-sums.ts';
 import { hostOfWorker } from '../../core/parallel/phases.ts';
+import { viewRecord } from '../../core/solver/buffers.ts';
 import { partDocumentRange } from '../lda/windows.ts';
 import {
   createRandomStream,
   splitIntoCalls,
   systemBytes,
-  tableRowBytes,
   type MedldaContext,
+  tableWidth,
 } from './layout.ts';
 
 export type WeightArgs = {
@@ -63,7 +64,7 @@ export function sumSystems(ctx: MedldaContext, _: number, classes: Range): void 
   ctx.reduceScatter({
     ...vector,
     terms,
-    into: ctx.buffer('systems'),
+    into: ctx.buffers.systems.byteOffset,
     shards: [0, ...ends],
     sparse: true,
   });
@@ -75,17 +76,17 @@ export function drawWeights(
   t: number,
   { classes, round, addsToMean }: WeightArgs,
 ): void {
-  const { kernels, arena, options, hosts } = ctx;
+  const { kernels, arena, buffers, options, hosts } = ctx;
   const { plan, work, random } = ctx.state;
   const { topics } = options;
   const { first } = hostClasses(classes, hosts.length, hostOfWorker(ctx, ctx.worker));
-  const system = ctx.buffer('systems') + (t - first) * systemBytes(options);
+  const system = buffers.systems.byteOffset + (t - first) * systemBytes(options);
   assert(kernels.cholesky(topics, system) === 0, 'medlda: I + Σ z̄ z̄ᵀ c² / λ is positive');
   const prng = createRandomStream(ctx, round, t);
   arena.i32.set([prng.uint32(), prng.uint32()], random / 4);
-  const sumsOffset = t * topics * 8;
-  const sums = addsToMean ? ctx.buffer('etaSums') + sumsOffset : 0;
+  const etaSums = viewRecord(buffers.etaSums, t, topics);
+  const sums = addsToMean ? etaSums.byteOffset : 0;
   kernels.medlda_weights(t, plan, system, rightHandSide(ctx, system), sums, work, random);
-  ctx.share('eta', t * tableRowBytes(options), tableRowBytes(options));
-  if (addsToMean) ctx.share('etaSums', sumsOffset, topics * 8);
+  ctx.shareArray(viewRecord(buffers.eta, t, tableWidth(options)));
+  if (addsToMean) ctx.shareArray(etaSums);
 }

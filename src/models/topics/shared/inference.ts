@@ -6,15 +6,12 @@ import { assert } from '../../../base/assert.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Corpus, CorpusBlock } from '../../../engine/dataset/dataset.ts';
-import {
-  defineProgram,
-  type PartitionWork,
-  type PushContext,
-} from '../../../engine/program/program.ts';
-import { sumsBytes } from '../../core/train/run.ts';
+import type { PartitionWork, Setup } from '../../../engine/program/program.ts';
+import { i32, callKernel, partitionSums, viewSums } from '../../core/solver/buffers.ts';
+import { type TypedPushContext, defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { createDocumentSampler, type DocumentSampler } from './sampler.ts';
 import type { Sweeps } from './inference-settings.ts';
-import { call } from '../../core/parallel/call.ts';
+import { sumBy } from '../../../base/lists.ts';
 
 type DocumentTask = {
   /** Byte offset of the model's plan: see ArenaTopics. */
@@ -40,7 +37,7 @@ export type InferenceTask =
   /** Writes the sums {Σ ln p, tokens} of each partition to `sums`. */
   | ({ readonly kind: 'completion' } & DocumentTask)
   | ({ readonly kind: 'left-to-right'; readonly particles: number } & DocumentTask)
-  /** Writes up to `slotsPerDocument` (topic, share) pairs per document to `mixtures`, and their number to `topicCount`. */
+  /** Writes up to `slotsPerDocument` (topic, share) pairs per document to `mixtures`, and their number to `found`. */
   | ({
       readonly kind: 'mixtures';
       readonly threshold: number;
@@ -59,14 +56,23 @@ type State = {
   readonly masks: number;
   readonly touched: number;
 };
-type InferenceContext = PushContext<InferenceTask, State>;
+
+function inferenceBuffers({ data, options, partitions }: Setup<InferenceTask>) {
+  const sums = partitionSums(partitions);
+  if (options.kind !== 'mixtures') return { sums, mixtures: i32(0), found: i32(0) };
+  const documents = sumBy(getCorpus(data).blocks, (block) => block.documents);
+  const mixtures = i32(documents * options.slotsPerDocument * 2 + 4);
+  return { sums, mixtures, found: i32(documents + 4) };
+}
+
+type InferenceContext = TypedPushContext<InferenceTask, State, ReturnType<typeof inferenceBuffers>>;
 
 /** Yields each document's index in the block, and its bag of words. */
 function* iterateDocuments(ctx: InferenceContext, block: CorpusBlock) {
-  const { i32 } = ctx.arena;
+  const rowStarts = ctx.arena.i32.subarray(block.rowStart / 4);
   for (let d = 0; d < block.documents; d++) {
     ctx.poll();
-    const [first = 0, last = 0] = i32.subarray(block.rowStart / 4 + d, block.rowStart / 4 + d + 2);
+    const [first, last] = [rowStarts[d]!, rowStarts[d + 1]!];
     const at = (array: number) => array + first * 4;
     yield { d, bag: { nonzeros: last - first, index: at(block.index), count: at(block.count) } };
   }
@@ -78,20 +84,8 @@ function countPairs(
   task: InferenceTask & { kind: 'cooccurrence' },
 ): void {
   const { masks, touched } = ctx.state;
-  const { words, top, starts, places, counts } = task;
   const { documents, rowStart, index } = block;
-  call(ctx, 'topics_cooccur', {
-    documents,
-    words,
-    top,
-    rowStart,
-    index,
-    starts,
-    places,
-    masks,
-    touched,
-    counts,
-  });
+  callKernel(ctx, 'topics_cooccur', { documents, rowStart, index, masks, touched }, task);
 }
 
 /** Scores the documents of a block, or computes their mixtures. `firstDocument`: host-local index of its first document. */
@@ -100,45 +94,33 @@ function processBlock(
   block: CorpusBlock,
   at: { firstDocument: number; partition: number },
 ): void {
-  const { arena, options: task, state } = ctx;
+  const { buffers, options: task, state } = ctx;
   const { sampler } = state;
   if (task.kind === 'cooccurrence') return countPairs(ctx, block, task);
   assert(sampler !== undefined, 'documents are read by a sampler');
   const first = getCorpus(ctx.data).first + at.firstDocument;
-  const sums = ctx.buffer('sums') / 8 + (at.partition * sumsBytes) / 8;
+  const sums = viewSums(buffers.sums, at.partition);
   for (const { d, bag } of iterateDocuments(ctx, block)) {
     const n = sampler.open(bag, task.words, createPrng(ctx.seed, first + d));
     if (task.kind === 'mixtures') {
-      const out = ctx.buffer('mixtures') + (at.firstDocument + d) * task.slotsPerDocument * 8;
+      const out = buffers.mixtures.byteOffset + (at.firstDocument + d) * task.slotsPerDocument * 8;
       const topicCount = sampler.mixture(task.sweeps, task.threshold, out);
-      arena.i32[ctx.buffer('found') / 4 + at.firstDocument + d] = topicCount;
+      buffers.found[at.firstDocument + d] = topicCount;
     } else if (n > 0) {
       const completed = task.kind === 'completion';
       const score = completed ? sampler.completion(task.sweeps) : sampler.leftToRight();
-      arena.f64[sums]! += score.logLikelihood;
-      arena.f64[sums + 1]! += score.tokens;
+      sums[0]! += score.logLikelihood;
+      sums[1]! += score.tokens;
     }
   }
 }
 
-export const inferenceProgram = defineProgram<InferenceTask, PartitionWork, State>({
+export const inferenceProgram = defineTypedProgram({
   name: 'topics-read',
   tables: () => [],
   clocks: () => 1,
-  buffers: ({ data, options, partitions }) => {
-    const sums = { name: 'sums', bytes: partitions * sumsBytes };
-    if (options.kind !== 'mixtures') return [sums];
-    const localDocuments = getCorpus(data).blocks.reduce(
-      (sum, { documents }) => sum + documents,
-      0,
-    );
-    const mixtures = {
-      name: 'mixtures',
-      bytes: localDocuments * options.slotsPerDocument * 8 + 16,
-    };
-    return [sums, mixtures, { name: 'found', bytes: localDocuments * 4 + 16 }];
-  },
-  start({ arena, kernels, options }) {
+  buffers: inferenceBuffers,
+  start({ arena, kernels, options }): State {
     const allocateZeros = () => {
       const at = arena.allocate(options.topics * 4 + 16);
       arena.wipe(at, options.topics * 4);
@@ -152,11 +134,10 @@ export const inferenceProgram = defineProgram<InferenceTask, PartitionWork, Stat
     const sampler = createDocumentSampler({ arena, kernels }, plan, { topics, tokens, particles });
     return { sampler, masks: 0, touched: 0 };
   },
-  push(ctx, { partition }) {
+  push(ctx, { partition }: PartitionWork) {
     const { blocks } = getCorpus(ctx.data);
     const range = splitRange(blocks.length, ctx.partitions, partition);
-    const sums = ctx.buffer('sums') + partition * sumsBytes;
-    ctx.arena.wipe(sums, sumsBytes);
+    viewSums(ctx.buffers.sums, partition).fill(0);
     let firstDocument = blocks
       .slice(0, range.first)
       .reduce((sum, { documents }) => sum + documents, 0);

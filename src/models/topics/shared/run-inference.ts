@@ -2,10 +2,10 @@
 // and counts are added up over the hosts in rank order.
 import { collective } from '../../../base/collective.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import type { RunResult } from '../../../engine/supervisor/host.ts';
 import type { Session } from '../../core/model.ts';
 import type { Mixture, TopicPredictions } from '../../core/predict/predictions.ts';
-import { runLocal, sumPartitions } from '../../core/train/run.ts';
+import { runLocal } from '../../core/train/run.ts';
+import { addPartitionSums } from '../../core/solver/buffers.ts';
 import type { ArenaTopics } from './arena-topics.ts';
 import { inferenceProgram, type InferenceTask } from './inference.ts';
 import { ldaSweeps as defaultSweeps, type Sweeps } from './inference-settings.ts';
@@ -22,10 +22,7 @@ export type InferenceInput = {
 };
 
 /** Runs topics-read on this host, over its own documents. */
-export function runInference(
-  { session, data, seed }: InferenceInput,
-  options: InferenceTask,
-): Promise<RunResult> {
+export function runInference({ session, data, seed }: InferenceInput, options: InferenceTask) {
   // Estimated at 1000 ns per token, because each token's topic is drawn many times.
   return runLocal(session, inferenceProgram, { data, options, seed, stepNs: 1000 * data.tokens });
 }
@@ -60,9 +57,8 @@ export async function scoreHoldout(
     const task = createDocumentTask(input, sweeps);
     const leftToRight = { kind: 'left-to-right', particles, ...task } as const;
     const options = particles > 0 ? leftToRight : ({ kind: 'completion', ...task } as const);
-    const perHost = await comm.allGather(
-      sumPartitions(session, await runInference(input, options), 2),
-    );
+    const { buffers } = await runInference(input, options);
+    const perHost = await comm.allGather(addPartitionSums(buffers.sums, 2));
     const [sum, count] = [0, 1].map((i) => perHost.reduce((total, share) => total + share[i]!, 0));
     const [total = 0, scored = 0] = [sum, count];
     return { logLikelihood: total, tokens: scored, perplexity: Math.exp(-total / scored) };
@@ -70,20 +66,23 @@ export async function scoreHoldout(
 }
 
 /**
- * Infers the topics of unseen documents, and returns addresses. `mixtures` has `slots` slots {i32 topic, f32 θ} per
+ * Infers the topics of unseen documents. `mixtures` has `slots` slots {i32 topic, f32 θ} per
  * document; `topicCounts` has an i32 per document, the number of slots used. With `dense`, all K topics are written.
  */
 export async function inferMixtures(
   input: InferenceInput,
   { dense = false, sweeps = defaultSweeps } = {},
-): Promise<{ readonly mixtures: number; readonly topicCounts: number; readonly slots: number }> {
+): Promise<{
+  readonly mixtures: Int32Array;
+  readonly topicCounts: Int32Array;
+  readonly slots: number;
+}> {
   const { topics } = input.placed.model;
   const threshold = dense ? 0 : mixtureThreshold;
   const slots = dense ? topics : Math.min(topics, Math.floor(1 / threshold));
   const task = { kind: 'mixtures', threshold, slotsPerDocument: slots } as const;
-  const { plan } = await runInference(input, { ...task, ...createDocumentTask(input, sweeps) });
-  const { mixtures = 0, found: topicCounts = 0 } = plan.buffers;
-  return { mixtures, topicCounts, slots };
+  const { buffers } = await runInference(input, { ...task, ...createDocumentTask(input, sweeps) });
+  return { mixtures: buffers.mixtures, topicCounts: buffers.found, slots };
 }
 
 /**
@@ -94,14 +93,14 @@ export async function createMixtureReader(
   input: InferenceInput,
   { dense = false, sweeps = defaultSweeps } = {},
 ): Promise<(document: number) => Mixture> {
-  const { arena } = input.session.host;
-  const addresses = await inferMixtures(input, { dense, sweeps });
+  const { mixtures, topicCounts, slots } = await inferMixtures(input, { dense, sweeps });
+  const shares = new Float32Array(mixtures.buffer, mixtures.byteOffset, mixtures.length);
   return (document) => {
-    const at = addresses.mixtures / 4 + document * addresses.slots * 2;
-    const count = arena.i32[addresses.topicCounts / 4 + document] ?? 0;
+    const at = document * slots * 2;
+    const count = topicCounts[document] ?? 0;
     const entries = Array.from({ length: count }, (_, i) => ({
-      topic: arena.i32[at + 2 * i] ?? 0,
-      share: arena.f32[at + 2 * i + 1] ?? 0,
+      topic: mixtures[at + 2 * i] ?? 0,
+      share: shares[at + 2 * i + 1] ?? 0,
     }));
     return dense ? entries : entries.sort((a, b) => b.share - a.share || a.topic - b.topic);
   };

@@ -10,6 +10,7 @@
 //   perplexity = exp(−Σ_d ln p / Σ_d tokens scored)
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import { allocateZeros, type KernelMemory } from './arena-topics.ts';
 import type { Sweeps } from './inference-settings.ts';
 
@@ -66,11 +67,11 @@ export function createDocumentSampler(
 ): DocumentSampler {
   const { kernels, arena } = memory;
   const { tokens: maxTokens, particles } = sizes;
-  const { words, z, random, masses, counts, sums, touched, work } = allocateSampler(memory, sizes);
+  const arrays = { plan, ...allocateSampler(memory, sizes) };
+  const { words, random, sums, touched, work } = arrays;
   let n = 0;
-  const buffers = [words, z, counts, sums, touched, masses, random] as const;
   const foldIn = (tokens: number, { burnIn, samples }: Sweeps) =>
-    kernels.topics_fold(plan, tokens, burnIn, samples, ...buffers);
+    callKernel(memory, 'topics_fold', { n: tokens, burn: burnIn, samples }, arrays);
   return {
     open({ nonzeros, index, count }, vocabulary, prng) {
       n = kernels.topics_tokens(nonzeros, vocabulary, maxTokens, index, count, words);
@@ -83,17 +84,14 @@ export function createDocumentSampler(
       const observed = n >> 1;
       const touchedCount = foldIn(observed, sweeps);
       const rest = words + observed * 4;
-      const scored = [
-        plan,
-        n - observed,
-        observed,
-        sweeps.samples,
-        touchedCount,
-        rest,
-        touched,
-        sums,
-      ] as const;
-      const logLikelihood = kernels.topics_score(...scored);
+      const scored = {
+        n: n - observed,
+        counted: observed,
+        samples: sweeps.samples,
+        count: touchedCount,
+        words: rest,
+      };
+      const logLikelihood = callKernel(memory, 'topics_score', scored, arrays);
       kernels.topics_clear(touchedCount, touched, sums);
       return { logLikelihood, tokens: n - observed };
     },
@@ -104,17 +102,8 @@ export function createDocumentSampler(
     },
     mixture(sweeps, threshold, out) {
       const touchedCount = foldIn(n, sweeps);
-      const { samples } = sweeps;
-      const entries = kernels.topics_mixture(
-        plan,
-        n,
-        samples,
-        touchedCount,
-        threshold,
-        touched,
-        sums,
-        out,
-      );
+      const operands = { n, samples: sweeps.samples, count: touchedCount, threshold, out };
+      const entries = callKernel(memory, 'topics_mixture', operands, arrays);
       kernels.topics_clear(touchedCount, touched, sums);
       return entries;
     },

@@ -7,6 +7,7 @@
 //
 // and its documents, by θ_dk.
 import type { Communicator } from '../../../base/collective.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import type { DocTopics } from './trained-topics.ts';
 import {
   withArenaScope,
@@ -17,7 +18,6 @@ import {
   type KernelMemory,
   type ArenaTopics,
 } from './arena-topics.ts';
-import { call } from '../../core/parallel/call.ts';
 
 /** Minimum count that a word needs for its lift to be meaningful. */
 const minWordCount = (tokens: number): number =>
@@ -83,7 +83,7 @@ export function rankTopWords(
     const slot = writeTopicSlots(memory, model.topics, chosen);
     return forEachWordPart(memory, placed, ({ plan, totals, model: { first, starts } }) => {
       const words = starts.length - 1;
-      call(memory, 'topics_top', {
+      callKernel(memory, 'topics_top', {
         plan,
         words,
         top,
@@ -131,7 +131,7 @@ export function findTypicalDocuments(
 ): Promise<RankedLists> {
   return buildRankedLists(memory, { count: model.topics, top }, (lists, toGlobalIndices) =>
     forEachDocumentPart(memory, documents, ({ first, documents: n, starts, topic, count }) => {
-      call(memory, 'topics_typical', {
+      callKernel(memory, 'topics_typical', {
         plan,
         documents: n,
         top,

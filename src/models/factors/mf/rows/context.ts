@@ -1,9 +1,11 @@
 // The state of a worker of the row-by-row solvers, and the context that their phases get. `startRowsWorker`
 // (prepare.ts) creates the state.
 import type { PooledBuffer } from '../../../../engine/dataset/rows/buffer-pool.ts';
-import type { PushContext } from '../../../../engine/program/program.ts';
+import type { TypedPushContext } from '../../../core/solver/typed-program.ts';
 import type { MfState } from '../context.ts';
 import type { RowsOptions, RowsShape } from './layout.ts';
+import type { RowsBuffers } from './buffers.ts';
+import type { Scheduler } from '../../../core/parallel/phases.ts';
 
 export type RowsState = MfState & {
   readonly shape: RowsShape;
@@ -17,4 +19,5 @@ export type RowsState = MfState & {
   readonly sendBuffers: PooledBuffer[];
 };
 
-export type RowsContext = PushContext<RowsOptions, RowsState>;
+export type RowsContext = TypedPushContext<RowsOptions, RowsState, RowsBuffers>;
+export type RowsScheduler = Scheduler<RowsOptions, RowsBuffers>;

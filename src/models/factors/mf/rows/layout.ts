@@ -7,10 +7,10 @@
 // Users and items are cut into G parts each, in the order of their ids. Each part has a descriptor with the addresses
 // of its ratings. assembly/models/mf-rows.ts calls this descriptor a part.
 import { align, readAddress } from '../../../../engine/memory/address.ts';
-import type { Context, Setup } from '../../../../engine/program/program.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
+import type { Context, Setup } from '../../../../engine/program/program.ts';
 import type { StoreLocation } from '../array-store.ts';
-import { getRatings, type MfOptions, type MfShape, type Side, type SizeInputs } from '../layout.ts';
+import { getRatings, type MfOptions, type MfShape, type SizeInputs } from '../layout.ts';
 import { inboxPieces } from '../redistribute.ts';
 import { sidePieces } from '../shards.ts';
 
@@ -77,6 +77,17 @@ export function rowsShape(setup: SizeInputs<RowsOptions>): RowsShape {
   };
 }
 
+/** Number of rounds in which a host goes through its parts (row-cache.ts). The result does not depend on it. */
+export function countRounds(setup: Pick<Setup<RowsOptions>, 'data' | 'options' | 'hosts'>): number {
+  const { options, hosts } = setup;
+  if (hosts.length === 1) return 1;
+  const { users, items, count } = getRatings(setup);
+  const { grid, rowBytes } = rowsShape(setup);
+  const rows = Math.min(Math.max(users, items), count / hosts.length);
+  const requiredRounds = Math.ceil((rows * rowBytes) / options.rowCacheBytes);
+  return Math.max(1, Math.min(requiredRounds, Math.floor(grid / hosts.length)));
+}
+
 export function rowsPieces(setup: Setup<RowsOptions>) {
   const { options, hosts } = setup;
   const kinds = ['s', 'Ids'];
@@ -101,20 +112,8 @@ export type PartArrays = Readonly<Record<PartArrayName, number>>;
 export const createPartArrays = (getValue: (name: PartArrayName) => number): PartArrays =>
   Object.fromEntries(partArrayNames.map((name) => [name, getValue(name)])) as PartArrays;
 
-type BufferAccess = Pick<Context<RowsOptions>, 'arena' | 'buffer'>;
-
-/** Address of a part's descriptor. The pilot has separate descriptors, which cover only its ratings of each row. */
-export function descriptorAddress(
-  ctx: BufferAccess,
-  side: Side,
-  part: number,
-  pilot = false,
-): number {
-  return ctx.buffer(`${side}${pilot ? 'Pilot' : ''}Lines`) + part * descriptorBytes;
-}
-
 export function writeDescriptor(
-  ctx: Pick<BufferAccess, 'arena'>,
+  ctx: Pick<Context<unknown>, 'arena'>,
   at: number,
   arrays: PartArrays,
   location: StoreLocation,
@@ -125,7 +124,7 @@ export function writeDescriptor(
 
 /** Reads the addresses of a part's arrays, and their file position, from its descriptor. */
 export function readDescriptor(
-  { arena }: Pick<BufferAccess, 'arena'>,
+  { arena }: Pick<Context<unknown>, 'arena'>,
   at: number,
 ): PartArrays & StoreLocation {
   const word = (index: number) => readAddress(arena, at + 4 * index);

@@ -4,22 +4,19 @@ import { createPrng } from '../../../../base/prng.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { createCosts, type Costs } from '../../../../engine/scheduler/costs.ts';
 import { createSchedule, type Schedule } from '../../../../engine/scheduler/schedule.ts';
-import {
-  inFlight,
-  onParts,
-  type Scheduler,
-  type PhaseSteps,
-} from '../../../core/parallel/phases.ts';
+import { inFlight, onParts, type PhaseSteps } from '../../../core/parallel/phases.ts';
+import { toParts } from '../../../core/solver/typed-program.ts';
 import { getRatings, readResult, writeResults, sides, countUsersOrItems } from '../layout.ts';
 import { viewCounts } from '../prepare.ts';
 import { computeTestError } from '../test-error.ts';
 import { getPartRows, describeCheckpointRows } from '../shards.ts';
-import { pilotStride, rowsShape, type RowsOptions } from './layout.ts';
-import { fetchNeededRows, assignRoundParts, countRounds } from './row-cache.ts';
+import { pilotStride, rowsShape, countRounds } from './layout.ts';
+import { fetchNeededRows, assignRoundParts } from './row-cache.ts';
 import { decayPasses, noisePenalty, penaltyForPass } from './penalty.ts';
 import { selectRows, type SolveTask } from './solve.ts';
 import { run } from './phases.ts';
 import { computeMoments, computeObjective } from './objective.ts';
+import type { RowsScheduler } from './context.ts';
 
 /** Over-relaxation factor ω: step length relative to the exact step. The first pass of each stage uses ω = 1. */
 const overRelaxation = 1.3;
@@ -30,7 +27,7 @@ const warmUpPasses = 4;
 const refreshPasses = 8;
 
 /** The scheduler's context, and measured costs of the parts: first the users', then the items'. */
-type PassContext = { readonly ctx: Scheduler<RowsOptions>; readonly costs: Costs };
+type PassContext = { readonly ctx: RowsScheduler; readonly costs: Costs };
 
 /**
  * Solves the rows of one side, all parts at the same time, and updates the values that depend on them. Parts have
@@ -90,7 +87,7 @@ type CcdProgress = {
   before: number | undefined;
 };
 
-function startCcd(ctx: Scheduler<RowsOptions>, { lowered }: State): CcdProgress {
+function startCcd(ctx: RowsScheduler, { lowered }: State): CcdProgress {
   const { blocks: variables } = rowsShape(ctx);
   const schedule = createSchedule({ kind: ctx.options.schedule, variables, phaseSize: 1 });
   if (lowered.length > 0) schedule.setPriorities(Float64Array.from(lowered));
@@ -133,7 +130,7 @@ function* runCcdPass(
 }
 
 /** Converts an old checkpoint's block-by-block rows to whole rows. All rows must be on this host. */
-function upgradeBlockedRows(ctx: Scheduler<RowsOptions>, state: State): void {
+function upgradeBlockedRows(ctx: RowsScheduler, state: State): void {
   const { arena, kernels, options } = ctx;
   const { grid, b, blocks, rowBytes } = rowsShape(ctx);
   if (options.solver === 'als' || state.whole === true) return;
@@ -156,7 +153,7 @@ function upgradeBlockedRows(ctx: Scheduler<RowsOptions>, state: State): void {
 }
 
 /** The index of the first pass (negative with a warm-up), and ω and λ of each pass. */
-function planPasses(ctx: Scheduler<RowsOptions>) {
+function planPasses(ctx: RowsScheduler) {
   const { options } = ctx;
   // A warm start skips the pilot and the larger initial λ (penalty.ts): the model's factors are already good.
   const isColdStart = options.from === undefined;
@@ -186,7 +183,7 @@ function planPasses(ctx: Scheduler<RowsOptions>) {
 
 /** Reports the results of a pass; returns true after the last one. */
 function* finishPass(
-  ctx: Scheduler<RowsOptions>,
+  ctx: RowsScheduler,
   state: State,
   isTargetLambda: boolean,
 ): PhaseSteps<boolean> {
@@ -213,7 +210,7 @@ function* finishPass(
   return ctx.ending || state.pass === options.passes;
 }
 
-export function* runPasses(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
+export function* runPasses(ctx: RowsScheduler): PhaseSteps<void> {
   const { options } = ctx;
   const shape = rowsShape(ctx);
   const { pilot, initial, findTarget, paramsForPass } = planPasses(ctx);
@@ -244,8 +241,8 @@ export function* runPasses(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
     },
     checkpoint({ pass }) {
       if (options.solver === 'ccd' && pass > 0 && pass % refreshPasses > 0) return undefined;
-      const momentBytes = options.confidence > 0 ? shape.rowBytes * shape.lanes : 0;
-      return { userMoments: momentBytes, itemMoments: momentBytes };
+      const { userMoments, itemMoments } = ctx.buffers;
+      return toParts({ userMoments, itemMoments });
     },
     sharded: describeCheckpointRows(ctx, shape),
   });

@@ -1,14 +1,14 @@
 // Prepares the ratings for the row-by-row solvers. A user part's ratings are sorted by user, and an item part's by
 // item. Parsed chunks are first sorted by user part, and then by item part.
 import { assert } from '../../../../base/assert.ts';
-import type { Context } from '../../../../engine/program/program.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
+import type { TypedStartContext } from '../../../core/solver/typed-program.ts';
 import { copyWarmStartRows } from '../initial-rows.ts';
 import { otherSide, getRatings, readResult, sides, type Side } from '../layout.ts';
 import { forEachSegment } from '../chunks.ts';
 import { startWorker } from '../prepare.ts';
 import { getPartIds, ensurePiece, partRange } from '../shards.ts';
 import {
-  descriptorAddress,
   descriptorBytes,
   partArrayNames,
   createPartArrays,
@@ -19,13 +19,11 @@ import {
   type PartArrays,
   type RowsOptions,
 } from './layout.ts';
-import { call } from '../../../core/parallel/call.ts';
 import { partBitmapAddress } from './row-cache.ts';
 import type { RowsState, RowsContext } from './context.ts';
+import { type RowsBuffers, descriptorAddress } from './buffers.ts';
 
-export function startRowsWorker(
-  ctx: Context<RowsOptions> & { readonly worker: number },
-): RowsState {
+export function startRowsWorker(ctx: TypedStartContext<RowsOptions, RowsBuffers>): RowsState {
   const shape = rowsShape(ctx);
   const [plan, descriptor] = [ctx.arena.allocate(64), ctx.arena.allocate(descriptorBytes)];
   return {
@@ -68,13 +66,13 @@ export function buildRows(ctx: RowsContext, part: number, { side }: { readonly s
   const weights = allocateArray(options.confidence > 0);
   const residuals = allocateArray(options.solver === 'ccd');
   const mean = readResult(ctx, 'mean');
-  const otherPart = ctx.buffer(`${otherSide(side)}Part`);
+  const otherPart = ctx.buffers[`${otherSide(side)}Part`];
   const pilot = state.shape.pilot && side === 'item';
   const ends = pilot ? store.allocate(rows * 4 + 16) : 0;
   for (const which of pilot ? [0, 1] : [0]) {
     forEachSegment(ctx, 'train', part, ({ count: size, user, item, value }) => {
       const [row, other] = side === 'user' ? [user, item] : [item, user];
-      call(ctx, 'mf_place_rows', {
+      callKernel(ctx, 'mf_place_rows', {
         count: size,
         firstRow: first,
         mean,
@@ -135,13 +133,13 @@ export function initializePartRows(ctx: RowsContext, part: number): void {
   const mean = bias || isImplicit ? 0 : getRatings(ctx).mean;
   const level = Math.sqrt(Math.abs(mean) / rank);
   const unit = isImplicit ? 1 : Math.sqrt(readResult(ctx, 'scale') || 1);
-  const args = { lanes, skip, rank, seed, level, nonNegative: options.nonNegative ? 1 : 0 };
+  const args = { lanes, skip, rank, seed, level, nonNegative: options.nonNegative };
   for (const side of sides) {
     const { count, ids } = getPartIds(ctx, side, part);
     const rows = ensurePiece(ctx, `${side}s`, { side, part, bytesPerRow: rowBytes });
     const constantIndex = bias ? (side === 'user' ? 1 : 0) : -1;
     const initScale = side === 'item' ? itemInitScale * unit : 0;
-    call(ctx, 'mf_first_rows', {
+    callKernel(ctx, 'mf_first_rows', {
       ...args,
       n: count,
       one: constantIndex,

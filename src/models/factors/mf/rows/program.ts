@@ -15,45 +15,32 @@
 // There are two differences from plain alternation. Steps are ω times as long as the exact ones (successive
 // over-relaxation, which still never raises the objective). With many ratings, the first passes (the pilot) use an
 // eighth of the users, and find good initial values at an eighth of the cost.
-import { defineProgram } from '../../../../engine/program/program.ts';
-import {
-  onParts,
-  definePhases,
-  type Scheduler,
-  type PhaseSteps,
-} from '../../../core/parallel/phases.ts';
+import { onParts, definePhases, type PhaseSteps } from '../../../core/parallel/phases.ts';
+import { defineTypedProgram } from '../../../core/solver/typed-program.ts';
 import { learnChoices } from '../choices.ts';
-import {
-  resolveLambda,
-  getRatings,
-  resultsBytes,
-  writeResults,
-  sides,
-  computeRatingStats,
-} from '../layout.ts';
+import { resolveLambda, getRatings, writeResults, sides, computeRatingStats } from '../layout.ts';
 import { sortTestRatings } from '../test-error.ts';
 import { countAndOrder, sortRatings } from '../prepare.ts';
 import { gatherItemRows } from '../shards.ts';
 import { writePopularItems, sumRankingMetrics } from '../rank-phases.ts';
 import { rankerBytes, rankingTopK } from '../ranking.ts';
-import { rowsPieces, rowsShape, type RowsOptions } from './layout.ts';
-import { rowsBuffers } from './buffers.ts';
+import { rowsPieces, rowsShape, type RowsOptions, countRounds } from './layout.ts';
+import { rowsBuffers, type RowsBuffers } from './buffers.ts';
 import {
   fetchNeededRows,
   findNeededRows,
   allocateRowCaches,
   assignRoundParts,
-  countRounds,
 } from './row-cache.ts';
 import { startRowsWorker } from './prepare.ts';
-import type { RowsState } from './context.ts';
+import type { RowsState, RowsScheduler } from './context.ts';
 import { findLongestRow, selectChoiceRows } from './solve.ts';
 import { phases, run } from './phases.ts';
 import { computeObjective } from './objective.ts';
 import { runPasses } from './passes.ts';
 
 /** Computes the objective in f64 at the final parameters, and the ranking metrics of the test set. */
-function* finish(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
+function* finish(ctx: RowsScheduler): PhaseSteps<void> {
   const { grid } = rowsShape(ctx);
   for (const side of sides) {
     for (let round = 0; round < countRounds(ctx); round++) {
@@ -67,31 +54,30 @@ function* finish(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
     yield* gatherItemRows(ctx, ctx.options.implicit ? 'items' : 'itemChoices');
     writePopularItems(ctx);
     yield* run('rank', onParts(ctx, grid));
-    sumRankingMetrics(ctx, grid);
+    sumRankingMetrics(ctx);
   }
-  ctx.share('results', 0, resultsBytes);
+  ctx.shareArray(ctx.buffers.results);
 }
 
 /** For load balancing, a row's fixed cost equals 8 ratings. Seeds of 0 leave the ids unshuffled. */
 const orderOptions = { rowCost: 8, seeds: { user: 0, item: 0 } };
 
 /** Computes the mean and standard deviation of the ratings. The deviation sets the initial λ (penalty.ts). */
-function computeRatingScale(ctx: Scheduler<RowsOptions>): void {
-  const { mean, deviation } = computeRatingStats(ctx);
+function computeRatingScale(ctx: RowsScheduler): void {
+  const { mean, deviation } = computeRatingStats(getRatings(ctx), ctx.buffers.chunkSums);
   const { implicit, bias, from } = ctx.options;
-  const results = ctx.buffer('results') / 8;
-  ctx.arena.f64.fill(0, results, results + resultsBytes / 8);
+  ctx.buffers.results.fill(0);
   writeResults(ctx, {
     mean: implicit ? 0 : (from?.mean ?? (bias ? mean : 0)),
     scale: deviation,
     lambda: resolveLambda(ctx.options, deviation > 0 ? deviation : 1),
     longest: findLongestRow(ctx),
   });
-  ctx.share('results', 0, resultsBytes);
+  ctx.shareArray(ctx.buffers.results);
 }
 
 /** Learns the choice factors from all users. The pilot's are ranges of ids, which may miss whole groups of users. */
-const learnRowChoices = (ctx: Scheduler<RowsOptions>) =>
+const learnRowChoices = (ctx: RowsScheduler) =>
   learnChoices(ctx, rowsShape(ctx).grid, function* (side) {
     for (let round = 0; round < countRounds(ctx); round++) {
       yield* fetchNeededRows(ctx, selectChoiceRows(side), round);
@@ -99,23 +85,23 @@ const learnRowChoices = (ctx: Scheduler<RowsOptions>) =>
     }
   });
 
-function* steps(ctx: Scheduler<RowsOptions>): PhaseSteps<void> {
+function* steps(ctx: RowsScheduler): PhaseSteps<void> {
   const { grid } = rowsShape(ctx);
   yield* countAndOrder(ctx, orderOptions);
   computeRatingScale(ctx);
   for (const side of sides) {
-    yield* sortRatings(ctx, grid, { side, isLast: side === 'item' });
+    yield* sortRatings(ctx, { side, isLast: side === 'item' });
     yield* findNeededRows(ctx, side);
     yield* run('build', onParts(ctx, grid), { side });
   }
-  yield* sortTestRatings(ctx, grid);
+  yield* sortTestRatings(ctx);
   yield* allocateRowCaches(ctx);
   yield* runPasses(ctx);
   yield* learnRowChoices(ctx);
   yield* finish(ctx);
 }
 
-export const mfRows = defineProgram({
+export const mfRows = defineTypedProgram({
   name: 'mf-rows',
   canRepartition: () => true,
   buffers: rowsBuffers,
@@ -127,5 +113,5 @@ export const mfRows = defineProgram({
     if (a === b) return `the same part of ${a < grid ? 'users' : 'items'}, twice`;
     return a < grid === b < grid ? undefined : 'users and items, which are solved from each other';
   },
-  ...definePhases<RowsOptions, RowsState>(phases, steps),
+  ...definePhases<RowsOptions, RowsState, RowsBuffers>(phases, steps),
 });

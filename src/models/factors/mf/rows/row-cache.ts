@@ -10,8 +10,7 @@
 //                          current block of each row, followed by the last changes of that block
 import { sumBy } from '../../../../base/lists.ts';
 import { splitRange, type Range } from '../../../../base/ranges.ts';
-import type { Dataset } from '../../../../engine/dataset/dataset.ts';
-import type { BufferSpec, Context, Setup } from '../../../../engine/program/program.ts';
+import type { Setup } from '../../../../engine/program/program.ts';
 import {
   balanceByCost,
   onEveryHost,
@@ -21,16 +20,17 @@ import {
   onParts,
   runPhase,
   type PhaseRunner,
-  type Scheduler,
   type Assignment,
   type PhaseSteps,
 } from '../../../core/parallel/phases.ts';
+import { viewRecord } from '../../../core/solver/buffers.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import { otherSide, getRatings, sides, countUsersOrItems, type Side } from '../layout.ts';
 import { forEachSegment } from '../chunks.ts';
 import { partRange, contiguousRowsAddress } from '../shards.ts';
-import { pilotStride, rowsShape, type RowsOptions } from './layout.ts';
-import type { RowsContext } from './context.ts';
+import { pilotStride, rowsShape, type RowsOptions, countRounds } from './layout.ts';
+import type { RowsContext, RowsScheduler } from './context.ts';
+import { bitmapWords } from './buffers.ts';
 
 /** Selects what to copy from the other side's rows: whole rows, or one block of their columns. */
 export type RowSelection = {
@@ -49,17 +49,6 @@ const selectionRowBytes = (
   name: RowSelection['name'],
 ) => (name === 'Choices' ? choiceRowBytes(setup) : rowsShape(setup).rowBytes);
 
-/** Number of rounds in which a host goes through its parts. The result does not depend on it. */
-export function countRounds(setup: Omit<SizeInputs, 'workers'>): number {
-  const { options, hosts } = setup;
-  if (hosts.length === 1) return 1;
-  const { users, items, count } = getRatings(setup);
-  const { grid, rowBytes } = rowsShape(setup);
-  const rows = Math.min(Math.max(users, items), count / hosts.length);
-  const requiredRounds = Math.ceil((rows * rowBytes) / options.rowCacheBytes);
-  return Math.max(1, Math.min(requiredRounds, Math.floor(grid / hosts.length)));
-}
-
 /** Approximate bytes of the copies on a host, and of copies that are being sent to others. */
 export function rowCacheBytes(setup: Omit<SizeInputs, 'workers'>): number {
   const { options, hosts } = setup;
@@ -77,31 +66,17 @@ function findRoundParts(ctx: SizeInputs, host: number, round: number): Range {
   return { first: first + range.first, last: first + range.last };
 }
 
-/** Bytes of one round's bitmap of needed rows. */
-const bitmapBytes = (setup: { readonly data: Dataset }, side: Side) =>
-  (Math.floor(countUsersOrItems(setup, otherSide(side)) / 32) + 1) * 8;
+type HostRound = Readonly<Record<'host' | 'round', number>>;
 
-export function rowCacheBuffers(setup: Setup<RowsOptions>): readonly BufferSpec[] {
-  const { hosts } = setup;
-  if (hosts.length === 1) return [];
-  const bitmapCount = hosts.length * countRounds(setup);
-  return sides.map((side) => ({
-    name: `${side}Needs`,
-    bytes: bitmapCount * bitmapBytes(setup, side),
-  }));
+/** A round's bitmap of needed rows. It is empty on a single host, which has all rows. */
+function viewRoundBitmap(ctx: RowsContext, side: Side, { host, round }: HostRound): Uint32Array {
+  const index = host * countRounds(ctx) + round;
+  return viewRecord(ctx.buffers[`${side}Needs`], index, bitmapWords(ctx, side));
 }
 
-type BitmapContext = SizeInputs & Pick<Context<unknown>, 'buffer'>;
-
-/** Address of a round's bitmap of needed rows; 0 on a single host, which has all rows. */
-function roundBitmapAddress(
-  ctx: BitmapContext,
-  side: Side,
-  { host, round }: Record<'host' | 'round', number>,
-): number {
-  if (ctx.hosts.length === 1) return 0;
-  return ctx.buffer(`${side}Needs`) + (host * countRounds(ctx) + round) * bitmapBytes(ctx, side);
-}
+/** Address of a round's bitmap; 0 on a single host. */
+const roundBitmapAddress = (ctx: RowsContext, side: Side, round: HostRound): number =>
+  ctx.hosts.length === 1 ? 0 : viewRoundBitmap(ctx, side, round).byteOffset;
 
 /** Address of the bitmap for the round in which this host processes `part`. */
 export function partBitmapAddress(ctx: RowsContext, side: Side, part: number): number {
@@ -114,16 +89,16 @@ export function partBitmapAddress(ctx: RowsContext, side: Side, part: number): n
 /** Finds the rows that a round of this host needs, after ratings have been sorted by the parts of the side. */
 function markNeededRows(ctx: RowsContext, round: number, { side }: { readonly side: Side }): void {
   const { kernels, arena, state } = ctx;
-  const bitmap = roundBitmapAddress(ctx, side, { host: state.host, round });
-  const bytes = bitmapBytes(ctx, side);
-  arena.wipe(bitmap, bytes);
+  const needs = viewRoundBitmap(ctx, side, { host: state.host, round });
+  const bitmap = needs.byteOffset;
+  arena.wipe(bitmap, needs.byteLength);
   for (const part of rangeItems(findRoundParts(ctx, state.host, round))) {
     forEachSegment(ctx, 'train', part, ({ count, user, item }) => {
       kernels.mf_need(count, side === 'user' ? item : user, bitmap);
     });
   }
   kernels.mf_count_needs(countUsersOrItems(ctx, otherSide(side)), bitmap);
-  ctx.share(`${side}Needs`, bitmap - ctx.buffer(`${side}Needs`), bytes);
+  ctx.shareArray(needs);
 }
 
 /** Largest number of rows that a round of a host needs. */
@@ -242,19 +217,18 @@ export const rowCachePhases = {
 const run: PhaseRunner<typeof rowCachePhases> = runPhase;
 
 /** Finds the rows that each round of a side needs, and tells all hosts. */
-export function* findNeededRows(ctx: Scheduler<RowsOptions>, side: Side): PhaseSteps<void> {
+export function* findNeededRows(ctx: RowsScheduler, side: Side): PhaseSteps<void> {
   if (ctx.hosts.length === 1) return;
-  const rounds = countRounds(ctx);
-  yield* run('needs', onEveryHost(ctx, rounds), { side });
-  ctx.share(`${side}Needs`, 0, ctx.hosts.length * rounds * bitmapBytes(ctx, side));
+  yield* run('needs', onEveryHost(ctx, countRounds(ctx)), { side });
+  ctx.shareArray(ctx.buffers[`${side}Needs`]);
 }
 
 /** Allocates the memory for the copies on every host, after all needs are known. */
-export const allocateRowCaches = (ctx: Scheduler<RowsOptions>) => run('makeNear', onHosts(ctx));
+export const allocateRowCaches = (ctx: RowsScheduler) => run('makeNear', onHosts(ctx));
 
 /** Sends every host the rows that its next round needs. */
 export function* fetchNeededRows(
-  ctx: Scheduler<RowsOptions>,
+  ctx: RowsScheduler,
   selection: RowSelection,
   round: number,
 ): PhaseSteps<void> {
@@ -264,7 +238,7 @@ export function* fetchNeededRows(
 
 /** The parts of a round for each worker, on the hosts that have them. */
 export const assignRoundParts = (
-  ctx: Scheduler<RowsOptions>,
+  ctx: RowsScheduler,
   round: number,
   cost?: (part: number) => number,
 ): Assignment => balanceByCost(ctx, (host) => rangeItems(findRoundParts(ctx, host, round)), cost);

@@ -3,6 +3,7 @@ import type { Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
+import { viewRecord, callKernel } from '../../../core/solver/buffers.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import {
   otherSide,
@@ -14,18 +15,11 @@ import {
 } from '../layout.ts';
 import { viewCounts } from '../prepare.ts';
 import { ensurePiece, partRange, getPartRows } from '../shards.ts';
-import {
-  descriptorAddress,
-  pilotStride,
-  readDescriptor,
-  gatherBytes,
-  solveWorkBytes,
-  usesCg,
-} from './layout.ts';
+import { pilotStride, readDescriptor, gatherBytes, solveWorkBytes, usesCg } from './layout.ts';
 import { locateCachedRows, type RowSelection } from './row-cache.ts';
 import { openPart } from './prepare.ts';
 import type { RowsContext } from './context.ts';
-import { call } from '../../../core/parallel/call.ts';
+import { descriptorAddress } from './buffers.ts';
 
 /** Maximum number of ratings in one row, because each thread allocates the residuals of the longest row. */
 const maxRowRatings = 7_000_000;
@@ -83,7 +77,7 @@ function writePlan(ctx: RowsContext, part: number, task: SolveTask): void {
     options.solver === 'ccd'
       ? ensurePiece(ctx, `${side}Deltas`, { side, part, bytesPerRow: deltaBytes })
       : 0;
-  const base = implicit ? ctx.buffer(`${other}Moments`) : 0;
+  const base = implicit ? ctx.buffers[`${other}Moments`].byteOffset : 0;
   const bytes = solveWorkBytes(options, readResult(ctx, 'longest'));
   if (state.solveScratch === 0) state.solveScratch = arena.allocate(bytes);
   const rows = getPartRows(ctx, side, part).rows;
@@ -100,22 +94,22 @@ function saveResiduals(ctx: RowsContext, side: Side, part: number): void {
 }
 
 export function solvePart(ctx: RowsContext, part: number, task: SolveTask): void {
-  const { kernels, arena, state, options } = ctx;
+  const { kernels, state, options } = ctx;
   const { side, blocks, applied, pilot } = task;
-  const sums = ctx.buffer(`${side}Sums`) + part * 16;
-  arena.f64.fill(0, sums / 8, sums / 8 + 2);
-  ctx.share(`${side}Sums`, part * 16, 16);
+  const sums = viewRecord(ctx.buffers[`${side}Sums`], part, 2).fill(0);
+  ctx.shareArray(sums);
   if (pilot && side === 'user' && part % pilotStride !== 0) return;
   const { first, last } = partRange(ctx, side, part);
   const descriptor = openPart(ctx, side, part, pilot);
   writePlan(ctx, part, task);
   const { plan, shape } = state;
   const lanes = align(shape.skip + options.rank, 4);
+  const operands = { from: blocks.first, to: blocks.last, applied, plan, part: descriptor, sums };
   for (let row = 0; row < last - first; row += rowsPerCall) {
     ctx.poll();
     const end = Math.min(last - first, row + rowsPerCall);
-    if (usesCg(options)) kernels.mf_rows_cg(row, end, lanes, plan, descriptor, sums);
-    else kernels.mf_rows(row, end, blocks.first, blocks.last, applied, plan, descriptor, sums);
+    if (usesCg(options)) kernels.mf_rows_cg(row, end, lanes, plan, descriptor, sums.byteOffset);
+    else callKernel(ctx, 'mf_rows', { first: row, last: end }, operands);
   }
   saveResiduals(ctx, side, part);
 }
@@ -133,7 +127,7 @@ export function sumMoments(
     const { count, rows } = getPartRows(ctx, side, part);
     ctx.kernels.mf_moments(count, rowBytes, rows, at);
   });
-  ctx.allReduce({ ...vector, terms, into: ctx.buffer(`${side}Moments`) });
+  ctx.allReduce({ ...vector, terms, into: ctx.buffers[`${side}Moments`].byteOffset });
 }
 
 /** Computes errors and penalties of a part in f64. Only user parts compute errors: they cover every rating. */
@@ -142,31 +136,21 @@ export function measureRows(
   part: number,
   { side }: { readonly side: Side },
 ): void {
-  const { kernels, arena, state, options } = ctx;
+  const { state, options } = ctx;
   const { rowBytes, skip } = state.shape;
-  const sums = ctx.buffer(`${side}Sums`) + part * 16;
-  arena.f64.fill(0, sums / 8, sums / 8 + 2);
+  const sums = viewRecord(ctx.buffers[`${side}Sums`], part, 2).fill(0);
   // Only user parts compute errors, so only they need the other side's rows.
   const others = side === 'user' ? locateCachedRows(ctx, { side, name: 's', block: -1 }).rows : 0;
   const descriptor = openPart(ctx, side, part);
   const { count, rows } = getPartRows(ctx, side, part);
-  const penaltyPerRating = options.confidence > 0 ? 0 : 1;
+  const perRating = options.confidence === 0;
+  const operands = { rowBytes, skip, perRating, part: descriptor, own: rows, other: others, sums };
   for (let row = 0; row < count; row += rowsPerCall) {
     ctx.poll();
     const end = Math.min(count, row + rowsPerCall);
-    kernels.mf_rows_error(
-      row,
-      end,
-      rowBytes,
-      skip,
-      penaltyPerRating,
-      descriptor,
-      rows,
-      others,
-      sums,
-    );
+    callKernel(ctx, 'mf_rows_error', { first: row, last: end }, operands);
   }
-  ctx.share(`${side}Sums`, part * 16, 16);
+  ctx.shareArray(sums);
 }
 
 export const selectChoiceRows = (side: Side): RowSelection => ({
@@ -188,7 +172,7 @@ export function computeChoiceRows(
   const descriptor = openPart(ctx, side, part);
   const { rows } = getPartRows(ctx, side, part, `${side}Choices`);
   const others = locateCachedRows(ctx, selectChoiceRows(side)).rows;
-  call(ctx, 'mf_choice_rows', {
+  callKernel(ctx, 'mf_choice_rows', {
     n: last - first,
     rowBytes: choiceRowBytes(ctx),
     middle: storedMean,

@@ -1,4 +1,5 @@
 // Topics over time: the mean θ of the documents in each period, from a day to centuries.
+import { callKernel } from '../../../core/solver/buffers.ts';
 import type { DocTopics } from '../trained-topics.ts';
 import { daysPerYear } from '../dates.ts';
 import {
@@ -9,7 +10,6 @@ import {
   type KernelMemory,
   type ArenaTopics,
 } from '../arena-topics.ts';
-import { call } from '../../../core/parallel/call.ts';
 
 /** Consecutive periods of equal length from `first` on. */
 export type Periods = {
@@ -88,7 +88,7 @@ export async function computeTimeline(
       documents,
       ({ first, documents: n, starts, topic, count }) => {
         const partPeriods = period + first * 4;
-        call(memory, 'topics_periods', {
+        callKernel(memory, 'topics_periods', {
           plan: placed.plan,
           documents: n,
           starts,
