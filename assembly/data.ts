@@ -8,8 +8,7 @@
 import { TO_FRONT } from './compaction';
 import { high64, hsum64, low64 } from './simd';
 
-export const STORAGE_U8: i32 = 0;
-export const STORAGE_F32: i32 = 1;
+@binding export const STORAGE_U8: i32 = 0, STORAGE_F32: i32 = 1, STORAGE_CSR: i32 = 2;
 
 /** Writes directory entries for `rows` dense rows, which begin at x. */
 export function directory_dense(rows: i32, strideBytes: i32, x: usize, target: usize, out: usize): void {

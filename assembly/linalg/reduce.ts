@@ -58,6 +58,7 @@ export function rows_add_shrunk(
  * each. D₀ is D before the row's first delta of the newest clock. This is exact if all deltas of a clock are based on
  * reads of the clock before; otherwise it assumes the least possible delay.
  */
+@binding
 export function rows_add_revised(
   alpha: f32, clock: i32, stateBytes: i32, count: i32, rowBytes: i32,
   rows: usize, deltas: usize, base: usize, states: usize,

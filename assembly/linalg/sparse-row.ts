@@ -78,6 +78,7 @@ export function entries_rank(isFloat: i32, n: i32, columns: usize, values: usize
  * out ← a + b for two sparse rows of na and nb entries. Sums that are 0 are left out. `out` needs room for na + nb
  * entries. Returns the number of entries.
  */
+@binding
 export function sparse_row_merge(
   isFloat: i32,
   na: i32, aColumns: usize, aValues: usize,

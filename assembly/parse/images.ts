@@ -90,6 +90,7 @@ function addLines<T>(
  * Adds `rows` lines of a width × height RGBA image, from line `first` on, to the sums of a toWidth × toHeight image.
  * line: scratch of toWidth × 16 bytes.
  */
+@binding
 export function image_add(
   width: i32, height: i32, first: i32, rows: i32, toWidth: i32, toHeight: i32, pixels: usize, line: usize, sums: usize,
 ): void {
@@ -97,6 +98,7 @@ export function image_add(
 }
 
 /** Like image_add, for pixels of eight bytes, two for each channel. */
+@binding
 export function image_add_wide(
   width: i32, height: i32, first: i32, rows: i32, toWidth: i32, toHeight: i32, pixels: usize, line: usize, sums: usize,
 ): void {

@@ -35,6 +35,7 @@ function evict(slots: i32, map: usize, words: usize, gone: usize, marks: usize, 
  * Gives each row a slot. The slots are pinned and listed in `pinned`; if that is 0, the rows are marked as having deltas.
  * Returns the number of rows that got one before the cache was full.
  */
+@binding
 export function cache_claim(
   count: i32, slots: i32, rows: usize, pinned: usize, map: usize, words: usize, gone: usize, marks: usize, clocks: usize,
 ): i32 {

@@ -38,6 +38,7 @@ export function edits_subtract(count: i32, rowBytes: i32, rows: usize, copies: u
  * The state of a row: { clock + 1, factor, Σ‖d‖², ‖Σd‖² of earlier clocks }, then Σd, then its previous step.
  * Returns −1, or a row that is not finite.
  */
+@binding
 export function rows_add_adaptive(
   clock: i32, values: i32, accumulators: i32, count: i32, rowBytes: i32, rows: usize, deltas: usize, base: usize, states: usize,
 ): i32 {

@@ -28,6 +28,7 @@ function penalize(gradient: usize, weights: usize, l2: v128): v128 {
 }
 
 /** w ← w − rate · g */
+@binding
 export function optimize_sgd(count: i32, rowBytes: i32, rate: f32, l1: f32, l2: f32, rows: usize, gradients: usize, base: usize): i32 {
   const eta = f32x4.splat(rate), decay = f32x4.splat(l2);
   for (let i = 0; i < count; i++, gradients += rowBytes) {
@@ -42,6 +43,7 @@ export function optimize_sgd(count: i32, rowBytes: i32, rate: f32, l1: f32, l2: 
 }
 
 /** AdaGrad (Duchi et al. 2011): n ← n + g², w ← w − rate · g / √(initial + n). The state is n. */
+@binding
 export function optimize_adagrad(
   count: i32, rowBytes: i32, rate: f32, l1: f32, l2: f32, rows: usize, gradients: usize, base: usize, states: usize, initial: f32,
 ): i32 {
@@ -65,6 +67,7 @@ export function optimize_adagrad(
  *
  * Before the first gradient, z is derived from w, so that initial values and warm starts are kept.
  */
+@binding
 export function optimize_ftrl(
   count: i32, rowBytes: i32, rate: f32, l1: f32, l2: f32, rows: usize, gradients: usize, base: usize, states: usize, initial: f32,
 ): i32 {
@@ -94,6 +97,7 @@ export function optimize_ftrl(
  * Adam (Kingma & Ba 2015), where t counts the updates of the row. The state is 16 bytes with 1 − β₁ᵗ and 1 − β₂ᵗ, then
  * the first and the second moments.
  */
+@binding
 export function optimize_adam(
   count: i32, rowBytes: i32, rate: f32, l1: f32, l2: f32, rows: usize, gradients: usize, base: usize, states: usize,
   beta1: f32, beta2: f32, epsilon: f32,

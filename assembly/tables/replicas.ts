@@ -130,6 +130,7 @@ function writeRecord(values: i32, accumulators: i32, factor: f32, delta: usize, 
  * Writes replica − base as a segment, without the rows that differ only in their last bits. What rounding leaves out stays in
  * the replica, and is sent with the next difference. `work` holds a row. Returns the bytes, or −1 − a row that is not finite.
  */
+@binding
 export function replica_pack(
   first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, order: usize, replica: usize, base: usize, work: usize, out: usize,
 ): i32 {
@@ -171,7 +172,7 @@ export const NORM_DECAY: f32 = 0.5;
 export const MOMENTUM: f32 = 0.7;
 
 /** The most rows that share a factor. */
-const POOL_ROWS = 64;
+@binding const POOL_ROWS = 64;
 
 /** Sums the hosts' records of position `i` at `sum`, and returns Σ‖d‖²; −1 if no host has one. */
 // @ts-ignore: decorator
@@ -221,6 +222,7 @@ function addMomentum(values: i32, factor: f32, sum: usize, previous: usize): voi
  * a row's norms, which are then also pooled over its recent rounds, and its last step, which gives momentum to what averaging
  * slows down. `work` holds POOL_ROWS rows.
  */
+@binding
 export function replica_merge(
   first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, hosts: i32, segments: usize, history: usize, work: usize, out: usize,
 ): i32 {
@@ -259,6 +261,7 @@ export function replica_merge(
 }
 
 /** base += merged, and replica += merged − sent, which keeps the steps that were taken since the segment `sent` was packed. */
+@binding
 export function replica_apply(
   first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, order: usize, replica: usize, base: usize, sent: usize, merged: usize,
 ): void {

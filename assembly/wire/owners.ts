@@ -52,6 +52,7 @@ export function owners_count(
  *   positions   gets the position of each element of `partition` in these words, in the order of the elements
  *   ids         gets the index of each element that `partition` owns, at its position
  */
+@binding
 export function owners_place(
   first: i32, last: i32, words: i32, partitions: i32, partition: i32, marks: usize, next: usize, positions: usize,
   ids: usize,

@@ -106,6 +106,7 @@ function addIntegers(n: i32, x: usize, y: usize): void {
  * Adds row picks[i] of `values` to base row rows[i]. The stride of `values` is valueBytes. If `picks` is 0, the
  * rows of `values` are taken in order. Returns −1, or the first i with a sum that is not finite.
  */
+@binding
 export function rows_add(
   isFloat: i32, count: i32, columns: i32, rowBytes: i32, valueBytes: i32,
   picks: usize, rows: usize, values: usize, base: usize,
@@ -134,6 +135,7 @@ export function rows_set(
  * Writes the columns and values of the entries of `count` rows, row after row. An entry is a bitwise nonzero value.
  * `take` sets the rows to 0. Returns the number of entries.
  */
+@binding
 export function entries_pack(
   take: i32, count: i32, columns: i32, rowBytes: i32, rows: usize, base: usize,
   outColumns: usize, outValues: usize,
@@ -171,6 +173,7 @@ export function entries_pack(
  * Adds counts[i] entries to base row rows[i]; `set` clears the row first. Returns −1, or the first i with a sum that
  * is not finite.
  */
+@binding
 export function entries_add(
   isFloat: i32, set: i32, count: i32, rowBytes: i32, rows: usize, counts: usize,
   columns: usize, values: usize, base: usize,
@@ -218,6 +221,7 @@ export function sparse_pack(
  * out[i] ← Σ |δ|/(|v| + 1e−6) over row rows[i], with δ from `deltas` and v from `base`. It tells how much an update
  * changes the row (relative magnitude, Wei et al., SoCC 2015). The constant keeps it finite where a value is 0.
  */
+@binding
 export function rows_importance(
   isFloat: i32, count: i32, columns: i32, rowBytes: i32, rows: usize,
   deltas: usize, base: usize, out: usize,
@@ -245,6 +249,7 @@ export function rows_importance(
  * `width`: bytes of a value. `asEntries`: all rows are sent as entries (a sparse table). `skip`: rows without entries
  * are left out. head ← { rows looked at, runs, listed rows, entry rows, entries }.
  */
+@binding
 export function rows_plan(
   count: i32, first: i32, columns: i32, width: i32, room: i32, asEntries: i32, skip: i32,
   rows: usize, counts: usize, head: usize,

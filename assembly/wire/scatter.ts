@@ -21,6 +21,7 @@ function loadSourceMarks(words: i32, stride: i32, word: i32, source: usize, mark
 }
 
 /** Advances each source's next slot past its elements in words [first, last). Returns how many elements some source has. */
+@binding
 export function scatter_count(
   first: i32, last: i32, words: i32, stride: i32, n: i32, marks: usize, owned: usize, sources: usize,
 ): i32 {
@@ -65,6 +66,7 @@ function mergeEntries(right: usize, steps: usize): usize {
  *   merge    (slot that gets the sum, slot that is added to it)
  *   result   (position, slot of the sum). Positions count all owned elements, or with `isCompact` those of the sources
  */
+@binding
 export function scatter_plan(
   first: i32, last: i32, words: i32, stride: i32, n: i32, isCompact: i32, marks: usize, owned: usize, sources: usize,
   state: usize,

@@ -10,22 +10,23 @@ import { root } from '../setup.mjs';
 const folder = join(root, 'assembly');
 
 const namedTables = {
-  image: 'that resize images',
   model: 'that models call by name',
   reader: 'that read files',
-  wire: 'that encode and sum what hosts send',
 };
 
-/** Kernels of readers and solvers are called by name, and so are all with eight or more arguments. */
+/** Kernels of readers and solvers are called by name, and so are long ones. Those of the engine use `@binding`. */
 function chooseTable({ source, parameters }) {
-  if (source.startsWith('parse/')) return source === 'parse/images' ? 'image' : 'reader';
-  if (/^(primal\/|linear\/(lasso|orthant|weights)|models\/rbf)/.test(source)) return 'model';
-  if (parameters.length < 8) return 'kernel';
-  return source.startsWith('wire/') ? 'wire' : 'model';
+  if (/^(wire\/|parse\/images)/.test(source)) return 'kernel';
+  if (source.startsWith('parse/')) return 'reader';
+  const isSolver = /^(primal\/|linear\/(lasso|orthant|weights)|models\/rbf)/.test(source);
+  return isSolver || parameters.length >= 8 ? 'model' : 'kernel';
 }
 
+export const listKernels = () =>
+  readSignatures((path) => readFileSync(join(folder, `${path}.ts`), 'utf8'));
+
 export function writeKernelArguments() {
-  const signatures = readSignatures((path) => readFileSync(join(folder, `${path}.ts`), 'utf8'));
+  const signatures = listKernels();
   const writeTable = (table, head) => {
     const lines = signatures
       .filter((kernel) => chooseTable(kernel) === table)

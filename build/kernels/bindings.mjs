@@ -5,6 +5,7 @@ import { mkdirSync, readFileSync, rmSync } from 'node:fs';
 import { join, posix } from 'node:path';
 import { hashInputs, listFiles, runStep, writeIfChanged } from '../incremental.mjs';
 import { root } from '../setup.mjs';
+import { listKernels } from './arguments.mjs';
 import { unoptimized } from './compile.mjs';
 
 const folder = 'src/engine/memory/bindings';
@@ -18,7 +19,11 @@ async function generateBindings() {
   );
   if (sources.length === 0) return [];
   const { translateFiles } = await import('./declarations.mjs');
-  const texts = await translateFiles(sources, { baseDir: root, flags: unoptimized });
+  const texts = await translateFiles(sources, {
+    baseDir: root,
+    flags: unoptimized,
+    kernels: listKernels(),
+  });
   const paths = sources.map((source, i) => {
     const path = source.replace('assembly', folder);
     mkdirSync(join(root, posix.dirname(path)), { recursive: true });

@@ -56,7 +56,14 @@ function translateClass(prototype) {
   ].join('\n');
 }
 
-function translateFile(file, module) {
+/** Takes the arguments by name. V8 inlines it and drops the object, so it is as fast as a positional call. */
+const translateKernel = ({ name, parameters }) =>
+  [
+    `export const ${name} = (kernels: Kernels, args: NamedArguments<'${name}'>): number =>`,
+    `  kernels.${name}(${parameters.map((parameter) => `args.${parameter}`).join(', ')});`,
+  ].join('\n');
+
+function translateFile(file, module, kernels) {
   const path = file.source.normalizedPath;
   const imports = new Set();
   const find = (name, kind) => {
@@ -81,22 +88,28 @@ function translateFile(file, module) {
     .sort((a, b) => a.declaration.range.start - b.declaration.range.start)
     .map((element) => {
       if (element.kind === ElementKind.ClassPrototype) return translateClass(element);
-      if (element.kind === ElementKind.FunctionPrototype)
-        return translateFunction(element.declaration, scope);
-      return `export const ${element.name} = ${scope.getConstant(element.name)};`;
+      if (element.kind !== ElementKind.FunctionPrototype)
+        return `export const ${element.name} = ${scope.getConstant(element.name)};`;
+      const kernel = kernels.find(({ name }) => name === element.name);
+      if (kernel === undefined) return translateFunction(element.declaration, scope);
+      const signatures = path.replace(/[^/]+\//g, '../').replace(/[^/]+$/, 'signatures.ts');
+      imports.add(`import type { Kernels, NamedArguments } from '${signatures}';`);
+      return translateKernel(kernel);
     });
   return [...imports, ...declarations, ''].join('\n');
 }
 
 /** The TypeScript for each of `sources`. Nothing is exported from the entry file, so no kernel is compiled. */
-export async function translateFiles(sources, { baseDir, flags }) {
+export async function translateFiles(sources, { baseDir, flags, kernels = [] }) {
   const names = sources.map((source) => source.replace(/\.ts$/, ''));
   const entry = names.map((name) => `import './${name}';`).join('\n');
   let program, texts;
   const transform = {
     afterInitialize: (initialized) => void (program = initialized),
     afterCompile() {
-      texts = names.map((name) => translateFile(program.filesByName.get(name), program.module));
+      texts = names.map((name) =>
+        translateFile(program.filesByName.get(name), program.module, kernels),
+      );
     },
   };
   const stderr = asc.createMemoryStream();

@@ -11,6 +11,7 @@ import {
   type ByteSource,
   type ByteReader,
 } from '../../base/files/bytes.ts';
+import { image_add, image_add_wide } from '../../engine/memory/bindings/parse/images.ts';
 import type { Pixels } from './pixels.ts';
 
 /** Most files state the image's dimensions within this many leading bytes. */
@@ -103,9 +104,8 @@ function scale(thread: LoaderThread, pixels: Pixels, image: ImageShape, to: numb
   for (let first = 0; first < height; first += batchRows) {
     const rows = Math.min(batchRows, height - first);
     bytes.set(all.subarray(first * lineBytes, (first + rows) * lineBytes), lines - scratch);
-    const sizes = [width, height, first, rows, image.width, image.height] as const;
-    if (isWide) kernels.image_add_wide(...sizes, lines, line, sums);
-    else kernels.image_add(...sizes, lines, line, sums);
+    const sizes = { width, height, first, rows, toWidth: image.width, toHeight: image.height };
+    (isWide ? image_add_wide : image_add)(kernels, { ...sizes, pixels: lines, line, sums });
   }
   const { depth, channels } = image;
   const count = image.width * image.height;

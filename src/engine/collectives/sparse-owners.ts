@@ -3,6 +3,7 @@
 import { hostPartitions, workerPartitions } from '../../base/assignment.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { Range } from '../../base/ranges.ts';
+import { owners_place } from '../memory/bindings/wire/owners.ts';
 import { allGather } from './gather.ts';
 import type { Group } from './group.ts';
 import { sparseScratchBytes } from './sparse-operations.ts';
@@ -139,7 +140,17 @@ export function renumberIndices(
   kernels.occurring_count(words, bitmap, before);
   forEachChunk(group, { count: words, of: 'words' }, (first, last) => {
     const out = positions + arena.i32[before / 4 + first]! * 4;
-    kernels.owners_place(first, last, words, partitions, partition, marks, next, out, ownedIndices);
+    owners_place(kernels, {
+      first,
+      last,
+      words,
+      partitions,
+      partition,
+      marks,
+      next,
+      positions: out,
+      ids: ownedIndices,
+    });
   });
   forEachChunk(group, { count: indices.count, of: 'indices' }, (first, last) =>
     kernels.owners_renumber(last - first, indices.at + first * 4, bitmap, before, positions),

@@ -7,6 +7,7 @@
 // host, and arrives in that host's inbox. An all-gather runs the same steps backwards. Both sides derive the order of a
 // message from the bitmaps: by owner, then by node, then by index.
 import { splitRange, type Range } from '../../base/ranges.ts';
+import { scatter_count, scatter_plan } from '../memory/bindings/wire/scatter.ts';
 import { foldTree } from './reduction-tree.ts';
 import { isInGroup, type PartitionGroup } from './sparse-operations.ts';
 import { forEachChunk, type Ownership, type SparseGroup } from './sparse-owners.ts';
@@ -136,10 +137,17 @@ function draftSummations(builder: Builder, group: PartitionGroup, owner: number)
   const { marks, words } = builder.ownership;
   return listSources(workers, group, owner).map((sources) => {
     writeSources(builder, sources, []);
-    const shape = [words, group.stride, sources.length] as const;
+    const shape = { words, stride: group.stride, n: sources.length };
     let sums = 0;
     forEachChunk(workers, { count: words, of: 'words' }, (first, last) => {
-      sums += workers.kernels.scatter_count(first, last, ...shape, marks, mask, table);
+      sums += scatter_count(workers.kernels, {
+        first,
+        last,
+        ...shape,
+        marks,
+        owned: mask,
+        sources: table,
+      });
     });
     const counts = sources.map((_, i) => workers.arena.i32[table / 4 + 4 * i + 3]!);
     return { owner, sources, counts, sums };
@@ -227,9 +235,17 @@ function buildSummation(
   writeSources(builder, sources, assignSlots(builder, draft, inbox));
   const position = isRemote ? takeSlots(outbox, host, sums) : 0;
   workers.arena.u32.set([merges.at, results?.at ?? 0, position], state / 4);
-  const shape = [words, group.stride, sources.length, Number(isRemote)] as const;
+  const shape = { words, stride: group.stride, n: sources.length, isCompact: Number(isRemote) };
   forEachChunk(workers, { count: words, of: 'words' }, (first, last) =>
-    workers.kernels.scatter_plan(first, last, ...shape, marks, mask, table, state),
+    scatter_plan(workers.kernels, {
+      first,
+      last,
+      ...shape,
+      marks,
+      owned: mask,
+      sources: table,
+      state,
+    }),
   );
   return { merges, results };
 }

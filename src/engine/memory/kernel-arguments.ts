@@ -1,14 +1,10 @@
 // Names and arguments of the kernels. The build writes this file from assembly/.
-import { imageArguments } from './image-arguments.ts';
 import { modelArguments } from './model-arguments.ts';
 import { readerArguments } from './reader-arguments.ts';
-import { wireArguments } from './wire-arguments.ts';
 
 export const kernelArguments = {
-  ...imageArguments,
   ...modelArguments,
   ...readerArguments,
-  ...wireArguments,
   f32_dot: ['n', 'x', 'y'],
   f32_dot_wide: ['n', 'x', 'y'],
   f32_axpy: ['n', 'a', 'x', 'y'],
@@ -151,10 +147,17 @@ export const kernelArguments = {
   mf_rows_cg: ['first', 'last', 'lanes', 'plan', 'part', 'sums'],
   mf_top: ['n', 'rowBytes', 'most', 'marks', 'p', 'rows', 'found'],
   mf_sort_items: ['n', 'rowBytes', 'marks', 'rows', 'order', 'work'],
+  image_add: ['width', 'height', 'first', 'rows', 'toWidth', 'toHeight', 'pixels', 'line', 'sums'],
+  image_add_wide: ['width', 'height', 'first', 'rows', 'toWidth', 'toHeight', 'pixels', 'line', 'sums'],
+  image_floats: ['n', 'channels', 'white', 'sums', 'to'],
+  image_bytes: ['n', 'channels', 'sums', 'to'],
   owners_mark: ['n', 'length', 'indices', 'bitmap'],
   owners_count: ['first', 'last', 'words', 'partitions', 'partition', 'marks', 'counts'],
+  owners_place: ['first', 'last', 'words', 'partitions', 'partition', 'marks', 'next', 'positions', 'ids'],
   owners_renumber: ['n', 'indices', 'bitmap', 'before', 'positions'],
   owners_mask: ['first', 'last', 'words', 'partitions', 'owner', 'marks', 'out'],
+  scatter_count: ['first', 'last', 'words', 'stride', 'n', 'marks', 'owned', 'sources'],
+  scatter_plan: ['first', 'last', 'words', 'stride', 'n', 'isCompact', 'marks', 'owned', 'sources', 'state'],
   scatter_add: ['n', 'width', 'isF32', 'factor', 'steps', 'x', 'y'],
   scatter_collect: ['n', 'width', 'steps', 'x'],
   scatter_spread: ['n', 'width', 'isF32', 'steps', 'x', 'y'],
@@ -170,9 +173,14 @@ export const kernelArguments = {
   integers_unpack: ['n', 'packed', 'words'],
   rows_nonzeros: ['count', 'columns', 'rowBytes', 'rows', 'base', 'out'],
   rows_pack: ['take', 'count', 'columns', 'rowBytes', 'rows', 'base', 'out'],
+  rows_add: ['isFloat', 'count', 'columns', 'rowBytes', 'valueBytes', 'picks', 'rows', 'values', 'base'],
   rows_set: ['count', 'columns', 'rowBytes', 'rows', 'values', 'base'],
+  entries_pack: ['take', 'count', 'columns', 'rowBytes', 'rows', 'base', 'outColumns', 'outValues'],
+  entries_add: ['isFloat', 'set', 'count', 'rowBytes', 'rows', 'counts', 'columns', 'values', 'base'],
   sparse_counts: ['count', 'rows', 'directory', 'out'],
   sparse_pack: ['take', 'count', 'rows', 'directory', 'outColumns', 'outValues'],
+  rows_importance: ['isFloat', 'count', 'columns', 'rowBytes', 'rows', 'deltas', 'base', 'out'],
+  rows_plan: ['count', 'first', 'columns', 'width', 'room', 'asEntries', 'skip', 'rows', 'counts', 'head', 'runs', 'list', 'entryRows', 'entryCounts'],
   halves_encode: ['kind', 'n', 'from', 'to'],
   halves_decode: ['kind', 'n', 'from', 'to'],
   rows_outside: ['count', 'first', 'last', 'rows'],

@@ -3,6 +3,7 @@
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
 import { splitRange } from '../../base/ranges.ts';
+import { entries_add, rows_add } from '../memory/bindings/wire/rows.ts';
 import { listRecordRows, recordKind, type DeltaLog, type DeltaRecord } from './delta-log.ts';
 import { hasOptimizer } from './optimizers.ts';
 import { reduceRecord } from './reduce.ts';
@@ -42,6 +43,24 @@ function foldRange(
   return badRow < 0 ? -1 : from + Math.floor((badRow * 4) / table.rowBytes);
 }
 
+/** Adds `count` values to consecutive cells of one row. Returns −1, or 0 if a sum is not finite. */
+export const addSpan = (
+  kernels: FoldContext['kernels'],
+  { type }: TablePlan,
+  { count, values, target }: Readonly<Record<'count' | 'values' | 'target', number>>,
+): number =>
+  rows_add(kernels, {
+    isFloat: Number(type === 'f32'),
+    count: 1,
+    columns: count,
+    rowBytes: 0,
+    valueBytes: 0,
+    picks: 0,
+    rows: 0,
+    values,
+    base: target,
+  });
+
 /** Folds a record that changes a single row: entries, or a span. */
 export function foldRow(ctx: FoldContext, table: TablePlan, record: DeltaRecord): number {
   const { arena, kernels } = ctx;
@@ -51,18 +70,18 @@ export function foldRow(ctx: FoldContext, table: TablePlan, record: DeltaRecord)
   const isFloat = table.type === 'f32' ? 1 : 0;
   const badRow =
     kind === recordKind.entries
-      ? kernels.entries_add(isFloat, 0, 1, table.rowBytes, 0, keys - 4, keys, values, target)
-      : kernels.rows_add(
+      ? entries_add(kernels, {
           isFloat,
-          1,
-          count,
-          0,
-          0,
-          0,
-          0,
+          set: 0,
+          count: 1,
+          rowBytes: table.rowBytes,
+          rows: 0,
+          counts: keys - 4,
+          columns: keys,
           values,
-          target + 4 * (arena.i32[keys / 4] ?? 0),
-        );
+          base: target,
+        })
+      : addSpan(kernels, table, { count, values, target: target + 4 * (arena.i32[keys / 4] ?? 0) });
   return badRow < 0 ? -1 : first;
 }
 
@@ -75,9 +94,18 @@ export function addChunk(
 ): number {
   const { rowBytes, at, type } = table;
   const { count, rows, picks, offset } = chunk;
-  const shape = [Number(type === 'f32'), count, rowBytes / 4, rowBytes, rowBytes] as const;
   ctx.kernels.rows_preload(count, rowBytes, rows, at);
-  const bad = ctx.kernels.rows_add(...shape, picks, rows, values + offset * rowBytes, at);
+  const bad = rows_add(ctx.kernels, {
+    isFloat: Number(type === 'f32'),
+    count,
+    columns: rowBytes / 4,
+    rowBytes,
+    valueBytes: rowBytes,
+    picks,
+    rows,
+    values: values + offset * rowBytes,
+    base: at,
+  });
   return bad < 0 ? -1 : ctx.arena.i32[rows / 4 + bad]!;
 }
 

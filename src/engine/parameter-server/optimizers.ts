@@ -1,4 +1,11 @@
 // Optimizers as table options: pushes write gradients, and the owner of a row takes the step (assembly/tables/optimizers.ts).
+import { rows_add_revised } from '../memory/bindings/linalg/reduce.ts';
+import {
+  optimize_adagrad,
+  optimize_adam,
+  optimize_ftrl,
+  optimize_sgd,
+} from '../memory/bindings/tables/optimizers.ts';
 import type { Kernels } from '../memory/signatures.ts';
 import type { Optimizer, TablePlan, TableSpec } from './types.ts';
 
@@ -67,34 +74,56 @@ export function bindOptimizer(
   optimizer: Optimizer,
   clock: number,
 ) {
-  const { kind, learningRate, l1, l2, initialAccumulator, beta1, beta2, epsilon } =
-    withDefaults(optimizer);
-  const { state, stateBytes } = table.reducer!;
+  const {
+    kind,
+    learningRate: rate,
+    l1,
+    l2,
+    initialAccumulator: initial,
+    beta1,
+    beta2,
+    epsilon,
+  } = withDefaults(optimizer);
+  const { rowBytes, at: base } = table;
+  const { state: states, stateBytes } = table.reducer!;
   return (count: number, rows: number, gradients: number): number => {
-    const common = [
+    const args = {
       count,
-      table.rowBytes,
-      learningRate,
+      rowBytes,
+      rate,
       l1,
       l2,
       rows,
       gradients,
-      table.at,
-    ] as const;
+      base,
+      states,
+      initial,
+      beta1,
+      beta2,
+      epsilon,
+    };
     switch (kind) {
       case 'sgd':
-        return kernels.optimize_sgd(...common);
+        return optimize_sgd(kernels, args);
       case 'adagrad':
-        return kernels.optimize_adagrad(...common, state, initialAccumulator);
+        return optimize_adagrad(kernels, args);
       case 'ftrl':
-        return kernels.optimize_ftrl(...common, state, initialAccumulator);
+        return optimize_ftrl(kernels, args);
       case 'adam':
-        return kernels.optimize_adam(...common, state, beta1, beta2, epsilon);
-      case 'adarevision': {
+        return optimize_adam(kernels, args);
+      case 'adarevision':
         // The kernel takes negative gradients, and is symmetric in their sign.
-        const head = [-learningRate, clock, stateBytes, count, table.rowBytes] as const;
-        return kernels.rows_add_revised(...head, rows, gradients, table.at, state);
-      }
+        return rows_add_revised(kernels, {
+          alpha: -rate,
+          clock,
+          stateBytes,
+          count,
+          rowBytes,
+          rows,
+          deltas: gradients,
+          base,
+          states,
+        });
     }
   };
 }

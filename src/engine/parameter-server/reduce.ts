@@ -3,6 +3,9 @@
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { Arena } from '../memory/arena.ts';
+import { rows_add_revised } from '../memory/bindings/linalg/reduce.ts';
+import { rows_add_adaptive } from '../memory/bindings/tables/edits.ts';
+import { entries_add } from '../memory/bindings/wire/rows.ts';
 import { recordKind, type DeltaRecord } from './delta-log.ts';
 import { bindOptimizer, countStateBytes, findOptimizerProblem } from './optimizers.ts';
 import { intersectRanges, selectRows, type ListedRows } from './row-lists.ts';
@@ -66,9 +69,20 @@ function bindReducer(ctx: FoldContext, table: TablePlan, plan: ReducerPlan, cloc
     return (count, rows, deltas) => kernels.rows_add_nonnegative(count, rowBytes, rows, deltas, at);
   }
   if (rule === 'adaptiveSum') {
-    const head = [clock, table.columns - table.accumulators, table.accumulators] as const;
+    const { accumulators } = table;
+    const values = table.columns - accumulators;
     return (count, rows, deltas) =>
-      kernels.rows_add_adaptive(...head, count, rowBytes, rows, deltas, at, state);
+      rows_add_adaptive(kernels, {
+        clock,
+        values,
+        accumulators,
+        count,
+        rowBytes,
+        rows,
+        deltas,
+        base: at,
+        states: state,
+      });
   }
   if ('kind' in rule) return bindOptimizer(kernels, table, rule, clock);
   if ('softThreshold' in rule) {
@@ -78,9 +92,18 @@ function bindReducer(ctx: FoldContext, table: TablePlan, plan: ReducerPlan, cloc
   }
   if ('adaRevision' in rule) {
     const { initialStep } = rule.adaRevision;
-    const head = [initialStep, clock, stateBytes] as const;
     return (count, rows, deltas) =>
-      kernels.rows_add_revised(...head, count, rowBytes, rows, deltas, at, state);
+      rows_add_revised(kernels, {
+        alpha: initialStep,
+        clock,
+        stateBytes,
+        count,
+        rowBytes,
+        rows,
+        deltas,
+        base: at,
+        states: state,
+      });
   }
   if (Object.hasOwn(userKernels, rule.kernel)) {
     const kernel = userKernels[rule.kernel]!;
@@ -144,8 +167,17 @@ export function reduceEntries(
   const { rowBytes } = table;
   const isFloat = table.type === 'f32' ? 1 : 0;
   const row = zeroScratchRow(ctx, table);
-  const { entries_add } = ctx.kernels;
-  const badRow = entries_add(isFloat, 0, 1, rowBytes, 0, counts, columns, values, row);
+  const badRow = entries_add(ctx.kernels, {
+    isFloat,
+    set: 0,
+    count: 1,
+    rowBytes,
+    rows: 0,
+    counts,
+    columns,
+    values,
+    base: row,
+  });
   if (badRow >= 0) return first;
   const singleRow = { list: 0, first, count: 1, values: row, stride: rowBytes };
   return reduceRows(ctx, table, singleRow, scope);

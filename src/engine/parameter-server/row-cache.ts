@@ -10,6 +10,7 @@
 // fetched again. Claiming and unpinning need the write lock up to `directoryPosition`. The loops are in assembly/tables/cache.ts.
 import { SystemError } from '../../base/errors.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
+import { cache_claim } from '../memory/bindings/tables/cache.ts';
 import type {
   DeclaredRows,
   KernelAccess,
@@ -77,9 +78,18 @@ export function createRowCache(
   marks: CacheMarks,
 ) {
   const { own, slots, map, slotWords, gone } = cache;
-  const directory = [map, slotWords, gone, marks.touched, marks.rowClocks] as const;
   const tryClaim = ({ at, count }: DeclaredRows, pinned: number): number =>
-    kernels.cache_claim(count, slots, at, pinned, ...directory);
+    cache_claim(kernels, {
+      count,
+      slots,
+      rows: at,
+      pinned,
+      map,
+      words: slotWords,
+      gone,
+      marks: marks.touched,
+      clocks: marks.rowClocks,
+    });
   const slotTable: TablePlan = {
     ...table,
     rows: slots + 1,

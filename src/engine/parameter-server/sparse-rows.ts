@@ -3,6 +3,7 @@
 import { SystemError } from '../../base/errors.ts';
 import { assert } from '../../base/assert.ts';
 import type { Arena } from '../memory/arena.ts';
+import { sparse_row_merge } from '../memory/bindings/linalg/sparse-row.ts';
 import type { DeltaRecord } from './delta-log.ts';
 import { directoryBytes } from './table.ts';
 import type { TablePlan, FoldContext } from './types.ts';
@@ -47,17 +48,17 @@ export function mergeSparseRow(ctx: FoldContext, table: TablePlan, record: Delta
   }
   const outValues = ctx.scratch + maxEntries * 4;
   const isFloat = table.type === 'f32' ? 1 : 0;
-  const count = kernels.sparse_row_merge(
+  const count = sparse_row_merge(kernels, {
     isFloat,
-    row.count,
-    row.columns,
-    row.values,
-    record.count,
-    record.keys,
-    record.values,
-    ctx.scratch,
+    na: row.count,
+    aColumns: row.columns,
+    aValues: row.values,
+    nb: record.count,
+    bColumns: record.keys,
+    bValues: record.values,
+    outColumns: ctx.scratch,
     outValues,
-  );
+  });
   if (isFloat === 1 && kernels.f32_finite(count, outValues) >= 0) return record.first;
   let { capacity, columns } = row;
   if (count > capacity) {

@@ -2,12 +2,17 @@
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
+import { STORAGE_CSR, STORAGE_F32, STORAGE_U8 } from '../../memory/bindings/data.ts';
 import type { Kernels } from '../../memory/signatures.ts';
 import type { SampleBlock, Samples, Storage } from '../dataset.ts';
 import { sliceSamples } from './slice.ts';
 
 /** The code by which kernels identify each storage type. */
-export const storageCode: Readonly<Record<Storage, number>> = { u8: 0, f32: 1, csr: 2 };
+export const storageCode: Readonly<Record<Storage, number>> = {
+  u8: STORAGE_U8,
+  f32: STORAGE_F32,
+  csr: STORAGE_CSR,
+};
 
 /** Address of the weights (f64) of this host's rows from `row` on; 0 if the rows are unweighted. */
 export function weightsAddress({ weights, first }: Samples, row: number): number {

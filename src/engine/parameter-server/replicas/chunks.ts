@@ -3,14 +3,18 @@
 import { assert } from '../../../base/assert.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { createReusableBuffer } from '../../memory/arena.ts';
+import {
+  POOL_ROWS,
+  replica_apply,
+  replica_merge,
+  replica_pack,
+} from '../../memory/bindings/tables/replicas.ts';
 import { acquirePayloadCopy } from '../../transport/payloads.ts';
 import { notFiniteError } from '../fold.ts';
 import type { KernelAccess, TablePlan } from '../types.ts';
 import type { ReplicatedTable } from './plan.ts';
 import type { Chunk, Segment } from './rounds.ts';
 
-/** As POOL_ROWS in assembly/tables/replicas.ts. */
-const poolRows = 64;
 /** Kernels touch this many bytes past a segment. */
 const slackBytes = 16;
 
@@ -26,13 +30,12 @@ function createWorkspace(
   const describe = ({ table: id, first, count }: Segment) => {
     const table = tables[id]!;
     const { columns, accumulators, rowBytes } = table;
-    const record = [columns - accumulators, accumulators] as const;
-    const shape = [first, count, ...record, rowBytes] as const;
-    return { table, record, shape, ...replicated.find((each) => each.id === id)! };
+    const shape = { first, count, values: columns - accumulators, accumulators, rowBytes };
+    return { table, shape, ...replicated.find((each) => each.id === id)! };
   };
   return {
     describe,
-    work: arena.allocate(poolRows * Math.max(...replicated.map(({ id }) => tables[id]!.rowBytes))),
+    work: arena.allocate(POOL_ROWS * Math.max(...replicated.map(({ id }) => tables[id]!.rowBytes))),
     /** Room for a chunk in which every row has changed. */
     allocateOutput: (chunk: Chunk) =>
       output(sumBy(chunk, (each) => each.count * (describe(each).recordBytes + 1)) + slackBytes),
@@ -45,7 +48,8 @@ function createWorkspace(
         const starts = chunk.map((segment) => {
           assert(at + segment.count / 8 <= end, 'a payload has all segments of its chunk');
           const start = at;
-          at += kernels.replica_measure(segment.count, ...describe(segment).record, at);
+          const { count, values, accumulators } = describe(segment).shape;
+          at += kernels.replica_measure(count, values, accumulators, at);
           return start;
         });
         assert(at === end, 'a payload has the records that its bits announce');
@@ -75,7 +79,14 @@ export function createChunkStore(
     pack: (chunk: Chunk, clock: number) =>
       build(chunk, (segment, at) => {
         const { shape, order, table, base } = describe(segment);
-        const bytes = kernels.replica_pack(...shape, order, table.at, base, work, at);
+        const bytes = replica_pack(kernels, {
+          ...shape,
+          order,
+          replica: table.at,
+          base,
+          work,
+          out: at,
+        });
         if (bytes < 0) throw notFiniteError(table, -1 - bytes, clock);
         return bytes;
       }),
@@ -86,7 +97,14 @@ export function createChunkStore(
         hosts.forEach((starts, rank) => (arena.u32[list / 4 + 2 * rank] = starts[i]!));
         const { shape, pinned, history } = describe(segment);
         const state = segment.first < pinned ? history : 0;
-        return kernels.replica_merge(...shape, hosts.length, list, state, work, at);
+        return replica_merge(kernels, {
+          ...shape,
+          hosts: hosts.length,
+          segments: list,
+          history: state,
+          work,
+          out: at,
+        });
       });
     },
     /** `clock`: the clocks that all hosts had finished when they packed the chunk. */
@@ -94,7 +112,14 @@ export function createChunkStore(
       const [own, all] = stage(chunk, [sent, merged]);
       chunk.forEach((segment, i) => {
         const { shape, order, table, base, audit } = describe(segment);
-        kernels.replica_apply(...shape, order, table.at, base, own![i]!, all![i]!);
+        replica_apply(kernels, {
+          ...shape,
+          order,
+          replica: table.at,
+          base,
+          sent: own![i]!,
+          merged: all![i]!,
+        });
         if (audit) kernels.replica_stamp(segment.first, segment.count, clock, order, audit.stamps);
       });
     },

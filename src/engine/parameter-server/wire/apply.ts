@@ -1,7 +1,8 @@
 // Adds the deltas of payloads to the rows of tables. The payloads must have passed checkPayload.
 import { assert } from '../../../base/assert.ts';
 import { copyBytes } from '../../../base/copy.ts';
-import { notFiniteError } from '../fold.ts';
+import { entries_add, rows_add } from '../../memory/bindings/wire/rows.ts';
+import { addSpan, notFiniteError } from '../fold.ts';
 import { reduceEntries, reduceRows, reduceSpan } from '../reduce.ts';
 import { mergeSparseRow } from '../sparse-rows.ts';
 import type { TablePlan, FoldContext } from '../types.ts';
@@ -78,17 +79,17 @@ function addRange({ kernels }: FoldContext, { section, table, values }: StagedSe
   const target = table.at + first * rowBytes;
   const isFloat = type === 'f32' ? 1 : 0;
   if (columns * 4 !== rowBytes) {
-    const badRow = kernels.rows_add(
+    const badRow = rows_add(kernels, {
       isFloat,
       count,
       columns,
       rowBytes,
-      columns * 4,
-      0,
-      0,
+      valueBytes: columns * 4,
+      picks: 0,
+      rows: 0,
       values,
-      target,
-    );
+      base: target,
+    });
     return badRow < 0 ? badRow : first + badRow;
   }
   if (isFloat === 0) {
@@ -150,17 +151,37 @@ export function addSection(ctx: FoldContext, staged: StagedSection, clock: numbe
       badRow = addRange(ctx, staged);
       break;
     case sectionKind.rows:
-      badRow = kernels.rows_add(isFloat, count, width, rowBytes, width * 4, 0, keys, values, at);
+      badRow = rows_add(kernels, {
+        isFloat,
+        count,
+        columns: width,
+        rowBytes,
+        valueBytes: width * 4,
+        picks: 0,
+        rows: keys,
+        values,
+        base: at,
+      });
       if (badRow >= 0) badRow = readKey(badRow);
       break;
     case sectionKind.part: {
       const target = at + first * rowBytes + 4 * readKey(0);
-      badRow = kernels.rows_add(isFloat, 1, count, 0, 0, 0, 0, values, target);
+      badRow = addSpan(kernels, table, { count, values, target });
       if (badRow >= 0) badRow = first;
       break;
     }
     default:
-      badRow = kernels.entries_add(isFloat, 0, count, rowBytes, keys, counts, columns, values, at);
+      badRow = entries_add(kernels, {
+        isFloat,
+        set: 0,
+        count,
+        rowBytes,
+        rows: keys,
+        counts,
+        columns,
+        values,
+        base: at,
+      });
       if (badRow >= 0) badRow = readKey(badRow);
   }
   if (badRow >= 0) throw notFiniteError(table, badRow, clock);

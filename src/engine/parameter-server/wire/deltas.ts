@@ -3,6 +3,7 @@
 import { concatArrays } from '../../../base/concat.ts';
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
+import { rows_importance } from '../../memory/bindings/wire/rows.ts';
 import { recordKind, type DeltaRecord } from '../delta-log.ts';
 import { locateSparseRow } from '../sparse-rows.ts';
 import type { TablePlan, FoldContext, RowRange } from '../types.ts';
@@ -114,16 +115,16 @@ function computeImportance(
   for (let done = 0; done < rows.length; done += listRows) {
     const part = rows.subarray(done, done + listRows);
     ctx.arena.i32.set(part, touched / 4);
-    ctx.kernels.rows_importance(
+    rows_importance(ctx.kernels, {
       isFloat,
-      part.length,
+      count: part.length,
       columns,
       rowBytes,
-      touched,
-      deltas.at,
-      table.at,
-      counts,
-    );
+      rows: touched,
+      deltas: deltas.at,
+      base: table.at,
+      out: counts,
+    });
     scores.set(ctx.arena.f32.subarray(counts / 4, counts / 4 + part.length), done);
   }
   return scores;

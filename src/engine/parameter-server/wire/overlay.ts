@@ -1,7 +1,8 @@
 // Re-applies this host's own deltas to rows that were just overwritten: from sent payloads, and from the accumulator.
 import { assert } from '../../../base/assert.ts';
 import { lowerBound } from '../../../base/lists.ts';
-import { notFiniteError } from '../fold.ts';
+import { entries_add, rows_add } from '../../memory/bindings/wire/rows.ts';
+import { addSpan, notFiniteError } from '../fold.ts';
 import { mergeSparseRow, locateSparseRow } from '../sparse-rows.ts';
 import type { TablePlan, FoldContext } from '../types.ts';
 import type { StagedSection } from './apply.ts';
@@ -28,17 +29,17 @@ const isFloat = ({ type }: TablePlan): number => (type === 'f32' ? 1 : 0);
 function addRun(values: DeltaValues, first: number, pick: number, count: number): void {
   const { place: ctx, table, at, stride, clock } = values;
   const { columns, rowBytes } = table;
-  const bad = ctx.kernels.rows_add(
-    isFloat(table),
+  const bad = rows_add(ctx.kernels, {
+    isFloat: isFloat(table),
     count,
     columns,
     rowBytes,
-    stride,
-    0,
-    0,
-    at + pick * stride,
-    table.at + first * rowBytes,
-  );
+    valueBytes: stride,
+    picks: 0,
+    rows: 0,
+    values: at + pick * stride,
+    base: table.at + first * rowBytes,
+  });
   if (bad >= 0) throw notFiniteError(table, first + bad, clock);
 }
 
@@ -50,17 +51,17 @@ function addPicked(values: DeltaValues, { rows, sourceRows }: Picked): void {
     const part = rows.subarray(done, done + rowsPerChunk);
     ctx.arena.i32.set(part, staging.rows / 4);
     ctx.arena.i32.set(sourceRows.subarray(done, done + rowsPerChunk), staging.picks / 4);
-    const bad = ctx.kernels.rows_add(
-      isFloat(table),
-      part.length,
-      table.columns,
-      table.rowBytes,
-      stride,
-      staging.picks,
-      staging.rows,
-      at,
-      table.at,
-    );
+    const bad = rows_add(ctx.kernels, {
+      isFloat: isFloat(table),
+      count: part.length,
+      columns: table.columns,
+      rowBytes: table.rowBytes,
+      valueBytes: stride,
+      picks: staging.picks,
+      rows: staging.rows,
+      values: at,
+      base: table.at,
+    });
     if (bad >= 0) throw notFiniteError(table, part[bad] ?? 0, clock);
   }
 }
@@ -77,7 +78,7 @@ function addColumns(
   if (from >= to) return;
   const target = table.at + part.row * table.rowBytes + 4 * from;
   const at = source.at + 4 * (from - source.from);
-  const bad = ctx.kernels.rows_add(isFloat(table), 1, to - from, 0, 0, 0, 0, at, target);
+  const bad = addSpan(ctx.kernels, table, { count: to - from, values: at, target });
   if (bad >= 0) throw notFiniteError(table, part.row, clock);
 }
 
@@ -133,10 +134,17 @@ function addEntries(values: DeltaValues, { row, count, ...at }: Entries): void {
     const { rows, picks } = getStaging(ctx);
     ctx.arena.i32[rows / 4] = row;
     ctx.arena.i32[picks / 4] = count;
-    const { entries_add } = ctx.kernels;
-    const { rowBytes } = table;
-    const leadingArgs = [isFloat(table), 0, 1, rowBytes] as const;
-    bad = entries_add(...leadingArgs, rows, picks, at.columns, at.values, table.at);
+    bad = entries_add(ctx.kernels, {
+      isFloat: isFloat(table),
+      set: 0,
+      count: 1,
+      rowBytes: table.rowBytes,
+      rows,
+      counts: picks,
+      columns: at.columns,
+      values: at.values,
+      base: table.at,
+    });
   }
   if (bad >= 0) throw notFiniteError(table, row, clock);
 }

@@ -8,6 +8,7 @@ import type { TablePlan, FoldContext } from '../types.ts';
 import { encodings, HEADER_BYTES, sectionKind, valueBytes, SLACK_BYTES } from './format.ts';
 import { listRows, getStaging, type PayloadWriter } from './writer.ts';
 import { align } from '../../memory/address.ts';
+import { entries_add, entries_pack, rows_add, rows_plan } from '../../memory/bindings/wire/rows.ts';
 
 /** Bytes of rows that are measured and packed at a time, few enough to stay in the CPU cache. */
 const BATCH_BYTES = 256 * 1024;
@@ -55,7 +56,17 @@ function copyRows(ctx: FoldContext, source: PackSource, rows: Rows, out: number)
   if (isFull) return;
   kernels.halves_encode(encoding, count * columns, full, out);
   if (!source.clearsSource || hasOwnEncoding(source)) return;
-  const bad = kernels.rows_add(1, count, columns, rowBytes, columns * 4, 0, list, full, base);
+  const bad = rows_add(kernels, {
+    isFloat: 1,
+    count,
+    columns,
+    rowBytes,
+    valueBytes: columns * 4,
+    picks: 0,
+    rows: list,
+    values: full,
+    base,
+  });
   assert(bad < 0, 'what an accumulator holds is finite');
   keepResidual(ctx, source, rows);
 }
@@ -71,8 +82,17 @@ function restoreResiduals(
   const { list, count } = rows;
   const { counts, columns, values } = entries;
   if (table.layout === 'dense') {
-    const { entries_add } = ctx.kernels;
-    entries_add(1, 0, count, table.rowBytes, list, counts, columns, values, table.at);
+    entries_add(ctx.kernels, {
+      isFloat: 1,
+      set: 0,
+      count,
+      rowBytes: table.rowBytes,
+      rows: list,
+      counts,
+      columns,
+      values,
+      base: table.at,
+    });
   } else {
     const { merge } = getStaging(ctx);
     let done = 0;
@@ -113,7 +133,16 @@ function packEntries(
     kernels.sparse_pack(take, count, list, table.at, columns, values);
   } else {
     const { rowBytes } = table;
-    kernels.entries_pack(take, count, table.columns, rowBytes, list, table.at, columns, values);
+    entries_pack(kernels, {
+      take,
+      count,
+      columns: table.columns,
+      rowBytes,
+      rows: list,
+      base: table.at,
+      outColumns: columns,
+      outValues: values,
+    });
   }
   if (encoding === encodings.full) return body;
   kernels.halves_encode(encoding, entries, values, out);
@@ -234,24 +263,24 @@ function packBatch(writer: PayloadWriter, source: PackSource, { list, first, cou
   if (isScattered && kernels.rows_outside(count, Math.ceil(columns / 2), columns + 1, counts) < 0) {
     return packAllListed(writer, source, { names: list, picks: list, count });
   }
-  const flags = [isSparse ? 1 : 0, source.skipsEmptyRows ? 1 : 0] as const;
   for (let done = 0; done < count;) {
     const skipped = list === 0 ? 0 : list + 4 * done;
-    kernels.rows_plan(
-      count - done,
-      first + done,
+    rows_plan(kernels, {
+      count: count - done,
+      first: first + done,
       columns,
-      valueBytes(encoding),
-      writer.freeBytes(),
-      ...flags,
-      skipped,
-      counts + 4 * done,
+      width: valueBytes(encoding),
+      room: writer.freeBytes(),
+      asEntries: Number(isSparse),
+      skip: Number(source.skipsEmptyRows),
+      rows: skipped,
+      counts: counts + 4 * done,
       head,
       runs,
-      listed,
+      list: listed,
       entryRows,
       entryCounts,
-    );
+    });
     const plan = arena.i32.slice(head / 4, head / 4 + 5);
     const [examined = 0, runCount = 0, listedCount = 0, entryRowCount = 0, entries = 0] = plan;
     for (let i = 0; i < runCount; i++) {

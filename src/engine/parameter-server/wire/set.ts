@@ -1,6 +1,7 @@
 // Sets rows of other hosts to the values that their owner sent. Then adds this host's own deltas that the values do not
 // contain yet, so that a host reads its own writes.
 import { assert } from '../../../base/assert.ts';
+import { entries_add } from '../../memory/bindings/wire/rows.ts';
 import { hasOptimizer } from '../optimizers.ts';
 import { directoryBytes } from '../table.ts';
 import type { TablePlan, FoldContext } from '../types.ts';
@@ -52,7 +53,17 @@ function setSection(ctx: FoldContext, staged: StagedSection, clock: number): voi
     }
     default:
       // The kernel's integer mode also serves f32 tables: it stores the bits unchanged.
-      kernels.entries_add(0, 1, count, rowBytes, keys, counts, columns, values, at);
+      entries_add(kernels, {
+        isFloat: 0,
+        set: 1,
+        count,
+        rowBytes,
+        rows: keys,
+        counts,
+        columns,
+        values,
+        base: at,
+      });
   }
 }
 
