@@ -7,6 +7,7 @@ import { createLoaderPool } from '../src/data/loader-pool.ts';
 import { loadRatings } from '../src/data/load-ratings.ts';
 import { loadSamples } from '../src/data/load-samples.ts';
 import { createMemory, openArena, type Arena } from '../src/engine/memory/arena.ts';
+import { LABEL_ENTRIES, LABEL_TABLE_BYTES } from '../src/engine/memory/bindings/parse/labels.ts';
 import { chooseVariant, compileKernels } from '../src/engine/memory/kernels.ts';
 import { planLayout } from '../src/engine/memory/layout.ts';
 import { checkAgreement, digits, measure, native, parameter, table, type Case } from './bench.ts';
@@ -17,15 +18,13 @@ const textBytes = parameter('textBytes', 1 << 12, 1 << 20);
 const fileBytes = parameter('fileBytes', 1 << 16, 8 << 20);
 const loads = parameter('loads', 1, 12);
 /** Count, slots and entries of the label table: assembly/parse/labels.ts. */
-const LABEL_ENTRIES = 64 + 8192 * 4;
-const LABEL_BYTES = LABEL_ENTRIES + 4096 * 16;
 
 function kernelCases(name: string, text: string): Case[] {
   const content = Buffer.from(text);
   const bytes = content.lastIndexOf(10) + 1;
   const at = copyToMemory(new Uint8Array(content.subarray(0, bytes)));
   const [rowsMax, entriesMax] = [bytes >> 1, bytes >> 2];
-  const [state, labels] = [allocate(128), allocate(LABEL_BYTES)];
+  const [state, labels] = [allocate(128), allocate(LABEL_TABLE_BYTES)];
   const [target, rowStart] = [allocate(rowsMax * 4), allocate((rowsMax + 1) * 4)];
   const [index, value] = [allocate(entriesMax * 4), allocate(entriesMax * 4)];
   return series.map((build) => {

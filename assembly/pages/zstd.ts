@@ -6,9 +6,9 @@ import {
   readFseTable, readHuffmanTable,
 } from './entropy';
 
-const BLOCK_BYTES_MAX: usize = 128 << 10;
+@binding const BLOCK_BYTES_MAX: usize = 128 << 10;
 /** Types of blocks, of literals, and of tables, for which RAW means the predefined one. */
-const RAW: i32 = 0, REPEATED_BYTE: i32 = 1, COMPRESSED: i32 = 2;
+@binding const RAW: i32 = 0, REPEATED_BYTE: i32 = 1, COMPRESSED: i32 = 2;
 
 /** The work area: the last three distances (u32), the end of the literals, the tables, and the literals of a block. */
 const DISTANCES: usize = 0xb000, LITERALS_END: usize = 0xb010, LITERALS: usize = 0x10000;

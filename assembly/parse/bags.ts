@@ -7,10 +7,11 @@ import {
 } from './codes';
 import { storeLabel } from './labels';
 import { readNumber } from './number';
+import { stateAt } from './state';
 
 /** Values of `head`, the field before a line's words: none (0), a label, or the number of pairs. */
-const LABEL: i32 = 1;
-const TERMS: i32 = 2;
+@binding const LABEL: i32 = 1;
+@binding const TERMS: i32 = 2;
 
 /** Returns the value as a count: an integer in [0, countMax]. Any other value gives −1. */
 @inline
@@ -64,7 +65,7 @@ export function parse_bags(
     if (head == LABEL) {
       p = skipText(p);
       if (!storeLabel(state, labels, labelsMax, labelBytesMax, start, p, line, 0, labelCell)) {
-        return load<i32>(state);
+        return stateAt(state).code;
       }
     } else if (head == TERMS) {
       p = readNumber(p, state);
@@ -128,9 +129,9 @@ export function parse_bags(
     rows++;
     store<i32>(rowStart + (<usize>rows << 2), n);
   }
-  store<i32>(state, lowest, 20);
-  store<i32>(state, highest, 24);
-  store<i32>(state, 0, 28);
+  stateAt(state).lowest = lowest;
+  stateAt(state).highest = highest;
+  stateAt(state).dropped = 0;
   return finish(state, line, rows, n);
 }
 

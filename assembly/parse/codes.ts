@@ -1,51 +1,43 @@
-// Return codes of parse kernels, and the layout of their results. src/data/parse/codes.ts has the same numbers and
-// converts them to messages.
-//
-//   state    0 i32 code     4 u32 address of the offending byte     8 i32 lines read
-//           12 i32 rows    16 i32 entries   20/24 i32 lowest, highest index (or user)
-//           28 i32 entries left out         32 i32 number of the offending field
-//           36/40 i32 lowest, highest item  44 i32 1 when every value is an integer in 0..255
-//           48 f64 sum of values            56/60 f32 smallest, largest value
-//           64 f64 the last number read
-//           72 i32 unknown words      76 i32 bytes that are not UTF-8     128 … a word
-//           80 i32 notes: bits for texts that were not read literally
-//           96 … 4 × i32: counts of lines without a row, by reason; the caller clears them
+// Return codes of parse kernels, which src/data/parse/codes.ts converts to messages, and what all parsers share.
 //
 // Every parse kernel reads whole lines: the byte before `end` is a line feed. No token contains a line feed. So a
 // scan that stops at line feeds never leaves the text, whatever its bytes are.
+import { ParseState, stateAt } from './state';
 
 export const DONE: i32 = 0;
-export const BAD_LABEL: i32 = 1;
-export const LONG_LABEL: i32 = 2;
-export const MANY_LABELS: i32 = 3;
-export const BAD_INDEX: i32 = 4;
-export const NO_COLON: i32 = 5;
-export const BAD_NUMBER: i32 = 6;
-export const LARGE_NUMBER: i32 = 7;
-export const DUPLICATE_INDEX: i32 = 8;
-export const LOW_INDEX: i32 = 9;
-export const HIGH_INDEX: i32 = 10;
-export const NO_LABEL: i32 = 11;
-export const BAD_ID: i32 = 12;
-export const LARGE_ID: i32 = 13;
-export const ID_RANGE: i32 = 14;
-export const EMPTY_FIELD: i32 = 15;
-export const FEW_FIELDS: i32 = 16;
-export const MANY_FIELDS: i32 = 17;
-export const OPEN_QUOTE: i32 = 18;
-export const AFTER_QUOTE: i32 = 19;
-export const MANY_ENTRIES: i32 = 20;
-export const OUTPUT_FULL: i32 = 21;
-export const BAD_COUNT: i32 = 22;
-export const BAD_TERMS: i32 = 23;
-export const HIGH_WORD: i32 = 24;
-export const BAD_DATE: i32 = 25;
-export const ROW_ORDER: i32 = 26;
-export const AMBIGUOUS_NUMBER: i32 = 40;
+@binding export const BAD_LABEL: i32 = 1;
+@binding export const LONG_LABEL: i32 = 2;
+@binding export const MANY_LABELS: i32 = 3;
+@binding export const BAD_INDEX: i32 = 4;
+@binding export const NO_COLON: i32 = 5;
+@binding export const BAD_NUMBER: i32 = 6;
+@binding export const LARGE_NUMBER: i32 = 7;
+@binding export const DUPLICATE_INDEX: i32 = 8;
+@binding export const LOW_INDEX: i32 = 9;
+@binding export const HIGH_INDEX: i32 = 10;
+@binding export const NO_LABEL: i32 = 11;
+@binding export const BAD_ID: i32 = 12;
+@binding export const LARGE_ID: i32 = 13;
+@binding export const ID_RANGE: i32 = 14;
+@binding export const EMPTY_FIELD: i32 = 15;
+@binding export const FEW_FIELDS: i32 = 16;
+@binding export const MANY_FIELDS: i32 = 17;
+@binding export const OPEN_QUOTE: i32 = 18;
+@binding export const AFTER_QUOTE: i32 = 19;
+@binding export const MANY_ENTRIES: i32 = 20;
+@binding export const OUTPUT_FULL: i32 = 21;
+@binding export const BAD_COUNT: i32 = 22;
+@binding export const BAD_TERMS: i32 = 23;
+@binding export const HIGH_WORD: i32 = 24;
+@binding export const BAD_DATE: i32 = 25;
+@binding export const ROW_ORDER: i32 = 26;
+@binding export const AMBIGUOUS_NUMBER: i32 = 40;
 
-export const NUMBER: usize = 64;
-export const NOTES: usize = 80;
-export const BLANK_LINES: usize = 96, COMMENT_LINES: usize = 100, HEADER_LINES: usize = 104, UNRATED_LINES: usize = 108;
+export const NUMBER: usize = offsetof<ParseState>('number');
+export const BLANK_LINES: usize = offsetof<ParseState>('blankLines');
+export const COMMENT_LINES: usize = offsetof<ParseState>('commentLines');
+export const HEADER_LINES: usize = offsetof<ParseState>('headerLines');
+export const UNRATED_LINES: usize = offsetof<ParseState>('unratedLines');
 
 /** Counts a line that gives no row. A load fails if any line is neither a row nor counted. */
 @inline
@@ -55,19 +47,19 @@ export function countSkip(state: usize, reason: usize): void {
 
 /** Records the error `code` for the byte at `at`, in line `line` and field `field`. Returns the code. */
 export function fail(state: usize, code: i32, at: usize, line: i32, field: i32): i32 {
-  store<i32>(state, code);
-  store<u32>(state, <u32>at, 4);
-  store<i32>(state, line, 8);
-  store<i32>(state, field, 32);
+  stateAt(state).code = code;
+  stateAt(state).at = <u32>at;
+  stateAt(state).lines = line;
+  stateAt(state).field = field;
   return code;
 }
 
 /** Records success, with the counts of lines, rows and entries. The parser stores its other results itself. */
 export function finish(state: usize, line: i32, rows: i32, entries: i32): i32 {
-  store<i32>(state, line, 8);
-  store<i32>(state, rows, 12);
-  store<i32>(state, entries, 16);
-  store<i32>(state, DONE);
+  stateAt(state).lines = line;
+  stateAt(state).rows = rows;
+  stateAt(state).entries = entries;
+  stateAt(state).code = DONE;
   return DONE;
 }
 

@@ -1,7 +1,6 @@
 // Typed columns as kernels read them. `table_split` (split.ts) fills them from lines of text, and
 // src/data/parse/stage.ts from Parquet, NumPy or a program's batches. profile.ts and encode.ts read nothing else.
 //
-//   column    0 u32 cells   4 u32 entries   8 i32 number of entries   12 i32 type of the values   16 u32 spellings, or 0
 //   cells     an f64 per row: a number or a date (days since 1970), or a NaN whose low 32 bits are the index of an entry
 //   entries   the dictionary: u32 start and u32 end of each trimmed text, in order of first use. A missing cell is the
 //             empty text, or a marker such as NA. Texts may repeat, and only entry 0 may be unused.
@@ -10,30 +9,48 @@ import { trimCellEnd, trimCellStart, trimmedEnd } from './cells';
 import { digitAfterZero } from './number';
 import { sumLanes } from './pairs';
 
-export const COLUMN_BYTES: usize = 32;
+@binding export const COLUMN_BYTES: usize = 32;
 /** Types of values. A column whose type is 0 has only texts. INSTANTS are dates in UTC. */
-export const NUMBER_VALUES: i32 = 1, DATE_VALUES: i32 = 2, INSTANT_VALUES: i32 = 3;
+@binding export const NUMBER_VALUES: i32 = 1, DATE_VALUES: i32 = 2, INSTANT_VALUES: i32 = 3;
 export const TEXT_CELL: u64 = 0x7ff8000000000000;
+
+@binding
+@unmanaged
+export class StagedColumn {
+  cells: u32;
+  entries: u32;
+  entryCount: i32;
+  valueType: i32;
+  /** 0: none. */
+  spellings: u32;
+  /** For `table_split`: the bits of the values that the column may still take. */
+  allowed: i32;
+}
+
+@inline
+export function columnAt(at: usize): StagedColumn {
+  return changetype<StagedColumn>(at);
+}
 
 @inline
 export function loadCells(column: usize): usize {
-  return load<u32>(column);
+  return columnAt(column).cells;
 }
 
 @inline
 export function countEntries(column: usize): i32 {
-  return load<i32>(column, 8);
+  return columnAt(column).entryCount;
 }
 
 @inline
 export function loadValueType(column: usize): i32 {
-  return load<i32>(column, 12);
+  return columnAt(column).valueType;
 }
 
 /** Address of entry number `code`. */
 @inline
 export function locateEntry(column: usize, code: u32): usize {
-  return <usize>load<u32>(column, 4) + (<usize>code << 3);
+  return <usize>columnAt(column).entries + (<usize>code << 3);
 }
 
 /** Address of the entry in a row that has a text. */

@@ -2,11 +2,12 @@
 import { findClosingQuote } from './cells';
 import {
   AFTER_QUOTE, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, FEW_FIELDS, LARGE_NUMBER,
-  MANY_FIELDS, NOTES, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isBlank, lineEnd, fail,
+  MANY_FIELDS, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isBlank, lineEnd, fail,
   BLANK_LINES, countSkip,
 } from './codes';
 import { storeLabel } from './labels';
 import { digitAfterZero, isFiniteF32, readNumber, parseShortNumber } from './number';
+import { stateAt } from './state';
 
 const QUOTE: u32 = 34;
 
@@ -102,7 +103,7 @@ export function parse_csv(
           numeric != 1 &&
           !storeLabel(state, labels, labelsMax, labelBytesMax, at, p, line, field, labelCell)
         ) {
-          return load<i32>(state);
+          return stateAt(state).code;
         }
       } else {
         if (quoted) p++;
@@ -141,8 +142,8 @@ export function parse_csv(
     line++;
     rows++;
   }
-  store<i32>(state, 0, 28);
-  store<i32>(state, bytesOnly, 44);
-  store<i32>(state, i32(codes <= 9), NOTES);
+  stateAt(state).dropped = 0;
+  stateAt(state).bytesOnly = bytesOnly;
+  stateAt(state).notes = i32(codes <= 9);
   return finish(state, line, rows, 0);
 }

@@ -13,24 +13,24 @@ const YEAR_FIRST: i32 = 1;
 /** 2001-03, 2001/03, 03/2001, Mar 2001: the first day of the month */
 const MONTH_ONLY: i32 = 2;
 /** 04.03.2001, 04/03/2001, 04-03-2001, 04.03.01 */
-export const DAY_FIRST: i32 = 4;
+@binding export const DAY_FIRST: i32 = 4;
 /** 03/04/2001, 03-04-2001, 03/04/01 */
-export const MONTH_FIRST: i32 = 8;
+@binding export const MONTH_FIRST: i32 = 8;
 /** 4 Mar 2001, 04-Mar-2001, 4th March 2001, 04-MAR-01, 4. März 2001, 4 de marzo de 2001 */
 const DAY_NAME: i32 = 16;
 /** Mar 4, 2001, and Sun Mar 4 12:30:00 2001 */
 const NAME_DAY: i32 = 32;
 /** 20010304, 20010304T123000, 20010304123000 */
-export const COMPACT: i32 = 64;
+@binding export const COMPACT: i32 = 64;
 /** 2001, 1998.5: a number below 10000 */
-export const YEAR: i32 = 128;
+@binding export const YEAR: i32 = 128;
 /** 36954: days as spreadsheets count them, from 1927 to 2173 */
-const SERIAL: i32 = 256;
+@binding const SERIAL: i32 = 256;
 /** 983664000: seconds since 1970, or milliseconds, microseconds or nanoseconds, up to 2201 */
-const UNIX: i32 = 512;
+@binding const UNIX: i32 = 512;
 
 /** 01/03/04, 01-03-04: the 4th of March 2001, if all texts of a column can be read in this way */
-export const SHORT_YEAR_FIRST: i32 = 1024;
+@binding export const SHORT_YEAR_FIRST: i32 = 1024;
 
 const DAY_SECONDS: f64 = 86400;
 const YEAR_DAYS: f64 = 365.2425;
@@ -339,8 +339,8 @@ function digitBits(p: usize): i32 {
 }
 
 /** Date parts for extractDateParts: weekday (Monday = 0) and month (January = 0). Any other value selects the hour. */
-const WEEKDAY_PART: i32 = 1;
-const MONTH_PART: i32 = 2;
+@binding const WEEKDAY_PART: i32 = 1;
+@binding const MONTH_PART: i32 = 2;
 
 /** Offset from UTC in minutes of the time zone after the first colon of a date's text [p, end); NaN if it has none. */
 export function findZoneMinutes(p: usize, end: usize): f64 {

@@ -4,7 +4,7 @@
 //   1. read      each record of the plan: cells ──▶ its values and output columns; effects on the rows
 //   2. number    the rows that are kept
 //   3. write     tallies, labels and ids; dense rows by column, or sparse rows by row
-import { EMPTY_FIELD, LARGE_NUMBER, NOTES, OUTPUT_FULL, fail, finish, HEADER_LINES, countSkip } from './codes';
+import { EMPTY_FIELD, LARGE_NUMBER, OUTPUT_FULL, fail, finish, HEADER_LINES, countSkip } from './codes';
 import { increment, isMissingLabel } from './cells';
 import { COLUMN_BYTES, INSTANT_VALUES, countEntries, findLine, loadCells, loadValueType, locateEntry, locateRowEntry } from './columns';
 import { toLocalDays, extractDateParts } from './dates';
@@ -18,19 +18,46 @@ import {
 import { findKnownText } from './table';
 import { text_bag, word_documents } from './words';
 import { shiftInstant } from './zones';
+import { stateAt } from './state';
 
 /** Offsets in `state` of text_bag's buffers (words.ts): `word` and `found`. */
 const WORD: usize = 2048;
 const COUNTERS: usize = 2032;
 
-/** Tallies, 64 bytes per record of the plan. */
-//    0 f64 sum   8 f64 count of numbers   16 i32 unreadable cells
-//   20 i32 line, 24 u32 address, 28 i32 bytes of the first unreadable cell   32 f64 minimum   40 f64 maximum
-const TALLY: usize = 64;
-/** Addresses in a tally, of an element per row: f64 values; i32 output columns, 0 if all are the plan's; f64 dates. */
-const VALUES: usize = 48, OUTPUTS: usize = 52, DAYS: usize = 56;
-/** Bytes of `work` per row and record, for those three arrays. */
+
+/** What a record of the plan has met. */
+@binding
+@unmanaged
+class Tally {
+  sum: f64;
+  numbers: f64;
+  /** The number of unreadable cells, and the first one. */
+  unread: i32;
+  unreadLine: i32;
+  unreadAt: u32;
+  unreadBytes: i32;
+  minimum: f64;
+  maximum: f64;
+  /** Addresses of an element per row: f64 values; i32 output columns, 0 if all are the plan's; f64 dates. */
+  values: u32;
+  outputs: u32;
+  days: u32;
+}
+
+@inline
+function tallyAt(at: usize): Tally {
+  return changetype<Tally>(at);
+}
+
+@binding const TALLY: usize = offsetof<Tally>() + 7 & ~7;
+/** Bytes of `work` per row and record, for the three arrays of a tally. */
 const WORK: usize = 20;
+
+/** Bytes of `work` for each of rows + 1 rows. */
+@binding
+function countWorkBytes(records: i32): usize {
+  return WORK * <usize>(records + 1) + 1;
+}
 
 /** Counts the words of the text in a row of a column. Returns the number of entries, or −1 if they do not fit. */
 @inline
@@ -53,7 +80,7 @@ export function table_words(
 
 /** Records an error in a row of a column, unless an earlier row has one. The state has its row until the call ends. */
 function failInRow(state: usize, code: i32, column: usize, row: i32, field: i32): void {
-  if (row >= load<i32>(state, 8)) return;
+  if (row >= stateAt(state).lines) return;
   const isText = isNaN(load<f64>(loadCells(column) + (<usize>row << 3)));
   fail(state, code, isText ? <usize>load<u32>(locateRowEntry(column, row)) : 0, row, field);
 }
@@ -64,12 +91,12 @@ function addEffects(effects: usize, row: i32, more: i32): void {
 }
 
 function recordUnreadable(tally: usize, entry: usize, line: i32): void {
-  if (load<i32>(tally, 16) == 0) {
-    store<i32>(tally, line, 20);
-    store<u32>(tally, load<u32>(entry), 24);
-    store<i32>(tally, load<u32>(entry, 4) - load<u32>(entry), 28);
+  if (tallyAt(tally).unread == 0) {
+    tallyAt(tally).unreadLine = line;
+    tallyAt(tally).unreadAt = load<u32>(entry);
+    tallyAt(tally).unreadBytes = load<u32>(entry, 4) - load<u32>(entry);
   }
-  increment(tally + 16);
+  increment(tally + offsetof<Tally>('unread'));
 }
 
 /** Writes the value of each row to `values`, and its output column to `outputs` unless that is 0. */
@@ -128,13 +155,13 @@ function readValues(
     values = work;
     gatherMeanings(rows, column, field, meanings, lines, state, tally, values, outputs, effects);
   }
-  if (load<i32>(step) == AS_DATE) store<u32>(tally, <u32>values, DAYS);
+  if (load<i32>(step) == AS_DATE) tallyAt(tally).days = <u32>values;
   if ((load<i32>(step, 16) & SHIFTED) != 0) {
     subtractOffsets(rows, column, load<f64>(step, 20), values, work + (<usize>rows << 3));
     values = work + (<usize>rows << 3);
   }
-  store<u32>(tally, <u32>values, VALUES);
-  store<u32>(tally, <u32>outputs, OUTPUTS);
+  tallyAt(tally).values = <u32>values;
+  tallyAt(tally).outputs = <u32>outputs;
 }
 
 /** Converts the dates of a column's texts back to the time zones that they are written in. */
@@ -149,8 +176,8 @@ function restoreLocalDays(rows: i32, column: usize, days: usize): void {
 /** Reads a record that is derived from dates: a part of one, or the days between two. */
 function readDateFeature(rows: i32, column: usize, field: i32, step: usize, tallies: usize, tally: usize, work: usize): void {
   const to = load<i32>(step, 4), form = load<i32>(step, 8), isDifference = load<i32>(step) == AS_SINCE;
-  const days: usize = load<u32>(tallies + <usize>(isDifference ? load<i32>(step, 20) : field) * TALLY, DAYS);
-  const since: usize = isDifference ? <usize>load<u32>(tallies + <usize>form * TALLY, DAYS) : 0;
+  const days: usize = tallyAt(tallies + <usize>(isDifference ? load<i32>(step, 20) : field) * TALLY).days;
+  const since: usize = isDifference ? <usize>tallyAt(tallies + <usize>form * TALLY).days : 0;
   const isAsWritten = (load<i32>(step, 16) & ZONED) == 0;
   const outputs = (load<i32>(step, 16) & ONE_HOT) != 0 ? work + (<usize>rows << 4) : 0;
   const bytes = <usize>rows << 3;
@@ -169,8 +196,8 @@ function readDateFeature(rows: i32, column: usize, field: i32, step: usize, tall
     store<i32>(outputs + (<usize>row << 2), value == value ? to + <i32>value : -1);
     store<f64>(work + (<usize>row << 3), 1);
   }
-  store<u32>(tally, <u32>work, VALUES);
-  store<u32>(tally, <u32>outputs, OUTPUTS);
+  tallyAt(tally).values = <u32>work;
+  tallyAt(tally).outputs = <u32>outputs;
 }
 
 /** Marks the rows whose text is known to the record as lines that are not data. */
@@ -219,14 +246,14 @@ function numberRows(rows: i32, labelled: bool, label: usize, target: usize, effe
     incomplete += i32(all == INCOMPLETE);
     if ((all & NOT_DATA) != 0) countSkip(state, HEADER_LINES);
   }
-  store<i32>(state, unlabelled, 28);
-  store<i32>(state, incomplete, 36);
+  stateAt(state).dropped = unlabelled;
+  stateAt(state).lowestItem = incomplete;
   return kept;
 }
 
 /** Checks that a record's values fit an f32, and adds those of kept rows to its tally. */
 function tallyValues(rows: i32, column: usize, field: i32, keptIndex: usize, state: usize, tally: usize): void {
-  const values: usize = load<u32>(tally, VALUES);
+  const values: usize = tallyAt(tally).values;
   let sum: f64 = 0, count = 0, least: f64 = Infinity, largest: f64 = -Infinity;
   for (let row = 0; row < rows; row++) {
     const value = load<f64>(values + (<usize>row << 3));
@@ -240,26 +267,26 @@ function tallyValues(rows: i32, column: usize, field: i32, keptIndex: usize, sta
     if (value < least) least = value;
     if (value > largest) largest = value;
   }
-  store<f64>(tally, sum);
-  store<f64>(tally, count, 8);
-  store<f64>(tally, least, 32);
-  store<f64>(tally, largest, 40);
+  tallyAt(tally).sum = sum;
+  tallyAt(tally).numbers = count;
+  tallyAt(tally).minimum = least;
+  tallyAt(tally).maximum = largest;
 }
 
 /** `tallyValues` if all rows are kept, two at a time and without branches. Returns false if a value may be too large. */
 function tallyAllValues(rows: i32, tally: usize): bool {
   let sum: f64 = 0, counts = i64x2.splat(0), least = f64x2.splat(Infinity), largest = f64x2.splat(-Infinity);
-  for (let at: usize = load<u32>(tally, VALUES), end = at + (<usize>rows << 3); at < end; at += 16) {
+  for (let at: usize = tallyAt(tally).values, end = at + (<usize>rows << 3); at < end; at += 16) {
     const x = loadPair(at, end), isPresent = f64x2.eq(x, x), terms = v128.and(x, isPresent);
     sum = sum + f64x2.extract_lane(terms, 0) + f64x2.extract_lane(terms, 1);
     counts = i64x2.sub(counts, isPresent);
     least = f64x2.pmin(least, x);
     largest = f64x2.pmax(largest, x);
   }
-  store<f64>(tally, sum);
-  store<f64>(tally, sumLanes(counts), 8);
-  store<f64>(tally, minLane(least), 32);
-  store<f64>(tally, maxLane(largest), 40);
+  tallyAt(tally).sum = sum;
+  tallyAt(tally).numbers = sumLanes(counts);
+  tallyAt(tally).minimum = minLane(least);
+  tallyAt(tally).maximum = maxLane(largest);
   return minLane(least) > -3e38 && maxLane(largest) < 3e38;
 }
 
@@ -298,7 +325,7 @@ function writeTargets(rows: i32, keptIndex: usize, label: usize, target: usize):
 
 /** Writes a record's values in rows [row, last). */
 function writeDenseColumn(row: i32, last: i32, keptIndex: usize, step: usize, tally: usize, stride: i32, x: usize): void {
-  const values: usize = load<u32>(tally, VALUES), outputs: usize = load<u32>(tally, OUTPUTS);
+  const values: usize = tallyAt(tally).values, outputs: usize = tallyAt(tally).outputs;
   const to = load<i32>(step, 4), indicator = load<i32>(step, 12), start = load<i32>(keptIndex + (<usize>row << 2));
   const areAllKept = start >= 0 && load<i32>(keptIndex + (<usize>(last - 1) << 2)) - start == last - 1 - row;
   if (areAllKept && indicator < 0) {
@@ -333,7 +360,7 @@ function writeDenseRows(rows: i32, fields: i32, plan: usize, tallies: usize, kep
     for (let field = 0; field < fields; field++) {
       for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
         const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY;
-        if (load<u32>(tally, VALUES) != 0 && load<i32>(step) != AS_NUMBER_LABEL) writeDenseColumn(first, last, keptIndex, step, tally, stride, x);
+        if (tallyAt(tally).values != 0 && load<i32>(step) != AS_NUMBER_LABEL) writeDenseColumn(first, last, keptIndex, step, tally, stride, x);
       }
     }
   }
@@ -376,7 +403,7 @@ function writeSparseRows(
           if (count < 0) return -1;
           n = mapWords(step, n, count, index, x);
         }
-        const values: usize = load<u32>(tally, VALUES), outputs: usize = load<u32>(tally, OUTPUTS);
+        const values: usize = tallyAt(tally).values, outputs: usize = tallyAt(tally).outputs;
         const out = outputs == 0 ? load<i32>(step, 4) : load<i32>(outputs + (<usize>row << 2));
         if (values == 0 || out < 0) continue;
         const v = <f32>load<f64>(values + (<usize>row << 3));
@@ -417,7 +444,7 @@ export function table_encode(
   const keptIndex = arrays + <usize>records * recordBytes, effects = keptIndex + (<usize>rows << 2);
   let label: usize = 0, bytesOnly = true;
   fail(state, 0, 0, rows, 0);
-  store<i32>(state, 0, NOTES);
+  stateAt(state).notes = 0;
   store<i64>(state, 0, COUNTERS);
   memory.fill(tallies, 0, <usize>records * TALLY);
   memory.fill(effects, 0, rows);
@@ -426,15 +453,15 @@ export function table_encode(
     for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
       const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY, operation = load<i32>(step);
       const own = arrays + <usize>record * recordBytes;
-      store<f64>(tally, Infinity, 32);
-      store<f64>(tally, -Infinity, 40);
+      tallyAt(tally).minimum = Infinity;
+      tallyAt(tally).maximum = -Infinity;
       if (operation == SKIP || operation == AS_ID || operation == AS_WORDS) continue;
       if (operation == AS_ROW) markNonData(rows, column, record, table, effects);
       else if (operation == AS_PART || operation == AS_SINCE) readDateFeature(rows, column, field, step, tallies, tally, own);
       else if (operation == AS_LABEL) {
         readClasses(rows, column, field, step, record, table, gaps, meanings, lines, state, labels, labelsMax, labelBytesMax, target);
       } else readValues(rows, column, field, step, record, table, gaps, meanings, lines, state, tally, own, effects);
-      if (operation == AS_NUMBER_LABEL) label = load<u32>(tally, VALUES);
+      if (operation == AS_NUMBER_LABEL) label = tallyAt(tally).values;
     }
   }
   const kept = numberRows(rows, labelled != 0, label, target, effects, state, keptIndex);
@@ -444,7 +471,7 @@ export function table_encode(
   for (let field = 0, column = columns; field < fields; field++, column += COLUMN_BYTES) {
     for (let record = field; record >= 0; record = findNextRecord(plan, record)) {
       const step = plan + <usize>record * PLAN, tally = tallies + <usize>record * TALLY, to = load<i32>(step, 4);
-      const values: usize = load<u32>(tally, VALUES);
+      const values: usize = tallyAt(tally).values;
       if (load<i32>(step) == AS_ID) {
         if (load<i32>(step, 8) & 1) writeIds(rows, keptIndex, column, ids);
         if (load<i32>(step, 8) & 2) writeIds(rows, keptIndex, column, ids + (<usize>rows << 3));
@@ -457,13 +484,13 @@ export function table_encode(
       bytesOnly = bytesOnly && areBytes(rows, values);
     }
   }
-  if (load<i32>(state) != 0) {
-    store<i32>(state, findLine(lines, load<i32>(state, 8)), 8);
-    return load<i32>(state);
+  if (stateAt(state).code != 0) {
+    stateAt(state).lines = findLine(lines, stateAt(state).lines);
+    return stateAt(state).code;
   }
   if (stride != 0) writeDenseRows(rows, fields, plan, tallies, keptIndex, stride, x);
   const n = stride != 0 ? 0 : writeSparseRows(rows, fields, records, columns, plan, tallies, keptIndex, thread, state, entriesMax, rowStart, index, x);
   if (n < 0) return OUTPUT_FULL;
-  store<i32>(state, i32(bytesOnly), 44);
+  stateAt(state).bytesOnly = i32(bytesOnly);
   return finish(state, 0, kept, n);
 }

@@ -2,20 +2,45 @@
 // into the input text. Then one thread at a time merges its block's table into a shared one. So the shared table is
 // searched once per name and block, not once per rating.
 //
-//   table    0 i32 entries       4 u32 slots − 1     8 u32 slots: × i32 entry + 1, open addressing
-//           12 u32 entries      16 i32 bytes of all texts
-//           20 u32 address for the next text's copy; 0: texts are not copied
-//           24 u32 numbers: × i32 by entry; 0: the entry is the number
-//           28 i32 1: complete, other texts are unknown   32 i32 numbers given so far
-//           36, 40 i32 minimum and maximum, if all texts are integers
-//           44 … used by src/data/parse/ids.ts: capacities and the write lock
 //   entry    0 u32 text    4 i32 bytes    8 u32 hash
 //
 // The number of slots is a power of two. The caller makes sure that at most half of them are used.
 
 import { hashText, isSameText } from './cells';
 
-const ENTRY_BYTES: usize = 12;
+@binding
+@unmanaged
+class IdTable {
+  count: i32;
+  /** The number of slots − 1, and their address. A slot is an entry's number + 1 (i32); open addressing. */
+  mask: u32;
+  slots: u32;
+  entries: u32;
+  /** Of all texts. */
+  bytes: i32;
+  /** Address for the next text's copy; 0: texts are not copied. */
+  text: u32;
+  /** Address of an i32 by entry; 0: the entry is the number. */
+  numbers: u32;
+  /** 1: other texts are unknown. */
+  isComplete: i32;
+  /** Numbers given so far. */
+  assigned: i32;
+  /** The range of the texts, if all are integers. */
+  lowest: i32;
+  highest: i32;
+  // Only the caller uses these.
+  capacity: i32;
+  textEnd: u32;
+  lock: i32;
+}
+
+@inline
+function idTableAt(at: usize): IdTable {
+  return changetype<IdTable>(at);
+}
+
+@binding const ENTRY_BYTES: usize = 12;
 
 function hashId(at: usize, bytes: i32): u32 {
   return <u32>hashText(at, at + bytes, 0);
@@ -23,8 +48,8 @@ function hashId(at: usize, bytes: i32): u32 {
 
 /** Returns the entry of a text, which is added if it is new; −1 if the table is complete and does not have the text. */
 function internId(table: usize, at: usize, bytes: i32, hash: u32): i32 {
-  const mask = load<u32>(table, 4);
-  const slots: usize = load<u32>(table, 8), entries: usize = load<u32>(table, 12);
+  const mask = idTableAt(table).mask;
+  const slots: usize = idTableAt(table).slots, entries: usize = idTableAt(table).entries;
   let slot = hash & mask;
   for (;;) {
     const entryIndex = load<i32>(slots + (<usize>slot << 2)) - 1;
@@ -35,34 +60,34 @@ function internId(table: usize, at: usize, bytes: i32, hash: u32): i32 {
     }
     slot = (slot + 1) & mask;
   }
-  if (load<i32>(table, 28) != 0) return -1;
-  const number = load<i32>(table), entry = entries + <usize>number * ENTRY_BYTES;
-  const copyTo: usize = load<u32>(table, 20);
+  if (idTableAt(table).isComplete != 0) return -1;
+  const number = idTableAt(table).count, entry = entries + <usize>number * ENTRY_BYTES;
+  const copyTo: usize = idTableAt(table).text;
   if (copyTo != 0) {
     memory.copy(copyTo, at, bytes);
-    store<u32>(table, <u32>copyTo + bytes, 20);
+    idTableAt(table).text = <u32>copyTo + bytes;
     at = copyTo;
   }
   store<u32>(entry, <u32>at);
   store<i32>(entry, bytes, 4);
   store<u32>(entry, hash, 8);
   store<i32>(slots + (<usize>slot << 2), number + 1);
-  store<i32>(table, number + 1);
-  store<i32>(table, load<i32>(table, 16) + bytes, 16);
+  idTableAt(table).count = number + 1;
+  idTableAt(table).bytes = idTableAt(table).bytes + bytes;
   return number;
 }
 
 /** Rehashes a table into `count` slots, a power of two, at `slots`. */
 export function ids_slots(table: usize, slots: usize, count: u32): void {
-  const entries: usize = load<u32>(table, 12), mask = count - 1, end = load<i32>(table);
+  const entries: usize = idTableAt(table).entries, mask = count - 1, end = idTableAt(table).count;
   memory.fill(slots, 0, <usize>count << 2);
   for (let i = 0; i < end; i++) {
     let slot = load<u32>(entries + <usize>i * ENTRY_BYTES, 8) & mask;
     while (load<i32>(slots + (<usize>slot << 2)) != 0) slot = (slot + 1) & mask;
     store<i32>(slots + (<usize>slot << 2), i + 1);
   }
-  store<u32>(table, mask, 4);
-  store<u32>(table, <u32>slots, 8);
+  idTableAt(table).mask = mask;
+  idTableAt(table).slots = <u32>slots;
 }
 
 /**
@@ -71,15 +96,15 @@ export function ids_slots(table: usize, slots: usize, count: u32): void {
  */
 @inline
 export function internBlockId(table: usize, at: usize, bytes: i32): i32 {
-  const mask = load<u32>(table, 4);
-  if (<u32>load<i32>(table) << 1 > mask) ids_slots(table, load<u32>(table, 8), (mask + 1) << 1);
+  const mask = idTableAt(table).mask;
+  if (<u32>idTableAt(table).count << 1 > mask) ids_slots(table, idTableAt(table).slots, (mask + 1) << 1);
   return internId(table, at, bytes, hashId(at, bytes));
 }
 
 /** numbers[e] ← the number of a block's entry e in the shared table, or −1 if its text is unknown. */
 export function ids_merge(block: usize, table: usize, numbers: usize): void {
-  const entries: usize = load<u32>(block, 12), end = load<i32>(block);
-  const tableNumbers: usize = load<u32>(table, 24);
+  const entries: usize = idTableAt(block).entries, end = idTableAt(block).count;
+  const tableNumbers: usize = idTableAt(table).numbers;
   for (let i = 0; i < end; i++) {
     const entry = entries + <usize>i * ENTRY_BYTES;
     const entryIndex = internId(table, load<u32>(entry), load<i32>(entry, 4), load<u32>(entry, 8));
@@ -112,7 +137,7 @@ function parseInteger(at: usize, bytes: i32): i32 {
 
 /** Returns 1 if all texts are integers below 2^31 − 1 without leading zeros, and stores their range in the table. */
 export function ids_integers(table: usize): i32 {
-  const entries: usize = load<u32>(table, 12), end = load<i32>(table);
+  const entries: usize = idTableAt(table).entries, end = idTableAt(table).count;
   let lowest = i32.MAX_VALUE, highest = -1;
   for (let i = 0; i < end; i++) {
     const entry = entries + <usize>i * ENTRY_BYTES;
@@ -122,15 +147,15 @@ export function ids_integers(table: usize): i32 {
     lowest = min(lowest, value);
     highest = max(highest, value);
   }
-  store<i32>(table, lowest, 36);
-  store<i32>(table, highest, 40);
+  idTableAt(table).lowest = lowest;
+  idTableAt(table).highest = highest;
   return 1;
 }
 
 /** numbers[e] ← entry e's integer value minus `base`, if this is in [0, count), else −1. */
 export function ids_values(table: usize, base: i32, count: i32): void {
-  const entries: usize = load<u32>(table, 12), end = load<i32>(table);
-  const numbers: usize = load<u32>(table, 24);
+  const entries: usize = idTableAt(table).entries, end = idTableAt(table).count;
+  const numbers: usize = idTableAt(table).numbers;
   for (let i = 0; i < end; i++) {
     const entry = entries + <usize>i * ENTRY_BYTES;
     const value = parseInteger(load<u32>(entry), load<i32>(entry, 4));
@@ -141,8 +166,8 @@ export function ids_values(table: usize, base: i32, count: i32): void {
 
 /** Replaces each entry x[i] with its number. An entry without a number (−1) gets the next free one. */
 export function ids_number(n: i32, table: usize, x: usize): void {
-  const numbers: usize = load<u32>(table, 24);
-  let next = load<i32>(table, 32);
+  const numbers: usize = idTableAt(table).numbers;
+  let next = idTableAt(table).assigned;
   for (let i = 0; i < n; i++, x += 4) {
     const cell = numbers + (<usize>load<i32>(x) << 2);
     let number = load<i32>(cell);
@@ -152,7 +177,7 @@ export function ids_number(n: i32, table: usize, x: usize): void {
     }
     store<i32>(x, number);
   }
-  store<i32>(table, next, 32);
+  idTableAt(table).assigned = next;
 }
 
 /**
@@ -160,8 +185,8 @@ export function ids_number(n: i32, table: usize, x: usize): void {
  * number of bytes.
  */
 export function ids_texts(table: usize, order: usize, to: usize): usize {
-  const entries: usize = load<u32>(table, 12), numbers: usize = load<u32>(table, 24);
-  const end = load<i32>(table), count = numbers == 0 ? end : load<i32>(table, 32), start = to;
+  const entries: usize = idTableAt(table).entries, numbers: usize = idTableAt(table).numbers;
+  const end = idTableAt(table).count, count = numbers == 0 ? end : idTableAt(table).assigned, start = to;
   for (let i = 0; i < end; i++) {
     const number = numbers == 0 ? i : load<i32>(numbers + (<usize>i << 2));
     if (number >= 0) store<i32>(order + (<usize>number << 2), i);

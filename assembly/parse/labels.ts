@@ -1,8 +1,8 @@
 // Hash table of the distinct label texts of one block. Rows store only label indices, so TypeScript decodes each text
 // once.
 //
-//   table    0 i32 count    64 … 8192 × i32 slots: entry + 1, open addressing
-//            32832 … 4096 entries of 16 bytes: text address, bytes, line, hash
+//   table    0 i32 count    SLOTS … i32 slots: entry + 1, open addressing
+//            LABEL_ENTRIES … the entries
 //
 // Entries point into the input text. The slots must be 0 at the start of a block.
 
@@ -11,7 +11,24 @@ import { LONG_LABEL, MANY_LABELS, fail } from './codes';
 
 const SLOTS: usize = 64;
 const SLOT_MASK: u32 = 8191;
-const ENTRIES: usize = 64 + 8192 * 4;
+@binding const LABEL_ENTRIES: usize = SLOTS + 4 * (SLOT_MASK + 1);
+@binding const MAX_LABELS: usize = (SLOT_MASK + 1) / 2;
+@binding const LABEL_TABLE_BYTES: usize = LABEL_ENTRIES + MAX_LABELS * offsetof<Label>();
+
+/** A distinct label: its text in the input, and the line of its first use. */
+@binding
+@unmanaged
+class Label {
+  text: u32;
+  bytes: i32;
+  line: i32;
+  hash: u32;
+}
+
+@inline
+function labelAt(at: usize): Label {
+  return changetype<Label>(at);
+}
 
 /** Writes the index of the label [at, end) to `out`. Returns false if it is too long or the table is full. */
 export function storeLabel(
@@ -44,19 +61,19 @@ function internLabel(table: usize, labelsMax: i32, at: usize, bytes: i32, line: 
   for (;;) {
     const entry = load<i32>(table + SLOTS + (<usize>slot << 2));
     if (entry == 0) break;
-    const record = table + ENTRIES + (<usize>(entry - 1) << 4);
-    if (load<u32>(record, 12) == hash && load<i32>(record, 4) == bytes) {
-      if (isSameText(load<u32>(record), at, bytes)) return entry - 1;
+    const record = table + LABEL_ENTRIES + <usize>(entry - 1) * offsetof<Label>();
+    if (labelAt(record).hash == hash && labelAt(record).bytes == bytes) {
+      if (isSameText(labelAt(record).text, at, bytes)) return entry - 1;
     }
     slot = (slot + 1) & SLOT_MASK;
   }
   const count = load<i32>(table);
   if (count >= labelsMax) return -1;
-  const record = table + ENTRIES + (<usize>count << 4);
-  store<u32>(record, <u32>at);
-  store<i32>(record, bytes, 4);
-  store<i32>(record, line, 8);
-  store<u32>(record, hash, 12);
+  const record = table + LABEL_ENTRIES + <usize>count * offsetof<Label>();
+  labelAt(record).text = <u32>at;
+  labelAt(record).bytes = bytes;
+  labelAt(record).line = line;
+  labelAt(record).hash = hash;
   store<i32>(table + SLOTS + (<usize>slot << 2), count + 1);
   store<i32>(table, count + 1);
   return count;

@@ -2,13 +2,14 @@
 import { isMissing } from './cells';
 import { csr_sort_rows, csr_twice } from './convert';
 import {
-  BAD_INDEX, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, HIGH_INDEX, DUPLICATE_INDEX, LARGE_NUMBER, LOW_INDEX, NOTES,
+  BAD_INDEX, BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, HIGH_INDEX, DUPLICATE_INDEX, LARGE_NUMBER, LOW_INDEX,
   NO_COLON, NO_LABEL, OUTPUT_FULL, NUMBER, finish, isBlank, lineEnd, fail, skipBlanks,
   skipLine,
   BLANK_LINES, COMMENT_LINES, countSkip,
 } from './codes';
 import { storeLabel } from './labels';
 import { isFiniteF32, readNumber, subtractOffset } from './number';
+import { stateAt } from './state';
 
 /** Bits of the state's `notes`: irregular input that was accepted. */
 const QUERIES: i32 = 1;
@@ -140,7 +141,7 @@ export function parse_libsvm(
     const start = p, labelCell = target + (<usize>rows << 2), query = queries + (<usize>rows << 3);
     if (queries != 0) store<u64>(query, 0);
     p = readLabel(p, state, labelling & 1, line);
-    if (p == 0) return load<i32>(state);
+    if (p == 0) return stateAt(state).code;
     if (exact != 0) store<f64>(exact + (<usize>rows << 3), p == start ? NaN : load<f64>(state, NUMBER));
     if (p == start) {
       if (bare == 0) return fail(state, NO_LABEL, p, line, 0);
@@ -152,7 +153,7 @@ export function parse_libsvm(
     } else if (labelling != 0) {
       store<f32>(labelCell, <f32>load<f64>(state, NUMBER));
     } else if (!storeLabel(state, labels, labelsMax, labelBytesMax, start, p, line, 0, labelCell)) {
-      return load<i32>(state);
+      return stateAt(state).code;
     }
     // The entries.
     let previous = -1, ascending = true;
@@ -244,9 +245,9 @@ export function parse_libsvm(
     line++;
     rows++;
   }
-  store<i32>(state, lowest, 20);
-  store<i32>(state, highest, 24);
-  store<i32>(state, dropped, 28);
-  store<i32>(state, notes, NOTES);
+  stateAt(state).lowest = lowest;
+  stateAt(state).highest = highest;
+  stateAt(state).dropped = dropped;
+  stateAt(state).notes = notes;
   return finish(state, line, rows, n);
 }

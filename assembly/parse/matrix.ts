@@ -1,4 +1,5 @@
 // Expands symmetric matrices, whose files store only one triangle.
+import { stateAt } from './state';
 
 /**
  * Goes through n entries, and appends the mirror image of each off-diagonal one, with its value multiplied by `sign`.
@@ -9,7 +10,7 @@ export function triples_mirror(
   n: i32, sign: f32, state: usize, row: usize, column: usize, x: usize,
 ): i32 {
   let to = n;
-  let sum = load<f64>(state, 48), lowest = load<f32>(state, 56), highest = load<f32>(state, 60);
+  let sum = stateAt(state).sum, lowest = stateAt(state).minimum, highest = stateAt(state).maximum;
   for (let i = 0; i < n; i++) {
     const from = <usize>i << 2, offset = <usize>to << 2;
     const r = load<i32>(row + from), c = load<i32>(column + from);
@@ -23,9 +24,9 @@ export function triples_mirror(
     highest = max(highest, value);
     to++;
   }
-  store<f64>(state, sum, 48);
-  store<f32>(state, lowest, 56);
-  store<f32>(state, highest, 60);
+  stateAt(state).sum = sum;
+  stateAt(state).minimum = lowest;
+  stateAt(state).maximum = highest;
   return to;
 }
 

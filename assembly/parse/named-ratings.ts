@@ -10,20 +10,15 @@ import { date_read } from './dates';
 import { internBlockId } from './ids';
 import { isFiniteF32, readNumber } from './number';
 import { readKnownValue } from './table';
+import { ParseState, stateAt } from './state';
 
 const QUOTE: u32 = 34;
 const COMMA: u32 = 44;
 const COLON: u32 = 58;
 const BLANK: u32 = 32;
 /** Offsets in `state` of the start and end of a quoted field's text. */
-const FROM: usize = 80;
-const TO: usize = 84;
-/**
- * Offsets in `state` of the line number and error code of the first skipped line. Its address and field are stored as
- * for other errors.
- */
-const SKIPPED_LINE: usize = 88;
-const SKIPPED_CODE: usize = 92;
+const FROM: usize = offsetof<ParseState>('notes');
+const TO: usize = offsetof<ParseState>('spare');
 const ANY_FORM: i32 = 1023;
 
 /** True for a line feed or the delimiter at p. A delimiter of 32 stands for any blank, 58 for two colons. */
@@ -212,8 +207,8 @@ export function parse_named_ratings(
       if (skipped++ > 0 && !isWorse) continue;
       skippedAt = errorAt;
       skippedField = errorField;
-      store<i32>(state, line, SKIPPED_LINE);
-      store<i32>(state, code, SKIPPED_CODE);
+      stateAt(state).skippedLine = line;
+      stateAt(state).skippedCode = code;
       continue;
     }
     store<i32>(user + offset, internBlockId(users, userAt, userBytes));
@@ -225,13 +220,13 @@ export function parse_named_ratings(
     highest = max(highest, x);
     rows++;
   }
-  memory.fill(state + 20, 0, 28);
-  store<u32>(state, <u32>skippedAt, 4);
-  store<i32>(state, skipped, 28);
-  store<i32>(state, skippedField, 32);
-  store<i32>(state, incomplete, 36);
-  store<f64>(state, sum, 48);
-  store<f32>(state, lowest, 56);
-  store<f32>(state, highest, 60);
+  memory.fill(state + offsetof<ParseState>('lowest'), 0, offsetof<ParseState>('sum') - offsetof<ParseState>('lowest'));
+  stateAt(state).at = <u32>skippedAt;
+  stateAt(state).dropped = skipped;
+  stateAt(state).field = skippedField;
+  stateAt(state).lowestItem = incomplete;
+  stateAt(state).sum = sum;
+  stateAt(state).minimum = lowest;
+  stateAt(state).maximum = highest;
   return finish(state, line, rows, rows);
 }

@@ -1,6 +1,6 @@
 // The plan by which `table_encode` (encode.ts) reads a table, and what a text means under it. TypeScript writes the plan
 // once the kinds of the columns are known (src/data/table/plan.ts).
-import { BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, NOTES, NUMBER } from './codes';
+import { BAD_LABEL, BAD_NUMBER, EMPTY_FIELD, NUMBER } from './codes';
 import { isMissing } from './cells';
 import { date_read } from './dates';
 import { parseFormattedNumber } from './formatted-number';
@@ -11,6 +11,7 @@ import { findKnownText } from './table';
 import { parseHours } from './times';
 import { toAscii, asciiBuffer } from './to-ascii';
 import { shiftToZone } from './zones';
+import { stateAt } from './state';
 
 /**
  * The plan has a 32-byte record for each column of the file, with the operation on its cells. Further operations on the
@@ -21,64 +22,65 @@ import { shiftToZone } from './zones';
 //   12 i32 indicator column for missing cells, or −1      16 i32 flags (below), except for AS_WORDS
 //   28 i32 next record of the cell + 1, or 0
 /** The decimal sign or date form in field 8 applies only to ambiguous texts. Other texts may have any form. */
-const RECORDED: i32 = 1;
+@binding const RECORDED: i32 = 1;
 /** Times are read as hours: 14:30 is 14.5. */
-const TIMES: i32 = 2;
+@binding const TIMES: i32 = 2;
 /** 59:30 is 59 minutes and 30 seconds. */
-const MINUTES: i32 = 4;
+@binding const MINUTES: i32 = 4;
 /** Any cell, even a number, may be a code for a missing value. */
-export const CODES: i32 = 8;
+@binding export const CODES: i32 = 8;
 /** Rows in which this cell is missing are skipped, like rows without a label. */
-export const REQUIRED: i32 = 16;
+@binding export const REQUIRED: i32 = 16;
 /** The label is a date. */
-const DATED: i32 = 32;
+@binding const DATED: i32 = 32;
 /** A date part is one-hot encoded. */
-export const ONE_HOT: i32 = 64;
+@binding export const ONE_HOT: i32 = 64;
 /** The f64 in field 20 is subtracted from a number or date. The statistics are those of the differences. */
-export const SHIFTED: i32 = 128;
+@binding export const SHIFTED: i32 = 128;
 /** A date part is that of the wall-clock time in the column's zone, not in the offset of each text. */
-export const ZONED: i32 = 256;
+@binding export const ZONED: i32 = 256;
 /** The flags from this bit on are the distance from a date's record to its zone (zones.ts), in records; 0: none. */
-const ZONE_SHIFT: i32 = 9;
-export const SKIP: i32 = 0;
-const AS_NUMBER: i32 = 1;
-export const AS_TEXT: i32 = 2;
-export const AS_DATE: i32 = 3;
-export const AS_LABEL: i32 = 4;
-export const AS_NUMBER_LABEL: i32 = 5;
+@binding const ZONE_SHIFT: i32 = 9;
+@binding export const SKIP: i32 = 0;
+@binding const AS_NUMBER: i32 = 1;
+@binding export const AS_TEXT: i32 = 2;
+@binding export const AS_DATE: i32 = 3;
+@binding export const AS_LABEL: i32 = 4;
+@binding export const AS_NUMBER_LABEL: i32 = 5;
 /** The cell identifies the row. Field 8 (i32) has bits: 1 for the row's id, 2 for its group. */
-export const AS_ID: i32 = 6;
+@binding export const AS_ID: i32 = 6;
 /**
  * Bag of words, with one output column per word, starting at the column in field 4. Fields: 8 i32 map, 16 u32 table of
  * words, 20 i32 shift, 24 i32 number of words.
  */
-export const AS_WORDS: i32 = 7;
+@binding export const AS_WORDS: i32 = 7;
 /** A part of the date that the column's first record has parsed. Field 8 (i32): which part (dates.ts). */
-export const AS_PART: i32 = 8;
+@binding export const AS_PART: i32 = 8;
 /** Days between two dates. Fields 8 and 20 (i32): the records of the first and the second date. */
-export const AS_SINCE: i32 = 9;
+@binding export const AS_SINCE: i32 = 9;
 /** The line is not a data row if this cell has one of the texts registered with table_know. */
-export const AS_ROW: i32 = 10;
-export const PLAN: usize = 32;
+@binding export const AS_ROW: i32 = 10;
+@binding export const PLAN: usize = 32;
 
 /** All forms of dates.ts except bare years: a stray 12 is a typo, not a year. */
-const ANY_DATE: i32 = 895;
+@binding const ANY_DATE: i32 = 895;
 
 /**
- * Values of `gaps`, for missing cells: IMPUTE_MISSING imputes them later, 1 skips the row, REJECT_MISSING is an error.
+ * Values of `gaps`, for missing cells: IMPUTE_MISSING imputes them later, SKIP_MISSING skips the row, REJECT_MISSING is an error.
  * ONLY_PLAIN also rejects all texts but plain numbers and classes, as `parse_csv` does.
  */
-export const IMPUTE_MISSING: i32 = 0;
-const REJECT_MISSING: i32 = 2;
-export const ONLY_PLAIN: i32 = 3;
+@binding export const IMPUTE_MISSING: i32 = 0;
+@binding const SKIP_MISSING: i32 = 1;
+@binding const REJECT_MISSING: i32 = 2;
+@binding export const ONLY_PLAIN: i32 = 3;
 
 /**
  * Special values of `to` for known texts in a numeric column. MISSING: the text means a missing value. UNIT: it is the
  * column's unit. VALUE: it stands for a number.
  */
-const MISSING: i32 = -2;
-const UNIT: i32 = -3;
-const VALUE: i32 = -4;
+@binding const MISSING: i32 = -2;
+@binding const UNIT: i32 = -3;
+@binding const VALUE: i32 = -4;
 
 /** Address of the time zone of a record of dates, or 0. */
 @inline
@@ -129,7 +131,7 @@ export const UNLABELLED: i32 = 1, INCOMPLETE: i32 = 2, NOT_DATA: i32 = 4, UNREAD
 function interpretPlainText(at: usize, end: usize, step: usize, state: usize, meaning: usize): void {
   const value: f64 = at < end ? parseNumber(at, end, state) : NaN, isLabel = load<i32>(step) == AS_NUMBER_LABEL;
   const error = value == value ? 0 : at == end ? EMPTY_FIELD : isLabel ? BAD_LABEL : BAD_NUMBER;
-  if (error == 0 && !isLabel && digitAfterZero(at) <= 9) store<i32>(state, 1, NOTES);
+  if (error == 0 && !isLabel && digitAfterZero(at) <= 9) stateAt(state).notes = 1;
   store<f64>(meaning, value);
   store<i32>(meaning, load<i32>(step, 4), 8);
   store<i32>(meaning, error << 8, 12);

@@ -4,17 +4,15 @@
 // After all batches, TypeScript decides the kind of each column (src/data/table/infer-column.ts) and writes a plan.
 // `table_encode` (encode.ts) then reads the same rows by this plan.
 //
-//   facts     432 bytes per column; the fields are named below and in src/data/table/column-stats.ts
-//   texts     0 i32 count   32 … the distinct texts, 32 bytes each:
-//             0 u32 address   4 i32 bytes   8 u64 hash   16 i32 column   20 i32 occurrences
-//            24 i32 1: a number   28 i32 0, or the type of the value whose f64 stands in place of a text
+//   facts     STATS_BYTES per column, with the fields that are named below
+//   texts     their count (i32) in the place of a first DistinctText, then the distinct texts
 //
 // Each distinct text of a column is parsed once, and the result is weighted by its occurrences.
 import { NUMBER } from './codes';
 import { increment, hashText, isMissing, isSameText } from './cells';
 import {
   COLUMN_BYTES, DATE_VALUES, GROUPED_DIGITS, INSTANT_VALUES, LEADING_ZERO, NO_POINT, NUMBER_VALUES, classifySpelling, countEntries, loadCells,
-  loadValueType, locateEntry,
+  loadValueType, locateEntry, columnAt,
 } from './columns';
 import { COMPACT, MONTH_FIRST, SHORT_YEAR_FIRST, date_read } from './dates';
 import { parseFormattedNumber } from './formatted-number';
@@ -26,35 +24,54 @@ import { classifyTime, parseHours } from './times';
 import { toAscii, asciiBuffer } from './to-ascii';
 import { UTC_BITS, encodeZoneBits } from './zones';
 
-const STATS_BYTES: usize = 432;
-const TEXT_RECORD: usize = 32;
+/** A distinct text of a column. */
+@binding
+@unmanaged
+class DistinctText {
+  at: u32;
+  bytes: i32;
+  hash: u64;
+  column: i32;
+  occurrences: i32;
+  isNumber: i32;
+  /** 0, or the type of the value whose f64 stands in place of a text. */
+  valueType: i32;
+}
+
+@inline
+function textAt(at: usize): DistinctText {
+  return changetype<DistinctText>(at);
+}
+
+@binding const STATS_BYTES: usize = 432;
+const TEXT_RECORD: usize = offsetof<DistinctText>();
 /** For each entry of a column: 0 f64 its number, or NaN   8 i32 occurrences   12 i32 its spelling, or IS_MISSING */
-const ENTRY_FACTS: usize = 16;
+@binding const ENTRY_FACTS: usize = 16;
 const IS_MISSING: i32 = -1;
 
 /**
  * Counts (i32) of missing cells and of plain numbers. Among the numbers: FRACTIONS have a decimal point, CODES a
  * leading zero, STEPS equal the previous number + 1, and RISES exceed it.
  */
-const MISSING: usize = 0, NUMBERS: usize = 4, FRACTIONS: usize = 8, CODES: usize = 12, STEPS: usize = 16, RISES: usize = 20;
+@binding const MISSING: usize = 0, NUMBERS: usize = 4, FRACTIONS: usize = 8, CODES: usize = 12, STEPS: usize = 16, RISES: usize = 20;
 /** Counts of all other texts, and of texts that parse as numbers with a decimal point, a decimal comma, or either. */
-const OTHERS: usize = 24, POINTS: usize = 28, COMMAS: usize = 32, EITHERS: usize = 36;
+@binding const OTHERS: usize = 24, POINTS: usize = 28, COMMAS: usize = 32, EITHERS: usize = 36;
 /** Counts of dates, dates with a leading two-digit year, numbers with < or >, times, and unrecognized texts. */
-const DATES: usize = 40, SHORT_YEARS: usize = 44, LIMITS: usize = 48, TIMES: usize = 52, UNRECOGNIZED: usize = 56;
+@binding const DATES: usize = 40, SHORT_YEARS: usize = 44, LIMITS: usize = 48, TIMES: usize = 52, UNRECOGNIZED: usize = 56;
 /** Counts of numbers with another unit, dates per form (dates.ts, 6 × i32), and numbers with the column's unit. */
-const OTHER_UNITS: usize = 60, FORMS: usize = 64, UNIT_POINTS: usize = 88, UNIT_COMMAS: usize = 92, UNIT_EITHERS: usize = 96;
+@binding const OTHER_UNITS: usize = 60, FORMS: usize = 64, UNIT_POINTS: usize = 88, UNIT_COMMAS: usize = 92, UNIT_EITHERS: usize = 96;
 /** The row (i32) of the column's first date or text, and its number of distinct texts in `texts`. */
-const FIRST_TEXT: usize = 100, TEXTS: usize = 108;
+@binding const FIRST_TEXT: usize = 100, TEXTS: usize = 108;
 /** Flags (i32). MANY: too many texts for the table. DATED: all texts are dates of one form, and `asTexts` is 0. */
-const MANY: usize = 112, DATED: usize = 116;
+@binding const MANY: usize = 112, DATED: usize = 116;
 /** Bits, i32: 1 a time like 1:02:15, 2 one like 59:30, 4 a unit before its number. */
-const TIME_BITS: usize = 120;
+@binding const TIME_BITS: usize = 120;
 /** Bits, i32: the offsets from UTC that dates are written with (zones.ts). */
-const ZONE_BITS: usize = 124;
+@binding const ZONE_BITS: usize = 124;
 /** Hash bitmaps of the unrecognized texts (u64) and of the plain numbers (32 bytes). UNIT: the unit, 16 bytes. */
-const UNRECOGNIZED_BITS: usize = 128, UNIT: usize = 136, NUMBER_BITS: usize = 152;
+@binding const UNRECOGNIZED_BITS: usize = 128, UNIT: usize = 136, NUMBER_BITS: usize = 152;
 /** Total bytes of the texts, and the first and the last plain number, f64 each. */
-const TEXT_BYTES: usize = 184, FIRST: usize = 192, LAST: usize = 200;
+@binding const TEXT_BYTES: usize = 184, FIRST: usize = 192, LAST: usize = 200;
 /**
  * {sum, minimum, maximum} in f64 for each way to read a cell:
  *
@@ -63,10 +80,10 @@ const TEXT_BYTES: usize = 184, FIRST: usize = 192, LAST: usize = 200;
  *   HOURS            times, in hours
  *   …_FIRST          dates in days since 1970, read with the day, the month or a two-digit year first
  */
-const PLAIN: usize = 208, GROUPED: usize = 232, POINTED: usize = 256, COMMA: usize = 280, HOURS: usize = 304;
-const DAYS_FIRST: usize = 328, MONTHS_FIRST: usize = 352, YEARS_FIRST: usize = 376;
+@binding const PLAIN: usize = 208, GROUPED: usize = 232, POINTED: usize = 256, COMMA: usize = 280, HOURS: usize = 304;
+@binding const DAYS_FIRST: usize = 328, MONTHS_FIRST: usize = 352, YEARS_FIRST: usize = 376;
 /** Sketch of the distinct values, numbers and texts alike: 8 bitmaps (u32) of Flajolet and Martin (1985). */
-const SKETCH: usize = 400;
+@binding const SKETCH: usize = 400;
 /** Date forms that cannot be plain numbers. COUNTED_FORMS have a counter each; COMPACT (20210304T1230) does not. */
 const COUNTED_FORMS: i32 = 63;
 const DATE_FORMS: i32 = COUNTED_FORMS | COMPACT;
@@ -88,8 +105,8 @@ function countText(stats: usize, texts: usize, slots: usize, distinctMax: i32, a
   const hash = hashText(at, end, 0), bytes = end - at, mask: u64 = load<u32>(slots);
   let slot = hash & mask, record: usize = load<u32>(slots + (<usize>slot << 2), 4);
   while (record != 0) {
-    if (load<u64>(record, 8) == hash && load<i32>(record, 4) == <i32>bytes && isSameText(load<u32>(record), at, bytes)) {
-      add(record + 20, occurrences);
+    if (textAt(record).hash == hash && textAt(record).bytes == <i32>bytes && isSameText(textAt(record).at, at, bytes)) {
+      add(record + offsetof<DistinctText>('occurrences'), occurrences);
       return record;
     }
     slot = (slot + 1) & mask;
@@ -102,11 +119,11 @@ function countText(stats: usize, texts: usize, slots: usize, distinctMax: i32, a
   increment(texts);
   increment(stats + TEXTS);
   record = texts + <usize>load<i32>(texts) * TEXT_RECORD;
-  store<u32>(record, <u32>at);
-  store<i32>(record, <i32>bytes, 4);
-  store<u64>(record, hash, 8);
-  store<i32>(record, occurrences, 20);
-  store<u64>(record, 0, 24);
+  textAt(record).at = <u32>at;
+  textAt(record).bytes = <i32>bytes;
+  textAt(record).hash = hash;
+  textAt(record).occurrences = occurrences;
+  textAt(record).isNumber = textAt(record).valueType = 0;
   store<u32>(slots + (<usize>slot << 2), <u32>record, 4);
   return record;
 }
@@ -285,7 +302,7 @@ function recordTypedNumbers(stats: usize, rows: i32, cells: usize): void {
 
 /** Counts the occurrences of a column's entries, and records its plain numbers in the order of the rows. */
 function recordNumbers(stats: usize, rows: i32, column: usize, entryFacts: usize): void {
-  const cells = loadCells(column), spellings: usize = load<u32>(column, 16), hasNumbers = loadValueType(column) == NUMBER_VALUES;
+  const cells = loadCells(column), spellings: usize = columnAt(column).spellings, hasNumbers = loadValueType(column) == NUMBER_VALUES;
   let numbers = 0, fractions = 0, codes = 0, steps = 0, rises = 0;
   let last: f64 = NaN, sum: f64 = 0, least: f64 = Infinity, largest: f64 = -Infinity;
   for (let row = 0; row < rows; row++) {
@@ -360,7 +377,7 @@ function listValues(stats: usize, rows: i32, column: usize, texts: usize, slots:
     if (isNaN(load<f64>(cell))) continue;
     const record = countText(stats, texts, slots, distinctMax, cell, cell + 8, 1);
     if (record == 0) return;
-    store<i32>(record, loadValueType(column), 28);
+    textAt(record).valueType = loadValueType(column);
   }
 }
 
@@ -376,7 +393,7 @@ function listEntries(
     else if (occurrences > 0 && (listsNumbers || !isNumber)) {
       if (!isNumber) sketchValue(stats, hashText(at, end, field) * 0x9e3779b97f4a7c15);
       const record = countText(stats, texts, slots, distinctMax, at, end, occurrences);
-      if (record != 0) store<i32>(record, i32(isNumber), 24);
+      if (record != 0) textAt(record).isNumber = i32(isNumber);
       else if (!isNumber) recordText(stats, at, end, occurrences, state);
     }
   }
@@ -428,7 +445,7 @@ export function table_profile(
     }
     const hasNumbers = classifyEntries(column, field, missing, state, entryFacts) || type == NUMBER_VALUES;
     if (!hasNumbers) countOccurrences(rows, loadCells(column), entryFacts);
-    else if (countEntries(column) == 0 && load<u32>(column, 16) == 0) recordTypedNumbers(stats, rows, loadCells(column));
+    else if (countEntries(column) == 0 && columnAt(column).spellings == 0) recordTypedNumbers(stats, rows, loadCells(column));
     else recordNumbers(stats, rows, column, entryFacts);
     if (type >= DATE_VALUES) recordDateValues(stats, rows, loadCells(column));
     if (type == INSTANT_VALUES) store<i32>(stats + ZONE_BITS, UTC_BITS);
@@ -438,9 +455,9 @@ export function table_profile(
     listEntries(stats, column, field, entryFacts, listsNumbers, texts, slots, distinctMax, state);
     if (listsValues) listValues(stats, rows, column, texts, slots, distinctMax);
     for (let i = listed + 1; i <= load<i32>(texts); i++) {
-      const record = texts + <usize>i * TEXT_RECORD, at: usize = load<u32>(record);
-      store<i32>(record, field, 16);
-      if (load<u64>(record, 24) == 0) recordText(stats, at, at + load<i32>(record, 4), load<i32>(record, 20), state);
+      const record = texts + <usize>i * TEXT_RECORD, at: usize = textAt(record).at;
+      textAt(record).column = field;
+      if ((textAt(record).isNumber | textAt(record).valueType) == 0) recordText(stats, at, at + textAt(record).bytes, textAt(record).occurrences, state);
     }
     const others = load<i32>(stats + OTHERS);
     if (others == 0) continue;

@@ -7,14 +7,15 @@ import {
 } from './codes';
 import { storeLabel } from './labels';
 import { isFiniteF32, readNumber } from './number';
+import { stateAt } from './state';
 
 /**
  * Separators: 0 is a comma with blanks around it; BLANKS: blanks alone; COLONS: two colons with blanks around them.
  * MATRIX_MARKET: blanks, and no field may follow the value.
  */
-const MATRIX_MARKET: i32 = 1;
-const BLANKS: i32 = 2;
-const COLONS: i32 = 3;
+@binding const MATRIX_MARKET: i32 = 1;
+@binding const BLANKS: i32 = 2;
+@binding const COLONS: i32 = 3;
 
 /** True if there is an empty field between two tabs. */
 function hasEmptyField(p: usize, end: usize): bool {
@@ -90,7 +91,7 @@ export function parse_ratings(
     if (n >= entriesMax) return fail(state, MANY_ENTRIES, p, line, 0);
     const offset = <usize>n << 2, begin = p;
     p = readId(p, state, separator, least, userMax, line, 0, user + offset);
-    if (p == 0) return load<i32>(state);
+    if (p == 0) return stateAt(state).code;
     const u = load<i32>(user + offset);
     if (after >= 0) {
       if (u < after) return fail(state, ROW_ORDER, begin, line, after);
@@ -99,7 +100,7 @@ export function parse_ratings(
     lowUser = min(lowUser, u);
     highUser = max(highUser, u);
     p = readId(p, state, separator, least, itemMax, line, 1, item + offset);
-    if (p == 0) return load<i32>(state);
+    if (p == 0) return stateAt(state).code;
     const i = load<i32>(item + offset);
     lowItem = min(lowItem, i);
     highItem = max(highItem, i);
@@ -120,7 +121,7 @@ export function parse_ratings(
       if (labels != 0) {
         const slot = value + offset;
         if (!storeLabel(state, labels, labelsMax, labelBytesMax, at, p, line, 2, slot)) {
-          return load<i32>(state);
+          return stateAt(state).code;
         }
       }
       p = next;
@@ -135,13 +136,13 @@ export function parse_ratings(
     line++;
     n++;
   }
-  store<i32>(state, lowUser, 20);
-  store<i32>(state, highUser, 24);
-  store<i32>(state, 0, 28);
-  store<i32>(state, lowItem, 36);
-  store<i32>(state, highItem, 40);
-  store<f64>(state, sum, 48);
-  store<f32>(state, lowest, 56);
-  store<f32>(state, highest, 60);
+  stateAt(state).lowest = lowUser;
+  stateAt(state).highest = highUser;
+  stateAt(state).dropped = 0;
+  stateAt(state).lowestItem = lowItem;
+  stateAt(state).highestItem = highItem;
+  stateAt(state).sum = sum;
+  stateAt(state).minimum = lowest;
+  stateAt(state).maximum = highest;
   return finish(state, line, n, n);
 }

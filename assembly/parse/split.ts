@@ -6,21 +6,33 @@ import {
   isUnquoted, findTextEnd, trimmedEnd, locateVerbatimCell,
 } from './cells';
 import {
-  COLUMN_BYTES, DATE_VALUES, NUMBER_VALUES, TEXT_CELL, classifySpelling, countEntries, loadCells, loadValueType, locateEntry,
+  COLUMN_BYTES, DATE_VALUES, NUMBER_VALUES, TEXT_CELL, classifySpelling, countEntries, loadCells, loadValueType, locateEntry, columnAt,
 } from './columns';
 import { parseIsoDate } from './dates';
 import { parseShortNumber, parseSlowNumber } from './number';
 import { UNKNOWN_ULPS, countUlps } from './rounding';
+import { stateAt } from './state';
 
-/** Bits of a field's needs (src/data/parse/needs.ts): it is read; it may have numbers; dates; it must be text. */
-const USED: i32 = 1, NUMBERS: i32 = 2, DATES: i32 = 4, SPELLED: i32 = 8;
-/** The bit that makes a whole call verbatim: see `table_split`. */
-const VERBATIM: i32 = 32;
-/** The upper half of each spelling gets the result of `countUlps`. */
-const EXACT: i32 = 64;
-/** Offset in a column of the bits of the values that it may still take. */
-const ALLOWED: usize = 20;
-const SLOT_COUNT: usize = 16384;
+/** Bits of what a pass needs of a field. A cell of a type that is not allowed becomes a text. */
+@binding const USED: i32 = 1, NUMBERS: i32 = 2, DATES: i32 = 4;
+/** The spelling matters, as for codes of missing values: cells of a text file stay text. */
+@binding const SPELLED: i32 = 8;
+/** A later kernel splits the cells into words. */
+@binding const WORDS: i32 = 16;
+/** The cells of a text file are only located, with their blanks. Set for all used fields, or for none. */
+@binding const VERBATIM: i32 = 32;
+/** The upper half of each spelling gets the result of `countUlps`. A number whose error is unknown stays text. */
+@binding const EXACT: i32 = 64;
+/** Bytes of a cell, its entry and its spelling. */
+@binding const CELL_BYTES: usize = 17;
+@binding const SLOT_COUNT: usize = 16384;
+
+/** The `room` that `table_split` needs for a field. */
+@binding
+@inline
+function countRoomBytes(rows: i32): usize {
+  return <usize>rows * CELL_BYTES + 7;
+}
 
 /** Returns the entry for the text [at, end). `slots` caches recent entries; after a collision a text gets a second one. */
 @inline
@@ -32,7 +44,7 @@ function internText(column: usize, field: i32, slots: usize, at: usize, end: usi
   if (code >= count || load<u32>(known, 4) - load<u32>(known) != <u32>(end - at) || !isSameText(load<u32>(known), at, end - at)) {
     code = count;
     store<u64>(locateEntry(column, code), <u64>at | <u64>end << 32);
-    store<u32>(column, count + 1, 8);
+    columnAt(column).entryCount = count + 1;
     store<u32>(slot, code);
   }
   return code;
@@ -41,7 +53,7 @@ function internText(column: usize, field: i32, slots: usize, at: usize, end: usi
 /** Stores the trimmed text [at, end) in a row of a column. */
 @inline
 function storeCell(column: usize, field: i32, row: i32, slots: usize, state: usize, at: usize, end: usize): void {
-  const allowed = load<i32>(column, ALLOWED), cell = loadCells(column) + (<usize>row << 3);
+  const allowed = columnAt(column).allowed, cell = loadCells(column) + (<usize>row << 3);
   let value: f64 = NaN;
   // Numbers begin with a digit, a sign or a point.
   if (<u32>load<u8>(at) - 43 <= 14 && at < end) {
@@ -57,7 +69,7 @@ function storeCell(column: usize, field: i32, row: i32, slots: usize, state: usi
         if (ulps == UNKNOWN_ULPS) value = NaN;
       }
       if (value == value) {
-        store<u8>(<usize>load<u32>(column, 16) + row, classifySpelling(at, end, isShort) | ulps << 4);
+        store<u8>(<usize>columnAt(column).spellings + row, classifySpelling(at, end, isShort) | ulps << 4);
         if (loadValueType(column) == 0) fixValueType(column, NUMBER_VALUES);
       }
     }
@@ -72,8 +84,8 @@ function storeCell(column: usize, field: i32, row: i32, slots: usize, state: usi
 
 /** The first value of a column decides its type. */
 function fixValueType(column: usize, type: i32): void {
-  store<i32>(column, type, 12);
-  store<i32>(column, USED | (load<i32>(column, ALLOWED) & EXACT) | (type == NUMBER_VALUES ? NUMBERS : DATES), ALLOWED);
+  columnAt(column).valueType = type;
+  columnAt(column).allowed = USED | (columnAt(column).allowed & EXACT) | (type == NUMBER_VALUES ? NUMBERS : DATES);
 }
 
 /** Counts the line feeds in [text, end). */
@@ -96,7 +108,7 @@ export function text_lines(text: usize, end: usize): i32 {
  *   columns   a column per field, written here
  *   lines     rowsMax × i32: the line of each row
  *   slots     16384 × u32
- *   room      17 · rowsMax + 7 bytes per used field, for its cells, entries and spellings
+ *   room      countRoomBytes(rowsMax) per used field, for its cells, entries and spellings
  */
 export function table_split(
   text: usize, end: usize, state: usize, delimiter: i32, comment: i32, fields: i32, needs: usize, rowsMax: i32,
@@ -111,11 +123,11 @@ export function table_split(
     if (need == 0) continue;
     isVerbatim = (need & VERBATIM) != 0;
     if (isVerbatim) count = field + 1;
-    store<u32>(column, <u32>room);
-    store<u32>(column, <u32>room + (rowsMax << 3), 4);
-    store<u32>(column, <u32>room + (rowsMax << 4), 16);
-    store<i32>(column, (need & SPELLED) != 0 ? USED : need, ALLOWED);
-    room += (<usize>rowsMax * 17 + 7) & ~7;
+    columnAt(column).cells = <u32>room;
+    columnAt(column).entries = <u32>room + (rowsMax << 3);
+    columnAt(column).spellings = <u32>room + (rowsMax << 4);
+    columnAt(column).allowed = (need & SPELLED) != 0 ? USED : need;
+    room += countRoomBytes(rowsMax) & ~7;
   }
   let p = text, line = 0, rows = 0;
   for (; p < end; line++) {
@@ -156,15 +168,15 @@ export function table_split(
         p = ended ? q : nextCell(q, delimiter);
         if (delimiter == 32) ended = load<u8>(p) == 10;
       }
-      if (load<i32>(column, ALLOWED) == 0) continue;
+      if (columnAt(column).allowed == 0) continue;
       if (isVerbatim) store<u64>(loadCells(column) + (<usize>rows << 3), range);
       else storeCell(column, field, rows, slots, state, at, last);
     }
     p = ended ? p + 1 : isVerbatim ? skipLine(p) + 1 : skipRowEnd(p, state, delimiter, fields, line);
-    if (p == 0) return load<i32>(state);
+    if (p == 0) return stateAt(state).code;
     store<i32>(lines + (<usize>rows << 2), line);
     rows++;
   }
-  store<u32>(state, <u32>p, 4);
+  stateAt(state).at = <u32>p;
   return finish(state, line, rows, 0);
 }

@@ -3,8 +3,8 @@ import { hashText, isSameText } from './cells';
 import { log64 } from '../math';
 
 /** Hash table of the plan's known texts: 0 i32 count   4 i32 slots − 1   64 … slots */
-const KNOWN_SLOTS: usize = 64;
-const KNOWN: usize = 32;
+@binding const KNOWN_SLOTS: usize = 64;
+@binding const KNOWN: usize = 32;
 
 /**
  * Registers the text [at, at + bytes) for a column of the file: a cell with this text sets output column `to` to

@@ -1,10 +1,10 @@
 // Scans text for input that the parsers cannot read: invalid UTF-8, characters that are not in NFC, and bare carriage
 // returns as line ends. ASCII is checked at cache speed, other text ten times as fast as it is parsed.
 
-/** Bits of the result. src/data/convert/text-flags.ts has the same bits. */
-const NOT_UTF8: i32 = 1;
-const MAYBE_NOT_NFC: i32 = 2;
-const BARE_CR: i32 = 4;
+/** Bits of the result. */
+@binding const NOT_UTF8: i32 = 1;
+@binding const MAYBE_NOT_NFC: i32 = 2;
+@binding const BARE_CR: i32 = 4;
 
 /**
  * Lookup tables for byte pairs that may begin a character that is not in NFC. The first four are indexed by the high

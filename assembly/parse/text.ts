@@ -3,7 +3,7 @@
 import { toCount } from './bags';
 import { loadCellStart, loadCellEnd, isMissing, readCell, packLowercase } from './cells';
 import {
-  BAD_COUNT, BAD_DATE, EMPTY_FIELD, FEW_FIELDS, MANY_FIELDS, NOTES, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isBlank,
+  BAD_COUNT, BAD_DATE, EMPTY_FIELD, FEW_FIELDS, MANY_FIELDS, OUTPUT_FULL, NUMBER, OPEN_QUOTE, finish, isBlank,
   lineEnd, fail, skipBlanks, skipLine,
   BLANK_LINES, countSkip,
 } from './codes';
@@ -11,19 +11,20 @@ import { DAY_FIRST, MONTH_FIRST, YEAR, date_read, daysToYears } from './dates';
 import { storeLabel } from './labels';
 import { readNumber } from './number';
 import { text_bag } from './words';
+import { ParseState, stateAt } from './state';
 
 /** Offsets in `state` of text_bag's buffers: the counts of unknown words and invalid UTF-8 bytes, and a word. */
-const COUNTERS: usize = 72;
+const COUNTERS: usize = offsetof<ParseState>('unknownWords');
 const WORD: usize = 128;
 /** Bit of the notes for an ambiguous date. The lower bits are the date forms. */
-const AMBIGUOUS_DATE: i32 = 1024;
+@binding const AMBIGUOUS_DATE: i32 = 1024;
 /** The text `none`, which Python writes for missing values. */
 const NONE: u64 = 0x656e6f6e;
 
 @inline
 function begin(state: usize, rowStart: usize): void {
   store<i64>(state, 0, COUNTERS);
-  store<i32>(state, 0, NOTES);
+  stateAt(state).notes = 0;
   store<i32>(rowStart, 0);
 }
 
@@ -61,7 +62,7 @@ function readYears(p: usize, end: usize, forms: i32, state: usize): f64 {
   const matched = date_read(p, end, forms, state);
   if (matched == 0) return -Infinity;
   const note = matched == (DAY_FIRST | MONTH_FIRST) ? AMBIGUOUS_DATE : matched;
-  store<i32>(state, load<i32>(state, NOTES) | note, NOTES);
+  stateAt(state).notes |= note;
   if (matched != YEAR) return daysToYears(load<f64>(state, NUMBER));
   readNumber(p, state);
   return load<f64>(state, NUMBER);
@@ -79,8 +80,8 @@ function readCount(p: usize, end: usize, countMax: i32, state: usize): i32 {
 /**
  * Bits of `lenient`. Ignoring an invalid date or label sets the bit IGNORED · DATES or IGNORED · LABELS in the notes.
  */
-const DATES: i32 = 1, LABELS: i32 = 2;
-const IGNORED: i32 = 2048;
+@binding const DATES: i32 = 1, LABELS: i32 = 2;
+@binding const IGNORED: i32 = 2048;
 
 /**
  * Parses documents from lines with `columns` fields. The fields for label, date and name are optional (−1). The text is
@@ -150,7 +151,7 @@ export function parse_documents(
       } else if (field == labelField) {
         const isEmpty = to == from;
         if (isEmpty || !storeLabel(state, labels, labelsMax, labelBytesMax, from, to, line, field, target + offset)) {
-          if ((lenient & LABELS) == 0) return isEmpty ? fail(state, EMPTY_FIELD, at, line, field) : load<i32>(state);
+          if ((lenient & LABELS) == 0) return isEmpty ? fail(state, EMPTY_FIELD, at, line, field) : stateAt(state).code;
           notes |= IGNORED * LABELS;
         }
       }
@@ -163,6 +164,6 @@ export function parse_documents(
     rows++;
     store<i32>(rowStart + (<usize>rows << 2), n);
   }
-  store<i32>(state, load<i32>(state, NOTES) | notes, NOTES);
+  stateAt(state).notes |= notes;
   return finish(state, line, rows, n);
 }

@@ -1,15 +1,5 @@
 // Tokenizer: splits texts into words, and numbers the words in a hash table that all loader threads fill concurrently.
 //
-//   table    0 i32 entries     4 i32 bytes of texts     8 i32 1: the table has overflowed
-//           12 i32 slots − 1  16 u32 slots: × i32 entry + 1, open addressing
-//           20 u32 entries    24 i32 maximum entries    28 u32 texts   32 i32 maximum bytes
-//           36 u32 letters: 0x20000 × u32, what a code point becomes in a word (below)
-//           40 i32 number of stop words, which are the first entries   44 i32 minimum word length in code points
-//           48 i32 1: the table is complete, so new words are unknown
-//           52 u32 the `where` arrays of text_bag: threads × maximum entries × i32
-//           56 i32 1: bigrams such as `not good` count too   60 i32 bits: 1 numbers count too, 2 HTML tags do
-//   entry    0 u32 text    4 i32 bytes    8 u32 hash   12 i32 number of documents with the word
-//
 // A word is a maximal run of letters, marks and digits, in lower case. A joiner (apostrophe, hyphen) between two of
 // them belongs to the word, and so do ++ and # after a letter: c++, c#. A pictograph is a word of its own. A run of
 // ASCII digits is a word only if numbers count. letters[c] is 0 for a separator, or the lower-case code point, or one
@@ -26,19 +16,69 @@
 
 import { isSameText } from './cells';
 
-const JOINER: u32 = 0x80000000;
-const PARTS: u32 = 0x40000000;
-const PICTOGRAPH: u32 = 0x20000000;
+@binding
+@unmanaged
+class WordTable {
+  count: i32;
+  /** Of all texts. */
+  bytes: i32;
+  hasOverflowed: i32;
+  /** The number of slots − 1, and their address. A slot is an entry's number + 1 (i32); open addressing. */
+  mask: u32;
+  slots: u32;
+  entries: u32;
+  maxEntries: i32;
+  texts: u32;
+  maxBytes: i32;
+  /** LETTERS_END × u32: what a code point becomes in a word. */
+  letters: u32;
+  /** The number of stop words, which are the first entries. */
+  stopWords: i32;
+  /** In code points. */
+  minLength: i32;
+  /** 1: new words are unknown. */
+  isComplete: i32;
+  /** The `where` arrays of text_bag: threads × maxEntries × i32. */
+  where: u32;
+  /** 1: bigrams such as `not good` count too. */
+  hasPairs: i32;
+  /** Bits: 1 numbers count too, 2 HTML tags do. */
+  counted: i32;
+}
+
+@inline
+function wordTableAt(at: usize): WordTable {
+  return changetype<WordTable>(at);
+}
+
+@binding
+@unmanaged
+class WordEntry {
+  text: u32;
+  bytes: i32;
+  hash: u32;
+  /** The number of documents with the word. */
+  documents: i32;
+}
+
+@inline
+function wordAt(at: usize): WordEntry {
+  return changetype<WordEntry>(at);
+}
+
+@binding const JOINER: u32 = 0x80000000;
+@binding const PARTS: u32 = 0x40000000;
+@binding const PICTOGRAPH: u32 = 0x20000000;
 const BITS: u32 = 0x1fffffff;
 const WORD_BYTES: usize = 64;
 /** Offset in the word buffer of the previous word, which is extended in place to the bigram. */
 const PAIR: usize = 80;
-const LETTERS_END: u32 = 0x20000;
+@binding const LETTERS_END: u32 = 0x20000;
 
 /** Returns the number of the word [at, at + bytes). A new word is added, or gives −1 in a complete or full table. */
 function internWord(table: usize, at: usize, bytes: i32, hash: u32): i32 {
-  const mask = load<u32>(table, 12);
-  const slots: usize = load<u32>(table, 16), entries: usize = load<u32>(table, 20);
+  const mask = wordTableAt(table).mask;
+  const slots: usize = wordTableAt(table).slots, entries: usize = wordTableAt(table).entries;
   let slot = (hash ^ (hash >> 15)) & mask, newEntry = 0, number = -1;
   for (;;) {
     const cell = slots + (<usize>slot << 2);
@@ -52,9 +92,9 @@ function internWord(table: usize, at: usize, bytes: i32, hash: u32): i32 {
         break;
       }
     }
-    const entry = entries + (<usize>(occupant - 1) << 4);
-    if (load<u32>(entry, 8) == hash && load<i32>(entry, 4) == bytes) {
-      if (isSameText(load<u32>(entry), at, bytes)) {
+    const entry = entries + <usize>(occupant - 1) * offsetof<WordEntry>();
+    if (wordAt(entry).hash == hash && wordAt(entry).bytes == bytes) {
+      if (isSameText(wordAt(entry).text, at, bytes)) {
         number = occupant - 1;
         break;
       }
@@ -69,20 +109,20 @@ function internWord(table: usize, at: usize, bytes: i32, hash: u32): i32 {
  * back after an overflow, because an overflow ends in an error anyway.
  */
 function addEntry(table: usize, at: usize, bytes: i32, hash: u32): i32 {
-  if (load<i32>(table, 48) != 0 || atomic.load<i32>(table, 8) != 0) return -1;
+  if (wordTableAt(table).isComplete != 0 || atomic.load<i32>(table, offsetof<WordTable>('hasOverflowed')) != 0) return -1;
   const number = atomic.add<i32>(table, 1);
-  const start = atomic.add<i32>(table, bytes, 4);
-  if (number >= load<i32>(table, 24) || start > load<i32>(table, 32) - bytes) {
-    atomic.store<i32>(table, 1, 8);
+  const start = atomic.add<i32>(table, bytes, offsetof<WordTable>('bytes'));
+  if (number >= wordTableAt(table).maxEntries || start > wordTableAt(table).maxBytes - bytes) {
+    atomic.store<i32>(table, 1, offsetof<WordTable>('hasOverflowed'));
     return -1;
   }
-  const text: usize = <usize>load<u32>(table, 28) + start;
+  const text: usize = <usize>wordTableAt(table).texts + start;
   memory.copy(text, at, bytes);
-  const entry = <usize>load<u32>(table, 20) + (<usize>number << 4);
-  store<u32>(entry, <u32>text);
-  store<i32>(entry, bytes, 4);
-  store<u32>(entry, hash, 8);
-  store<i32>(entry, 0, 12);
+  const entry = <usize>wordTableAt(table).entries + <usize>number * offsetof<WordEntry>();
+  wordAt(entry).text = <u32>text;
+  wordAt(entry).bytes = bytes;
+  wordAt(entry).hash = hash;
+  wordAt(entry).documents = 0;
   return number;
 }
 
@@ -267,9 +307,9 @@ export function text_bag(
   p: usize, end: usize, table: usize, where: usize, word: usize, found: usize, entriesMax: i32,
   index: usize, count: usize,
 ): i32 {
-  const letters: usize = load<u32>(table, 36), stops = load<i32>(table, 40);
-  const shortest = load<i32>(table, 44), wordLimit = word + WORD_BYTES, pairs = load<i32>(table, 56) != 0;
-  const numbers = (load<i32>(table, 60) & 1) != 0, tags = (load<i32>(table, 60) & 2) != 0;
+  const letters: usize = wordTableAt(table).letters, stops = wordTableAt(table).stopWords;
+  const shortest = wordTableAt(table).minLength, wordLimit = word + WORD_BYTES, pairs = wordTableAt(table).hasPairs != 0;
+  const numbers = (wordTableAt(table).counted & 1) != 0, tags = (wordTableAt(table).counted & 2) != 0;
   let n = 0, bad = 0, unknown = 0, before: usize = 0;
   while (p < end) {
     const bytes = width(p);
@@ -356,9 +396,9 @@ export function text_bag(
 
 /** Adds 1 to `documents` of each listed entry. `index` lists the distinct words of one document. */
 export function word_documents(n: i32, table: usize, index: usize): void {
-  const entries = <usize>load<u32>(table, 20) + 12;
+  const entries = <usize>wordTableAt(table).entries + offsetof<WordEntry>('documents');
   for (let i = 0; i < n; i++, index += 4) {
-    atomic.add<i32>(entries + (<usize>load<i32>(index) << 4), 1);
+    atomic.add<i32>(entries + <usize>load<i32>(index) * offsetof<WordEntry>(), 1);
   }
 }
 
@@ -367,10 +407,10 @@ export function word_documents(n: i32, table: usize, index: usize): void {
  * number.
  */
 export function word_select(table: usize, least: i32, most: i32, to: usize): i32 {
-  const entries: usize = load<u32>(table, 20), end = load<i32>(table);
+  const entries: usize = wordTableAt(table).entries, end = wordTableAt(table).count;
   let n = 0;
-  for (let i = load<i32>(table, 40); i < end; i++) {
-    const documents = load<i32>(entries + (<usize>i << 4), 12);
+  for (let i = wordTableAt(table).stopWords; i < end; i++) {
+    const documents = wordAt(entries + <usize>i * offsetof<WordEntry>()).documents;
     if (documents < least || documents > most) continue;
     store<i32>(to + (<usize>n << 2), i);
     n++;

@@ -1,20 +1,51 @@
 // Plans and runs the steps of sparse collectives (src/engine/collectives/sparse-plan.ts). A slot holds one element of one
 // source: `width` f64. A step is a pair of slot numbers (a, b), i32.
 //
-//   source   first partition │ end of its partitions │ merges │ next slot      i32; it has every stride-th partition
-//
 // The sources are the leaves of a binary tree in postfix order: after a source is pushed on a stack, the top two entries
 // are merged `merges` times. `marks` is as in owners.ts, and `owned` is the bitmap of one owner's elements.
 import { loadMarks } from './owners';
 
 /** Bytes of a stack entry: a mask, and a slot number for each of its bits. */
 const ENTRY: usize = 132;
+/** The state, and the stack of a tree of any depth. */
+@binding const SCATTER_STATE_BYTES: usize = offsetof<ScatterState>() + 33 * ENTRY;
+
+/** A leaf of the tree. It has every stride-th partition of [first, last). */
+@binding
+@unmanaged
+class ScatterSource {
+  first: i32;
+  last: i32;
+  merges: i32;
+  nextSlot: i32;
+}
+
+@inline
+function sourceAt(at: usize): ScatterSource {
+  return changetype<ScatterSource>(at);
+}
+
+/** Where `scatter_plan` continues. Its stack follows. */
+@binding
+@unmanaged
+class ScatterState {
+  merges: usize;
+  /** 0: none are listed. */
+  results: usize;
+  position: i32;
+  padding: i32;
+}
+
+@inline
+function stateAt(at: usize): ScatterState {
+  return changetype<ScatterState>(at);
+}
 
 // @ts-ignore: decorator
 @inline
 function loadSourceMarks(words: i32, stride: i32, word: i32, source: usize, marks: usize): u32 {
   let used: u32 = 0;
-  for (let p = load<i32>(source), end = load<i32>(source, 4); p < end; p += stride) {
+  for (let p = sourceAt(source).first, end = sourceAt(source).last; p < end; p += stride) {
     used |= loadMarks(words, p, word, marks);
   }
   return used;
@@ -30,9 +61,9 @@ export function scatter_count(
     const mask = load<u32>(owned + (<usize>word << 2));
     if (!mask) continue;
     let any: u32 = 0;
-    for (let source = sources, end = sources + (<usize>n << 4); source < end; source += 16) {
+    for (let source = sources, end = sources + <usize>n * offsetof<ScatterSource>(); source < end; source += offsetof<ScatterSource>()) {
       const used = mask & loadSourceMarks(words, stride, word, source, marks);
-      store<i32>(source, load<i32>(source, 12) + popcnt(used), 12);
+      sourceAt(source).nextSlot = sourceAt(source).nextSlot + popcnt(used);
       any |= used;
     }
     count += popcnt(any);
@@ -62,7 +93,6 @@ function mergeEntries(right: usize, steps: usize): usize {
  * Lists the steps that add up the sources in place, for words [first, last). An element's sum ends in its slot of the
  * first source that has it. `state` is advanced by the call:
  *
- *   state    address of the next merge │ address of the next result, or 0 for none │ next position │ 0 │ stack
  *   merge    (slot that gets the sum, slot that is added to it)
  *   result   (position, slot of the sum). Positions count all owned elements, or with `isCompact` those of the sources
  */
@@ -71,20 +101,20 @@ export function scatter_plan(
   first: i32, last: i32, words: i32, stride: i32, n: i32, isCompact: i32, marks: usize, owned: usize, sources: usize,
   state: usize,
 ): void {
-  const stack = state + 16;
-  let merges = load<usize>(state), results = load<usize>(state, 4), position = load<i32>(state, 8);
+  const stack = state + offsetof<ScatterState>();
+  let merges = stateAt(state).merges, results = stateAt(state).results, position = stateAt(state).position;
   for (let word = first; word < last; word++) {
     const mask = load<u32>(owned + (<usize>word << 2));
     if (!mask) continue;
     let top = stack - ENTRY;
-    for (let source = sources, end = sources + (<usize>n << 4); source < end; source += 16) {
+    for (let source = sources, end = sources + <usize>n * offsetof<ScatterSource>(); source < end; source += offsetof<ScatterSource>()) {
       const used = mask & loadSourceMarks(words, stride, word, source, marks);
-      let slot = load<i32>(source, 12);
+      let slot = sourceAt(source).nextSlot;
       top += ENTRY;
       store<u32>(top, used);
       for (let bits = used; bits; bits &= bits - 1) store<i32>(top + (<usize>ctz(bits) << 2), slot++, 4);
-      store<i32>(source, slot, 12);
-      for (let k = load<i32>(source, 8); k > 0; k--, top -= ENTRY) merges = mergeEntries(top, merges);
+      sourceAt(source).nextSlot = slot;
+      for (let k = sourceAt(source).merges; k > 0; k--, top -= ENTRY) merges = mergeEntries(top, merges);
     }
     if (!results) continue;
     const present = load<u32>(stack), counted = isCompact ? present : mask;
@@ -94,9 +124,9 @@ export function scatter_plan(
     }
     position += popcnt(counted);
   }
-  store<usize>(state, merges);
-  store<usize>(state, results, 4);
-  store<i32>(state, position, 8);
+  stateAt(state).merges = merges;
+  stateAt(state).results = results;
+  stateAt(state).position = position;
 }
 
 // @ts-ignore: decorator

@@ -145,12 +145,15 @@ onEveryBuild('parse_bags parses counts with an optional leading label or pair co
     runBags(lab, content, { head, ...limits });
   const zero = { targets: [-1], rows: ['1:1'] };
   assert.equal(runBags(lab, '1:1 2:0\n', { head: 0 }), zero, 'a count of 0 is none');
-  assert.equal(refused('1:1 2:101\n', 0), { answer: parseErrorCode.badCount, at: 6 });
-  assert.equal(refused('2 1:1\n', 2), { answer: parseErrorCode.badTerms, at: 0 });
-  assert.equal(refused('1:1 0:1\n', 0, { least: 1 }), { answer: parseErrorCode.lowIndex, at: 4 });
-  assert.equal(refused('1:1 6:1\n', 0, { most: 5 }), { answer: parseErrorCode.highWord, at: 4 });
-  assert.equal(refused('1:1 1001:1\n', 0), { answer: parseErrorCode.highIndex, at: 4 });
-  assert.equal(refused(`${'1:1 '.repeat(21)}\n`, 0), { answer: parseErrorCode.noRoom, at: 80 });
+  assert.equal(refused('1:1 2:101\n', 0), { answer: parseErrorCode.BAD_COUNT, at: 6 });
+  assert.equal(refused('2 1:1\n', 2), { answer: parseErrorCode.BAD_TERMS, at: 0 });
+  assert.equal(refused('1:1 0:1\n', 0, { least: 1 }), { answer: parseErrorCode.LOW_INDEX, at: 4 });
+  assert.equal(refused('1:1 6:1\n', 0, { most: 5 }), { answer: parseErrorCode.HIGH_WORD, at: 4 });
+  assert.equal(refused('1:1 1001:1\n', 0), { answer: parseErrorCode.HIGH_INDEX, at: 4 });
+  assert.equal(refused(`${'1:1 '.repeat(21)}\n`, 0), {
+    answer: parseErrorCode.OUTPUT_FULL,
+    at: 80,
+  });
 });
 
 test.run();

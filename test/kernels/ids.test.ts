@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseErrorCode } from '../../src/data/parse/codes.ts';
-import { idsCell } from '../../src/data/parse/ids.ts';
+import { IdTable } from '../../src/engine/memory/bindings/parse/ids.ts';
 import { onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 const ROOM = 64;
@@ -14,11 +14,12 @@ function makeTable(lab: Lab, { slots = 128, shared = false } = {}) {
   const place = lab.output(ROOM * 2 * 4);
   const texts = shared ? lab.output(new Uint8Array(ROOM * 16)) : 0;
   const table = lab.output(new Int32Array(16));
-  const set = (cell: number, value: number) => lab.kernels.i32_fill(1, value, table + 4 * cell);
-  set(idsCell.entriesAt, entries);
-  set(idsCell.text, texts);
+  const set = ({ offset }: { offset: number }, value: number) =>
+    lab.kernels.i32_fill(1, value, table + offset);
+  set(IdTable.fields.entries, entries);
+  set(IdTable.fields.text, texts);
   lab.kernels.ids_slots(table, place, slots);
-  const cell = (at: number) => lab.i32(table + 4 * at, 1)[0] ?? 0;
+  const cell = ({ offset }: { offset: number }) => lab.i32(table + offset, 1)[0] ?? 0;
   return { table, set, cell };
 }
 
@@ -32,8 +33,8 @@ function enter(lab: Lab, table: number, lines: readonly string[]): number[] {
 }
 
 function readTexts(lab: Lab, { table, cell }: ReturnType<typeof makeTable>): string {
-  const room = cell(idsCell.entries);
-  const to = lab.output(cell(idsCell.bytes) + room);
+  const room = cell(IdTable.fields.count);
+  const to = lab.output(cell(IdTable.fields.bytes) + room);
   const bytes = lab.kernels.ids_texts(table, lab.output(room * 4), to);
   return Buffer.from(lab.u8(to, bytes)).toString();
 }
@@ -45,7 +46,7 @@ onEveryBuild('ids: equal strings of any length share one entry', (lab) => {
   const made = makeTable(lab, { shared: true });
   assert.equal(enter(lab, made.table, ids), [0, 1, 2, 3, 4, 5, 0, 3, 6]);
   assert.is(readTexts(lab, made), 'a\nb\n\n12345678\n123456789\né\nb b\n');
-  made.set(idsCell.complete, 1);
+  made.set(IdTable.fields.isComplete, 1);
   assert.equal(enter(lab, made.table, ['b', 'c', '1234567']), [1, -1, -1]);
   lab.check('ids');
 });
@@ -64,11 +65,11 @@ onEveryBuild('ids: integer IDs are detected and keep their numeric order', (lab)
     const made = makeTable(lab, { shared: true });
     enter(lab, made.table, lines);
     assert.is(lab.kernels.ids_integers(made.table), whole, lines.join());
-    const extent = [made.cell(idsCell.lowest), made.cell(idsCell.highest)];
+    const extent = [made.cell(IdTable.fields.lowest), made.cell(IdTable.fields.highest)];
     if (whole === 1)
       assert.equal(extent, [Math.min(...lines.map(Number)), Math.max(...lines.map(Number))]);
     const numbers = lab.output(lines.length * 4);
-    made.set(idsCell.numbers, numbers);
+    made.set(IdTable.fields.numbers, numbers);
     lab.kernels.ids_values(made.table, 5, 8);
     const wanted = lines.map((line) => (/^\d+$/.test(line) ? Number(line) - 5 : -1));
     const inside = wanted.map((number) => (number >= 0 && number < 8 ? number : -1));
@@ -81,7 +82,7 @@ onEveryBuild('ids: entries are numbered in order of first appearance', (lab) => 
   lab.reset();
   const made = makeTable(lab, { shared: true });
   enter(lab, made.table, ['late', 'first', 'unused', 'second']);
-  made.set(idsCell.numbers, lab.output(new Int32Array(4).fill(-1)));
+  made.set(IdTable.fields.numbers, lab.output(new Int32Array(4).fill(-1)));
   const columns = [
     [1, 3, 1],
     [0, 3],
@@ -175,12 +176,12 @@ const bad: readonly (readonly [
   Rules,
   readonly [code: number, line: number, at: number],
 ])[] = [
-  ['a,b,3\n,b,3\n', plain, [parseErrorCode.emptyField, 1, 6]],
-  ['a,b\n', plain, [parseErrorCode.emptyField, 0, 3]],
-  ['a,b,x\n', plain, [parseErrorCode.badNumber, 0, 4]],
-  ['a,b,1e99\n', plain, [parseErrorCode.largeNumber, 0, 4]],
-  ['a,b,"1,250"\n', plain, [parseErrorCode.twoReadings, 0, 4]],
-  ['a,b,3,4\n', plain, [parseErrorCode.manyFields, 0, 6]],
+  ['a,b,3\n,b,3\n', plain, [parseErrorCode.EMPTY_FIELD, 1, 6]],
+  ['a,b\n', plain, [parseErrorCode.EMPTY_FIELD, 0, 3]],
+  ['a,b,x\n', plain, [parseErrorCode.BAD_NUMBER, 0, 4]],
+  ['a,b,1e99\n', plain, [parseErrorCode.LARGE_NUMBER, 0, 4]],
+  ['a,b,"1,250"\n', plain, [parseErrorCode.AMBIGUOUS_NUMBER, 0, 4]],
+  ['a,b,3,4\n', plain, [parseErrorCode.MANY_FIELDS, 0, 6]],
 ];
 
 onEveryBuild(

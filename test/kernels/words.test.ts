@@ -219,10 +219,10 @@ onEveryBuild('parse_text reads one document per line', (lab) => {
       [-1, -1, -1, -1],
     ],
   );
-  assert.equal(parse(lab, '\n'.repeat(11)), { answer: parseErrorCode.noRoom, at: 10 });
+  assert.equal(parse(lab, '\n'.repeat(11)), { answer: parseErrorCode.OUTPUT_FULL, at: 10 });
   const many = Array.from({ length: 16 }, (_, i) => `w${i}`).join(' ');
   assert.equal(parse(lab, `${many}\nw0 w1 w2 w3 w4\n`), {
-    answer: parseErrorCode.noRoom,
+    answer: parseErrorCode.OUTPUT_FULL,
     at: many.length + 1,
   });
 });
@@ -238,12 +238,12 @@ onEveryBuild('parse_documents reads text, label, date and name from delimited fi
   const none = { n: 2, of: [0, -1, -1, 1023, -1] as const };
   assert.equal(parse(lab, 'a,1\n', none).targets, [-1]);
   const refused = (line: string) => parse(lab, line, columns);
-  assert.equal(refused('1,a,b\n'), { answer: parseErrorCode.fewFields, at: 5 });
-  assert.equal(refused('1,a,b,c,d\n'), { answer: parseErrorCode.manyFields, at: 7 });
-  assert.equal(refused('1,"a,b,c\n'), { answer: parseErrorCode.openQuote, at: 2 });
+  assert.equal(refused('1,a,b\n'), { answer: parseErrorCode.FEW_FIELDS, at: 5 });
+  assert.equal(refused('1,a,b,c,d\n'), { answer: parseErrorCode.MANY_FIELDS, at: 7 });
+  assert.equal(refused('1,"a,b,c\n'), { answer: parseErrorCode.OPEN_QUOTE, at: 2 });
   assert.equal(parse(lab, '1,"a"b,c,d\n', columns).rows, ['a b'], 'text goes on behind a quote');
-  assert.equal(refused('x,a,b,c\n'), { answer: parseErrorCode.badDate, at: 0 });
-  assert.equal(refused('1,a,b,\n'), { answer: parseErrorCode.emptyField, at: 6 });
+  assert.equal(refused('x,a,b,c\n'), { answer: parseErrorCode.BAD_DATE, at: 0 });
+  assert.equal(refused('1,a,b,\n'), { answer: parseErrorCode.EMPTY_FIELD, at: 6 });
   const lenient = parse(lab, 'x,a,b,\n1801,d,e,M\n', columns, 3);
   assert.equal(lenient.targets, [-1, 0], 'an empty label is none');
   assert.equal(lenient.dates?.map(String), ['NaN', '1801'], 'nor is a text a date');

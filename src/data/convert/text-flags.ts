@@ -13,13 +13,14 @@ import {
 } from '../tasks.ts';
 import { convertBackslashQuotes } from './quotes.ts';
 import type { Communicator } from '../../base/collective.ts';
+import { BARE_CR, MAYBE_NOT_NFC, NOT_UTF8 } from '../../engine/memory/bindings/parse/text-flags.ts';
 import type { Probe, FileFormatOptions } from '../probe/shapes.ts';
 
-/** Bit flags for the state of a file's text. assembly/parse/text-flags.ts defines the first three, too. */
+/** Bit flags for the state of a file's text. The kernel finds the first three. */
 export const textFlag = {
-  notUtf8: 1,
-  notComposed: 2,
-  crAlone: 4,
+  notUtf8: NOT_UTF8,
+  notComposed: MAYBE_NOT_NFC,
+  crAlone: BARE_CR,
   /** Quoted fields have line breaks, or backslashes before quotes. */
   oddQuotes: 8,
   /** Rewritten by this process, so known to be UTF-8 and NFC, without a lone CR. */
@@ -104,8 +105,8 @@ function findDelimiter(rules: ParseRules): string | undefined {
  */
 export function flagLikelyAnomaly({ odd }: ChunkSource, violation: Violation): void {
   if (odd === undefined) return;
-  if (violation.code === parseErrorCode.openQuote) setFlags(odd, textFlag.oddQuotes);
-  if (violation.code === parseErrorCode.longLine && !(loadTextFlags(odd) & textFlag.plain))
+  if (violation.code === parseErrorCode.OPEN_QUOTE) setFlags(odd, textFlag.oddQuotes);
+  if (violation.code === parseErrorCode.LONG_LINE && !(loadTextFlags(odd) & textFlag.plain))
     setFlags(odd, textFlag.crAlone);
 }
 

@@ -1,8 +1,8 @@
 // Reads columns of delimited text as strings, with the splitter of the load. An empty cell is null, unless it is quoted.
 import { withBytes } from '../../base/files/bytes.ts';
-import { feedLines, type StagedBatch } from '../parse/feed.ts';
+import { feedLines, viewField, type StagedBatch } from '../parse/feed.ts';
 import { createParseProgress, type LineBatch } from '../parse/kernel.ts';
-import { COLUMN_BYTES, fieldNeed } from '../parse/needs.ts';
+import { fieldNeed } from '../parse/needs.ts';
 import { readChunk } from '../parse/read-chunk.ts';
 import type { CopyRules } from '../parse/rules.ts';
 import type { LoaderThread } from '../parse/thread.ts';
@@ -23,7 +23,7 @@ function replaceColons(lines: LineBatch): LineBatch {
 
 function appendCells(cells: (string | null)[], batch: StagedBatch, field: number): void {
   const { u32, bytes, scratch } = batch.thread;
-  const first = u32[(batch.columns + field * COLUMN_BYTES) / 4]! / 4;
+  const first = viewField(batch, field).get('cells') / 4;
   for (let at = first; at < first + 2 * batch.rows; at += 2)
     cells.push(
       u32[at] === 0 ? null : bytes.toString('utf8', u32[at]! - scratch, u32[at + 1]! - scratch),

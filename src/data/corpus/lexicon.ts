@@ -14,7 +14,9 @@ import { isLanguage, detectLanguage, listStopWords, type Language } from './stop
 import { readVocabulary } from './vocabulary.ts';
 import type { TextOptions } from './options.ts';
 import { sumBy } from '../../base/lists.ts';
+import { WordEntry, WordTable } from '../../engine/memory/bindings/parse/words.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
+import { viewStruct } from '../../engine/memory/struct.ts';
 
 /** Default bounds of a word's document frequency: a minimum count, and a maximum share of all documents. */
 export const MIN_DF = 2;
@@ -81,7 +83,7 @@ export async function createLexicon(
     stop: stop.join('\n'),
     keep: known.join('\n'),
   });
-  return { table, known, stops: session.arena.i32[table / 4 + 10] ?? 0 };
+  return { table, known, stops: viewStruct(session.arena, WordTable, table).get('stopWords') };
 }
 
 type Lexicon = Awaited<ReturnType<typeof createLexicon>>;
@@ -95,27 +97,28 @@ async function selectLocalWords(
   [minDocuments, maxDocuments]: readonly [number, number],
 ): Promise<WordCount[]> {
   const { arena } = session;
-  const header = arena.i32.subarray(table / 4, table / 4 + 16);
-  const [entries = 0] = header;
+  const header = viewStruct(arena, WordTable, table);
+  const entries = header.get('count');
   const to = arena.allocate(entries * 4);
   const [count = 0] = await session.steps([
     { op: 'word_select', table, least: minDocuments, most: maxDocuments, to },
   ]);
-  const [entriesAt, texts] = [readAddress(arena, table + 20), readAddress(arena, table + 28)];
+  const [entriesAt, texts] = [header.get('entries'), header.get('texts')];
   // Nearly all words are ASCII, so decode the buffer once and slice the words from it.
-  const bytes = Buffer.from(arena.memory.buffer, texts, header[1] ?? 0);
+  const bytes = Buffer.from(arena.memory.buffer, texts, header.get('bytes'));
   const ascii = bytes.toString('latin1');
+  const { fields } = WordEntry;
   const nonAscii = /[^\0-\x7f]/;
   return Array.from({ length: count }, (_, i) => {
     const entry = arena.i32[to / 4 + i] ?? 0;
-    const at = entriesAt + 16 * entry;
-    const from = readAddress(arena, at) - texts;
-    const end = from + readInteger(arena, at + 4);
+    const at = entriesAt + WordEntry.bytes * entry;
+    const from = readAddress(arena, at + fields.text.offset) - texts;
+    const end = from + readInteger(arena, at + fields.bytes.offset);
     const text = ascii.slice(from, end);
     return {
       entry,
       text: nonAscii.test(text) ? bytes.toString('utf8', from, end) : text,
-      documents: readInteger(arena, at + 12),
+      documents: readInteger(arena, at + fields.documents.offset),
     };
   });
 }
@@ -135,7 +138,9 @@ export async function assignWordIds(
   const { table, known, stops } = lexicon;
   const { arena } = session;
   if (known.length > 0) return { vocabulary: known, documentsWith: [], shift: stops, map: 0 };
-  const full = await session.comm.allGather(arena.i32[table / 4 + 2] ?? 0);
+  const full = await session.comm.allGather(
+    viewStruct(arena, WordTable, table).get('hasOverflowed'),
+  );
   if (full.some((flag) => flag !== 0)) {
     const rule = `a corpus can have at most ${limits.wordsMax} distinct words`;
     const remedy = 'restrict them with a vocabulary file, or increase --min-length';
@@ -158,7 +163,7 @@ export async function assignWordIds(
     .map(([text]) => text)
     .sort();
   const numbers = new Map(vocabulary.map((word, i) => [word, i]));
-  const map = allocateFilled(arena, arena.i32[table / 4] ?? 0, -1);
+  const map = allocateFilled(arena, viewStruct(arena, WordTable, table).get('count'), -1);
   for (const { entry, text } of localWords) arena.i32[map / 4 + entry] = numbers.get(text) ?? -1;
   const documentsWith = vocabulary.map((word) => all.get(word) ?? 0);
   return { vocabulary, documentsWith, shift: 0, map };

@@ -1,6 +1,7 @@
 // Loads a corpus from texts. A document is a line, or one field of a delimited line.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { DATES, IGNORED, LABELS } from '../../engine/memory/bindings/parse/text.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import type { TextRules } from '../parse/rules.ts';
 import { parseFiles, type FilePlan } from '../load/files.ts';
@@ -34,11 +35,10 @@ async function readKnownWords(session: Session, { like, vocabulary }: CorpusOpti
 }
 
 /**
- * Flags for the `lenient` rule: the kernel ignores invalid dates or labels (assembly/parse/text.ts). When it ignores
- * one, it reports this in `notes`, as the same flag multiplied by `IGNORED_FACTOR`.
+ * Flags for the `lenient` rule: the kernel ignores invalid dates or labels. When it ignores
+ * one, it reports this in `notes`, as the same flag multiplied by `IGNORED`.
  */
-const lenientFlags = { dates: 1, labels: 2 };
-const IGNORED_FACTOR = 2048;
+const lenientFlags = { dates: DATES, labels: LABELS };
 
 /** Warns if the text column was guessed from the length of its cells. */
 function warnOfGuessedText(probe: Probe, options: CorpusOptions): readonly string[] {
@@ -63,7 +63,7 @@ function warnOfInvalidCells(
   const warnIfIgnored = (bit: number, at: number, what: string, option: string) => {
     const name = names[at] ?? String(at);
     const rule = `column "${name}": some values are ${what}, and are treated as missing`;
-    return (notes & (IGNORED_FACTOR * bit)) === 0
+    return (notes & (IGNORED * bit)) === 0
       ? []
       : [`${rule}; ${option} ${name} reports the first as an error`];
   };

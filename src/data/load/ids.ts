@@ -8,12 +8,13 @@ import { readAddress } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { IdTexts } from '../../engine/dataset/dataset.ts';
-import { idsCell } from '../parse/ids.ts';
 import { maxIdSpan } from '../probe/id-span.ts';
 import { allReduceValues, internValues } from '#node/data/load/distinct-values';
+import { IdTable } from '../../engine/memory/bindings/parse/ids.ts';
 import { withSession, type LoadHost, type Session } from './session.ts';
 import { isSharded } from './shares.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
+import { viewStruct } from '../../engine/memory/struct.ts';
 
 /** The user or item column of a block: `n` numbers at address `at`. */
 export type IdColumn = { readonly n: number; readonly at: number };
@@ -37,16 +38,15 @@ export async function createIdTable(
   return (await session.ask({ kind: 'ids', table: 0, lines, complete })).table;
 }
 
-const viewHeader = ({ arena }: Session, table: number) =>
-  arena.i32.subarray(table / 4, table / 4 + 16);
+const viewHeader = ({ arena }: Session, table: number) => viewStruct(arena, IdTable, table);
 
 export const countIdEntries = (session: Session, table: number): number =>
-  viewHeader(session, table)[idsCell.entries] ?? 0;
+  viewHeader(session, table).get('count');
 
 /** Allocates the map from entries to numbers, and stores its address in the table header for the kernels. */
 function allocateIdMap(session: Session, table: number): number {
   const numbers = allocateFilled(session.arena, countIdEntries(session, table), -1);
-  viewHeader(session, table)[idsCell.numbers] = numbers;
+  viewHeader(session, table).set({ numbers });
   return numbers;
 }
 
@@ -69,11 +69,11 @@ export async function remapToIntegers(
 async function collectIdTexts(session: Session, table: number): Promise<IdTexts> {
   const { arena } = session;
   const head = viewHeader(session, table);
-  const [entries = 0, bytes = 0] = [head[idsCell.entries], head[idsCell.bytes]];
+  const [entries, bytes] = [head.get('count'), head.get('bytes')];
   const order = arena.allocate(entries * 4);
   const at = arena.allocate((bytes >>> 0) + entries);
   const [written = 0] = await session.steps([{ op: 'ids_texts', table, order, to: at }]);
-  head[idsCell.complete] = 1;
+  head.set({ isComplete: true });
   return { at, bytes: written >>> 0, table };
 }
 
@@ -119,14 +119,14 @@ export async function assignIdIndices(
   const table = isMerged ? await mergeIdTables(session, parsedTable, columns) : parsedTable;
   const head = viewHeader(session, table);
   const [areIntegers = 0] = await session.steps([{ op: 'ids_integers', table }]);
-  const [base = 0, highest = -1] = [head[idsCell.lowest], head[idsCell.highest]];
+  const [base, highest] = [head.get('lowest'), head.get('highest')];
   const span = highest - base + 1;
   if (areIntegers === 1 && span <= maxIdSpan(ratings)) {
     await remapToIntegers(session, table, columns, { base, size: span });
     return { size: span, base };
   }
   if (!isMerged) await numberByAppearance(session, table, columns);
-  const size = head[isMerged ? idsCell.entries : idsCell.assigned] ?? 0;
+  const size = head.get(isMerged ? 'count' : 'assigned');
   return { size, base: 0, texts: await collectIdTexts(session, table) };
 }
 

@@ -150,7 +150,7 @@ function firstSkippedError(plans: readonly FilePlan[], results: ParsedFiles['res
     });
   });
   const { plan, before, left } =
-    skippedLines.find((one) => one.left.code !== parseErrorCode.emptyField) ?? skippedLines[0]!;
+    skippedLines.find((one) => one.left.code !== parseErrorCode.EMPTY_FIELD) ?? skippedLines[0]!;
   return violationError(plan, before, left);
 }
 

@@ -119,7 +119,7 @@ function writeEntries({ thread, task, done }: LineBatch, output: KernelOutput, n
   } else if (sink.kind === 'scatter') {
     const entries = { n, base: 1, row: target, column: index, x: value };
     if (callParseKernel(thread, 'csr_scatter', { ...sink, ...entries }) === 0) return;
-    done.violation = createViolation(done, parseErrorCode.other, 'other entries');
+    done.violation = createViolation(done, parseErrorCode.OTHER, 'other entries');
   } else if (sink.kind === 'columns') {
     const { mirror: sign, rows: size } = sink;
     const all = {
@@ -145,8 +145,8 @@ export const createViolation = (
 
 /** Keeps the first skipped line for the report, but an unreadable line in preference to one with a missing cell. */
 export function recordSkippedLine(done: ParseProgress, line: Violation): void {
-  const { emptyField } = parseErrorCode;
-  if (done.left === undefined || (done.left.code === emptyField && line.code !== emptyField))
+  const { EMPTY_FIELD } = parseErrorCode;
+  if (done.left === undefined || (done.left.code === EMPTY_FIELD && line.code !== EMPTY_FIELD))
     done.left = line;
 }
 

@@ -1,39 +1,14 @@
-// Descriptions of the errors that parse kernels find. assembly/parse/codes.ts has the same numbers.
+// Descriptions of the errors that parse kernels find.
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import * as kernelCodes from '../../engine/memory/bindings/parse/codes.ts';
 
 export const parseErrorCode = {
-  badLabel: 1,
-  longLabel: 2,
-  manyLabels: 3,
-  badIndex: 4,
-  noColon: 5,
-  badNumber: 6,
-  largeNumber: 7,
-  indexTwice: 8,
-  lowIndex: 9,
-  highIndex: 10,
-  noLabel: 11,
-  badId: 12,
-  largeId: 13,
-  idRange: 14,
-  emptyField: 15,
-  fewFields: 16,
-  manyFields: 17,
-  openQuote: 18,
-  afterQuote: 19,
-  manyEntries: 20,
-  noRoom: 21,
-  badCount: 22,
-  badTerms: 23,
-  highWord: 24,
-  badDate: 25,
-  rowOrder: 26,
-  twoReadings: 40,
-  // found by TypeScript
-  longLine: 100,
-  stopped: 102,
-  other: 103,
+  ...kernelCodes,
+  // Found by TypeScript.
+  LONG_LINE: 100,
+  STOPPED: 102,
+  OTHER: 103,
 } as const;
 
 /** A parse error as data, without its message. `line` is relative to the first line of the task's text. */
@@ -136,52 +111,52 @@ function describeEmptyField({ field }: Violation, context: ErrorContext): string
 }
 
 const describers: Readonly<Record<number, Describer>> = {
-  [parseErrorCode.badLabel]: ({ found }) => describeBadLabel(found),
-  [parseErrorCode.longLabel]: () => `a label has at most ${limits.labelBytesMax} bytes`,
-  [parseErrorCode.manyLabels]: () => tooManyClassesRule,
-  [parseErrorCode.badIndex]: () => 'index:value expected, the index a non-negative integer',
-  [parseErrorCode.noColon]: () => 'index:value expected, the colon is missing',
-  [parseErrorCode.badNumber]: ({ found, field }, context) =>
+  [parseErrorCode.BAD_LABEL]: ({ found }) => describeBadLabel(found),
+  [parseErrorCode.LONG_LABEL]: () => `a label has at most ${limits.labelBytesMax} bytes`,
+  [parseErrorCode.MANY_LABELS]: () => tooManyClassesRule,
+  [parseErrorCode.BAD_INDEX]: () => 'index:value expected, the index a non-negative integer',
+  [parseErrorCode.NO_COLON]: () => 'index:value expected, the colon is missing',
+  [parseErrorCode.BAD_NUMBER]: ({ found, field }, context) =>
     describeBadField(found, field, context),
-  [parseErrorCode.largeNumber]: () => 'a value must fit a 32-bit float (below 3.4e38)',
-  [parseErrorCode.indexTwice]: ({ field }) =>
+  [parseErrorCode.LARGE_NUMBER]: () => 'a value must fit a 32-bit float (below 3.4e38)',
+  [parseErrorCode.DUPLICATE_INDEX]: ({ field }) =>
     `index ${field} occurs twice in the line; sum the values or remove one`,
-  [parseErrorCode.lowIndex]: () => 'indices start at 1, as in the training data',
-  [parseErrorCode.highIndex]: () => `an index is at most ${limits.columnsMax}`,
-  [parseErrorCode.noLabel]: () => 'a line must start with its label, except for prediction',
-  [parseErrorCode.badId]: ({ field }, context) =>
+  [parseErrorCode.LOW_INDEX]: () => 'indices start at 1, as in the training data',
+  [parseErrorCode.HIGH_INDEX]: () => `an index is at most ${limits.columnsMax}`,
+  [parseErrorCode.NO_LABEL]: () => 'a line must start with its label, except for prediction',
+  [parseErrorCode.BAD_ID]: ({ field }, context) =>
     isMatrix(context)
       ? 'row and column must be integers, separated by spaces'
       : `${idWords[field]} must be a non-negative integer, separated by a tab, comma, space or ::`,
-  [parseErrorCode.largeId]: () => 'an id must be below 2147483647',
-  [parseErrorCode.idRange]: ({ field }, context) => describeIdRange(field, context),
-  [parseErrorCode.emptyField]: describeEmptyField,
-  [parseErrorCode.fewFields]: ({ field }, { fields }) =>
+  [parseErrorCode.LARGE_ID]: () => 'an id must be below 2147483647',
+  [parseErrorCode.ID_RANGE]: ({ field }, context) => describeIdRange(field, context),
+  [parseErrorCode.EMPTY_FIELD]: describeEmptyField,
+  [parseErrorCode.FEW_FIELDS]: ({ field }, { fields }) =>
     `${formatFieldCount(fields)} expected as in the first row, there are ${field}`,
-  [parseErrorCode.manyFields]: (_, context) =>
+  [parseErrorCode.MANY_FIELDS]: (_, context) =>
     isMatrix(context)
       ? 'nothing may follow the entry on its line'
       : `${formatFieldCount(context.fields)} expected as in the first row, there are more`,
-  [parseErrorCode.openQuote]: () => 'a quoted field must be closed on its line',
-  [parseErrorCode.afterQuote]: () => 'a delimiter or the line end must follow a closing quote',
-  [parseErrorCode.manyEntries]: (_, { entries }) =>
+  [parseErrorCode.OPEN_QUOTE]: () => 'a quoted field must be closed on its line',
+  [parseErrorCode.AFTER_QUOTE]: () => 'a delimiter or the line end must follow a closing quote',
+  [parseErrorCode.MANY_ENTRIES]: (_, { entries }) =>
     `the size line declares ${entries} entries, but there are more`,
-  [parseErrorCode.badCount]: ({ found, field }, context) =>
+  [parseErrorCode.BAD_COUNT]: ({ found, field }, context) =>
     context.format === 'csv'
       ? `column ${formatFieldName(context, field)}: ${describeBadCount(found)}`
       : describeBadCount(found),
-  [parseErrorCode.badTerms]: ({ field }) =>
+  [parseErrorCode.BAD_TERMS]: ({ field }) =>
     `a line is \`M word:count …\` with M pairs; the pairs here are ${field}`,
-  [parseErrorCode.highWord]: ({ field }, { words }) =>
+  [parseErrorCode.HIGH_WORD]: ({ field }, { words }) =>
     `a word is at most ${field}: the vocabulary has ${words} words`,
-  [parseErrorCode.badDate]: ({ field }, context) => describeBadDate(context, field),
-  [parseErrorCode.rowOrder]: ({ field }) =>
+  [parseErrorCode.BAD_DATE]: ({ field }, context) => describeBadDate(context, field),
+  [parseErrorCode.ROW_ORDER]: ({ field }) =>
     `document numbers must ascend when the data is kept on disk; the previous one is ${field}: ` +
     'sort the lines by document, or read them into memory, where any order works',
-  [parseErrorCode.twoReadings]: () =>
+  [parseErrorCode.AMBIGUOUS_NUMBER]: () =>
     'the comma could be a decimal or a thousands separator; write 1250 or 1.250',
-  [parseErrorCode.other]: () => 'the file changed while it was being read',
-  [parseErrorCode.longLine]: () => `a line can have at most ${limits.lineBytesMax} bytes`,
+  [parseErrorCode.OTHER]: () => 'the file changed while it was being read',
+  [parseErrorCode.LONG_LINE]: () => `a line can have at most ${limits.lineBytesMax} bytes`,
 };
 
 /** The violated rule and advice. */

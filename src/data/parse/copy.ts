@@ -3,14 +3,18 @@
 // numbers as on its file, so the corrections are kept apart: they follow the cells, as a second column for each field.
 import { DAY_MS } from '../../base/format-day.ts';
 import { findIndices } from '../../base/lists.ts';
+import {
+  DATE_VALUES,
+  INSTANT_VALUES,
+  NUMBER_VALUES,
+} from '../../engine/memory/bindings/parse/columns.ts';
 import type { Column, Utf8Strings } from '../columns/batch.ts';
 import { packBatch } from '../columns/pack.ts';
 import { readFields, withColumnReader } from '../columns/read.ts';
 import { compactColumn, type SimpleColumn } from '../columns/transform.ts';
 import type { ChunkSource } from '../tasks.ts';
-import { valueType, type StagedBatch, type TablePass } from './feed.ts';
+import { viewField, type StagedBatch, type TablePass } from './feed.ts';
 import type { ParseProgress } from './kernel.ts';
-import { COLUMN_BYTES } from './needs.ts';
 import type { CopyRules } from './rules.ts';
 import { throwIfCancelled } from './stream.ts';
 
@@ -32,14 +36,15 @@ function narrowFloats(values: Float64Array): Float32Array | Float64Array {
   return new Float32Array(values);
 }
 
-function viewColumn({ thread: { arena, u32 }, columns, rows }: StagedBatch, field: number): Column {
-  const [cells = 0, entries = 0, count = 0, type] = u32.subarray(
-    (columns + field * COLUMN_BYTES) / 4,
-  );
+function viewColumn({ thread, columns, rows }: StagedBatch, field: number): Column {
+  const { arena, u32 } = thread;
+  const { get } = viewField({ thread, columns }, field);
+  const [cells, entries, count] = [get('cells'), get('entries'), get('entryCount')];
+  const type = get('valueType');
   const values = arena.f64.subarray(cells / 8, cells / 8 + rows);
-  if (type === valueType.dates || type === valueType.instants) {
+  if (type === DATE_VALUES || type === INSTANT_VALUES) {
     const times = values.map((days) => Math.round(days * DAY_MS));
-    return { type: 'dates', values: times, isInstant: type === valueType.instants };
+    return { type: 'dates', values: times, isInstant: type === INSTANT_VALUES };
   }
   const dictionary = copyDictionary(arena.u8, u32.subarray(entries / 4, entries / 4 + 2 * count));
   if (dictionary.bytes.length === 0) return { type: 'numbers', values: narrowFloats(values) };
@@ -51,16 +56,17 @@ function viewColumn({ thread: { arena, u32 }, columns, rows }: StagedBatch, fiel
     type: 'strings',
     codes,
     dictionary,
-    numbers: type === valueType.numbers ? values : undefined,
+    numbers: type === NUMBER_VALUES ? values : undefined,
   };
 }
 
 /** The upper halves of the spellings; empty if they are all 0. */
-function readUlps({ thread: { arena, u32 }, columns, rows }: StagedBatch, field: number): Column {
-  const [cells = 0, , , type, spellings = 0] = u32.subarray((columns + field * COLUMN_BYTES) / 4);
-  const { u8, f64 } = arena;
+function readUlps({ thread, columns, rows }: StagedBatch, field: number): Column {
+  const { get } = viewField({ thread, columns }, field);
+  const [cells, type, spellings] = [get('cells'), get('valueType'), get('spellings')];
+  const { u8, f64 } = thread.arena;
   let values: Int8Array | undefined;
-  for (let row = 0; type === valueType.numbers && spellings !== 0 && row < rows; row++) {
+  for (let row = 0; type === NUMBER_VALUES && spellings !== 0 && row < rows; row++) {
     const ulps = (u8[spellings + row]! << 24) >> 28;
     if (ulps !== 0 && !Number.isNaN(f64[cells / 8 + row]))
       (values ??= new Int8Array(rows))[row] = ulps;

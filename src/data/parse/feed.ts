@@ -4,15 +4,19 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import { runKernel, type LineBatch } from './kernel.ts';
-import { CELL_BYTES, COLUMN_BYTES, countRoomBytes, fieldNeed } from './needs.ts';
+import { fieldNeed } from './needs.ts';
 import { arrangeColumns, listStoredNeeds } from '#node/data/parse/part-fields';
+import { COLUMN_BYTES, StagedColumn } from '../../engine/memory/bindings/parse/columns.ts';
+import {
+  CELL_BYTES,
+  countRoomBytes,
+  SLOT_COUNT,
+} from '../../engine/memory/bindings/parse/split.ts';
+import { viewStruct } from '../../engine/memory/struct.ts';
 import { createCellSegmenter } from './segment-words.ts';
 import type { ColumnRules } from './rules.ts';
 import { createOutputAllocator, type LoaderThread } from './thread.ts';
 
-/** These numbers must match assembly/parse/columns.ts and split.ts. */
-export const valueType = { numbers: 1, dates: 2, instants: 3 } as const;
-const SLOTS_BYTES = 16_384 * 4;
 /** For the fixed buffers of a pass, and for alignment. */
 const SPARE_BYTES = 4 * 2 ** 20;
 
@@ -27,6 +31,12 @@ export type StagedBatch = LineBatch & {
   /** Allocates scratch behind it. */
   readonly allocate: (bytes: number) => number;
 };
+
+/** A field of a batch. */
+export const viewField = (
+  { thread, columns }: Pick<StagedBatch, 'thread' | 'columns'>,
+  field: number,
+) => viewStruct(thread.arena, StagedColumn, columns + field * COLUMN_BYTES);
 
 /** What a task does with each batch. A violation ends the task. */
 export type TablePass = {
@@ -78,7 +88,7 @@ export function feedLines(all: LineBatch, rules: ColumnRules, pass: TablePass): 
       needs: allocate(fields),
       columns: allocate(fields * COLUMN_BYTES),
       lines: allocate(rowsMax * 4),
-      slots: allocate(SLOTS_BYTES),
+      slots: allocate(SLOT_COUNT * 4),
       room: allocate(fields * countRoomBytes(rowsMax)),
     };
     thread.arena.u8.set(needs, buffers.needs);

@@ -3,30 +3,13 @@
 // which blocks finish first, so ../load/ids.ts renumbers the entries.
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
+import { ENTRY_BYTES, IdTable } from '../../engine/memory/bindings/parse/ids.ts';
+import { allocateStruct, viewStruct } from '../../engine/memory/struct.ts';
 import type { IdsTask } from '../tasks.ts';
 import type { TextIdRules } from './rules.ts';
 import { runKernel, type LineBatch, type KernelOutput } from './kernel.ts';
 import { createOutputAllocator, type LoaderThread } from './thread.ts';
 
-/** Word offsets in a table's header. The kernels use only the cells before `capacity`. */
-export const idsCell = {
-  entries: 0,
-  mask: 1,
-  slots: 2,
-  entriesAt: 3,
-  bytes: 4,
-  text: 5,
-  numbers: 6,
-  complete: 7,
-  assigned: 8,
-  lowest: 9,
-  highest: 10,
-  capacity: 11,
-  textEnd: 12,
-  lock: 13,
-} as const;
-const HEAD_BYTES = 64;
-const ENTRY_BYTES = 12;
 /** Initial capacity: entries of the shared table, and slots of a block's table. */
 const ENTRIES_MIN = 4096;
 /** Id texts are stored in arena allocations of this size, or larger if one block needs more. */
@@ -34,33 +17,24 @@ const TEXT_BYTES = 1 << 20;
 /** Padding after the texts, which are compared 16 bytes at a time. */
 const SLACK = 16;
 
-function createTable({ arena, u32 }: LoaderThread): number {
-  const table = arena.allocate(HEAD_BYTES);
-  u32.fill(0, table / 4, (table + HEAD_BYTES) / 4);
-  return table;
-}
-
 /** Hash slots for this many entries: the smallest power of two that is at least twice as large. */
 const countSlots = (entries: number) => 2 ** Math.ceil(Math.log2(2 * entries));
 
 /** Reserves space for `count` more entries, and for `bytes` of their texts. */
 function reserve(thread: LoaderThread, table: number, count: number, bytes: number): void {
-  const { arena, kernels, u32 } = thread;
-  const head = u32.subarray(table / 4, (table + HEAD_BYTES) / 4);
-  const [entries = 0, capacity = 0] = [head[idsCell.entries], head[idsCell.capacity]];
-  const [text = 0, textEnd = 0] = [head[idsCell.text], head[idsCell.textEnd]];
-  if (textEnd - text < bytes + SLACK) {
+  const { arena, kernels } = thread;
+  const { get, set } = viewStruct(arena, IdTable, table);
+  const [entries, capacity] = [get('count'), get('capacity')];
+  if (get('textEnd') - get('text') < bytes + SLACK) {
     const size = Math.max(TEXT_BYTES, bytes + SLACK);
-    const at = arena.allocate(size);
-    head.set([at], idsCell.text);
-    head.set([at + size], idsCell.textEnd);
+    const text = arena.allocate(size);
+    set({ text, textEnd: text + size });
   }
   if (entries + count <= capacity) return;
   const newCapacity = Math.max(2 * capacity, entries + count, ENTRIES_MIN);
   const at = arena.allocate(newCapacity * ENTRY_BYTES);
-  kernels.bytes_copy(entries * ENTRY_BYTES, head[idsCell.entriesAt] ?? 0, at);
-  head.set([at], idsCell.entriesAt);
-  head.set([newCapacity], idsCell.capacity);
+  kernels.bytes_copy(entries * ENTRY_BYTES, get('entries'), at);
+  set({ entries: at, capacity: newCapacity });
   const slots = countSlots(newCapacity);
   kernels.ids_slots(table, arena.allocate(slots * 4), slots);
 }
@@ -68,7 +42,7 @@ function reserve(thread: LoaderThread, table: number, count: number, bytes: numb
 /** Runs `section` while no other thread writes to the table. */
 function withLock(thread: LoaderThread, table: number, section: () => void): void {
   const { i32 } = thread.arena;
-  const lock = table / 4 + idsCell.lock;
+  const lock = (table + IdTable.fields.lock.offset) / 4;
   const deadlineMs = performance.now() + limits.pushTimeoutMs;
   while (Atomics.compareExchange(i32, lock, 0, 1) !== 0) {
     assert(performance.now() < deadlineMs, 'a table of ids is written to for milliseconds');
@@ -88,12 +62,13 @@ export function mergeBlockTable(
   { block, table }: { readonly block: number; readonly table: number },
   { n, at, numbers }: { readonly n: number; readonly at: number; readonly numbers: number },
 ): void {
-  const { kernels, u32 } = thread;
-  const [count = 0, bytes = 0] = [u32[block / 4], u32[block / 4 + idsCell.bytes]];
-  if (u32[table / 4 + idsCell.complete] === 1) kernels.ids_merge(block, table, numbers);
+  const { arena, kernels } = thread;
+  const { get } = viewStruct(arena, IdTable, block);
+  if (viewStruct(arena, IdTable, table).get('isComplete') === 1)
+    kernels.ids_merge(block, table, numbers);
   else {
     withLock(thread, table, () => {
-      reserve(thread, table, count, bytes);
+      reserve(thread, table, get('count'), get('bytes') >>> 0);
       kernels.ids_merge(block, table, numbers);
     });
   }
@@ -102,13 +77,13 @@ export function mergeBlockTable(
 
 /** Creates a block's table in the scratch. `grows`: it starts with few slots, which the kernel that fills it doubles. */
 export function createBlockTable(
-  { kernels, u32 }: LoaderThread,
+  { arena, kernels }: LoaderThread,
   allocate: (bytes: number) => number,
   { entriesMax, grows }: { readonly entriesMax: number; readonly grows: boolean },
 ): number {
-  const [table, slots] = [allocate(HEAD_BYTES), countSlots(entriesMax)];
-  u32.fill(0, table / 4, (table + HEAD_BYTES) / 4);
-  u32[table / 4 + idsCell.entriesAt] = allocate(entriesMax * ENTRY_BYTES);
+  const [table, slots] = [allocate(IdTable.bytes), countSlots(entriesMax)];
+  arena.wipe(table, IdTable.bytes);
+  viewStruct(arena, IdTable, table).set({ entries: allocate(entriesMax * ENTRY_BYTES) });
   kernels.ids_slots(table, allocate(slots * 4), grows ? Math.min(ENTRIES_MIN, slots) : slots);
   return table;
 }
@@ -142,12 +117,12 @@ export function parseTextIdRatings(lines: LineBatch, rules: TextIdRules): Kernel
 }
 
 export function insertIds(thread: LoaderThread, task: IdsTask) {
-  const { arena, kernels, u32 } = thread;
+  const { arena, kernels } = thread;
   const { at, bytes, count } = task.lines;
-  const table = task.table === 0 ? createTable(thread) : task.table;
+  const table = task.table === 0 ? allocateStruct(arena, IdTable, {}) : task.table;
   const entries = arena.allocate(count * 4);
   reserve(thread, table, count, bytes);
   kernels.ids_lines(at, at + bytes, table, entries);
-  if (task.complete) u32[table / 4 + idsCell.complete] = 1;
+  if (task.complete) viewStruct(arena, IdTable, table).set({ isComplete: true });
   return { table, entries };
 }

@@ -3,14 +3,16 @@
 import { limits } from '../../base/limits.ts';
 import { assert } from '../../base/assert.ts';
 import { parseErrorCode, type Violation } from './codes.ts';
-import { callParseKernel, LABEL_ENTRIES, LABEL_ENTRY_BYTES, type LoaderThread } from './thread.ts';
+import { callParseKernel, type LoaderThread } from './thread.ts';
 import type { KernelName, NamedArguments } from '../../engine/memory/signatures.ts';
 import type { BlockLabels, ParseResult, ParseTask, ParsedBlock } from '../tasks.ts';
 import { denseBlock } from '../../engine/dataset/dataset.ts';
-import { readAddress } from '../../engine/memory/address.ts';
 import { readerArguments } from '../../engine/memory/reader-arguments.ts';
 import type { ProfileAccumulator } from './chunk-profile.ts';
 import { addSkipped, type SkippedRows, type SkipReason } from '../../base/row-counts.ts';
+import { Label, LABEL_ENTRIES } from '../../engine/memory/bindings/parse/labels.ts';
+import { ParseState } from '../../engine/memory/bindings/parse/state.ts';
+import { viewStruct } from '../../engine/memory/struct.ts';
 
 /** The mutable result of a parse task in progress. */
 export type ParseProgress = { -readonly [Field in keyof ParseResult]: ParseResult[Field] } & {
@@ -37,9 +39,6 @@ export type LineBatch = {
 
 const LINE_FEED = 10;
 
-/** Offset in the state of the counts of lines without a row (assembly/parse/codes.ts). */
-const SKIP_COUNTS = 96;
-
 export function recordSkipped(done: ParseProgress, skipped: SkippedRows): void {
   done.skipped = addSkipped(done.skipped, skipped);
 }
@@ -50,32 +49,38 @@ export function countBlanked(done: ParseProgress, reason: SkipReason, lines = 1)
   done.blankLines -= lines;
 }
 
-/** Reads the state that the last kernel left (assembly/parse/codes.ts). Some offsets differ in meaning by kernel. */
+/** Reads the state that the last kernel left. */
 export function readKernelState({ arena, state }: LoaderThread) {
-  const i32 = (at: number) => arena.i32[(state + at) / 4]!;
-  const [minimum = 0, maximum = 0] = arena.f32.subarray(state / 4 + 14);
-  const ids = { lowest: i32(20), highest: i32(24), lowestItem: i32(36), highestItem: i32(40) };
+  const { get } = viewStruct(arena, ParseState, state);
   return {
-    at: readAddress(arena, state + 4),
-    lines: i32(8),
-    rows: i32(12),
-    entries: i32(16),
-    dropped: i32(28),
-    field: i32(32),
-    broken: i32(36),
-    bytesOnly: i32(44) !== 0,
+    at: get('at'),
+    lines: get('lines'),
+    rows: get('rows'),
+    entries: get('entries'),
+    dropped: get('dropped'),
+    field: get('field'),
+    broken: get('lowestItem'),
+    bytesOnly: get('bytesOnly') !== 0,
     /** Number of out-of-vocabulary tokens. */
-    unknown: i32(72),
-    notes: i32(80),
+    unknown: get('unknownWords'),
+    notes: get('notes'),
     /** The first line that was left out. */
-    left: { line: i32(88), code: i32(92) },
-    extent: { ...ids, sum: arena.f64[state / 8 + 6]!, minimum, maximum },
+    left: { line: get('skippedLine'), code: get('skippedCode') },
+    extent: {
+      lowest: get('lowest'),
+      highest: get('highest'),
+      lowestItem: get('lowestItem'),
+      highestItem: get('highestItem'),
+      sum: get('sum'),
+      minimum: get('minimum'),
+      maximum: get('maximum'),
+    },
   };
 }
 
 /** Corrects the state, after values were removed from a kernel's output. */
-export function setBytesOnly({ u32, state }: LoaderThread, bytesOnly: boolean): void {
-  u32[(state + 44) / 4] = Number(bytesOnly);
+export function setBytesOnly({ arena, state }: LoaderThread, bytesOnly: boolean): void {
+  viewStruct(arena, ParseState, state).set({ bytesOnly });
 }
 
 /** Arguments that `runKernel` passes itself. Booleans reach a kernel as 1 and 0. */
@@ -117,18 +122,21 @@ export function runKernel<K extends keyof typeof readerArguments>(
     labelsMax,
     labelBytesMax,
   };
-  const countsAt = (state + SKIP_COUNTS) / 4;
-  const skipCounts = thread.u32.subarray(countsAt, countsAt + 4).fill(0);
+  const { get, set } = viewStruct(thread.arena, ParseState, state);
+  set({ blankLines: 0, commentLines: 0, headerLines: 0, unratedLines: 0 });
   const status = callParseKernel(thread, name, all as NamedArguments<K>);
-  const [blank = 0, comment = 0, repeatedHeader = 0, notRated = 0] = skipCounts;
-  done.blankLines += blank;
-  recordSkipped(done, { comment, repeatedHeader, notRated });
+  done.blankLines += get('blankLines');
+  recordSkipped(done, {
+    comment: get('commentLines'),
+    repeatedHeader: get('headerLines'),
+    notRated: get('unratedLines'),
+  });
   const kernelState = readKernelState(thread);
   if (status === 0) return kernelState;
-  const isFull = status === parseErrorCode.noRoom;
+  const isFull = status === parseErrorCode.OUTPUT_FULL;
   assert(!isFull || 'promised' in task.rules, 'a kernel has room for what a chunk can hold');
   done.violation = readViolation(lines, {
-    code: isFull ? parseErrorCode.manyEntries : status,
+    code: isFull ? parseErrorCode.MANY_ENTRIES : status,
     line: kernelState.lines,
   });
   return undefined;
@@ -187,10 +195,11 @@ export function readLabels(lines: LineBatch): BlockLabels {
   const count = u32[labels / 4] ?? 0;
   const positions = new Int32Array(2 * count);
   const texts = Array.from({ length: count }, (_, i) => {
-    const entry = (labels + LABEL_ENTRIES + i * LABEL_ENTRY_BYTES) / 4;
-    const at = u32[entry] ?? 0;
-    const end = at + (u32[entry + 1] ?? 0);
-    positions.set([lines.done.lines + (u32[entry + 2] ?? 0), computeColumn(lines, at)], 2 * i);
+    const entry = (labels + LABEL_ENTRIES + i * Label.bytes) / 4;
+    const at = u32[entry + Label.fields.text.offset / 4]!;
+    const end = at + u32[entry + Label.fields.bytes.offset / 4]!;
+    const line = lines.done.lines + u32[entry + Label.fields.line.offset / 4]!;
+    positions.set([line, computeColumn(lines, at)], 2 * i);
     const raw = bytes.toString('utf8', at - scratch, end - scratch);
     return keepsQuotes && raw.startsWith('"') ? raw.slice(1, -1).replaceAll('""', '"').trim() : raw;
   });

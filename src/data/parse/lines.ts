@@ -11,16 +11,18 @@ import {
 } from './kernel.ts';
 import type { BagRules, CsvRules, LibsvmRules, ParseRules, TripleRules } from './rules.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
+import { LABEL, TERMS } from '../../engine/memory/bindings/parse/bags.ts';
+import { BLANKS, COLONS, MATRIX_MARKET } from '../../engine/memory/bindings/parse/ratings.ts';
 import { createOutputAllocator } from './thread.ts';
 import { parseTextIdRatings } from './ids.ts';
 import { runText } from './text.ts';
 
 const { columnsMax: indexMax, countMax } = limits;
 
-/** Kernels take these options as indices into the lists, in their arguments `labelling`, `numeric` and `head`. */
+/** Kernels take these options as indices into the lists, in their arguments `labelling` and `numeric`. */
 const LABELLINGS: readonly Labelling[] = ['class', 'number', 'none'];
 const TARGETS = ['texts', 'numbers', 'number-texts'];
-const HEADS = ['none', 'label', 'terms'];
+const heads = { none: 0, label: LABEL, terms: TERMS };
 
 function runLibsvm(lines: LineBatch, rules: LibsvmRules) {
   const bytes = lines.end - lines.begin;
@@ -91,10 +93,9 @@ function runWholeRows(lines: LineBatch, rules: CsvRules) {
   return runKernel(lines, 'parse_csv', { ...rules, ...args }) && { target, value: x, exact };
 }
 
-/** Separators, numbered as in assembly/parse/ratings.ts. */
 function encodeSeparator({ strict, separator }: TripleRules): number {
-  if (strict) return 1;
-  return separator === undefined ? 0 : separator === 'blanks' ? 2 : 3;
+  if (strict) return MATRIX_MARKET;
+  return separator === undefined ? 0 : separator === 'blanks' ? BLANKS : COLONS;
 }
 
 function runTriples(lines: LineBatch, rules: TripleRules) {
@@ -117,7 +118,7 @@ function runBags(lines: LineBatch, rules: BagRules) {
   // A row takes at least a line feed, and only the last row can extend past the chunk.
   const rowsMax = Math.min(bytes, lines.task.source.chunkBytes + 1);
   const rows = allocateSparseRows(createOutputAllocator(lines.thread), rowsMax, bytes >> 2);
-  const args = { head: HEADS.indexOf(rules.head), indexMax, countMax };
+  const args = { head: heads[rules.head], indexMax, countMax };
   return runKernel(lines, 'parse_bags', { ...rules, ...rows, ...args }) && rows;
 }
 

@@ -1,9 +1,11 @@
 // Reads a text file whose fields differ from its table's (convert/match-parts.ts): they are in another order, or some
 // are constants, such as partition columns. Lines are split as they are, and then the columns are rearranged.
 import { assert } from '../../base/assert.ts';
+import { COLUMN_BYTES, StagedColumn } from '../../engine/memory/bindings/parse/columns.ts';
+import { countRoomBytes } from '../../engine/memory/bindings/parse/split.ts';
+import { viewStruct } from '../../engine/memory/struct.ts';
 import type { StoredFields } from '../probe/shapes.ts';
 import { runKernel, type LineBatch } from './kernel.ts';
-import { COLUMN_BYTES, countRoomBytes } from './needs.ts';
 import type { ColumnRules } from './rules.ts';
 
 const COMMA = 44;
@@ -44,7 +46,8 @@ function fillColumn(
   const state = runKernel(lines, 'table_split', { ...form, ...buffers });
   assert(state?.rows === 1, 'a quoted cell is a row');
   if (need === 0) return;
-  const [cells, spellings] = [thread.u32[column / 4]!, thread.u32[column / 4 + 4]!];
+  const { get } = viewStruct(thread.arena, StagedColumn, column);
+  const [cells, spellings] = [get('cells'), get('spellings')];
   // A text cell is a NaN with a payload, which only a copy of its bits preserves.
   const bits = new BigUint64Array(f64.buffer, cells, rows);
   bits.fill(bits[0]!);

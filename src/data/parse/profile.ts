@@ -1,25 +1,23 @@
 // Profiles the columns of a table. Each task merges the statistics of all its chunks into one result. This matters for wide
 // tables, where the per-column records are larger than the cells of a few rows.
 import { concatArrays } from '../../base/concat.ts';
-import {
-  mergeStatsRecords,
-  STATS_BYTES,
-  viewStatsRecords,
-  statsWord,
-} from '../table/column-stats.ts';
+import { mergeStatsRecords, viewStatsRecords, statsWord } from '../table/column-stats.ts';
 import type { ChunkProfile, ParsedBlock } from '../tasks.ts';
 import { DAY_MS } from '../../base/format-day.ts';
+import { NUMBER_VALUES } from '../../engine/memory/bindings/parse/columns.ts';
+import {
+  DistinctText,
+  ENTRY_FACTS,
+  STATS_BYTES,
+} from '../../engine/memory/bindings/parse/profile.ts';
 import { formatDateCell } from '../convert/tables/cells.ts';
-import { valueType, type StagedBatch, type TablePass } from './feed.ts';
-import { COLUMN_BYTES } from './needs.ts';
+import { viewField, type StagedBatch, type TablePass } from './feed.ts';
 import { emptyParsedBlock, readScratchText } from './kernel.ts';
 import type { ProfileRules } from './rules.ts';
 import { callParseKernel, type LoaderThread } from './thread.ts';
 import type { ProfileAccumulator } from './chunk-profile.ts';
 
-/** These sizes must match assembly/parse/profile.ts. */
-const TEXT_BYTES = 32;
-const ENTRY_FACTS_BYTES = 16;
+const { fields: textFields, bytes: TEXT_BYTES } = DistinctText;
 /** Columns that one call of the kernel profiles. */
 const GROUP_COLUMNS = 4096;
 /** A column with too many distinct texts reports only this many, the most frequent. */
@@ -43,7 +41,7 @@ export function countChunksPerTask(bytes: number, chunkBytes: number, fields: nu
 /** The text of the f64 at address `at`. */
 function formatValue({ arena }: LoaderThread, at: number, type: number): string {
   const value = arena.f64[at / 8]!;
-  if (type === valueType.numbers) return String(value);
+  if (type === NUMBER_VALUES) return String(value);
   return formatDateCell(new Date(Math.round(value * DAY_MS)));
 }
 
@@ -56,11 +54,13 @@ function collectTexts(
   const { u32 } = thread;
   const from = (texts + TEXT_BYTES) / 4;
   const entries = u32.slice(from, from + ((u32[texts / 4] ?? 0) * TEXT_BYTES) / 4);
-  const readCount = (entry: number) => entries[entry + 5] ?? 0;
+  const read = (entry: number, name: keyof typeof textFields) =>
+    entries[entry + textFields[name].offset / 4]!;
+  const readCount = (entry: number) => read(entry, 'occurrences');
   const reported: number[] = [];
   const commonest = new Map<number, number[]>();
   for (let entry = 0; entry < entries.length; entry += TEXT_BYTES / 4) {
-    const column = entries[entry + 4] ?? 0;
+    const column = read(entry, 'column');
     const record = (stats + column * STATS_BYTES) / 4;
     if (u32[record + statsWord.dated] !== 0) continue;
     if (u32[record + statsWord.many] === 0) {
@@ -75,13 +75,13 @@ function collectTexts(
   }
   reported.push(...[...commonest.values()].flat());
   const words = reported.map((entry) => {
-    const [at, type] = [entries[entry]!, entries[entry + 7]!];
+    const [at, type] = [read(entry, 'at'), read(entry, 'valueType')];
     return type === 0
-      ? readScratchText(thread, at, entries[entry + 1]!)
+      ? readScratchText(thread, at, read(entry, 'bytes'))
       : formatValue(thread, at, type);
   });
   const columnCounts = Int32Array.from(
-    reported.flatMap((entry) => [entries[entry + 4] ?? 0, readCount(entry)]),
+    reported.flatMap((entry) => [read(entry, 'column'), readCount(entry)]),
   );
   return { texts: words.join('\n'), columnCounts };
 }
@@ -89,7 +89,8 @@ function collectTexts(
 /** The date or text in a row of a field, with its line. */
 function readFirstText({ thread, done, columns, lines }: StagedBatch, field: number, row: number) {
   const { u32, arena } = thread;
-  const [cells = 0, entries = 0, , type = 0] = u32.subarray((columns + field * COLUMN_BYTES) / 4);
+  const { get } = viewField({ thread, columns }, field);
+  const [cells, entries, type] = [get('cells'), get('entries'), get('valueType')];
   const line = done.lines + (lines === 0 ? row : u32[lines / 4 + row]!);
   const cell = cells + 8 * row;
   if (!Number.isNaN(arena.f64[cell / 8])) return { line, text: formatValue(thread, cell, type) };
@@ -107,7 +108,7 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
     asTexts: allocate(fields),
     facts: allocate(groupColumns * STATS_BYTES),
     texts: allocate((1 + groupColumns * rows) * TEXT_BYTES),
-    entryFacts: allocate((rows + 1) * ENTRY_FACTS_BYTES),
+    entryFacts: allocate((rows + 1) * ENTRY_FACTS),
     slots: allocate((4 * rows + 4) * 4),
   };
   arena.wipe(buffers.asTexts, fields);
@@ -141,7 +142,7 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
 }
 
 export const createProfilePass = (rules: ProfileRules): TablePass => ({
-  rowBytes: Math.min(rules.fields, GROUP_COLUMNS) * TEXT_BYTES + ENTRY_FACTS_BYTES + 16,
+  rowBytes: Math.min(rules.fields, GROUP_COLUMNS) * TEXT_BYTES + ENTRY_FACTS + 16,
   wordFactor: 0,
   run: (batch) => profileBatch(batch, rules),
 });

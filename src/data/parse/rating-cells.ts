@@ -3,8 +3,7 @@
 import { formatCsvRow } from '../convert/tables/cells.ts';
 import { isMissing } from '../missing.ts';
 import { parseErrorCode } from './codes.ts';
-import type { StagedBatch } from './feed.ts';
-import { COLUMN_BYTES } from './needs.ts';
+import { viewField, type StagedBatch } from './feed.ts';
 import { createBlockTable } from './ids.ts';
 import { readKernelState, readScratchText } from './kernel.ts';
 import type { RatingFields } from './rules.ts';
@@ -21,7 +20,8 @@ export type RatingCells = { readonly values: Float64Array; readonly errors: Uint
 
 function viewColumn({ thread, columns, rows }: StagedBatch, field: number) {
   const { arena, u32 } = thread;
-  const [cells = 0, entries = 0, count = 0] = u32.subarray((columns + field * COLUMN_BYTES) / 4);
+  const { get } = viewField({ thread, columns }, field);
+  const [cells, entries, count] = [get('cells'), get('entries'), get('entryCount')];
   const ranges = u32.subarray(entries / 4, entries / 4 + 2 * count);
   return {
     values: arena.f64.subarray(cells / 8, cells / 8 + rows),
@@ -88,7 +88,7 @@ export function readIntegerIdCells(batch: StagedBatch, field: number, max: numbe
   });
   for (let row = 0; row < values.length; row++) {
     const id = values[row]!;
-    if (id >>> 0 !== id || id > max) errors[row] = parseErrorCode.badId;
+    if (id >>> 0 !== id || id > max) errors[row] = parseErrorCode.BAD_ID;
   }
   return { values, errors };
 }
@@ -102,7 +102,7 @@ export function readTextIdCells(batch: StagedBatch, field: number): RatingCells 
     const end = column.ranges[2 * entry + 1]!;
     const endsInDigit = u8[end - 1]! >= ZERO && u8[end - 1]! <= NINE;
     const mayBeMarker = end - column.ranges[2 * entry]! <= MARKER_BYTES && !endsInDigit;
-    const error = mayBeMarker && isMissing(column.readText(entry)) ? parseErrorCode.emptyField : 0;
+    const error = mayBeMarker && isMissing(column.readText(entry)) ? parseErrorCode.EMPTY_FIELD : 0;
     return { value: entry, error };
   });
 }
@@ -161,7 +161,7 @@ export function readValueCells(batch: StagedBatch, field: number, rules: ValueRu
   for (let row = 0; row < values.length; row++) {
     const value = column.values[row]!;
     if (Number.isNaN(value)) continue;
-    if (!Number.isFinite(Math.fround(value))) errors[row] = parseErrorCode.largeNumber;
+    if (!Number.isFinite(Math.fround(value))) errors[row] = parseErrorCode.LARGE_NUMBER;
     values[row] = value - rules.valueOffset;
   }
   return { values, errors };

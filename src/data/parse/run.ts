@@ -61,7 +61,7 @@ function parseText(thread: LoaderThread, task: ParseTask, done: ParseProgress): 
   withBytes(source.text ?? source.path, (file) => {
     // The lines that a truncated file has lost would not be counted as read.
     if (file.size < source.endsAt)
-      done.violation = createViolation(done, parseErrorCode.other, `only ${file.size} bytes`);
+      done.violation = createViolation(done, parseErrorCode.OTHER, `only ${file.size} bytes`);
     for (let i = chunk * parts; i < (chunk + 1) * parts && done.violation === undefined; i++) {
       const read = readChunk(thread, file, part, i);
       if (read === undefined) continue;
@@ -70,12 +70,12 @@ function parseText(thread: LoaderThread, task: ParseTask, done: ParseProgress): 
         if (cleared?.[reason]) countBlanked(done, reason, cleared[reason]);
       checkTextAnomalies(thread, task, begin, end);
       if (isCancelled(source.control))
-        done.violation = createViolation(done, parseErrorCode.stopped);
+        done.violation = createViolation(done, parseErrorCode.STOPPED);
       else if (begin < end) parseAll(segmentLines({ thread, task, begin, end, done }));
       if (!tooLong) continue;
       done.violation ??= createViolation(
         done,
-        parseErrorCode.longLine,
+        parseErrorCode.LONG_LINE,
         `${limits.lineBytesMax} bytes and more`,
       );
     }

@@ -3,6 +3,14 @@
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { findIndices } from '../../base/lists.ts';
+import {
+  COLUMN_BYTES,
+  DATE_VALUES,
+  INSTANT_VALUES,
+  NUMBER_VALUES,
+  StagedColumn,
+} from '../../engine/memory/bindings/parse/columns.ts';
+import { viewStruct } from '../../engine/memory/struct.ts';
 import type { DateColumn, StringColumn } from '../columns/batch.ts';
 import { readColumnCell } from '../columns/cells.ts';
 import { withColumnReader } from '../columns/read.ts';
@@ -17,9 +25,9 @@ import {
 import { formatDateCell, formatPlainCell } from '../convert/tables/cells.ts';
 import { createViolation } from './chunk.ts';
 import { parseErrorCode } from './codes.ts';
-import { countFittingRows, hasWords, valueType, type TablePass } from './feed.ts';
+import { countFittingRows, hasWords, type TablePass } from './feed.ts';
 import { recordSkipped, type LineBatch } from './kernel.ts';
-import { COLUMN_BYTES, fieldNeed } from './needs.ts';
+import { fieldNeed } from './needs.ts';
 import type { ColumnRules } from './rules.ts';
 import { createCellSegmenter } from './segment-words.ts';
 import { isCancelled } from './stream.ts';
@@ -146,14 +154,15 @@ function stageColumn(job: Job, column: SimpleColumn, field: number, to: ColumnPl
     const areDates = column.type === 'dates';
     arena.f64.set(values, to.cells / 8);
     entries = Math.sign(kernels.column_from_values(values.length, Number(areDates), to.cells));
-    type = valueType[!areDates ? 'numbers' : column.isInstant ? 'instants' : 'dates'];
+    type = !areDates ? NUMBER_VALUES : column.isInstant ? INSTANT_VALUES : DATE_VALUES;
   }
   if (column.type === 'strings') {
     entries = stageTexts(job, column, field, to);
     if (entries === 0) return false;
     kernels.column_trim(entries, to.entries);
   }
-  u32.set([to.cells, to.entries, entries, type, 0], to.column / 4);
+  const staged = { cells: to.cells, entries: to.entries, entryCount: entries, valueType: type };
+  viewStruct(arena, StagedColumn, to.column).set(staged);
   return true;
 }
 
@@ -223,7 +232,7 @@ function feedBatch(job: Job, source: TypedBatch, pass: TablePass): void {
       done.lines += last - first;
       first = last;
     } else if (step > 1) step = Math.ceil(step / 2);
-    else done.violation = createViolation(done, parseErrorCode.longLine, 'a longer row');
+    else done.violation = createViolation(done, parseErrorCode.LONG_LINE, 'a longer row');
   }
 }
 
@@ -242,7 +251,7 @@ export function feedTyped(job: Job, pass: TablePass): Promise<void> {
   const { path, text, typed, control } = job.task.source;
   return withColumnReader({ path: typed!.name, place: text ?? path }, typed!, async (reader) => {
     for await (const batch of readBatches(job, reader, typed!)) {
-      if (isCancelled(control)) done.violation = createViolation(done, parseErrorCode.stopped);
+      if (isCancelled(control)) done.violation = createViolation(done, parseErrorCode.STOPPED);
       else feedBatch(job, batch, pass);
       if (done.violation !== undefined) return;
     }

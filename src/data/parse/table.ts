@@ -1,33 +1,44 @@
 // The passes over a table's batches that encode its rows by a plan, and that count the words of a column.
+import { COLUMN_BYTES } from '../../engine/memory/bindings/parse/columns.ts';
+import { countWorkBytes, Tally, TALLY } from '../../engine/memory/bindings/parse/encode.ts';
+import {
+  IMPUTE_MISSING,
+  ONLY_PLAIN,
+  REJECT_MISSING,
+  SKIP_MISSING,
+} from '../../engine/memory/bindings/parse/plan.ts';
+import { KNOWN, KNOWN_SLOTS } from '../../engine/memory/bindings/parse/table.ts';
+import { viewStruct } from '../../engine/memory/struct.ts';
 import type { KnownTask, Tallies, UnreadCells } from '../tasks.ts';
 import type { TableRules, WordsRules } from './rules.ts';
 import { storeBlock } from './chunk.ts';
 import type { StagedBatch, TablePass } from './feed.ts';
-import { COLUMN_BYTES } from './needs.ts';
 import { readScratchText, recordSkipped, runKernel } from './kernel.ts';
-import type { LoaderThread } from './thread.ts';
+import { callParseKernel, type LoaderThread } from './thread.ts';
 
-/** These sizes must match assembly/parse/encode.ts. */
-const TALLY_BYTES = 64;
-const countWorkBytes = (records: number) => 20 * records + 21;
-
-/** The kernel's `gaps` argument is an index into this list. */
-const GAPS = ['fill', 'drop', 'refuse', 'plain'];
+const gapCodes = {
+  fill: IMPUTE_MISSING,
+  drop: SKIP_MISSING,
+  refuse: REJECT_MISSING,
+  plain: ONLY_PLAIN,
+};
 
 /** Reads the kernel's tallies for each record of the plan. `lines`: number of lines before the batch. */
 function readTallies(thread: LoaderThread, at: number, records: number, lines: number): Tallies {
-  const { arena, u32 } = thread;
+  const { arena } = thread;
   const numbers = new Float64Array(4 * records);
   const unread: UnreadCells[] = [];
-  const offsets = [0, 1, 4, 5];
+  const offsets = (['sum', 'numbers', 'minimum', 'maximum'] as const).map(
+    (name) => Tally.fields[name].offset / 8,
+  );
   for (let record = 0; record < records; record++) {
-    const from = at + record * TALLY_BYTES;
+    const from = at + record * TALLY;
     for (let i = 0; i < 4; i++) numbers[4 * record + i] = arena.f64[from / 8 + offsets[i]!]!;
-    const cells = arena.i32[from / 4 + 4]!;
+    const cells = arena.i32[(from + Tally.fields.unread.offset) / 4]!;
     if (cells === 0) continue;
-    const [line = 0, address = 0, length = 0] = u32.subarray(from / 4 + 5, from / 4 + 8);
-    const text = readScratchText(thread, address, Math.min(length, 60));
-    unread.push({ record, cells, line: lines + line, text });
+    const { get } = viewStruct(arena, Tally, from);
+    const text = readScratchText(thread, get('unreadAt'), Math.min(get('unreadBytes'), 60));
+    unread.push({ record, cells, line: lines + get('unreadLine'), text });
   }
   return { numbers, unread };
 }
@@ -43,7 +54,7 @@ function allocateOutput({ rows, wordBytes, allocate }: StagedBatch, rules: Table
   return {
     entriesMax,
     work: allocate(countWorkBytes(records) * (rows + 1)),
-    tallies: allocate(records * TALLY_BYTES),
+    tallies: allocate(records * TALLY),
     target: allocate(rows * 4),
     ids: allocate(rows * 16),
     exact: exactCount > 0 ? allocate(exactCount * rows * 8) : 0,
@@ -59,7 +70,7 @@ function allocateOutput({ rows, wordBytes, allocate }: StagedBatch, rules: Table
 function encodeBatch(batch: StagedBatch, rules: TableRules): void {
   const { thread, done, rows, columns, lines } = batch;
   const buffers = allocateOutput(batch, rules);
-  const args = { rows, columns, lines, table: rules.known, gaps: GAPS.indexOf(rules.gaps) };
+  const args = { rows, columns, lines, table: rules.known, gaps: gapCodes[rules.gaps] };
   const all = { ...rules, ...buffers, ...args, x: buffers.value };
   const state = runKernel(batch, 'table_encode', all);
   if (state === undefined) return;
@@ -92,10 +103,20 @@ export function createEncodingPass(rules: TableRules): TablePass {
 export const createWordsPass = ({ field, table }: WordsRules): TablePass => ({
   rowBytes: 0,
   wordFactor: 8,
-  run({ thread: { kernels, state, number }, done, rows, columns, wordBytes, allocate }) {
+  run({ thread, done, rows, columns, wordBytes, allocate }) {
+    const { state, number } = thread;
     const [index, counts] = [allocate(wordBytes * 4), allocate(wordBytes * 4)];
     const column = columns + field * COLUMN_BYTES;
-    kernels.table_words(rows, column, state, table, number, wordBytes, index, counts);
+    callParseKernel(thread, 'table_words', {
+      rows,
+      column,
+      state,
+      table,
+      thread: number,
+      entriesMax: wordBytes,
+      index,
+      counts,
+    });
     done.rows += rows;
   },
 });
@@ -106,8 +127,8 @@ export function createKnownTable(thread: LoaderThread, task: KnownTask): number 
   const { records, to, values } = task;
   const count = records.length;
   const slots = 2 ** Math.max(4, Math.ceil(Math.log2(2 * count + 1)));
-  const table = arena.allocate(64 + slots * 4 + count * 32);
-  kernels.bytes_zero(64 + slots * 4, table);
+  const table = arena.allocate(KNOWN_SLOTS + slots * 4 + count * KNOWN);
+  kernels.bytes_zero(KNOWN_SLOTS + slots * 4, table);
   u32[table / 4 + 1] = slots - 1;
   const texts = count === 0 ? [] : task.texts.split('\n').map((text) => Buffer.from(text));
   // Texts are compared 16 bytes at a time.

@@ -1,5 +1,7 @@
 // Texts on a loader thread: the table of words, and lines that are documents.
 import { limits } from '../../base/limits.ts';
+import { JOINER, LETTERS_END, PARTS, PICTOGRAPH, WordEntry, WordTable } from '../../engine/memory/bindings/parse/words.ts';
+import { viewStruct } from '../../engine/memory/struct.ts';
 import type { LexiconTask } from '../tasks.ts';
 import type { TextRules } from './rules.ts';
 import { stripInvisibles, WORD_PATTERN } from './word.ts';
@@ -9,15 +11,11 @@ import { createOutputAllocator, type LoaderThread } from './thread.ts';
 const { countMax, lineBytesMax } = limits;
 /** Bytes reserved per word: more than the average word length of any language that separates its words. */
 const WORD_BYTES = 16;
-const HEADER_BYTES = 64;
-const LETTERS = 0x20000;
 /**
  * A document of n bytes has at most n / 5 distinct words, plus at most this many short ones: three-letter words, and
  * single three-byte characters.
  */
 const SHORT_WORDS = 1 << 17;
-
-const [JOINER, PARTS, ALONE] = [0x80000000, 0x40000000, 0x20000000];
 
 /** The role of a code point in a word: see assembly/parse/words.ts. */
 function classifyCodePoint(code: number): number {
@@ -29,7 +27,7 @@ function classifyCodePoint(code: number): number {
     return [...plain].reduce((bits, c, i) => bits + c.charCodeAt(0) * 2 ** (7 * i), PARTS);
   }
   if (text.search(WORD_PATTERN) < 0) return 0;
-  return /[\p{L}\p{M}\p{N}]/u.test(text) ? text.toLowerCase().codePointAt(0)! : ALONE + code;
+  return /[\p{L}\p{M}\p{N}]/u.test(text) ? text.toLowerCase().codePointAt(0)! : PICTOGRAPH + code;
 }
 
 /** The roles of all code points. A thread classifies them once, which takes longer than loading a small table. */
@@ -46,41 +44,42 @@ function intern(thread: LoaderThread, table: number, words: string): void {
 export function createWordTable(thread: LoaderThread, task: LexiconTask): number {
   const { arena, kernels, u32 } = thread;
   const { wordsMax, threads, shortest } = task;
-  const table = arena.allocate(HEADER_BYTES);
+  const table = arena.allocate(WordTable.bytes);
   const slots = 2 ** Math.ceil(Math.log2(2 * wordsMax));
   const header = {
-    entries: 0,
+    count: 0,
     bytes: 0,
-    full: 0,
+    hasOverflowed: 0,
     mask: slots - 1,
     slots: arena.allocate(slots * 4),
-    entriesAt: arena.allocate(wordsMax * 16),
-    entriesMax: wordsMax,
+    entries: arena.allocate(wordsMax * WordEntry.bytes),
+    maxEntries: wordsMax,
     // Texts are compared 16 bytes at a time.
     texts: arena.allocate(wordsMax * WORD_BYTES + 16),
-    textsMax: wordsMax * WORD_BYTES,
-    letters: arena.allocate(LETTERS * 4),
-    stop: 0,
-    shortest,
-    complete: 0,
+    maxBytes: wordsMax * WORD_BYTES,
+    letters: arena.allocate(LETTERS_END * 4),
+    stopWords: 0,
+    minLength: shortest,
+    isComplete: 0,
     where: arena.allocate(threads * wordsMax * 4),
-    pairs: task.pairs ? 1 : 0,
+    hasPairs: task.pairs ? 1 : 0,
     counted: (task.numbers ? 1 : 0) + (task.skipsHtmlTags ? 2 : 0),
   };
-  u32.set(Object.values(header), table / 4);
+  const { get, set } = viewStruct(arena, WordTable, table);
+  set(header);
   kernels.bytes_zero(slots * 4, header.slots);
-  letterRoles ??= new Uint32Array(LETTERS).map((_, code) => classifyCodePoint(code));
+  letterRoles ??= new Uint32Array(LETTERS_END).map((_, code) => classifyCodePoint(code));
   u32.set(letterRoles, header.letters / 4);
   intern(thread, table, task.stop);
-  u32[table / 4 + 10] = u32[table / 4] ?? 0;
+  set({ stopWords: get('count') });
   intern(thread, table, task.keep);
-  u32[table / 4 + 12] = task.keep === '' ? 0 : 1;
+  set({ isComplete: task.keep !== '' });
   return table;
 }
 
-function threadIndexAddress({ u32, number }: LoaderThread, table: number): number {
-  const [entriesMax = 0, at = 0] = [u32[table / 4 + 6], u32[table / 4 + 13]];
-  return at + number * entriesMax * 4;
+function threadIndexAddress({ arena, number }: LoaderThread, table: number): number {
+  const { get } = viewStruct(arena, WordTable, table);
+  return get('where') + number * get('maxEntries') * 4;
 }
 
 const estimateEntries = (bytes: number, chunkBytes: number) =>

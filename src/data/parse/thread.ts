@@ -7,6 +7,7 @@
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { openArena } from '../../engine/memory/arena.ts';
+import { LABEL_TABLE_BYTES, MAX_LABELS } from '../../engine/memory/bindings/parse/labels.ts';
 import { instantiateKernels, type MeterKernels } from '../../engine/memory/kernels.ts';
 import { scratchAddress, type Layout } from '../../engine/memory/layout.ts';
 import { createNamedCaller } from '../../engine/memory/named.ts';
@@ -31,14 +32,11 @@ type LoaderResources = Pick<LoaderData, 'memory' | 'module' | 'layout'> & {
 const KiB = 1024;
 const LABELS_AT = 4 * KiB;
 const TEXT_AT = 256 * KiB;
-/** Offset of the label table's 4096 entries. They follow a count and 8192 slots: see assembly/parse/labels.ts. */
-export const LABEL_ENTRIES = 64 + 8192 * 4;
-export const LABEL_ENTRY_BYTES = 16;
 const WINDOW_BYTES = limits.chunkBytes + limits.lineBytesMax + 64 * KiB;
 
-assert(limits.classesMax <= 4096, 'the label table has a place for every class');
+assert(limits.classesMax <= MAX_LABELS, 'the label table has a place for every class');
 assert(limits.lineBytesMax >= limits.chunkBytes, 'a line inside a chunk is never too long');
-assert(LABELS_AT + LABEL_ENTRIES + 4096 * LABEL_ENTRY_BYTES < TEXT_AT, 'the label table fits');
+assert(LABELS_AT + LABEL_TABLE_BYTES < TEXT_AT, 'the label table fits');
 
 /** Claims a scratch slot and instantiates the kernels: once per thread of a pool. */
 export function claimLoaderThread(data: LoaderData, meter?: Meter): LoaderThread {

@@ -34,8 +34,8 @@ function describeRow(
 ): Violation {
   const codes = cells.map(({ errors }) => errors[row]!);
   const code =
-    codes.find((one) => one !== 0 && one !== parseErrorCode.emptyField) ??
-    parseErrorCode.emptyField;
+    codes.find((one) => one !== 0 && one !== parseErrorCode.EMPTY_FIELD) ??
+    parseErrorCode.EMPTY_FIELD;
   const field = listRoleFields(rules)[codes.indexOf(code)]!;
   const found = formatRatingCell(batch, field, row) || ',';
   return { code, line: batch.done.lines + row, column: field + 1, found, field };
@@ -59,7 +59,7 @@ function selectRows(batch: StagedBatch, rules: Rules, cells: readonly RatingCell
       done.violation = violation;
       return new Int32Array(0);
     }
-    skipped[violation.code === parseErrorCode.emptyField ? 'missingValue' : 'unreadable']++;
+    skipped[violation.code === parseErrorCode.EMPTY_FIELD ? 'missingValue' : 'unreadable']++;
     recordSkippedLine(done, violation);
   }
   recordSkipped(done, skipped);

@@ -1,10 +1,8 @@
 // Builds the table in which kernels look up cell texts. It includes the codes that mean "missing" in any column: 99,
 // -999, "refused". The training options name these codes, and the schema stores them.
 import { SystemError } from '../../base/errors.ts';
+import { MISSING } from '../../engine/memory/bindings/parse/plan.ts';
 import type { KnownTask } from '../tasks.ts';
-
-/** Value of a known text that marks a missing cell: see assembly/parse/plan.ts. */
-export const MISSING = -2;
 
 /** Splits the option into codes: `99,-999` gives two. @throws ERR_CONFIG for an empty code */
 export function parseMissingCodes(option: readonly (string | number)[] = []): readonly string[] {

@@ -1,65 +1,73 @@
-// Column statistics of a table. assembly/parse/profile.ts writes a 432-byte record per column for a range of lines.
+// Column statistics of a table. assembly/parse/profile.ts writes a record per column for a range of lines.
 // Merging the records of consecutive ranges gives the statistics of the whole table.
 import { assert } from '../../base/assert.ts';
 import type { LocatedBlock } from '../load/files.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { incrementCount, sumBy } from '../../base/lists.ts';
+import { DAY_FIRST, MONTH_FIRST } from '../../engine/memory/bindings/parse/dates.ts';
+import * as offsets from '../../engine/memory/bindings/parse/profile.ts';
 import { listNamedColumns, type NamedColumn } from './find-columns.ts';
 
-export const STATS_BYTES = 432;
+const { STATS_BYTES } = offsets;
 const WORDS = STATS_BYTES / 4;
 
 /** Offsets of the counts in a record, in 4-byte words. */
 const counts = {
-  missing: 0,
+  missing: offsets.MISSING / 4,
   /** Plain numbers, and how many of them have a point that cannot be a thousands separator. */
-  numbers: 1,
-  fractions: 2,
+  numbers: offsets.NUMBERS / 4,
+  fractions: offsets.FRACTIONS / 4,
   /** Plain numbers with a leading zero: codes such as 01234. */
-  codes: 3,
+  codes: offsets.CODES / 4,
   /** Plain numbers that exceed the previous one by exactly 1 (`steps`), and by any amount (`rises`). */
-  steps: 4,
-  rises: 5,
+  steps: offsets.STEPS / 4,
+  rises: offsets.RISES / 4,
   /** Texts that are neither plain numbers nor missing. */
-  others: 6,
+  others: offsets.OTHERS / 4,
   /** How many `others` parse as numbers: with a decimal point, with a decimal comma, and with either. */
-  points: 7,
-  commas: 8,
-  eithers: 9,
+  points: offsets.POINTS / 4,
+  commas: offsets.COMMAS / 4,
+  eithers: offsets.EITHERS / 4,
   /** Texts that are a date in any format, and dates that start with a two-digit year. */
-  dateTexts: 10,
-  shortYears: 11,
+  dateTexts: offsets.DATES / 4,
+  shortYears: offsets.SHORT_YEARS / 4,
   /** Numbers such as <0.1, with a unit or without. */
-  limits: 12,
-  times: 13,
+  limits: offsets.LIMITS / 4,
+  times: offsets.TIMES / 4,
   /** Texts that do not parse as a number, date or time. */
-  unread: 14,
-  otherUnits: 15,
-  /** Dates that are valid day-first, and valid month-first: two of the formats in assembly/parse/dates.ts. */
-  dayFirsts: 18,
-  monthFirsts: 19,
+  unread: offsets.UNRECOGNIZED / 4,
+  otherUnits: offsets.OTHER_UNITS / 4,
+  /** Dates that are valid day-first, and valid month-first. */
+  dayFirsts: offsets.FORMS / 4 + Math.log2(DAY_FIRST),
+  monthFirsts: offsets.FORMS / 4 + Math.log2(MONTH_FIRST),
   /** Numbers with the column's unit, by decimal sign as above. */
-  unitPoints: 22,
-  unitCommas: 23,
-  unitEithers: 24,
+  unitPoints: offsets.UNIT_POINTS / 4,
+  unitCommas: offsets.UNIT_COMMAS / 4,
+  unitEithers: offsets.UNIT_EITHERS / 4,
 } as const;
 
 /** Offsets of other fields in a record, in 4-byte words: the row of the first text, and flags. */
 export const statsWord = {
   others: counts.others,
-  firstText: 25,
-  many: 28,
-  dated: 29,
-  timeBits: 30,
-  zoneBits: 31,
+  firstText: offsets.FIRST_TEXT / 4,
+  many: offsets.MANY / 4,
+  dated: offsets.DATED / 4,
+  timeBits: offsets.TIME_BITS / 4,
+  zoneBits: offsets.ZONE_BITS / 4,
 } as const;
 /** Word offsets of the longer fields, which have 8, 16 and 32 bytes. */
-const [UNREAD_BITS, UNIT, NUMBER_BITS] = [32, 34, 38];
+const UNREAD_BITS = offsets.UNRECOGNIZED_BITS / 4;
+const UNIT = offsets.UNIT / 4;
+const NUMBER_BITS = offsets.NUMBER_BITS / 4;
 /** Word offset and number of the bitmaps that sketch the distinct values. */
-const [SKETCH, SKETCH_WORDS] = [100, 8];
+const [SKETCH, SKETCH_WORDS] = [offsets.SKETCH / 4, (STATS_BYTES - offsets.SKETCH) / 4];
 
 /** Offsets of the f64 fields in a record, in units of 8 bytes. */
-const doubles = { textBytes: 23, first: 24, last: 25 } as const;
+const doubles = {
+  textBytes: offsets.TEXT_BYTES / 8,
+  first: offsets.FIRST / 8,
+  last: offsets.LAST / 8,
+} as const;
 
 /** Offsets of the ranges (sum, minimum, maximum) in a record, in units of 8 bytes. */
 const ranges = {
@@ -67,16 +75,16 @@ const ranges = {
    * Plain numbers. `grouped` has numbers like 1.234, which are thousands in a column with decimal commas; `plain` has
    * the others.
    */
-  plain: 26,
-  grouped: 29,
+  plain: offsets.PLAIN / 8,
+  grouped: offsets.GROUPED / 8,
   /** Other texts that parse as a number: with a decimal point, with a decimal comma, or as a time in hours. */
-  pointed: 32,
-  comma: 35,
-  hours: 38,
+  pointed: offsets.POINTED / 8,
+  comma: offsets.COMMA / 8,
+  hours: offsets.HOURS / 8,
   /** The dates as days since 1970, read day-first (03/04 is in April), month-first, and year-first. */
-  daysFirst: 41,
-  monthsFirst: 44,
-  yearsFirst: 47,
+  daysFirst: offsets.DAYS_FIRST / 8,
+  monthsFirst: offsets.MONTHS_FIRST / 8,
+  yearsFirst: offsets.YEARS_FIRST / 8,
 } as const;
 
 type Range = { readonly sum: number; readonly least: number; readonly largest: number };
@@ -212,11 +220,11 @@ export function mergeStatsRecords(to: StatsRecords, from: StatsRecords): void {
 }
 
 function readFields<Name extends string, Value>(
-  offsets: Readonly<Record<Name, number>>,
+  layout: Readonly<Record<Name, number>>,
   read: (offset: number) => Value,
 ): Readonly<Record<Name, Value>> {
   const fields: Partial<Record<Name, Value>> = {};
-  for (const name in offsets) fields[name] = read(offsets[name]);
+  for (const name in layout) fields[name] = read(layout[name]);
   return fields as Record<Name, Value>;
 }
 

@@ -8,7 +8,7 @@ import { trimInvisible, toAscii } from '../cells/to-ascii.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { KnownTask } from '../tasks.ts';
 import { numberRange, type ColumnStats } from './column-stats.ts';
-import { MISSING, listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
+import { listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
 import { deriveDateFeatures, createPartFeatures } from './derived-features.ts';
 import { selectCodedCategories } from './many-categories.ts';
 import { describeDroppedColumns } from './reasons.ts';
@@ -28,24 +28,45 @@ import { booleanWords } from '../../base/booleans.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { upTo } from '../../base/lists.ts';
+import {
+  DAY_FIRST,
+  MONTH_FIRST,
+  MONTH_PART,
+  SHORT_YEAR_FIRST,
+  WEEKDAY_PART,
+} from '../../engine/memory/bindings/parse/dates.ts';
+import {
+  ANY_DATE,
+  AS_DATE,
+  AS_ID,
+  AS_LABEL,
+  AS_NUMBER,
+  AS_NUMBER_LABEL,
+  AS_PART,
+  AS_ROW,
+  AS_SINCE,
+  AS_TEXT,
+  AS_WORDS,
+  CODES,
+  DATED,
+  MINUTES,
+  MISSING,
+  ONE_HOT,
+  PLAN,
+  RECORDED,
+  REQUIRED,
+  SHIFTED,
+  SKIP,
+  TIMES,
+  UNIT,
+  VALUE,
+  ZONE_SHIFT,
+  ZONED,
+} from '../../engine/memory/bindings/parse/plan.ts';
 import type { TableLocale, ColumnType } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
 
-/** Operations of assembly/parse/plan.ts. */
-const operation = {
-  skip: 0,
-  number: 1,
-  text: 2,
-  date: 3,
-  label: 4,
-  numberLabel: 5,
-  id: 6,
-  words: 7,
-  part: 8,
-  days: 9,
-  row: 10,
-} as const;
-const PLAN_CELLS = 8;
+const PLAN_CELLS = PLAN / 4;
 
 type SingleFeatureType = Exclude<
   ColumnType,
@@ -192,29 +213,14 @@ export function buildSchema(
   };
 }
 
-/** Bits of a plan: see assembly/parse/plan.ts. */
-const flags = {
-  recorded: 1,
-  times: 2,
-  minutes: 4,
-  codes: 8,
-  needed: 16,
-  dated: 32,
-  apart: 64,
-  shifted: 128,
-  zoned: 256,
-};
-const ZONE_SHIFT = 9;
 const FLAGS_CELL = 4;
 /** Masks of allowed date formats: all except month-first, and all except day-first. */
-const DATES_DAY_FIRST = 895 - 8;
-const DATES_MONTH_FIRST = 895 - 4;
+const DATES_DAY_FIRST = ANY_DATE - MONTH_FIRST;
+const DATES_MONTH_FIRST = ANY_DATE - DAY_FIRST;
 /** Mask for dates that start with a two-digit year. It excludes the day-first and month-first formats. */
-const DATES_YEAR_FIRST = 895 - 12 + 1024;
-/** Special `to` values for known texts in numeric columns: the text is the unit, or stands for a number. */
-const UNIT = -3;
-const VALUE = -4;
-const datePart = { weekday: 1, month: 2, hour: 3 } as const;
+const DATES_YEAR_FIRST = ANY_DATE - DAY_FIRST - MONTH_FIRST + SHORT_YEAR_FIRST;
+/** Any other part is the hour. */
+const datePart = { weekday: WEEKDAY_PART, month: MONTH_PART, hour: 3 } as const;
 
 /** Two plan cells for a number or date column: the decimal separator or date mask, and the flags. */
 function encodeFormCells(
@@ -222,12 +228,12 @@ function encodeFormCells(
   { decimal, times, dayFirst, yearFirst, date }: CellFormat,
 ): [number, number] {
   if (kind === 'date' || date === true) {
-    const dated = date === true ? flags.recorded | flags.dated : flags.recorded;
+    const dated = date === true ? RECORDED | DATED : RECORDED;
     if (yearFirst === true) return [DATES_YEAR_FIRST, dated];
     return [dayFirst === false ? DATES_MONTH_FIRST : DATES_DAY_FIRST, dated];
   }
-  const time = times === undefined ? 0 : flags.times | (times === 'minutes' ? flags.minutes : 0);
-  return [decimal === ',' ? 44 : 46, flags.recorded | time];
+  const time = times === undefined ? 0 : TIMES | (times === 'minutes' ? MINUTES : 0);
+  return [decimal === ',' ? 44 : 46, RECORDED | time];
 }
 
 /**
@@ -251,19 +257,13 @@ function encodePartCells(
   { feature: { kind, to, part }, field }: FieldMapping['features'][number],
   { features }: FieldMapping,
 ): readonly number[] {
-  if (part?.of === 'number' || part?.of === 'choice') return [operation.text, to, 0, -1];
+  if (part?.of === 'number' || part?.of === 'choice') return [AS_TEXT, to, 0, -1];
   if (part?.of === 'days') {
     const since = features.find(({ feature }) => feature.name === part.since)?.field ?? field;
-    return [operation.days, to, since, -1, 0, field];
+    return [AS_SINCE, to, since, -1, 0, field];
   }
-  const zoned = part!.form.zone === undefined ? 0 : flags.zoned;
-  return [
-    operation.part,
-    to,
-    datePart[part!.of],
-    -1,
-    zoned | (kind === 'category' ? flags.apart : 0),
-  ];
+  const zoned = part!.form.zone === undefined ? 0 : ZONED;
+  return [AS_PART, to, datePart[part!.of], -1, zoned | (kind === 'category' ? ONE_HOT : 0)];
 }
 
 /** Appends the time zones of the date columns to a plan (assembly/parse/zones.ts), and links their records to them. */
@@ -288,7 +288,7 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
   const { features, label, id = -1, group = -1, lexicons, codes, noLabels } = placing;
   const records = assignRecords(fields, placing);
   const codeFlags = (field: number) =>
-    codes.length > 0 || noLabels?.has(field) === true ? flags.codes : 0;
+    codes.length > 0 || noLabels?.has(field) === true ? CODES : 0;
   const cells = new Int32Array(records.count * PLAN_CELLS);
   const lasts = upTo(fields);
   /** Writes a record for `field`. The records of one field form a linked list. */
@@ -299,28 +299,28 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
     lasts[field] = record;
   };
   for (const field of [id, group].filter((at) => at >= 0)) {
-    set(field, [operation.id, -1, (field === id ? 1 : 0) | (field === group ? 2 : 0), -1]);
+    set(field, [AS_ID, -1, (field === id ? 1 : 0) | (field === group ? 2 : 0), -1]);
   }
   for (const [i, mapped] of features.entries()) {
     const { feature, field, needed } = mapped;
     const missing = feature.missing ?? -1;
-    const coded = codeFlags(field) | (needed === true ? flags.needed : 0);
+    const coded = codeFlags(field) | (needed === true ? REQUIRED : 0);
     if (feature.part !== undefined) {
       const values = encodePartCells(mapped, placing);
       // A date difference can be computed only after the later of its two fields is parsed.
       const at = feature.part.of === 'days' ? Math.max(field, values[2]!) : field;
       set(at, values, records.features[i]);
-    } else if (feature.kind === 'category') set(field, [operation.text, -1, 0, missing, coded]);
+    } else if (feature.kind === 'category') set(field, [AS_TEXT, -1, 0, missing, coded]);
     else if (feature.kind === 'words') {
       const { table = 0, map = 0, shift = 0 } = lexicons?.get(field) ?? {};
-      set(field, [operation.words, feature.to, map, -1, table, shift, feature.words.length]);
+      set(field, [AS_WORDS, feature.to, map, -1, table, shift, feature.words.length]);
     } else if (feature.kind === 'truth' || feature.kind === 'code')
-      set(field, [operation.text, feature.to, 0, missing, coded]);
+      set(field, [AS_TEXT, feature.to, 0, missing, coded]);
     else {
-      const kind = feature.kind === 'date' ? operation.date : operation.number;
+      const kind = feature.kind === 'date' ? AS_DATE : AS_NUMBER;
       const [form, bits] = encodeFormCells(feature.kind, feature.form ?? {});
       const { offset } = feature;
-      const shifted = offset === undefined ? 0 : flags.shifted;
+      const shifted = offset === undefined ? 0 : SHIFTED;
       const offsetCells = new Int32Array(Float64Array.of(offset ?? 0).buffer);
       set(field, [kind, feature.to, form, missing, bits | coded | shifted, ...offsetCells]);
     }
@@ -328,13 +328,13 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
   if (label !== undefined) {
     const { at, kind, everyText, form } = label;
     const coded = codeFlags(at);
-    if (kind === 'class') set(at, [operation.label, -1, everyText ? 1 : 0, -1, coded]);
+    if (kind === 'class') set(at, [AS_LABEL, -1, everyText ? 1 : 0, -1, coded]);
     else {
       const [decimal, bits] = encodeFormCells('number', form);
-      set(at, [operation.numberLabel, -1, decimal, -1, bits | coded]);
+      set(at, [AS_NUMBER_LABEL, -1, decimal, -1, bits | coded]);
     }
   }
-  for (const [field, record] of records.rows) set(field, [operation.row], record);
+  for (const [field, record] of records.rows) set(field, [AS_ROW], record);
   return appendZones(cells, placing);
 }
 
@@ -342,14 +342,13 @@ export function encodePlan(fields: number, placing: FieldMapping): Int32Array {
 function findRecordNeed(record: Int32Array): number {
   const [kind, , form, , bits = 0] = record;
   const { used, numbers, dates, spelled, words } = fieldNeed;
-  if (kind === operation.part || kind === operation.days) return used | numbers | dates;
-  if (kind === operation.words) return used | words;
-  if (kind !== operation.number && kind !== operation.date && kind !== operation.numberLabel)
-    return used;
-  const coded = bits & flags.codes ? spelled : 0;
-  if (kind === operation.date || bits & flags.dated) return used | dates | coded;
+  if (kind === AS_PART || kind === AS_SINCE) return used | numbers | dates;
+  if (kind === AS_WORDS) return used | words;
+  if (kind !== AS_NUMBER && kind !== AS_DATE && kind !== AS_NUMBER_LABEL) return used;
+  const coded = bits & CODES ? spelled : 0;
+  if (kind === AS_DATE || bits & DATED) return used | dates | coded;
   // Beyond 2^53 an offset is subtracted from the digits.
-  const offset = bits & flags.shifted ? new Float64Array(record.slice(5, 7).buffer)[0]! : 0;
+  const offset = bits & SHIFTED ? new Float64Array(record.slice(5, 7).buffer)[0]! : 0;
   const isSpelled = form === 44 || Math.abs(offset) >= 2 ** 53;
   return used | numbers | (isSpelled ? spelled : coded);
 }
@@ -361,7 +360,7 @@ export function listFieldNeeds(fields: number, plan: Int32Array): Uint8Array {
     let [some, all] = [0, types];
     for (let next = field + 1; next > 0; next = plan[next * PLAN_CELLS - 1]!) {
       const record = plan.subarray((next - 1) * PLAN_CELLS, next * PLAN_CELLS);
-      if (record[0] === operation.skip) continue;
+      if (record[0] === SKIP) continue;
       const need = findRecordNeed(record);
       [some, all] = [some | need, all & need];
     }

@@ -7,7 +7,14 @@
 // host, and arrives in that host's inbox. An all-gather runs the same steps backwards. Both sides derive the order of a
 // message from the bitmaps: by owner, then by node, then by index.
 import { splitRange, type Range } from '../../base/ranges.ts';
-import { scatter_count, scatter_plan } from '../memory/bindings/wire/scatter.ts';
+import {
+  scatter_count,
+  scatter_plan,
+  SCATTER_STATE_BYTES,
+  ScatterSource,
+  ScatterState,
+} from '../memory/bindings/wire/scatter.ts';
+import { viewStruct } from '../memory/struct.ts';
 import { foldTree } from './reduction-tree.ts';
 import { isInGroup, type PartitionGroup } from './sparse-operations.ts';
 import { forEachChunk, type Ownership, type SparseGroup } from './sparse-owners.ts';
@@ -99,21 +106,17 @@ export type Planner<Wait> = {
 /** `table`: address of scratch for the sources of a summation, and for the state of `scatter_plan`. */
 type Builder = Planner<unknown> & { readonly table: number; readonly state: number };
 
-/** Bytes of the state of `scatter_plan`, for a tree of any depth. */
-const stateBytes = 16 + 33 * 132;
+const viewSource = ({ workers, table }: Builder, index: number) =>
+  viewStruct(workers.arena, ScatterSource, table + index * ScatterSource.bytes);
 
 function writeSources(
-  { workers, table }: Builder,
+  builder: Builder,
   sources: readonly Source[],
   slots: readonly number[],
 ): void {
-  const cells = sources.flatMap(({ first, last, merges }, i) => [
-    first,
-    last,
-    merges,
-    slots[i] ?? 0,
-  ]);
-  workers.arena.i32.set(cells, table / 4);
+  sources.forEach(({ first, last, merges }, i) =>
+    viewSource(builder, i).set({ first, last, merges, nextSlot: slots[i] ?? 0 }),
+  );
 }
 
 /** Calls `visit` for each owner that this worker adds for, with that owner's elements in `mask`. */
@@ -149,7 +152,7 @@ function draftSummations(builder: Builder, group: PartitionGroup, owner: number)
         sources: table,
       });
     });
-    const counts = sources.map((_, i) => workers.arena.i32[table / 4 + 4 * i + 3]!);
+    const counts = sources.map((_, i) => viewSource(builder, i).get('nextSlot'));
     return { owner, sources, counts, sums };
   });
 }
@@ -234,7 +237,11 @@ function buildSummation(
   if (merges.count + (results?.count ?? 0) === 0) return { merges, results };
   writeSources(builder, sources, assignSlots(builder, draft, inbox));
   const position = isRemote ? takeSlots(outbox, host, sums) : 0;
-  workers.arena.u32.set([merges.at, results?.at ?? 0, position], state / 4);
+  viewStruct(workers.arena, ScatterState, state).set({
+    merges: merges.at,
+    results: results?.at ?? 0,
+    position,
+  });
   const shape = { words, stride: group.stride, n: sources.length, isCompact: Number(isRemote) };
   forEachChunk(workers, { count: words, of: 'words' }, (first, last) =>
     scatter_plan(workers.kernels, {
@@ -256,8 +263,10 @@ export function* buildPlans<Wait>(
   groups: readonly PartitionGroup[],
 ): Generator<Wait, readonly SparsePlan[]> {
   const { workers } = planner;
-  const state = workers.arena.allocate(stateBytes + 16 * workers.partitions);
-  const builder = { ...planner, state, table: state + stateBytes };
+  const state = workers.arena.allocate(
+    SCATTER_STATE_BYTES + ScatterSource.bytes * workers.partitions,
+  );
+  const builder = { ...planner, state, table: state + SCATTER_STATE_BYTES };
   const drafts = groups.map((): Draft[] => []);
   forEachOwner(builder, (owner) =>
     groups.forEach((group, g) => drafts[g]!.push(...draftSummations(builder, group, owner))),

@@ -2,12 +2,11 @@
 // assembly/pages/zstd.ts decodes their blocks.
 import { attempt } from '../../../base/attempt.ts';
 import type { ByteReader } from '../../../base/files/bytes.ts';
+import { BLOCK_BYTES_MAX, REPEATED_BYTE } from '../../../engine/memory/bindings/pages/zstd.ts';
 import { unsupportedFeatureError } from '../errors.ts';
 import { instantiateDecoders, padArray, WORK_AREA_BYTES, type Decoders } from './decoder-module.ts';
 
 const [FRAME_MAGIC, SKIPPABLE_MAGIC] = [0xfd2fb528, 0x184d2a50];
-const BLOCK_BYTES_MAX = 2 ** 17;
-const REPEATED_BYTE = 1;
 /** The largest window that the zstd program writes, with --long=31. */
 const WINDOW_BYTES_MAX = 2 ** 31;
 

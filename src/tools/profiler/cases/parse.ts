@@ -1,10 +1,11 @@
 // Timing cases for the kernels that read files: see ../cases.ts. A step is a byte of text.
+import {
+  LABEL_TABLE_BYTES,
+  MAX_LABELS as labelsMax,
+} from '../../../engine/memory/bindings/parse/labels.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 
-const labelsMax = 4096;
-/** Count, slots and entries of a table of labels: assembly/parse/labels.ts. */
-const labelTableBytes = 64 + 8192 * 4 + labelsMax * 16;
 const stateBytes = 256;
 const comma = 44;
 
@@ -15,9 +16,9 @@ function lines(lab: KernelLab, bytes: number, line: () => string) {
   while (distinct.length < 200 && length < bytes)
     length += distinct[distinct.push(line()) - 1]!.length;
   const { at, bytes: size } = lab.text(distinct.join('').repeat(Math.ceil(bytes / length)));
-  const labels = lab.allocate(labelTableBytes);
+  const labels = lab.allocate(LABEL_TABLE_BYTES);
   const common = { text: at, end: at + size, state: lab.allocate(stateBytes), labels };
-  const again = lab.snapshot([labels, labelTableBytes]);
+  const again = lab.snapshot([labels, LABEL_TABLE_BYTES]);
   return {
     ...common,
     target: lab.allocate(4 * size),
