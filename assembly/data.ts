@@ -122,7 +122,20 @@ function unpackF32(d: i32, x: usize, scale: f32, columns: usize, values: usize):
   return <i32>(n >>> 2);
 }
 
-/** Turns a dense row into pairs at `columns` and `values`, which need room for d + 16 elements each. */
+/** Bytes of the columns, and of the values, of an unpacked row. */
+// @ts-ignore: decorator
+@binding
+@inline
+export function pairArrayBytes(d: i32): usize {
+  return <usize>(d + 16) << 2;
+}
+
+@binding
+function rowWorkBytes(d: i32): usize {
+  return 2 * pairArrayBytes(d);
+}
+
+/** Turns a dense row into pairs at `columns` and `values`, which need `pairArrayBytes` each. */
 // @ts-ignore: decorator
 @inline
 export function unpackDense(
@@ -134,13 +147,13 @@ export function unpackDense(
 
 /**
  * Opens the row of a directory entry and returns its number of pairs. `rowColumns` and `rowValues` return their
- * addresses. A dense row is unpacked into `pairs`, which needs 2 (d + 16) · 4 bytes.
+ * addresses. A dense row is unpacked into `pairs`, which needs `rowWorkBytes`.
  */
 // @ts-ignore: decorator
 @inline
 export function openRow(storage: i32, entry: usize, d: i32, scale: f32, pairs: usize): i32 {
   if (storage > STORAGE_F32) return load<i32>(entry, 8);
-  return unpackDense(storage, d, load<usize>(entry), scale, pairs, pairs + (<usize>(d + 16) << 2));
+  return unpackDense(storage, d, load<usize>(entry), scale, pairs, pairs + pairArrayBytes(d));
 }
 
 // @ts-ignore: decorator
@@ -152,7 +165,7 @@ export function rowColumns(storage: i32, entry: usize, pairs: usize): usize {
 // @ts-ignore: decorator
 @inline
 export function rowValues(storage: i32, entry: usize, d: i32, pairs: usize): usize {
-  return storage > STORAGE_F32 ? load<usize>(entry, 4) : pairs + (<usize>(d + 16) << 2);
+  return storage > STORAGE_F32 ? load<usize>(entry, 4) : pairs + pairArrayBytes(d);
 }
 
 /** The value at column j of a dense row, as it is stored. */
@@ -208,7 +221,7 @@ export function row_pairs(storage: i32, entry: usize, d: i32, scale: f32, pairs:
   return openRow(storage, entry, d, scale, pairs);
 }
 
-/** Writes a row to `to`, as d f32. Here and below, `work` needs 2 (d + 16) · 4 bytes. */
+/** Writes a row to `to`, as d f32. Here and below, `work` is the `pairs` of `openRow`. */
 export function row_dense(storage: i32, entry: usize, d: i32, scale: f32, to: usize, work: usize): void {
   if (storage == STORAGE_F32 && scale == 1) {
     memory.copy(to, load<usize>(entry), <usize>d << 2);
@@ -279,15 +292,26 @@ export function csr_count_columns(count: i32, directory: usize, counts: usize): 
   }
 }
 
+/** The weighted sums of a column. `count`: of the values that are not 0. */
+@binding
+@unmanaged
+class ColumnMoments {
+  count: f64;
+  sum: f64;
+  squares: f64;
+  padding: f64;
+}
+const MOMENTS_BYTES: usize = offsetof<ColumnMoments>();
+
 /** Rows that `addDenseMoments` adds between a load and a store of the sums. */
 const MOMENT_ROWS: i32 = 8;
 
 /** Adds MOMENT_ROWS unweighted f32 rows to the moments, two columns at a time, in the order of the rows. */
 function addDenseMoments(directory: usize, d: i32, moments: usize): void {
   const zero = f64x2.splat(0), one = f64x2.splat(1), end = directory + (<usize>MOMENT_ROWS << 4);
-  for (let j = 0; j < d; j += 2, moments += 64) {
+  for (let j = 0; j < d; j += 2, moments += 2 * MOMENTS_BYTES) {
     // The partner of an odd last column is padding: it reads the column's own cells, which are stored after it.
-    const next = j + 1 < d ? moments + 32 : moments;
+    const next = j + 1 < d ? moments + MOMENTS_BYTES : moments;
     let counts = f64x2.replace_lane(v128.load64_splat(moments), 1, load<f64>(next));
     let sums = f64x2.replace_lane(v128.load64_splat(moments, 8), 1, load<f64>(next, 8));
     let squares = f64x2.replace_lane(v128.load64_splat(moments, 16), 1, load<f64>(next, 16));
@@ -305,8 +329,8 @@ function addDenseMoments(directory: usize, d: i32, moments: usize): void {
 }
 
 /**
- * Adds `count` rows to the moments of every column: {number of nonzero values, their sum, the sum of their squares,
- * 0}, f64. Each row's terms are multiplied by its weight (`weights`: f64 for each row; 0: all are 1).
+ * Adds `count` rows to the `ColumnMoments` of every column. Each row's terms are multiplied by its weight (`weights`: f64
+ * for each row; 0: all are 1).
  */
 export function columns_moments(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, weights: usize, moments: usize, work: usize,
@@ -322,7 +346,7 @@ export function columns_moments(
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
     directory += 16;
     for (let j: usize = 0; j < <usize>n << 2; j += 4) {
-      const cell = moments + (<usize>load<u32>(columns + j) << 5);
+      const cell = moments + <usize>load<u32>(columns + j) * MOMENTS_BYTES;
       const x = <f64>load<f32>(values + j);
       const first = f64x2.replace_lane(f64x2.splat(weight), 1, weight * x);
       v128.store(cell, f64x2.add(v128.load(cell), first));

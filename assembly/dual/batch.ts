@@ -5,6 +5,9 @@
 import { openRow, rowColumns, rowValues, STORAGE_F32 } from '../data';
 import { hsum, madd } from '../simd';
 
+/** The losses. Each of the first two also stands for its ε-insensitive form. */
+@binding export const HINGE = 0, SQUARED = 1, LOGISTIC = 2, SOFTMAX = 3, CRAMMER_SINGER = 4;
+
 export const SHRUNK: u8 = 255;
 
 /** Σ x y over n f32. */
@@ -107,7 +110,7 @@ export function dual_shuffle(storage: i32, count: i32, seed: u32, batch: usize):
 
 /**
  * Adds Σ c ‖x‖², Σ c, Σ c y if `isRegression`, and Σ c² of `count` rows to the f64 at `sums`, and each column's Σ c x²
- * to `stiffness` (f32) unless that is 0. work: 2 (d + 16) f32.
+ * to `stiffness` (f32) unless that is 0. work: `rowWorkBytes`.
  */
 export function dual_moments(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, costs: usize, isRegression: i32, stiffness: usize,

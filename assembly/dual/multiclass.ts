@@ -7,14 +7,13 @@
 //
 // Rows of W and α have `width` f32, a multiple of 4. α_y is stored as 0 and follows from the others, which keeps the
 // digits of a small 1 − α_y. Crammer–Singer shrinks single classes of a row: their α is 0, and stored as INACTIVE.
-import { openRow, rowColumns, rowValues } from '../data';
+import { openRow, pairArrayBytes, rowColumns, rowValues } from '../data';
 import { exp4, exp64, log4, log64 } from '../math';
 import { addGradient, computeScores } from '../models/row-products';
 import { scores64 } from '../models/softmax';
 import { hsum, madd } from '../simd';
-import { addPairs, addTo, dotPairs, dotValues, SHRUNK } from './batch';
+import { addPairs, addTo, dotPairs, dotValues, SHRUNK, SOFTMAX } from './batch';
 
-const SOFTMAX = 3;
 const INACTIVE: f32 = -1;
 /** Logarithm of the smallest probability. Products of smaller ones would be subnormal, which is slow. */
 const MIN_LOG: f32 = -32;
@@ -85,7 +84,13 @@ function solveSoftmax(bytes: usize, curvature: f32, alpha: usize, z: usize, p: u
   }
 }
 
-/** Like dual_scalar_ascend, but a replica's `w` is a copy of the weights, and `stepSizes` has s_j. work: 4 width + 3 (d + 16) f32. */
+/** The most work memory that a kernel of dual ascent needs. */
+@binding
+function dualWorkBytes(d: i32, width: i32): usize {
+  return <usize>(16 * width) + 3 * pairArrayBytes(d);
+}
+
+/** Like dual_scalar_ascend, but a replica's `w` is a copy of the weights, and `stepSizes` has s_j. work: `dualWorkBytes`. */
 export function dual_softmax_ascend(
   storage: i32, count: i32, batch: usize, d: i32, scale: f32, K: i32, width: i32, limit: f64, inverse: f32, rate: f32,
   boost: f32, w: usize, stepSizes: usize, out: usize, sums: usize, work: usize,

@@ -12,9 +12,7 @@
 import { openRow, rowColumns, rowValues, STORAGE_F32 } from '../data';
 import { exp64, log1p64, log64 } from '../math';
 import { high64, hsum64, low64, madd } from '../simd';
-import { addPairs, addTo, dotPairs, dotValues, SHRUNK } from './batch';
-
-const SQUARED = 1, LOGISTIC = 2;
+import { addPairs, addTo, dotPairs, dotValues, LOGISTIC, SHRUNK, SQUARED } from './batch';
 
 // @ts-ignore: decorator
 @inline
@@ -61,7 +59,7 @@ function solveLogistic(m0: f64, p: f64, a: f64, q: f64): f64 {
  * may be `w`. `inverse` is 1/l2. If `stepSizes` is not 0, the rows belong to a replica (assembly/linear/consensus.ts): `w`
  * has pairs (start_j, s_j), and weight j is start_j + s_j out_j / l2. Steps aim `inset` inside the region without loss.
  *
- * sums, f64: estimates of Σ gap and Σ φ, each taken before its row's step; the largest violation. work: 2 (d + 16) f32.
+ * sums, f64: estimates of Σ gap and Σ φ, each taken before its row's step; the largest violation. work: `rowWorkBytes`.
  */
 export function dual_scalar_ascend(
   storage: i32, count: i32, batch: usize, d: i32, scale: f32, loss: i32, positive: i32, epsilon: f64, limit: f64,

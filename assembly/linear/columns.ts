@@ -17,14 +17,15 @@ import { high64, hsum64, low64 } from '../simd';
 
 /** Longer columns are not sorted by length: their loops exit too rarely for branch mispredictions to matter. */
 const LENGTH_MAX: i32 = 1023;
+@binding const BUCKETS_BYTES: usize = <usize>(LENGTH_MAX + 1) << 2;
 
 /**
  * Sorts columns by length (stable), and writes `order` and `starts`. Replaces each column's entry count in `counts`
- * with the index of its first entry, for columns_scatter. buckets: scratch of LENGTH_MAX + 1 i32. Returns the total
+ * with the index of its first entry, for columns_scatter. buckets: scratch of BUCKETS_BYTES. Returns the total
  * number of entries.
  */
 export function columns_order(columns: i32, counts: usize, starts: usize, order: usize, buckets: usize): i32 {
-  const cells = <usize>(LENGTH_MAX + 1) << 2;
+  const cells = BUCKETS_BYTES;
   memory.fill(buckets, 0, cells);
   const end = <usize>columns << 2;
   for (let j: usize = 0; j < end; j += 4) {

@@ -16,24 +16,38 @@
 // If not all partitions fit in memory, they are added in batches, and the sums persist between calls. `stage` is BEGINS
 // for the first call, ENDS for the last, 0 in between, and BEGINS | ENDS for a single call.
 //
-// `places` describes each partition with 8 i32: rows, stride, place, starts, entries (columns.ts), x, rowStart, byRow.
+// `places` has the `Places` of each partition.
 // An entry of byRow has 8 bytes: the slot, counted from the first new one, and the value as f32.
-import { gemm, gemm_pack } from '../linalg/gemm';
+import { gemm, gemm_pack, GEMM_WORK_BYTES, panelBytes } from '../linalg/gemm';
 import { f64_add_floats } from '../linalg/products';
 import { high64, low64 } from '../simd';
 
-const PLACES_BYTES: usize = 32;
+/** The columns of a partition (columns.ts): `entries` if they are sparse, else `x`. */
+@binding
+@unmanaged
+class Places {
+  rows: i32;
+  stride: i32;
+  place: usize;
+  starts: usize;
+  entries: usize;
+  x: usize;
+  /** The entries of the new slots, by row. */
+  rowStart: usize;
+  byRow: usize;
+}
+
 /** Number of data rows that are multiplied at once. */
 const CHUNK_ROWS: i32 = 256;
 /** BEGINS: the sums start at 0. ENDS: the result is written. */
-const BEGINS: i32 = 1;
-const ENDS: i32 = 2;
+@binding const BEGINS: i32 = 1;
+@binding const ENDS: i32 = 2;
 
 /** Address of a column's element in `starts`. */
 // @ts-ignore: decorator
 @inline
-function startAddress(places: usize, column: usize): usize {
-  return load<usize>(places, 12) + (<usize>load<u32>(load<usize>(places, 8) + (column << 2)) << 2);
+function startAddress(places: Places, column: usize): usize {
+  return places.starts + (<usize>load<u32>(places.place + (column << 2)) << 2);
 }
 
 /**
@@ -41,11 +55,10 @@ function startAddress(places: usize, column: usize): usize {
  * slots. cursor: scratch of rows + 1 i32. Returns the number of entries.
  */
 export function gram_compact(count: i32, list: usize, places: usize, cursor: usize): i32 {
-  const rows = load<i32>(places);
-  const entries = load<usize>(places, 16), rowStart = load<usize>(places, 24), byRow = load<usize>(places, 28);
+  const own = changetype<Places>(places), rows = own.rows, entries = own.entries, rowStart = own.rowStart, byRow = own.byRow;
   memory.fill(rowStart, 0, (<usize>rows + 1) << 2);
   for (let c: usize = 0; c < <usize>count; c++) {
-    const cell = startAddress(places, <usize>load<u32>(list + (c << 2)));
+    const cell = startAddress(own, <usize>load<u32>(list + (c << 2)));
     const end = entries + (<usize>load<u32>(cell, 4) << 3);
     for (let at = entries + (<usize>load<u32>(cell) << 3); at < end; at += 8) {
       const row = rowStart + (<usize>load<u32>(at) << 2);
@@ -59,7 +72,7 @@ export function gram_compact(count: i32, list: usize, places: usize, cursor: usi
     store<i32>(cursor + i, sum);
   }
   for (let c: usize = 0; c < <usize>count; c++) {
-    const cell = startAddress(places, <usize>load<u32>(list + (c << 2)));
+    const cell = startAddress(own, <usize>load<u32>(list + (c << 2)));
     const end = entries + (<usize>load<u32>(cell, 4) << 3);
     for (let at = entries + (<usize>load<u32>(cell) << 3); at < end; at += 8) {
       const row = cursor + (<usize>load<u32>(at) << 2);
@@ -124,8 +137,8 @@ export function gram_sparse(
   const sumBytes = <usize>((count + 3) & ~3) << 3;
   if (stage & BEGINS) memory.fill(sums, 0, <usize>(last - first) * sumBytes);
   for (let p: usize = 0; p < <usize>partitions; p++) {
-    const entry = places + p * PLACES_BYTES, rows = load<i32>(entry), entries = load<usize>(entry, 16);
-    const rowStart = load<usize>(entry, 24), byRow = load<usize>(entry, 28), w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
+    const entry = changetype<Places>(places + p * offsetof<Places>()), rows = entry.rows, entries = entry.entries;
+    const rowStart = entry.rowStart, byRow = entry.byRow, w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
     const tiles = 1 + load<i32>(rowStart + (<usize>rows << 2)) / TILE, size = (rows + tiles - 1) / tiles;
     for (let row = 0; row < rows; row += size) {
       for (let k = first; k < last; k++) {
@@ -177,10 +190,20 @@ function shift(rows: i32, x: usize, m: f64, t: f64, to: usize): void {
   }
 }
 
-/**
- * Like gram_sparse, for dense columns, some rows at a time. sums: count f64 for each row, rounded up to a multiple of
- * 4. work: as in src/models/core/train/work-sizes.ts.
- */
+/** Bytes of the sums of `rows` rows of G, for `columns` new slots. */
+@binding
+function gramSumsBytes(rows: i32, columns: i32): usize {
+  return 8 * <usize>rows * <usize>((columns + 3) & ~3);
+}
+
+/** The products in f32, a chunk of each row and of 8 columns, and the panels. */
+@binding
+function gramDenseBytes(rows: i32, columns: i32): usize {
+  const chunks = <usize>(4 * (rows + 8) * CHUNK_ROWS);
+  return gramSumsBytes(rows, columns) / 2 + chunks + panelBytes(CHUNK_ROWS, columns) + GEMM_WORK_BYTES;
+}
+
+/** Like gram_sparse, for dense columns, some rows at a time. sums: `gramSumsBytes`. work: `gramDenseBytes`. */
 export function gram_dense(
   partitions: i32, places: usize, weights: usize, first: i32, last: i32, base: i32, count: i32,
   list: usize, centres: usize, scales: usize, out: usize, sums: usize, stage: i32, work: usize,
@@ -191,8 +214,8 @@ export function gram_dense(
   const panels = eight + 8 * chunk, gemmWork = panels + <usize>((width + 7) & ~7) * chunk;
   if (stage & BEGINS) memory.fill(sums, 0, 2 * <usize>rows * rowBytes);
   for (let p: usize = 0; p < <usize>partitions; p++) {
-    const entry = places + p * PLACES_BYTES, partitionRows = load<i32>(entry);
-    const bytes = <usize>load<i32>(entry, 4) << 2, x = load<usize>(entry, 20);
+    const entry = changetype<Places>(places + p * offsetof<Places>()), partitionRows = entry.rows;
+    const bytes = <usize>entry.stride << 2, x = entry.x;
     const w: usize = weights ? load<usize>(weights + (p << 2)) : 0;
     for (let i = 0; i < partitionRows; i += CHUNK_ROWS) {
       const size = min(CHUNK_ROWS, partitionRows - i), from = x + (<usize>i << 2);

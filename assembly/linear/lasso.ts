@@ -299,7 +299,7 @@ export function lasso_export(columns: i32, u: usize, means: usize, t: usize, out
 /**
  * scores_i = x_i'w + intercept (f64) for `count` rows; w is f32. Adds Σ c (y − score)², Σ c y and Σ c y² to `sums`,
  * where y are the f32 labels in the directory. `weights` holds c, one f64 per row, or is 0 for c = 1.
- * work: 2 (d + 16) · 4 bytes.
+ * work: `rowWorkBytes`.
  */
 export function linear_scores(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, weights: usize, w: usize, intercept: f64,

@@ -36,10 +36,15 @@ export function codes_threshold(n: i32, nonnegative: i32, l1: f32, A: usize, W: 
   }
 }
 
+@binding
+function pursuitWorkBytes(width: i32, most: i32): usize {
+  return <usize>(8 * (most + 2) * most + 4 * (width + most));
+}
+
 /**
  * W ← codes with at most `most` atoms, by orthogonal matching pursuit (Rubinstein et al. 2008). Each step adds the atom
  * most similar to the row's residual, and refits all coefficients.
- * G: V Vᵀ. work: 8 (most² + 2 most) + 4 (width + most) bytes.
+ * G: V Vᵀ. work: `pursuitWorkBytes`.
  */
 export function codes_pursue(
   count: i32, k: i32, width: i32, G: usize, nonnegative: i32, most: i32, A: usize, W: usize, work: usize,

@@ -7,6 +7,11 @@ import { high64, low64, madd } from '../simd';
 export const LANES: i32 = 16;
 const DECREASE: usize = 0, FIRST: usize = 64, ACTIVE: usize = 128, CODES: usize = 192;
 
+@binding
+function descentWorkBytes(width: i32): usize {
+  return CODES + <usize>(2 * width * LANES * 4);
+}
+
 // @ts-ignore: decorator
 @inline
 function transpose4(fromBytes: usize, from: usize, toBytes: usize, to: usize): void {

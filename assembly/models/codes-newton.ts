@@ -69,10 +69,15 @@ function applyStep(m: usize, share: f64, w: usize, chosen: usize, s: usize): usi
   return activeCount;
 }
 
+@binding
+function settleWorkBytes(width: i32, most: i32): usize {
+  return <usize>((8 * most + 12) * most + 4 * width);
+}
+
 /**
  * W ← the minimum, by at most `sweeps` sweeps. Stops early when a sweep changes the codes by at most `tolerance` times
  * their size, both measured as Σ G_tt w_t². Newton steps are used only if at most `most` codes are nonzero. Returns the
- * sum of the objectives. work: 8 most² + 12 most + 4 width bytes.
+ * sum of the objectives. work: `settleWorkBytes`.
  */
 export function codes_settle(
   count: i32, k: i32, width: i32, G: usize, nonnegative: i32, l1: f32, l2: f32, sweeps: i32, tolerance: f32,

@@ -5,7 +5,7 @@
 //
 // Rows of A, W and G have `width` f32, a multiple of 8, which are 0 after the first k. Sums over rows multiply each
 // row's term by its weight: `weights` has an f64 for each row, or is 0 if all weights are 1.
-import { gemm, gemm_pack } from '../linalg/gemm';
+import { gemm, gemm_pack, GEMM_WORK_BYTES, panelBytes } from '../linalg/gemm';
 import { f32_gemm_strided } from '../linalg/gemm-strided';
 import { f32_mirror, f64_add_floats } from '../linalg/products';
 import { high64, hsum, low64, madd } from '../simd';
@@ -65,7 +65,7 @@ const MAX_LANE_K: i32 = 64;
 /**
  * Lowers the objective of each row of W by at most `sweeps` sweeps of coordinate descent. Stops early when a sweep's
  * decrease is at most `tolerance` times the first sweep's. Returns the sum of the objectives.
- * work: as in src/models/core/train/work-sizes.ts.
+ * work: `descentWorkBytes` (codes-lanes.ts).
  */
 export function codes_descend(
   count: i32, k: i32, width: i32, G: usize, nonnegative: i32, l1: f32, l2: f32, sweeps: i32, tolerance: f32,
@@ -105,9 +105,15 @@ export function codes_descend(
 /** Number of rows that are multiplied at once. */
 const BLOCK_ROWS: i32 = 64;
 
+/** A block of products, and the panels of G. */
+@binding
+function scaleWorkBytes(width: i32): usize {
+  return <usize>(BLOCK_ROWS * 4 * width) + panelBytes(width, width) + GEMM_WORK_BYTES;
+}
+
 /**
  * W ← w a / (G w + l1 + l2 w), a step that never raises the objective (Lee and Seung 2001). Returns the objective
- * before the step. work: as in src/models/core/train/work-sizes.ts.
+ * before the step. work: `scaleWorkBytes`.
  */
 export function codes_scale(
   count: i32, k: i32, width: i32, G: usize, l1: f32, l2: f32, weights: usize, A: usize, W: usize, work: usize,
@@ -178,7 +184,13 @@ export function codes_gram(count: i32, k: i32, width: i32, weights: usize, W: us
 /** Rows whose products are summed in f32. */
 const MOMENT_ROWS: i32 = 128;
 
-/** codes_gram by matrix products in f32. Z: the rows of W times their weights. work: 4 min(width, 64)² bytes. */
+@binding
+function momentsWorkBytes(width: i32): usize {
+  const size = min(width, MAX_LANE_K);
+  return <usize>(4 * size * size);
+}
+
+/** codes_gram by matrix products in f32. Z: the rows of W times their weights. work: `momentsWorkBytes`. */
 export function codes_moments(count: i32, k: i32, width: i32, weights: usize, W: usize, Z: usize, S: usize, work: usize): void {
   if (k > MAX_LANE_K) return codes_gram(count, k, width, weights, W, S);
   const bytes = width << 2;

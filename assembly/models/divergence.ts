@@ -117,11 +117,16 @@ function gatherRow(entry: usize, bytes: usize, hBytes: usize, H: usize, X: usize
   }
 }
 
+@binding
+function divergenceWorkBytes(d: i32, width: i32): usize {
+  return 4 * <usize>(d + 4) * <usize>(width + 1);
+}
+
 /**
  * Runs `steps` updates of W for sparse rows, with H fixed; `totals` (f32) holds the sum of H's columns. Then adds the
  * numerators of H's update to N (d × width f64), and Σ w to `sizes` (f64). A missing value (NaN) is imputed as (W H)_ij.
  * Returns the divergence plus l1 Σ w + l2/2 Σ w². weights: row weights for all sums (f64), or 0 for weights of 1.
- * work: (d + 4) (width + 1) f32.
+ * work: `divergenceWorkBytes`.
  */
 export function divergence_sparse(
   count: i32, directory: usize, k: i32, width: i32, H: usize, totals: usize, l1: f32, l2: f32, steps: i32,

@@ -8,7 +8,7 @@ import { mix } from '../math';
 import { item, setItem } from '../tables/lists';
 import { encodeCount } from '../tables/replicas';
 
-const RARE_BUCKETS = 256;
+@binding const RARE_BUCKETS = 256;
 
 /**
  * Writes the bucket of the features [first, last) to `map`, and counts them in `histogram` (512 × i32): first the frequent ones by

@@ -126,13 +126,18 @@ function stepSixteenFactors(
   }
 }
 
+@binding
+function updateWorkBytes(outputs: i32, rank: i32): usize {
+  return 4 * <usize>(outputs + (outputs + 1) * (rank + 3));
+}
+
 /**
  * Trains on the rows of `fm_split`, whose table rows have been replaced by addresses. `classes` is 0 for regression, where labels
  * count as (y − mean) / deviation. Each occurrence of a feature adds its L2 penalties (`fm_penalties`) to its gradients,
  * times the root mean square of the residuals so far.
  *
  * `totals`, 6 × f64, adds up the loss and weight of the training rows; those of the held-out rows (`isHeldOut`), which take no
- * step; and the residuals' squares and weight. `work`: outputs + (outputs + 1) · (rank + 3) floats.
+ * step; and the residuals' squares and weight. `work`: `updateWorkBytes`.
  */
 export function fm_update(
   rows: i32, rank: i32, classes: i32, mean: f64, deviation: f64, seed: u32, held: f64, rate: f32, interceptRate: f32,

@@ -11,17 +11,17 @@
 import { STORAGE_F32 } from '../data';
 import {
   boundProducts, multiplyPanels, normDiscount, paddedDistance, paddedNorm, productError,
-  quantizationStep, quantize, quantizedBytes, storeInPanels, sumError,
+  quantizationStep, quantize, quantizedBytes, storeInPanels, sumError, padToPanels,
 } from '../linalg/quantized';
 import { kmeans_compare, kmeans_measure, kmeans_sum_dense, padRow } from './kmeans-rows';
 
-/** Most groups of centres, and most rows of a block. src/models/core/train/work-sizes.ts has the same numbers. */
-const MAX_GROUPS: usize = 64;
+/** Most groups of centres, and most rows of a block. */
+@binding const MAX_GROUPS: usize = 64;
 const MAX_BLOCK_ROWS: usize = 128;
 /** Most centres that are multiplied by four rows at once. */
 const SPAN: i32 = 128;
-/** Up to this many centres are cheaper to compare without quantizing the rows. Also in work-sizes.ts. */
-const MAX_DIRECT_CENTRES: i32 = 8;
+/** Up to this many centres are cheaper to compare without quantizing the rows. */
+@binding const MAX_DIRECT_CENTRES: i32 = 8;
 /** Covers the rounding when a bound is lowered. */
 const BOUND_DISCOUNT: f32 = 0.9999995;
 
@@ -38,6 +38,12 @@ function standardize(bytes: usize, s: usize, x: usize, to: usize): void {
     v128.store(to, f32x4.mul(f32x4.sub(v128.load(x), v128.load(m)), v128.load(s)));
     v128.store(to, f32x4.mul(f32x4.sub(v128.load(x, 16), v128.load(m, 16)), v128.load(s, 16)), 16);
   }
+}
+
+@binding
+function packedCentreBytes(K: i32, d: i32): usize {
+  const bytes = quantizedBytes(d);
+  return <usize>padToPanels(K) * (8 + bytes) + 4 * MAX_GROUPS + <usize>(K + 2) * 2 * bytes;
 }
 
 /**
@@ -109,6 +115,15 @@ class Row {
   at: usize;
 }
 const ROW_BYTES: usize = 32;
+/** The products of four rows with SPAN centres, and padding. */
+const PRODUCTS_BYTES: usize = (<usize>SPAN << 4) + 80;
+
+// @ts-ignore: decorator
+@binding
+@inline
+function countBlockRows(bytes: usize): usize {
+  return bytes > 512 ? MAX_BLOCK_ROWS >> 2 : MAX_BLOCK_ROWS;
+}
 
 // @ts-ignore: decorator
 @inline
@@ -343,13 +358,20 @@ function listUncertainRows(search: Search, at: usize, end: usize, hasBounds: i32
   return list;
 }
 
+/** The search with its standardized row and its lists, the products, and a block of rows. */
+@binding
+function assignWorkBytes(d: i32): usize {
+  const bytes = quantizedBytes(d), lists = 4 * MAX_GROUPS * (1 + MAX_BLOCK_ROWS);
+  return SEARCH_BYTES + 2 * bytes + lists + PRODUCTS_BYTES + countBlockRows(bytes) * (ROW_BYTES + 3 * bytes);
+}
+
 /**
  * Like kmeans_assign, for dense rows and the centres of kmeans_pack.
  *
  *   norms       ‖s (x − m)‖², f64
  *   lower       `groups` f32 for each row: lower bounds for the distance to each group's centres, except the nearest
  *   hasBounds   1 if `lower` and `nearest` are those of the previous centres
- *   work        as in src/models/core/train/work-sizes.ts
+ *   work        `assignWorkBytes`
  */
 export function kmeans_assign_dense(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, groups: i32, packed: usize,
@@ -357,8 +379,8 @@ export function kmeans_assign_dense(
   work: usize,
 ): void {
   const search = createSearch(K, d, groups, first, packed, work), bytes = search.bytes, end = <usize>count << 2;
-  const block = search.products + (<usize>SPAN << 4) + 80, stride = ROW_BYTES + 3 * bytes;
-  const blockEnd = block + stride * (bytes > 512 ? MAX_BLOCK_ROWS >> 2 : MAX_BLOCK_ROWS);
+  const block = search.products + PRODUCTS_BYTES, stride = ROW_BYTES + 3 * bytes;
+  const blockEnd = block + stride * countBlockRows(bytes);
   const drifts = search.panels - (MAX_GROUPS << 2);
   if (hasBounds) kmeans_measure(storage, count, directory, d, scale, search.scales, search.centres, nearest, near, block);
   for (let at: usize = 0; at < end; ) {

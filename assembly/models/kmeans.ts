@@ -126,7 +126,7 @@ function boundDistances(
  *   weights   row weights for `sums` (f64), or 0 for weights of 1
  *   first     −1, or the index of the first centre if these centres extend an earlier set. In that case only
  *             Σ near is added to `sums`
- *   work      rowBytes + 4 d + 2 · (d + 16) · 4 bytes
+ *   work      rowBytes + 4 d + `rowWorkBytes`
  */
 export function kmeans_assign(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, rowBytes: usize, w: usize, s: usize,

@@ -22,8 +22,9 @@ export class Candidates {
   end: usize;
 }
 
-/** Bytes of a row's candidates. src/models/core/train/work-sizes.ts has the same formula. */
+/** Bytes of a row's candidates. */
 // @ts-ignore: decorator
+@binding
 @inline
 export function candidateBytes(k: i32): usize {
   return HEADER_BYTES + (<usize>(k + 1) << 2) + (<usize>(3 * k + 64) << 3);

@@ -6,7 +6,7 @@
 // The margins grow with the norms, so rows and points are first centred on a typical point.
 import {
   clearPadding, multiplyPanels, paddedNorm, productError, quantizationStep, quantize, quantizedBytes,
-  storeInPanels, sumError,
+  storeInPanels, sumError, padToPanels,
 } from '../linalg/quantized';
 import { addCandidate, Candidates, locateCandidates, markMeasured } from './near-candidates';
 import { addSquare, insertNeighbour } from './near-distance';
@@ -110,6 +110,12 @@ function listHits(width: usize, terms: usize, products: usize, steps: usize, lim
     hits += 8;
   }
   return hits;
+}
+
+@binding
+export function quantizedWorkBytes(count: i32, d: i32): usize {
+  const bytes = quantizedBytes(d);
+  return 8 * bytes + 48 + <usize>padToPanels(count) * (36 + bytes);
 }
 
 /**

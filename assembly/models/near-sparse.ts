@@ -8,6 +8,7 @@
 //
 // has rounding errors, so it only selects candidates. Their distances are then computed as in neighbours.ts, with
 // bit-identical results.
+import { padToPanels } from '../linalg/quantized';
 import { openRow, rowColumns, rowValues } from '../data';
 import { madd } from '../simd';
 import { Candidates, clearCandidates, tightenLimit } from './near-candidates';
@@ -123,6 +124,13 @@ function findBelow(sums: usize, at: usize, end: usize, limit: f32): usize {
 @inline
 function computeMargin(entries: usize, norm: f32): f32 {
   return <f32>(entries + 8) * ROUNDING * norm;
+}
+
+/** Three numbers for each point, a row as entries and as pairs, and the inverted index of the points. */
+@binding
+function sparseSearchWorkBytes(d: i32, points: i32, entries: i32): usize {
+  const row = 8 + 8 * <usize>d + 8 * <usize>(d + 16), index = 8 * <usize>d + 16 * <usize>entries;
+  return 12 * <usize>padToPanels(points) + row + index;
 }
 
 /**

@@ -133,6 +133,12 @@ function searchNode(tree: Tree, index: usize, begin: usize, end: usize): void {
   store<f32>(gaps + node.column, outerGap);
 }
 
+@binding
+function treeWorkBytes(count: i32, d: i32, points: i32): usize {
+  const gaps = <usize>(4 * d + 64), order = 4 * <usize>points;
+  return TREE_BYTES + gaps + <usize>count * NODE_BYTES + order + <usize>d * (order + 64);
+}
+
 /** Like near_search, for points with few columns. It needs no candidates. */
 export function near_search_tree(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,

@@ -79,6 +79,11 @@ export function areMostlyZeros(d: i32, first: i32, last: i32, points: usize): bo
   return SPARSE_RATIO * countNonzeros(points + <usize>first * rowBytes, <usize>sampled * rowBytes) < sampled * d;
 }
 
+@binding
+export function zerosWorkBytes(d: i32): usize {
+  return 4 * <usize>(POINT_BLOCK * (ROW_BLOCK + 1) + ROW_BLOCK * (d + 1));
+}
+
 /** Like near_search. `work` holds the products, the points' norms, the sums of multiplySparse and the transposed rows. */
 export function findBySparseProducts(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,

@@ -4,8 +4,8 @@
 // near-tree.ts is faster for few columns. All searches compute bit-identical distances.
 import { log64 } from '../math';
 import { acceptCertainVoters, clearCandidates, locateCandidates, pruneCandidates } from './near-candidates';
-import { findByQuantizedProducts, measureCandidates } from './near-quantized';
-import { areMostlyZeros, findBySparseProducts } from './near-zeros';
+import { findByQuantizedProducts, measureCandidates, quantizedWorkBytes } from './near-quantized';
+import { areMostlyZeros, findBySparseProducts, zerosWorkBytes } from './near-zeros';
 
 /** Minimum number of columns for selecting candidates by sparse products. */
 const MIN_SPARSE_COLUMNS: i32 = 32;
@@ -23,11 +23,16 @@ export function near_scale(count: i32, d: i32, centres: usize, scales: usize, ro
   }
 }
 
+@binding
+function nearWorkBytes(count: i32, d: i32): usize {
+  return max(quantizedWorkBytes(count, d), zerosWorkBytes(d));
+}
+
 /**
  * Searches the points [first, last) for the k nearest of each of `count` rows. Consecutive calls cover [0, total), and
  * the last one completes the rows' lists, which start filled with {infinity, −1}. own: for each row, the index (i32) of
- * a point to skip, or 0 to skip none. candidates, work: as in src/models/core/train/work-sizes.ts. The entries [ranked, voters)
- * of a list are the right points, but may be in any order and have approximate distances.
+ * a point to skip, or 0 to skip none. candidates: `candidateBytes` for each row. work: `nearWorkBytes`.
+ * The entries [ranked, voters) of a list are the right points, but may be in any order and have approximate distances.
  */
 export function near_search(
   count: i32, d: i32, rows: usize, first: i32, last: i32, total: i32, points: usize, own: usize, k: i32, lists: usize,

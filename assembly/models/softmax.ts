@@ -5,7 +5,7 @@
 //   G_jk += x_j (p_k − 1[y = k])                      padding stays 0
 //
 // gemm.ts computes the products for dense rows, and row-products.ts for all others.
-import { gemm_pack } from '../linalg/gemm';
+import { gemm_pack, GEMM_WORK_BYTES, panelBytes } from '../linalg/gemm';
 import { timesColumns, timesRows } from '../linalg/samples';
 import { exp4, exp64, log64 } from '../math';
 import { high64, hsum, low64, madd } from '../simd';
@@ -67,6 +67,12 @@ function applyRowWeight(weights: usize, i: usize, rowBytes: usize, z: usize): f6
   return c;
 }
 
+/** Work memory for dense rows: the scores of a block, and panels of the weights and of the residuals. */
+@binding
+function softmaxWorkBytes(d: i32, classes: i32): usize {
+  return <usize>(BLOCK_ROWS * 4 * ((classes + 3) & ~3)) + panelBytes(d + BLOCK_ROWS, classes) + GEMM_WORK_BYTES;
+}
+
 /** Like mlr_gradient, for dense rows. */
 function gradientDense(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32,
@@ -100,7 +106,7 @@ function gradientDense(
  * Returns Σ loss over `count` rows of a row index, and adds the gradient to g, not divided by n. Rows with the target
  * −1 are skipped. weights: one f64 per row, or 0 for weights of 1. w and g have d rows of rowBytes bytes; with
  * `intercept`, row d is the intercept's.
- * work: 2 · (d + 16) · 4 + rowBytes bytes; for dense rows as in src/models/core/train/work-sizes.ts.
+ * work: `rowWorkBytes` + rowBytes; for dense rows at least `softmaxWorkBytes`.
  */
 export function mlr_gradient(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32,
@@ -163,7 +169,7 @@ export function scores64(
  * Scores `count` rows in f64. Writes each row's best class (i32) to `classes`, and its K class probabilities (f32) to
  * `probabilities`, if given. Adds {Σ loss, number of rows with a loss, number of misclassified rows} to the three f64
  * at `sums`, weighted by `weights` (f64), if given. A row with the target −1 has no loss, but counts as misclassified.
- * work: 2 · (d + 16) · 4 + 2 · rowBytes bytes.
+ * work: `rowWorkBytes` + 2 · rowBytes.
  */
 export function mlr_evaluate(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32,

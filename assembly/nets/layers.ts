@@ -7,13 +7,13 @@
 // the last column.
 import { exp4 } from '../math';
 import { madd } from '../simd';
-import { openRow, rowColumns, rowValues, STORAGE_F32, STORAGE_U8 } from '../data';
+import { openRow, pairArrayBytes, rowColumns, rowValues, STORAGE_F32, STORAGE_U8 } from '../data';
 import { computeScores } from '../models/row-products';
 
-const RELU: i32 = 1;
-const TANH: i32 = 2;
-const SIGMOID: i32 = 3;
-const GELU: i32 = 4;
+@binding const RELU: i32 = 1;
+@binding const TANH: i32 = 2;
+@binding const SIGMOID: i32 = 3;
+@binding const GELU: i32 = 4;
 
 /** Reads both ends of shuffled rows in a loop so short that the cache misses overlap. `sink` keeps the loads alive. */
 function prefetchRows(count: i32, directory: usize, bytes: usize, sink: usize): void {
@@ -23,7 +23,7 @@ function prefetchRows(count: i32, directory: usize, bytes: usize, sink: usize): 
   }
 }
 
-/** Writes scales · (x − means) to `to`, for `count` rows of d columns. work: 2 (d + 16) · 4 bytes. */
+/** Writes scales · (x − means) to `to`, for `count` rows of d columns. work: `rowWorkBytes`. */
 export function net_rows(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, means: usize, scales: usize, toBytes: i32, to: usize,
   work: usize,
@@ -54,12 +54,12 @@ export function net_rows(
   }
 }
 
-/** z ← Σ_j s_j x_j W_j over the nonzero x_j. work: 4 (d + 16) bytes, plus openRow's scratch for dense rows. */
+/** z ← Σ_j s_j x_j W_j over the nonzero x_j. work: `pairArrayBytes`, plus openRow's scratch for dense rows. */
 export function net_sparse(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, scales: usize, W: usize, rowBytes: i32, z: usize,
   work: usize,
 ): void {
-  const pairs = work + (<usize>(d + 16) << 2);
+  const pairs = work + pairArrayBytes(d);
   for (; count > 0; count--, directory += 16, z += rowBytes) {
     const n = openRow(storage, directory, d, scale, pairs), columns = rowColumns(storage, directory, pairs);
     const values = rowValues(storage, directory, d, pairs);

@@ -7,8 +7,8 @@
 import { exp64, log1p64, log64 } from '../math';
 import { softmax } from '../models/softmax';
 
-const LOGISTIC: i32 = 1;
-const HUBER: i32 = 1;
+@binding const LOGISTIC: i32 = 1;
+@binding const HUBER: i32 = 1;
 
 // @ts-ignore: decorator
 @inline

@@ -7,7 +7,7 @@
 import { madd } from '../simd';
 
 /** Added to variances to avoid division by 0. */
-const EPSILON: f32 = 1e-5;
+@binding const EPSILON: f64 = 1e-5;
 const SUM_BLOCK_ROWS: i32 = 512;
 const CACHE_BLOCK_ROWS: i32 = 32;
 
@@ -112,7 +112,7 @@ export function net_normalize(
     const end = <usize>min(count, CACHE_BLOCK_ROWS) * bytes;
     for (let at: usize = 0; at < bytes; at += 16) {
       const mean = v128.load(moments + at), variance = v128.load(moments + bytes + at);
-      const inverse = f32x4.div(f32x4.splat(1), f32x4.sqrt(f32x4.add(variance, f32x4.splat(EPSILON))));
+      const inverse = f32x4.div(f32x4.splat(1), f32x4.sqrt(f32x4.add(variance, f32x4.splat(<f32>EPSILON))));
       const shift = v128.load(parameters + at), gain = v128.load(parameters + bytes + at);
       for (let row = at; row < end; row += bytes) {
         const value = f32x4.mul(f32x4.sub(v128.load(z + row), mean), inverse);
@@ -136,7 +136,7 @@ export function net_normalize_back(
   for (; count > 0; count -= CACHE_BLOCK_ROWS, D += <usize>CACHE_BLOCK_ROWS * bytes, hat += <usize>CACHE_BLOCK_ROWS * bytes) {
     const end = <usize>min(count, CACHE_BLOCK_ROWS) * bytes;
     for (let at: usize = 0; at < bytes; at += 16) {
-      const variance = f32x4.add(v128.load(moments + bytes + at), f32x4.splat(EPSILON));
+      const variance = f32x4.add(v128.load(moments + bytes + at), f32x4.splat(<f32>EPSILON));
       const factor = f32x4.div(v128.load(parameters + bytes + at), f32x4.sqrt(variance));
       const a = f32x4.mul(v128.load(sums + at), share), b = f32x4.mul(v128.load(sums + bytes + at), share);
       for (let row = at; row < end; row += bytes) {

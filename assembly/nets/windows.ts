@@ -5,43 +5,61 @@
 // Images are stored row by row, channels last. A convolution copies a few images at a time into scratch memory, with a
 // zero border and no padding between pixels. In this copy, each of a window's `down` rows is contiguous, with
 // across · channels values. The matrix product reads them directly, so no im2col matrix is written.
-//
-// `window` is a record of i32, written by src/models/nets/windows.ts. Its last fields are offsets into `work`.
 import { addColumn, addRows, closeStrip, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, storeTileRow, STRIP, TILE } from '../linalg/gemm';
 import { madd } from '../simd';
 
-/** The input image: values per pixel, pixel stride and sample stride in bytes, width and height. */
-const CHANNELS: usize = 0, PIXEL: usize = 4, SAMPLE: usize = 8, WIDTH: usize = 12, HEIGHT: usize = 16;
-/** The window: its size, its stride, and the padding at the image's left and top edge. */
-const ACROSS: usize = 20, DOWN: usize = 24, STRIDE: usize = 28, LEFT: usize = 32, TOP: usize = 36;
-/** Size of the output image, and number of samples that are copied at once. */
-const OUT_WIDTH: usize = 40, OUT_HEIGHT: usize = 44, IMAGES_PER_COPY: usize = 48;
-/** Offsets into `work`: the windows' offsets, the products per window, the panels and the image copies. */
-const WINDOW_OFFSETS: usize = 52, PRODUCTS: usize = 56, PANELS: usize = 60, IMAGES: usize = 64;
+/** The kernels' argument `window`. */
+@binding
+@unmanaged
+class WindowShape {
+  /** The input image: values per pixel, pixel stride and sample stride in bytes, width and height. */
+  channels: usize;
+  pixelBytes: usize;
+  sampleBytes: usize;
+  width: usize;
+  height: usize;
+  /** The window: its size, its stride, and the padding at the image's left and top edge. */
+  across: usize;
+  down: usize;
+  stride: usize;
+  left: usize;
+  top: usize;
+  /** Size of the output image, and number of samples that are copied at once. */
+  outWidth: usize;
+  outHeight: usize;
+  imagesPerCopy: usize;
+  /** Offsets into `work`: the windows' offsets, the products per window, the panels and the image copies. */
+  offsets: usize;
+  products: usize;
+  panels: usize;
+  images: usize;
+}
 
-// @ts-ignore: decorator
-@inline
-function field(window: usize, name: usize): usize {
-  return <usize>load<u32>(window + name);
+@binding const OFFSETS_BYTES: usize = 4 * <usize>(DEPTH + 4);
+
+/** Bytes of the products of windows with so many weights. */
+@binding
+function windowProductsBytes(weights: i32): usize {
+  return <usize>(ROWS * 4 * ((weights + 7) & ~7));
 }
 
 /** Bytes of a row of a copied image. */
 // @ts-ignore: decorator
 @inline
-function copyRowBytes(window: usize): usize {
-  return ((field(window, OUT_WIDTH) - 1) * field(window, STRIDE) + field(window, ACROSS)) * field(window, CHANNELS) << 2;
+function copyRowBytes(shape: WindowShape): usize {
+  return ((shape.outWidth - 1) * shape.stride + shape.across) * shape.channels << 2;
 }
 
 // @ts-ignore: decorator
 @inline
-function copyRowCount(window: usize): usize {
-  return (field(window, OUT_HEIGHT) - 1) * field(window, STRIDE) + field(window, DOWN);
+function copyRowCount(shape: WindowShape): usize {
+  return (shape.outHeight - 1) * shape.stride + shape.down;
 }
 
 // @ts-ignore: decorator
 @inline
-function outputPixels(window: usize): i32 {
-  return <i32>(field(window, OUT_WIDTH) * field(window, OUT_HEIGHT));
+function outputPixels(shape: WindowShape): i32 {
+  return <i32>(shape.outWidth * shape.outHeight);
 }
 
 /** to ← from, or to ← to + from if `add` is set. */
@@ -63,12 +81,12 @@ export function copyOrAdd(add: i32, bytes: usize, from: usize, to: usize): void 
  * Copies `count` samples of x to `images`, with a zero border. With `back`, adds the images to x instead. Pixels beyond
  * the last window are skipped.
  */
-function copyImages(window: usize, count: i32, back: i32, x: usize, images: usize): void {
-  const channels = field(window, CHANNELS) << 2, pixel = field(window, PIXEL), width = field(window, WIDTH);
-  const left = field(window, LEFT), top = field(window, TOP), row = copyRowBytes(window), rows = copyRowCount(window);
-  const columns = min(width, row / channels - left), last = min(field(window, HEIGHT), rows - top);
+function copyImages(shape: WindowShape, count: i32, back: i32, x: usize, images: usize): void {
+  const channels = shape.channels << 2, pixel = shape.pixelBytes, width = shape.width;
+  const left = shape.left, top = shape.top, row = copyRowBytes(shape), rows = copyRowCount(shape);
+  const columns = min(width, row / channels - left), last = min(shape.height, rows - top);
   if (!back) memory.fill(images, 0, <usize>count * rows * row);
-  for (; count > 0; count--, x += field(window, SAMPLE), images += rows * row) {
+  for (; count > 0; count--, x += shape.sampleBytes, images += rows * row) {
     let outer = x, inner = images + top * row + left * channels;
     for (let y: usize = 0; y < last; y++, outer += width * pixel, inner += row) {
       if (pixel == channels) {
@@ -88,10 +106,10 @@ function copyImages(window: usize, count: i32, back: i32, x: usize, images: usiz
  * Writes the byte offsets of the windows of `count` output pixels, from pixel `first` on. The last offset is repeated
  * three times, to fill the last strip.
  */
-function findWindows(window: usize, first: i32, count: i32, to: usize): void {
-  const width = <i32>field(window, OUT_WIDTH), height = <i32>field(window, OUT_HEIGHT);
-  const row = copyRowBytes(window), step = field(window, STRIDE) * field(window, CHANNELS) << 2;
-  const lineBytes = field(window, STRIDE) * row, imageBytes = copyRowCount(window) * row;
+function findWindows(shape: WindowShape, first: i32, count: i32, to: usize): void {
+  const width = <i32>shape.outWidth, height = <i32>shape.outHeight;
+  const row = copyRowBytes(shape), step = shape.stride * shape.channels << 2;
+  const lineBytes = shape.stride * row, imageBytes = copyRowCount(shape) * row;
   let x = first % width, y = first / width % height, image = <usize>(first / width / height) * imageBytes;
   while (count > 0) {
     const pixels = min(count, width - x);
@@ -145,10 +163,10 @@ function convolveTile(
 
 /** Computes `rows` output pixels, a multiple of 4, for a multiple of 8 filters with at most DEPTH weights each. */
 function convolveUnpacked(
-  window: usize, rows: i32, offsets: usize, images: usize, units: i32, panels: usize, zBytes: usize, z: usize,
+  shape: WindowShape, rows: i32, offsets: usize, images: usize, units: i32, panels: usize, zBytes: usize, z: usize,
 ): void {
-  const runBytes = field(window, ACROSS) * field(window, CHANNELS) << 2, rowStride = copyRowBytes(window);
-  const panelBytes = runBytes * field(window, DOWN) << 3;
+  const runBytes = shape.across * shape.channels << 2, rowStride = copyRowBytes(shape);
+  const panelBytes = runBytes * shape.down << 3;
   for (const end = offsets + (<usize>rows << 2); offsets < end; offsets += 16, z += zBytes << 2) {
     const a = images + <usize>load<u32>(offsets), b = images + <usize>load<u32>(offsets, 4);
     const c = images + <usize>load<u32>(offsets, 8), d = images + <usize>load<u32>(offsets, 12);
@@ -162,18 +180,19 @@ function convolveUnpacked(
 export function net_conv(
   window: usize, count: i32, x: usize, units: i32, panels: usize, rowBytes: i32, z: usize, work: usize,
 ): void {
-  const images = work + field(window, IMAGES), offsets = work + field(window, WINDOW_OFFSETS), pixels = outputPixels(window);
-  const run = <i32>(field(window, ACROSS) * field(window, CHANNELS)), weightCount = run * <i32>field(window, DOWN), rowStride = copyRowBytes(window);
-  const imagesPerCopy = <i32>field(window, IMAGES_PER_COPY);
+  const shape = changetype<WindowShape>(window);
+  const images = work + shape.images, offsets = work + shape.offsets, pixels = outputPixels(shape);
+  const run = <i32>(shape.across * shape.channels), weightCount = run * <i32>shape.down, rowStride = copyRowBytes(shape);
+  const imagesPerCopy = <i32>shape.imagesPerCopy;
   const isNarrow = units <= MAX_UNPACKED_FILTERS && units % 8 == 0 && weightCount <= DEPTH;
-  for (; count > 0; count -= imagesPerCopy, x += <usize>imagesPerCopy * field(window, SAMPLE)) {
+  for (; count > 0; count -= imagesPerCopy, x += <usize>imagesPerCopy * shape.sampleBytes) {
     const samples = min(count, imagesPerCopy), last = samples * pixels;
-    copyImages(window, samples, 0, x, images);
+    copyImages(shape, samples, 0, x, images);
     for (let first = 0; first < last; first += ROWS) {
       const rows = min(ROWS, last - first);
-      findWindows(window, first, rows, offsets);
+      findWindows(shape, first, rows, offsets);
       if (isNarrow && rows % 4 == 0) {
-        convolveUnpacked(window, rows, offsets, images, units, panels, rowBytes, z + <usize>first * <usize>rowBytes);
+        convolveUnpacked(shape, rows, offsets, images, units, panels, rowBytes, z + <usize>first * <usize>rowBytes);
         continue;
       }
       for (let k = 0; k < weightCount; k += DEPTH) {
@@ -203,25 +222,26 @@ export function net_conv(
 export function net_conv_back(
   window: usize, count: i32, units: i32, rowBytes: i32, D: usize, panels: usize, G: usize, work: usize,
 ): void {
-  const images = work + field(window, IMAGES), offsets = work + field(window, WINDOW_OFFSETS), products = work + field(window, PRODUCTS);
-  const run = field(window, ACROSS) * field(window, CHANNELS) << 2, down = field(window, DOWN), rowStride = copyRowBytes(window);
+  const shape = changetype<WindowShape>(window);
+  const images = work + shape.images, offsets = work + shape.offsets, products = work + shape.products;
+  const run = shape.across * shape.channels << 2, down = shape.down, rowStride = copyRowBytes(shape);
   // The number of columns is rounded up to whole panels. The columns after the last weight are 0.
-  const columns = (<i32>(run * down >> 2) + 7) & ~7, width = <usize>columns << 2, pixels = outputPixels(window);
-  const imagesPerCopy = <i32>field(window, IMAGES_PER_COPY);
-  for (; count > 0; count -= imagesPerCopy, G += <usize>imagesPerCopy * field(window, SAMPLE)) {
+  const columns = (<i32>(run * down >> 2) + 7) & ~7, width = <usize>columns << 2, pixels = outputPixels(shape);
+  const imagesPerCopy = <i32>shape.imagesPerCopy;
+  for (; count > 0; count -= imagesPerCopy, G += <usize>imagesPerCopy * shape.sampleBytes) {
     const samples = min(count, imagesPerCopy), last = samples * pixels;
-    memory.fill(images, 0, <usize>samples * copyRowCount(window) * rowStride);
+    memory.fill(images, 0, <usize>samples * copyRowCount(shape) * rowStride);
     for (let first = 0; first < last; first += ROWS) {
       const rows = min(ROWS, last - first);
       gemm(0, 0, rows, columns, units, rowBytes, D, panels, <i32>width, products, work);
-      findWindows(window, first, rows, offsets);
+      findWindows(shape, first, rows, offsets);
       for (let i: usize = 0; i < <usize>rows; i++) {
         let from = products + i * width, to = images + <usize>load<u32>(offsets + (i << 2));
         for (let y: usize = 0; y < down; y++, from += run, to += rowStride) copyOrAdd(1, run, from, to);
       }
       D += <usize>rows * <usize>rowBytes;
     }
-    copyImages(window, samples, 1, G, images);
+    copyImages(shape, samples, 1, G, images);
   }
 }
 
@@ -260,15 +280,16 @@ export function net_conv_gradient(
   window: usize, add: i32, count: i32, first: i32, last: i32, x: usize, units: i32, rowBytes: i32, D: usize, G: usize,
   work: usize,
 ): void {
-  const images = work + field(window, IMAGES), offsets = work + field(window, WINDOW_OFFSETS), panels = work + field(window, PANELS);
-  const run = <i32>(field(window, ACROSS) * field(window, CHANNELS)), rowStride = copyRowBytes(window), pixels = outputPixels(window);
-  const imagesPerCopy = <i32>field(window, IMAGES_PER_COPY);
-  for (; count > 0; count -= imagesPerCopy, x += <usize>imagesPerCopy * field(window, SAMPLE)) {
+  const shape = changetype<WindowShape>(window);
+  const images = work + shape.images, offsets = work + shape.offsets, panels = work + shape.panels;
+  const run = <i32>(shape.across * shape.channels), rowStride = copyRowBytes(shape), pixels = outputPixels(shape);
+  const imagesPerCopy = <i32>shape.imagesPerCopy;
+  for (; count > 0; count -= imagesPerCopy, x += <usize>imagesPerCopy * shape.sampleBytes) {
     const samples = min(count, imagesPerCopy), pixelCount = samples * pixels;
-    copyImages(window, samples, 0, x, images);
+    copyImages(shape, samples, 0, x, images);
     for (let pixel = 0; pixel < pixelCount; pixel += DEPTH) {
       const depth = min(DEPTH, pixelCount - pixel);
-      findWindows(window, pixel, depth, offsets);
+      findWindows(shape, pixel, depth, offsets);
       gemm_pack(0, depth, units, rowBytes, D, panels);
       D += <usize>depth * <usize>rowBytes;
       for (let top = first; top < last; top += ROWS) {
@@ -286,8 +307,8 @@ export function net_conv_gradient(
 
 // @ts-ignore: decorator
 @inline
-function isTwoByTwo(window: usize): bool {
-  return field(window, ACROSS) == 2 && field(window, DOWN) == 2;
+function isTwoByTwo(shape: WindowShape): bool {
+  return shape.across == 2 && shape.down == 2;
 }
 
 /** Max pooling with a window of 2 × 2, the usual one, for a line of `count` output pixels. */
@@ -328,18 +349,19 @@ function maxPoolLineBack(
 
 /** z ← the mean or the maximum of each channel in the window of each output pixel. Windows lie within the image. */
 export function net_pool(mean: i32, window: usize, count: i32, x: usize, rowBytes: i32, z: usize): void {
-  const pixel = field(window, PIXEL), row = field(window, WIDTH) * pixel, stride = field(window, STRIDE);
-  const across = field(window, ACROSS) * pixel, down = field(window, DOWN) * row;
-  const share = f32x4.splat(<f32>1 / <f32>(field(window, ACROSS) * field(window, DOWN)));
-  for (; count > 0; count--, x += field(window, SAMPLE)) {
-    for (let y: usize = 0; y < field(window, OUT_HEIGHT); y++) {
+  const shape = changetype<WindowShape>(window);
+  const pixel = shape.pixelBytes, row = shape.width * pixel, stride = shape.stride;
+  const across = shape.across * pixel, down = shape.down * row;
+  const share = f32x4.splat(<f32>1 / <f32>(shape.across * shape.down));
+  for (; count > 0; count--, x += shape.sampleBytes) {
+    for (let y: usize = 0; y < shape.outHeight; y++) {
       let from = x + y * stride * row;
-      if (!mean && isTwoByTwo(window)) {
-        maxPoolLine(field(window, OUT_WIDTH), stride * pixel, pixel, row, rowBytes, from, z);
-        z += field(window, OUT_WIDTH) * <usize>rowBytes;
+      if (!mean && isTwoByTwo(shape)) {
+        maxPoolLine(shape.outWidth, stride * pixel, pixel, row, rowBytes, from, z);
+        z += shape.outWidth * <usize>rowBytes;
         continue;
       }
-      for (let i = field(window, OUT_WIDTH); i > 0; i--, from += stride * pixel, z += rowBytes) {
+      for (let i = shape.outWidth; i > 0; i--, from += stride * pixel, z += rowBytes) {
         for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
           poolVector(mean, from + at, across, pixel, down, row, share, z + at);
         }
@@ -370,18 +392,19 @@ function poolVector(
 export function net_pool_back(
   mean: i32, window: usize, count: i32, x: usize, rowBytes: i32, D: usize, G: usize,
 ): void {
-  const pixel = field(window, PIXEL), row = field(window, WIDTH) * pixel, stride = field(window, STRIDE);
-  const across = field(window, ACROSS) * pixel, down = field(window, DOWN) * row;
-  const share = f32x4.splat(<f32>1 / <f32>(field(window, ACROSS) * field(window, DOWN)));
-  for (; count > 0; count--, x += field(window, SAMPLE), G += field(window, SAMPLE)) {
-    for (let y: usize = 0; y < field(window, OUT_HEIGHT); y++) {
+  const shape = changetype<WindowShape>(window);
+  const pixel = shape.pixelBytes, row = shape.width * pixel, stride = shape.stride;
+  const across = shape.across * pixel, down = shape.down * row;
+  const share = f32x4.splat(<f32>1 / <f32>(shape.across * shape.down));
+  for (; count > 0; count--, x += shape.sampleBytes, G += shape.sampleBytes) {
+    for (let y: usize = 0; y < shape.outHeight; y++) {
       let off = y * stride * row;
-      if (!mean && isTwoByTwo(window)) {
-        maxPoolLineBack(field(window, OUT_WIDTH), stride * pixel, pixel, row, rowBytes, x + off, D, G + off);
-        D += field(window, OUT_WIDTH) * <usize>rowBytes;
+      if (!mean && isTwoByTwo(shape)) {
+        maxPoolLineBack(shape.outWidth, stride * pixel, pixel, row, rowBytes, x + off, D, G + off);
+        D += shape.outWidth * <usize>rowBytes;
         continue;
       }
-      for (let i = field(window, OUT_WIDTH); i > 0; i--, off += stride * pixel, D += rowBytes) {
+      for (let i = shape.outWidth; i > 0; i--, off += stride * pixel, D += rowBytes) {
         for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
           const from = x + off + at, to = G + off + at;
           let rest = v128.load(D + at), maximum = v128.load(from);

@@ -7,7 +7,7 @@
 // is 36 matrix products. Images are transformed one band, a row of tiles, at a time; a block of bands is multiplied at
 // once. Channels and filters are multiples of 8.
 //
-//   work:   U │ V │ M │ 6 padded rows of a band           src/models/nets/winograd.ts computes its size
+//   work:   U │ V │ M │ 6 padded rows of a band
 import { storeTileRow } from '../linalg/gemm';
 import { madd } from '../simd';
 import { copyOrAdd } from './windows';
@@ -17,6 +17,7 @@ import { transformFilter, transformFilterBack, transformInput, transformOutput, 
 const BLOCK_TILES: i32 = 32;
 
 // @ts-ignore: decorator
+@binding
 @inline
 function countTiles(pixels: i32): i32 {
   return (pixels + 3) >> 2;
@@ -24,9 +25,17 @@ function countTiles(pixels: i32): i32 {
 
 /** Bytes of a plane. The extra cache line keeps the planes out of each other's cache sets. */
 // @ts-ignore: decorator
+@binding
 @inline
 function planeBytes(rows: i32, columns: i32): usize {
   return (<usize>((rows + 3) & ~3) * <usize>columns << 2) + 64;
+}
+
+@binding
+function winogradBytes(width: i32, channels: i32, units: i32): usize {
+  const tiles = max(BLOCK_TILES, countTiles(width));
+  const planes = planeBytes(channels, units) + planeBytes(tiles, channels) + planeBytes(tiles, units);
+  return 36 * planes + <usize>(6 * (4 * countTiles(width) + 2) * 4 * max(channels, units));
 }
 
 /** Computes 4 × 8 elements of C. `across`: bytes between rows of A; `along`: between its columns. */

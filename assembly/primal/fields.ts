@@ -18,15 +18,22 @@ function widenBounds(n: i32, x: usize, low: usize, distance: usize): void {
   }
 }
 
+// @ts-ignore: decorator
+@binding
+@inline
+function countBounds(size: i32): i32 {
+  return 4 * size + 1;
+}
+
 /**
  * Widens `bounds` by `count` rows. Returns 0 at the first row with more than `size` entries, else 1. Both halves of
- * `bounds`, the minima and then the maxima, are 4 · size + 1 i32:
+ * `bounds`, the minima and then the maxima, are `countBounds` i32:
  *
  *   columns │ bits of values │ columns │ bits of values │ length of a row
  *   rows aligned at the start  rows aligned at the end
  */
 export function fields_bound(count: i32, size: i32, directory: usize, bounds: usize): i32 {
-  const line = <usize>size << 2, distance = (line << 2) + 4;
+  const line = <usize>size << 2, distance = <usize>countBounds(size) << 2;
   for (let i = 0; i < count; i++, directory += 16) {
     const columns = load<usize>(directory), values = load<usize>(directory, 4), n = load<i32>(directory, 8);
     if (n > size) return 0;

@@ -8,8 +8,9 @@ import { loadValue, openRow, rowColumns, rowValues } from '../data';
 import { f64_axpy, f64_dot } from '../linalg/vector64';
 import { high64, low64, madd64, mulAdd } from '../simd';
 
-/** Bytes of a panel's row: 2,048 of values, and a cache line that keeps the rows out of each other's cache sets. */
-const PANEL_ROW: usize = 2112;
+/** Bytes of a panel's row: its values, and a cache line that keeps the rows out of each other's cache sets. */
+@binding const PANEL_VALUES: usize = 2048;
+@binding const PANEL_ROW: usize = PANEL_VALUES + 64;
 
 // @ts-ignore: decorator
 @inline

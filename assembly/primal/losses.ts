@@ -13,7 +13,26 @@
 import { exp64, exp64x2, log1p64, log64 } from '../math';
 import { hsum64, madd64 } from '../simd';
 
-const LOGISTIC = 0, SQUARED_HINGE = 1, HINGE = 2, SQUARED_TUBE = 3, TUBE = 4, HUBER = 5, DEVIANCE = 6, SOFTMAX = 7;
+@binding const LOGISTIC = 0, SQUARED_HINGE = 1, HINGE = 2, SQUARED_TUBE = 3, TUBE = 4, HUBER = 5, DEVIANCE = 6;
+@binding const SOFTMAX = 7, CRAMMER_SINGER = 8;
+
+/** Sums over rows with the weights c. */
+@binding
+@unmanaged
+class LossSums {
+  smoothed: f64;
+  loss: f64;
+  /** The rows' duality gaps. */
+  rowGaps: f64;
+  /** Misclassified rows. */
+  wrong: f64;
+  /** Σ |c u|, Σ c h and Σ (c h)². */
+  mass: f64;
+  curvature: f64;
+  curvatureSquares: f64;
+  /** Rows with curvature. */
+  active: f64;
+}
 
 /** Keeps the curvature of a smooth loss positive, and normal in f32. */
 const MIN_CURVATURE: f64 = 1e-25;
@@ -126,8 +145,9 @@ function differentiateSmoothed(
     losses = madd64(c, exact, losses);
     gaps = madd64(c, f64x2.sub(exact, dual), gaps);
   }
-  add(sums + 8, hsum64(losses));
-  add(sums + 16, hsum64(gaps));
+  const to = changetype<LossSums>(sums);
+  to.loss += hsum64(losses);
+  to.rowGaps += hsum64(gaps);
 }
 
 function differentiateDeviance(p: f64, bytes: usize, Z: usize, U: usize, V: usize, C: usize): void {
@@ -166,6 +186,11 @@ function weighRows(isSmooth: bool, wrong: i32, bytes: usize, W: usize, V: usize,
   addSums(sums, value, isSmooth ? value : 0, 0, wrong, hsum64(mass), hsum64(first), hsum64(second), rows);
 }
 
+@binding
+function lossWorkBytes(count: i32): usize {
+  return 32 * <usize>(count + 1);
+}
+
 /**
  * Evaluates a loss with one output. Writes c u to U (f64) and c h to H (f32), where c are the rows' `weights`.
  *
@@ -173,9 +198,8 @@ function weighRows(isSmooth: bool, wrong: i32, bytes: usize, W: usize, V: usize,
  *   sigma       σ. HUBER, LOGISTIC: the least curvature of the linear part, as a fraction of the majorizing parabola's
  *   slack       widens the margin, or narrows the tube, of the smoothed loss
  *   duals       c u₀, f64; 0 for a loss that is not smoothed
- *   sums +=     smoothed loss, true loss, Σ of the rows' duality gaps, misclassified rows, Σ |c u|, Σ c h, Σ (c h)², and
- *               the number of rows with curvature
- *   work        4 (count + 1) f64. U and `duals` also have room for one more row
+ *   sums +=     `LossSums`
+ *   work        `lossWorkBytes`. U and `duals` also have room for one more row
  */
 export function loss_evaluate(
   loss: i32, parameter: f64, sigma: f64, slack: f64, count: i32, directory: usize, weights: usize, offsets: usize,
@@ -208,14 +232,15 @@ export function loss_evaluate(
 function addSums(
   sums: usize, smoothed: f64, exact: f64, gap: f64, wrong: i32, mass: f64, first: f64, second: f64, active: i32,
 ): void {
-  add(sums, smoothed);
-  add(sums + 8, exact);
-  add(sums + 16, gap);
-  add(sums + 24, <f64>wrong);
-  add(sums + 32, mass);
-  add(sums + 40, first);
-  add(sums + 48, second);
-  add(sums + 56, <f64>active);
+  const to = changetype<LossSums>(sums);
+  to.smoothed += smoothed;
+  to.loss += exact;
+  to.rowGaps += gap;
+  to.wrong += <f64>wrong;
+  to.mass += mass;
+  to.curvature += first;
+  to.curvatureSquares += second;
+  to.active += <f64>active;
 }
 
 /** `y` and `best`: byte offsets of the label's score and of the largest. */

@@ -279,10 +279,16 @@ function multiplyHessianVector(count: usize, directory: usize, d: i32, scale: f3
   return sum;
 }
 
+/** 64 bytes for each output, and four entries of the row index. */
+@binding
+function hessianWorkBytes(width: i32): usize {
+  return 64 * <usize>(width + 1);
+}
+
 /**
  * G += Xᵀ H X V for dense f32 rows, in f32 and so more than twice as fast. V and G are f32, and they or, with several
  * outputs, their rows are padded to a multiple of 4. Only their intercepts stay f64, at `bias` and `biasSums`.
- * H as in curvature_multiply. work: 64 · width bytes, and room for four entries of the row index.
+ * H as in curvature_multiply. work: `hessianWorkBytes`.
  */
 export function hessian_multiply_f32(
   count: i32, directory: usize, d: i32, scale: f32, width: i32, H: usize, V: usize, bias: usize, G: usize, biasSums: usize, work: usize,

@@ -1,9 +1,9 @@
 // Places a multinomial logistic regression problem in the lab and runs its kernels.
 import type { Storage } from '../../src/engine/dataset/dataset.ts';
-import { softmaxWorkBytes } from '../../src/models/core/train/work-sizes.ts';
 import type { Problem } from '../oracle/softmax.ts';
 import { floats, createTestPrng, type Lab } from './lab.ts';
 import { listRowPairs, placeRows, type SampleRows } from './samples.ts';
+import { softmaxWorkBytes } from '../../src/engine/memory/bindings/models/softmax.ts';
 
 const padClassCount = (classes: number) => (classes + 3) & ~3;
 

@@ -2,8 +2,9 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { allClose, close, noise, onEveryBuild } from '../helpers/lab.ts';
-import { descentWorkBytes, scaleWorkBytes } from '../../src/models/core/train/work-sizes.ts';
 import { listRowPairs, placeRows, randomRows } from '../helpers/samples.ts';
+import { descentWorkBytes } from '../../src/engine/memory/bindings/models/codes-lanes.ts';
+import { scaleWorkBytes } from '../../src/engine/memory/bindings/models/codes.ts';
 
 // Rows for a full group of lanes, and for a partial one.
 const [count, k, width] = [27, 5, 8];

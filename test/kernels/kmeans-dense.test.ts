@@ -2,8 +2,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { assignWorkBytes, packedCentreBytes } from '../../src/models/core/train/work-sizes.ts';
 import { allClose, close, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
+import {
+  assignWorkBytes,
+  packedCentreBytes,
+} from '../../src/engine/memory/bindings/models/kmeans-dense.ts';
 
 const count = 150;
 

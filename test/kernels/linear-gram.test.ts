@@ -3,11 +3,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { blockBytes, solveBlock } from '../../src/models/linear/shared/block.ts';
-import { gramDenseBytes, gramSumsBytes } from '../../src/models/core/train/work-sizes.ts';
 import { assignGramRows } from '../../src/models/linear/shared/gram.ts';
 import { allClose, close, floats, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
 import type { Lab } from '../helpers/lab.ts';
 import { gamma, sum, U32 } from '../oracle/rounding.ts';
+import { gramDenseBytes, gramSumsBytes } from '../../src/engine/memory/bindings/linear/gram.ts';
 
 const doubles = (n: number, seed: number) => Float64Array.from(floats(n, createTestPrng(seed)));
 const noPoll = () => undefined;

@@ -49,7 +49,9 @@ test('kernel module: every kernel is called by a kernel test, or by a helper of 
   const text = [tests, ...importedBy(tests).map(read)].join('\n');
   // By its name, with named arguments, or taken out of the kernels to be called by another.
   const called = (name: string) =>
-    new RegExp(`\\b${name}\\(|call(Kernel)?\\(lab, '${name}'|kernels\\.${name}\\b`).test(text);
+    new RegExp(`\\b${name}\\(|call(Kernel)?\\((lab|args), '${name}'|kernels\\.${name}\\b`).test(
+      text,
+    );
   const untested = Object.keys(kernelArguments).filter((name) => !called(name));
   assert.equal(untested, [], 'no exceptions: a kernel without a test has no oracle');
 });

@@ -2,13 +2,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import {
-  candidateBytes,
-  nearWorkBytes,
-  sparseSearchWorkBytes,
-  treeWorkBytes,
-} from '../../src/models/core/train/work-sizes.ts';
 import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
+import { candidateBytes } from '../../src/engine/memory/bindings/models/near-candidates.ts';
+import { nearWorkBytes } from '../../src/engine/memory/bindings/models/neighbours.ts';
+import { sparseSearchWorkBytes } from '../../src/engine/memory/bindings/models/near-sparse.ts';
+import { treeWorkBytes } from '../../src/engine/memory/bindings/models/near-tree.ts';
 
 type Search = Readonly<
   Record<'count' | 'd' | 'n' | 'k' | 'rows' | 'points' | 'own' | 'lists', number>

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { align } from '../../src/engine/memory/address.ts';
 import { call } from '../../src/models/core/parallel/call.ts';
-import { panel as panelShape } from '../../src/models/linear/solvers/primal/row-state.ts';
+import { PANEL_ROW, PANEL_VALUES } from '../../src/engine/memory/bindings/primal/gram.ts';
 import { allClose, close, noise, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 import { placeRows, randomRows, storages } from '../helpers/samples.ts';
 import { gamma, sum, U32, U64 } from '../oracle/rounding.ts';
@@ -393,7 +393,7 @@ onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of Î
   for (const size of [4, 8])
     for (const { rows, kind, count, d, x, label } of listRows(lab, [
       ...shapes,
-      { count: panelShape.valueBytes / size, d: 6 },
+      { count: PANEL_VALUES / size, d: 6 },
     ])) {
       const listed = upTo(d).filter((j) => j % 5 !== 1);
       const [u, m] = [positive(count, 1), kind === 'csr' ? new Float64Array(d) : positive(d, 2)];
@@ -411,7 +411,7 @@ onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of Î
       ] as const) {
         const stride = align(last, 4);
         const before = noise((stride - first) * stride, 3);
-        const [G, panel] = [lab.output(before), lab.output(stride * panelShape.rowBytes)];
+        const [G, panel] = [lab.output(before), lab.output(stride * PANEL_ROW)];
         if (kind === 'csr')
           call(lab, 'gram_add_sparse', { ...rows, U, slots, first, last, stride, G });
         else {

@@ -10,8 +10,13 @@ import { callKernel, f32, f64, i32, u8, viewRecord } from '../core/solver/buffer
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import { selectBatch, type Batch } from '../core/solver/partition.ts';
 import { defineState, Solver, type Steps } from '../core/solver/solver.ts';
-import { assignWorkBytes, maxCentreGroups, packedCentreBytes } from '../core/train/work-sizes.ts';
 import { sumCluster } from './sparse-sums.ts';
+import {
+  assignWorkBytes,
+  MAX_GROUPS,
+  packedCentreBytes,
+} from '../../engine/memory/bindings/models/kmeans-dense.ts';
+import { rowWorkBytes } from '../../engine/memory/bindings/data.ts';
 
 export type LloydOptions = {
   readonly init: 'parallel' | 'k-means++';
@@ -59,7 +64,7 @@ function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const affordable = Math.floor(Math.min(rowBytes / 2, maxBoundBytes / rows) / 4);
   // A group is a whole number of panels of 8 centres.
   const panels = Math.ceil(clusters / 8);
-  const groupPanels = Math.ceil(panels / Math.max(1, Math.min(affordable, maxCentreGroups)));
+  const groupPanels = Math.ceil(panels / Math.max(1, Math.min(affordable, MAX_GROUPS)));
   return { columns, isDense, groups: Math.ceil(panels / groupPanels) };
 }
 
@@ -104,7 +109,7 @@ export const solver = new Solver({
       sums: f64(Math.max(drawn, cells)),
       candidateIndex: u8(16 * drawn),
       distances: f64(drawn),
-      unpacked: f64(columns + 16),
+      unpacked: u8(rowWorkBytes(columns)),
       packed: u8(packedBytes(shape, clusters)),
       packing: u8(isDense ? 6 * (columns + 8) : 0),
       centres: f32(clusters * columns),

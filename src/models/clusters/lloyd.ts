@@ -9,9 +9,9 @@ import { callKernel } from '../core/solver/buffers.ts';
 import type { RowMasses } from '../core/solver/draw-rows.ts';
 import type { Steps, TaskCall } from '../core/solver/solver.ts';
 import { axpy, clear, copy } from '../core/solver/vectors.ts';
-import { maxDirectCentres } from '../core/train/work-sizes.ts';
 import { assignRows, solver, type Driver, type LloydOptions } from './assignment.ts';
 import { drawSeeds } from './seeds.ts';
+import { MAX_DIRECT_CENTRES } from '../../engine/memory/bindings/models/kmeans-dense.ts';
 
 /** State of a run. `random`: state of the random generator that draws the next run's initial centres. */
 type RunState = { pass: number; inertia: number; fall: number; random: PrngState };
@@ -25,7 +25,7 @@ const computeNorms = solver.task(
     const { scales: s, means: point } = ctx.options.addresses;
     const weights = weightsAddress(ctx.data, first);
     if (shuffles) ctx.reader.shuffle({ first, last }, weights);
-    if (ctx.shape.isDense && ctx.shape.clusters > maxDirectCentres)
+    if (ctx.shape.isDense && ctx.shape.clusters > MAX_DIRECT_CENTRES)
       scan((chunk) => callKernel(ctx, 'rows_distances', { s, point, out: chunk.norms }, chunk));
     ctx.buffers.near.fill(1, first, last);
     const rowWeights = ctx.arena.f64.subarray(weights / 8, weights / 8 + last - first);

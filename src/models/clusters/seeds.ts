@@ -13,6 +13,7 @@ import {
 import { defineState, type Steps } from '../core/solver/solver.ts';
 import { copy } from '../core/solver/vectors.ts';
 import { assignRows, seedingRounds, solver, type Driver } from './assignment.ts';
+import { pairArrayBytes } from '../../engine/memory/bindings/data.ts';
 
 /** Number of candidates for each centre; the candidate with the smallest resulting inertia is taken. */
 const candidatesPerCentre = 3;
@@ -55,7 +56,7 @@ function compressCandidates(ctx: Driver): void {
     if ((copies[i]?.length ?? -1) < 2 * count) copies[i] = allocateArray(ctx, i32(2 * count));
     const at = copies[i]!.byteOffset;
     ctx.arena.copy(at, pairs, 4 * count);
-    ctx.arena.copy(at + 4 * count, pairs + 4 * (d + 16), 4 * count);
+    ctx.arena.copy(at + 4 * count, pairs + pairArrayBytes(d), 4 * count);
     ctx.arena.i32.set([at, at + 4 * count, count], entry / 4);
   }
 }

@@ -13,7 +13,7 @@ import { align, readAddress } from '../../engine/memory/address.ts';
 import { GEMM_WORK_BYTES, panelBytes } from '../../engine/memory/bindings/linalg/gemm.ts';
 import type { Context } from '../../engine/program/program.ts';
 import { storageCode } from '../core/parallel/rows.ts';
-import { f32 } from '../core/solver/buffers.ts';
+import { f32, callKernel } from '../core/solver/buffers.ts';
 import type { Chunk } from '../core/solver/partition.ts';
 
 type KernelContext = Pick<Context<unknown>, 'kernels'>;
@@ -135,6 +135,10 @@ function forEachDenseBlock(
   const [z, copy, panels] = [work + layout.z, work + layout.x, work + layout.panels];
   const [gemm, sum] = [work + layout.gemm, work + layout.sums];
   const isPlain = origin === 0 && scale === 1 && storage === storageCode.f32;
+  const kernel = isPacked ? 'gemm' : 'f32_gemm_strided';
+  const common = { n: width, aBytes: xBytes, bBytes: zBytes, cBytes: zBytes, work: gemm };
+  const product = { add: 0, transposed: 0, across: xBytes, along: 4, ...common };
+  const transposedProduct = { transposed: 1, across: 4, along: xBytes, ...common };
   let collected = 0;
   for (let first = 0; first < rowCount; first += layout.rows) {
     const count = Math.min(layout.rows, rowCount - first);
@@ -150,42 +154,13 @@ function forEachDenseBlock(
       z,
       rowBytes: xBytes,
       multiply({ V, panels: packed }, rows = x) {
-        if (isPacked)
-          kernels.gemm(0, 0, count, width, d, xBytes, rows, packed.byteOffset, zBytes, z, gemm);
-        else
-          kernels.f32_gemm_strided(
-            0,
-            count,
-            width,
-            d,
-            xBytes,
-            4,
-            rows,
-            zBytes,
-            V.byteOffset,
-            zBytes,
-            z,
-          );
+        const operands = { m: count, k: d, A: rows, panels: packed, B: V, C: z };
+        callKernel(ctx, kernel, operands, product);
       },
       addTransposedProduct(from = z, rows = x) {
-        const add = collected === 0 ? 0 : 1;
-        if (isPacked) {
-          kernels.gemm_pack(0, count, width, zBytes, from, panels);
-          kernels.gemm(1, add, d, width, count, xBytes, rows, panels, zBytes, sum, gemm);
-        } else
-          kernels.f32_gemm_strided(
-            add,
-            d,
-            width,
-            count,
-            4,
-            xBytes,
-            rows,
-            zBytes,
-            from,
-            zBytes,
-            sum,
-          );
+        if (isPacked) kernels.gemm_pack(0, count, width, zBytes, from, panels);
+        const operands = { add: collected > 0, m: d, k: count, A: rows, panels, B: from, C: sum };
+        callKernel(ctx, kernel, operands, transposedProduct);
         collected += count;
       },
     });

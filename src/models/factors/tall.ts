@@ -2,6 +2,7 @@
 // assembly/linalg/gemm-strided.ts and eigen.ts.
 import type { Context } from '../../engine/program/program.ts';
 import { align } from '../../engine/memory/address.ts';
+import { callKernel } from '../core/solver/buffers.ts';
 
 /** Address of a matrix, and its row stride in bytes. */
 export type TallMatrix = { readonly at: number; readonly rowBytes: number };
@@ -45,8 +46,9 @@ export function createTallOps(
     /** Aᵀ B, where A has m columns and B has n. */
     cross(A: TallMatrix, m: number, B: TallMatrix, n: number): CellReader {
       const columns = roundUpToEven(n);
-      const operands = [8, A.rowBytes, A.at, B.rowBytes, B.at] as const;
-      kernels.f64_gemm_strided(0, m, columns, d, ...operands, columns * 8, work);
+      const left = { add: 0, m, k: d, across: 8, along: A.rowBytes, A: A.at };
+      const right = { n: columns, bBytes: B.rowBytes, B: B.at, cBytes: columns * 8, C: work };
+      callKernel({ kernels }, 'f64_gemm_strided', left, right);
       const cells = f64.slice(work / 8, work / 8 + m * columns);
       return (i, j) => cells[i * columns + j]!;
     },
@@ -66,12 +68,13 @@ export function createTallOps(
       const { rowBytes } = to;
       const isInPlace = A.at === to.at;
       const across = isInPlace ? m * 8 : A.rowBytes;
+      const common = { add, n: columns, k: m, across, along: 8, bBytes: columns * 8, B: work };
       for (let first = 0; first < d; first += blockRows) {
         const rows = Math.min(blockRows, d - first);
         const [from, C] = [isInPlace ? auxiliary : A.at + first * across, to.at + first * rowBytes];
         if (isInPlace) kernels.basis_copy(rows, m, rowBytes, C, across, from);
-        const operands = [across, 8, from, columns * 8, work] as const;
-        kernels.f64_gemm_strided(Number(add), rows, columns, m, ...operands, rowBytes, C);
+        const operands = { m: rows, A: from, cBytes: rowBytes, C };
+        callKernel({ kernels }, 'f64_gemm_strided', operands, common);
       }
     },
     copy: (A: TallMatrix, n: number, to: TallMatrix) =>

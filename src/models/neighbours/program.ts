@@ -2,12 +2,6 @@
 import { addInverseDistanceVotes } from './inverse-distance.ts';
 import { splitRange } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import {
-  candidateBytes,
-  nearWorkBytes,
-  sparseSearchWorkBytes,
-  treeWorkBytes,
-} from '../core/train/work-sizes.ts';
 import { scoringBuffers, predictFromScores } from '../core/evaluate/scoring.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
 import { chunkRows, scaleRows, type Scaling } from '../core/parallel/points.ts';
@@ -16,6 +10,10 @@ import { callKernel, f32, viewSums } from '../core/solver/buffers.ts';
 import { sharedVotes, type Votes } from './votes.ts';
 import type { Chunk } from '../core/solver/partition.ts';
 import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
+import { candidateBytes } from '../../engine/memory/bindings/models/near-candidates.ts';
+import { nearWorkBytes } from '../../engine/memory/bindings/models/neighbours.ts';
+import { sparseSearchWorkBytes } from '../../engine/memory/bindings/models/near-sparse.ts';
+import { treeWorkBytes } from '../../engine/memory/bindings/models/near-tree.ts';
 
 /** Up to this many columns, a k-d tree is faster than products. */
 export const maxTreeColumns = 11;

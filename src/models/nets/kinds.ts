@@ -9,6 +9,8 @@ import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { Context } from '../../engine/program/program.ts';
 import type { Layer } from './network.ts';
 import { forEachRowGroup, type BatchPart } from './activations.ts';
+import { call } from '../core/parallel/call.ts';
+import { callKernel } from '../core/solver/buffers.ts';
 
 export type UserKernels = Context<unknown>['userKernels'];
 
@@ -52,19 +54,33 @@ type LayerOps = {
 };
 
 const dense: LayerOps = {
-  sums({ kernels, layer, count, x, xBytes, panels, z, work }) {
-    const { units, inputs, rowBytes } = layer;
-    kernels.gemm_sparse(0, 0, count, units, inputs, xBytes, x, panels, rowBytes, z, work);
+  sums(args) {
+    const { layer, count: m, x: A, xBytes: aBytes, panels, z: C, work } = args;
+    const { units: n, inputs: k, rowBytes: cBytes } = layer;
+    call(args, 'gemm_sparse', {
+      transposed: 0,
+      add: 0,
+      m,
+      n,
+      k,
+      aBytes,
+      A,
+      panels,
+      cBytes,
+      C,
+      work,
+    });
   },
-  backward({ kernels, layer, count, xBytes, z, back, work }, gradient, add) {
-    const { units, inputs, rowBytes } = layer;
-    const sizes = [Number(add), count, inputs, units] as const;
-    kernels.gemm_sparse(0, ...sizes, rowBytes, z, back, xBytes, gradient, work);
+  backward(args, C, adds) {
+    const { layer, count: m, xBytes: cBytes, z: A, back: panels, work } = args;
+    const [{ units: k, inputs: n, rowBytes: aBytes }, add] = [layer, Number(adds)];
+    call(args, 'gemm_sparse', { transposed: 0, add, m, n, k, aBytes, A, panels, cBytes, C, work });
   },
-  gradient({ kernels, layer, count, x, xBytes, work }, { first, last, panels }, to, add) {
-    const { units, rowBytes } = layer;
-    const operands = [last - first, units, count, xBytes, x + 4 * first] as const;
-    kernels.gemm_sparse(1, Number(add), ...operands, panels, rowBytes, to, work);
+  gradient(args, { first, last, panels }, C, adds) {
+    const { layer, count: k, x, xBytes: aBytes, work } = args;
+    const { units: n, rowBytes: cBytes } = layer;
+    const [add, m, A] = [Number(adds), last - first, x + 4 * first];
+    call(args, 'gemm_sparse', { transposed: 1, add, m, n, k, aBytes, A, panels, cBytes, C, work });
   },
 };
 
@@ -78,36 +94,39 @@ function clearUnlessAdding(
 }
 
 const conv: LayerOps = {
-  sums({ kernels, layer, window, count, x, panels, z, work }) {
-    const { units, rowBytes } = layer;
-    kernels.net_conv(window, count, x, units, panels, rowBytes, z, work);
+  sums(args) {
+    const { units, rowBytes } = args.layer;
+    callKernel(args, 'net_conv', { units, rowBytes }, args);
   },
-  backward(args, gradient, add) {
-    const { kernels, layer, window, count, z, back, work } = args;
-    clearUnlessAdding(args, gradient, add);
-    kernels.net_conv_back(window, count, layer.units, layer.rowBytes, z, back, gradient, work);
+  backward(args, G, add) {
+    const { units, rowBytes } = args.layer;
+    clearUnlessAdding(args, G, add);
+    callKernel(args, 'net_conv_back', { units, rowBytes, D: args.z, panels: args.back, G }, args);
   },
-  gradient({ kernels, layer, window, count, x, z, work }, { first, last }, to, add) {
-    const { units, rowBytes } = layer;
-    const operands = [count, first, last, x, units, rowBytes, z] as const;
-    kernels.net_conv_gradient(window, Number(add), ...operands, to, work);
+  gradient(args, { first, last }, G, add) {
+    const { units, rowBytes } = args.layer;
+    const operands = { add, first, last, units, rowBytes, D: args.z, G };
+    callKernel(args, 'net_conv_gradient', operands, args);
   },
 };
 
 const winograd: LayerOps = {
-  sums({ kernels, layer, count, x, weights, z, work }) {
-    const { width, height, channels } = layer.window!.image;
-    kernels.net_winograd(0, 0, count, width, height, channels, layer.units, x, weights, z, work);
+  sums(args) {
+    const { layer, count, x, weights: W, z, work } = args;
+    const operands = { back: 0, add: 0, count, units: layer.units, x, W, z, work };
+    callKernel(args, 'net_winograd', operands, layer.window!.image);
   },
-  backward({ kernels, layer, count, weights, z, work }, gradient, add) {
+  backward(args, gradient, add) {
+    const { layer, count, weights: W, z, work } = args;
     const { width, height, channels } = layer.window!.image;
-    const sizes = [count, width, height, layer.units, channels] as const;
-    kernels.net_winograd(1, Number(add), ...sizes, z, weights, gradient, work);
+    const sizes = { count, width, height, channels: layer.units, units: channels };
+    callKernel(args, 'net_winograd', { back: 1, add, x: z, W, z: gradient, work }, sizes);
   },
-  gradient({ kernels, layer, count, x, z, work }, { first, last }, to, add) {
-    const { width, height, channels } = layer.window!.image;
-    const sizes = [count, width, height, channels, last - first, layer.units] as const;
-    kernels.net_winograd_gradient(Number(add), ...sizes, x + 4 * first, z, to, work);
+  gradient(args, { first, last }, G, add) {
+    const { layer, count, x, z: D, work } = args;
+    const [taken, { units }] = [last - first, layer];
+    const operands = { add, count, taken, units, x: x + 4 * first, D, G, work };
+    callKernel(args, 'net_winograd_gradient', operands, layer.window!.image);
   },
 };
 

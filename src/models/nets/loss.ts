@@ -2,6 +2,8 @@
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import { paddedRowBytes, type Net } from './network.ts';
 import { activationAddress, type BatchPart } from './activations.ts';
+import { callKernel } from '../core/solver/buffers.ts';
+import { HUBER, LOGISTIC } from '../../engine/memory/bindings/nets/losses.ts';
 
 /** Targets as kernels read them: assembly/nets/losses.ts. */
 export type MultiTargets = {
@@ -35,6 +37,8 @@ type LossArgs = {
   readonly share: number;
 };
 
+const kindCodes = { logistic: LOGISTIC, huber: HUBER } as const;
+
 /** Σ loss; replaces the outputs by the gradients. */
 export function computeLoss(
   kernels: Kernels,
@@ -43,40 +47,18 @@ export function computeLoss(
   const { count } = part;
   const { units, rowBytes } = net.layers.at(-1)!;
   const z = activationAddress(net, part, 'z', net.layers.length - 1);
-  const { kind, target, mean, factor } = loss;
+  const { target, mean, factor } = loss;
+  // Each kernel has one loss besides its default.
+  const special = target === 'class' ? 'logistic' : 'huber';
+  const kind = loss.kind === special ? kindCodes[special] : 0;
+  const ctx = { kernels };
+  const common = { kind, count, directory, rowBytes, weights: sampleWeights, share, z };
   if (typeof target === 'object') {
-    const { count: T, sizes, place } = target;
-    const args = [Number(kind === 'huber'), count, directory, T, sizes, place] as const;
-    return kernels.net_targets_loss(...args, rowBytes, sampleWeights, share, z);
+    const { count: T, sizes, place: targets } = target;
+    return callKernel(ctx, 'net_targets_loss', { T, sizes, targets }, common);
   }
-  if (target === 'class') {
-    const code = kind === 'logistic' ? 1 : 0;
-    return kernels.net_classes_loss(
-      code,
-      count,
-      directory,
-      units,
-      rowBytes,
-      sampleWeights,
-      share,
-      z,
-    );
-  }
-  const code = kind === 'huber' ? 1 : 0;
-  if (target === 'number') {
-    const args = [count, directory, mean, factor] as const;
-    return kernels.net_numbers_loss(code, ...args, rowBytes, sampleWeights, share, z);
-  }
-  const x = activationAddress(net, part, 'a', -1);
-  return kernels.net_columns_loss(
-    code,
-    count,
-    units,
-    paddedRowBytes(net.features),
-    x,
-    rowBytes,
-    sampleWeights,
-    share,
-    z,
-  );
+  if (target === 'class') return callKernel(ctx, 'net_classes_loss', { K: units }, common);
+  if (target === 'number') return callKernel(ctx, 'net_numbers_loss', { mean, factor }, common);
+  const [x, xBytes] = [activationAddress(net, part, 'a', -1), paddedRowBytes(net.features)];
+  return callKernel(ctx, 'net_columns_loss', { d: units, xBytes, x }, common);
 }

@@ -9,8 +9,15 @@
 import { sumBy } from '../../base/lists.ts';
 import type { Window } from './windows.ts';
 import { align } from '../../engine/memory/address.ts';
+import { GELU, RELU, SIGMOID, TANH } from '../../engine/memory/bindings/nets/layers.ts';
 
-export const activations = { none: 0, relu: 1, tanh: 2, sigmoid: 3, gelu: 4 } as const;
+export const activations = {
+  none: 0,
+  relu: RELU,
+  tanh: TANH,
+  sigmoid: SIGMOID,
+  gelu: GELU,
+} as const;
 export type Activation = keyof typeof activations;
 
 export type Layer = {

@@ -18,6 +18,8 @@ import {
 import type { Weights } from './weights.ts';
 import { windowRecord, windowWorkBytes } from './windows.ts';
 import { winogradWorkBytes } from './winograd.ts';
+import { call } from '../core/parallel/call.ts';
+import { callKernel } from '../core/solver/buffers.ts';
 
 /** Sparse rows, whose zeros the first layer skips, in the form that kernels take. */
 export type SparseRows = {
@@ -152,9 +154,15 @@ export function forward(
     const { z, count } = args;
     const parameters = weights.at[l]! + inputs * rowBytes;
     if (l === 0 && rows !== undefined) {
-      const { storage, directory, columns, scale, scales } = rows;
-      const rowArgs = [storage, count, directory, columns, scale, scales] as const;
-      kernels.net_sparse(...rowArgs, weights.at[l]!, rowBytes, z, workspace.row);
+      const operands = {
+        count,
+        d: rows.columns,
+        W: args.weights,
+        rowBytes,
+        z,
+        work: workspace.row,
+      };
+      callKernel(workspace, 'net_sparse', operands, rows);
     } else layerOps[layer.kind].sums(args);
     if (normed) {
       const hat = activationAddress(net, part, 'hat', l);
@@ -179,8 +187,18 @@ export function forward(
     const keep = part.groups === undefined ? 1 : layer.keep;
     a = l === net.layers.length - 1 ? z : activationAddress(net, part, 'a', l);
     const bias = biasAddress(net, weights, source);
-    const options = [keep, part.seed + l, part.first * pixels] as const;
-    kernels.net_activate(activations[activation], pixelCount, rowBytes, bias, ...options, z, a);
+    const [kind, seed, row] = [activations[activation], part.seed + l, part.first * pixels];
+    call(workspace, 'net_activate', {
+      kind,
+      count: pixelCount,
+      rowBytes,
+      bias,
+      keep,
+      seed,
+      row,
+      z,
+      a,
+    });
   });
   return a;
 }
@@ -203,8 +221,18 @@ export function backward(
     const isFused = defersActivation(net, from);
     if (l < net.layers.length - 1 && !defersActivation(net, l)) {
       const { activation } = net.layers[isFused ? from : l]!;
-      const options = [keep, part.seed + l, part.first * pixels, gradients[l]!] as const;
-      kernels.net_activate_back(activations[activation], pixelCount, rowBytes, ...options, z);
+      const [kind, seed, row] = [activations[activation], part.seed + l, part.first * pixels];
+      const operands = {
+        kind,
+        count: pixelCount,
+        rowBytes,
+        keep,
+        seed,
+        row,
+        gradient: gradients[l]!,
+        z,
+      };
+      call(workspace, 'net_activate_back', operands);
     }
     if (plus !== undefined) {
       if (!hasGradient.has(plus)) kernels.bytes_zero(pixelCount * rowBytes, gradients[plus]!);

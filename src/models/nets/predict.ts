@@ -27,6 +27,7 @@ import { loadWeights } from './tensors.ts';
 import { addPartitionSums, callKernel, f32, viewSums } from '../core/solver/buffers.ts';
 import type { Chunk } from '../core/solver/partition.ts';
 import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
+import { pairArrayBytes } from '../../engine/memory/bindings/data.ts';
 
 type ScoreOptions = {
   readonly net: Net;
@@ -62,7 +63,7 @@ const solver = new Solver({
       /** Cells per row: of the scores (with one extra cell at the end), and of an autoencoder's code. */
       scoreWidth: net.layers.at(-1)!.units + 1,
       codeWidth: net.layers[code]?.units ?? 0,
-      workBytes: (net.sparse ? paddedRowBytes(net.features + 16) : 0) + unpackBytes(data, 0),
+      workBytes: unpackBytes(data, net.sparse ? pairArrayBytes(net.features) : 0),
     };
   },
   buffers: ({ rows, scoreWidth, codeWidth, K, partitions }) => ({

@@ -33,7 +33,7 @@ import type { LocalSteps, Stage } from './rounds.ts';
 import { sliceBatch, type DutyCycle } from './duty-cycle.ts';
 import { packRows, panelSizes, type Weights } from './weights.ts';
 import type { Holdout } from '../core/holdout/inner-splits.ts';
-import { u8 } from '../core/solver/buffers.ts';
+import { u8, callKernel } from '../core/solver/buffers.ts';
 import type { TypedPushContext } from '../core/solver/typed-program.ts';
 
 export type NetOptions = OptimizerOptions &
@@ -191,13 +191,12 @@ export function createTrainState(ctx: Context<NetOptions>) {
   const [listed, entries] = net.sparse ? [columns, Math.min(nonzeros, most * columns)] : [0, 0];
   const marks = arena.allocate(listed * 4 + 16);
   arena.i32.fill(-1, marks / 4, marks / 4 + listed);
-  const row = net.sparse ? paddedRowBytes(columns + 16) : 0;
   return {
     steps: countSteps(samples.rows, options),
     activations,
     tools: {
       ...allocateWorkspace(net, Math.max(maxChunkRows(net, most), evaluationSize), allocator),
-      row: arena.allocate(Math.max(row, unpackBytes(samples, 0))),
+      row: arena.allocate(unpackBytes(samples, 0)),
     },
     gradientPanels: layOutGradientPanels(net, most),
     /** The result of `locateWeights`, if steps change the weights in place. */
@@ -430,15 +429,22 @@ export function loadInputs(
   part: BatchPart,
   directory: number,
 ): { readonly rows?: SparseRows } {
-  const { options, kernels, state } = ctx;
+  const { options, state } = ctx;
   const { storage, columns, scale } = ctx.data as Samples;
   const { means, scales, net } = options;
   const sparseRows = { storage: storageCode[storage], directory, columns, scale, scales };
   if (net.sparse) return { rows: sparseRows };
   const rowBytes = paddedRowBytes(columns);
   const at = part.at + part.activations.x + part.first * rowBytes;
-  const rows = [storageCode[storage], part.count, directory, columns, scale] as const;
-  kernels.net_rows(...rows, means, scales, rowBytes, at, state.tools.row);
+  const operands = {
+    count: part.count,
+    d: columns,
+    means,
+    toBytes: rowBytes,
+    to: at,
+    work: state.tools.row,
+  };
+  callKernel(ctx, 'net_rows', operands, sparseRows);
   return {};
 }
 

@@ -21,6 +21,7 @@ import {
 } from './state.ts';
 import { packRows, type Weights } from './weights.ts';
 import { winogradChannels } from './winograd.ts';
+import { bindKernel } from '../core/parallel/call.ts';
 
 type UpdateRows = (l: number, rows: RowSelection, gradient: (to: number) => void) => void;
 
@@ -91,11 +92,14 @@ function stepSparse(
   const { first, last } = splitRange(columns, workerGroup.members, workerGroup.member);
   const layer = options.net.layers[0]!;
   const rowsPerCall = rowsPerUpdate(layer);
+  const addGradient = bindKernel(ctx, 'net_sparse_gradient', {
+    fixed: { count, directory, list, scales: options.scales, rowBytes: layer.rowBytes, D },
+    varying: ['first', 'last', 'G'],
+  });
   for (let from = first; from < last; from += rowsPerCall) {
     const to = Math.min(last, from + rowsPerCall);
     update(0, { first: 0, count: to - from, list: list + 4 * from }, (changes) => {
-      const args = [count, directory, from, to, list, options.scales] as const;
-      kernels.net_sparse_gradient(...args, layer.rowBytes, D, changes);
+      addGradient(from, to, changes);
     });
   }
 }

@@ -12,9 +12,7 @@ import { tableRows, type Net } from './network.ts';
 import { layerTableName } from './state.ts';
 import { netFromFacts, listTensorNumbers, type NetFacts } from './stored.ts';
 import { packRows, panelSizes, type Weights } from './weights.ts';
-
-/** Added to variances, as in assembly/nets/layers.ts. */
-const epsilon = 1e-5;
+import { EPSILON } from '../../engine/memory/bindings/nets/normalize.ts';
 
 /** Converts the trained tables to the model's tensors. */
 export function exportWeights(
@@ -44,7 +42,7 @@ export function exportWeights(
     const moments = bias + units * 4;
     for (let k = 0; k < units; k++) {
       const [mean, variance] = [parameter(2, k), parameter(3, k)];
-      const factor = parameter(1, k) / Math.sqrt(variance + epsilon);
+      const factor = parameter(1, k) / Math.sqrt(variance + EPSILON);
       for (let j = 0; j < inputs; j++) f32[at / 4 + j * units + k]! *= factor;
       f32[bias / 4 + k] = parameter(0, k) - mean * factor;
       f32[moments / 4 + k] = mean * factor;
@@ -101,7 +99,7 @@ export function createWarmStartRows({ arena }: JobHost, from: TrainedModel, net:
       if (!normed) return bias;
       const [mean, variance] = [find('moments', 0), find('moments', 1)];
       if (row === inputs) return bias.map((b, k) => b + mean[k]!);
-      if (row === inputs + 1) return variance.map((v) => Math.sqrt(v + epsilon));
+      if (row === inputs + 1) return variance.map((v) => Math.sqrt(v + EPSILON));
       return row === inputs + 2 ? mean : variance;
     };
     return [[layerTableName(l), initial] as const];

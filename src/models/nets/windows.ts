@@ -4,7 +4,12 @@
 //   │ ▢▢▢▢▢   │  ▢▢▢ ────▶ ▢▢▢   or it stays inside (`validWindow`), and the output has fewer pixels
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
 import { align } from '../../engine/memory/address.ts';
-import { GEMM_WORK_BYTES, panelBytes } from '../../engine/memory/bindings/linalg/gemm.ts';
+import { GEMM_WORK_BYTES, panelBytes, DEPTH } from '../../engine/memory/bindings/linalg/gemm.ts';
+import {
+  OFFSETS_BYTES,
+  windowProductsBytes,
+  WindowShape,
+} from '../../engine/memory/bindings/nets/windows.ts';
 
 export type Window = {
   /** The input image, and the bytes from one pixel to the next. */
@@ -62,12 +67,9 @@ export function validWindow({ image, pixelBytes }: Input, sizes: Sizes): Window 
   };
 }
 
-/** Block sizes of matrix products, as in assembly/linalg/gemm.ts. `depth`: the number of pixels per block. */
-const [depth, strips] = [512, 64];
-
 /** Number of images that are copied together: enough pixels for a product. */
 const imagesPerCopy = ({ width, height }: Window) =>
-  Math.max(1, Math.round(depth / width / height));
+  Math.max(1, Math.round(DEPTH / width / height));
 
 /** Offsets in the work memory of a layer's kernels. */
 function computeWorkLayout(window: Window, units: number) {
@@ -76,37 +78,29 @@ function computeWorkLayout(window: Window, units: number) {
   const row = ((width - 1) * stride + across) * image.channels * 4;
   const images = imagesPerCopy(window) * ((height - 1) * stride + down) * row;
   const offsets = GEMM_WORK_BYTES;
-  const products = offsets + 4 * (depth + 4);
-  const panels = products + strips * 32 * Math.ceil(weights / 8);
-  const copies = panels + panelBytes(depth, units);
+  const products = offsets + OFFSETS_BYTES;
+  const panels = products + windowProductsBytes(weights);
+  const copies = panels + panelBytes(DEPTH, units);
   return { offsets, products, panels, images: copies, bytes: copies + images + 16 };
 }
 
 export const windowWorkBytes = (window: Window, units: number): number =>
   computeWorkLayout(window, units).bytes;
 
-/** Writes the record that assembly/nets/windows.ts reads. */
+/** The kernels' argument `window`. */
 export function windowRecord(window: Window, units: number): Int32Array {
-  const { image, pixelBytes, across, down, stride, left, top, width, height } = window;
-  const { offsets, products, panels, images } = computeWorkLayout(window, units);
-  const sampleBytes = align(image.width * image.height * pixelBytes, 16);
-  return Int32Array.of(
-    image.channels,
-    pixelBytes,
-    sampleBytes,
-    image.width,
-    image.height,
-    across,
-    down,
-    stride,
-    left,
-    top,
-    width,
-    height,
-    imagesPerCopy(window),
-    offsets,
-    products,
-    panels,
-    images,
-  );
+  const { image, pixelBytes } = window;
+  const values: Record<keyof typeof WindowShape.fields, number> = {
+    ...window,
+    ...computeWorkLayout(window, units),
+    ...image,
+    sampleBytes: align(image.width * image.height * pixelBytes, 16),
+    outWidth: window.width,
+    outHeight: window.height,
+    imagesPerCopy: imagesPerCopy(window),
+  };
+  const record = new Int32Array(WindowShape.bytes / 4);
+  for (const [name, { offset }] of Object.entries(WindowShape.fields))
+    record[offset / 4] = values[name as keyof typeof values];
+  return record;
 }

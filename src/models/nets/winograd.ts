@@ -1,12 +1,10 @@
 // Chooses the convolutions that are trained by Winograd's algorithm (assembly/nets/winograd.ts). Its rounding errors are
 // larger than those of direct convolution, so predictions do not use it.
-import { align } from '../../engine/memory/address.ts';
 import type { Layer, Net } from './network.ts';
+import { winogradBytes } from '../../engine/memory/bindings/nets/winograd.ts';
 
 /** The kernel of the weight gradient takes a multiple of this many channels. */
 export const winogradChannels = 4;
-/** As in the kernels. */
-const blockTiles = 32;
 /** With fewer channels or filters, or a shorter side, the transforms cost about as much as they save. */
 const [minChannels, minSide] = [16, 6];
 /** Limit on channels × filters: each thread has its own transformed weights, 144 bytes for each pair. */
@@ -29,7 +27,5 @@ export const withWinograd = (net: Net): Net => ({
 
 export function winogradWorkBytes({ window, units }: Layer): number {
   const { width, channels } = window!.image;
-  const tiles = align(Math.max(blockTiles, Math.ceil(width / 4)), 4);
-  const planes = 4 * (channels * units + tiles * (channels + units)) + 3 * 64;
-  return 36 * planes + 6 * (align(width, 4) + 2) * 4 * Math.max(channels, units);
+  return winogradBytes(width, channels, units);
 }

@@ -13,9 +13,9 @@ import { sumOverHosts } from './host-sums.ts';
 import { measureData, roundPartitions } from './partition-count.ts';
 import { callKernel, f64, viewRecord } from '../solver/buffers.ts';
 import { Solver, type SolverSetup } from '../solver/solver.ts';
+import { ColumnMoments as MomentsStruct } from '../../../engine/memory/bindings/data.ts';
 
-/** f64 cells per column, as in assembly/data.ts. The last one is padding. */
-const momentCells = 4;
+const momentCells = MomentsStruct.bytes / 8;
 /** Each partition keeps sums for all columns. There are at least `narrow` or `wide`, and more if the entries outweigh these. */
 const partitionCounts = {
   narrow: 16,
@@ -88,10 +88,17 @@ export async function computeMoments(session: Session, data: Samples): Promise<C
   );
   const cells = run.buffers.moments.subarray(0, data.columns * momentCells);
   await sumOverHosts(session, data, cells);
-  const reader = (cell: number) => (column: number) => cells[column * momentCells + cell] ?? 0;
-  const [count, squares] = [reader(0), reader(2)];
+  const reader = (name: keyof typeof MomentsStruct.fields) => {
+    const cell = MomentsStruct.fields[name].offset / 8;
+    return (column: number) => cells[column * momentCells + cell] ?? 0;
+  };
+  const [count, squares] = [reader('count'), reader('squares')];
   // Sparse rows may store explicit zeros.
-  return { count: (column) => (squares(column) > 0 ? count(column) : 0), sum: reader(1), squares };
+  return {
+    count: (column) => (squares(column) > 0 ? count(column) : 0),
+    sum: reader('sum'),
+    squares,
+  };
 }
 
 /** A column is constant if its standard deviation is below this share of its mean: f32 cannot tell the difference. */

@@ -5,6 +5,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { writeRowIndex, type RowIndex } from '../../../engine/dataset/rows/row-index.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import { align } from '../../../engine/memory/address.ts';
+import { rowWorkBytes } from '../../../engine/memory/bindings/data.ts';
 
 export { storageCode, weightsAddress } from '../../../engine/dataset/rows/row-index.ts';
 
@@ -35,7 +36,7 @@ export function buildRowIndex(
 
 /** Bytes that a kernel needs to unpack one row, and `extra` bytes more. */
 export function unpackBytes(data: Samples, extra: number): number {
-  return align(2 * (data.columns + 16) * 4 + extra, 16);
+  return align(rowWorkBytes(data.columns) + extra, 16);
 }
 
 /** True if a list of the nonzero values, at `entryBytes` each, is smaller than one byte per cell. */

@@ -53,10 +53,13 @@ export function callKernel<K extends KernelName, Common extends object = object>
 ): number {
   const [own, others] = [operands, common] as readonly Readonly<Record<string, Operand>>[];
   const names: readonly string[] = modelArguments[name];
-  const values = names.map((key) => {
+  // A loop takes a third of the time of `map`.
+  const values = new Array<number>(names.length);
+  for (let i = 0; i < names.length; i++) {
+    const key = names[i]!;
     const value = own![key] === undefined ? others![key] : own![key];
-    return typeof value === 'object' ? (value?.byteOffset ?? 0) : Number(value);
-  });
+    values[i] = typeof value === 'object' ? (value?.byteOffset ?? 0) : +value!;
+  }
   const kernel: (...args: readonly number[]) => number = kernels[name];
   return kernel(...values);
 }

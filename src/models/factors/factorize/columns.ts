@@ -1,6 +1,6 @@
 // The scheduler's work on H: initialises it, computes the arrays that a pass over the rows needs, and updates it.
 import { align } from '../../../engine/memory/address.ts';
-import { viewRecord } from '../../core/solver/buffers.ts';
+import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
 import { call } from '../../core/parallel/call.ts';
 import { packFactor } from '../products.ts';
 import { holdAbsentColumns } from './absent-columns.ts';
@@ -39,6 +39,15 @@ export function initializeFactors(ctx: Driver, mean: number): void {
   }
 }
 
+/** Writes H Hᵀ to the start of `scratch`, in f64. Only the final one also takes its products in f64. */
+function computeGram(ctx: Driver, isFinal: boolean): void {
+  const { d, k, width } = ctx.shape;
+  const [V, S] = [ctx.buffers.V.byteOffset, ctx.buffers.scratch.byteOffset];
+  if (isFinal) return void ctx.kernels.codes_gram(d, k, width, 0, V, S);
+  const work = S + width * width * 8;
+  callKernel(ctx, 'codes_moments', { count: d, k, width, weights: null, W: V, Z: V, S, work });
+}
+
 /** Returns the operations on H. */
 export function createColumnUpdater(ctx: Driver) {
   const { kernels, options, buffers } = ctx;
@@ -54,8 +63,7 @@ export function createColumnUpdater(ctx: Driver) {
     prepare(isFinal: boolean): number {
       let [total, squares] = [0, 0];
       scratch.fill(0, 0, width * width);
-      if (isFinal) kernels.codes_gram(d, k, width, 0, V, work);
-      else kernels.codes_moments(d, k, width, 0, V, V, work, work + width * width * 8);
+      computeGram(ctx, isFinal);
       for (let t = 0; t < k; t++) squares += scratch[t * width + t]!;
       kernels.basis_floats(width, width, ones, width * 8, work, gram);
       // Computes each vector's sum, Σ_j h_j. `rows_shift` subtracts a shift before it sums, so pass it zeros.

@@ -41,28 +41,16 @@ function updateCodes(
   const { l1, l2, coder, nonzeros } = options;
   const nonnegative = options.signed ? 0 : 1;
   const G = ctx.buffers.gram.byteOffset;
-  if (coder === 'omp') kernels.codes_pursue(count, k, width, G, nonnegative, nonzeros, z, w, work);
+  const problem = { count, k, width, G, nonnegative, l1, l2, weights, A: z, W: w, work };
+  if (coder === 'omp') callKernel(ctx, 'codes_pursue', { most: nonzeros }, problem);
   else if (coder === 'threshold') kernels.codes_threshold(count * width, nonnegative, l1, z, w);
-  if (options.solver !== 'coordinate' && !isFinal)
-    return kernels.codes_scale(count, k, width, G, l1, l2, weights, z, w, work);
+  if (options.solver !== 'coordinate' && !isFinal) return callKernel(ctx, 'codes_scale', problem);
   const limits = isFinal ? solverLimits.final : chooseSweeps(shape, 'codes');
   // Omp and threshold have computed the codes already: here they are only evaluated.
   const sweeps = coder === 'lasso' ? limits.sweeps : 0;
-  const problem = [
-    count,
-    k,
-    width,
-    G,
-    nonnegative,
-    l1,
-    l2,
-    sweeps,
-    limits.tolerance,
-    weights,
-  ] as const;
-  return isFinal && coder === 'lasso'
-    ? kernels.codes_settle(...problem, Math.min(k, solverLimits.newton), z, w, work)
-    : kernels.codes_descend(...problem, z, w, work);
+  const bounds = { sweeps, tolerance: limits.tolerance, most: Math.min(k, solverLimits.newton) };
+  const kernel = isFinal && coder === 'lasso' ? 'codes_settle' : 'codes_descend';
+  return callKernel(ctx, kernel, bounds, problem);
 }
 
 export type PassArgs = Batch & {
@@ -110,12 +98,17 @@ function computePenalty(
 }
 
 /** y ← W H */
-function reconstruct(
-  { kernels, buffers, shape: { k, width } }: Encoder,
-  { block: { count, rowBytes }, w, y }: CodedBlock,
-): void {
-  const H = buffers.transposed.byteOffset;
-  kernels.f32_gemm_strided(0, count, rowBytes / 4, k, width * 4, 4, w, rowBytes, H, rowBytes, y);
+function reconstruct(ctx: Encoder, { block: { count, rowBytes }, w, y }: CodedBlock): void {
+  const { k, width } = ctx.shape;
+  const left = { add: 0, m: count, k, across: width * 4, along: 4, A: w };
+  const right = {
+    n: rowBytes / 4,
+    bBytes: rowBytes,
+    B: ctx.buffers.transposed,
+    cBytes: rowBytes,
+    C: y,
+  };
+  callKernel(ctx, 'f32_gemm_strided', left, right);
 }
 
 function encodeSquared(ctx: Encoder, coded: CodedBlock, { isFinal, gaps }: PassArgs): void {
@@ -134,7 +127,16 @@ function encodeSquared(ctx: Encoder, coded: CodedBlock, { isFinal, gaps }: PassA
   const weighted = weights === 0 && !isFinal ? w : applyWeights(ctx, coded);
   if (!isFinal) {
     term[0]! += value;
-    kernels.codes_moments(count, k, width, weights, w, weighted, moments, work);
+    callKernel(ctx, 'codes_moments', {
+      count,
+      k,
+      width,
+      weights,
+      W: w,
+      Z: weighted,
+      S: moments,
+      work,
+    });
     return block.addTransposedProduct(weighted);
   }
   term[1]! += computePenalty(ctx, count, coded);

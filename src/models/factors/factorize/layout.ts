@@ -1,9 +1,13 @@
 // Sizes, sums and limits of a factorization, shared by its passes, its schedule and the models.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { descentWorkBytes, scaleWorkBytes } from '../../core/train/work-sizes.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import { paddedWidth } from '../products.ts';
+import { pursuitWorkBytes } from '../../../engine/memory/bindings/models/atoms.ts';
+import { settleWorkBytes } from '../../../engine/memory/bindings/models/codes-newton.ts';
+import { divergenceWorkBytes } from '../../../engine/memory/bindings/models/divergence.ts';
+import { momentsWorkBytes, scaleWorkBytes } from '../../../engine/memory/bindings/models/codes.ts';
+import { descentWorkBytes } from '../../../engine/memory/bindings/models/codes-lanes.ts';
 
 export type FactorizeOptions = {
   readonly rank: number;
@@ -58,12 +62,10 @@ export function computeFactorizeShape({ data, options }: Setup<FactorizeOptions>
   const isDivergence = options.loss === 'kullback-leibler';
   const { rank: k, first, atoms, coder, nonzeros: maxNonzeros } = options;
   const scaling = options.solver === 'multiplicative' ? scaleWorkBytes(width) : 0;
-  const pursuit =
-    coder === 'omp' ? 8 * (maxNonzeros + 2) * maxNonzeros + 4 * (width + maxNonzeros) : 0;
-  const newtonSize = Math.min(k, solverLimits.newton);
-  const newton = (8 * newtonSize + 12) * newtonSize + 4 * width;
-  const gathered = isDivergence && storage === 'csr' ? 4 * (d + 4) * (width + 1) : 0;
-  const moments = 4 * Math.min(width, 64) ** 2;
+  const pursuit = coder === 'omp' ? pursuitWorkBytes(width, maxNonzeros) : 0;
+  const newton = settleWorkBytes(width, Math.min(k, solverLimits.newton));
+  const gathered = isDivergence && storage === 'csr' ? divergenceWorkBytes(d, width) : 0;
+  const moments = momentsWorkBytes(width);
   /** Bytes of work memory for the methods that compute codes, besides the gradient of a row. */
   const coding = align(
     Math.max(scaling, pursuit, newton, descentWorkBytes(width), moments, gathered),

@@ -4,9 +4,9 @@ import { align } from '../../../engine/memory/address.ts';
 import { unpackBytes } from '../../core/parallel/rows.ts';
 import { f32, f64 } from '../../core/solver/buffers.ts';
 import { Solver } from '../../core/solver/solver.ts';
-import { scaleWorkBytes } from '../../core/train/work-sizes.ts';
 import { denseBlockBytes, factorBuffers, productBytes } from '../products.ts';
 import { computeFactorizeShape, countSumCells } from './layout.ts';
+import { scaleWorkBytes } from '../../../engine/memory/bindings/models/codes.ts';
 
 export const solver = new Solver({
   name: 'factorize-rows',

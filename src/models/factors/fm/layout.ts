@@ -13,6 +13,7 @@ import { callKernel } from '../../core/solver/buffers.ts';
 import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import { countReplicatedRows, type FmRequest } from './options.ts';
 import { countOutputs } from './stored.ts';
+import { RARE_BUCKETS as buckets } from '../../../engine/memory/bindings/models/fm-layout.ts';
 
 /** The rows of a saved model to start from: their address, or 0, and their distance. */
 export type SavedRows = Readonly<Record<'saved' | 'savedBytes', number>>;
@@ -33,8 +34,6 @@ export type FmLayout = {
 
 /** By default, this many features have factors in any case, and beyond them those with `minCount` occurrences. */
 export const factorRule = { features: 2 ** 16, minCount: 32 };
-
-const buckets = 256;
 
 function* chooseMinCount({ host }: Session, columns: number, counts: number): Steps<number> {
   const { arena, kernels } = host;

@@ -10,6 +10,8 @@ import { defineSamples, type CustomProgram, type LearningContext } from '../../c
 import type { Sums } from '../../custom/sums.ts';
 import { countOutputs, type FmFacts } from './stored.ts';
 import { declareTables, type TableSettings } from './tables.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
+import { updateWorkBytes } from '../../../engine/memory/bindings/models/fm-update.ts';
 
 export type FmSettings = TableSettings &
   Pick<FmFacts, 'mean' | 'deviation'> & {
@@ -52,7 +54,7 @@ function locateFrequent(ctx: FmContext, list: number, count: number, spare: numb
 
 /** Splits a block's entries by table, and finds their addresses. Returns the lists for `fm_update`. */
 function locateEntries(ctx: FmContext, block: CsrBlock) {
-  const { arena, kernels } = ctx;
+  const { arena } = ctx;
   const { rows, rowStart, feature, value } = block;
   const bytes = 4 * block.entries + 4;
   const ends = ctx.state(8 * rows + 7 * bytes);
@@ -62,8 +64,9 @@ function locateEntries(ctx: FmContext, block: CsrBlock) {
     frequent + 2 * bytes,
     frequent + 3 * bytes,
   ];
-  const lists = [frequent, frequentValues, rare, rareValues, ends] as const;
-  kernels.fm_split(rows, rowStart, feature, value, getSettings(ctx).layout.map, ...lists);
+  const lists = { frequent, frequentValues, rare, rareValues, ends };
+  const { map } = getSettings(ctx).layout;
+  callKernel(ctx, 'fm_split', lists, { rows, rowStart, feature, value, map });
   locateFrequent(ctx, frequent, arena.i32[frequent / 4 - 2]! >> 2, frequent + 4 * bytes);
   ctx.table('rare').locate(rare, arena.i32[frequent / 4 - 1]! >> 2, rare);
   return lists;
@@ -73,25 +76,14 @@ function push(ctx: FmContext): void {
   const { rank, mean, deviation, rate, interceptRate, holdout } = getSettings(ctx);
   const outputs = countOutputs(ctx.data);
   const totals = ctx.array('f64', 6);
-  const work = ctx.array('f32', outputs + (outputs + 1) * (rank + 3)).byteOffset;
-  const model = [rank, ctx.data.classes.length, mean, deviation] as const;
-  const steps = [rate, interceptRate] as const;
-  const state = [ctx.table('rare').edit(0).byteOffset, totals.byteOffset, work] as const;
+  const work = ctx.array('u8', updateWorkBytes(outputs, rank));
+  const [classes, intercept] = [ctx.data.classes.length, ctx.table('rare').edit(0).byteOffset];
+  const model = { rank, classes, mean, deviation, rate, interceptRate, intercept, totals, work };
   for (const block of ctx.csrBlocks(Math.ceil(blockBytes / (4 * outputs * rank)))) {
     const { rows, first, target, weight } = block;
     const { seed, held } = encodeHoldout(holdout, ctx.seed, first);
-    const entries = locateEntries(ctx, block);
-    ctx.kernels.fm_update(
-      rows,
-      ...model,
-      seed,
-      held,
-      ...steps,
-      ...entries,
-      target,
-      weight,
-      ...state,
-    );
+    const operands = Object.assign(locateEntries(ctx, block), { rows, seed, held, target, weight });
+    callKernel(ctx, 'fm_update', operands, model);
     ctx.poll();
   }
   const [loss = 0, rows = 0, heldOutLoss = 0, heldOutRows = 0] = totals;

@@ -12,7 +12,7 @@
 // The caller owns the memory: g and u are read and written, and `work` must have `blockBytes` bytes.
 import type { Context } from '../../../engine/program/program.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { call } from '../../core/parallel/call.ts';
+import { call, bindKernel } from '../../core/parallel/call.ts';
 
 type KernelContext = Pick<Context<unknown>, 'kernels' | 'poll'>;
 
@@ -99,7 +99,8 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
     );
     kernels.f64_scatter(active, workspace.list, workspace.u, u);
     kernels.f64_subtract(active, workspace.before, workspace.u);
-    kernels.block_apply(count, active, workspace.list, stride, G, l2, workspace.u, g);
+    const { list, u: d } = workspace;
+    call(ctx, 'block_apply', { n: count, count: active, list, stride, G, l2, d, g });
   }
   return { violation: kernels.block_violation(count, g, u, l1, units), updates };
 }
@@ -115,11 +116,12 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
   const { count, stride, G, l1, l2, g, u, units, direction, vectors } = active;
   let updates = 0;
   let limit: number = cgSteps.first;
+  const sweepOnce = bindKernel(ctx, 'block_sweep', { fixed: active, varying: [] });
   for (let cycle = 0; cycle < maxCycles; cycle++) {
     ctx.poll();
     for (let sweep = 0; sweep < sweepsPerCycle; sweep++) {
       updates += count;
-      if (kernels.block_sweep(count, stride, G, l1, l2, g, u, units) <= tolerance) break;
+      if (sweepOnce() <= tolerance) break;
     }
     if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;
     const matrix = { G, l1, l2, g, u, d: direction, work: vectors };

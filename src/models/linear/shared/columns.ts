@@ -15,13 +15,12 @@ import { call } from '../../core/parallel/call.ts';
 import type { RowReader } from '../../../engine/dataset/rows/blocks.ts';
 import { roundPartitions } from '../../core/parallel/partition-count.ts';
 import { minPartitions } from '../../../base/world.ts';
+import { BUCKETS_BYTES } from '../../../engine/memory/bindings/linear/columns.ts';
 
 type ColumnContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'scratch' | 'poll'>;
 
-/** Number of buckets that the kernel `columns_order` needs as scratch. */
-const buckets = 1024;
 /** Scratch of a program that sorts columns. */
-export const columnsScratchBytes = buckets * 4;
+export const columnsScratchBytes = BUCKETS_BYTES;
 /** Rows of one kernel call while columns are built. */
 const chunkRows = 4096;
 /** Entries per kernel call: about a millisecond of work. */

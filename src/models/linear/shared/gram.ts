@@ -11,14 +11,21 @@
 //   computeGramRows       by row of G    adds these partitions
 //
 // Only the new part of G is computed: a column keeps its slot until all slots are cleared.
-import { align, readAddress } from '../../../engine/memory/address.ts';
+import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { gramDenseBytes, gramSumsBytes } from '../../core/train/work-sizes.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { call } from '../../core/parallel/call.ts';
 import type { Columns, DiskColumns } from './column-file.ts';
 import { readListedColumns } from '#node/models/linear/shared/column-file';
+import {
+  BEGINS,
+  ENDS,
+  Places,
+  gramDenseBytes,
+  gramSumsBytes,
+} from '../../../engine/memory/bindings/linear/gram.ts';
+import { viewStruct } from '../../../engine/memory/struct.ts';
 
 type GramContext = Pick<Context<unknown>, 'arena' | 'kernels' | 'poll' | 'scratch'>;
 
@@ -29,7 +36,7 @@ export type Slots = { readonly list: number; readonly centres: number; readonly 
 export type NewSlots = { readonly base: number; readonly count: number };
 
 /** Bytes of a partition's entry in the table of column addresses. */
-export const addressEntryBytes = 32;
+export const addressEntryBytes = Places.bytes;
 /** Minimum and maximum rows of G per kernel call. More rows reuse more of the data that the call packs or caches. */
 const [minCallRows, maxCallRows] = [16, 64];
 /** Budget of multiply-adds per kernel call, a few tenths of a second: a thread can only be stopped between calls. */
@@ -46,7 +53,16 @@ export function writeColumnAddresses(arena: Arena, columns: Columns, at: number)
   const rowStart = dense ? 0 : arena.allocate((rows + 1) * 8);
   const byRow = dense ? 0 : arena.allocate(Math.max(16, nonzeros * 8));
   const { place, starts, entries, x } = addresses;
-  arena.i32.set([rows, length, place, starts, entries, x, rowStart, byRow], at / 4);
+  viewStruct(arena, Places, at).set({
+    rows,
+    stride: length,
+    place,
+    starts,
+    entries,
+    x,
+    rowStart,
+    byRow,
+  });
 }
 
 /** Like `writeColumnAddresses`, for columns on disk: the file offset, in units, replaces the address. */
@@ -57,8 +73,17 @@ export function writeDiskColumnAddresses(
   at: number,
 ): void {
   const { rows, length, dense, addresses } = columns;
-  const offsets = dense ? [0, unit] : [unit, 0];
-  arena.i32.set([rows, length, addresses.place, addresses.starts, ...offsets, 0, 0], at / 4);
+  const [{ place, starts }, entries, x] = [addresses, dense ? 0 : unit, dense ? unit : 0];
+  viewStruct(arena, Places, at).set({
+    rows,
+    stride: length,
+    place,
+    starts,
+    entries,
+    x,
+    rowStart: 0,
+    byRow: 0,
+  });
 }
 
 /** Bytes needed to rearrange columns from disk by row. */
@@ -90,7 +115,16 @@ export function readSlots(
   });
   const x = dense ? entries : 0;
   const lists = align((rows + 1) * 8, 16);
-  ctx.arena.i32.set([rows, length, numbers, starts, entries, x, byRow, byRow + lists], line / 4);
+  viewStruct(ctx.arena, Places, line).set({
+    rows,
+    stride: length,
+    place: numbers,
+    starts,
+    entries,
+    x,
+    rowStart: byRow,
+    byRow: byRow + lists,
+  });
   if (dense) return;
   ctx.poll();
   ctx.kernels.gram_compact(count, numbers + base * 4, line, byRow + (rows + 1) * 4);
@@ -103,7 +137,7 @@ export function compactColumns(
   { base, count, slots }: NewSlots & { readonly slots: Slots },
 ): void {
   if (columns.dense) return;
-  const cursor = readAddress(ctx.arena, places + 24) + (columns.rows + 1) * 4;
+  const cursor = viewStruct(ctx.arena, Places, places).get('rowStart') + (columns.rows + 1) * 4;
   ctx.poll();
   ctx.kernels.gram_compact(count, slots.list + base * 4, places, cursor);
 }
@@ -129,9 +163,6 @@ export type GramRowsArgs = NewSlots & {
   readonly batch?: { readonly sums: number; readonly isFirst: boolean; readonly isLast: boolean };
 };
 
-/** Stages of a sum, as assembly/linear/gram.ts numbers them. */
-const stage = { begins: 1, ends: 2 } as const;
-
 /** Multiply-adds for a row of G. For sparse columns it is an estimate that assumes evenly spread entries. */
 function estimateRowProducts(
   { arena }: GramContext,
@@ -140,7 +171,8 @@ function estimateRowProducts(
   if (dense) return total * count;
   let entries = 0;
   for (let at = places; at < places + partitions * addressEntryBytes; at += addressEntryBytes) {
-    entries += arena.i32[(readAddress(arena, at + 24) + 4 * arena.i32[at / 4]!) / 4]!;
+    const partition = viewStruct(arena, Places, at);
+    entries += arena.i32[partition.get('rowStart') / 4 + partition.get('rows')]!;
   }
   return entries ** 2 / (total * count);
 }
@@ -150,7 +182,7 @@ export function computeGramRows(ctx: GramContext, args: GramRowsArgs): void {
   const { base, count, places, partitions, weights, slots, rows, dense } = args;
   const { at: scratch } = ctx.scratch;
   const { sums, isFirst, isLast } = args.batch ?? { sums: 0, isFirst: true, isLast: true };
-  const stageFlags = (isFirst ? stage.begins : 0) + (isLast ? stage.ends : 0);
+  const stageFlags = (isFirst ? BEGINS : 0) + (isLast ? ENDS : 0);
   const maxRows = Math.max(minCallRows, maxCallProducts / (estimateRowProducts(ctx, args) + 1));
   const step = Math.min(maxCallRows, 4 * Math.floor(maxRows / 4));
   for (let k = rows.first; k < rows.last; k += step) {

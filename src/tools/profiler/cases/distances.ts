@@ -1,12 +1,12 @@
 // Timing cases for the kernels that compare rows with centres, points and atoms: see ../cases.ts.
+import type { TimingCases } from '../case.ts';
 import {
   assignWorkBytes,
-  candidateBytes,
-  descentWorkBytes,
-  nearWorkBytes,
   packedCentreBytes,
-} from '../../../models/core/train/work-sizes.ts';
-import type { TimingCases } from '../case.ts';
+} from '../../../engine/memory/bindings/models/kmeans-dense.ts';
+import { candidateBytes } from '../../../engine/memory/bindings/models/near-candidates.ts';
+import { descentWorkBytes } from '../../../engine/memory/bindings/models/codes-lanes.ts';
+import { nearWorkBytes } from '../../../engine/memory/bindings/models/neighbours.ts';
 
 /** Number of clusters, and of atoms in a dictionary. */
 const [K, atoms] = [16, 64];

@@ -1,7 +1,7 @@
 // Timing cases for the kernels on columns, second moments and blocks: see ../cases.ts.
-import { gramDenseBytes, gramSumsBytes } from '../../../models/core/train/work-sizes.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
+import { gramDenseBytes, gramSumsBytes } from '../../../engine/memory/bindings/linear/gram.ts';
 
 /** Number of entries in a dense column, and in a sparse column. */
 const [denseRows, entriesPerColumn] = [1024, 32];

@@ -4,6 +4,7 @@ import type { Steps } from '../../../core/solver/solver.ts';
 import { factorExtents, forEachRowBlock, packFactor, type RowBlock } from '../../products.ts';
 import { createTallOps, viewTall } from '../../tall.ts';
 import { solver, type Driver } from './solver.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
 
 type Worker = typeof solver.Worker;
 /** `row`: the number of a block's first row; `weights`: the address of its weight, or 0. */
@@ -191,19 +192,19 @@ export function* multiplyGram(ctx: Driver): Steps<void> {
   const [product, bytes] = [(hasGram ? V : rowBlock).byteOffset, blockSize * 4];
   if (hasGram) {
     writeRowBlock(ctx);
-    ctx.kernels.f32_gemm_strided(
-      0,
-      n,
-      blockSize,
-      n,
-      n * 4,
-      4,
-      gram.byteOffset,
-      bytes,
-      rowBlock.byteOffset,
-      bytes,
-      product,
-    );
+    callKernel(ctx, 'f32_gemm_strided', {
+      add: 0,
+      m: n,
+      n: blockSize,
+      k: n,
+      across: n * 4,
+      along: 4,
+      A: gram,
+      bBytes: bytes,
+      B: rowBlock,
+      cBytes: bytes,
+      C: product,
+    });
   } else {
     yield* multiplyTransposed(ctx);
     writeFactor(ctx);

@@ -5,6 +5,14 @@ import { align } from '../../../../engine/memory/address.ts';
 import { f32, f64 } from '../../../core/solver/buffers.ts';
 import { Solver } from '../../../core/solver/solver.ts';
 import { countOutputs, type LossKind, type Problem } from '../problem.ts';
+import {
+  CRAMMER_SINGER,
+  HINGE,
+  LOGISTIC,
+  SOFTMAX,
+  SQUARED,
+} from '../../../../engine/memory/bindings/dual/batch.ts';
+import { dualWorkBytes } from '../../../../engine/memory/bindings/dual/multiclass.ts';
 
 /**
  * `budget`: the cost of the next method for one problem, in full passes. `isMixed`: each replica draws rows from all
@@ -12,15 +20,15 @@ import { countOutputs, type LossKind, type Problem } from '../problem.ts';
  */
 export type DualOptions = Problem & { readonly budget: number; readonly isMixed: boolean };
 
-/** `code`: the loss in assembly/dual. `curvature`: a typical second derivative. `hasMargin`: rows can be shrunk. */
+/** `curvature`: a typical second derivative. `hasMargin`: rows can be shrunk. */
 const losses = {
-  hinge: { code: 0, curvature: 1, isSmooth: false, hasMargin: true },
-  'epsilon-insensitive': { code: 0, curvature: 1, isSmooth: false, hasMargin: true },
-  'squared-hinge': { code: 1, curvature: 2, isSmooth: true, hasMargin: true },
-  'squared-epsilon-insensitive': { code: 1, curvature: 2, isSmooth: true, hasMargin: true },
-  logistic: { code: 2, curvature: 0.2, isSmooth: true, hasMargin: false },
-  softmax: { code: 3, curvature: 0.2, isSmooth: true, hasMargin: false },
-  'crammer-singer': { code: 4, curvature: 1, isSmooth: false, hasMargin: true },
+  hinge: { code: HINGE, curvature: 1, isSmooth: false, hasMargin: true },
+  'epsilon-insensitive': { code: HINGE, curvature: 1, isSmooth: false, hasMargin: true },
+  'squared-hinge': { code: SQUARED, curvature: 2, isSmooth: true, hasMargin: true },
+  'squared-epsilon-insensitive': { code: SQUARED, curvature: 2, isSmooth: true, hasMargin: true },
+  logistic: { code: LOGISTIC, curvature: 0.2, isSmooth: true, hasMargin: false },
+  softmax: { code: SOFTMAX, curvature: 0.2, isSmooth: true, hasMargin: false },
+  'crammer-singer': { code: CRAMMER_SINGER, curvature: 1, isSmooth: false, hasMargin: true },
 } as const satisfies Partial<Record<LossKind, object>>;
 
 type Setup = { readonly data: Samples; readonly options: DualOptions; readonly partitions: number };
@@ -62,7 +70,7 @@ export const batchRows = 256;
 export function layOutWork({ d, width }: Shape) {
   const batch = align((9 + width) * 8, 16);
   const kernel = batch + 2 * batchRows * 16;
-  return { batch, kernel, bytes: kernel + (4 * width + 3 * (d + 16)) * 4 };
+  return { batch, kernel, bytes: kernel + dualWorkBytes(d, width) };
 }
 
 /** The piece of a partition has a slot for each problem in training: the rows' duals, then their `skip` bytes. */

@@ -5,11 +5,12 @@ import { rangeItems } from '../../../core/parallel/phases.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { solver, type Driver } from './layout.ts';
 import type { Field } from './state.ts';
+import { countBounds } from '../../../../engine/memory/bindings/primal/fields.ts';
 
 /** Rows with more entries have no fields. */
 const maxEntries = 256;
-/** Number of minima, and of maxima, in the bounds of assembly/primal/fields.ts. The last is the length of a row. */
-const half = 4 * maxEntries + 1;
+/** Number of minima, and of maxima, in the bounds. The last is the length of a row. */
+const half = countBounds(maxEntries);
 /** The fields of the rows that `bounds` describes, in ascending order. */
 function listFields(bounds: Int32Array): readonly Field[] {
   const values = new Float32Array(bounds.buffer, bounds.byteOffset, half);

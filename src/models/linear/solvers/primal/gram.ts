@@ -10,7 +10,8 @@ import { clear, copy } from '../../../core/solver/vectors.ts';
 import { sliceCells, solver, vectors, type Driver, type Rows, type Worker } from './layout.ts';
 import { elementBytes } from '../../../../engine/collectives/operations.ts';
 import type { Precision } from './state.ts';
-import { getMemory, locateRow, panel } from './row-state.ts';
+import { getMemory, locateRow } from './row-state.ts';
+import { PANEL_ROW, PANEL_VALUES } from '../../../../engine/memory/bindings/primal/gram.ts';
 
 /** Rows whose curvature in `output` is below `spacing` are sampled. */
 type Sample = Readonly<Record<'output' | 'spacing', number>>;
@@ -24,22 +25,13 @@ function scanSample(
   visit: (chunk: Chunk<unknown>, count: number) => void,
 ): void {
   const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
-  const isSoftmax = Number(ctx.options.loss.kind === 'softmax');
+  const isSoftmax = ctx.options.loss.kind === 'softmax';
   let carry = spacing / 2;
   rows.scan((chunk) => {
-    const { count, directory, weights } = chunk;
+    const { count, directory } = chunk;
     const H = locateRow(ctx, rows, chunk.row).curvature;
-    carry = kernels.curvature_sample(
-      count,
-      width,
-      output,
-      spacing,
-      carry,
-      isSoftmax,
-      weights,
-      H,
-      U,
-    );
+    const operands = { width, output, spacing, carry, isSoftmax, H, U };
+    carry = callKernel(ctx, 'curvature_sample', operands, chunk);
     visit(chunk, kernels.rows_keep_nonzero(count, directory, 1, U, kept));
   });
 }
@@ -56,37 +48,30 @@ const sumBand = solver.task(
   (ctx, rows, band) => {
     const { kernels, buffers, data } = ctx;
     const { first, last, size } = band;
-    const depth = panel.valueBytes / size;
+    const depth = PANEL_VALUES / size;
     const [stride, G] = [align(last, 4), rows.term.byteOffset];
     const { U, kept, panel: packed } = getMemory(ctx);
-    const [features, centre, slots] = [
-      buffers.features.byteOffset,
-      buffers.centre.byteOffset,
-      buffers.slots.byteOffset,
-    ];
+    const { features, centre, slots } = buffers;
+    const sparse = { directory: kept, U, slots, first, last, stride, G };
+    const dense = { order: last, features, centre, size, panel: packed };
     let filled = 0;
     const flush = () => {
       if (filled > 0) kernels.panel_square(first, last, filled, size, packed, stride, G);
       filled = 0;
     };
     scanSample(ctx, rows, band, ({ storage, scale, work }, count) => {
-      if (data.storage === 'csr')
-        kernels.gram_add_sparse(count, kept, U, slots, first, last, stride, G, work);
+      if (data.storage === 'csr') callKernel(ctx, 'gram_add_sparse', { count, work }, sparse);
       for (let i = 0; data.storage !== 'csr' && i < count;) {
         const n = Math.min(count - i, depth - filled);
-        kernels.panel_append(
+        const operands = {
           storage,
-          n,
-          kept + i * 16,
+          count: n,
+          directory: kept + i * 16,
           scale,
-          U + i * 8,
-          last,
-          features,
-          centre,
+          U: U + i * 8,
           filled,
-          size,
-          packed,
-        );
+        };
+        callKernel(ctx, 'panel_append', operands, dense);
         [i, filled] = [i + n, filled + n];
         if (filled === depth) flush();
       }
@@ -223,15 +208,15 @@ const squareActiveRows = solver.parallelFor('row-gram', (ctx, bands, order: numb
     align(Math.ceil(order * Math.sqrt(band / rowBands)), 4),
   );
   const G = clear(ctx, buffers.gram.subarray(first * stride, last * stride)).byteOffset;
-  const [packed, maxDepth] = [getMemory(ctx).panel, panel.valueBytes / 8];
-  arena.wipe(packed, last * panel.rowBytes);
+  const [packed, maxDepth] = [getMemory(ctx).panel, PANEL_VALUES / 8];
+  arena.wipe(packed, last * PANEL_ROW);
   for (let left = 0; first < last && left < shape.columns; left += maxDepth) {
     const [depth, from] = [
       Math.min(maxDepth, shape.columns - left),
       buffers.activeRows.byteOffset + left * 4,
     ];
     for (let i = 0; i < Math.min(last, order); i++)
-      kernels.f32_widen(depth, from + i * rowBytes, packed + i * panel.rowBytes);
+      kernels.f32_widen(depth, from + i * rowBytes, packed + i * PANEL_ROW);
     for (let top = first; top < last; top += 128) {
       ctx.poll();
       kernels.panel_square(

@@ -1,6 +1,8 @@
 // The objective as Newton's method sees it: value and gradient, Hessian-vector products, and its slope along a line.
 // Each is X V, a function of the scores, and Xᵀ U, one chunk of rows at a time.
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
+import * as codes from '../../../../engine/memory/bindings/primal/losses.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
 import type { RowVectors } from '../../../core/solver/feature-vectors.ts';
 import type { Chunk } from '../../../core/solver/partition.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
@@ -17,18 +19,18 @@ import {
   type Run,
 } from './state.ts';
 
-/** The codes of assembly/primal/losses.ts. The squared loss is Huber's with δ = ∞. */
+/** The squared loss is Huber's with δ = ∞. */
 const lossCodes: Readonly<Record<LossKind, number>> = {
-  logistic: 0,
-  'squared-hinge': 1,
-  hinge: 2,
-  'squared-epsilon-insensitive': 3,
-  'epsilon-insensitive': 4,
-  huber: 5,
-  squared: 5,
-  deviance: 6,
-  softmax: 7,
-  'crammer-singer': 8,
+  logistic: codes.LOGISTIC,
+  'squared-hinge': codes.SQUARED_HINGE,
+  hinge: codes.HINGE,
+  'squared-epsilon-insensitive': codes.SQUARED_TUBE,
+  'epsilon-insensitive': codes.TUBE,
+  huber: codes.HUBER,
+  squared: codes.HUBER,
+  deviance: codes.DEVIANCE,
+  softmax: codes.SOFTMAX,
+  'crammer-singer': codes.CRAMMER_SINGER,
 };
 
 export const hasClassLabels = (kind: LossKind): boolean =>
@@ -58,16 +60,14 @@ export const locateOffsets = ({ offsets, first }: Samples, row: number): number 
 /** Evaluates the scores at `Z` into the scratch U, the curvatures at `H`, and the worker's sums. */
 function evaluateScores(
   ctx: Worker,
-  { row, count, directory, weights }: Chunk<unknown>,
-  { code, parameter, sigma, slack, isSmoothed: smooths }: LossArguments,
+  chunk: Chunk<unknown>,
+  { code: loss, parameter, sigma, slack, isSmoothed: smooths }: LossArguments,
   { Z, H, multipliers }: Readonly<Record<'Z' | 'H' | 'multipliers', number>>,
 ): void {
-  const { kernels, shape, data } = ctx;
-  const { U, sums, work } = getMemory(ctx);
-  const rows = [sigma, slack, count, directory, weights] as const;
-  const cells = [smooths ? multipliers : 0, Z, U, H, sums.byteOffset] as const;
-  if (shape.classes > 1) kernels.loss_evaluate_classes(code, shape.classes, ...rows, ...cells);
-  else kernels.loss_evaluate(code, parameter, ...rows, locateOffsets(data, row), ...cells, work);
+  const [{ classes }, { U, sums, work }] = [ctx.shape, getMemory(ctx)];
+  const [offsets, duals] = [locateOffsets(ctx.data, chunk.row), smooths ? multipliers : 0];
+  const operands = { loss, classes, parameter, sigma, slack, offsets, duals, Z, U, H, sums, work };
+  callKernel(ctx, classes > 1 ? 'loss_evaluate_classes' : 'loss_evaluate', operands, chunk);
 }
 
 function evaluateRows(
@@ -81,18 +81,16 @@ function evaluateRows(
   const { Z, U, kept, sums } = getMemory(ctx);
   sums.fill(0);
   rows.scan((chunk) => {
-    const { storage, count, directory, scale, work } = chunk;
+    const { count, directory } = chunk;
     const { scores, previous, curvature, multipliers } = locateRow(ctx, rows, chunk.row);
-    kernels.rows_multiply(storage, count, directory, d, scale, width, input.byteOffset, Z, work);
+    callKernel(ctx, 'rows_multiply', { d, width, V: input, Z }, chunk);
     evaluateScores(ctx, chunk, loss, { Z, H: curvature, multipliers });
     if (terms.length === 0) return;
     if (shape.scoreCopies > 1) arena.copy(previous, scores, count * width * 8);
     if (shape.scoreCopies > 0) arena.copy(scores, Z, count * width * 8);
-    const [n, G] = [
-      kernels.rows_keep_nonzero(count, directory, width, U, kept),
-      terms[0]!.byteOffset,
-    ];
-    kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, 0, U, G, work);
+    const n = kernels.rows_keep_nonzero(count, directory, width, U, kept);
+    const operands = { count: n, directory: kept, d, width, squared: 0, U, G: terms[0]! };
+    callKernel(ctx, 'rows_multiply_transposed', operands, chunk);
   });
   return { sums: Array.from(sums) };
 }
@@ -153,9 +151,20 @@ function multiplyInF32(ctx: Worker, rows: Rows, { d, input, terms }: RowVectors)
   const [height, length] = width > 1 ? [d, width] : [1, d];
   arena.wipe(V, 2 * bytes);
   kernels.weights_narrow(height, length, length * 8, from, bytes / height, V);
+  const common = {
+    directory: kept,
+    d,
+    width,
+    H: U,
+    V,
+    bias: from + bias,
+    G,
+    biasSums: to + bias,
+    work,
+  };
   let pending = 0;
   scanActive(ctx, rows, ({ scale, row, count }, n) => {
-    kernels.hessian_multiply_f32(n, kept, d, scale, width, U, V, from + bias, G, to + bias, work);
+    callKernel(ctx, 'hessian_multiply_f32', { count: n, scale }, common);
     pending += n;
     if (pending < narrowRows && row + count < rows.last) return;
     kernels.sums_widen(height, length, G, to);
@@ -171,11 +180,12 @@ export const multiplyHessian = vectors.rowTask(
     if (precision === 'f32' && countNarrowBytes(ctx.shape) > 0)
       return multiplyInF32(ctx, rows, { d, input, terms });
     const [{ kernels }, { width }, { Z, U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
-    const G = terms[0]!.byteOffset;
-    scanActive(ctx, rows, ({ storage, scale, work }, n) => {
-      kernels.rows_multiply(storage, n, kept, d, scale, width, input.byteOffset, Z, work);
-      kernels.curvature_multiply(n, width, U, Z);
-      kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, 0, Z, G, work);
+    const G = terms[0]!;
+    scanActive(ctx, rows, (chunk, count) => {
+      const operands = { count, directory: kept, d, width, V: input, Z, squared: 0, U: Z, G };
+      callKernel(ctx, 'rows_multiply', operands, chunk);
+      kernels.curvature_multiply(count, width, U, Z);
+      callKernel(ctx, 'rows_multiply_transposed', operands, chunk);
     });
   },
 );
@@ -199,10 +209,11 @@ export const sumMoments = vectors.rowTask(
   { sums: ['means', 'diagonal'] },
   (ctx, rows, { d, terms }) => {
     const [{ kernels }, { width }, { U, kept }] = [ctx, ctx.shape, getMemory(ctx)];
-    scanActive(ctx, rows, ({ storage, scale, work }, n) => {
-      kernels.curvature_diagonal(n, width, U);
-      terms.forEach(({ byteOffset: G }, squared) => {
-        kernels.rows_multiply_transposed(storage, n, kept, d, scale, width, squared, U, G, work);
+    scanActive(ctx, rows, (chunk, count) => {
+      kernels.curvature_diagonal(count, width, U);
+      terms.forEach((G, squared) => {
+        const operands = { count, directory: kept, d, width, squared, U, G };
+        callKernel(ctx, 'rows_multiply_transposed', operands, chunk);
       });
     });
   },
@@ -217,14 +228,10 @@ function probeRows(ctx: Worker, rows: Rows, [loss, step]: Probe, start?: RowVect
   let slope = 0;
   sums.fill(0);
   rows.scan((chunk) => {
-    const { storage, count, directory, scale, work } = chunk;
-    const cells = count * width;
+    const cells = chunk.count * width;
     const { scores, previous, multipliers } = locateRow(ctx, rows, chunk.row);
     if (start === undefined) arena.copy(Z, previous, cells * 8);
-    else {
-      const V = start.input.byteOffset;
-      kernels.rows_multiply(storage, count, directory, start.d, scale, width, V, Z, work);
-    }
+    else callKernel(ctx, 'rows_multiply', { d: start.d, width, V: start.input, Z }, chunk);
     arena.copy(change, scores, cells * 8);
     kernels.f64_axpy(cells, -1, Z, change);
     kernels.f64_axpy(cells, step, change, Z);

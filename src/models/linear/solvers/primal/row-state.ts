@@ -4,12 +4,12 @@ import { viewArray } from '../../../../engine/memory/arrays.ts';
 import { defineState } from '../../../core/solver/solver.ts';
 import type { Rows, Shape, Worker } from './layout.ts';
 import { lossSumNames } from './state.ts';
-
-/** Bytes of the values in a row of a panel, and of the whole row (assembly/primal/gram.ts). */
-export const panel = { valueBytes: 2048, rowBytes: 2112 } as const;
+import { PANEL_ROW } from '../../../../engine/memory/bindings/primal/gram.ts';
+import { lossWorkBytes } from '../../../../engine/memory/bindings/primal/losses.ts';
+import { hessianWorkBytes } from '../../../../engine/memory/bindings/primal/products.ts';
 
 export const countPanelBytes = ({ data, maxFeatures, maxRows }: Shape): number =>
-  align(Math.max(data.storage === 'csr' ? 0 : maxFeatures, maxRows), 4) * panel.rowBytes;
+  align(Math.max(data.storage === 'csr' ? 0 : maxFeatures, maxRows), 4) * PANEL_ROW;
 
 /** Bytes of a vector for the f32 Hessian-vector product; 0 where that does not apply. */
 export const countNarrowBytes = ({ data, columns, width }: Shape): number =>
@@ -26,7 +26,7 @@ function createMemory({ arena, shape }: Worker) {
     U: arena.allocate(cells * 8),
     H: arena.allocate(cells * 4),
     change: arena.allocate(cells * 8),
-    work: arena.allocate(Math.max(32 * (shape.chunkRows + 1), 64 * (shape.width + 1))),
+    work: arena.allocate(Math.max(lossWorkBytes(shape.chunkRows), hessianWorkBytes(shape.width))),
     /** Two vectors in f32. */
     narrow: arena.allocate(2 * countNarrowBytes(shape)),
     kept: arena.allocate(shape.chunkRows * 16),

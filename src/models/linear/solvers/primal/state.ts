@@ -1,6 +1,7 @@
 // The state of the primal solver. All its objectives and gaps are sums over the n rows, not means.
 import type { Range } from '../../../../base/ranges.ts';
 import type { Driver, PathResult } from './layout.ts';
+import { LossSums as SumsStruct } from '../../../../engine/memory/bindings/primal/losses.ts';
 
 /** What a checkpoint holds besides the saved vectors and the multipliers. */
 export type State = {
@@ -82,17 +83,7 @@ export const createProgress = (iterations: number): Progress => ({
   credit: 0,
 });
 
-/** The sums of assembly/primal/losses.ts, in its order. */
-export const lossSumNames = [
-  'smoothed',
-  'loss',
-  'rowGaps',
-  'wrong',
-  'mass',
-  'curvature',
-  'curvatureSquares',
-  'active',
-] as const;
+export const lossSumNames = Object.keys(SumsStruct.fields) as (keyof typeof SumsStruct.fields)[];
 export type LossSums = Readonly<Record<(typeof lossSumNames)[number], number>>;
 
 /** `value` is what Newton's method minimizes. It equals the `objective`, unless the loss is smoothed. */

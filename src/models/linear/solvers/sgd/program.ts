@@ -12,7 +12,6 @@
 // different scales and means have steps of their own (step-sizes.ts).
 import { assert } from '../../../../base/assert.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
-import { softmaxWorkBytes } from '../../../core/train/work-sizes.ts';
 import {
   defineProgram,
   type PartitionWork,
@@ -23,6 +22,8 @@ import type { Execution } from '../../../core/model.ts';
 import { partitionRows, storageCode, unpackBytes } from '../../../core/parallel/rows.ts';
 import { mlrShape, type MlrShape } from '../../mlr/shape.ts';
 import { createUniformSteps } from './step-sizes.ts';
+import { call } from '../../../core/parallel/call.ts';
+import { softmaxWorkBytes } from '../../../../engine/memory/bindings/models/softmax.ts';
 
 export type MlrSgdOptions = {
   readonly lambda: number;
@@ -144,7 +145,7 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
   },
 
   push(ctx, { partition, clock }) {
-    const { state, kernels, options } = ctx;
+    const { state, options } = ctx;
     const { shape, data, batch, features, work } = state;
     const weights = ctx.table(tableName);
     const rows = features + (shape.intercept ? 1 : 0);
@@ -152,39 +153,37 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     const delta = sparse ? weights.incRows(state.sparse.list, rows) : weights.incRange(0, rows);
     const intercept = shape.intercept ? 1 : 0;
     // G += Σ x_i (p_i − e_{y_i})ᵀ
-    const loss = kernels.mlr_gradient(
-      storageCode[data.storage],
-      batch.count,
-      batch.at,
-      features,
-      data.scale,
-      shape.classes,
-      shape.rowBytes,
+    const { rowBytes } = shape;
+    const loss = call(ctx, 'mlr_gradient', {
+      storage: storageCode[data.storage],
+      count: batch.count,
+      directory: batch.at,
+      d: features,
+      scale: data.scale,
+      K: shape.classes,
+      rowBytes,
       intercept,
-      batch.weights,
-      weights.at,
-      delta,
+      weights: batch.weights,
+      w: weights.at,
+      g: delta,
       work,
-    );
+    });
     const pass = Math.floor(clock / state.clocksPerPass);
     const clocks = options.passes * state.clocksPerPass;
     const rate = options.learningRate * (1 - clock / clocks);
     // Δ ← −η (G / B + λ W), the decay shared out over the partitions of the batch
-    const perBatch = rate / options.batchSize;
-    const decayRate = rate / ctx.partitions;
-    const list = sparse ? state.sparse.list : 0;
-    kernels.mlr_sgd_step(
+    call(ctx, 'mlr_sgd_step', {
       rows,
-      shape.rowBytes,
+      rowBytes,
       intercept,
-      perBatch,
-      decayRate,
-      list,
-      state.steps,
-      weights.at,
+      rate: rate / options.batchSize,
+      share: rate / ctx.partitions,
+      list: sparse ? state.sparse.list : 0,
+      steps: state.steps,
+      w: weights.at,
       delta,
       work,
-    );
+    });
     const local = state.partitions.get(partition);
     if (local === undefined) return;
     local.loss += loss;

@@ -8,6 +8,7 @@ import type { ColumnList } from '../../shared/column-file.ts';
 import { readChunks } from '../../shared/columns.ts';
 import type { Worker } from './layout.ts';
 import { locateAddresses, maskAddress, readPartitionColumns, viewRows } from './partitions.ts';
+import { Places } from '../../../../engine/memory/bindings/linear/gram.ts';
 
 /** Rows per kernel call. */
 const chunkRows = 4096;
@@ -17,10 +18,10 @@ function locateActiveRows(ctx: Worker, p: number) {
   const { rows, nonzeros } = readPartitionColumns(ctx, p);
   if (shape.loaders === 0) {
     const addresses = locateAddresses(ctx, p);
-    const entries = readAddress(arena, addresses + 28);
+    const entries = readAddress(arena, addresses + Places.fields.byRow.offset);
     return {
       rows,
-      ends: readAddress(arena, addresses + 24),
+      ends: readAddress(arena, addresses + Places.fields.rowStart.offset),
       entries,
       limit: entries + 8 * nonzeros,
     };

@@ -6,11 +6,11 @@ import type { Setup } from '../../../../engine/program/program.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
 import { f32, f64, i32, u8, viewRecord } from '../../../core/solver/buffers.ts';
 import { Solver } from '../../../core/solver/solver.ts';
-import { gramSumsBytes } from '../../../core/train/work-sizes.ts';
 import { blockBytes } from '../../shared/block.ts';
 import { maxNewGramSlots, addressEntryBytes } from '../../shared/gram.ts';
 import type { LambdaOptions } from '../../shared/lambdas.ts';
 import { countLoaders } from './disk-columns.ts';
+import { gramSumsBytes } from '../../../../engine/memory/bindings/linear/gram.ts';
 
 export type LassoOptions = LambdaOptions & {
   /** Fraction of the L1 penalty: 1 is the lasso, 0 ridge regression. */

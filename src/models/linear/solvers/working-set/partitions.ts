@@ -14,6 +14,8 @@ import {
 } from '../../shared/gram.ts';
 import { getDiskColumnState } from './disk-columns.ts';
 import { lassoSolver, sumCells, type Driver, type Worker } from './layout.ts';
+import { Places } from '../../../../engine/memory/bindings/linear/gram.ts';
+import { viewStruct } from '../../../../engine/memory/struct.ts';
 
 /** The partitions of this worker's host, and its index among the workers there that get tasks. */
 export function describeHost(ctx: Worker) {
@@ -32,14 +34,14 @@ export function readPartitionColumns(ctx: Worker, partition: number): Columns {
     arena,
     data: { spill, columns, storage },
   } = ctx;
-  const entry = locateAddresses(ctx, partition);
-  const [rows, length] = [readInteger(arena, entry), readInteger(arena, entry + 4)];
+  const entry = viewStruct(arena, Places, locateAddresses(ctx, partition));
+  const [rows, length] = [entry.get('rows'), entry.get('stride')];
   const unit = spill === undefined ? 1 : fileUnitBytes;
   const addresses = {
-    place: readAddress(arena, entry + 8),
-    starts: readAddress(arena, entry + 12),
-    entries: readAddress(arena, entry + 16) * unit,
-    x: readAddress(arena, entry + 20) * unit,
+    place: entry.get('place'),
+    starts: entry.get('starts'),
+    entries: entry.get('entries') * unit,
+    x: entry.get('x') * unit,
   };
   const dense = storage !== 'csr';
   const nonzeros = dense ? rows * columns : readInteger(arena, addresses.starts + 4 * columns);
