@@ -4,26 +4,20 @@
 //
 //   p(z = k) ∝ n_dk q_k + α_k q_k        q_k = (n_wk + β) / (n_k + Vβ)
 //
-// sample.ts describes the computation, the plan and the sums. The topics of a document are a list of entries in this
+// sample.ts describes the computation and the sums. The topics of a document are a list of entries in this
 // pass; `buildHashTable` turns the list into the hash table that later passes need (document.ts).
 import { hashToUniform } from '../random';
 import { HEADER_BYTES, countBuckets, cellBytes, findSlot } from './document';
 import { sampleTree, findEntry, lda_begin, addToTree } from './sample';
-
-/** Byte offsets within a plan. */
-// @ts-ignore: decorator
-@inline
-const K = 0, BITS = 4, PLACES = 8, STARTS = 16, ROWS = 20, LENGTHS = 24, ENTRIES = 28, ALPHA = 32,
-  TOTALS = 36, Q = 40, COUNTS = 44, MARKS = 48, LISTED = 52, SUMS = 56, TOPS = 60, RUNNING = 64,
-  DOCUMENTS = 68, BETA = 72, VBETA = 80;
+import { SamplerPlan } from './plan';
 
 /** True if the tokens of the listed words [first, last) have no topics yet. */
-export function isUnassigned(first: i32, last: i32, plan: usize): bool {
+export function isUnassigned(first: i32, last: i32, plan: SamplerPlan): bool {
   if (first == last) return false;
-  const from = load<i32>(load<usize>(plan, STARTS) + (<usize>first << 3), 4);
-  const cellOffset = load<i32>(load<usize>(plan, PLACES) + (<usize>from << 2));
-  const cell = load<u32>(load<usize>(plan, DOCUMENTS) + <usize>cellOffset);
-  return (cell & ((1 << load<i32>(plan, BITS)) - 1)) == load<u32>(plan, K);
+  const from = load<i32>(plan.starts + (<usize>first << 3), 4);
+  const cellOffset = load<i32>(plan.places + (<usize>from << 2));
+  const cell = load<u32>(plan.documents + <usize>cellOffset);
+  return (cell & ((1 << plan.bits) - 1)) == <u32>plan.k;
 }
 
 /** Turns the list of a document's topics into a hash table. `scratch` has space for a copy of its entries. */
@@ -43,9 +37,9 @@ export function buildHashTable(document: usize, k: i32, mask: i32, scratch: usiz
 // @ts-ignore: decorator
 @inline
 function draw(
-  state: u64, n: i32, k: i32, bits: i32, total: f64, entries: usize, plan: usize,
+  state: u64, n: i32, k: i32, bits: i32, total: f64, entries: usize, plan: SamplerPlan,
 ): u64 {
-  const q = load<usize>(plan, Q), running = load<usize>(plan, RUNNING);
+  const q = plan.q, running = plan.running;
   const mask = (1 << bits) - 1, masks = i32x4.splat(mask), zero = f32x4.splat(0);
   let carry = zero;
   for (let j: usize = 0; j < <usize>n << 2; j += 16) {
@@ -64,8 +58,8 @@ function draw(
   }
   const documentMass = <f64>f32x4.extract_lane(carry, 0), x = hashToUniform(state) * (documentMass + total);
   if (x >= documentMass) {
-    const sums = load<usize>(plan, SUMS), tops = load<usize>(plan, TOPS);
-    const topic = sampleTree(x - documentMass, k, sums, tops, load<usize>(plan, ALPHA), q);
+    const sums = plan.sums, tops = plan.tops;
+    const topic = sampleTree(x - documentMass, k, sums, tops, plan.alpha, q);
     return (<u64>findEntry(topic, n, mask, entries) << 32) | <u64>topic;
   }
   const limit = f32x4.splat(<f32>x);
@@ -78,20 +72,20 @@ function draw(
 }
 
 /** The first pass over the tokens of the listed words [first, last). Returns the number of tokens. */
-export function sampleFirstPass(first: i32, last: i32, state: u64, plan: usize): i32 {
-  const k = load<i32>(plan, K), bits = load<i32>(plan, BITS), starts = load<usize>(plan, STARTS);
-  const places = load<usize>(plan, PLACES), alpha = load<usize>(plan, ALPHA);
-  const totals = load<usize>(plan, TOTALS), q = load<usize>(plan, Q), counts = load<usize>(plan, COUNTS);
-  const marks = load<usize>(plan, MARKS), listedTopics = load<usize>(plan, LISTED);
-  const sums = load<usize>(plan, SUMS), tops = load<usize>(plan, TOPS);
-  const documents = load<usize>(plan, DOCUMENTS);
-  const beta = <f32>load<f64>(plan, BETA), vBeta = <f32>load<f64>(plan, VBETA);
+export function sampleFirstPass(first: i32, last: i32, state: u64, plan: SamplerPlan): i32 {
+  const k = plan.k, bits = plan.bits, starts = plan.starts;
+  const places = plan.places, alpha = plan.alpha;
+  const totals = plan.totals, q = plan.q, counts = plan.counts;
+  const marks = plan.marks, listedTopics = plan.listed;
+  const sums = plan.sums, tops = plan.tops;
+  const documents = plan.documents;
+  const beta = <f32>plan.beta, vBeta = <f32>plan.vBeta;
   const mask = (1 << bits) - 1, one = 1 << bits;
-  lda_begin(plan);
+  lda_begin(changetype<usize>(plan));
   for (let word = starts + (<usize>first << 3); word < starts + (<usize>last << 3); word += 8) {
     const w = load<i32>(word), from = load<i32>(word, 4), to = load<i32>(word, 12);
-    const row = load<usize>(plan, ENTRIES) + (<usize>load<i32>(load<usize>(plan, ROWS) + (<usize>w << 2)) << 3);
-    const length = load<usize>(plan, LENGTHS) + (<usize>w << 2);
+    const row = plan.entries + (<usize>load<i32>(plan.rows + (<usize>w << 2)) << 3);
+    const length = plan.lengths + (<usize>w << 2);
     let listed = load<i32>(length);
     for (let j = 0; j < listed; j++) {
       const topic = load<i32>(row + (<usize>j << 3)), n = load<i32>(row + (<usize>j << 3), 4);

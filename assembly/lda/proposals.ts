@@ -22,23 +22,11 @@
 //   documents   in the `mh` layout of document.ts
 //   tokens      of one part of the documents, sorted by word: the byte offset (i32) of each token's cell
 //               in the part's `documents`
-//   row, plan   as in the exact sampler (sample.ts); the plan has some more fields
+//   row         as in the exact sampler (sample.ts)
 import { hashToUniform } from '../random';
 import { sampleFirstPass, buildHashTable, isUnassigned } from './first-pass';
 import { HEADER_BYTES, countBuckets, cellBytes, removeEntry, findSlot } from './document';
-
-/** Byte offsets within a plan. */
-// @ts-ignore: decorator
-@inline
-const K = 0, BITS = 4, PLACES = 8, STARTS = 16, ROWS = 20, LENGTHS = 24, ENTRIES = 28, ALPHA = 32,
-  TOTALS = 36, COUNTS = 44, NEW_TOPICS = 52, SCRATCH = 64, DOCUMENTS = 68, BETA = 72, VBETA = 80, ALPHA_SUM = 88,
-  IS_UNIFORM = 96, STEPS = 100, TOKEN_TOPICS = 104, ENDS = 108, TABLE_TOPICS = 112, GUIDE = 116, ALPHA_ENDS = 120,
-  ALPHA_GUIDE = 124;
-
-/** Maximum number of tokens handled in one visit of a word: they must fit into scratch memory. */
-// @ts-ignore: decorator
-@inline
-const MAX_VISIT_TOKENS: i32 = 16384;
+import { MAX_VISIT_TOKENS, SamplerPlan } from './plan';
 
 // @ts-ignore: decorator
 @inline
@@ -49,8 +37,9 @@ const GOLDEN_GAMMA: u64 = 0x9e3779b97f4a7c15;
  * whose prefix sum exceeds Σα · b / K.
  */
 export function lda_mh_begin(plan: usize): void {
-  const k = load<i32>(plan, K), alpha = load<usize>(plan, ALPHA);
-  const ends = load<usize>(plan, ALPHA_ENDS), guide = load<usize>(plan, ALPHA_GUIDE);
+  const fields = changetype<SamplerPlan>(plan);
+  const k = fields.k, alpha = fields.alpha;
+  const ends = fields.alphaEnds, guide = fields.alphaGuide;
   let sum: f64 = 0, isUniform = true;
   for (let i: usize = 0; i < <usize>k; i++) {
     const value = load<f32>(alpha + (i << 2));
@@ -58,8 +47,8 @@ export function lda_mh_begin(plan: usize): void {
     sum += <f64>value;
     store<f64>(ends + (i << 3), sum);
   }
-  store<f64>(plan, sum, ALPHA_SUM);
-  store<i32>(plan, isUniform ? 1 : 0, IS_UNIFORM);
+  fields.alphaSum = sum;
+  fields.isUniform = isUniform ? 1 : 0;
   if (isUniform) return;
   let b = 0;
   for (let i = 0; i < k; i++) {
@@ -100,31 +89,32 @@ function buildSamplingTable(listed: i32, row: usize, counts: usize, ends: usize,
 }
 
 /**
- * One pass over the tokens of the listed words [first, last) in one part of the documents. Each token gets STEPS
+ * One pass over the tokens of the listed words [first, last) in one part of the documents. Each token gets `steps`
  * proposals of each kind. `state` starts the random stream. Returns the number of tokens whose topic changed, or −1 if
  * the sum of a word's counts is wrong.
  */
 export function lda_mh_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32, plan: usize): i32 {
-  const k = load<i32>(plan, K), bits = load<i32>(plan, BITS), starts = load<usize>(plan, STARTS);
-  const alpha = load<usize>(plan, ALPHA), totals = load<usize>(plan, TOTALS);
-  const counts = load<usize>(plan, COUNTS), newTopics = load<usize>(plan, NEW_TOPICS), tokenTopics = load<usize>(plan, TOKEN_TOPICS);
-  const ends = load<usize>(plan, ENDS), tableTopics = load<usize>(plan, TABLE_TOPICS), guide = load<usize>(plan, GUIDE);
-  const alphaEnds = load<usize>(plan, ALPHA_ENDS), alphaGuide = load<usize>(plan, ALPHA_GUIDE);
-  const documents = load<usize>(plan, DOCUMENTS), steps = load<i32>(plan, STEPS);
-  const beta = load<f64>(plan, BETA), vBeta = load<f64>(plan, VBETA);
-  const alphaSum = load<f64>(plan, ALPHA_SUM), isUniform = load<i32>(plan, IS_UNIFORM) != 0;
-  const scratch = load<usize>(plan, SCRATCH);
+  const fields = changetype<SamplerPlan>(plan);
+  const k = fields.k, bits = fields.bits, starts = fields.starts;
+  const alpha = fields.alpha, totals = fields.totals;
+  const counts = fields.counts, newTopics = fields.listed, tokenTopics = fields.tokenTopics;
+  const ends = fields.ends, tableTopics = fields.tableTopics, guide = fields.guide;
+  const alphaEnds = fields.alphaEnds, alphaGuide = fields.alphaGuide;
+  const documents = fields.documents, steps = fields.steps;
+  const beta = fields.beta, vBeta = fields.vBeta;
+  const alphaSum = fields.alphaSum, isUniform = fields.isUniform != 0;
+  const scratch = fields.running;
   const mask = (1 << bits) - 1, one = 1 << bits, kBeta = <f64>k * beta, inverseBeta = 1 / beta;
   let state = (<u64><u32>stateHigh << 32) | <u64><u32>stateLow;
   let changes = 0, broken = 0;
-  if (isUnassigned(first, last, plan)) return sampleFirstPass(first, last, state, plan);
+  if (isUnassigned(first, last, fields)) return sampleFirstPass(first, last, state, fields);
   for (let word = starts + (<usize>first << 3); word < starts + (<usize>last << 3); word += 8) {
     const w = load<i32>(word), end = load<i32>(word, 12);
-    const row = load<usize>(plan, ENTRIES) + (<usize>load<i32>(load<usize>(plan, ROWS) + (<usize>w << 2)) << 3);
-    const length = load<usize>(plan, LENGTHS) + (<usize>w << 2);
+    const row = fields.entries + (<usize>load<i32>(fields.rows + (<usize>w << 2)) << 3);
+    const length = fields.lengths + (<usize>w << 2);
     for (let from = load<i32>(word, 4); from < end; from += MAX_VISIT_TOKENS) {
       const n = min(MAX_VISIT_TOKENS, end - from);
-      const places = load<usize>(plan, PLACES) + (<usize>from << 2);
+      const places = fields.places + (<usize>from << 2);
       const listed = load<i32>(length);
       let balance = 0;
       for (let j = 0; j < listed; j++) {

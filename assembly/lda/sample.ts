@@ -18,27 +18,21 @@
 //   document            [ T | N_d | entry … ]  entry u32 = n_dk << bits | k, T of them in any order, then
 //                       empty ones up to a multiple of 4, with n = 0 and k = K
 //   word    row         [ k i32 | n_wk i32 ] …, `lengths[w]` of them from entry `rows[w]` on
-//   plan    i32 fields, at the offsets below; f64 β at byte 72, Vβ at 80
 //
 // Sums are f64, because a word's own topics can weigh a million times as much as the other topics. The sums must still
 // be exact after these large terms are subtracted again.
 import { hashToUniform } from '../random';
-
-/** Byte offsets within a plan. */
-// @ts-ignore: decorator
-@inline
-const K = 0, BITS = 4, PLACES = 8, TOPICS = 12, STARTS = 16, ROWS = 20, LENGTHS = 24, ENTRIES = 28,
-  ALPHA = 32, TOTALS = 36, Q = 40, COUNTS = 44, MARKS = 48, LISTED = 52, SUMS = 56, TOPS = 60,
-  RUNNING = 64, DOCUMENTS = 68, BETA = 72, VBETA = 80;
+import { SamplerPlan } from './plan';
 
 /**
  * Initializes q_k = β / (n_k + Vβ), its value for n_wk = 0, and the partial sums of α q. K is padded to a multiple of
  * 32 with α = 0.
  */
 export function lda_begin(plan: usize): void {
-  const k = load<i32>(plan, K), alpha = load<usize>(plan, ALPHA), q = load<usize>(plan, Q);
-  const totals = load<usize>(plan, TOTALS), sums = load<usize>(plan, SUMS), tops = load<usize>(plan, TOPS);
-  const beta = load<f64>(plan, BETA), vBeta = load<f64>(plan, VBETA);
+  const fields = changetype<SamplerPlan>(plan);
+  const k = fields.k, alpha = fields.alpha, q = fields.q;
+  const totals = fields.totals, sums = fields.sums, tops = fields.tops;
+  const beta = fields.beta, vBeta = fields.vBeta;
   const blocks = (k + 31) >> 5;
   for (let b = 0; b < blocks; b++) {
     let sum: f64 = 0;
@@ -125,13 +119,14 @@ function prefetchDocuments(first: i32, last: i32, places: usize, documents: usiz
  * stream. Returns the number of tokens whose topic changed, or −1 if the sum of a word's counts is wrong.
  */
 export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32, plan: usize): i32 {
-  const k = load<i32>(plan, K), bits = load<i32>(plan, BITS), starts = load<usize>(plan, STARTS);
-  const places = load<usize>(plan, PLACES), topics = load<usize>(plan, TOPICS);
-  const alpha = load<usize>(plan, ALPHA), totals = load<usize>(plan, TOTALS), q = load<usize>(plan, Q);
-  const counts = load<usize>(plan, COUNTS), marks = load<usize>(plan, MARKS);
-  const listedTopics = load<usize>(plan, LISTED), sums = load<usize>(plan, SUMS), tops = load<usize>(plan, TOPS);
-  const running = load<usize>(plan, RUNNING), documents = load<usize>(plan, DOCUMENTS);
-  const beta = <f32>load<f64>(plan, BETA), vBeta = <f32>load<f64>(plan, VBETA);
+  const fields = changetype<SamplerPlan>(plan);
+  const k = fields.k, bits = fields.bits, starts = fields.starts;
+  const places = fields.places, topics = fields.topics;
+  const alpha = fields.alpha, totals = fields.totals, q = fields.q;
+  const counts = fields.counts, marks = fields.marks;
+  const listedTopics = fields.listed, sums = fields.sums, tops = fields.tops;
+  const running = fields.running, documents = fields.documents;
+  const beta = <f32>fields.beta, vBeta = <f32>fields.vBeta;
   const mask = (1 << bits) - 1, one = 1 << bits, masks = i32x4.splat(mask), zero = f32x4.splat(0);
   let state = (<u64><u32>stateHigh << 32) | <u64><u32>stateLow;
   let total: f64 = 0, changes = 0, broken = 0;
@@ -140,8 +135,8 @@ export function lda_sample(first: i32, last: i32, stateLow: i32, stateHigh: i32,
   const tokensEnd = load<i32>(starts + (<usize>last << 3), 4);
   for (let word = starts + (<usize>first << 3); word < starts + (<usize>last << 3); word += 8) {
     const w = load<i32>(word), from = load<i32>(word, 4), to = load<i32>(word, 12);
-    const row = load<usize>(plan, ENTRIES) + (<usize>load<i32>(load<usize>(plan, ROWS) + (<usize>w << 2)) << 3);
-    const length = load<usize>(plan, LENGTHS) + (<usize>w << 2);
+    const row = fields.entries + (<usize>load<i32>(fields.rows + (<usize>w << 2)) << 3);
+    const length = fields.lengths + (<usize>w << 2);
     let listed = load<i32>(length), balance = 0;
     for (let j = 0; j < listed; j++) {
       const topic = load<i32>(row + (<usize>j << 3)), n = load<i32>(row + (<usize>j << 3), 4);

@@ -6,7 +6,7 @@
 //
 // The model's counts are sparse rows: `starts` (V + 1 i32) has each word's first index in `topics` and `counts` (i32).
 import { hashToUniform } from '../random';
-import { ALPHA, COUNTS, K, ROW_BYTES, STARTS, TABLE, TOPICS, TOTALS, VBETA, WORDS } from '../medlda/plan';
+import { MedldaPlan } from '../medlda/plan';
 
 /**
  * Copies the rows of words [first, last) for the sampler, with the model's counts added. The row of word w begins at
@@ -78,12 +78,13 @@ export function medlda_begin(
   first: i32, last: i32, low: i32, high: i32, stateLow: i32, stateHigh: i32, plan: usize,
   starts: usize, topics: usize, counts: usize, known: usize,
 ): i32 {
-  const k = <f64>load<i32>(plan, K), bytes = <usize>load<i32>(plan, ROW_BYTES);
-  const tokenStarts = load<usize>(plan, STARTS), words = load<usize>(plan, WORDS);
-  const alpha = load<f64>(plan, ALPHA), vBeta = load<f64>(plan, VBETA);
+  const fields = changetype<MedldaPlan>(plan);
+  const k = <f64>fields.k, bytes = <usize>fields.rowBytes;
+  const tokenStarts = fields.starts, words = fields.words;
+  const alpha = fields.alpha, vBeta = fields.vBeta;
   let state = (<u64><u32>stateHigh << 32) | <u64><u32>stateLow, assigned = 0;
   for (let d = first; d < last; d++) {
-    const documentCounts = load<usize>(plan, COUNTS) + <usize>d * bytes;
+    const documentCounts = fields.counts + <usize>d * bytes;
     const end = load<i32>(tokenStarts + (<usize>d << 2), 4);
     for (let i = load<i32>(tokenStarts + (<usize>d << 2)); i < end; i++) {
       const word = load<i32>(words + (<usize>i << 2));
@@ -105,8 +106,8 @@ export function medlda_begin(
         if (x < 0) break;
       }
       const at = <usize>topic << 2;
-      const row = load<usize>(plan, TABLE) + <usize>word * bytes, totals = load<usize>(plan, TOTALS);
-      store<i32>(load<usize>(plan, TOPICS) + (<usize>i << 2), topic);
+      const row = fields.table + <usize>word * bytes, totals = fields.totals;
+      store<i32>(fields.topics + (<usize>i << 2), topic);
       store<i32>(documentCounts + at, load<i32>(documentCounts + at) + 1);
       store<i32>(row + at, load<i32>(row + at) + 1);
       store<i32>(totals + at, load<i32>(totals + at) + 1);

@@ -19,10 +19,7 @@
 import { exp4 } from '../math';
 import { hashToUniform } from '../random';
 import { hsum, madd } from '../simd';
-import {
-  ALPHA, BETA, CLASSES, COST, COUNTS, ETA, FACTORS, GAINS, INVERSE, K, STAY_WEIGHTS, LAMBDA, MARGIN, RESIDUALS,
-  ROW_BYTES, RUNNING, STAMPS, STARTS, TABLE, TARGETS, TOPICS, TOTALS, VBETA, WITHOUT, WORDS, hasLabel,
-} from './plan';
+import { hasLabel, MedldaPlan } from './plan';
 
 /** Dot product of a row of η (f32) and a row of counts (i32). */
 // @ts-ignore: decorator
@@ -49,11 +46,11 @@ function lowerBound(word: i32, from: i32, to: i32, words: usize): i32 {
 }
 
 /** Computes r_t and g_t for a document of n tokens with these counts, whose class is `target`. */
-function initResiduals(target: i32, n: i32, lambda: usize, counts: usize, plan: usize): void {
-  const classes = load<i32>(plan, CLASSES), bytes = <usize>load<i32>(plan, ROW_BYTES);
-  const residuals = load<usize>(plan, RESIDUALS), gains = load<usize>(plan, GAINS);
-  const c = load<f64>(plan, COST), margin = c * load<f64>(plan, MARGIN), share = c / <f64>n;
-  let eta = load<usize>(plan, ETA);
+function initResiduals(target: i32, n: i32, lambda: usize, counts: usize, plan: MedldaPlan): void {
+  const classes = plan.classes, bytes = <usize>plan.rowBytes;
+  const residuals = plan.residuals, gains = plan.gains;
+  const c = plan.cost, margin = c * plan.margin, share = c / <f64>n;
+  let eta = plan.eta;
   for (let t = 0; t < classes; t++, eta += bytes) {
     const at = <usize>t << 2, value = <f64>load<f32>(lambda + at);
     const norm = sqrt(0.5 / value), gain = <f32>(hasLabel(target, t, plan) ? share * norm : -share * norm);
@@ -63,11 +60,11 @@ function initResiduals(target: i32, n: i32, lambda: usize, counts: usize, plan: 
 }
 
 /** Writes −ln Π_t for every topic to `out`, for a token that is in topic `old`. Returns the minimum. */
-function fillExponents(old: i32, plan: usize, out: usize): f32 {
-  const bytes = <usize>load<i32>(plan, ROW_BYTES), etas = load<usize>(plan, ETA);
-  const end = <usize>load<i32>(plan, CLASSES) << 2, topicBytes = <usize>load<i32>(plan, K) << 2;
-  const residuals = load<usize>(plan, RESIDUALS), gains = load<usize>(plan, GAINS);
-  const without = load<usize>(plan, WITHOUT);
+function fillExponents(old: i32, plan: MedldaPlan, out: usize): f32 {
+  const bytes = <usize>plan.rowBytes, etas = plan.eta;
+  const end = <usize>plan.classes << 2, topicBytes = <usize>plan.k << 2;
+  const residuals = plan.residuals, gains = plan.gains;
+  const without = plan.without;
   for (let at: usize = 0, eta = etas + (<usize>old << 2); at < end; at += 4, eta += bytes) {
     store<f32>(without + at, -load<f32>(residuals + at) - load<f32>(gains + at) * load<f32>(eta));
   }
@@ -98,12 +95,12 @@ function fillExponents(old: i32, plan: usize, out: usize): f32 {
  * Writes the weights of the topics without the factor (n_kw + β) to `out`, for a token that is in topic `old`. Π_t is
  * scaled so that its maximum is 1. The weight of `old` itself is returned, and is 0 in `out`.
  */
-function fillFactors(old: i32, isLabelled: bool, counts: usize, plan: usize, out: usize): f32 {
-  const at = <usize>old << 2, bytes = <usize>load<i32>(plan, ROW_BYTES), totals = load<usize>(plan, TOTALS);
-  const alpha = <f32>load<f64>(plan, ALPHA), alphas = f32x4.splat(alpha), inverse = load<usize>(plan, INVERSE);
+function fillFactors(old: i32, isLabelled: bool, counts: usize, plan: MedldaPlan, out: usize): f32 {
+  const at = <usize>old << 2, bytes = <usize>plan.rowBytes, totals = plan.totals;
+  const alpha = <f32>plan.alpha, alphas = f32x4.splat(alpha), inverse = plan.inverse;
   const low = f32x4.splat(isLabelled ? fillExponents(old, plan, out) : 0);
   let stayWeight = (<f32>(load<i32>(counts + at) - 1) + alpha) /
-    (<f32>(load<i32>(totals + at) - 1) + <f32>load<f64>(plan, VBETA));
+    (<f32>(load<i32>(totals + at) - 1) + <f32>plan.vBeta);
   if (isLabelled) stayWeight *= f32x4.extract_lane(exp4(f32x4.sub(low, v128.load32_splat(out + at))), 0);
   for (let i: usize = 0; i < bytes; i += 16) {
     const n = f32x4.add(f32x4.convert_i32x4_s(v128.load(counts + i)), alphas);
@@ -165,10 +162,10 @@ function addToCounts(k: i32, delta: i32, counts: usize, row: usize, totals: usiz
 }
 
 /** Updates r_t after a token has moved from topic `old` to topic k. */
-function updateResiduals(old: i32, k: i32, plan: usize): void {
-  const bytes = <usize>load<i32>(plan, ROW_BYTES), end = <usize>load<i32>(plan, CLASSES) << 2;
-  const residuals = load<usize>(plan, RESIDUALS), gains = load<usize>(plan, GAINS);
-  let eta = load<usize>(plan, ETA);
+function updateResiduals(old: i32, k: i32, plan: MedldaPlan): void {
+  const bytes = <usize>plan.rowBytes, end = <usize>plan.classes << 2;
+  const residuals = plan.residuals, gains = plan.gains;
+  let eta = plan.eta;
   for (let at: usize = 0; at < end; at += 4, eta += bytes) {
     const change = load<f32>(eta + (<usize>k << 2)) - load<f32>(eta + (<usize>old << 2));
     store<f32>(residuals + at, load<f32>(residuals + at) - load<f32>(gains + at) * change);
@@ -183,14 +180,15 @@ function updateResiduals(old: i32, k: i32, plan: usize): void {
 export function medlda_sample(
   first: i32, last: i32, low: i32, high: i32, stateLow: i32, stateHigh: i32, plan: usize,
 ): i32 {
-  const k = load<i32>(plan, K), bytes = <usize>load<i32>(plan, ROW_BYTES);
-  const classes = load<i32>(plan, CLASSES), starts = load<usize>(plan, STARTS);
-  const words = load<usize>(plan, WORDS), topics = load<usize>(plan, TOPICS);
-  const totals = load<usize>(plan, TOTALS), inverse = load<usize>(plan, INVERSE);
-  const factors = load<usize>(plan, FACTORS), stamps = load<usize>(plan, STAMPS);
-  const running = load<usize>(plan, RUNNING), table = load<usize>(plan, TABLE);
-  const stayWeights = load<usize>(plan, STAY_WEIGHTS);
-  const beta = <f32>load<f64>(plan, BETA), betas = f32x4.splat(beta), vBeta = <f32>load<f64>(plan, VBETA);
+  const fields = changetype<MedldaPlan>(plan);
+  const k = fields.k, bytes = <usize>fields.rowBytes;
+  const classes = fields.classes, starts = fields.starts;
+  const words = fields.words, topics = fields.topics;
+  const totals = fields.totals, inverse = fields.inverse;
+  const factors = fields.factors, stamps = fields.stamps;
+  const running = fields.running, table = fields.table;
+  const stayWeights = fields.stayWeights;
+  const beta = <f32>fields.beta, betas = f32x4.splat(beta), vBeta = <f32>fields.vBeta;
   let state = (<u64><u32>stateHigh << 32) | <u64><u32>stateLow;
   memory.fill(inverse, 0, bytes);
   for (let i = 0; i < k; i++) {
@@ -204,13 +202,13 @@ export function medlda_sample(
     let i = lowerBound(low, begin, end, words);
     const to = lowerBound(high, i, end, words);
     if (i == to) continue;
-    const counts = load<usize>(plan, COUNTS) + <usize>d * bytes;
-    const target = load<i32>(load<usize>(plan, TARGETS) + (<usize>d << 2));
+    const counts = fields.counts + <usize>d * bytes;
+    const target = load<i32>(fields.targets + (<usize>d << 2));
     const isLabelled = target >= 0;
     version++;
     if (isLabelled) {
-      const lambda = load<usize>(plan, LAMBDA) + (<usize>(d * classes) << 2);
-      initResiduals(target, end - begin, lambda, counts, plan);
+      const lambda = fields.lambda + (<usize>(d * classes) << 2);
+      initResiduals(target, end - begin, lambda, counts, fields);
     }
     for (; i < to; i++) {
       const old = load<i32>(topics + (<usize>i << 2)), oldAt = <usize>old << 2;
@@ -221,7 +219,7 @@ export function medlda_sample(
       const factorRow = factors + <usize>old * bytes;
       if (load<i32>(stamps + oldAt) != version) {
         store<i32>(stamps + oldAt, version);
-        store<f32>(stayWeights + oldAt, fillFactors(old, isLabelled, counts, plan, factorRow));
+        store<f32>(stayWeights + oldAt, fillFactors(old, isLabelled, counts, fields, factorRow));
       }
       const stayMass = <f64>(load<f32>(stayWeights + oldAt) * (<f32>(load<i32>(row + oldAt) - 1) + beta));
       const moveMass = accumulateWeights(bytes, betas, row, factorRow, running);
@@ -235,7 +233,7 @@ export function medlda_sample(
       addToCounts(old, -1, counts, row, totals, inverse, vBeta);
       addToCounts(topic, 1, counts, row, totals, inverse, vBeta);
       store<i32>(topics + (<usize>i << 2), topic);
-      if (isLabelled) updateResiduals(old, topic, plan);
+      if (isLabelled) updateResiduals(old, topic, fields);
     }
   }
   return prefetched < 0 ? -1 : changes;
@@ -245,18 +243,19 @@ export function medlda_sample(
 export function medlda_open(
   first: i32, last: i32, low: i32, high: i32, stateLow: i32, stateHigh: i32, plan: usize,
 ): i32 {
-  const k = <f64>load<i32>(plan, K), bytes = <usize>load<i32>(plan, ROW_BYTES);
-  const starts = load<usize>(plan, STARTS), words = load<usize>(plan, WORDS);
-  const topics = load<usize>(plan, TOPICS), totals = load<usize>(plan, TOTALS);
+  const fields = changetype<MedldaPlan>(plan);
+  const k = <f64>fields.k, bytes = <usize>fields.rowBytes;
+  const starts = fields.starts, words = fields.words;
+  const topics = fields.topics, totals = fields.totals;
   let state = (<u64><u32>stateHigh << 32) | <u64><u32>stateLow, changes = 0;
   for (let d = first; d < last; d++) {
     const begin = load<i32>(starts + (<usize>d << 2)), end = load<i32>(starts + (<usize>d << 2), 4);
-    const counts = load<usize>(plan, COUNTS) + <usize>d * bytes;
+    const counts = fields.counts + <usize>d * bytes;
     let i = lowerBound(low, begin, end, words);
     for (const to = lowerBound(high, i, end, words); i < to; i++, changes++) {
       state += 0x9e3779b97f4a7c15;
       const topic = <i32>(hashToUniform(state) * k), at = <usize>topic << 2;
-      const row = load<usize>(plan, TABLE) + <usize>load<i32>(words + (<usize>i << 2)) * bytes;
+      const row = fields.table + <usize>load<i32>(words + (<usize>i << 2)) * bytes;
       store<i32>(topics + (<usize>i << 2), topic);
       store<i32>(counts + at, load<i32>(counts + at) + 1);
       store<i32>(row + at, load<i32>(row + at) + 1);

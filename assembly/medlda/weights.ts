@@ -5,9 +5,7 @@
 //   η_t ~ N(Σ b, Σ),   Σ⁻¹ = I + c² Σ_d z̄_d z̄_dᵀ / λ_dt,   b = c Σ_d y (λ_dt + c ℓ) / λ_dt · z̄_d
 import { cholesky_solve_vector } from '../linalg/cholesky';
 import { normal, uniform } from '../random';
-import {
-  CLASSES, COST, COUNTS, ETA, K, LAMBDA, MARGIN, ROW_BYTES, STARTS, TARGETS, hasLabel,
-} from './plan';
+import { hasLabel, MedldaPlan } from './plan';
 import { dotCounts } from './sample';
 
 /** Lower bound of λ, so that computations with 1 / λ stay accurate in f32. */
@@ -33,30 +31,31 @@ function drawLambda(m: f64, random: usize): f64 {
  * (f64). Returns how many of them η_t·z̄ classifies correctly.
  */
 export function medlda_lambda(first: i32, last: i32, plan: usize, sums: usize, random: usize): i32 {
-  const classes = load<i32>(plan, CLASSES), bytes = <usize>load<i32>(plan, ROW_BYTES);
-  const starts = load<usize>(plan, STARTS), targets = load<usize>(plan, TARGETS);
-  const c = load<f64>(plan, COST), margin = load<f64>(plan, MARGIN);
+  const fields = changetype<MedldaPlan>(plan);
+  const classes = fields.classes, bytes = <usize>fields.rowBytes;
+  const starts = fields.starts, targets = fields.targets;
+  const c = fields.cost, margin = fields.margin;
   let hinge: f64 = 0, labelled = 0, correct = 0;
   for (let d = first; d < last; d++) {
     const target = load<i32>(targets + (<usize>d << 2));
     const n = load<i32>(starts + (<usize>d << 2), 4) - load<i32>(starts + (<usize>d << 2));
     if (target < 0) continue;
-    const counts = load<usize>(plan, COUNTS) + <usize>d * bytes;
-    const lambda = load<usize>(plan, LAMBDA) + (<usize>(d * classes) << 2);
-    let eta = load<usize>(plan, ETA), best = 0, bestScore: f32 = 0;
+    const counts = fields.counts + <usize>d * bytes;
+    const lambda = fields.lambda + (<usize>(d * classes) << 2);
+    let eta = fields.eta, best = 0, bestScore: f32 = 0;
     for (let t = 0; t < classes; t++, eta += bytes) {
       const score = dotCounts(bytes, eta, counts) / <f32>max(n, 1);
       if (t == 0 || score > bestScore) {
         bestScore = score;
         best = t;
       }
-      const zeta = margin - <f64>(hasLabel(target, t, plan) ? score : -score);
+      const zeta = margin - <f64>(hasLabel(target, t, fields) ? score : -score);
       hinge += max<f64>(0, zeta);
       const value = drawLambda(c * abs(zeta), random);
       store<f32>(lambda + (<usize>t << 2), <f32>max(MIN_LAMBDA, value));
     }
     labelled++;
-    correct += i32(hasLabel(target, best, plan));
+    correct += i32(hasLabel(target, best, fields));
   }
   store<f64>(sums, load<f64>(sums) + hinge);
   store<f64>(sums, load<f64>(sums, 8) + <f64>labelled, 8);
@@ -65,15 +64,16 @@ export function medlda_lambda(first: i32, last: i32, plan: usize, sums: usize, r
 
 /**
  * Adds documents [first, last) to Σ⁻¹ (K × K f64, the lower triangle) and b (K × f64) of class t. If `first` is 0, it
- * initializes both. work: K × 16 bytes.
+ * initializes both. work: `weightsWorkBytes`.
  */
 export function medlda_system(
   t: i32, first: i32, last: i32, plan: usize, P: usize, b: usize, work: usize,
 ): void {
-  const k = load<i32>(plan, K), bytes = <usize>load<i32>(plan, ROW_BYTES), row = <usize>k << 3;
-  const classes = load<i32>(plan, CLASSES), starts = load<usize>(plan, STARTS);
-  const targets = load<usize>(plan, TARGETS), lambdas = load<usize>(plan, LAMBDA);
-  const c = load<f64>(plan, COST), margin = c * load<f64>(plan, MARGIN);
+  const fields = changetype<MedldaPlan>(plan);
+  const k = fields.k, bytes = <usize>fields.rowBytes, row = <usize>k << 3;
+  const classes = fields.classes, starts = fields.starts;
+  const targets = fields.targets, lambdas = fields.lambda;
+  const c = fields.cost, margin = c * fields.margin;
   const values = work, offsets = work + row;
   if (first == 0) {
     memory.fill(P, 0, row * <usize>k);
@@ -85,8 +85,8 @@ export function medlda_system(
     const n = load<i32>(starts + (<usize>d << 2), 4) - load<i32>(starts + (<usize>d << 2));
     if (target < 0 || n == 0) continue;
     const lambda = <f64>load<f32>(lambdas + (<usize>(d * classes + t) << 2));
-    const share = c / <f64>n, linear = (lambda + margin) / lambda * (hasLabel(target, t, plan) ? share : -share);
-    const weight = share * share / lambda, counts = load<usize>(plan, COUNTS) + <usize>d * bytes;
+    const share = c / <f64>n, linear = (lambda + margin) / lambda * (hasLabel(target, t, fields) ? share : -share);
+    const weight = share * share / lambda, counts = fields.counts + <usize>d * bytes;
     let listBytes: usize = 0;
     for (let i: usize = 0; i < <usize>k; i++) {
       const topicCount = load<i32>(counts + (i << 2));
@@ -109,12 +109,13 @@ export function medlda_system(
 
 /**
  * η_t ← a draw from N((L Lᵀ)⁻¹ b, (L Lᵀ)⁻¹), computed as (L Lᵀ)⁻¹ (b + L ε) with a standard normal ε. Adds the mean to
- * `sum` (K × f64), if given. b is overwritten. work: K × 16 bytes.
+ * `sum` (K × f64), if given. b is overwritten. work: `weightsWorkBytes`.
  */
 export function medlda_weights(
   t: i32, plan: usize, L: usize, b: usize, sum: usize, work: usize, random: usize,
 ): void {
-  const k = load<i32>(plan, K), row = <usize>k << 3;
+  const fields = changetype<MedldaPlan>(plan);
+  const k = fields.k, row = <usize>k << 3;
   const noise = work, mean = work + row;
   if (sum) {
     memory.copy(mean, b, row);
@@ -129,7 +130,7 @@ export function medlda_weights(
     store<f64>(b + i, value);
   }
   cholesky_solve_vector(k, L, b);
-  const eta = load<usize>(plan, ETA) + <usize>t * <usize>load<i32>(plan, ROW_BYTES);
+  const eta = fields.eta + <usize>t * <usize>fields.rowBytes;
   for (let i: usize = 0; i < <usize>k; i++) store<f32>(eta + (i << 2), <f32>load<f64>(b + (i << 3)));
 }
 
@@ -138,9 +139,10 @@ export function medlda_weights(
  * f32. Returns Σ η².
  */
 export function medlda_mean(samples: f64, sums: usize, weights: usize, plan: usize): f64 {
-  const k = <usize>load<i32>(plan, K), bytes = <usize>load<i32>(plan, ROW_BYTES);
-  let eta = load<usize>(plan, ETA), squares: f64 = 0;
-  for (let t = load<i32>(plan, CLASSES); t > 0; t--, eta += bytes) {
+  const fields = changetype<MedldaPlan>(plan);
+  const k = <usize>fields.k, bytes = <usize>fields.rowBytes;
+  let eta = fields.eta, squares: f64 = 0;
+  for (let t = fields.classes; t > 0; t--, eta += bytes) {
     for (let i: usize = 0; i < k; i++, sums += 8, weights += 4) {
       const value = <f32>(load<f64>(sums) / samples);
       store<f32>(eta + (i << 2), value);

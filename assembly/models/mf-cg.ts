@@ -5,6 +5,7 @@
 //
 // The bias is eliminated exactly, by centring y and t. The plan and the part are those of mf-rows.ts.
 import { hsum, madd } from '../simd';
+import { PartRatings, RowsPlan } from './mf-plan';
 import { copyVectors, squares64 } from './mf-rows';
 import { dots4, PREFETCH_ROWS, prefetchRows } from './mf-systems';
 
@@ -121,20 +122,22 @@ function descend(end: usize, bytes: usize, hasBias: bool, ridge: f32, rows: usiz
 
 /**
  * Updates rows [first, last) of a part; only their first `lanes` numbers, a multiple of 4, are not 0. Adds two f64 to
- * `sums`: Σ y² and Σ m ‖p‖². The plan's work memory: 12 · lanes + 16 · (m + 3) bytes.
+ * `sums`: Σ y² and Σ m ‖p‖².
  */
 export function mf_rows_cg(first: i32, last: i32, lanes: i32, plan: usize, part: usize, sums: usize): void {
-  const bytes = <usize>lanes << 2, rowBytes = <usize>load<i32>(plan, 8), free = load<i32>(plan, 20), hasBias = free >= 0;
-  const lambda = load<f32>(plan, 32), omega = load<f32>(plan, 36), p = load<usize>(plan, 60), rows = p + 3 * bytes;
+  const fields = changetype<RowsPlan>(plan);
+  const ratings = changetype<PartRatings>(part);
+  const bytes = <usize>lanes << 2, rowBytes = <usize>fields.otherBytes, free = fields.free, hasBias = free >= 0;
+  const lambda = fields.lambda, omega = fields.omega, p = fields.work, rows = p + 3 * bytes;
   let errors: f64 = 0, penalties: f64 = 0;
   for (let row = <usize>first; row < <usize>last; row++) {
-    const start = load<usize>(load<usize>(part, 4) + (row << 2)) << 2;
-    const end = (load<usize>(load<usize>(part, 8) + (row << 2)) << 2) - start;
+    const start = load<usize>(ratings.starts + (row << 2)) << 2;
+    const end = (load<usize>(ratings.ends + (row << 2)) << 2) - start;
     if (end == 0) continue;
     const count = <i32>(end >>> 2), padded = (end + 12) & ~15, before = rows + padded, y = before + padded;
-    const own = load<usize>(plan, 40) + row * rowBytes, biasLanes = load<i64>(own);
-    const ids = load<usize>(part, 12) + start, values = load<usize>(part, 16) + start;
-    openRow(end, bytes, rowBytes, ids, values, load<usize>(plan, 44), own, rows, before);
+    const own = fields.own + row * rowBytes, biasLanes = load<i64>(own);
+    const ids = ratings.ids + start, values = ratings.values + start;
+    openRow(end, bytes, rowBytes, ids, values, fields.other, own, rows, before);
     if (hasBias) store<i64>(own, 0);
     copyVectors(y, before, end);
     copyVectors(p, own, bytes);

@@ -10,6 +10,7 @@
 import { loadValues4 } from './mf';
 import { PREFETCH_ROWS, prefetchRows } from './mf-systems';
 import { hsum, madd } from '../simd';
+import { PartRatings } from './mf-plan';
 
 /** x for four normalized ratings v. */
 // @ts-ignore: decorator
@@ -91,10 +92,11 @@ export function mf_choice_items(
 export function mf_choice_rows(
   n: i32, rowBytes: i32, middle: f32, unit: f32, areScores: i32, part: usize, own: usize, others: usize,
 ): void {
-  const bytes = <usize>rowBytes, ids = load<usize>(part, 12), values = load<usize>(part, 16);
+  const ratings = changetype<PartRatings>(part);
+  const bytes = <usize>rowBytes, ids = ratings.ids, values = ratings.values;
   for (let row = 0; row < n; row++) {
-    const start = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2)) << 2;
-    const end = <usize>load<i32>(load<usize>(part, 8) + (<usize>row << 2)) << 2;
+    const start = <usize>load<i32>(ratings.starts + (<usize>row << 2)) << 2;
+    const end = <usize>load<i32>(ratings.ends + (<usize>row << 2)) << 2;
     const y = own + <usize>row * bytes;
     for (let j = start; j < end; j += 4 * PREFETCH_ROWS) prefetchRows(0, end - j, ids + j, others, bytes, y);
     memory.fill(y, 0, bytes);

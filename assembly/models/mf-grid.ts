@@ -85,10 +85,15 @@ export function mf_order(
   while (current < G) store<i32>(starts + (<usize>(++current) << 2), n);
 }
 
+@binding
+function partitionWorkBytes(count: i32, G: i32): i32 {
+  return 12 * count + 4 * G + 64;
+}
+
 /**
  * Rewrites a chunk in place: ids become ranks, and ratings are stably sorted by user part. Only ratings whose user has
  * a rank in [firstUser, lastUser) are kept, at the start of the chunk.
- * ends: G × i32, where each part ends. work: 12 bytes for each rating + 4 G.
+ * ends: G × i32, where each part ends.
  */
 export function mf_partition(
   count: i32, G: i32, firstUser: i32, lastUser: i32, user: usize, item: usize, value: usize,

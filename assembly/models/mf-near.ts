@@ -1,7 +1,12 @@
 // Tracks which user or item rows this host's ratings need, and copies these rows. Used when the rows are sharded over
 // several hosts.
 //
-//   needs   bitmap of n rows, ⌊n / 32⌋ + 1 records of { a bit per row, u32; number of needed rows before, i32 }
+//   needs   bitmap of n rows, in records of { a bit per row, u32; number of needed rows before, i32 }
+
+@binding
+function needsBytes(n: i32): i32 {
+  return (n / 32 + 1) * 8;
+}
 
 /** Index of a row among the needed rows. */
 export function mf_needed(row: i32, needs: usize): i32 {

@@ -8,22 +8,14 @@
 // G is Σ x xᵀ over the other side's rows for implicit feedback, else 0. A zero pivot leaves its lane as it is,
 // since any solution of a singular system is a minimum. With ω in (0, 2), no step raises the objective.
 //
-//   rows    [rows][blocks][b lanes]; padding is 0
-//   plan    i32  0 b   4 blocks   8 bytes of a row at `other`   12 rows there   16 fixed lane   20 free lane (−1: none)
-//           i32 24 flags: 1 nonNegative, 2 penalty per rating   28 room for ratings
-//           f32 32 λ   36 ω
-//           at  40 own   44 other   48 own deltas [rows][b]   52 other's deltas [rows][b]   56 G   60 work
-//   part    at 4 starts   8 ends   12 ids   16 values   20 √w or 0   24 residuals or 0
-//
-// `starts` and `ends` hold each row's index range in ids, values, and so on.
+//   rows          [rows][blocks][b lanes]; padding is 0
+//   plan, part    a RowsPlan and a PartRatings: mf-plan.ts
 import { high64, hsum64, low64 } from '../simd';
 import { dot64 } from './mf';
+import { CHUNK, NON_NEGATIVE, PartRatings, PENALTY_PER_RATING, RowsPlan } from './mf-plan';
 import {
   addMoments, solveByElimination, gather, gatherBlocks, solveNonNegative, subtractDots, subtractRows,
 } from './mf-systems';
-
-/** Largest number of ratings whose rows are gathered at once. */
-const CHUNK: i32 = 256;
 
 /** For a few vectors, this is faster than memory.copy, which calls into the runtime. */
 // @ts-ignore: decorator
@@ -83,10 +75,10 @@ function implicitLoss(root: f64, scaled: f64): f64 {
  * Adds the terms that do not depend on ratings to the system of block B: G for implicit feedback, the penalty, and
  * the constant lane.
  */
-function addConstantTerms(b: i32, blocks: i32, B: i32, plan: usize, ridge: f32): void {
-  const fixed = load<i32>(plan, 16), free = load<i32>(plan, 20), base = load<usize>(plan, 56);
+function addConstantTerms(b: i32, blocks: i32, B: i32, plan: RowsPlan, ridge: f32): void {
+  const fixed = plan.fixed, free = plan.free, base = plan.moments;
   const bytes = <usize>b << 2, lanes = bytes * <usize>blocks, stride = bytes + 16;
-  const p = load<usize>(plan, 60), H = p + lanes, g = H + <usize>b * stride;
+  const p = plan.work, H = p + lanes, g = H + <usize>b * stride;
   if (base) subtractDots(b, lanes, base + <usize>(B * b) * lanes, p, g);
   for (let i: usize = 0; i < bytes; i += 4) {
     const target = H + (i >>> 2) * stride;
@@ -124,31 +116,31 @@ function addConstantTerms(b: i32, blocks: i32, B: i32, plan: usize, ridge: f32):
 export function mf_rows(
   first: i32, last: i32, from: i32, to: i32, applied: i32, plan: usize, part: usize, sums: usize,
 ): void {
-  const b = load<i32>(plan), blocks = load<i32>(plan, 4);
-  const otherBytes = <usize>load<i32>(plan, 8);
-  const fixed = load<i32>(plan, 16), free = load<i32>(plan, 20);
-  const nonNegative = load<i32>(plan, 24) & 1, perRating = load<i32>(plan, 24) & 2;
-  // Size of the gather buffer in bytes. If all of a row's ratings fit, they are gathered once and reused.
-  const gatherBytes = <usize>load<i32>(plan, 28);
-  const lambda = load<f32>(plan, 32), omega = load<f32>(plan, 36);
-  const ownRows = load<usize>(plan, 40), other = load<usize>(plan, 44);
-  const ownDeltas = load<usize>(plan, 48), otherDeltas = load<usize>(plan, 52);
+  const fields = changetype<RowsPlan>(plan);
+  const ratings = changetype<PartRatings>(part);
+  const b = fields.b, blocks = fields.blocks;
+  const otherBytes = <usize>fields.otherBytes;
+  const fixed = fields.fixed, free = fields.free;
+  const nonNegative = fields.flags & NON_NEGATIVE, perRating = fields.flags & PENALTY_PER_RATING;
+  const gatherBytes = <usize>fields.gatherBytes;
+  const lambda = fields.lambda, omega = fields.omega;
+  const ownRows = fields.own, other = fields.other;
+  const ownDeltas = fields.ownDeltas, otherDeltas = fields.otherDeltas;
   const bytes = <usize>b << 2, lanes = bytes * <usize>blocks;
   const stride = bytes + 16;
-  // Layout of work: p, H, g, d, the diagonal, gathered rows, residuals.
-  const p = load<usize>(plan, 60), H = p + lanes, g = H + <usize>b * stride, d = g + bytes;
+  const p = fields.work, H = p + lanes, g = H + <usize>b * stride, d = g + bytes;
   const diagonal = d + bytes, X = diagonal + bytes;
   const Y = X + gatherBytes;
-  const weightsAt = load<usize>(part, 20), residualsAt = load<usize>(part, 24);
+  const weightsAt = ratings.weights, residualsAt = ratings.residuals;
   let errors: f64 = 0, penalties: f64 = 0;
   for (let row = first; row < last; row++) {
-    const start = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2));
-    const count = load<i32>(load<usize>(part, 8) + (<usize>row << 2)) - <i32>start;
+    const start = <usize>load<i32>(ratings.starts + (<usize>row << 2));
+    const count = load<i32>(ratings.ends + (<usize>row << 2)) - <i32>start;
     if (count == 0) continue;
     const address = ownRows + <usize>row * lanes;
     copyVectors(p, address, lanes);
-    const ids = load<usize>(part, 12) + (start << 2);
-    const values = load<usize>(part, 16) + (start << 2);
+    const ids = ratings.ids + (start << 2);
+    const values = ratings.values + (start << 2);
     const weights = weightsAt ? weightsAt + (start << 2) : 0;
     const y = residualsAt ? residualsAt + (start << 2) : Y;
     const low = applied < 0 ? 0 : from;
@@ -175,7 +167,7 @@ export function mf_rows(
         if (!cached || applied >= 0) gather(size, bytes, otherBytes, ids + skip, weights ? weights + skip : 0, rows, x);
         addMoments(size, bytes, x, H, stride, y + skip, g);
       }
-      addConstantTerms(b, blocks, B, plan, ridge);
+      addConstantTerms(b, blocks, B, fields, ridge);
       if (nonNegative) solveNonNegative(b, H, stride, pB, d, B == 0 ? free : -1);
       else solveByElimination(b, H, stride, d, diagonal);
       for (let i: usize = 0; i < bytes; i += 16) {
@@ -229,19 +221,20 @@ export function mf_rows_error(
   first: i32, last: i32, rowBytes: i32, skip: i32, perRating: i32, part: usize, own: usize, other: usize,
   sums: usize,
 ): void {
+  const ratings = changetype<PartRatings>(part);
   let errors: f64 = 0, penalties: f64 = 0;
   for (let row = first; row < last; row++) {
-    const start = <usize>load<i32>(load<usize>(part, 4) + (<usize>row << 2)) << 2;
-    const end = <usize>load<i32>(load<usize>(part, 8) + (<usize>row << 2)) << 2;
+    const start = <usize>load<i32>(ratings.starts + (<usize>row << 2)) << 2;
+    const end = <usize>load<i32>(ratings.ends + (<usize>row << 2)) << 2;
     const p = own + <usize>row * <usize>rowBytes;
     for (let j = start; j < end && other != 0; j += 4) {
-      const q = other + <usize>load<u32>(load<usize>(part, 12) + j) * <usize>rowBytes;
+      const q = other + <usize>load<u32>(ratings.ids + j) * <usize>rowBytes;
       const score = dot64(rowBytes, p, q);
-      if (load<usize>(part, 20)) {
-        const root = <f64>load<f32>(load<usize>(part, 20) + j);
+      if (ratings.weights) {
+        const root = <f64>load<f32>(ratings.weights + j);
         errors += implicitLoss(root, root * score);
       } else {
-        const error = <f64>load<f32>(load<usize>(part, 16) + j) - score;
+        const error = <f64>load<f32>(ratings.values + j) - score;
         errors += error * error;
       }
     }

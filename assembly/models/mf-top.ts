@@ -69,9 +69,14 @@ function padRow(rowBytes: i32, row: usize, to: usize): f32 {
   return quantizationStep(paddedNorm(quantizedBytes(rowBytes >> 2), to));
 }
 
+@binding
+function sortWorkBytes(n: i32, rowBytes: i32): usize {
+  return 4 * BUCKETS + <usize>(4 * n + rowBytes + 16);
+}
+
 /**
  * Writes the indices of the items whose byte in `marks` is 0 to `order`, roughly by descending norm (a counting sort).
- * Returns their number. work: 16384 + 4 n + rowBytes + 16 bytes.
+ * Returns their number.
  */
 export function mf_sort_items(n: i32, rowBytes: i32, marks: usize, rows: usize, order: usize, work: usize): i32 {
   const buckets = work + (BUCKETS << 2), padded = buckets + (<usize>n << 2);
@@ -189,6 +194,13 @@ function dropFinished(list: usize, end: usize, reach: f32): usize {
   return to;
 }
 
+/** Work memory of mf_top_users: the products of 4 users, a padded row, and the state of `count` users. */
+@binding
+function topUsersWorkBytes(count: i32, rowBytes: i32): usize {
+  const bytes = quantizedBytes(rowBytes / 4);
+  return <usize>(4 * SPAN * 4) + 2 * bytes + <usize>count * (bytes + SEARCH_BYTES + 4);
+}
+
 /**
  * Finds the top `most` items of `count` users.
  *
@@ -196,7 +208,6 @@ function dropFinished(list: usize, end: usize, reach: f32): usize {
  *   steps, panels   from mf_quantize_items, with room for a multiple of 8 items
  *   starts, known   user u excludes the items known[starts[u] … starts[u + 1]), i32. These lists are sorted in place
  *   items, scores   the result, `most` entries for each user. A shorter list is filled up with the item −1
- *   work            as in src/models/core/train/work-sizes.ts
  */
 export function mf_top_users(
   count: i32, n: i32, rowBytes: i32, most: i32, users: usize, rows: usize, order: usize, steps: usize, panels: usize,

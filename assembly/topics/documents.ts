@@ -3,8 +3,8 @@
 //
 //   θ_dk = (n_dk + α_k) / (N_d + A),  N_d = Σ_k n_dk,  A = Σα
 //
-// sampling.ts describes the plan, which has K, α and A.
-import { FACT } from './sampling';
+// The plan (plan.ts) has K, α and A.
+import { statsOf, TopicsPlan } from './plan';
 
 // @ts-ignore: decorator
 @inline
@@ -31,7 +31,8 @@ export function topics_longest(documents: i32, rowStart: usize, count: usize): f
 export function topics_periods(
   plan: usize, documents: i32, starts: usize, topic: usize, count: usize, period: usize, sums: usize, norms: usize,
 ): void {
-  const topics = load<i32>(plan), alpha = load<f64>(plan, 32);
+  const fields = changetype<TopicsPlan>(plan);
+  const topics = fields.k, alpha = fields.alphaSum;
   for (let d: usize = 0; d < <usize>documents; d++) {
     const periodIndex = load<i32>(period + (d << 2));
     if (periodIndex < 0) continue;
@@ -48,43 +49,60 @@ export function topics_periods(
 
 /**
  * Finds the `top` documents of each topic by θ_dk, among documents with at least `least` tokens. Ties go to the earlier
- * document. lists: one list per topic, in the layout of `insertRanked`.
+ * document. lists: one list per topic, see `RankedItem`.
  */
 export function topics_typical(
   plan: usize, documents: i32, top: i32, least: f64, starts: usize, topic: usize, count: usize, lists: usize,
 ): void {
-  const alpha = load<f64>(plan, 32), stats = load<usize>(plan, 20);
+  const fields = changetype<TopicsPlan>(plan);
+  const alpha = fields.alphaSum, stats = fields.stats;
   for (let d = 0; d < documents; d++) {
     const at = starts + (<usize>d << 2), first = load<i32>(at), last = load<i32>(at, 4);
     const tokens = <f64>countTokens(first, last, count);
     if (tokens < least || tokens == 0) continue;
     for (let i = first; i < last; i++) {
       const k = <usize>load<i32>(topic + (<usize>i << 2));
-      const n = <f64>load<i32>(count + (<usize>i << 2)) + load<f64>(stats + k * FACT);
+      const n = <f64>load<i32>(count + (<usize>i << 2)) + statsOf(stats, k).alpha;
       insertRanked(top, d, n / (tokens + alpha), listAddress(lists, top, k));
     }
   }
+}
+
+/** A ranked list begins with its length (i32, initially 0). Item i is at byte (i + 1) · RANKED_BYTES. */
+@binding
+@unmanaged
+class RankedItem {
+  score: f64;
+  item: i32;
+}
+@binding
+const RANKED_BYTES: usize = 16;
+
+@binding
+@inline
+function rankedListBytes(top: i32): usize {
+  return <usize>(top + 1) * RANKED_BYTES;
 }
 
 /** Address of list k, where each list has room for `top` items. */
 // @ts-ignore: decorator
 @inline
 export function listAddress(lists: usize, top: i32, k: usize): usize {
-  return lists + k * (<usize>(top + 1) << 4);
+  return lists + k * rankedListBytes(top);
 }
 
-/**
- * Inserts `item` into a list of at most `top` items, sorted by descending score. Layout: a 16-byte header with the
- * count (i32, initially 0), then 16 bytes per item: score f64, item i32.
- */
+/** Inserts `item` into a list of at most `top` items, sorted by descending score. */
 // @ts-ignore: decorator
 @inline
 export function insertRanked(top: i32, item: i32, score: f64, list: usize): void {
   const size = load<i32>(list);
-  if (size == top && load<f64>(list + (<usize>top << 4)) >= score) return;
-  let at = list + (<usize>min(size + 1, top) << 4);
-  for (; at > list + 16 && load<f64>(at - 16) < score; at -= 16) v128.store(at, v128.load(at - 16));
-  store<f64>(at, score);
-  store<i32>(at, item, 8);
+  if (size == top && changetype<RankedItem>(list + <usize>top * RANKED_BYTES).score >= score) return;
+  let at = list + <usize>min(size + 1, top) * RANKED_BYTES;
+  for (; at > list + RANKED_BYTES && changetype<RankedItem>(at - RANKED_BYTES).score < score; at -= RANKED_BYTES) {
+    v128.store(at, v128.load(at - RANKED_BYTES));
+  }
+  const ranked = changetype<RankedItem>(at);
+  ranked.score = score;
+  ranked.item = item;
   if (size < top) store<i32>(list, size + 1);
 }

@@ -10,23 +10,19 @@
 // So the cost of a draw depends on the word's entries and on the document's tokens. K only matters for a binary
 // search.
 //
-//   plan    i32  0 K   4 V   8 starts   12 topic   16 count   20 stats
-//           f64 24 β  32 Σα  40 the tail's sum  48 max α
-//   stats   24 bytes a topic: f64 α_k, f64 1 / (n_k + Vβ), f64 Σ_{j ≤ k} of the tail
 //   words   i32 n, the document's tokens      z  i32 n, their topics
 //   counts  i32 K, all 0 between documents    masses  f64, one per entry of the longest word row
 //   random  u64 state of the generator
 import { log64 } from '../math';
 import { uniform } from '../random';
-
-/** Bytes of the stats of a topic. */
-export const FACT: usize = 24;
+import { statsOf, TopicsPlan, TopicStats } from './plan';
 
 /** Fills `stats` and the sums in `plan`. The other fields of `plan` must be set before. alpha: K f64, totals: K i32. */
 export function topics_facts(plan: usize, alpha: usize, totals: usize): void {
-  const K = load<i32>(plan), beta = load<f64>(plan, 24);
-  const smoothing = <f64>load<i32>(plan, 4) * beta;
-  let at = load<usize>(plan, 20);
+  const fields = changetype<TopicsPlan>(plan);
+  const K = fields.k, beta = fields.beta;
+  const smoothing = <f64>fields.words * beta;
+  const stats = fields.stats;
   let sum: f64 = 0, tail: f64 = 0, maxAlpha: f64 = 0;
   for (let k = 0; k < K; k++) {
     const a = load<f64>(alpha + (<usize>k << 3));
@@ -34,14 +30,14 @@ export function topics_facts(plan: usize, alpha: usize, totals: usize): void {
     sum += a;
     maxAlpha = max(maxAlpha, a);
     tail += a * beta * inverse;
-    store<f64>(at, a);
-    store<f64>(at, inverse, 8);
-    store<f64>(at, tail, 16);
-    at += FACT;
+    const topicStats = statsOf(stats, <usize>k);
+    topicStats.alpha = a;
+    topicStats.inverse = inverse;
+    topicStats.tail = tail;
   }
-  store<f64>(plan, sum, 32);
-  store<f64>(plan, tail, 40);
-  store<f64>(plan, maxAlpha, 48);
+  fields.alphaSum = sum;
+  fields.tail = tail;
+  fields.maxAlpha = maxAlpha;
 }
 
 /** Shuffles n words; all orders are equally likely (Fisher and Yates, from the end). */
@@ -58,7 +54,7 @@ export function topics_shuffle(n: i32, words: usize, random: usize): void {
 // @ts-ignore: decorator
 @inline
 function background(stats: usize, beta: f64, k: i32): f64 {
-  return beta * load<f64>(stats + <usize>k * FACT, 8);
+  return beta * statsOf(stats, <usize>k).inverse;
 }
 
 /** Index of the first value above x among `count` ascending f64, `step` bytes apart; count − 1 if no value is. */
@@ -77,16 +73,16 @@ function upperBound(count: i32, at: usize, step: usize, x: f64): i32 {
 /** Writes the prefix sums of (n_dk + α_k) n_kw / (n_k + Vβ) over word w's entries to `masses`. Returns the total. */
 // @ts-ignore: decorator
 @inline
-function accumulateWordMass(plan: usize, w: i32, counts: usize, masses: usize): f64 {
-  const starts = load<usize>(plan, 8) + (<usize>w << 2), stats = load<usize>(plan, 20);
-  let topic = load<usize>(plan, 12) + (<usize>load<i32>(starts) << 2);
-  let count = load<usize>(plan, 16) + (<usize>load<i32>(starts) << 2);
-  const end = load<usize>(plan, 12) + (<usize>load<i32>(starts, 4) << 2);
+function accumulateWordMass(plan: TopicsPlan, w: i32, counts: usize, masses: usize): f64 {
+  const starts = plan.starts + (<usize>w << 2), stats = plan.stats;
+  let topic = plan.topic + (<usize>load<i32>(starts) << 2);
+  let count = plan.count + (<usize>load<i32>(starts) << 2);
+  const end = plan.topic + (<usize>load<i32>(starts, 4) << 2);
   let sum: f64 = 0;
   while (topic < end) {
-    const k = <usize>load<i32>(topic), topicStats = stats + k * FACT;
-    const n = <f64>load<i32>(counts + (k << 2)) + load<f64>(topicStats);
-    sum += n * <f64>load<i32>(count) * load<f64>(topicStats, 8);
+    const k = <usize>load<i32>(topic), topicStats = statsOf(stats, k);
+    const n = <f64>load<i32>(counts + (k << 2)) + topicStats.alpha;
+    sum += n * <f64>load<i32>(count) * topicStats.inverse;
     store<f64>(masses, sum);
     topic += 4;
     count += 4;
@@ -102,13 +98,13 @@ function accumulateWordMass(plan: usize, w: i32, counts: usize, masses: usize): 
 // @ts-ignore: decorator
 @inline
 function findTopic(
-  plan: usize, w: i32, m: i32, skipped: i32, z: usize, masses: usize, q: f64, rest: f64, x: f64,
+  plan: TopicsPlan, w: i32, m: i32, skipped: i32, z: usize, masses: usize, q: f64, rest: f64, x: f64,
 ): i32 {
-  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24);
+  const stats = plan.stats, beta = plan.beta;
   if (x < q) {
-    const starts = load<usize>(plan, 8) + (<usize>w << 2), first = load<i32>(starts);
+    const starts = plan.starts + (<usize>w << 2), first = load<i32>(starts);
     const position = upperBound(load<i32>(starts, 4) - first, masses, 8, x);
-    return load<i32>(load<usize>(plan, 12) + (<usize>(first + position) << 2));
+    return load<i32>(plan.topic + (<usize>(first + position) << 2));
   }
   x -= q;
   if (x < rest) {
@@ -120,7 +116,7 @@ function findTopic(
     }
     x = 0; // Rounding error: fall back to the start of the tail.
   } else x -= rest;
-  return upperBound(load<i32>(plan), stats + 16, FACT, x);
+  return upperBound(plan.k, stats + offsetof<TopicStats>('tail'), offsetof<TopicStats>(), x);
 }
 
 // @ts-ignore: decorator
@@ -132,9 +128,9 @@ function addCount(counts: usize, k: i32, delta: i32): void {
 
 /** One Gibbs sweep: redraws the topics of tokens 0 … m − 1 in order. Returns Σ n_dk β / (n_k + Vβ). */
 function sweep(
-  plan: usize, m: i32, words: usize, z: usize, counts: usize, masses: usize, random: usize,
+  plan: TopicsPlan, m: i32, words: usize, z: usize, counts: usize, masses: usize, random: usize,
 ): f64 {
-  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24), tail = load<f64>(plan, 40);
+  const stats = plan.stats, beta = plan.beta, tail = plan.tail;
   let rest: f64 = 0;
   for (let i = 0; i < m; i++) rest += background(stats, beta, load<i32>(z + (<usize>i << 2)));
   for (let i = 0; i < m; i++) {
@@ -161,21 +157,22 @@ export function topics_fold(
   plan: usize, n: i32, burn: i32, samples: i32, words: usize, z: usize, counts: usize, sums: usize,
   touched: usize, masses: usize, random: usize,
 ): i32 {
+  const fields = changetype<TopicsPlan>(plan);
   assert(samples > 0);
-  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24), tail = load<f64>(plan, 40);
+  const stats = fields.stats, beta = fields.beta, tail = fields.tail;
   let rest: f64 = 0;
   for (let i = 0; i < n; i++) {
     const at = <usize>i << 2, w = load<i32>(words + at);
-    const q = accumulateWordMass(plan, w, counts, masses);
+    const q = accumulateWordMass(fields, w, counts, masses);
     const x = uniform(random) * (q + rest + tail);
-    const k = findTopic(plan, w, i, -1, z, masses, q, rest, x);
+    const k = findTopic(fields, w, i, -1, z, masses, q, rest, x);
     store<i32>(z + at, k);
     addCount(counts, k, 1);
     rest += background(stats, beta, k);
   }
   let topicCount = 0;
   for (let s = 0; s < burn + samples; s++) {
-    sweep(plan, n, words, z, counts, masses, random);
+    sweep(fields, n, words, z, counts, masses, random);
     if (s < burn) continue;
     for (let i = 0; i < n; i++) {
       const k = load<i32>(z + (<usize>i << 2)), sum = sums + (<usize>k << 2);
@@ -204,22 +201,23 @@ export function topics_clear(count: i32, touched: usize, sums: usize): void {
 export function topics_score(
   plan: usize, n: i32, counted: i32, samples: i32, count: i32, words: usize, touched: usize, sums: usize,
 ): f64 {
-  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24);
-  const share = 1 / <f64>samples, norm = 1 / (<f64>counted + load<f64>(plan, 32));
-  let base = load<f64>(plan, 40);
+  const fields = changetype<TopicsPlan>(plan);
+  const stats = fields.stats, beta = fields.beta;
+  const share = 1 / <f64>samples, norm = 1 / (<f64>counted + fields.alphaSum);
+  let base = fields.tail;
   for (let i = 0; i < count; i++) {
     const k = load<i32>(touched + (<usize>i << 2));
     base += share * <f64>load<i32>(sums + (<usize>k << 2)) * background(stats, beta, k);
   }
   let total: f64 = 0;
   for (let j = 0; j < n; j++) {
-    const starts = load<usize>(plan, 8) + (<usize>load<i32>(words + (<usize>j << 2)) << 2);
+    const starts = fields.starts + (<usize>load<i32>(words + (<usize>j << 2)) << 2);
     const last = load<i32>(starts, 4);
     let p = base;
     for (let i = load<i32>(starts); i < last; i++) {
-      const k = <usize>load<i32>(load<usize>(plan, 12) + (<usize>i << 2)), topicStats = stats + k * FACT;
-      const m = share * <f64>load<i32>(sums + (k << 2)) + load<f64>(topicStats);
-      p += m * <f64>load<i32>(load<usize>(plan, 16) + (<usize>i << 2)) * load<f64>(topicStats, 8);
+      const k = <usize>load<i32>(fields.topic + (<usize>i << 2)), topicStats = statsOf(stats, k);
+      const m = share * <f64>load<i32>(sums + (k << 2)) + topicStats.alpha;
+      p += m * <f64>load<i32>(fields.count + (<usize>i << 2)) * topicStats.inverse;
     }
     total += log64(p * norm);
   }
@@ -235,14 +233,15 @@ export function topics_mixture(
   plan: usize, n: i32, samples: i32, count: i32, threshold: f64, touched: usize, sums: usize,
   out: usize,
 ): i32 {
-  const stats = load<usize>(plan, 20), norm = 1 / (<f64>n + load<f64>(plan, 32));
+  const fields = changetype<TopicsPlan>(plan);
+  const stats = fields.stats, norm = 1 / (<f64>n + fields.alphaSum);
   const share = 1 / <f64>samples;
-  const includesAll = load<f64>(plan, 48) * norm >= threshold;
-  const candidates = includesAll ? load<i32>(plan) : count;
+  const includesAll = fields.maxAlpha * norm >= threshold;
+  const candidates = includesAll ? fields.k : count;
   let topicCount = 0;
   for (let i = 0; i < candidates; i++) {
     const k = includesAll ? i : load<i32>(touched + (<usize>i << 2));
-    const m = share * <f64>load<i32>(sums + (<usize>k << 2)) + load<f64>(stats + <usize>k * FACT);
+    const m = share * <f64>load<i32>(sums + (<usize>k << 2)) + statsOf(stats, <usize>k).alpha;
     if (m * norm < threshold) continue;
     const at = out + (<usize>topicCount << 3);
     store<i32>(at, k);
@@ -254,9 +253,9 @@ export function topics_mixture(
 
 /** Overwrites each particle that has no offspring with a copy of one that has several. */
 function resample(
-  plan: usize, m: i32, particles: i32, offspring: usize, counts: usize, z: usize, stride: usize,
+  plan: TopicsPlan, m: i32, particles: i32, offspring: usize, counts: usize, z: usize, stride: usize,
 ): void {
-  const countBytes = <usize>load<i32>(plan) << 2;
+  const countBytes = <usize>plan.k << 2;
   let parent = 0;
   for (let r = 0; r < particles; r++) {
     if (load<i32>(offspring + (<usize>r << 2)) != 0) continue;
@@ -288,7 +287,8 @@ function resample(
 export function topics_left_to_right(
   plan: usize, n: i32, particles: i32, words: usize, work: usize, random: usize,
 ): f64 {
-  const K = load<i32>(plan), tail = load<f64>(plan, 40), alpha = load<f64>(plan, 32);
+  const fields = changetype<TopicsPlan>(plan);
+  const K = fields.k, tail = fields.tail, alpha = fields.alphaSum;
   const weights = work + (<usize>K << 3);
   const offspring = weights + (<usize>particles << 3), counts = offspring + (<usize>particles << 2);
   const countBytes = <usize>K << 2, stride = <usize>n << 2;
@@ -300,9 +300,9 @@ export function topics_left_to_right(
     let sum: f64 = 0;
     for (let r = 0; r < particles; r++) {
       const particleCounts = counts + <usize>r * countBytes, topics = z + <usize>r * stride;
-      const rest = sweep(plan, i, words, topics, particleCounts, work, random);
-      const q = accumulateWordMass(plan, w, particleCounts, work), mass = q + rest + tail;
-      const k = findTopic(plan, w, i, -1, topics, work, q, rest, uniform(random) * mass);
+      const rest = sweep(fields, i, words, topics, particleCounts, work, random);
+      const q = accumulateWordMass(fields, w, particleCounts, work), mass = q + rest + tail;
+      const k = findTopic(fields, w, i, -1, topics, work, q, rest, uniform(random) * mass);
       store<i32>(topics + (<usize>i << 2), k);
       addCount(particleCounts, k, 1);
       const weight = load<f64>(weights + (<usize>r << 3)) * mass * norm;
@@ -329,11 +329,17 @@ export function topics_left_to_right(
       store<i32>(offspring + (<usize>r << 2), children);
       store<f64>(weights + (<usize>r << 3), uniformWeight);
     }
-    resample(plan, i + 1, particles, offspring, counts, z, stride);
+    resample(fields, i + 1, particles, offspring, counts, z, stride);
   }
   for (let r = 0; r < particles; r++) {
     const particleCounts = counts + <usize>r * countBytes, topics = z + <usize>r * stride;
     for (let i: usize = 0; i < stride; i += 4) store<i32>(particleCounts + (<usize>load<i32>(topics + i) << 2), 0);
   }
   return total;
+}
+
+/** Work memory of topics_left_to_right, for documents of up to n tokens. */
+@binding
+function leftToRightWorkBytes(k: i32, n: i32, particles: i32): i32 {
+  return 8 * k + 12 * particles + 4 * particles * (k + n);
 }

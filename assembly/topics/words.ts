@@ -1,9 +1,9 @@
 // Statistics on the words of a trained topic model. Its counts are sparse rows, one per word, in the layout of
 // src/models/topics/shared/trained-topics.ts: starts (V + 1), topic and count (one for each entry). The plan
-// (sampling.ts) holds their addresses.
+// (plan.ts) holds their addresses.
 import { log64 } from '../math';
 import { insertRanked, listAddress } from './documents';
-import { FACT } from './sampling';
+import { statsOf, TopicsPlan } from './plan';
 
 /** Writes the sum of each word's counts to `out`, f64. */
 export function topics_word_totals(words: i32, starts: usize, count: usize, out: usize): void {
@@ -29,8 +29,9 @@ export function topics_word_totals(words: i32, starts: usize, count: usize, out:
 export function topics_top(
   plan: usize, words: i32, top: i32, least: f64, lambda: f64, tokens: f64, slot: usize, totals: usize, lists: usize,
 ): void {
-  const starts = load<usize>(plan, 8), topic = load<usize>(plan, 12), count = load<usize>(plan, 16);
-  const stats = load<usize>(plan, 20), beta = load<f64>(plan, 24);
+  const fields = changetype<TopicsPlan>(plan);
+  const starts = fields.starts, topic = fields.topic, count = fields.count;
+  const stats = fields.stats, beta = fields.beta;
   for (let w = 0; w < words; w++) {
     const at = starts + (<usize>w << 2), last = load<i32>(at, 4);
     const total = load<f64>(totals + (<usize>w << 3));
@@ -41,7 +42,7 @@ export function topics_top(
       const list = load<i32>(slot + (k << 2));
       if (list < 0) continue;
       const n = <f64>load<i32>(count + entry);
-      const r = log64((n + beta) * load<f64>(stats + k * FACT, 8)) + common;
+      const r = log64((n + beta) * statsOf(stats, k).inverse) + common;
       insertRanked(top, w, r, listAddress(lists, top, list));
     }
   }
@@ -53,13 +54,14 @@ export function topics_top(
  *
  *   slot      topics × i32, −1 to skip a topic
  *   sums      slots × f64, Σ_w d_kw                 products  slots² × f64, Σ_w d_jw d_kw for j ≤ k
- *   work      16 bytes per slot                     sums and products must be 0 on entry
+ *   work      `overlapWorkBytes`                    sums and products must be 0 on entry
  */
 export function topics_overlap(
   plan: usize, slots: i32, slot: usize, work: usize, sums: usize, products: usize,
 ): void {
-  const words = load<i32>(plan, 4), starts = load<usize>(plan, 8), topic = load<usize>(plan, 12);
-  const count = load<usize>(plan, 16), stats = load<usize>(plan, 20), beta = load<f64>(plan, 24);
+  const fields = changetype<TopicsPlan>(plan);
+  const words = fields.words, starts = fields.starts, topic = fields.topic;
+  const count = fields.count, stats = fields.stats, beta = fields.beta;
   for (let w = 0; w < words; w++) {
     const at = starts + (<usize>w << 2), last = load<i32>(at, 4);
     let listEnd = work;
@@ -67,7 +69,7 @@ export function topics_overlap(
       const entry = <usize>i << 2, k = <usize>load<i32>(topic + entry);
       const s = load<i32>(slot + (k << 2));
       if (s < 0) continue;
-      const share = load<f64>(stats + k * FACT, 8), n = <f64>load<i32>(count + entry);
+      const share = statsOf(stats, k).inverse, n = <f64>load<i32>(count + entry);
       const d = sqrt((n + beta) * share) - sqrt(beta * share);
       const sum = sums + (<usize>s << 3);
       store<f64>(sum, load<f64>(sum) + d);
@@ -148,4 +150,9 @@ export function topics_tokens(
     n += times;
   }
   return n;
+}
+
+@binding
+function overlapWorkBytes(slots: i32): i32 {
+  return 16 * slots;
 }

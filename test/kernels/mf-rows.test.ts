@@ -1,6 +1,7 @@
 // mf_rows and mf_rows_cg: rows solved from their ratings.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { cgWorkBytes, rowsWorkBytes } from '../../src/engine/memory/bindings/models/mf-plan.ts';
 import { close, floats, integers, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
 import { gamma, sum, U32, U64 } from '../oracle/rounding.ts';
 
@@ -13,6 +14,7 @@ type Case = {
   readonly bias?: boolean;
   readonly nonNegative?: boolean;
   readonly stored?: boolean;
+  readonly cg?: boolean;
   readonly lambda?: number;
   readonly omega?: number;
 };
@@ -29,6 +31,7 @@ function placeCase(lab: Lab, shape: Case, seed: number) {
   const n = counts.length;
   const lanes = b * blocks;
   const total = sum(counts);
+  const longest = Math.max(...counts);
   const positive = (array: Float32Array) => array.map(Math.abs);
   const random = (size: number) =>
     shape.nonNegative ? positive(floats(size, prng)) : floats(size, prng);
@@ -56,7 +59,7 @@ function placeCase(lab: Lab, shape: Case, seed: number) {
     residuals: stored ? lab.output(total * 4) : 0,
     sums: lab.output(Float64Array.of(1, 2)),
     work: lab.output(
-      scratchBytes + total * 4 + 256 * b * 4 + (b + 8) * (b + 8) * 4 + lanes * 4 + 64,
+      shape.cg ? cgWorkBytes(lanes, longest) : rowsWorkBytes(b, blocks, scratchBytes, longest),
     ),
     plan: lab.output(64),
   };
@@ -272,7 +275,7 @@ onEveryBuild('mf_rows: incrementally updated residuals match recomputed ones', (
 /** Calls never raise the objective, report it, and end where its gradient is 0. */
 function checkCg(lab: Lab, b: number, bias: boolean): void {
   lab.reset();
-  const shape = { b, blocks: 1, counts, bias, lambda: 0.3, omega: 1.3 };
+  const shape = { b, blocks: 1, counts, bias, lambda: 0.3, omega: 1.3, cg: true };
   const { at, plan, part, own, x, values, starts, lanesOf } = placeCase(lab, shape, b);
   const readRow = (row: number) => lanesOf(lab.f32(at.own, own.length), row);
   const measure = (count: number, row: number) => {

@@ -3,7 +3,10 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import { padToPanels, quantizedBytes } from '../../src/engine/memory/bindings/linalg/quantized.ts';
-import { topUsersWorkBytes } from '../../src/models/core/train/work-sizes.ts';
+import {
+  sortWorkBytes,
+  topUsersWorkBytes,
+} from '../../src/engine/memory/bindings/models/mf-top.ts';
 import { onEveryBuild } from '../helpers/lab.ts';
 
 const prng = createPrng(6);
@@ -41,7 +44,7 @@ for (const [name, draw] of Object.entries(cases)) {
       const starts = lab.input(Int32Array.from([0, ...known.map((list) => (end += list.length))]));
       const [order, steps] = [lab.output(n * 4), lab.output(padToPanels(n) * 4)];
       const panels = lab.output(padToPanels(n) * quantizedBytes(width));
-      const sorting = lab.output(16_384 + 4 * n + rowBytes + 16);
+      const sorting = lab.output(sortWorkBytes(n, rowBytes));
       const sorted = lab.kernels.mf_sort_items(n, rowBytes, lab.input(rare), rows, order, sorting);
       assert.is(sorted, rare.filter((mark) => mark === 0).length);
       for (const [first, last] of [[0, sorted >> 1] as const, [sorted >> 1, sorted] as const]) {

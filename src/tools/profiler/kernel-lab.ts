@@ -2,6 +2,7 @@
 import { createMemory } from '../../engine/memory/arena.ts';
 import { chooseVariant, compileKernels, instantiateKernels } from '../../engine/memory/kernels.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
+import { type Struct, type FieldValues, viewStruct } from '../../engine/memory/struct.ts';
 import { createProbes, type Probes } from './probes.ts';
 
 /** The kernels' constants occupy the addresses below this. */
@@ -156,16 +157,12 @@ export class KernelLab {
     return this.uniform().toFixed(digits);
   }
 
-  /** The plan of a kernel: i32 words, f64 numbers from byte 72 on, and more words after them. */
-  plan(
-    words: readonly number[],
-    numbers: readonly number[] = [],
-    more?: { readonly from: number; readonly words: readonly number[] },
-  ): number {
-    const at = this.allocate(128);
-    this.#i32.set(words, at / 4);
-    this.#f64.set(numbers, at / 8 + 9);
-    if (more !== undefined) this.#i32.set(more.words, at / 4 + more.from);
+  /** A struct with these values, and zeros in its other fields. */
+  struct<S extends Struct>(struct: S, values: FieldValues<S>): number {
+    const at = this.allocate(struct.bytes);
+    const u32 = new Uint32Array(this.memory.buffer);
+    const views = { u8: this.#u8, i32: this.#i32, u32, f32: this.#f32, f64: this.#f64 };
+    viewStruct(views, struct, at).set(values);
     return at;
   }
 

@@ -1,12 +1,6 @@
 // Sizes of the work memory for matrix products: see assembly/linalg/gemm.ts and quantized.ts.
 import { padToPanels, quantizedBytes } from '../../../engine/memory/bindings/linalg/quantized.ts';
 
-/** Work memory of mf_top_users: 4 × 128 products, a padded row, and the state of `count` users. */
-export function topUsersWorkBytes(count: number, rowBytes: number): number {
-  const bytes = quantizedBytes(rowBytes / 4);
-  return 2048 + 2 * bytes + count * (bytes + 52);
-}
-
 /** Work memory of covariance_add: a tile of products, steps and factors, and d + 8 columns of 512 rows. */
 export const covarianceWorkBytes = (d: number): number =>
   256 + padToPanels(d) * 20 + (padToPanels(d) + 8) * quantizedBytes(512);

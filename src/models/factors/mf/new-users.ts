@@ -6,6 +6,13 @@
 //   implicit   Σ_i c_i (t_i − p·q_i)² + λ ‖p‖²                       over all items, as in model.ts
 //
 // k: the shrinkage of sgd, which counts like k ratings of 0 for every row. λ and k come from the training.
+import { viewStruct, allocateStruct } from '../../../engine/memory/struct.ts';
+import {
+  RowsPlan,
+  PartRatings,
+  CHUNK,
+  rowsWorkBytes,
+} from '../../../engine/memory/bindings/models/mf-plan.ts';
 import type { UserRating, Session, TrainedModel } from '../../core/model.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import {
@@ -15,9 +22,6 @@ import {
   packedRowBytes,
   type MfFacts,
 } from './packed.ts';
-
-/** Number of ratings that the kernel gathers at a time. */
-const gatherSize = 256;
 
 /** Computes the Gram matrix of the item rows, Σ q qᵀ over all items, and returns its address. */
 function computeItemGram({ host }: Session, facts: MfFacts, items: number): number {
@@ -52,13 +56,34 @@ export function solveNewUserRows(
     return arena.f32[moments / 4 + (skip + i) * (width + 1)] ?? 0;
   });
   const meanSquare = squares.reduce((sum, value) => sum + value, 0) / (rank * facts.items);
-  const maxRatings = users.reduce((max, ratings) => Math.max(max, ratings.length), gatherSize);
+  const maxRatings = users.reduce((max, ratings) => Math.max(max, ratings.length), CHUNK);
   const allocateColumn = () => arena.allocate(maxRatings * 4 + 16);
   const [ids, values, weights] = [allocateColumn(), allocateColumn(), allocateColumn()];
   const gatherBytes = maxRatings * rowBytes;
-  const work = arena.allocate((width + 6) * (rowBytes + 16) + gatherBytes + maxRatings * 4);
-  const [plan, descriptor] = [arena.allocate(64), arena.allocate(32)];
+  const work = arena.allocate(rowsWorkBytes(width, 1, gatherBytes, maxRatings));
   const [bounds, sums] = [arena.allocate(16), arena.allocate(16)];
+  // Each row is one block with its own penalty, and the constant 1 is not solved for.
+  const plan = allocateStruct(arena, RowsPlan, {
+    b: width,
+    blocks: 1,
+    otherBytes: rowBytes,
+    otherRows: facts.items,
+    fixed: bias ? 1 : -1,
+    free: -1,
+    gatherBytes,
+    omega: 1,
+    other: items,
+    moments: isImplicit ? moments : 0,
+    work,
+  });
+  const part = allocateStruct(arena, PartRatings, {
+    starts: bounds,
+    ends: bounds + 4,
+    ids,
+    values,
+    weights: isImplicit ? weights : 0,
+  });
+  const operands = { first: 0, last: 1, from: 0, to: 1, applied: -1, plan, part, sums };
   for (const [user, ratings] of users.entries()) {
     const n = ratings.length;
     const row = to + user * rowBytes;
@@ -70,24 +95,9 @@ export function solveNewUserRows(
     });
     if (isImplicit) kernels.mf_confidence(n, confidence, values, weights);
     const ridge = isImplicit ? lambda : lambda * n + shrinkage * meanSquare;
-    // Arguments as in rows/solve.ts: each row is a block with its own penalty, and the constant 1 is not solved for.
-    const sizes = [width, 1, rowBytes, facts.items, bias ? 1 : -1, -1, 0, gatherBytes];
-    arena.i32.set(sizes, plan / 4);
-    arena.f32.set([ridge, 1], plan / 4 + 8);
-    arena.i32.set([row, items, 0, 0, isImplicit ? moments : 0, work], plan / 4 + 10);
+    viewStruct(arena, RowsPlan, plan).set({ lambda: ridge, own: row });
     arena.i32.set([0, n], bounds / 4);
-    const addresses = [0, bounds, bounds + 4, ids, values, isImplicit ? weights : 0, 0];
-    arena.i32.set(addresses, descriptor / 4);
-    callKernel(session.host, 'mf_rows', {
-      first: 0,
-      last: 1,
-      from: 0,
-      to: 1,
-      applied: -1,
-      plan,
-      part: descriptor,
-      sums,
-    });
+    callKernel(session.host, 'mf_rows', operands);
   }
 }
 
@@ -112,8 +122,7 @@ export function sumNewUserChoices(
     arena.i32[ids / 4 + j] = item;
     arena.f32[values / 4 + j] = rating;
   });
-  const descriptor = arena.allocate(32);
-  arena.i32.set([0, starts, starts + 4, ids, values], descriptor / 4);
+  const descriptor = allocateStruct(arena, PartRatings, { starts, ends: starts + 4, ids, values });
   const { mean = 0 } = getFitSettings(trained);
   const unit = getMfFacts(trained).choices?.deviation ?? 1;
   const rowBytes = packedRowBytes(rankingFactors(trained));

@@ -5,6 +5,7 @@ import { maxBy, upTo } from '../../../base/lists.ts';
 import { allocateRatingReader } from '../../../engine/dataset/rows/rating-reader.ts';
 import { createBufferPool } from '../../../engine/dataset/rows/buffer-pool.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
+import { partitionWorkBytes } from '../../../engine/memory/bindings/models/mf-grid.ts';
 import {
   onHosts,
   hostOfWorker,
@@ -56,7 +57,7 @@ export function startWorker(
     shape,
     host: hostOfWorker(ctx, ctx.worker),
     counts: allocateCleared(ctx.arena, countBytes(ctx)),
-    work: ctx.arena.allocate(largest * 12 + shape.grid * 4 + 64),
+    work: ctx.arena.allocate(partitionWorkBytes(largest, shape.grid)),
     readers: {
       train: allocateRatingReader(ctx.arena, data),
       test: allocateRatingReader(ctx.arena, ctx.options.test ?? data),

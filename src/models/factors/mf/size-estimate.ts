@@ -25,11 +25,12 @@ function sortedBytes(data: Ratings, config: ReturnType<typeof resolveSolverConfi
     return { all: sorted, part: sorted / grid, room: overAllocation * 4 * users };
   }
   const { options } = config;
-  const { grid, rowBytes, lanes } = rowsShape({ data, options });
+  const shape = rowsShape({ data, options });
+  const { grid, rowBytes, lanes } = shape;
   const ratingBytes = 8 + (options.confidence > 0 ? 4 : 0) + (options.solver === 'ccd' ? 4 : 0);
   const sorted = 2 * ratingBytes * count + 8 * (users + items);
   const momentBytes = options.confidence > 0 ? (Math.log2(grid) + 1) * rowBytes * lanes : 0;
-  const workBytes = solveWorkBytes(options, Math.min(count / grid, Math.max(users, items)));
+  const workBytes = solveWorkBytes(options, shape, Math.min(count / grid, Math.max(users, items)));
   return { all: sorted, part: sorted / 2 / grid, room: workBytes + momentBytes };
 }
 

@@ -9,9 +9,9 @@ import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { padToPanels, quantizedBytes } from '../../../engine/memory/bindings/linalg/quantized.ts';
 import type { PartitionWork, Setup } from '../../../engine/program/program.ts';
+import { sortWorkBytes, topUsersWorkBytes } from '../../../engine/memory/bindings/models/mf-top.ts';
 import type { ScoredItem, Session } from '../../core/model.ts';
 import { runLocal } from '../../core/train/run.ts';
-import { topUsersWorkBytes } from '../../core/train/work-sizes.ts';
 import { f32, i32, u8, viewRecord, callKernel } from '../../core/solver/buffers.ts';
 import { type TypedPushContext, defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { predictRatings, type Scorer } from './predict.ts';
@@ -67,7 +67,7 @@ type TopOptions = ItemSearch &
 const blockUsers = 64;
 
 const topBuffers = ({ options: { itemCount, userCount, top, ranking } }: Setup<TopOptions>) => ({
-  sorting: u8(16_384 + itemCount * 4 + ranking.rowBytes + 16),
+  sorting: u8(sortWorkBytes(itemCount, ranking.rowBytes)),
   sorted: i32(1),
   order: i32(itemCount),
   steps: f32(padToPanels(itemCount)),

@@ -18,6 +18,8 @@
 //   buffers `lentRows`, `lentLengths`, `lentEntries`    the table plus a warm-start model's counts: sampler.ts
 //   buffer `totals`    n_k, as of the end of the last stratum; `copies`: G copies of it, one for each part
 import type { Setup } from '../../../engine/program/program.ts';
+import type { StructView } from '../../../engine/memory/struct.ts';
+import { SamplerPlan, padTopics } from '../../../engine/memory/bindings/lda/plan.ts';
 import { f32, f64, i32, u32, viewRecord } from '../../core/solver/buffers.ts';
 import type {
   WithBuffers,
@@ -27,7 +29,6 @@ import type {
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { SystemError } from '../../../base/errors.ts';
-import { align } from '../../../engine/memory/address.ts';
 import { wordFrequencyBuffers } from '../shared/word-counts.ts';
 
 export type LdaOptions = {
@@ -80,7 +81,7 @@ export function ldaShape({
   const bits = 32 - Math.clz32(topics);
   const shape: LdaShape = {
     topics,
-    padded: align(topics, 32),
+    padded: padTopics(topics),
     words: asCorpus(data).words,
     bits,
     tokensMax: 2 ** (32 - bits),
@@ -110,8 +111,8 @@ export const resultFields = { likelihood: 0, beta: 1, alphaSum: 2, drift: 3, sam
 
 export type LdaState = {
   readonly shape: LdaShape;
-  /** The sampler's plan in this thread's scratch: see assembly/lda/sample.ts. */
-  readonly plan: number;
+  /** The sampler's plan in this thread's scratch. */
+  readonly plan: StructView<typeof SamplerPlan>;
   /** This worker's V × i32 buffer: word frequencies, later reused as write cursors while it builds a part. */
   readonly perWord: number;
   /** Memory for a block of documents that is read from a file. */

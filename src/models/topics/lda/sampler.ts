@@ -3,10 +3,17 @@
 //
 //   exact   assembly/lda/sample.ts      draws from the exact conditional; the time grows with the document's topics
 //   mh      assembly/lda/proposals.ts   Metropolis-Hastings; the time is the same for all documents
-import { assert } from '../../../base/assert.ts';
-import { align, readAddress, writeAddress } from '../../../engine/memory/address.ts';
+import { align } from '../../../engine/memory/address.ts';
 import type { Kernels } from '../../../engine/memory/signatures.ts';
 import type { Range } from '../../../base/ranges.ts';
+import { type FieldValues, type StructView, viewStruct } from '../../../engine/memory/struct.ts';
+import {
+  SamplerPlan,
+  MAX_VISIT_TOKENS,
+  sumsBytes,
+  topsBytes,
+  guideBytes,
+} from '../../../engine/memory/bindings/lda/plan.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
 import {
@@ -21,18 +28,12 @@ import {
 } from './layout.ts';
 import { getWordTable, type WordTable } from './words.ts';
 
-/** Bytes reserved for the plan in scratch. The arrays that it points to follow it. */
-const planBytes = 128;
-/** For mh: the maximum tokens of a word per visit (VISIT), and the number of proposals of each kind per token. */
-const visitTokens = 16_384;
+/** For mh: the number of proposals of each kind per token. */
 const mhSteps = 2;
 
-/** A plan in a thread's scratch, and a function that allocates cleared memory there. */
-type Scratch = {
-  readonly shape: LdaShape;
-  readonly at: number;
-  readonly room: (bytes: number) => number;
-};
+type PlanFields = FieldValues<typeof SamplerPlan>;
+/** Allocates cleared memory in a thread's scratch. */
+type Allocate = (bytes: number) => number;
 
 export type Sampler = {
   readonly documentBytes: Kernels['lda_document_bytes'];
@@ -42,33 +43,38 @@ export type Sampler = {
   readonly sample: Kernels['lda_sample'];
   /** Bytes of a token's topic in a part's `topics`. */
   readonly topicBytes: number;
-  /** Writes the fields of the plan that only this sampler uses. */
-  readonly plan: (ctx: LdaBaseContext, to: Scratch) => void;
+  /** Allocates the sampler's arrays, and returns their fields of the plan. */
+  readonly plan: (shape: LdaShape, allocate: Allocate) => PlanFields;
 };
 
-/** Allocates the exact sampler's per-topic arrays (assembly/lda/sample.ts). `maxWordTopics`: maximum topics per word. */
-function planSums(
-  { arena }: LdaBaseContext,
-  { shape, at, room }: Scratch,
-  maxWordTopics = shape.topics,
-) {
-  const { topics, padded } = shape;
-  const [q, counts, marks, list] = [padded * 4, topics * 4, topics, maxWordTopics * 4].map(room);
-  const [sums, tops] = [(padded / 32) * 8, Math.ceil(padded / 1024) * 8].map(room);
-  const running = room(Math.min(topics, shape.tokensMax) * 4);
-  arena.i32.set([q, counts, marks, list, sums, tops, running] as number[], at / 4 + 10);
-}
+/** The exact sampler's arrays. `maxWordTopics`: maximum topics per word. */
+const planSums = (
+  { topics, padded, tokensMax }: LdaShape,
+  allocate: Allocate,
+  maxWordTopics = topics,
+): PlanFields => ({
+  q: allocate(padded * 4),
+  counts: allocate(topics * 4),
+  marks: allocate(topics),
+  listed: allocate(maxWordTopics * 4),
+  sums: allocate(sumsBytes(topics)),
+  tops: allocate(topsBytes(topics)),
+  running: allocate(Math.min(topics, tokensMax) * 4),
+});
 
-/** Allocates the tables of assembly/lda/proposals.ts, and the exact sampler's sums, which the first pass needs. */
-function planMh(ctx: LdaBaseContext, to: Scratch): void {
-  const { room, at } = to;
-  const { topics } = to.shape;
-  planSums(ctx, to, Math.max(topics, visitTokens));
-  const [tokenTable, ends, kinds, guide] = [visitTokens, topics, topics, 2 * topics + 2].map(
-    (count) => room(count * 4),
-  );
-  const alpha = [topics * 8, topics * 4].map(room);
-  ctx.arena.i32.set([mhSteps, tokenTable, ends, kinds, guide, ...alpha] as number[], at / 4 + 25);
+/** The tables of the proposals, and the exact sampler's sums, which the first pass needs. */
+function planMh(shape: LdaShape, allocate: Allocate): PlanFields {
+  const { topics } = shape;
+  return {
+    ...planSums(shape, allocate, Math.max(topics, MAX_VISIT_TOKENS)),
+    steps: mhSteps,
+    tokenTopics: allocate(MAX_VISIT_TOKENS * 4),
+    ends: allocate(topics * 4),
+    tableTopics: allocate(topics * 4),
+    guide: allocate(guideBytes(topics)),
+    alphaEnds: allocate(topics * 8),
+    alphaGuide: allocate(topics * 4),
+  };
 }
 
 const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
@@ -78,7 +84,7 @@ const samplers: Readonly<Record<SamplerName, (kernels: Kernels) => Sampler>> = {
     begin: kernels.lda_begin,
     sample: kernels.lda_sample,
     topicBytes: 4,
-    plan: (ctx, to) => planSums(ctx, to),
+    plan: planSums,
   }),
   mh: (kernels) => ({
     documentBytes: kernels.lda_mh_bytes,
@@ -95,27 +101,29 @@ export const getSampler = ({
   options,
 }: Pick<LdaBaseContext, 'kernels' | 'options'>): Sampler => samplers[options.sampler](kernels);
 
-/** Scratch of a sampler: 46 bytes for each topic, 8 for each token of a visit, and padding. */
-export function samplerBytes({ padded }: Pick<LdaShape, 'padded'>): number {
-  return 4096 + 64 * padded + 8 * visitTokens;
+/** Lays out a sampler's plan at `at`, followed by its arrays. Returns their fields, and the end of the last. */
+function layOutPlan(shape: LdaShape, plan: Sampler['plan'], at: number) {
+  let end = at + align(SamplerPlan.bytes, 16);
+  const fields = plan(shape, (bytes) => {
+    const start = end;
+    end += align(bytes + 64, 16);
+    return start;
+  });
+  return { fields, end };
 }
 
+/** Scratch of a thread, for either sampler. */
+export const samplerBytes = (shape: LdaShape): number => layOutPlan(shape, planMh, 0).end;
+
 /** Writes the sampler's plan to this thread's scratch. Its arrays are zeroed once; kernels clear them for reuse. */
-export function writePlan(ctx: LdaBaseContext, shape: LdaShape): number {
-  const { arena, scratch } = ctx;
-  let top = scratch.at + planBytes;
-  const allocate = (bytes: number) => {
-    const at = top;
-    top += align(bytes + 64, 16);
-    assert(top - scratch.at <= scratch.bytes, 'what a sampler keeps by topic fits scratch');
-    arena.u8.fill(0, at, top);
-    return at;
-  };
-  arena.u8.fill(0, scratch.at, top);
-  arena.i32.set([shape.topics, shape.bits], scratch.at / 4);
-  writeAddress(arena, scratch.at + 32, ctx.buffers.alpha32.byteOffset);
-  getSampler(ctx).plan(ctx, { shape, at: scratch.at, room: allocate });
-  return scratch.at;
+export function writePlan(ctx: LdaBaseContext, shape: LdaShape): StructView<typeof SamplerPlan> {
+  const { arena, buffers } = ctx;
+  const { at } = ctx.scratch;
+  const { fields, end } = layOutPlan(shape, getSampler(ctx).plan, at);
+  arena.wipe(at, end - at);
+  const plan = viewStruct(arena, SamplerPlan, at);
+  plan.set({ k: shape.topics, bits: shape.bits, alpha: buffers.alpha32.byteOffset, ...fields });
+  return plan;
 }
 
 /**
@@ -138,29 +146,22 @@ export function bindPlan(
   part: number,
   { totals, table, isFirstPass }: PlanTarget,
 ): number {
-  const { state, arena } = ctx;
-  const { plan, shape } = state;
+  const { plan, shape } = ctx.state;
   const descriptor = currentWindow(ctx, part);
-  const words = plan / 4;
-  arena.i32.set(
-    [
-      descriptor[windowFields.places]!,
-      descriptor[windowFields.topics]!,
-      descriptor[windowFields.starts]!,
-      ...table,
-    ],
-    words + 2,
-  );
-  writeAddress(arena, plan + 36, totals);
-  writeAddress(arena, plan + 68, descriptor[windowFields.documents]!);
   const fitted = ctx.buffers.results[resultFields.beta]!;
   const beta = isFirstPass ? Math.max(firstPassBeta, fitted) : fitted;
-  arena.f64.set([beta, beta * shape.words], plan / 8 + 9);
-  return plan;
+  plan.set({
+    places: descriptor[windowFields.places]!,
+    topics: descriptor[windowFields.topics]!,
+    starts: descriptor[windowFields.starts]!,
+    documents: descriptor[windowFields.documents]!,
+    ...table,
+    totals,
+    beta,
+    vBeta: beta * shape.words,
+  });
+  return plan.at;
 }
-
-/** i32 indices of fields in a sampler's plan (assembly/lda/sample.ts). `lengths` and `entries` follow `rows`. */
-const planFields = { rows: 5, marks: 11 } as const;
 
 /**
  * Runs `sample` on a range of a block's words, with the warm-start model's counts temporarily added to their counts.
@@ -178,25 +179,22 @@ export function withPriorCounts(
   }: WarmStartTopics & Range & { readonly block: number },
   sample: () => number,
 ): number {
-  const { arena, state } = ctx;
-  const at = state.plan / 4;
+  const { plan } = ctx.state;
   const blockTable = getWordTable(ctx, block);
   // Rows are numbered from the first of their block; each call of `sample` gets several rows.
   const lentRows = ctx.buffers.lentRows.byteOffset;
   const lentLengths = ctx.buffers.lentLengths.byteOffset;
   const lentEntries = ctx.buffers.lentEntries.byteOffset + entriesBefore(ctx, block) * 8;
-  const [rows, lengths, entries] = blockTable;
-  const marks = readAddress(arena, state.plan + 4 * planFields.marks);
-  const table = { first, last, starts, topics, counts, rows, lengths, entries, marks };
+  const table = { first, last, starts, topics, counts, ...blockTable, marks: plan.get('marks') };
   callKernel(ctx, 'lda_lend', {
     ...table,
     outRows: lentRows,
     outLengths: lentLengths,
     outEntries: lentEntries,
   });
-  arena.i32.set([lentRows, lentLengths, lentEntries], at + planFields.rows);
+  plan.set({ rows: lentRows, lengths: lentLengths, entries: lentEntries });
   const changed = sample();
   callKernel(ctx, 'lda_take_back', { ...table, lentRows, lentLengths, lentEntries });
-  arena.i32.set(blockTable, at + planFields.rows);
+  plan.set(blockTable);
   return changed;
 }

@@ -34,13 +34,13 @@ export function getWordBlock(ctx: PieceAccess, block: number) {
   };
 }
 
-/** Byte offsets of rows, lengths and entries, in the order of a sampler's plan. */
-export type WordTable = readonly [rows: number, lengths: number, entries: number];
+/** Byte offsets of a table's pieces. */
+export type WordTable = Readonly<Record<(typeof wordPieces)[number], number>>;
 
 /** A block's table, shifted for global word indices. Addresses may be negative: kernels compute modulo 2^32. */
 export function getWordTable(ctx: PieceAccess, block: number): WordTable {
   const { first, rows, lengths, entries } = getWordBlock(ctx, block);
-  return [rows - first * 4, lengths - first * 4, entries];
+  return { rows: rows - first * 4, lengths: lengths - first * 4, entries };
 }
 
 /** Size in bytes of each block's `lengths` and `entries`, the pieces that go into a checkpoint. */

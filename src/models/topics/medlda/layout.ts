@@ -15,12 +15,18 @@
 // With several hosts, each host holds the documents of its workers' parts, at the same offsets as a single host would.
 // It holds the rows of a word block while one of its parts samples that block.
 //
-// assembly/medlda/plan.ts draws the plan through which kernels find these arrays.
+// assembly/medlda/plan.ts has the plan through which kernels find these arrays.
 import { createPrng } from '../../../base/prng.ts';
 import type { Parts } from '../../../engine/program/pass-state.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import type { Setup } from '../../../engine/program/program.ts';
+import { viewStruct } from '../../../engine/memory/struct.ts';
+import {
+  MedldaPlan,
+  tableWidth,
+  weightsWorkBytes,
+} from '../../../engine/memory/bindings/medlda/plan.ts';
 import { type TypedArray, f32, f64, i32 } from '../../core/solver/buffers.ts';
 import {
   type WithBuffers,
@@ -31,7 +37,7 @@ import {
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
 import { allocateWorkerCounts, wordFrequencyBuffers } from '../shared/word-counts.ts';
 import { asCorpus, sumCells } from '../lda/layout.ts';
-import { align, writeAddress } from '../../../engine/memory/address.ts';
+import { align } from '../../../engine/memory/address.ts';
 
 export type MedldaOptions = {
   readonly topics: number;
@@ -72,16 +78,14 @@ export type MedldaContext = TypedPushContext<MedldaOptions, MedldaState, MedldaB
 /** What workers and the scheduler both have. */
 export type MedldaBaseContext = TypedContext<MedldaOptions, MedldaBuffers>;
 
-/** Numbers in a row of a table. */
-export const tableWidth = ({ topics }: MedldaOptions): number => align(topics, 8);
-export const tableRowBytes = (options: MedldaOptions): number => tableWidth(options) * 4;
+export const tableRowBytes = (options: MedldaOptions): number => tableWidth(options.topics) * 4;
 
 /** Some rows of a table. */
 export const viewRows = <T extends TypedArray>(
   { options }: MedldaBaseContext,
   table: T,
   { first, last }: Range,
-) => table.subarray(first * tableWidth(options), last * tableWidth(options)) as T;
+) => table.subarray(first * tableWidth(options.topics), last * tableWidth(options.topics)) as T;
 
 export const tokenStart = ({ buffers }: MedldaBaseContext, document: number): number =>
   buffers.tokenStarts[document]!;
@@ -100,7 +104,7 @@ export function medldaBuffers(setup: Setup<MedldaOptions>) {
   const { partitions: grid, options } = setup;
   const { words, tokens, documents, classes } = asCorpus(setup.data);
   const { topics } = options;
-  const width = tableWidth(options);
+  const width = tableWidth(options.topics);
   const wordEntries = Math.min(tokens, words * topics);
   const documentEntries = Math.min(tokens, documents * topics);
   const meanEntries = Math.min(tokens * options.samples, words * topics);
@@ -165,82 +169,67 @@ export function checkpointBuffers({ buffers }: MedldaBaseContext): Parts {
   });
 }
 
-const planBytes = 128;
-
-/** Sizes of a thread's private arrays, which are adjacent: see createState. */
-function threadArraySizes({ options, data }: Pick<Setup<MedldaOptions>, 'options' | 'data'>) {
+/** Lays out a thread's plan at `at`, followed by its private arrays. */
+function layOutScratch({ options, data }: Setup<MedldaOptions>, at: number) {
   const { topics } = options;
   const row = tableRowBytes(options);
   const classes = asCorpus(data).classes.length;
-  return [
-    row,
-    row,
-    topics * row,
-    ...[topics, classes, classes, classes, topics].map((n) => n * 4),
-    16,
-    topics * 16,
-  ].map((bytes) => align(bytes + 16, 16));
+  let end = at + align(MedldaPlan.bytes, 16);
+  const allocate = (bytes: number) => {
+    const start = end;
+    end += align(bytes + 16, 16);
+    return start;
+  };
+  const arrays = {
+    inverse: allocate(row),
+    running: allocate(row),
+    factors: allocate(topics * row),
+    stamps: allocate(topics * 4),
+    residuals: allocate(classes * 4),
+    gains: allocate(classes * 4),
+    without: allocate(classes * 4),
+    stayWeights: allocate(topics * 4),
+  };
+  const [random, work] = [allocate(16), allocate(weightsWorkBytes(topics))];
+  return { arrays, random, work, end };
 }
 
-export function stateBytes(setup: Setup<MedldaOptions>): number {
-  return threadArraySizes(setup).reduce((total, bytes) => total + bytes, planBytes);
-}
+export const stateBytes = (setup: Setup<MedldaOptions>): number => layOutScratch(setup, 0).end;
 
 /** Writes a thread's plan to its scratch, and allocates its private arrays. */
 export function writePlan(ctx: MedldaBaseContext): Omit<MedldaState, 'perWord'> {
-  const { arena, scratch, options } = ctx;
-  const { topics, alpha, beta, cost, margin } = options;
+  const { arena, buffers, scratch, options } = ctx;
+  const { topics, alpha, beta, cost, margin, sets } = options;
   const { words, classes } = asCorpus(ctx.data);
-  const row = tableRowBytes(options);
-  let top = scratch.at + planBytes;
-  const addresses = threadArraySizes(ctx).map((bytes) => (top += bytes) - bytes);
-  const [inverse, running, factors, stamps, residuals, gains, without, stayWeights] = addresses;
-  const [random, work] = addresses.slice(8);
-  const {
-    tokenStarts,
-    tokenWords,
-    tokenTopics,
-    documentRows,
-    wordRows,
-    totals,
-    targets,
-    lambda,
-    eta,
-  } = ctx.buffers;
-  const shared = [
-    tokenStarts,
-    tokenWords,
-    tokenTopics,
-    documentRows,
-    wordRows,
-    totals,
-    targets,
-    lambda,
-    eta,
-  ].map((array) => array.byteOffset);
-  const threadArrays = [
-    inverse,
-    running,
-    factors,
-    stamps,
-    residuals,
-    gains,
-    without,
-    stayWeights,
-  ] as number[];
-  arena.i32.set([topics, row, classes.length, ...shared, ...threadArrays], scratch.at / 4);
-  arena.f64.set([alpha, beta, beta * words, cost, margin], scratch.at / 8 + 10);
-  writeAddress(arena, scratch.at + 120, options.sets);
-  return { plan: scratch.at, random: random!, work: work! };
+  const { arrays, random, work } = layOutScratch(ctx, scratch.at);
+  viewStruct(arena, MedldaPlan, scratch.at).set({
+    k: topics,
+    rowBytes: tableRowBytes(options),
+    classes: classes.length,
+    starts: buffers.tokenStarts.byteOffset,
+    words: buffers.tokenWords.byteOffset,
+    topics: buffers.tokenTopics.byteOffset,
+    counts: buffers.documentRows.byteOffset,
+    table: buffers.wordRows.byteOffset,
+    totals: buffers.totals.byteOffset,
+    targets: buffers.targets.byteOffset,
+    lambda: buffers.lambda.byteOffset,
+    eta: buffers.eta.byteOffset,
+    ...arrays,
+    alpha,
+    beta,
+    vBeta: beta * words,
+    cost,
+    margin,
+    sets,
+  });
+  return { plan: scratch.at, random, work };
 }
 
 export const createState = (ctx: MedldaBaseContext): MedldaState => ({
   ...writePlan(ctx),
   perWord: allocateWorkerCounts(ctx),
 });
-
-/** The i32 index in a plan that holds the address of n_k. */
-export const planTotals = 8;
 
 /** Approximate work per kernel call, in topics × classes × tokens. It takes a few milliseconds. */
 const cellsPerCall = 1 << 24;

@@ -6,16 +6,11 @@
 import { assert } from '../../../base/assert.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import { sumPartitions } from '../../../engine/program/partition-sums.ts';
+import { tableWidth } from '../../../engine/memory/bindings/medlda/plan.ts';
 import { hostOfWorker } from '../../core/parallel/phases.ts';
 import { viewRecord } from '../../core/solver/buffers.ts';
 import { partDocumentRange } from '../lda/windows.ts';
-import {
-  createRandomStream,
-  splitIntoCalls,
-  systemBytes,
-  type MedldaContext,
-  tableWidth,
-} from './layout.ts';
+import { createRandomStream, splitIntoCalls, systemBytes, type MedldaContext } from './layout.ts';
 
 export type WeightArgs = {
   /** The group of classes. */
@@ -87,6 +82,6 @@ export function drawWeights(
   const etaSums = viewRecord(buffers.etaSums, t, topics);
   const sums = addsToMean ? etaSums.byteOffset : 0;
   kernels.medlda_weights(t, plan, system, rightHandSide(ctx, system), sums, work, random);
-  ctx.shareArray(viewRecord(buffers.eta, t, tableWidth(options)));
+  ctx.shareArray(viewRecord(buffers.eta, t, tableWidth(topics)));
   if (addsToMean) ctx.shareArray(etaSums);
 }

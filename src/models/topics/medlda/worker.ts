@@ -1,7 +1,8 @@
 // The workers' side of medlda: draws topics of a block and λ of a part's documents. η is in weights.ts.
 import { assert } from '../../../base/assert.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { writeAddress } from '../../../engine/memory/address.ts';
+import { viewStruct } from '../../../engine/memory/struct.ts';
+import { MedldaPlan, tableWidth } from '../../../engine/memory/bindings/medlda/plan.ts';
 import { firstWorkerOfPart } from '../../core/parallel/phases.ts';
 import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
 import { blockStart, asCorpus, viewPartSums } from '../lda/layout.ts';
@@ -10,13 +11,11 @@ import { sumWordCounts } from '../shared/word-counts.ts';
 import { countLocalWords, writeLocalTokens } from './counts.ts';
 import {
   splitIntoCalls,
-  planTotals,
   tableRowBytes,
   createRandomStream,
   sumFields,
   tokenStart,
   type MedldaContext,
-  tableWidth,
   viewRows,
 } from './layout.ts';
 import { drawWeights, sumSystems } from './weights.ts';
@@ -39,7 +38,7 @@ function addPrior(
   const { from, topics } = ctx.options;
   if (from?.isPrior !== true) return;
   const { i32 } = ctx.arena;
-  const [table, width] = [ctx.buffers.wordRows, tableWidth(ctx.options)];
+  const [table, width] = [ctx.buffers.wordRows, tableWidth(topics)];
   for (let word = low; word < high; word++) {
     for (let at = i32[from.starts / 4 + word]!; at < i32[from.starts / 4 + word + 1]!; at++) {
       table[word * width + i32[from.topics / 4 + at]!]! += sign * i32[from.counts / 4 + at]!;
@@ -58,7 +57,7 @@ function sampleBlock(
   const { from } = options;
   const copy = viewRecord(buffers.copies, row, options.topics);
   arena.copy(copy.byteOffset, buffers.totals.byteOffset, copy.byteLength);
-  writeAddress(arena, state.plan + 4 * planTotals, copy.byteOffset);
+  viewStruct(arena, MedldaPlan, state.plan).set({ totals: copy.byteOffset });
   const prng = createRandomStream(ctx, round, row);
   const words = blockWords(ctx, column);
   const { first: low, last: high } = words;

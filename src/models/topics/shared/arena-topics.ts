@@ -1,8 +1,10 @@
-// Trained topics in the arena, where kernels can read them, with the plan that assembly/topics/sampling.ts describes.
+// Trained topics in the arena, where kernels can read them, with the plan that assembly/topics/plan.ts describes.
 // The supervisor places them once; threads get the address of the plan.
 import { assert } from '../../../base/assert.ts';
-import type { Context } from '../../../engine/program/program.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import { viewStruct, allocateStruct } from '../../../engine/memory/struct.ts';
+import { TopicsPlan, TopicStats } from '../../../engine/memory/bindings/topics/plan.ts';
 import type { DocTopics, TopicCounts, WordTopics } from './trained-topics.ts';
 
 export type KernelMemory = Pick<Context<unknown>, 'arena' | 'kernels'>;
@@ -17,9 +19,6 @@ export type ArenaTopics = {
   /** 1 / (n_k + Vβ). */
   inverse(topic: number): number;
 };
-
-const planBytes = 64;
-const topicStatsBytes = 24;
 
 /** Address of the values in the arena; copies them there if needed. */
 export function ensureInArena({ arena }: KernelMemory, values: Int32Array | Float64Array): number {
@@ -43,18 +42,17 @@ export function loadTopics(memory: KernelMemory, model: WordTopics): ArenaTopics
   const isWhole = model.first === undefined && model.filed === undefined;
   assert(!isWhole || localWords === words, 'starts has V + 1 entries');
   assert(model.totals.length === topics && model.alpha.length === topics, 'K totals and alphas');
-  const plan = allocateZeros(memory, planBytes);
-  const topicStats = arena.allocate(topics * topicStatsBytes + 16);
+  const topicStats = arena.allocate(topics * TopicStats.bytes + 16);
   const addresses = [model.starts, model.topic, model.count].map((values) =>
     ensureInArena(memory, values),
   );
   const [starts = 0, topic = 0, count = 0] = addresses;
-  arena.i32.set([topics, words, starts, topic, count, topicStats], plan / 4);
-  arena.f64[plan / 8 + 3] = beta;
+  const fields = { k: topics, words, starts, topic, count, stats: topicStats, beta };
+  const plan = allocateStruct(arena, TopicsPlan, fields);
   const alpha = ensureInArena(memory, Float64Array.from(model.alpha));
   kernels.topics_facts(plan, alpha, ensureInArena(memory, model.totals));
   // Kernels that use this plan visit only the words on this host, or in this part of a file.
-  arena.i32[plan / 4 + 1] = localWords;
+  viewStruct(arena, TopicsPlan, plan).set({ words: localWords });
   const totals = arena.allocate(localWords * 8 + 16);
   kernels.topics_word_totals(localWords, starts, count, totals);
   return {
@@ -62,7 +60,8 @@ export function loadTopics(memory: KernelMemory, model: WordTopics): ArenaTopics
     plan,
     totals,
     tokens: model.totals.reduce((sum, total) => sum + total, 0),
-    inverse: (topic) => arena.f64[(topicStats + topic * topicStatsBytes) / 8 + 1]!,
+    inverse: (topic) =>
+      viewStruct(arena, TopicStats, topicStats + topic * TopicStats.bytes).get('inverse'),
   };
 }
 

@@ -10,9 +10,10 @@
 //   perplexity = exp(−Σ_d ln p / Σ_d tokens scored)
 import { assert } from '../../../base/assert.ts';
 import type { Prng } from '../../../base/prng.ts';
-import { callKernel } from '../../core/solver/buffers.ts';
+import { leftToRightWorkBytes } from '../../../engine/memory/bindings/topics/sampling.ts';
 import { allocateZeros, type KernelMemory } from './arena-topics.ts';
 import type { Sweeps } from './inference-settings.ts';
+import { bindKernel } from '../../core/parallel/call.ts';
 
 export type SamplerSizes = {
   readonly topics: number;
@@ -46,7 +47,6 @@ export type DocumentSampler = {
 
 function allocateSampler(memory: KernelMemory, { topics, tokens, particles }: SamplerSizes) {
   const allocate = (bytes: number) => allocateZeros(memory, bytes);
-  const workBytes = topics * 8 + particles * 12 + particles * (topics + tokens) * 4;
   return {
     words: allocate(tokens * 4),
     z: allocate(tokens * 4),
@@ -55,7 +55,7 @@ function allocateSampler(memory: KernelMemory, { topics, tokens, particles }: Sa
     counts: allocate(topics * 4),
     sums: allocate(topics * 4),
     touched: allocate(topics * 4),
-    work: particles === 0 ? 0 : allocate(workBytes),
+    work: particles === 0 ? 0 : allocate(leftToRightWorkBytes(topics, tokens, particles)),
   };
 }
 
@@ -67,11 +67,18 @@ export function createDocumentSampler(
 ): DocumentSampler {
   const { kernels, arena } = memory;
   const { tokens: maxTokens, particles } = sizes;
-  const arrays = { plan, ...allocateSampler(memory, sizes) };
-  const { words, random, sums, touched, work } = arrays;
+  const fixed = { plan, ...allocateSampler(memory, sizes) };
+  const { words, random, sums, touched, work } = fixed;
   let n = 0;
-  const foldIn = (tokens: number, { burnIn, samples }: Sweeps) =>
-    callKernel(memory, 'topics_fold', { n: tokens, burn: burnIn, samples }, arrays);
+  const fold = bindKernel(memory, 'topics_fold', { fixed, varying: ['n', 'burn', 'samples'] });
+  const score = bindKernel(memory, 'topics_score', {
+    fixed,
+    varying: ['n', 'counted', 'samples', 'count', 'words'],
+  });
+  const mix = bindKernel(memory, 'topics_mixture', {
+    fixed,
+    varying: ['n', 'samples', 'count', 'threshold', 'out'],
+  });
   return {
     open({ nonzeros, index, count }, vocabulary, prng) {
       n = kernels.topics_tokens(nonzeros, vocabulary, maxTokens, index, count, words);
@@ -82,16 +89,9 @@ export function createDocumentSampler(
     },
     completion(sweeps) {
       const observed = n >> 1;
-      const touchedCount = foldIn(observed, sweeps);
+      const touchedCount = fold(observed, sweeps.burnIn, sweeps.samples);
       const rest = words + observed * 4;
-      const scored = {
-        n: n - observed,
-        counted: observed,
-        samples: sweeps.samples,
-        count: touchedCount,
-        words: rest,
-      };
-      const logLikelihood = callKernel(memory, 'topics_score', scored, arrays);
+      const logLikelihood = score(n - observed, observed, sweeps.samples, touchedCount, rest);
       kernels.topics_clear(touchedCount, touched, sums);
       return { logLikelihood, tokens: n - observed };
     },
@@ -101,9 +101,8 @@ export function createDocumentSampler(
       return { logLikelihood, tokens: n };
     },
     mixture(sweeps, threshold, out) {
-      const touchedCount = foldIn(n, sweeps);
-      const operands = { n, samples: sweeps.samples, count: touchedCount, threshold, out };
-      const entries = callKernel(memory, 'topics_mixture', operands, arrays);
+      const touchedCount = fold(n, sweeps.burnIn, sweeps.samples);
+      const entries = mix(n, sweeps.samples, touchedCount, threshold, out);
       kernels.topics_clear(touchedCount, touched, sums);
       return entries;
     },

@@ -10,6 +10,7 @@
 // The map is classical scaling (Torgerson 1952): the two leading eigenvectors, times √λ, of B = −½ J H² J, J = I −
 // 11ᵀ/n, by power iteration from a fixed start; signs are such that the coordinate of largest magnitude is positive.
 import { createPrng } from '../../../base/prng.ts';
+import { overlapWorkBytes } from '../../../engine/memory/bindings/topics/words.ts';
 import {
   withArenaScope,
   forEachWordPart,
@@ -34,7 +35,7 @@ export function computeHellingerDistances(
   return withArenaScope(memory, async () => {
     const { arena } = memory;
     const slot = writeTopicSlots(memory, model.topics, chosen);
-    const [work, sums] = [allocateZeros(memory, n * 16), allocateZeros(memory, n * 8)];
+    const [work, sums] = [allocateZeros(memory, overlapWorkBytes(n)), allocateZeros(memory, n * 8)];
     const products = allocateZeros(memory, n * n * 8);
     await forEachWordPart(memory, placed, ({ plan }) => {
       memory.kernels.topics_overlap(plan, n, slot, work, sums, products);

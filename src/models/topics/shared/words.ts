@@ -7,6 +7,11 @@
 //
 // and its documents, by θ_dk.
 import type { Communicator } from '../../../base/collective.ts';
+import {
+  RankedItem,
+  RANKED_BYTES,
+  rankedListBytes,
+} from '../../../engine/memory/bindings/topics/documents.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import type { DocTopics } from './trained-topics.ts';
 import {
@@ -18,6 +23,7 @@ import {
   type KernelMemory,
   type ArenaTopics,
 } from './arena-topics.ts';
+import { upTo } from '../../../base/lists.ts';
 
 /** Minimum count that a word needs for its lift to be meaningful. */
 const minWordCount = (tokens: number): number =>
@@ -38,26 +44,29 @@ function buildRankedLists(
   rank: (lists: number, toGlobalIndices: (first?: number) => void) => Promise<void>,
 ): Promise<RankedLists> {
   return withArenaScope(memory, async () => {
-    const bytes = 16 * count * (top + 1);
+    const { item, score } = RankedItem.fields;
+    const bytes = count * rankedListBytes(top);
     const lists = allocateZeros(memory, bytes);
     const cells = memory.arena.i32.subarray(lists / 4, (lists + bytes) / 4);
+    const listItemOffsets = (words: Int32Array, list: number) => {
+      const at = list * rankedListBytes(top);
+      return upTo(words[at / 4]!).map((i) => at + (i + 1) * RANKED_BYTES);
+    };
     // Convert the kernel's part-local indices to global ones. Index n is stored as ~n, so it is not converted twice.
     await rank(lists, (first = 0) => {
-      for (let list = 0; list < cells.length; list += 4 * (top + 1)) {
-        for (let at = list + 6, i = 0; i < cells[list]!; at += 4, i++) {
-          if (cells[at]! >= 0) cells[at] = ~(first + cells[at]!);
+      for (let list = 0; list < count; list++) {
+        for (const at of listItemOffsets(cells, list)) {
+          const cell = (at + item.offset) / 4;
+          if (cells[cell]! >= 0) cells[cell] = ~(first + cells[cell]!);
         }
       }
     });
     const { buffer } = memory.arena.u8.slice(lists, lists + bytes);
     const [i32, f64] = [new Int32Array(buffer), new Float64Array(buffer)];
-    return (list) => {
-      const first = list * (top + 1);
-      return Array.from({ length: i32[4 * first]! }, (_, i) => {
-        const at = first + i + 1;
-        return { item: ~i32[4 * at + 2]!, score: f64[2 * at]! };
+    return (list) =>
+      listItemOffsets(i32, list).map((at) => {
+        return { item: ~i32[(at + item.offset) / 4]!, score: f64[(at + score.offset) / 8]! };
       });
-    };
   });
 }
 

@@ -1,4 +1,10 @@
 // Timing cases for the kernels of matrix factorization: see ../cases.ts.
+import {
+  RowsPlan,
+  PENALTY_PER_RATING,
+  PartRatings,
+  rowsWorkBytes,
+} from '../../../engine/memory/bindings/models/mf-plan.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 
@@ -36,9 +42,6 @@ function block(lab: KernelLab, ratings: number) {
   };
 }
 
-/** The bits of an f32 as an i32. */
-const floatBits = (value: number) => new Int32Array(Float32Array.of(value).buffer)[0]!;
-
 /** Arguments for solving rows of 32 factors from their ratings, as als does (assembly/models/mf-rows.ts). */
 function rows(lab: KernelLab, ratings: number) {
   const [n, items] = [ratings / perUser, ratings / perItem].map((size) =>
@@ -47,23 +50,34 @@ function rows(lab: KernelLab, ratings: number) {
   const scratchBytes = 2 ** 14;
   const starts = lab.integers(n + 1, (i) => i * perUser);
   const ids = lab.integers(n * perUser, () => lab.randomBelow(items));
-  const words = [16, 2, rowBytes, items, -1, -1, 2, scratchBytes, floatBits(0.05), floatBits(1)];
-  const tables = [
-    lab.floats(n * rank),
-    lab.floats(items * rank),
-    0,
-    0,
-    0,
-    lab.allocate(2 * scratchBytes),
-  ];
+  const plan = lab.struct(RowsPlan, {
+    b: 16,
+    blocks: 2,
+    otherBytes: rowBytes,
+    otherRows: items,
+    fixed: -1,
+    free: -1,
+    flags: PENALTY_PER_RATING,
+    gatherBytes: scratchBytes,
+    lambda: 0.05,
+    omega: 1,
+    own: lab.floats(n * rank),
+    other: lab.floats(items * rank),
+    work: lab.allocate(rowsWorkBytes(16, 2, scratchBytes, perUser)),
+  });
   return {
     first: 0,
     last: n,
     from: 0,
     to: 2,
     applied: -1,
-    plan: lab.plan([...words, ...tables]),
-    part: lab.plan([0, starts, starts + 4, ids, lab.floats(n * perUser), 0, 0]),
+    plan,
+    part: lab.struct(PartRatings, {
+      starts,
+      ends: starts + 4,
+      ids,
+      values: lab.floats(n * perUser),
+    }),
     sums: lab.allocate(16),
     steps: n * perUser,
   };

@@ -1,4 +1,10 @@
 // Timing cases for the kernels of topic models: see ../cases.ts.
+import {
+  SamplerPlan,
+  MAX_VISIT_TOKENS,
+  guideBytes,
+} from '../../../engine/memory/bindings/lda/plan.ts';
+import { MedldaPlan, weightsWorkBytes } from '../../../engine/memory/bindings/medlda/plan.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 import { call } from '../../../models/core/parallel/call.ts';
@@ -24,18 +30,35 @@ function corpus(lab: KernelLab, tokens: number) {
   const starts = lab.allocate(8 * (words + 1));
   const listed = kernels.lda_list(words, counts, starts);
   const bags = [rowStart, index, count] as const;
-  return { documents, words, listed, size, bags, counts, table: [starts, rows, lengths, entries] };
+  return {
+    documents,
+    words,
+    listed,
+    size,
+    bags,
+    counts,
+    table: { starts, rows, lengths, entries },
+  };
 }
 
-/** The first fields of the plan, which both samplers share: assembly/lda/sample.ts. */
-function planHeader(
-  lab: KernelLab,
-  topics: readonly number[],
-  table: readonly number[],
-): readonly number[] {
-  const work = Array.from({ length: 7 }, () => lab.allocate(4 * (visit + 4)));
-  const bits = 32 - Math.clz32(K);
-  return [K, bits, ...topics, ...table, lab.floats(K, () => 0.1), lab.allocate(4 * K), ...work];
+/** The fields of the plan that both samplers need, apart from those of the corpus. */
+function planSampler(lab: KernelLab, words: number) {
+  const allocate = () => lab.allocate(4 * (MAX_VISIT_TOKENS + 4));
+  return {
+    k: K,
+    bits: 32 - Math.clz32(K),
+    alpha: lab.floats(K, () => 0.1),
+    totals: lab.allocate(4 * K),
+    q: allocate(),
+    counts: allocate(),
+    marks: allocate(),
+    listed: allocate(),
+    sums: allocate(),
+    tops: allocate(),
+    running: allocate(),
+    beta,
+    vBeta: words * beta,
+  };
 }
 
 /** Arguments for one sampling pass over the listed words. */
@@ -62,14 +85,17 @@ function exact(lab: KernelLab, tokens: number) {
     places,
     topics: z,
   });
-  const plan = lab.plan([...planHeader(lab, [places, z], table), at], [beta, words * beta]);
+  const plan = lab.struct(SamplerPlan, {
+    ...planSampler(lab, words),
+    ...table,
+    places,
+    topics: z,
+    documents: at,
+  });
   kernels.lda_begin(plan);
   kernels.lda_sample(0, listed, 3, 4, plan);
   return passArguments(listed, plan);
 }
-
-/** Maximum number of a word's tokens that are sampled in one visit: assembly/lda/proposals.ts. */
-const visit = 16_384;
 
 function proposals(lab: KernelLab, tokens: number) {
   const { kernels } = lab;
@@ -89,13 +115,19 @@ function proposals(lab: KernelLab, tokens: number) {
     documents: at,
     places,
   });
-  const scratch = [visit, K, K, 2 * K + 2, 2 * K, K].map((cells) => lab.allocate(4 * cells));
-  const plan = lab.plan(
-    [...planHeader(lab, [places, 0], table), at],
-    [beta, words * beta],
-    // Two proposals of each kind, and the tables that they are drawn from.
-    { from: 25, words: [2, ...scratch] },
-  );
+  const plan = lab.struct(SamplerPlan, {
+    ...planSampler(lab, words),
+    ...table,
+    places,
+    documents: at,
+    steps: 2,
+    tokenTopics: lab.allocate(4 * MAX_VISIT_TOKENS),
+    ends: lab.allocate(4 * K),
+    tableTopics: lab.allocate(4 * K),
+    guide: lab.allocate(guideBytes(K)),
+    alphaEnds: lab.allocate(8 * K),
+    alphaGuide: lab.allocate(4 * K),
+  });
   kernels.lda_begin(plan);
   kernels.lda_mh_begin(plan);
   kernels.lda_mh_sample(0, listed, 3, 4, plan);
@@ -105,28 +137,41 @@ function proposals(lab: KernelLab, tokens: number) {
 const [classCount, lanes] = [8, 64];
 const laneBytes = 4 * lanes;
 
-/** Documents of 8 classes whose tokens have topics at random: assembly/medlda/plan.ts. */
+/** Documents of 8 classes whose tokens have topics at random. */
 function supervised(lab: KernelLab, tokens: number) {
   const { kernels } = lab;
   const documents = Math.max(1, Math.floor(tokens / perDocument));
   const words = Math.max(perDocument, Math.floor(tokens / perWord));
   const part = Math.floor(words / perDocument);
   const size = documents * perDocument;
-  const data = [
-    lab.integers(documents + 1, (i) => i * perDocument),
-    lab.integers(size, (i) => (i % perDocument) * part + lab.randomBelow(part)),
-    lab.allocate(4 * size),
-    ...[documents, words, 1].map((rows) => lab.allocate(laneBytes * rows)),
-    lab.integers(documents, () => lab.randomBelow(classCount)),
-    lab.floats(documents * classCount, () => 1),
-    lab.floats(classCount * lanes),
-  ];
-  const scratch = [1, 1, lanes, 1, 1, 1, 1, 1].map((rows) => lab.allocate(laneBytes * rows));
-  const plan = lab.plan(
-    [lanes, laneBytes, classCount, ...data, ...scratch.slice(0, -2)],
-    [0, 0.1, beta, words * beta, 1, 1],
-    { from: 18, words: scratch.slice(-2) },
-  );
+  const allocateRows = (rows = 1) => lab.allocate(laneBytes * rows);
+  const plan = lab.struct(MedldaPlan, {
+    k: lanes,
+    rowBytes: laneBytes,
+    classes: classCount,
+    starts: lab.integers(documents + 1, (i) => i * perDocument),
+    words: lab.integers(size, (i) => (i % perDocument) * part + lab.randomBelow(part)),
+    topics: lab.allocate(4 * size),
+    counts: allocateRows(documents),
+    table: allocateRows(words),
+    totals: allocateRows(),
+    targets: lab.integers(documents, () => lab.randomBelow(classCount)),
+    lambda: lab.floats(documents * classCount, () => 1),
+    eta: lab.floats(classCount * lanes),
+    inverse: allocateRows(),
+    running: allocateRows(),
+    factors: allocateRows(lanes),
+    stamps: allocateRows(),
+    residuals: allocateRows(),
+    gains: allocateRows(),
+    without: allocateRows(),
+    stayWeights: allocateRows(),
+    alpha: 0.1,
+    beta,
+    vBeta: words * beta,
+    cost: 1,
+    margin: 1,
+  });
   const all = { first: 0, last: documents, low: 0, high: words };
   kernels.medlda_open(0, documents, 0, words, 3, 4, plan);
   return { ...all, stateLow: 1, stateHigh: 2, plan, steps: size };
@@ -145,7 +190,7 @@ export const topics: TimingCases = {
     bytes: laneBytes,
     args(lab, documents) {
       const { last, plan } = supervised(lab, documents * perDocument);
-      const [P, b, work] = [8 * lanes * lanes, 8 * lanes, 16 * lanes].map((bytes) =>
+      const [P, b, work] = [8 * lanes * lanes, 8 * lanes, weightsWorkBytes(lanes)].map((bytes) =>
         lab.allocate(bytes),
       );
       return { t: 0, first: 0, last, plan, P: P!, b: b!, work: work!, steps: last };

@@ -1,20 +1,22 @@
 // The buffers that the phases of the row-by-row solvers share. layout.ts describes their content.
 import type { Setup } from '../../../../engine/program/program.ts';
+import { needsBytes } from '../../../../engine/memory/bindings/models/mf-near.ts';
+import { PartRatings } from '../../../../engine/memory/bindings/models/mf-plan.ts';
 import { f32, f64, u32, u8 } from '../../../core/solver/buffers.ts';
 import type { WithBuffers } from '../../../core/solver/typed-program.ts';
 import { type Side, otherSide, countUsersOrItems } from '../layout.ts';
 import { commonBuffers } from '../buffers.ts';
-import { rowsShape, descriptorBytes, type RowsOptions, countRounds } from './layout.ts';
+import { rowsShape, type RowsOptions, countRounds } from './layout.ts';
 
 /** Words of one round's bitmap of needed rows: see row-cache.ts. */
 export const bitmapWords = (setup: Pick<Setup<unknown>, 'data'>, side: Side) =>
-  (Math.floor(countUsersOrItems(setup, otherSide(side)) / 32) + 1) * 2;
+  needsBytes(countUsersOrItems(setup, otherSide(side))) / 4;
 
 export function rowsBuffers(setup: Setup<RowsOptions>) {
   const { options, hosts } = setup;
   const shape = rowsShape(setup);
   const { grid, lanes } = shape;
-  const lines = u8(grid * descriptorBytes);
+  const lines = u8(grid * PartRatings.bytes);
   const sums = f64(grid * 2);
   const moments = f32(options.confidence > 0 ? lanes * lanes : 0);
   const bitmaps = hosts.length === 1 ? 0 : hosts.length * countRounds(setup);
@@ -41,4 +43,4 @@ export const descriptorAddress = (
   side: Side,
   part: number,
   pilot = false,
-): number => buffers[`${side}${pilot ? 'Pilot' : ''}Lines`].byteOffset + part * descriptorBytes;
+): number => buffers[`${side}${pilot ? 'Pilot' : ''}Lines`].byteOffset + part * PartRatings.bytes;

@@ -5,10 +5,16 @@
 //   userDeltas, itemDeltas  for ccd: changes of a block in the last phase, b numbers for each row
 //
 // Users and items are cut into G parts each, in the order of their ids. Each part has a descriptor with the addresses
-// of its ratings. assembly/models/mf-rows.ts calls this descriptor a part.
-import { align, readAddress } from '../../../../engine/memory/address.ts';
+// of its ratings. It is a `PartRatings` of assembly/models/mf-plan.ts.
+import { align } from '../../../../engine/memory/address.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
 import type { Context, Setup } from '../../../../engine/program/program.ts';
+import { viewStruct } from '../../../../engine/memory/struct.ts';
+import {
+  PartRatings,
+  rowsWorkBytes,
+  cgWorkBytes,
+} from '../../../../engine/memory/bindings/models/mf-plan.ts';
 import type { StoreLocation } from '../array-store.ts';
 import { getRatings, type MfOptions, type MfShape, type SizeInputs } from '../layout.ts';
 import { inboxPieces } from '../redistribute.ts';
@@ -45,10 +51,6 @@ const defaultBlockWidth = { als: 16, ccd: 8 } as const;
 export const usesCg = ({ solver, subspace, confidence, nonNegative }: RowsOptions): boolean =>
   solver === 'als' && subspace === 0 && confidence === 0 && !nonNegative;
 
-/** A thread's work memory: small arrays, then the vectors of the longest row, or its residuals and gathered rows. */
-export const solveWorkBytes = (options: RowsOptions, longest: number): number =>
-  1024 * 1024 + (usesCg(options) ? 16 * longest : gatherBytes + 4 * longest);
-
 export type RowsShape = MfShape & {
   /** `b`: number of factors per block, a multiple of 4. `blocks`: number of blocks. */
   readonly b: number;
@@ -77,6 +79,14 @@ export function rowsShape(setup: SizeInputs<RowsOptions>): RowsShape {
   };
 }
 
+/** A thread's work memory. `longest`: the largest number of ratings in a row. */
+export const solveWorkBytes = (
+  options: RowsOptions,
+  { b, blocks, lanes }: RowsShape,
+  longest: number,
+): number =>
+  usesCg(options) ? cgWorkBytes(lanes, longest) : rowsWorkBytes(b, blocks, gatherBytes, longest);
+
 /** Number of rounds in which a host goes through its parts (row-cache.ts). The result does not depend on it. */
 export function countRounds(setup: Pick<Setup<RowsOptions>, 'data' | 'options' | 'hosts'>): number {
   const { options, hosts } = setup;
@@ -101,9 +111,7 @@ export function rowsPieces(setup: Setup<RowsOptions>) {
   };
 }
 
-/** Size of a part's descriptor: the 4-byte words that the kernels read, then the file position of its arrays. */
-export const descriptorBytes = 48;
-/** A part's arrays, as in words 1 to 6 of its descriptor. Residuals come last: only they are written back to the file. */
+/** A part's arrays. Residuals come last: only they are written back to the file. */
 export const partArrayNames = ['starts', 'ends', 'ids', 'values', 'weights', 'residuals'] as const;
 type PartArrayName = (typeof partArrayNames)[number];
 /** Addresses of the arrays. `weights` and `residuals` are 0 if absent. */
@@ -113,13 +121,12 @@ export const createPartArrays = (getValue: (name: PartArrayName) => number): Par
   Object.fromEntries(partArrayNames.map((name) => [name, getValue(name)])) as PartArrays;
 
 export function writeDescriptor(
-  ctx: Pick<Context<unknown>, 'arena'>,
+  { arena }: Pick<Context<unknown>, 'arena'>,
   at: number,
   arrays: PartArrays,
-  location: StoreLocation,
+  { unit, bytes }: StoreLocation,
 ): void {
-  const addresses = partArrayNames.map((name) => arrays[name]);
-  ctx.arena.i32.set([0, ...addresses, 0, location.unit, location.bytes], at / 4);
+  viewStruct(arena, PartRatings, at).set({ ...arrays, unit, bytes });
 }
 
 /** Reads the addresses of a part's arrays, and their file position, from its descriptor. */
@@ -127,15 +134,10 @@ export function readDescriptor(
   { arena }: Pick<Context<unknown>, 'arena'>,
   at: number,
 ): PartArrays & StoreLocation {
-  const word = (index: number) => readAddress(arena, at + 4 * index);
+  const part = viewStruct(arena, PartRatings, at);
   return {
-    starts: word(1),
-    ends: word(2),
-    ids: word(3),
-    values: word(4),
-    weights: word(5),
-    residuals: word(6),
-    unit: word(8),
-    bytes: word(9),
+    ...createPartArrays((name) => part.get(name)),
+    unit: part.get('unit'),
+    bytes: part.get('bytes'),
   };
 }

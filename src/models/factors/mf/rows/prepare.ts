@@ -1,6 +1,7 @@
 // Prepares the ratings for the row-by-row solvers. A user part's ratings are sorted by user, and an item part's by
 // item. Parsed chunks are first sorted by user part, and then by item part.
 import { assert } from '../../../../base/assert.ts';
+import { RowsPlan, PartRatings } from '../../../../engine/memory/bindings/models/mf-plan.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
 import type { TypedStartContext } from '../../../core/solver/typed-program.ts';
 import { copyWarmStartRows } from '../initial-rows.ts';
@@ -9,7 +10,6 @@ import { forEachSegment } from '../chunks.ts';
 import { startWorker } from '../prepare.ts';
 import { getPartIds, ensurePiece, partRange } from '../shards.ts';
 import {
-  descriptorBytes,
   partArrayNames,
   createPartArrays,
   pilotStride,
@@ -25,7 +25,10 @@ import { type RowsBuffers, descriptorAddress } from './buffers.ts';
 
 export function startRowsWorker(ctx: TypedStartContext<RowsOptions, RowsBuffers>): RowsState {
   const shape = rowsShape(ctx);
-  const [plan, descriptor] = [ctx.arena.allocate(64), ctx.arena.allocate(descriptorBytes)];
+  const [plan, descriptor] = [
+    ctx.arena.allocate(RowsPlan.bytes),
+    ctx.arena.allocate(PartRatings.bytes),
+  ];
   return {
     ...startWorker(ctx, shape),
     shape,

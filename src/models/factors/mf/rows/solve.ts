@@ -3,6 +3,12 @@ import type { Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
+import { viewStruct } from '../../../../engine/memory/struct.ts';
+import {
+  RowsPlan,
+  NON_NEGATIVE,
+  PENALTY_PER_RATING,
+} from '../../../../engine/memory/bindings/models/mf-plan.ts';
 import { viewRecord, callKernel } from '../../../core/solver/buffers.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import {
@@ -57,34 +63,38 @@ export const selectRows = ({ side, applied, blocks, pilot }: SolveTask): RowSele
   pilot,
 });
 
-/** Writes the plan of mf_rows for a part; the header of assembly/models/mf-rows.ts describes it. */
+/** Writes the plan of mf_rows for a part. */
 function writePlan(ctx: RowsContext, part: number, task: SolveTask): void {
-  const { arena, state, options } = ctx;
+  const { arena, buffers, state, options } = ctx;
   const { side } = task;
-  const { plan, shape } = state;
+  const { b, blocks } = state.shape;
   const other = otherSide(side);
-  const fixed = options.bias ? (side === 'user' ? 1 : 0) : -1;
-  const free = options.bias ? (side === 'user' ? 0 : 1) : -1;
   const implicit = options.confidence > 0;
   const cached = locateCachedRows(ctx, selectRows(task));
-  const others = countUsersOrItems(ctx, other);
-  const flags = (options.nonNegative ? 1 : 0) + (implicit ? 0 : 2);
-  const words = [shape.b, shape.blocks, cached.rowBytes, others, fixed, free, flags, gatherBytes];
-  arena.i32.set(words, plan / 4);
-  arena.f32.set([task.lambda, options.nonNegative ? 1 : task.omega], plan / 4 + 8);
-  const deltaBytes = shape.b * 4;
-  const deltas =
+  const ownDeltas =
     options.solver === 'ccd'
-      ? ensurePiece(ctx, `${side}Deltas`, { side, part, bytesPerRow: deltaBytes })
+      ? ensurePiece(ctx, `${side}Deltas`, { side, part, bytesPerRow: b * 4 })
       : 0;
-  const base = implicit ? ctx.buffers[`${other}Moments`].byteOffset : 0;
-  const bytes = solveWorkBytes(options, readResult(ctx, 'longest'));
+  const bytes = solveWorkBytes(options, state.shape, readResult(ctx, 'longest'));
   if (state.solveScratch === 0) state.solveScratch = arena.allocate(bytes);
-  const rows = getPartRows(ctx, side, part).rows;
-  arena.i32.set(
-    [rows, cached.rows, deltas, cached.changes, base, state.solveScratch],
-    plan / 4 + 10,
-  );
+  viewStruct(arena, RowsPlan, state.plan).set({
+    b,
+    blocks,
+    otherBytes: cached.rowBytes,
+    otherRows: countUsersOrItems(ctx, other),
+    fixed: options.bias ? (side === 'user' ? 1 : 0) : -1,
+    free: options.bias ? (side === 'user' ? 0 : 1) : -1,
+    flags: (options.nonNegative ? NON_NEGATIVE : 0) + (implicit ? 0 : PENALTY_PER_RATING),
+    gatherBytes,
+    lambda: task.lambda,
+    omega: options.nonNegative ? 1 : task.omega,
+    own: getPartRows(ctx, side, part).rows,
+    other: cached.rows,
+    ownDeltas,
+    otherDeltas: cached.changes,
+    moments: implicit ? buffers[`${other}Moments`].byteOffset : 0,
+    work: state.solveScratch,
+  });
 }
 
 /** Writes the residuals back, from which ccd continues in the next phase. */
