@@ -2,10 +2,20 @@
 // ready for a sampler.
 import type { Corpus, CorpusBlock } from '../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
+import {
+  guideBytes,
+  MAX_VISIT_TOKENS,
+  padTopics,
+  SamplerPlan,
+  sumsBytes,
+  topsBytes,
+} from '../../src/engine/memory/bindings/lda/plan.ts';
+import type { FieldValues } from '../../src/engine/memory/struct.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
 import { splitRange } from '../../src/base/ranges.ts';
 import type { Documents, Priors } from '../oracle/lda.ts';
 import type { Lab } from './lab.ts';
+import { packStruct } from './structs.ts';
 
 /** A bag of words: { starts, words, counts } of documents. */
 export function toBags(documents: Documents) {
@@ -85,9 +95,6 @@ type SamplerName = (typeof samplers)[number];
 /** Everything of parts of documents that a sampler reads and writes. */
 export type Chain = ReturnType<typeof createChain>;
 
-/** Tokens of a visit of a word: VISIT of assembly/lda/proposals.ts. */
-const visitTokens = 16_384;
-
 /** One part of the documents: its tokens sorted by word. */
 function createPart(
   lab: Lab,
@@ -116,32 +123,39 @@ function createPart(
   return { documents: at!, places: places!, z: z!, starts, listed, bytes, end, size };
 }
 
-/** The plan of a sampler: words by place, as its kernel says. `aimed`: at the only part. */
+/** The plan of a sampler. `data`: the addresses of a part's tokens, and of the tables. */
 function createPlan(
   lab: Lab,
   sampler: SamplerName,
   { words, beta, alpha: { length: topics } }: Priors,
-  { shared, aimed }: { readonly shared: readonly number[]; readonly aimed: readonly number[] },
+  data: FieldValues<typeof SamplerPlan>,
 ): number {
-  const padded = (topics + 31) & ~31;
   const zeros = (n: number) => lab.output(new Int32Array(n));
-  const found = Math.max(topics, sampler === 'mh' ? visitTokens : 0);
-  const plan = new Int32Array(32);
-  plan.set([topics, 32 - Math.clz32(topics), ...aimed.slice(0, 3), ...shared]);
-  plan.set(
-    [
-      ...[padded, topics, (topics >> 2) + 1, found, 2 * (padded / 32)].map(zeros),
-      ...[2 * Math.ceil(padded / 1024), topics + 4].map(zeros),
-    ],
-    10,
-  );
-  plan[17] = aimed[3]!;
-  new Float64Array(plan.buffer).set([beta, words * beta], 9);
+  const fields = {
+    ...data,
+    k: topics,
+    bits: 32 - Math.clz32(topics),
+    q: zeros(padTopics(topics)),
+    counts: zeros(topics),
+    marks: zeros((topics >> 2) + 1),
+    listed: zeros(Math.max(topics, sampler === 'mh' ? MAX_VISIT_TOKENS : 0)),
+    sums: zeros(sumsBytes(topics) / 4),
+    tops: zeros(topsBytes(topics) / 4),
+    running: zeros(topics + 4),
+    beta,
+    vBeta: words * beta,
+  };
   // The exact sampler writes nothing there.
-  if (sampler === 'exact') return lab.input(plan);
-  plan[25] = 2;
-  plan.set([visitTokens, topics, topics, 2 * topics + 2, 2 * topics, topics].map(zeros), 26);
-  return lab.output(plan);
+  if (sampler === 'exact') return lab.input(packStruct(SamplerPlan, fields));
+  const tables = {
+    tokenTopics: zeros(MAX_VISIT_TOKENS),
+    ends: zeros(topics),
+    tableTopics: zeros(topics),
+    guide: zeros(guideBytes(topics) / 4),
+    alphaEnds: zeros(2 * topics),
+    alphaGuide: zeros(topics),
+  };
+  return lab.output(packStruct(SamplerPlan, { ...fields, ...tables, steps: 2 }));
 }
 
 export function createChain(
@@ -154,7 +168,7 @@ export function createChain(
   const { words, alpha } = priors;
   const topics = alpha.length;
   const bits = 32 - Math.clz32(topics);
-  const padded = (topics + 31) & ~31;
+  const padded = padTopics(topics);
   const zeros = (n: number) => lab.output(new Int32Array(n));
   const counts = zeros(words);
   const bags = toBags(documents);
@@ -173,9 +187,14 @@ export function createChain(
     const own = documents.slice(first, last);
     const { rowOf, of } = indexTokens(own, words);
     const placed = createPart(lab, own, { words, topics, sampler });
-    const aimed = [placed.places, placed.z, placed.starts, placed.documents];
-    const shared = [rows!, lengths!, entries, alpha32, totals];
-    const plan = createPlan(lab, sampler, priors, { shared, aimed });
+    const tokens = {
+      places: placed.places,
+      topics: placed.z,
+      starts: placed.starts,
+      documents: placed.documents,
+    };
+    const shared = { rows: rows!, lengths: lengths!, entries, alpha: alpha32, totals };
+    const plan = createPlan(lab, sampler, priors, { ...tokens, ...shared });
     return { ...placed, plan, own, token: (d: number, i: number) => of(rowOf(d, i)) };
   });
   const mask = (1 << bits) - 1;

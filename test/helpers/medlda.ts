@@ -2,11 +2,13 @@
 // labelled corpora.
 import type { Corpus } from '../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
+import { MedldaPlan } from '../../src/engine/memory/bindings/medlda/plan.ts';
 import type { Prng } from '../../src/base/prng.ts';
 import type { Documents } from '../oracle/lda.ts';
 import type { Supervised } from '../oracle/medlda.ts';
 import type { Lab } from './lab.ts';
 import { toBags, placeCorpus } from './lda.ts';
+import { packStruct } from './structs.ts';
 
 /** Everything that the kernels read and write. Documents are sorted by word. */
 export function createSupervised(lab: Lab, documents: Documents, problem: Supervised) {
@@ -29,17 +31,35 @@ export function createSupervised(lab: Lab, documents: Documents, problem: Superv
   const weights = new Float32Array(classes * width);
   eta.forEach((row, t) => weights.set(row, t * width));
   const etas = lab.output(weights);
-  const own = [
-    ...[width, width, topics * width, topics].map(zeros),
-    ...[classes, classes, classes, topics].map(zeros),
-  ];
-  const plan = new Int32Array(32);
-  plan.set([topics, width * 4, classes, starts, tokens, z, rows, table, totals]);
-  plan.set([lab.input(Int32Array.from(targets)), lambdas, etas, ...own], 9);
-  new Float64Array(plan.buffer).set([alpha[0]!, beta, words * beta, cost, margin], 10);
-  const at = lab.input(plan);
+  const plan = packStruct(MedldaPlan, {
+    k: topics,
+    rowBytes: width * 4,
+    classes,
+    starts,
+    words: tokens,
+    topics: z,
+    counts: rows,
+    table,
+    totals,
+    targets: lab.input(Int32Array.from(targets)),
+    lambda: lambdas,
+    eta: etas,
+    inverse: zeros(width),
+    running: zeros(width),
+    factors: zeros(topics * width),
+    stamps: zeros(topics),
+    residuals: zeros(classes),
+    gains: zeros(classes),
+    without: zeros(classes),
+    stayWeights: zeros(topics),
+    alpha: alpha[0]!,
+    beta,
+    vBeta: words * beta,
+    cost,
+    margin,
+  });
   return {
-    plan: at,
+    plan: lab.input(plan),
     size,
     end,
     starts,

@@ -1,9 +1,11 @@
 // Synthetic trained topics and their places in a lab.
 import type { Corpus } from '../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
+import { TopicsPlan, TopicStats } from '../../src/engine/memory/bindings/topics/plan.ts';
 import type { DocTopics, WordTopics } from '../../src/models/topics/shared/trained-topics.ts';
 import type { Lab } from './lab.ts';
 import { createTestPrng } from './lab.ts';
+import { packStruct } from './structs.ts';
 
 /** Counts as rows of [topic or word, count], sparse by row. */
 export function toDocTopics(rows: readonly (readonly (readonly [number, number])[])[]): DocTopics {
@@ -44,14 +46,18 @@ export function randomModel(words: number, topics: number, seed = 1, density = 0
   return toWordTopics(counts, alpha, 0.1);
 }
 
-/** The plan of assembly/topics/sampling.ts in a lab, with its facts computed. */
+/** The plan of assembly/topics/plan.ts in a lab, with its facts computed. */
 export function placePlan(lab: Lab, model: WordTopics): number {
-  const places = [model.starts, model.topic, model.count].map((values) => lab.input(values));
-  const facts = lab.output(model.topics * 24);
-  const fields = new Int32Array(14);
-  fields.set([model.topics, model.words, ...places, facts]);
-  new Float64Array(fields.buffer, 24, 1)[0] = model.beta;
-  const plan = lab.output(fields);
+  const fields = {
+    k: model.topics,
+    words: model.words,
+    starts: lab.input(model.starts),
+    topic: lab.input(model.topic),
+    count: lab.input(model.count),
+    stats: lab.output(model.topics * TopicStats.bytes),
+    beta: model.beta,
+  };
+  const plan = lab.output(packStruct(TopicsPlan, fields));
   const alpha = lab.input(Float64Array.from(model.alpha));
   lab.kernels.topics_facts(plan, alpha, lab.input(model.totals));
   return plan;

@@ -1,8 +1,16 @@
 // mf_rows and mf_rows_cg: rows solved from their ratings.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { cgWorkBytes, rowsWorkBytes } from '../../src/engine/memory/bindings/models/mf-plan.ts';
+import {
+  cgWorkBytes,
+  NON_NEGATIVE,
+  PartRatings,
+  PENALTY_PER_RATING,
+  RowsPlan,
+  rowsWorkBytes,
+} from '../../src/engine/memory/bindings/models/mf-plan.ts';
 import { close, floats, integers, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
+import { packStruct } from '../helpers/structs.ts';
 import { gamma, sum, U32, U64 } from '../oracle/rounding.ts';
 
 type Case = {
@@ -61,33 +69,34 @@ function placeCase(lab: Lab, shape: Case, seed: number) {
     work: lab.output(
       shape.cg ? cgWorkBytes(lanes, longest) : rowsWorkBytes(b, blocks, scratchBytes, longest),
     ),
-    plan: lab.output(64),
   };
   const startsAt = lab.input(starts);
   const idsAt = lab.input(ids);
-  const part = Int32Array.of(
-    0,
-    startsAt,
-    startsAt + 4,
-    idsAt,
-    lab.input(values),
-    weighted ? lab.input(weights) : 0,
-    at.residuals,
-  );
-  const plan = new Int32Array(16);
-  plan.set([
+  const part = packStruct(PartRatings, {
+    starts: startsAt,
+    ends: startsAt + 4,
+    ids: idsAt,
+    values: lab.input(values),
+    weights: weighted ? lab.input(weights) : 0,
+    residuals: at.residuals,
+  });
+  const fields = {
     b,
     blocks,
-    lanes * 4,
-    others,
-    bias ? 1 : -1,
-    bias ? 0 : -1,
-    (shape.nonNegative ? 1 : 0) + 2,
-    scratchBytes,
-  ]);
-  new Float32Array(plan.buffer).set([lambda, omega], 8);
-  plan.set([at.own, lab.input(other), at.ownDeltas, 0, base ? lab.input(G) : 0, at.work], 10);
-  const planAt = lab.input(plan);
+    otherBytes: lanes * 4,
+    otherRows: others,
+    fixed: bias ? 1 : -1,
+    free: bias ? 0 : -1,
+    flags: (shape.nonNegative ? NON_NEGATIVE : 0) + PENALTY_PER_RATING,
+    gatherBytes: scratchBytes,
+    lambda,
+    omega,
+    own: at.own,
+    other: lab.input(other),
+    ownDeltas: at.ownDeltas,
+    moments: base ? lab.input(G) : 0,
+    work: at.work,
+  };
   const readLanes = (rows: Float32Array, row: number) => [
     ...rows.subarray(row * lanes, (row + 1) * lanes),
   ];
@@ -97,7 +106,9 @@ function placeCase(lab: Lab, shape: Case, seed: number) {
   return {
     at,
     part: lab.input(part),
-    plan: planAt,
+    plan: lab.input(packStruct(RowsPlan, fields)),
+    fields,
+    ids,
     own,
     x,
     values,
@@ -245,20 +256,17 @@ onEveryBuild('mf_rows handles a row with more ratings than its gather buffer hol
 onEveryBuild('mf_rows: incrementally updated residuals match recomputed ones', (lab) => {
   lab.reset();
   const shape = { b: 4, blocks: 2, counts: [5, 9, 300], stored: true };
-  const { at, plan, part, starts } = placeCase(lab, shape, 1);
+  const { at, plan, fields, part, starts, ids } = placeCase(lab, shape, 1);
   const total = starts[3]!;
   const { mf_rows } = lab.kernels;
   mf_rows(0, 3, 0, 0, -1, plan, part, at.sums);
   const before = lab.f32(at.residuals, total).slice();
   // The other side moved by these in block 1: the residuals must fall by p's block 1 times them.
   const deltas = floats(others * 4, createTestPrng(2));
-  const words = lab.i32(plan, 16).slice();
-  words[13] = lab.input(deltas);
-  const moved = lab.input(words);
+  const moved = lab.input(packStruct(RowsPlan, { ...fields, otherDeltas: lab.input(deltas) }));
   mf_rows(0, 3, 0, 0, 1, moved, part, at.sums);
   lab.check('applied');
   const own = lab.f32(at.own, 3 * 8);
-  const ids = lab.i32(lab.u32(part, 7)[3]!, total);
   for (let row = 0; row < 3; row++) {
     for (let j = starts[row]!; j < starts[row + 1]!; j++) {
       let [want, size] = [before[j]!, Math.abs(before[j]!)];

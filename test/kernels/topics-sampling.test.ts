@@ -1,5 +1,6 @@
 // assembly/topics/sampling.ts against sums over all assignments of topics.
 import * as assert from 'uvu/assert';
+import { TopicsPlan } from '../../src/engine/memory/bindings/topics/plan.ts';
 import { test } from 'uvu';
 import type { Lab } from '../helpers/lab.ts';
 import { allClose, close, integers, onEveryBuild, createTestPrng, same } from '../helpers/lab.ts';
@@ -56,7 +57,14 @@ function fold(lab: Lab, plan: number, n: number, at: ReturnType<typeof placeFold
 onEveryBuild('topics_facts precomputes Σα, the smoothing mass and the largest α', (lab) => {
   const model = randomModel(23, 7);
   const plan = placePlan(lab, model);
-  const [beta = 0, alpha = 0, tail = 0, most = 0] = lab.f64(plan + 24, 4);
+  const read = (name: keyof typeof TopicsPlan.fields) =>
+    lab.f64(plan + TopicsPlan.fields[name].offset, 1)[0]!;
+  const [beta, alpha, tail, most] = [
+    read('beta'),
+    read('alphaSum'),
+    read('tail'),
+    read('maxAlpha'),
+  ];
   const inverse = Array.from(model.totals, (total) => 1 / (total + 23 * beta));
   const alphas = Array.from(model.alpha);
   close(
