@@ -197,10 +197,16 @@ function weightTails(n: i32, total: i32, maxBins: i32, ignoresGaps: i32, pairs: 
   return sum;
 }
 
+/** Work memory of trees_cuts. */
+@binding
+function cutsWorkBytes(count: i32): usize {
+  return 12 * <usize>(count + 1) + 8192;
+}
+
 /**
  * Computes the cuts of a column with `count` values, which omit all its `zeros` or none. Returns the number of bins, at most
  * `most` ≤ 255, or 1 if there is nothing to split. A column with one distinct value and missing ones gets 2 bins; the
- * second stays empty. `values` is overwritten. work: 12 (count + 1) + 8192 bytes.
+ * second stays empty. `values` is overwritten.
  * ignoresGaps: refines both tails above TAIL_ROWS rows whatever their values, as checkpoints of earlier versions need.
  */
 export function trees_cuts(count: i32, values: usize, zeros: i32, most: i32, ignoresGaps: i32, cuts: usize, work: usize): i32 {
@@ -295,7 +301,10 @@ function fillDense(
   }
 }
 
-/** Writes the bins of rows [first, first + count) of n. work: 256 bytes. */
+/** Work memory of trees_bins. */
+@binding const BINS_WORK_BYTES: usize = 256;
+
+/** Writes the bins of rows [first, first + count) of n. */
 export function trees_bins(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, kinds: usize, cuts: usize,
   n: i32, first: i32, width: i32, bins: usize, work: usize,

@@ -3,15 +3,38 @@
 // An L1 penalty α moves each G towards 0 by α. That only lowers a leaf's gain, so the prefilters ignore it.
 import { MISSING } from './bins';
 
-// Fields that `boost_find` reads and writes, f64 unless another type is named:
-//
-//     0 1/gScale    8 1/hScale   16 λ   24 minimum H of a child   32, 40 minimum and maximum value of a leaf
-//    48 gain   56 G, H of the node   72 G, H of the left child   88 i32 column   92 bin
-//    96 missing goes left, 2: unknown   100 is a set   104 the set: 8 words
-//   136 variance of a row's g as a multiple of its h   144 α
-const GAIN: usize = 48;
-const NOISE: usize = 136;
-export const ALPHA: usize = 144;
+/** What `boost_find` reads and writes. */
+@binding
+@unmanaged
+export class FindJob {
+  /** 1 / gScale and 1 / hScale. */
+  gradientUnit: f64;
+  hessianUnit: f64;
+  lambda: f64;
+  /** Of a child. */
+  minHessian: f64;
+  /** The bounds on the value of a leaf. */
+  low: f64;
+  high: f64;
+  // The results, as in a grower's Split. G and H are the node's.
+  gain: f64;
+  G: f64;
+  H: f64;
+  leftG: f64;
+  leftH: f64;
+  column: i32;
+  bin: i32;
+  /** Or UNKNOWN. */
+  missingLeft: i32;
+  isSet: i32;
+  set0: u64;
+  set1: u64;
+  set2: u64;
+  set3: u64;
+  /** The variance of a row's g as a multiple of its h. */
+  noise: f64;
+  alpha: f64;
+}
 
 // @ts-ignore: decorator
 @inline
@@ -21,15 +44,15 @@ export function shrinkGradient(G: f64, alpha: f64): f64 {
 
 // @ts-ignore: decorator
 @inline
-function boundedValue(G: f64, H: f64, job: usize): f64 {
-  return min(max(-shrinkGradient(G, load<f64>(job, ALPHA)) / H, load<f64>(job, 32)), load<f64>(job, 40));
+function boundedValue(G: f64, H: f64, job: FindJob): f64 {
+  return min(max(-shrinkGradient(G, job.alpha) / H, job.low), job.high);
 }
 
 /** Twice the loss reduction of a leaf with these sums. */
 // @ts-ignore: decorator
 @inline
-function leafGain(G: f64, H: f64, bounds: i32, job: usize): f64 {
-  const alpha = load<f64>(job, ALPHA), shrunk = shrinkGradient(G, alpha);
+function leafGain(G: f64, H: f64, bounds: i32, job: FindJob): f64 {
+  const alpha = job.alpha, shrunk = shrinkGradient(G, alpha);
   if (!bounds) return shrunk * shrunk / H;
   const value = boundedValue(G, H, job);
   return -value * (2 * G + H * value) - 2 * alpha * abs(value);
@@ -41,27 +64,27 @@ function leafGain(G: f64, H: f64, bounds: i32, job: usize): f64 {
  */
 // @ts-ignore: decorator
 @inline
-function offerSplit(job: usize, left: i64, total: i64, extraLambda: f64, noiseGain: f64, sign: i32, bounds: i32): bool {
-  const g = load<f64>(job), h = load<f64>(job, 8), lambda = load<f64>(job, 16) + extraLambda, minHessian = load<f64>(job, 24);
+function offerSplit(job: FindJob, left: i64, total: i64, extraLambda: f64, noiseGain: f64, sign: i32, bounds: i32): bool {
+  const g = job.gradientUnit, h = job.hessianUnit, lambda = job.lambda + extraLambda, minHessian = job.minHessian;
   const HL = h * <f64><u32>left, HR = h * <f64><u32>(total - left);
   if (HL < minHessian || HR < minHessian) return false;
   const GL = g * <f64><i32>(left >> 32), GR = g * <f64><i32>((total - left) >> 32);
   const gain = leafGain(GL, HL + lambda, bounds, job) + leafGain(GR, HR + lambda, bounds, job) - noiseGain;
-  if (!(gain > load<f64>(job, GAIN))) return false;
+  if (!(gain > job.gain)) return false;
   if (sign != 0 && <f64>sign * (boundedValue(GR, HR + lambda, job) - boundedValue(GL, HL + lambda, job)) < 0) return false;
-  store<f64>(job, gain, GAIN);
-  store<f64>(job, GL, 72);
-  store<f64>(job, HL, 80);
+  job.gain = gain;
+  job.leftG = GL;
+  job.leftH = HL;
   return true;
 }
 
 // @ts-ignore: decorator
 @inline
-function recordSplit(job: usize, column: i32, bin: i32, missingLeft: i32, isSet: i32): void {
-  store<i32>(job, column, 88);
-  store<i32>(job, bin, 92);
-  store<i32>(job, missingLeft, 96);
-  store<i32>(job, isSet, 100);
+function recordSplit(job: FindJob, column: i32, bin: i32, missingLeft: i32, isSet: i32): void {
+  job.column = column;
+  job.bin = bin;
+  job.missingLeft = missingLeft;
+  job.isSet = isSet;
 }
 
 /** Value of "missing goes left" if the node has no missing values to decide it. */
@@ -105,7 +128,7 @@ function mayGain(a: v128, b: v128, total: v128, bestGain: v128, lambda: v128, mi
 
 /** Tries the split between a non-empty bin and the previous non-empty bin. */
 function tryBin(
-  job: usize, column: i32, bin: i32, cells: usize, left: i64, total: i64, direction: i32, sign: i32, bounds: i32,
+  job: FindJob, column: i32, bin: i32, cells: usize, left: i64, total: i64, direction: i32, sign: i32, bounds: i32,
 ): void {
   if (load<i64>(cells + (<usize>bin << 3)) == 0) return;
   let before = bin - 1;
@@ -115,13 +138,13 @@ function tryBin(
 
 /** Tries the splits of a column of numbers, with missing values on the right, then on the left. */
 function findNumericSplit(
-  job: usize, column: i32, bins: i32, cells: usize, missing: i64, total: i64, sign: i32, bounds: i32,
+  job: FindJob, column: i32, bins: i32, cells: usize, missing: i64, total: i64, sign: i32, bounds: i32,
 ): void {
-  const g = load<f64>(job), h = load<f64>(job, 8), gainScale = ROUNDING_MARGIN * h / (g * g), totals = i64x2.splat(total), none = i64x2.splat(0);
-  const lambda = f32x4.splat(<f32>(load<f64>(job, 16) / h)), minHessian = f32x4.splat(<f32>(ROUNDING_MARGIN * load<f64>(job, 24) / h - 2));
+  const g = job.gradientUnit, h = job.hessianUnit, gainScale = ROUNDING_MARGIN * h / (g * g), totals = i64x2.splat(total), none = i64x2.splat(0);
+  const lambda = f32x4.splat(<f32>(job.lambda / h)), minHessian = f32x4.splat(<f32>(ROUNDING_MARGIN * job.minHessian / h - 2));
   for (let direction = 0; direction < (missing != 0 ? 2 : 1); direction++) {
     const missingLeft = missing != 0 ? direction : UNKNOWN;
-    let before = i64x2.splat(direction ? missing : 0), bestGain = f32x4.splat(<f32>(gainScale * load<f64>(job, GAIN)));
+    let before = i64x2.splat(direction ? missing : 0), bestGain = f32x4.splat(<f32>(gainScale * job.gain));
     for (let bin = 0; bin < bins; bin += 4) {
       const from = cells + (<usize>bin << 3), two = v128.load(from), nextTwo = v128.load(from, 16);
       const a = i64x2.add(before, v128.shuffle<i64>(none, two, 0, 2));
@@ -133,7 +156,7 @@ function findNumericSplit(
       if (bin + 1 < bins) tryBin(job, column, bin + 1, cells, i64x2.extract_lane(a, 1), total, missingLeft, sign, bounds);
       if (bin + 2 < bins) tryBin(job, column, bin + 2, cells, i64x2.extract_lane(b, 0), total, missingLeft, sign, bounds);
       if (bin + 3 < bins) tryBin(job, column, bin + 3, cells, i64x2.extract_lane(b, 1), total, missingLeft, sign, bounds);
-      bestGain = f32x4.splat(<f32>(gainScale * load<f64>(job, GAIN)));
+      bestGain = f32x4.splat(<f32>(gainScale * job.gain));
     }
     if (!direction && missing != 0 && offerSplit(job, total - missing, total, 0, 0, sign, bounds)) recordSplit(job, column, MISSING - 1, 0, 0);
   }
@@ -174,9 +197,9 @@ function sortCodesByByte(n: usize, from: usize, keys: usize, to: usize, counts: 
  * work: 2304 bytes.
  */
 function findCategoricalSplit(
-  job: usize, column: i32, bins: i32, cells: usize, missing: i64, total: i64, smoothing: f64, bounds: i32, work: usize,
+  job: FindJob, column: i32, bins: i32, cells: usize, missing: i64, total: i64, smoothing: f64, bounds: i32, work: usize,
 ): void {
-  const g = load<f64>(job), h = load<f64>(job, 8), order = work + 2048;
+  const g = job.gradientUnit, h = job.hessianUnit, order = work + 2048;
   // No split gains more than a leaf for every category would.
   let n: usize = 0, maxGain: f64 = 0;
   for (let code = 0; code <= MISSING; code++) {
@@ -188,8 +211,8 @@ function findCategoricalSplit(
     store<u16>(work + (<usize>code << 1), (bits ^ (bits >> 31 | i32.MIN_VALUE)) >>> 16);
     store<u8>(order + n++, code);
   }
-  const noiseGain = NOISE_GAIN * load<f64>(job, NOISE) * max(<f64>n - FREE_CATEGORIES, 0);
-  if (maxGain / ROUNDING_MARGIN - noiseGain < load<f64>(job, GAIN)) return;
+  const noiseGain = NOISE_GAIN * job.noise * max(<f64>n - FREE_CATEGORIES, 0);
+  if (maxGain / ROUNDING_MARGIN - noiseGain < job.gain) return;
   if (n > RADIX_MIN_CATEGORIES) {
     sortCodesByByte(n, order, work, work + 512, work + 768);
     sortCodesByByte(n, work + 512, work + 1, order, work + 768);
@@ -210,10 +233,10 @@ function findCategoricalSplit(
   }
   if (best == 0) return;
   recordSplit(job, column, 0, missing != 0 ? 0 : UNKNOWN, 1);
-  memory.fill(job + 104, 0, 32);
+  memory.fill(changetype<usize>(job) + offsetof<FindJob>('set0'), 0, 32);
   for (let i: usize = 0; i < best; i++) {
-    const code = <i32>load<u8>(order + i), word = job + 104 + (<usize>(code >> 5) << 2);
-    if (code == MISSING) store<i32>(job, 1, 96);
+    const code = <i32>load<u8>(order + i), word = changetype<usize>(job) + offsetof<FindJob>('set0') + (<usize>(code >> 5) << 2);
+    if (code == MISSING) job.missingLeft = 1;
     else store<u32>(word, load<u32>(word) | (1 << (code & 31)));
   }
 }
@@ -228,25 +251,26 @@ export function boost_find(
   count: i32, columns: usize, kinds: usize, signs: usize, offsets: usize, cells: usize, least: f64, smoothing: f64, job: usize,
   work: usize,
 ): f64 {
+  const find = changetype<FindJob>(job);
   const base = cells - load<u32>(offsets), first = offsets + (<usize>load<i32>(columns) << 2);
   let total: i64 = 0;
   for (let cell = base + load<u32>(first), end = base + load<u32>(first, 4); cell < end; cell += 8) total += load<i64>(cell);
-  const G = load<f64>(job) * <f64><i32>(total >> 32), H = load<f64>(job, 8) * <f64><u32>total, lambda = load<f64>(job, 16);
-  const bounds = i32(signs != 0), parentGain = H + lambda > 0 ? leafGain(G, H + lambda, bounds, job) : 0;
-  store<f64>(job, parentGain + least, GAIN);
-  store<f64>(job, G, 56);
-  store<f64>(job, H, 64);
-  recordSplit(job, -1, 0, 0, 0);
+  const G = find.gradientUnit * <f64><i32>(total >> 32), H = find.hessianUnit * <f64><u32>total, lambda = find.lambda;
+  const bounds = i32(signs != 0), parentGain = H + lambda > 0 ? leafGain(G, H + lambda, bounds, find) : 0;
+  find.gain = parentGain + least;
+  find.G = G;
+  find.H = H;
+  recordSplit(find, -1, 0, 0, 0);
   for (let i = 0; i < count; i++) {
     const column = load<i32>(columns + (<usize>i << 2)), kind = load<i32>(kinds + (<usize>column << 2));
     const offset = offsets + (<usize>column << 2), from = base + load<u32>(offset);
     // One side of every split lacks bin 0. In sparse data, the other bins of most columns are too light for a child.
-    if (load<f64>(job, 8) * <f64><u32>(total - load<i64>(from)) < load<f64>(job, 24)) continue;
+    if (find.hessianUnit * <f64><u32>(total - load<i64>(from)) < find.minHessian) continue;
     const missing = load<i64>(base + load<u32>(offset, 4) - 8);
-    if (kind < 0) findCategoricalSplit(job, column, -kind, from, missing, total, smoothing, bounds, work);
-    else findNumericSplit(job, column, kind, from, missing, total, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
+    if (kind < 0) findCategoricalSplit(find, column, -kind, from, missing, total, smoothing, bounds, work);
+    else findNumericSplit(find, column, kind, from, missing, total, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
   }
-  const score = load<f64>(job, GAIN);
-  store<f64>(job, score - parentGain, GAIN);
+  const score = find.gain;
+  find.gain = score - parentGain;
   return score;
 }

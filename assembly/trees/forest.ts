@@ -5,11 +5,7 @@
 import { uniform } from '../random';
 import { MISSING } from './bins';
 import { isCategory, columnRanks, readBins, readCodes, tryCodes } from './codes';
-import {
-  TOTALS, BIN, CLASSES, CODES, COLUMN, COLUMNS, CUTS, DEPTH, DIRECTORY, MIN_SPLIT, MIN_WEIGHT, MISSING_SIDE, NODES, NODE_COUNT, NODE_STATS, OPEN, ORDER, TREE_ROWS,
-  TREE_TARGETS, TREE_WEIGHTS, HAS_POSITIONS, POSITIONS, RANDOM, ROWS, SCORE, SPARE, SQUARES, STACK, STARTS, TARGETS, TARGET_COUNT, TOP, TRIES, WEIGHT,
-  WEIGHTS, WORDS, WORD_COUNT, field, fieldAddress,
-} from './job';
+import { ForestJob } from './job';
 import { hasMissing, partitionSparse, searchSparse } from './sparse-split';
 import { writeMultiTargetLeaf, sumMultiTarget } from './multi-target';
 import { rankCategories } from './split';
@@ -26,29 +22,30 @@ function searchCumulative(n: i32, ends: usize, target: f64): i32 {
  * Draws rows with replacement, and writes how often each was drawn to `counts` (i32). If `ends` is 0, it draws n rows
  * uniformly. Otherwise it draws `draws` rows by weight; `ends` holds the cumulative weights (f64).
  */
-function drawRows(job: usize, counts: usize, ends: usize, draws: i32): void {
-  const n = field(job, ROWS), totalWeight = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
+function drawRows(job: ForestJob, counts: usize, ends: usize, draws: i32): void {
+  const n = job.rows, totalWeight = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
   memory.fill(counts, 0, <usize>n << 2);
   for (let i = ends ? draws : n; i > 0; i--) {
-    const target = uniform(job + RANDOM) * totalWeight, at = counts + (<usize>(ends ? searchCumulative(n, ends, target) : <i32>target) << 2);
+    const target = uniform(job.random) * totalWeight, at = counts + (<usize>(ends ? searchCumulative(n, ends, target) : <i32>target) << 2);
     store<i32>(at, load<i32>(at) + 1);
   }
 }
 
 /** Draws the rows of a tree, sets their bits in `bag`, and opens the tree's root. classSeed: see rankCategories. */
-export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize, draws: i32, classSeed: u32): void {
-  const n = field(job, ROWS);
+export function forest_begin(state: usize, counts: usize, bag: usize, ends: usize, draws: i32, classSeed: u32): void {
+  const job = changetype<ForestJob>(state);
+  const n = job.rows;
   drawRows(job, counts, ends, draws);
-  const rows = fieldAddress(job, TREE_ROWS), targets = fieldAddress(job, TREE_TARGETS), weights = fieldAddress(job, TREE_WEIGHTS);
+  const rows = job.treeRows, targets = job.treeTargets, weights = job.treeWeights;
   // With several targets, a random one of them decides the order of categories.
-  const T = field(job, TARGET_COUNT), orderTarget = T > 0 ? <i32>(uniform(job + RANDOM) * <f64>T) : 0;
-  const labels = T > 0 ? fieldAddress(job, TARGETS) + (<usize>orderTarget << 2) : fieldAddress(job, DIRECTORY) + 12;
+  const T = job.targetCount, orderTarget = T > 0 ? <i32>(uniform(job.random) * <f64>T) : 0;
+  const labels = T > 0 ? job.targets + (<usize>orderTarget << 2) : job.directory + 12;
   const labelBytes: usize = T > 0 ? <usize>T << 2 : 16;
-  const positions = fieldAddress(job, POSITIONS);
+  const positions = job.positions;
   if (positions) memory.fill(positions, 255, <usize>n << 2);
   let m: usize = 0;
   for (let i = 0; i < n; i++) {
-    const at = <usize>i << 2, times = load<i32>(counts + at), weight = load<f32>(fieldAddress(job, WEIGHTS) + at);
+    const at = <usize>i << 2, times = load<i32>(counts + at), weight = load<f32>(job.weights + at);
     if (times == 0 || !(weight > 0)) continue;
     const byte = bag + (i >> 3);
     store<u8>(byte, load<u8>(byte) | (<u8>1 << <u8>(i & 7)));
@@ -58,19 +55,19 @@ export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize,
     if (positions) store<i32>(positions + at, <i32>(m >>> 2));
     m += 4;
   }
-  store<i32>(job + HAS_POSITIONS, i32(positions != 0));
-  const entry = fieldAddress(job, STACK);
+  job.hasPositions = i32(positions != 0);
+  const entry = job.stack;
   store<i32>(entry, 0);
   store<i32>(entry, 0, 4);
   store<i32>(entry, <i32>(m >>> 2), 8);
   store<i32>(entry, 0, 12);
-  store<i32>(job + OPEN, 1);
-  store<i32>(job + NODE_COUNT, 1);
-  store<i32>(job + WORD_COUNT, 0);
+  job.open = 1;
+  job.nodeCount = 1;
+  job.wordCount = 0;
   // Categories are ranked once per tree, because a single node has too few rows to rank them reliably.
-  const rowCount = <i32>(m >>> 2), order = fieldAddress(job, ORDER);
+  const rowCount = <i32>(m >>> 2), order = job.order;
   let hasTotals = false;
-  for (let i = 0; i < field(job, COLUMNS); i++) {
+  for (let i = 0; i < job.columns; i++) {
     const column = load<i32>(order + (<usize>i << 2));
     if (!isCategory(job, column)) continue;
     if (!hasTotals) sumRoot(job, rowCount);
@@ -81,9 +78,9 @@ export function forest_begin(job: usize, counts: usize, bag: usize, ends: usize,
 }
 
 /** Computes a node's totals. Returns true if its rows do not all have the same target. */
-function sumNode(job: usize, lo: i32, m: i32): bool {
-  const K = field(job, CLASSES), totals = fieldAddress(job, TOTALS);
-  const targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
+function sumNode(job: ForestJob, lo: i32, m: i32): bool {
+  const K = job.classes, totals = job.totals;
+  const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const end = <usize>m << 2, first = m > 0 ? load<i32>(targets) : 0;
   let W: f64 = 0, squares: f64 = 0, changedBits = 0;
   if (K == 0) {
@@ -103,33 +100,33 @@ function sumNode(job: usize, lo: i32, m: i32): bool {
       store<f64>(cell, classWeight + w);
     }
   }
-  store<f64>(job + WEIGHT, W);
-  store<f64>(job + SQUARES, squares);
-  store<i32>(job + TOP, first);
+  job.weight = W;
+  job.squares = squares;
+  job.top = first;
   return changedBits != 0;
 }
 
 /** Computes the totals of the root's m rows, and their most frequent class. */
-function sumRoot(job: usize, m: i32): void {
+function sumRoot(job: ForestJob, m: i32): void {
   sumNode(job, 0, m);
-  const totals = fieldAddress(job, TOTALS), targets = fieldAddress(job, TREE_TARGETS);
-  for (let i = 0; i < m && field(job, CLASSES) > 0; i++) {
+  const totals = job.totals, targets = job.treeTargets;
+  for (let i = 0; i < m && job.classes > 0; i++) {
     const y = load<i32>(targets + (<usize>i << 2));
-    if (load<f64>(totals + (<usize>y << 3)) > load<f64>(totals + (<usize>field(job, TOP) << 3))) store<i32>(job + TOP, y);
+    if (load<f64>(totals + (<usize>y << 3)) > load<f64>(totals + (<usize>job.top << 3))) job.top = y;
   }
 }
 
 /**
- * Draws columns until TRIES of them vary in the node, and keeps the best split. If the first TRIES columns are all
+ * Draws columns until `tries` of them vary in the node, and keeps the best split. If the first `tries` columns are all
  * constant, the node becomes a leaf: splitting a few rows that differ only in rare columns would fit noise. Returns the
  * number of examined columns.
  */
-function searchSplit(job: usize, lo: i32, m: i32): i32 {
-  const d = field(job, COLUMNS), tries = field(job, TRIES), order = fieldAddress(job, ORDER);
-  store<f64>(job + SCORE, -1);
+function searchSplit(job: ForestJob, lo: i32, m: i32): i32 {
+  const d = job.columns, tries = job.tries, order = job.order;
+  job.score = -1;
   let examined = 0, tried = 0;
   for (let t = 0; t < d && tried < tries && (t < tries || tried > 0); t++) {
-    const a = order + (<usize>t << 2), b = a + (<usize>(uniform(job + RANDOM) * <f64>(d - t)) << 2), column = load<i32>(b);
+    const a = order + (<usize>t << 2), b = a + (<usize>(uniform(job.random) * <f64>(d - t)) << 2), column = load<i32>(b);
     store<i32>(b, load<i32>(a));
     store<i32>(a, column);
     examined++;
@@ -138,19 +135,19 @@ function searchSplit(job: usize, lo: i32, m: i32): i32 {
   return examined;
 }
 
-function writeLeaf(job: usize, node: usize, lo: i32, m: i32, differs: bool): void {
-  const K = field(job, CLASSES), W = load<f64>(job + WEIGHT);
+function writeLeaf(job: ForestJob, node: usize, lo: i32, m: i32, differs: bool): void {
+  const K = job.classes, W = job.weight;
   store<i32>(node, -1);
   store<i32>(node, 0, 8);
   store<i32>(node, K == 0 ? 0 : differs ? MIXTURE : CLASS, 12);
   if (K == 0) {
-    store<f32>(node, W > 0 ? <f32>(load<f64>(job + SQUARES) / W) : 0, 4);
+    store<f32>(node, W > 0 ? <f32>(job.squares / W) : 0, 4);
     return;
   }
-  store<i32>(node, field(job, TOP), 4);
+  store<i32>(node, job.top, 4);
   if (!differs) return;
-  const list = field(job, WORD_COUNT), targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), totals = fieldAddress(job, TOTALS);
-  const words = fieldAddress(job, WORDS) + (<usize>list << 2);
+  const list = job.wordCount, targets = job.treeTargets + (<usize>lo << 2), totals = job.totals;
+  const words = job.words + (<usize>list << 2);
   store<i32>(node, list, 4);
   let n = 0;
   for (let i: usize = 0; i < <usize>m << 2; i += 4) {
@@ -162,34 +159,34 @@ function writeLeaf(job: usize, node: usize, lo: i32, m: i32, differs: bool): voi
     n++;
   }
   store<i32>(words, n);
-  store<i32>(job + WORD_COUNT, list + 1 + 2 * n);
+  job.wordCount = list + 1 + 2 * n;
 }
 
 /** Direction of missing values if the node's rows have none. They are then sent to the side with more rows. */
 const UNKNOWN: i32 = 2;
 
-/** True if the split can use the column's sparse entries: POSITIONS is up to date, and the column is numeric. */
+/** True if the split can use the column's sparse entries: `positions` is up to date, and the column is numeric. */
 // @ts-ignore: decorator
 @inline
-function usesSparseEntries(job: usize, column: i32): bool {
-  return field(job, HAS_POSITIONS) != 0 && !isCategory(job, column);
+function usesSparseEntries(job: ForestJob, column: i32): bool {
+  return job.hasPositions != 0 && !isCategory(job, column);
 }
 
 /**
- * Writes the best split into a node. Unless usesSparseEntries, it also leaves the rows' codes in CODES. Returns the largest code
+ * Writes the best split into a node. Unless usesSparseEntries, it also leaves the rows' codes in `codes`. Returns the largest code
  * that goes left.
  */
-function writeSplit(job: usize, node: usize, lo: i32, m: i32): i32 {
-  const column = field(job, COLUMN), bin = field(job, BIN), flags = field(job, MISSING_SIDE) ? MISSING_LEFT : 0;
+function writeSplit(job: ForestJob, node: usize, lo: i32, m: i32): i32 {
+  const column = job.column, bin = job.bin, flags = job.missingSide ? MISSING_LEFT : 0;
   const anyMissing = usesSparseEntries(job, column) ? hasMissing(job, column, lo, m) : (readCodes(job, column, lo, m) & 255) == MISSING;
-  if (!anyMissing) store<i32>(job + MISSING_SIDE, UNKNOWN);
+  if (!anyMissing) job.missingSide = UNKNOWN;
   store<i32>(node, column);
   if (!isCategory(job, column)) {
-    store<f32>(node, load<f32>(fieldAddress(job, CUTS) + (<usize>column << 10) + (<usize>bin << 2)), 4);
+    store<f32>(node, load<f32>(job.cuts + (<usize>column << 10) + (<usize>bin << 2)), 4);
     store<i32>(node, flags, 12);
     return bin;
   }
-  const ranks = columnRanks(job, column), at = field(job, WORD_COUNT), set = fieldAddress(job, WORDS) + (<usize>at << 2);
+  const ranks = columnRanks(job, column), at = job.wordCount, set = job.words + (<usize>at << 2);
   memory.fill(set, 0, 32);
   for (let code = 0; code < MISSING; code++) {
     const word = set + ((code >> 5) << 2);
@@ -197,17 +194,17 @@ function writeSplit(job: usize, node: usize, lo: i32, m: i32): i32 {
   }
   store<i32>(node, at, 4);
   store<i32>(node, flags | CATEGORY, 12);
-  store<i32>(job + WORD_COUNT, at + 8);
+  job.wordCount = at + 8;
   return bin;
 }
 
 /** Partitions the node's rows between its children. Returns the number of rows on the left. */
-function partitionRows(job: usize, lo: i32, m: i32, bin: i32): i32 {
-  const column = field(job, COLUMN), missingLeft = field(job, MISSING_SIDE) != 0;
+function partitionRows(job: ForestJob, lo: i32, m: i32, bin: i32): i32 {
+  const column = job.column, missingLeft = job.missingSide != 0;
   if (usesSparseEntries(job, column)) return partitionSparse(job, column, bin, missingLeft, lo, m);
-  const codes = fieldAddress(job, CODES), from = <usize>lo << 2;
-  const rows = fieldAddress(job, TREE_ROWS) + from, targets = fieldAddress(job, TREE_TARGETS) + from;
-  const weights = fieldAddress(job, TREE_WEIGHTS) + from, spare = fieldAddress(job, SPARE), size = <usize>m << 2;
+  const codes = job.codes, from = <usize>lo << 2;
+  const rows = job.treeRows + from, targets = job.treeTargets + from;
+  const weights = job.treeWeights + from, spare = job.spare, size = <usize>m << 2;
   let left: usize = 0, right: usize = 0;
   for (let i = 0; i < m; i++) {
     const code = <i32>load<u8>(codes + i), at = <usize>i << 2;
@@ -226,53 +223,54 @@ function partitionRows(job: usize, lo: i32, m: i32, bin: i32): i32 {
   memory.copy(rows + left, spare, right);
   memory.copy(targets + left, spare + size, right);
   memory.copy(weights + left, spare + size + size, right);
-  const positions = fieldAddress(job, POSITIONS);
-  for (let i = 0; i < m && field(job, HAS_POSITIONS) != 0; i++) store<i32>(positions + (<usize>load<u32>(rows + (<usize>i << 2)) << 2), lo + i);
+  const positions = job.positions;
+  for (let i = 0; i < m && job.hasPositions != 0; i++) store<i32>(positions + (<usize>load<u32>(rows + (<usize>i << 2)) << 2), lo + i);
   return <i32>(left >>> 2);
 }
 
 /** Puts a node on the stack. */
 // @ts-ignore: decorator
 @inline
-function push(job: usize, node: i32, first: i32, last: i32, level: i32): void {
-  const openCount = field(job, OPEN), entry = fieldAddress(job, STACK) + (<usize>openCount << 4);
+function push(job: ForestJob, node: i32, first: i32, last: i32, level: i32): void {
+  const openCount = job.open, entry = job.stack + (<usize>openCount << 4);
   store<i32>(entry, node);
   store<i32>(entry, first, 4);
   store<i32>(entry, last, 8);
   store<i32>(entry, level, 12);
-  store<i32>(job + OPEN, openCount + 1);
+  job.open = openCount + 1;
 }
 
 /** Grows a tree until it is complete or `budget` cells were processed. Returns the number of open nodes. */
-export function forest_grow(job: usize, budget: i32): i32 {
-  while (field(job, OPEN) > 0 && budget > 0) {
-    const top = field(job, OPEN) - 1, entry = fieldAddress(job, STACK) + (<usize>top << 4);
+export function forest_grow(state: usize, budget: i32): i32 {
+  const job = changetype<ForestJob>(state);
+  while (job.open > 0 && budget > 0) {
+    const top = job.open - 1, entry = job.stack + (<usize>top << 4);
     const node = load<i32>(entry), lo = load<i32>(entry, 4), hi = load<i32>(entry, 8), level = load<i32>(entry, 12);
-    const m = hi - lo, to = fieldAddress(job, NODES) + (<usize>node << 4), stats = fieldAddress(job, NODE_STATS) + (<usize>node << 3);
-    store<i32>(job + OPEN, top);
-    const T = field(job, TARGET_COUNT), differs = T > 0 ? sumMultiTarget(job, lo, m) : sumNode(job, lo, m);
-    const W = load<f64>(job + WEIGHT), squares = load<f64>(job + SQUARES);
+    const m = hi - lo, to = job.nodes + (<usize>node << 4), stats = job.nodeStats + (<usize>node << 3);
+    job.open = top;
+    const T = job.targetCount, differs = T > 0 ? sumMultiTarget(job, lo, m) : sumNode(job, lo, m);
+    const W = job.weight, squares = job.squares;
     store<f32>(stats, 0);
     store<f32>(stats, <f32>W, 4);
-    const isLeaf = !differs || level == field(job, DEPTH) || m < field(job, MIN_SPLIT) || W < 2 * <f64>load<f32>(job + MIN_WEIGHT);
-    const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : fieldAddress(job, STARTS) ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
+    const isLeaf = !differs || level == job.depth || m < job.minSplit || W < 2 * <f64>job.minWeight;
+    const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : job.starts ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
     budget = <i32>max<i64>(0, <i64>budget - cells - examined - 16);
-    if (isLeaf || load<f64>(job + SCORE) < 0) {
+    if (isLeaf || job.score < 0) {
       if (T > 0) writeMultiTargetLeaf(job, to, lo, m);
       else writeLeaf(job, to, lo, m, differs);
       continue;
     }
-    const parentScore = T > 0 || field(job, CLASSES) > 0 ? squares / W : squares * squares / W;
-    store<f32>(stats, <f32>max<f64>(0, load<f64>(job + SCORE) - parentScore));
-    const child = field(job, NODE_COUNT), bin = writeSplit(job, to, lo, m), middle = lo + partitionRows(job, lo, m, bin);
+    const parentScore = T > 0 || job.classes > 0 ? squares / W : squares * squares / W;
+    store<f32>(stats, <f32>max<f64>(0, job.score - parentScore));
+    const child = job.nodeCount, bin = writeSplit(job, to, lo, m), middle = lo + partitionRows(job, lo, m, bin);
     store<i32>(to, child, 8);
-    store<i32>(job + NODE_COUNT, child + 2);
+    job.nodeCount = child + 2;
     const isLarger = middle - lo > hi - middle;
-    if (isLarger && field(job, MISSING_SIDE) == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
+    if (isLarger && job.missingSide == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
     // The smaller child is split next, which keeps the stack short.
     if (isLarger) push(job, child, lo, middle, level + 1);
     push(job, child + 1, middle, hi, level + 1);
     if (!isLarger) push(job, child, lo, middle, level + 1);
   }
-  return field(job, OPEN);
+  return job.open;
 }

@@ -16,11 +16,7 @@
 import { HASH_RANGE, exp64x2, isHeldOut, log64x2, mix } from '../math';
 import { hsum64 } from '../simd';
 
-const SOFTMAX: i32 = 1;
-const LOGISTIC: i32 = 2;
-const QUANTILE: i32 = 4;
-const HUBER: i32 = 5;
-const TWEEDIE: i32 = 6;
+@binding const SOFTMAX: i32 = 1, LOGISTIC: i32 = 2, SQUARES: i32 = 3, QUANTILE: i32 = 4, HUBER: i32 = 5, TWEEDIE: i32 = 6;
 
 // Rows are processed 64 at a time. `work` holds five f64 arrays for them:
 //   0            the weights in this boosting round        NOISE    the noise for stochastic rounding

@@ -103,9 +103,12 @@ function gatherRows(
   }
 }
 
+/** Work memory of boost_fill: a block of rows' cells, and of their bins. It suffices for boost_gradients too. */
+@binding const FILL_WORK_BYTES: usize = BLOCK * (8 + 64);
+
 /**
  * Adds the cells of some rows, in ascending order, to a padded histogram. Bins are stored in groups of `width` columns,
- * at most 64, and are followed by 16 readable bytes. work: 36 KiB.
+ * at most 64, and are followed by 16 readable bytes.
  */
 export function boost_fill(
   count: i32, rows: usize, gradients: usize, d: i32, n: i32, width: i32, bins: usize, size: i32, cells: usize,

@@ -1,13 +1,10 @@
 // Trees of a forest that predict several targets. The score of a split (split.ts) is the sum of the targets' scores,
 // and a leaf has a mixture with the means of all targets.
 //
-//   TARGETS    rows × T    numbers (f32), or classes (i32); the classes of a target are numbered after those of
+//   `targets`    rows × T    numbers (f32), or classes (i32); the classes of a target are numbered after those of
 //              the previous one
-//   TOTALS, LEFT  Σ weight · value for each numeric target, or Σ weight for each class
-import {
-  TOTALS, CLASSES, CODES, MIN_WEIGHT, LEFT, TREE_ROWS, TREE_WEIGHTS, SORTED, SQUARES, TARGETS, TARGET_COUNT, WEIGHT, WORDS, WORD_COUNT,
-  field, fieldAddress,
-} from './job';
+//   `totals`, `left`  Σ weight · value for each numeric target, or Σ weight for each class
+import { ForestJob } from './job';
 import { MISSING } from './bins';
 import { LAST_BIN, offerSplit, sortRows } from './split';
 import { MIXTURE } from './walk';
@@ -25,8 +22,8 @@ function rowContribution(K: i32, targets: usize, t: usize, w: f64): f64 {
 }
 
 /** Zeroes the accumulators that the node's rows add to. */
-function clear(job: usize, sums: usize, rows: usize, m: i32): void {
-  const K = field(job, CLASSES), T = <usize>field(job, TARGET_COUNT), table = fieldAddress(job, TARGETS);
+function clear(job: ForestJob, sums: usize, rows: usize, m: i32): void {
+  const K = job.classes, T = <usize>job.targetCount, table = job.targets;
   for (let i: usize = 0; i < <usize>m << 2; i += 4) {
     const rowTargets = table + <usize>load<u32>(rows + i) * (T << 2);
     for (let t: usize = 0; t < T; t++) store<f64>(sums + accumulatorOffset(K, rowTargets, t), 0);
@@ -34,9 +31,9 @@ function clear(job: usize, sums: usize, rows: usize, m: i32): void {
 }
 
 /** Sums the targets of a node's rows. Returns true if any target varies in the node. */
-export function sumMultiTarget(job: usize, lo: i32, m: i32): bool {
-  const K = field(job, CLASSES), T = <usize>field(job, TARGET_COUNT), table = fieldAddress(job, TARGETS), totals = fieldAddress(job, TOTALS);
-  const rows = fieldAddress(job, TREE_ROWS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
+export function sumMultiTarget(job: ForestJob, lo: i32, m: i32): bool {
+  const K = job.classes, T = <usize>job.targetCount, table = job.targets, totals = job.totals;
+  const rows = job.treeRows + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const first = table + (m > 0 ? <usize>load<u32>(rows) * (T << 2) : 0);
   let W: f64 = 0, squares: f64 = 0, differs = false;
   clear(job, totals, rows, m);
@@ -50,16 +47,16 @@ export function sumMultiTarget(job: usize, lo: i32, m: i32): bool {
     }
     W += w;
   }
-  store<f64>(job + WEIGHT, W);
-  store<f64>(job + SQUARES, squares);
+  job.weight = W;
+  job.squares = squares;
   return differs;
 }
 
 /** Makes the open node a leaf, with the mean of each numeric target, or the shares of the classes in the node. */
-export function writeMultiTargetLeaf(job: usize, node: usize, lo: i32, m: i32): void {
-  const K = field(job, CLASSES), T = <usize>field(job, TARGET_COUNT), table = fieldAddress(job, TARGETS), totals = fieldAddress(job, TOTALS);
-  const rows = fieldAddress(job, TREE_ROWS) + (<usize>lo << 2), W = load<f64>(job + WEIGHT), list = field(job, WORD_COUNT);
-  const words = fieldAddress(job, WORDS) + (<usize>list << 2);
+export function writeMultiTargetLeaf(job: ForestJob, node: usize, lo: i32, m: i32): void {
+  const K = job.classes, T = <usize>job.targetCount, table = job.targets, totals = job.totals;
+  const rows = job.treeRows + (<usize>lo << 2), W = job.weight, list = job.wordCount;
+  const words = job.words + (<usize>list << 2);
   let n = 0;
   for (let i: usize = 0; i < <usize>(K > 0 ? m : min(m, 1)) << 2; i += 4) {
     const rowTargets = table + <usize>load<u32>(rows + i) * (T << 2);
@@ -73,7 +70,7 @@ export function writeMultiTargetLeaf(job: usize, node: usize, lo: i32, m: i32): 
     }
   }
   store<i32>(words, n);
-  store<i32>(job + WORD_COUNT, list + 1 + 2 * n);
+  job.wordCount = list + 1 + 2 * n;
   store<i32>(node, -1);
   store<i32>(node, list, 4);
   store<i32>(node, 0, 8);
@@ -81,12 +78,12 @@ export function writeMultiTargetLeaf(job: usize, node: usize, lo: i32, m: i32): 
 }
 
 /** Tries the splits between rows in the order of their codes. Rows from `present` on have missing values. */
-function scanRows(job: usize, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
-  const K = field(job, CLASSES), T = <usize>field(job, TARGET_COUNT), table = fieldAddress(job, TARGETS);
-  const rows = fieldAddress(job, TREE_ROWS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
-  const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED), left = fieldAddress(job, LEFT), totals = fieldAddress(job, TOTALS);
-  const W = load<f64>(job + WEIGHT), minWeight = <f64>load<f32>(job + MIN_WEIGHT);
-  let a: f64 = 0, b = load<f64>(job + SQUARES), L: f64 = 0;
+function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
+  const K = job.classes, T = <usize>job.targetCount, table = job.targets;
+  const rows = job.treeRows + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
+  const codes = job.codes, sorted = job.sorted, left = job.left, totals = job.totals;
+  const W = job.weight, minWeight = <f64>job.minWeight;
+  let a: f64 = 0, b = job.squares, L: f64 = 0;
   clear(job, left, rows, m);
   // If missing values go left, their rows come first.
   for (let i = missingLeft ? present - m : 0; i < present; i++) {
@@ -111,9 +108,9 @@ function scanRows(job: usize, column: i32, lo: i32, m: i32, present: i32, missin
   }
 }
 
-/** Tries the splits by a column. CODES has the node's bins, which are between `minCode` and `maxCode`. */
-export function tryMultiTarget(job: usize, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
-  const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED);
+/** Tries the splits by a column. `codes` has the node's bins, which are between `minCode` and `maxCode`. */
+export function tryMultiTarget(job: ForestJob, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
+  const codes = job.codes, sorted = job.sorted;
   sortRows(job, m, minCode, maxCode);
   let present = m;
   while (present > 0 && load<u8>(codes + load<u32>(sorted + (<usize>(present - 1) << 2))) == MISSING) present--;

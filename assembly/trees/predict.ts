@@ -4,19 +4,20 @@ import { exp64, exp64x2, log1p64, log64 } from '../math';
 
 /**
  * Link functions for classes. VOTES: scores are divided by the number of trees. LOGISTIC: two classes, and the score
- * is the log odds of the second. The default is a softmax over one score per class.
+ * is the log odds of the second. DEFAULT_LINK: a softmax over one score per class, or for numbers the score itself.
  */
-const VOTES: i32 = 0;
-const LOGISTIC: i32 = 2;
+@binding const VOTES: i32 = 0;
+@binding const DEFAULT_LINK: i32 = 1;
+@binding const LOGISTIC: i32 = 2;
 /**
  * Inverse link functions of converted regression models: e^s, 1 / (1 + e^−s), ln(1 + e^s), s |s|.
  * ONE_VS_REST is for one-vs-rest classifiers: 1 / (1 + e^−s) for each class, normalised to sum to 1.
  */
-const EXP: i32 = 5;
-const SIGMOID: i32 = 6;
-const SOFTPLUS: i32 = 7;
-const SQUARE: i32 = 8;
-const ONE_VS_REST: i32 = 9;
+@binding const EXP: i32 = 5;
+@binding const SIGMOID: i32 = 6;
+@binding const SOFTPLUS: i32 = 7;
+@binding const SQUARE: i32 = 8;
+@binding const ONE_VS_REST: i32 = 9;
 
 /** 1 / (1 + e^−s) */
 // @ts-ignore: decorator
@@ -80,7 +81,7 @@ function writeProbabilities(K: i32, link: i32, scores: usize, voters: f32, to: u
 /**
  * Writes the predicted class of each of `count` rows (i32), and its K probabilities (f32). Adds four numbers to
  * `sums` (f64): Σ −log p of the labels, number of rows whose label is a class of the model, number of misclassified
- * rows, number of rows. The loss clips p at EPSILON, as src/models/metrics/classes.ts does. With VOTES, it counts at least
+ * rows, number of rows. The loss clips p at EPSILON. With VOTES, it counts at least
  * `votesMin` votes for a label; that is 0 for the log loss.
  */
 export function trees_classes(

@@ -12,7 +12,8 @@
 import { CODE, HAS_VOTES, INPUT_BYTES, SIZED_CODE } from './compile';
 import { MISSING_LEFT } from './walk';
 
-const TILE_ROWS: usize = 128, PLANES_BYTES: usize = 256;
+@binding const TILE_ROWS: usize = 128;
+export const PLANES_BYTES: usize = 256;
 const PIVOTS: usize = 1024, THRESHOLDS_BYTES: usize = 1088, SPLIT_BYTES: usize = 40;
 /** The code that stands for a missing category. */
 const MISSING_CODE: u32 = 255;
@@ -72,6 +73,12 @@ function quantizeTree(count: usize, stored: usize, node: usize, inputs: usize, t
     split += SPLIT_BYTES;
   }
   return split == end;
+}
+
+/** Bytes of the quantized trees. */
+@binding
+function quantizedTreesBytes(inputCount: i32, nodeCount: i32): usize {
+  return THRESHOLDS_BYTES * <usize>inputCount + 32 * <usize>nodeCount;
 }
 
 /**

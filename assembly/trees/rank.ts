@@ -96,6 +96,12 @@ function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, direc
   }
 }
 
+/** Work memory of rank_pairs and rank_score. */
+@binding
+function rankWorkBytes(top: i32, maxGroupRows: i32): usize {
+  return 4 * <usize>top + 40 * <usize>(maxGroupRows + 1) + 32;
+}
+
 /**
  * Writes gradient and hessian (f32 each) of the rows of groups [first, last) to `pairs`, multiplied by the rows'
  * weights. Held-out groups get 0; `isHeldOut` decides by a group's first row. Groups without any gain are left out of
@@ -103,9 +109,9 @@ function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, direc
  *
  *   sums   f64 accumulators: Σ (1 − NDCG) and count of the training groups; the same for the
  *          held-out groups; Σ |gradient| and Σ hessian of the rows
- *   work   4 bytes for each rank up to `top`, rounded up to 16, then 40 bytes for each row of the largest
- *          group and one more
+ *   work   rankWorkBytes
  */
+@binding
 export function rank_pairs(
   first: i32, last: i32, starts: usize, top: i32, ties: u32, directory: usize, weights: usize, scores: usize, seed: u32, held: f64,
   pairs: usize, sums: usize, work: usize,
@@ -149,6 +155,7 @@ export function rank_pairs(
  * Adds Σ NDCG of groups [first, last) to `sums` (f64), then the number of groups with any gain. There is a score
  * every `stride` bytes. work: 4 bytes for each rank up to `top`.
  */
+@binding
 export function rank_score(
   first: i32, last: i32, starts: usize, top: i32, ties: u32, directory: usize, scores: usize, stride: usize, sums: usize, work: usize,
 ): void {

@@ -23,8 +23,7 @@
 import { STORAGE_F32, STORAGE_U8 } from '../data';
 import { CLASS, MIXTURE, chooseChild } from './walk';
 
-// These sizes must match src/models/trees/explain/shap.ts.
-const TILE_ROWS: usize = 32;
+@binding const TILE_ROWS: usize = 32;
 const RECORD_BYTES: usize = 112;
 const FRAME_BYTES: usize = (3 + TILE_ROWS) * RECORD_BYTES;
 
@@ -51,6 +50,7 @@ function readLeaf(leaf: usize, words: usize, classIndex: i32): f64 {
  *   splits     for each column, {gain, number of splits} are added
  *   subtrees   for each node, {mean, height, weight}
  */
+@binding
 export function shap_prepare(
   count: i32, classIndex: i32, scale: f64, tree: usize, words: usize, notes: usize, numbers: usize, splits: usize, subtrees: usize,
 ): void {
@@ -194,6 +194,12 @@ function visitNode(t: Traversal, index: usize, parent: usize, side: usize): void
   leaveSplit(t, frame, side, load<i32>(column, 8));
 }
 
+/** Work memory of shap_add. */
+@binding
+function shapWorkBytes(height: i32): usize {
+  return 64 + <usize>(height + 1) * FRAME_BYTES;
+}
+
 /**
  * Adds four terms of the quadrature of a tree to the SHAP values of a tile's rows.
  *
@@ -201,8 +207,9 @@ function visitNode(t: Traversal, index: usize, parent: usize, side: usize): void
  *   factors      an f64 per row that multiplies its terms
  *   lastSplits   an i32 per input, 0 before and after the call
  *   values       `width` f64 per row
- *   work         scratch of 64 + (height + 1) · FRAME_BYTES bytes
+ *   work         shapWorkBytes
  */
+@binding
 export function shap_add(
   count: i32, width: i32, tree: usize, words: usize, numbers: usize, columns: usize, tile: usize, rule: usize, factors: usize,
   lastSplits: usize, values: usize, work: usize,

@@ -2,24 +2,21 @@
 // are in the column's zero bin, the bin that holds 0. So one side of every split has only listed rows, and the sums
 // of the other side follow by subtraction from the node's sums.
 //
-//   many rows   the entries of each drawn column are read; POSITIONS tells which of them belong to the node
+//   many rows   the entries of each drawn column are read; `positions` tells which of them belong to the node
 //   few rows    the entries of the node's rows are sorted by column; only columns that vary in the node are drawn
 //
 // A listed row is encoded as {its index in the node} · 256 + bin.
 import { uniform } from '../random';
 import { MISSING } from './bins';
 import { isCategory, tryCodes } from './codes';
-import {
-  TOTALS, CLASSES, CODES, COLUMNS, COLUMN_BINS, COLUMN_ROWS, COLUMN_STARTS, ENTRIES, VARYING, MIN_WEIGHT, LEFT, LISTED, ORDER, TREE_ROWS, TREE_TARGETS,
-  TREE_WEIGHTS, HAS_POSITIONS, POSITIONS, RANDOM, ROWS, SCORE, SORTED, SQUARES, STARTS, TALLIES, TARGET_COUNT, TRIES, ZERO_BINS, WEIGHT, field, fieldAddress,
-} from './job';
+import { ForestJob } from './job';
 import { offerSplit, splitScore, sortRows } from './split';
 
 /** Tries the splits on one side of the zero bin: from the lowest bin upwards if `up`, else from the highest down. */
-function scanEnd(job: usize, column: i32, lo: i32, list: usize, count: i32, zeroBin: i32, up: bool): void {
-  const K = field(job, CLASSES), left = fieldAddress(job, LEFT), totals = fieldAddress(job, TOTALS), sorted = fieldAddress(job, SORTED);
-  const targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
-  const W = load<f64>(job + WEIGHT), sum = load<f64>(job + SQUARES), minWeight = <f64>load<f32>(job + MIN_WEIGHT);
+function scanEnd(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, zeroBin: i32, up: bool): void {
+  const K = job.classes, left = job.left, totals = job.totals, sorted = job.sorted;
+  const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
+  const W = job.weight, sum = job.squares, minWeight = <f64>job.minWeight;
   const step = up ? 1 : -1;
   let a: f64 = 0, b = sum, L: f64 = 0;
   for (let s = up ? 0 : count - 1; <u32>s < <u32>count; s += step) {
@@ -45,9 +42,9 @@ function scanEnd(job: usize, column: i32, lo: i32, list: usize, count: i32, zero
 }
 
 /** Tries a node's splits on a column. `list` has the rows with an entry in it. False if all rows share one bin. */
-function tryList(job: usize, column: i32, lo: i32, m: i32, list: usize, count: i32): bool {
-  if (field(job, TARGET_COUNT) > 0 || isCategory(job, column)) return tryCodes(job, column, lo, m);
-  const codes = fieldAddress(job, CODES), zeroBin = <i32>load<u8>(fieldAddress(job, ZERO_BINS) + <usize>column);
+function tryList(job: ForestJob, column: i32, lo: i32, m: i32, list: usize, count: i32): bool {
+  if (job.targetCount > 0 || isCategory(job, column)) return tryCodes(job, column, lo, m);
+  const codes = job.codes, zeroBin = <i32>load<u8>(job.zeroBins + <usize>column);
   let minBin = 255, maxBin = 0;
   for (let i: usize = 0; i < <usize>count; i++) {
     const bin = <i32>(load<u32>(list + (i << 2)) & 255);
@@ -58,7 +55,7 @@ function tryList(job: usize, column: i32, lo: i32, m: i32, list: usize, count: i
   if (maxBin == MISSING) return tryCodes(job, column, lo, m);
   if (minBin == maxBin && (count == m || minBin == zeroBin)) return false;
   sortRows(job, count, minBin, maxBin);
-  const K = field(job, CLASSES), left = fieldAddress(job, LEFT), targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2);
+  const K = job.classes, left = job.left, targets = job.treeTargets + (<usize>lo << 2);
   for (let end = 0; end < 2; end++) {
     if (end ? maxBin <= zeroBin : minBin >= zeroBin) continue;
     for (let i: usize = 0; i < <usize>count && K > 0; i++) {
@@ -70,9 +67,9 @@ function tryList(job: usize, column: i32, lo: i32, m: i32, list: usize, count: i
 }
 
 /** Lists the node's rows that have a value in a column. Returns their number. */
-function listRows(job: usize, column: i32, lo: i32, m: i32): i32 {
-  const start = fieldAddress(job, COLUMN_STARTS) + (<usize>column << 2), last = <usize>load<u32>(start, 4);
-  const rows = fieldAddress(job, COLUMN_ROWS), bins = fieldAddress(job, COLUMN_BINS), positions = fieldAddress(job, POSITIONS), list = fieldAddress(job, LISTED);
+function listRows(job: ForestJob, column: i32, lo: i32, m: i32): i32 {
+  const start = job.columnStarts + (<usize>column << 2), last = <usize>load<u32>(start, 4);
+  const rows = job.columnRows, bins = job.columnBins, positions = job.positions, list = job.listed;
   let to = list;
   for (let at = <usize>load<u32>(start); at < last; at++) {
     const i = load<i32>(positions + (<usize>load<u32>(rows + (at << 2)) << 2)) - lo;
@@ -83,36 +80,36 @@ function listRows(job: usize, column: i32, lo: i32, m: i32): i32 {
 }
 
 /** Cost of trying `columns` columns with several targets, in values read. It is 0 for a single target. */
-function multiTargetCost(job: usize, m: i32, columns: i32): i64 {
-  return <i64>m * field(job, TARGET_COUNT) * columns;
+function multiTargetCost(job: ForestJob, m: i32, columns: i32): i64 {
+  return <i64>m * job.targetCount * columns;
 }
 
-/** Draws columns until TRIES of them vary in the node. If none of the first TRIES varies, the node becomes a leaf. */
-function searchByColumn(job: usize, lo: i32, m: i32): i64 {
-  const d = field(job, COLUMNS), tries = field(job, TRIES), order = fieldAddress(job, ORDER);
+/** Draws columns until `tries` of them vary in the node. If none of the first `tries` varies, the node becomes a leaf. */
+function searchByColumn(job: ForestJob, lo: i32, m: i32): i64 {
+  const d = job.columns, tries = job.tries, order = job.order;
   let examined: i64 = 0, tried = 0;
   for (let t = 0; t < d && tried < tries && (t < tries || tried > 0); t++) {
-    const a = order + (<usize>t << 2), b = a + (<usize>(uniform(job + RANDOM) * <f64>(d - t)) << 2), column = load<i32>(b);
+    const a = order + (<usize>t << 2), b = a + (<usize>(uniform(job.random) * <f64>(d - t)) << 2), column = load<i32>(b);
     store<i32>(b, load<i32>(a));
     store<i32>(a, column);
     const count = listRows(job, column, lo, m);
     examined += count + 8;
-    if (count > 0 && tryList(job, column, lo, m, fieldAddress(job, LISTED), count)) tried++;
+    if (count > 0 && tryList(job, column, lo, m, job.listed, count)) tried++;
   }
   return examined + multiTargetCost(job, m, tried);
 }
 
-// TALLIES has a record for each column:
+// `tallies` has a record for each column:
 //
 //   u32      the count of the node's entries; `listChosen` replaces it with the address to write the next entry to
 //   u8, u8   the minimum and maximum bin of these entries
 //   u8       1 if splits may use the column
 
 /** Counts the node's entries per column, and lists the columns that vary in the node. Returns how many vary. */
-function tallyColumns(job: usize, lo: i32, m: i32): i32 {
-  const starts = fieldAddress(job, STARTS), entries = fieldAddress(job, ENTRIES), tallies = fieldAddress(job, TALLIES), varying = fieldAddress(job, VARYING);
+function tallyColumns(job: ForestJob, lo: i32, m: i32): i32 {
+  const starts = job.starts, entries = job.entries, tallies = job.tallies, varying = job.varying;
   let seen = varying;
-  for (let row = fieldAddress(job, TREE_ROWS) + (<usize>lo << 2), last = row + (<usize>m << 2); row < last; row += 4) {
+  for (let row = job.treeRows + (<usize>lo << 2), last = row + (<usize>m << 2); row < last; row += 4) {
     const rowStart = starts + (<usize>load<u32>(row) << 2), end = entries + (<usize>load<u32>(rowStart, 4) << 2);
     for (let at = entries + (<usize>load<u32>(rowStart) << 2); at < end; at += 4) {
       const entry = load<u32>(at), cell = tallies + (<usize>(entry >> 8) << 3), count = load<u32>(cell), bin = <u8>entry;
@@ -126,7 +123,7 @@ function tallyColumns(job: usize, lo: i32, m: i32): i32 {
   let to = varying;
   for (let at = varying; at < seen; at += 4) {
     const column = <usize>load<u32>(at), cell = tallies + (column << 3), minBin = load<u8>(cell, 4), maxBin = load<u8>(cell, 5);
-    const isOneBin = minBin == maxBin && (load<i32>(cell) == m || minBin == load<u8>(fieldAddress(job, ZERO_BINS) + column));
+    const isOneBin = minBin == maxBin && (load<i32>(cell) == m || minBin == load<u8>(job.zeroBins + column));
     if (isOneBin || !load<u8>(cell, 6)) {
       store<u32>(cell, 0);
       continue;
@@ -138,22 +135,22 @@ function tallyColumns(job: usize, lo: i32, m: i32): i32 {
 }
 
 /** Simulates drawing `tries` of d columns without replacement. True if the draw misses all `count` varying columns. */
-function missesAll(job: usize, d: i32, tries: i32, count: i32): bool {
-  const few = min(tries, count), others = d - max(tries, count), drawn = uniform(job + RANDOM);
+function missesAll(job: ForestJob, d: i32, tries: i32, count: i32): bool {
+  const few = min(tries, count), others = d - max(tries, count), drawn = uniform(job.random);
   if (few > others) return false;
   let probability: f64 = 1;
   for (let i = 0; i < few && probability > drawn; i++) probability *= <f64>(others - i) / <f64>(d - i);
   return probability > drawn;
 }
 
-/** Draws the columns to try from VARYING, and groups the node's entries by them. Returns how many were drawn. */
-function listChosen(job: usize, lo: i32, m: i32, count: i32): i32 {
-  const tallies = fieldAddress(job, TALLIES), varying = fieldAddress(job, VARYING), chosen = min(field(job, TRIES), count);
-  let to = fieldAddress(job, LISTED);
+/** Draws the columns to try from `varying`, and groups the node's entries by them. Returns how many were drawn. */
+function listChosen(job: ForestJob, lo: i32, m: i32, count: i32): i32 {
+  const tallies = job.tallies, varying = job.varying, chosen = min(job.tries, count);
+  let to = job.listed;
   for (let t = 0; t < count; t++) {
     const a = varying + (<usize>t << 2);
     if (t < chosen) {
-      const b = a + (<usize>(uniform(job + RANDOM) * <f64>(count - t)) << 2), column = load<u32>(b);
+      const b = a + (<usize>(uniform(job.random) * <f64>(count - t)) << 2), column = load<u32>(b);
       store<u32>(b, load<u32>(a));
       store<u32>(a, column);
     }
@@ -161,7 +158,7 @@ function listChosen(job: usize, lo: i32, m: i32, count: i32): i32 {
     store<usize>(cell, t < chosen ? to : 0);
     to += entryBytes;
   }
-  const starts = fieldAddress(job, STARTS), entries = fieldAddress(job, ENTRIES), rows = fieldAddress(job, TREE_ROWS) + (<usize>lo << 2);
+  const starts = job.starts, entries = job.entries, rows = job.treeRows + (<usize>lo << 2);
   for (let i = 0; i < m; i++) {
     const rowStart = starts + (<usize>load<u32>(rows + (<usize>i << 2)) << 2), end = entries + (<usize>load<u32>(rowStart, 4) << 2);
     for (let at = entries + (<usize>load<u32>(rowStart) << 2); at < end; at += 4) {
@@ -175,35 +172,35 @@ function listChosen(job: usize, lo: i32, m: i32, count: i32): i32 {
 }
 
 /** Like searchByColumn, but reads the node's entries row by row. This avoids drawing constant columns one by one. */
-function searchByRow(job: usize, lo: i32, m: i32): i64 {
-  const count = tallyColumns(job, lo, m), tallies = fieldAddress(job, TALLIES), varying = fieldAddress(job, VARYING);
-  if (count == 0 || missesAll(job, field(job, COLUMNS), field(job, TRIES), count)) {
+function searchByRow(job: ForestJob, lo: i32, m: i32): i64 {
+  const count = tallyColumns(job, lo, m), tallies = job.tallies, varying = job.varying;
+  if (count == 0 || missesAll(job, job.columns, job.tries, count)) {
     for (let i: usize = 0; i < <usize>count; i++) store<u32>(tallies + (<usize>load<u32>(varying + (i << 2)) << 3), 0);
     return count;
   }
-  const chosen = listChosen(job, lo, m, count), isSingleClassTarget = field(job, TARGET_COUNT) == 0 && field(job, CLASSES) > 0;
-  let list = fieldAddress(job, LISTED);
+  const chosen = listChosen(job, lo, m, count), isSingleClassTarget = job.targetCount == 0 && job.classes > 0;
+  let list = job.listed;
   for (let i: usize = 0; i < <usize>chosen; i++) {
     const column = load<i32>(varying + (i << 2)), cell = tallies + (<usize>column << 3), end = load<usize>(cell);
     store<u32>(cell, 0);
     // If a split leads to pure leaves, no other one is better.
-    const isPure = isSingleClassTarget && load<f64>(job + SCORE) >= load<f64>(job + WEIGHT);
+    const isPure = isSingleClassTarget && job.score >= job.weight;
     if (!isPure) tryList(job, column, lo, m, list, <i32>((end - list) >>> 2));
     list = end;
   }
-  return <i64>((list - fieldAddress(job, LISTED)) >>> 2) + count + multiTargetCost(job, m, chosen);
+  return <i64>((list - job.listed) >>> 2) + count + multiTargetCost(job, m, chosen);
 }
 
 /** Looks for the best split of a node. Returns the number of entries that were read. */
-export function searchSparse(job: usize, lo: i32, m: i32): i64 {
-  const n = <f64>field(job, ROWS), d = <f64>field(job, COLUMNS);
-  const entries = <f64>load<u32>(fieldAddress(job, STARTS) + (<usize>field(job, ROWS) << 2)), nodeEntries = max(1, entries * <f64>m / n);
+export function searchSparse(job: ForestJob, lo: i32, m: i32): i64 {
+  const n = <f64>job.rows, d = <f64>job.columns;
+  const entries = <f64>load<u32>(job.starts + (<usize>job.rows << 2)), nodeEntries = max(1, entries * <f64>m / n);
   // Estimated cost of searchByColumn. The factor d / nodeEntries accounts for drawn columns that have no entry in the node.
-  const drawn = <f64>field(job, TRIES) * max(1, d / nodeEntries) * (4 + entries / d);
-  // Once searchByRow is cheaper, it is cheaper in all descendants too. So this subtree need not keep POSITIONS up to date.
+  const drawn = <f64>job.tries * max(1, d / nodeEntries) * (4 + entries / d);
+  // Once searchByRow is cheaper, it is cheaper in all descendants too. So this subtree need not keep `positions` up to date.
   const hasPositions = drawn < 3 * nodeEntries;
-  store<i32>(job + HAS_POSITIONS, i32(hasPositions));
-  store<f64>(job + SCORE, -1);
+  job.hasPositions = i32(hasPositions);
+  job.score = -1;
   return hasPositions ? searchByColumn(job, lo, m) : searchByRow(job, lo, m);
 }
 
@@ -211,14 +208,14 @@ export function searchSparse(job: usize, lo: i32, m: i32): i64 {
  * Partitions a node's rows by a split on a numeric column. Only the rows on the side opposite the zero bin are moved.
  * Returns the number of rows on the left.
  */
-export function partitionSparse(job: usize, column: i32, bin: i32, missingLeft: bool, lo: i32, m: i32): i32 {
-  const start = fieldAddress(job, COLUMN_STARTS) + (<usize>column << 2), last = <usize>load<u32>(start, 4), positions = fieldAddress(job, POSITIONS);
-  const zerosLeft = <i32>load<u8>(fieldAddress(job, ZERO_BINS) + <usize>column) <= bin;
+export function partitionSparse(job: ForestJob, column: i32, bin: i32, missingLeft: bool, lo: i32, m: i32): i32 {
+  const start = job.columnStarts + (<usize>column << 2), last = <usize>load<u32>(start, 4), positions = job.positions;
+  const zerosLeft = <i32>load<u8>(job.zeroBins + <usize>column) <= bin;
   let edge = zerosLeft ? lo + m : lo;
   for (let at = <usize>load<u32>(start); at < last; at++) {
-    const position = positions + (<usize>load<u32>(load<usize>(job + COLUMN_ROWS) + (at << 2)) << 2), i = load<i32>(position);
+    const position = positions + (<usize>load<u32>(job.columnRows + (at << 2)) << 2), i = load<i32>(position);
     if (<u32>(i - lo) >= <u32>m) continue;
-    const code = <i32>load<u8>(load<usize>(job + COLUMN_BINS) + at);
+    const code = <i32>load<u8>(job.columnBins + at);
     if ((code == MISSING ? missingLeft : code <= bin) == zerosLeft) continue;
     if (zerosLeft) edge--;
     swapRows(job, i, edge);
@@ -227,21 +224,26 @@ export function partitionSparse(job: usize, column: i32, bin: i32, missingLeft: 
   return edge - lo;
 }
 
-function swapRows(job: usize, i: i32, j: i32): void {
+@inline
+function swapItems(list: usize, a: usize, b: usize): void {
+  const swapped = load<u32>(list + a);
+  store<u32>(list + a, load<u32>(list + b));
+  store<u32>(list + b, swapped);
+}
+
+function swapRows(job: ForestJob, i: i32, j: i32): void {
   const a = <usize>i << 2, b = <usize>j << 2;
-  for (let list = TREE_ROWS; list <= TREE_WEIGHTS; list += 4) {
-    const at = fieldAddress(job, list), swapped = load<u32>(at + a);
-    store<u32>(at + a, load<u32>(at + b));
-    store<u32>(at + b, swapped);
-  }
-  const rows = fieldAddress(job, TREE_ROWS), positions = fieldAddress(job, POSITIONS);
+  swapItems(job.treeRows, a, b);
+  swapItems(job.treeTargets, a, b);
+  swapItems(job.treeWeights, a, b);
+  const rows = job.treeRows, positions = job.positions;
   store<i32>(positions + (<usize>load<u32>(rows + a) << 2), i);
   store<i32>(positions + (<usize>load<u32>(rows + b) << 2), j);
 }
 
 /** True if any row of the node has a missing value in the column. */
-export function hasMissing(job: usize, column: i32, lo: i32, m: i32): bool {
-  const count = listRows(job, column, lo, m), list = fieldAddress(job, LISTED);
+export function hasMissing(job: ForestJob, column: i32, lo: i32, m: i32): bool {
+  const count = listRows(job, column, lo, m), list = job.listed;
   for (let i: usize = 0; i < <usize>count; i++) if ((load<u32>(list + (i << 2)) & 255) == <u32>MISSING) return true;
   return false;
 }

@@ -7,10 +7,7 @@
 // left bin by bin. Small nodes sort their rows; large ones fill a histogram. Missing values are tried on both sides.
 import { mix } from '../math';
 import { MISSING } from './bins';
-import {
-  TOTALS, BIN, CELLS, CLASSES, CODES, COLUMN, MIN_WEIGHT, LEFT, MISSING_SIDE, TREE_TARGETS, TREE_WEIGHTS, SCORE, SORTED, SQUARES,
-  TOP, WEIGHT, field, fieldAddress,
-} from './job';
+import { ForestJob } from './job';
 
 /** The last bin. After a split at this bin, all values that are not missing go left. */
 export const LAST_BIN: i32 = 254;
@@ -30,12 +27,12 @@ export function splitScore(K: i32, a: f64, b: f64, sum: f64, L: f64, R: f64): f6
 /** Records a candidate split, whose last left bin is `bin`, if its score is the best so far. */
 // @ts-ignore: decorator
 @inline
-export function offerSplit(job: usize, column: i32, score: f64, bin: i32, missingLeft: i32): void {
-  if (!(score > load<f64>(job + SCORE))) return;
-  store<f64>(job + SCORE, score);
-  store<i32>(job + COLUMN, column);
-  store<i32>(job + BIN, bin);
-  store<i32>(job + MISSING_SIDE, missingLeft);
+export function offerSplit(job: ForestJob, column: i32, score: f64, bin: i32, missingLeft: i32): void {
+  if (!(score > job.score)) return;
+  job.score = score;
+  job.column = column;
+  job.bin = bin;
+  job.missingSide = missingLeft;
 }
 
 /** The keys code · 32 + row of eight rows from `first` on. Rows from m on get the highest key. */
@@ -57,14 +54,14 @@ function sortByRank(m: i32, codes: usize, sorted: usize): void {
 }
 
 /** Sorts the node's rows, numbered 0 to m − 1, by their codes. */
-export function sortRows(job: usize, m: i32, minCode: i32, maxCode: i32): void {
-  const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED);
+export function sortRows(job: ForestJob, m: i32, minCode: i32, maxCode: i32): void {
+  const codes = job.codes, sorted = job.sorted;
   if (minCode == maxCode) {
     for (let i = 0; i < m; i++) store<i32>(sorted + (<usize>i << 2), i);
     return;
   }
   if (m <= RANK_SORT_MAX) return sortByRank(m, codes, sorted);
-  const counts = fieldAddress(job, CELLS);
+  const counts = job.cells;
   memory.fill(counts, 0, <usize>(maxCode - minCode + 1) << 2);
   for (let i = 0; i < m; i++) {
     const cell = counts + (<usize>(load<u8>(codes + i) - minCode) << 2);
@@ -84,11 +81,11 @@ export function sortRows(job: usize, m: i32, minCode: i32, maxCode: i32): void {
 }
 
 /** Tries the splits between rows in the order of their codes. Rows from `present` on have missing values. */
-function scanRows(job: usize, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
-  const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED), left = fieldAddress(job, LEFT), totals = fieldAddress(job, TOTALS);
-  const targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
-  const W = load<f64>(job + WEIGHT), minWeight = <f64>load<f32>(job + MIN_WEIGHT), K = field(job, CLASSES);
-  const sum = load<f64>(job + SQUARES), last = present - 1;
+function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
+  const codes = job.codes, sorted = job.sorted, left = job.left, totals = job.totals;
+  const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
+  const W = job.weight, minWeight = <f64>job.minWeight, K = job.classes;
+  const sum = job.squares, last = present - 1;
   if (K > 0) for (let i: usize = 0; i < <usize>m << 2; i += 4) store<f64>(left + (<usize>load<i32>(targets + i) << 3), 0);
   let a: f64 = 0, b = sum, L: f64 = 0;
   // If missing values go left, their rows come first.
@@ -116,9 +113,9 @@ function scanRows(job: usize, column: i32, lo: i32, m: i32, present: i32, missin
  * Fills the cells of a histogram from bin `minCode` on. For classes, a cell has K f32; for numbers, {Σ weight · number,
  * Σ weight} (f64).
  */
-function fillCells(job: usize, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
-  const codes = fieldAddress(job, CODES), cells = fieldAddress(job, CELLS), K = <usize>field(job, CLASSES);
-  const targets = fieldAddress(job, TREE_TARGETS) + (<usize>lo << 2), weights = fieldAddress(job, TREE_WEIGHTS) + (<usize>lo << 2);
+function fillCells(job: ForestJob, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
+  const codes = job.codes, cells = job.cells, K = <usize>job.classes;
+  const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const range = <usize>(maxCode - minCode + 1);
   memory.fill(cells, 0, K > 0 ? range * K << 2 : range << 4);
   if (K > 0) {
@@ -138,13 +135,13 @@ function fillCells(job: usize, lo: i32, m: i32, minCode: i32, maxCode: i32): voi
 }
 
 /** Tries the splits between the cells of a histogram. `missing`: address of the cell for missing values, or 0. */
-function scanCells(job: usize, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
-  const left = fieldAddress(job, LEFT), totals = fieldAddress(job, TOTALS), K = field(job, CLASSES), sum = load<f64>(job + SQUARES);
-  const W = load<f64>(job + WEIGHT), minWeight = <f64>load<f32>(job + MIN_WEIGHT), cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
+function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
+  const left = job.left, totals = job.totals, K = job.classes, sum = job.squares;
+  const W = job.weight, minWeight = <f64>job.minWeight, cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
   if (K > 0) memory.fill(left, 0, <usize>K << 3);
   let a: f64 = 0, b = sum, L: f64 = 0, before = -1;
   for (let code = missingLeft ? minCode - 1 : minCode; code <= last; code++) {
-    const cell = code < minCode ? missing : fieldAddress(job, CELLS) + <usize>(code - minCode) * cellBytes;
+    const cell = code < minCode ? missing : job.cells + <usize>(code - minCode) * cellBytes;
     const wasA = a, wasB = b, wasL = L;
     if (K > 0) {
       for (let k: usize = 0; k < <usize>K; k++) {
@@ -172,14 +169,14 @@ function scanCells(job: usize, column: i32, minCode: i32, last: i32, missing: us
 }
 
 /**
- * Ranks categories by their labels over the first m rows, whose bins are in CODES: by the share of the most frequent
+ * Ranks categories by their labels over the first m rows, whose bins are in `codes`: by the share of the most frequent
  * class, or by the mean. For two classes, and for numbers, the best subset is then a range of ranks (Fisher 1958).
  * With more classes, one share leaves most categories tied. So unless `classSeed` is 0, it draws a random score for each
  * class, and the mean score decides: categories with similar classes become neighbours. ranks: 256 bytes.
  */
-export function rankCategories(job: usize, m: i32, classSeed: u32, ranks: usize): void {
-  const codes = fieldAddress(job, CODES), cells = fieldAddress(job, CELLS), K = field(job, CLASSES), top = field(job, TOP);
-  const targets = fieldAddress(job, TREE_TARGETS), weights = fieldAddress(job, TREE_WEIGHTS);
+export function rankCategories(job: ForestJob, m: i32, classSeed: u32, ranks: usize): void {
+  const codes = job.codes, cells = job.cells, K = job.classes, top = job.top;
+  const targets = job.treeTargets, weights = job.treeWeights;
   memory.fill(cells, 0, 4096);
   for (let i: usize = 0; i < <usize>m; i++) {
     const cell = cells + (<usize>load<u8>(codes + i) << 4), w = <f64>load<f32>(weights + (i << 2));
@@ -205,16 +202,16 @@ export function rankCategories(job: usize, m: i32, classSeed: u32, ranks: usize)
 }
 
 /** Scans the histogram of bins `minCode` to `maxCode`. If there are missing values, tries them on both sides. */
-function scanHistogram(job: usize, column: i32, minCode: i32, maxCode: i32): void {
-  const K = field(job, CLASSES), hasMissing = maxCode == MISSING, last = hasMissing ? LAST_BIN : maxCode;
-  const missing = fieldAddress(job, CELLS) + <usize>(MISSING - minCode) * (K > 0 ? <usize>K << 2 : 16);
+function scanHistogram(job: ForestJob, column: i32, minCode: i32, maxCode: i32): void {
+  const K = job.classes, hasMissing = maxCode == MISSING, last = hasMissing ? LAST_BIN : maxCode;
+  const missing = job.cells + <usize>(MISSING - minCode) * (K > 0 ? <usize>K << 2 : 16);
   scanCells(job, column, minCode, last, hasMissing ? missing : 0, 0);
   if (hasMissing) scanCells(job, column, minCode, last, missing, 1);
 }
 
-/** Tries the splits by a column. CODES has the node's bins, which are between `minCode` and `maxCode`. */
-export function tryColumn(job: usize, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
-  const K = field(job, CLASSES), range = maxCode - minCode + 1;
+/** Tries the splits by a column. `codes` has the node's bins, which are between `minCode` and `maxCode`. */
+export function tryColumn(job: ForestJob, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
+  const K = job.classes, range = maxCode - minCode + 1;
   const sorts = K > 0 ? <i64>range * K > 4 * <i64>m : m <= RANK_SORT_MAX;
   if (!sorts) {
     fillCells(job, lo, m, minCode, maxCode);
@@ -223,7 +220,7 @@ export function tryColumn(job: usize, column: i32, lo: i32, m: i32, minCode: i32
   }
   sortRows(job, m, minCode, maxCode);
   let present = m;
-  const codes = fieldAddress(job, CODES), sorted = fieldAddress(job, SORTED);
+  const codes = job.codes, sorted = job.sorted;
   while (present > 0 && load<u8>(codes + load<u32>(sorted + (<usize>(present - 1) << 2))) == MISSING) present--;
   scanRows(job, column, lo, m, present, 0);
   if (present < m) scanRows(job, column, lo, m, present, 1);

@@ -6,7 +6,7 @@
 //   tile   │ rows 0 … 7: input 0 │ input 1 │ … │ rows 8 … 15: input 0 │ input 1 │ …
 import { STORAGE_F32, STORAGE_U8 } from '../data';
 import { HAS_SETS, INPUT_BYTES, toKeys } from './compile';
-import { scoreQuantizedTile } from './quantized';
+import { scoreQuantizedTile, PLANES_BYTES } from './quantized';
 import { addLeaf } from './walk';
 
 /** Writes the keys of four dense rows. Beyond the directory's entry `last`, that row is repeated. */
@@ -169,12 +169,18 @@ function scoreTile(
   }
 }
 
+/** Work memory of trees_score_compiled. */
+@binding
+function compiledWorkBytes(tileRows: i32, inputCount: i32, isQuantized: bool): usize {
+  return 4 * <usize>(tileRows * (inputCount + 3)) + 32 + (isQuantized ? PLANES_BYTES * <usize>inputCount : 0);
+}
+
 /**
  * Like trees_score without bags. `columns`, `inputs`, `trees` and `compiled` are those of trees_compile.
  *
  *   quantized  the result of trees_quantize, or 0
  *   tileRows   rows of a tile, a multiple of 8; 128 with `quantized`
- *   work       scratch of 4 · tileRows · (inputCount + 3) + 32 bytes; with `quantized`, 256 more per input
+ *   work       compiledWorkBytes
  */
 export function trees_score_compiled(
   storage: i32, count: i32, directory: usize, scale: f32, K: i32, treeCount: i32, starts: usize, nodes: usize, words: usize,

@@ -105,12 +105,18 @@ function addVoters(rows: u64, trees: i32, stride: usize, scores: usize): void {
   }
 }
 
+/** Work memory of trees_score_sparse. */
+@binding
+function sparseScoreWorkBytes(capacity: i32): usize {
+  return 3072 + 4 * <usize>capacity;
+}
+
 /**
  * Like trees_score, for sparse rows. It reads up to 8 bytes past the end of `bags`.
  *
  *   capacity   the most entries in a tile; at least those of any row
  *   columns    16 bytes per column, whose masks are 0 before and after the call
- *   work       scratch of 3072 + 4 · capacity bytes
+ *   work       sparseScoreWorkBytes
  */
 export function trees_score_sparse(
   count: i32, directory: usize, scale: f32, K: i32, trees: i32, starts: usize, nodes: usize, words: usize, bags: usize,

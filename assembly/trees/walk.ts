@@ -10,12 +10,12 @@
 //   leaf    { −1, value, 0, flags }                  a number (f32) that is added up; or a class (CLASS) that
 //           gets a vote; or an index into `words` (MIXTURE): a count, then this many {class, share (f32)}
 
-export const MISSING_LEFT: i32 = 1;
-export const CATEGORY: i32 = 2;
-export const CLASS: i32 = 4;
-export const MIXTURE: i32 = 8;
-export const SIZED: i32 = 16;
-export const ZERO_MISSING: i32 = 32;
+@binding export const MISSING_LEFT: i32 = 1;
+@binding export const CATEGORY: i32 = 2;
+@binding export const CLASS: i32 = 4;
+@binding export const MIXTURE: i32 = 8;
+@binding export const SIZED: i32 = 16;
+@binding export const ZERO_MISSING: i32 = 32;
 
 import { STORAGE_F32, unpackDense } from '../data';
 
@@ -96,6 +96,12 @@ function unpackDenseRows(storage: i32, count: i32, directory: usize, d: i32, add
   }
 }
 
+/** Work memory of trees_score. Rows of bytes are unpacked there. */
+@binding
+function scoreWorkBytes(count: i32, d: i32, isBytes: bool): usize {
+  return 4 * (<usize>(count + 3 & ~3) + (isBytes ? <usize>(count + 2) * <usize>(d + 16) : 0));
+}
+
 /**
  * Adds the predictions of trees [0, trees) for `count` dense rows to `scores`. Each row has K + 1 f32 there: K scores, then
  * the number of trees that scored the row. Tree t adds its numbers to score t mod K.
@@ -103,7 +109,7 @@ function unpackDenseRows(storage: i32, count: i32, directory: usize, d: i32, add
  *   starts   i32: the first node of each tree, and the beginning of its words
  *   bags     a bitmap of `bagBytes` per tree: the rows that the tree skips; 0: no row is skipped
  *   row      index of the first row, for `bags`
- *   work     scratch of 4 · count bytes. Rows of bytes need 4 · (count + 2) · (d + 16) bytes more.
+ *   work     scoreWorkBytes
  */
 export function trees_score(
   storage: i32, count: i32, directory: usize, d: i32, scale: f32, K: i32, trees: i32, starts: usize, nodes: usize,

@@ -5,9 +5,9 @@ import { createPrng } from '../../src/base/prng.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { Grower } from '../../src/engine/memory/bindings/trees/grower/state.ts';
 import { viewStruct } from '../../src/engine/memory/struct.ts';
+import type { GroupContext } from '../../src/models/trees/boosting/buffers.ts';
 import { planCapacity } from '../../src/models/trees/boosting/grower-plan.ts';
 import { initGrower, type GrowerPlan } from '../../src/models/trees/boosting/grower-state.ts';
-import type { GroupContext } from '../../src/models/trees/boosting/worker-group.ts';
 import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 const [n, d, width, bins, size] = [300, 5, 8, 9, 16];
@@ -92,7 +92,9 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
     arena,
     data: { rows: n, columns: d, blocks: [{ rows: n }] },
     hosts: [{ first: 0, last: 1 }],
-    buffer: (name: keyof typeof buffers) => buffers[name],
+    buffers: Object.fromEntries(
+      Object.entries(buffers).map(([name, byteOffset]) => [name, { byteOffset }]),
+    ),
     options: {
       ...shape,
       lambda,

@@ -12,6 +12,27 @@ import { Grower, Node, Worker, getItem, gradientsOf, nodeAt, segmentAt, setItem,
 /** Counters of a leaf's residuals, 8 bytes each: underflow, the buckets, overflow. */
 @binding const COUNTERS: i32 = 258;
 
+// A finished tree in `grown` has its numbers of nodes and words (i32), then room for its nodes, notes and words.
+@binding const GROWN_NODES: usize = 8;
+
+@binding
+@inline
+function grownNotesOffset(leaves: usize): usize {
+  return GROWN_NODES + 32 * leaves;
+}
+
+@binding
+@inline
+function grownWordsOffset(leaves: usize): usize {
+  return grownNotesOffset(leaves) + 16 * leaves;
+}
+
+@binding
+@inline
+function grownTreeBytes(leaves: usize): usize {
+  return grownWordsOffset(leaves) + 32 * leaves;
+}
+
 function isLeaf(g: Grower, node: Node): bool {
   return !node.isSplit && (node.level == 0 || nodeAt(g, node.parent).isSplit);
 }
@@ -87,11 +108,11 @@ export function refineQuantiles(g: Grower): void {
  *   │ node count, word count │ 2 · maxLeaves nodes │ as many {gain, Σ hessian}, f32 │ 8 · maxLeaves words │
  */
 export function writeTree(g: Grower, tree: i32): void {
-  const output = <usize>(g.firstOutput + tree), leaves = <usize>g.maxLeaves, header = g.grown + output * (8 + 80 * leaves);
-  const prior: f64 = g.priors ? load<f32>(g.priors + (output << 2)) : 0, words = header + 8 + 48 * leaves, queue = g.heaps;
+  const output = <usize>(g.firstOutput + tree), leaves = <usize>g.maxLeaves, header = g.grown + output * grownTreeBytes(leaves);
+  const prior: f64 = g.priors ? load<f32>(g.priors + (output << 2)) : 0, words = header + grownWordsOffset(leaves), queue = g.heaps;
   let count = 1, wordCount = 0;
   setItem(queue, 0, tree);
-  for (let i = 0, to = header + 8, stats = to + 32 * leaves; i < count; i++, to += 16, stats += 8) {
+  for (let i = 0, to = header + GROWN_NODES, stats = header + grownNotesOffset(leaves); i < count; i++, to += 16, stats += 8) {
     const node = nodeAt(g, getItem(queue, i));
     store<f32>(stats, node.isSplit ? <f32>node.gain : 0);
     store<f32>(stats, <f32>node.H, 4);

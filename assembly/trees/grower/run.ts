@@ -16,7 +16,7 @@ import { Grower, Worker, fillAt, nodeAt, partStart, workerAt } from './state';
 const PARTITION = 0, FILL = 1, TERMS = 2, SEARCH = 3, PLAN = 4, COUNT = 5, SUM = 6, REFINE = 7, SCORE = 8;
 
 /** What the caller of grower_run must do before it calls again. Every collective is also a barrier. */
-const DONE = 0, CONTINUE = 1, BARRIER = 2, REDUCE_HISTOGRAMS = 3, GATHER_CANDIDATES = 4, REDUCE_RESIDUALS = 5;
+@binding const DONE = 0, CONTINUE = 1, BARRIER = 2, REDUCE_HISTOGRAMS = 3, GATHER_CANDIDATES = 4, REDUCE_RESIDUALS = 5;
 
 function beginPhase(g: Grower, phase: i32, tasks: i32): void {
   g.phase = phase;

@@ -1,6 +1,6 @@
 // Finds the best splits of the nodes whose histograms were filled. A task searches some of this host's columns, for a
 // node and its sibling. Candidates are compared in the order of their columns, and of equal ones the first wins.
-import { ALPHA, UNKNOWN, boost_find } from '../find';
+import { FindJob, UNKNOWN, boost_find } from '../find';
 import { boost_merge } from '../histograms';
 import { isLastSplit, releaseHistogram } from './plan';
 import { sumCopies } from './rows';
@@ -9,9 +9,9 @@ import {
 } from './state';
 
 // Offsets in a worker's scratch memory, which begins with the job of boost_find.
-const RESULTS: usize = 48;
+const RESULTS: usize = offsetof<FindJob>('gain');
 const WORK: usize = 256;
-const ALLOWED: usize = 4096;
+@binding const ALLOWED: usize = 4096;
 
 /** Search tasks per fill: about two for each worker in all. */
 export function countSearchParts(g: Grower): i32 {
@@ -79,14 +79,15 @@ function searchNode(g: Grower, job: usize, node: Node, first: i32, last: i32, to
   split.column = -1;
   split.score = -Infinity;
   if (count == 0 || (node.level > 0 && node.H < 2 * g.minHessian)) return;
-  store<f64>(job, g.gradientUnit);
-  store<f64>(job, g.hessianUnit, 8);
-  store<f64>(job, g.lambda, 16);
-  store<f64>(job, g.minHessian, 24);
-  store<f64>(job, node.low, 32);
-  store<f64>(job, node.high, 40);
-  store<f64>(job, g.noise, 136);
-  store<f64>(job, g.alpha, ALPHA);
+  const find = changetype<FindJob>(job);
+  find.gradientUnit = g.gradientUnit;
+  find.hessianUnit = g.hessianUnit;
+  find.lambda = g.lambda;
+  find.minHessian = g.minHessian;
+  find.low = node.low;
+  find.high = node.high;
+  find.noise = g.noise;
+  find.alpha = g.alpha;
   const score = boost_find(count, columns, g.kinds, g.signs, g.offsets, cells, g.minGain, g.smoothing, job, job + WORK);
   copySplit(to, job + RESULTS);
   // Without a split, the candidate still has the node's sums.

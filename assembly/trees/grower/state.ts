@@ -125,7 +125,7 @@ export class SparseRows {
 @binding
 @unmanaged
 export class Worker {
-  /** 36 KiB, 5 bytes per row of a shard, or with interaction constraints 4 KiB + 5 bytes per column: the largest. */
+  /** FILL_WORK_BYTES, 5 bytes per row of a shard, or with interaction constraints ALLOWED + 5 bytes per column: the largest. */
   scratch: usize;
   /** A padded histogram of `width` columns, which is zero between tasks. */
   padded: usize;

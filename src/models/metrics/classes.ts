@@ -36,7 +36,7 @@ export type ScoredRows = {
   readonly scores?: Floats;
 };
 
-/** ε of the log loss: that of scikit-learn for float64. assembly/trees/predict.ts has it, too. */
+/** ε of the log loss: that of scikit-learn for float64. */
 const probabilityMin = Number.EPSILON;
 /** Stands for the unknown classes of a file whose reader does not keep their names. */
 const unnamedClass = '(unknown)';

@@ -9,18 +9,19 @@
 import { sumBy } from '../../base/lists.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
-import { createRowReader, visitRows, type RowReader } from '../../engine/dataset/rows/blocks.ts';
-import { leasedRows } from '../../engine/dataset/rows/file-blocks.ts';
-import { defineProgram, type PushContext, type Setup } from '../../engine/program/program.ts';
-import { stepwise } from '../../engine/program/steps.ts';
+import { visitRows } from '../../engine/dataset/rows/blocks.ts';
+import type { Setup } from '../../engine/program/program.ts';
 import type { Session } from '../core/model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
-import { bufferAddress, run, runLocal } from '../core/train/run.ts';
+import { run, runLocal } from '../core/train/run.ts';
 import { writeRowIndex } from '../../engine/dataset/rows/row-index.ts';
+import { BINS_WORK_BYTES } from '../../engine/memory/bindings/trees/bins.ts';
 import { getResamplingWeights, resampleShards } from '../resample.ts';
 import { call } from '../core/parallel/call.ts';
 import { countLocalRows, localSamples, storageCode } from '../core/parallel/rows.ts';
-import { chunkRows, countSampledRows, cutBuffers, cutPhases } from './cuts.ts';
+import { f32, toAddresses, u32, u8 } from '../core/solver/buffers.ts';
+import { Solver, type SolverSetup } from '../core/solver/solver.ts';
+import { countSampledRows, cutBuffers, cutPhases, getRowReader } from './cuts.ts';
 import type { CutOptions, Resampled } from './cuts.ts';
 import { locateWorker, splitOnHost } from './shards.ts';
 
@@ -37,17 +38,37 @@ type BinOptions = CutOptions & {
   readonly levels?: number | undefined;
 };
 
-type Context = PushContext<BinOptions, RowReader>;
+const solver = new Solver({
+  name: 'trees-bins',
+  shape: (setup: SolverSetup<BinOptions>) => setup,
+  buffers(setup) {
+    const { rows, columns, blocks } = localSamples(setup.data);
+    const nonzeros = sumBy(blocks, (block) => block.nonzeros);
+    const { width, sparse } = setup.options;
+    return {
+      weights: f32(rows),
+      ...cutBuffers(setup),
+      // Kernels read 8 bytes at a time.
+      bins: u8(sparse ? 0 : Math.ceil(columns / width) * width * rows + 16),
+      columnBins: u8(hasColumnCopy(setup) ? columns * rows : 0),
+      starts: u32(sparse ? rows + 1 : 0),
+      entries: u32(sparse ? nonzeros : 0),
+      usual: u8(sparse ? columns : 0),
+    };
+  },
+  workBytes: () => BINS_WORK_BYTES,
+});
+type Context = typeof solver.DirectWorker;
 
 /** A spilled block reduced to its labels: its values are in a file. */
 const stripValues = (block: SampleBlock): SampleBlock => ({ ...block, x: 0, index: 0, value: 0 });
 
 function indexRows(ctx: Context): void {
-  const { kernels, options } = ctx;
-  const data = localSamples(ctx.data as Samples);
+  const { buffers, kernels, options } = ctx;
+  const data = localSamples(ctx.data);
   const { first, last } = splitOnHost(ctx, data.rows);
-  const at = ctx.buffer('directory') + first * 16;
-  if (data.spill === undefined) ctx.state.open({ first, last });
+  const at = buffers.directory.byteOffset + first * 16;
+  if (data.spill === undefined) getRowReader(ctx).open({ first, last });
   else writeRowIndex(ctx, { ...data, blocks: data.blocks.map(stripValues) }, { first, last }, at);
   const { classWeights, rowWeights } = options;
   const weightsAddress = rowWeights === 0 ? 0 : rowWeights + first * 4;
@@ -56,21 +77,17 @@ function indexRows(ctx: Context): void {
     at,
     classWeights,
     weightsAddress,
-    ctx.buffer('weights') + first * 4,
+    buffers.weights.byteOffset + first * 4,
   );
 }
 
 /** For sparse rows: finds where each row's entries begin, and each column's bin of 0. */
 function openEntries(ctx: Context): void {
   if (locateWorker(ctx).index > 0) return;
-  const { rows, columns } = localSamples(ctx.data as Samples);
-  const { buffer } = ctx;
-  const args = [rows, buffer('directory'), buffer('starts'), columns] as const;
-  ctx.kernels.sparse_open(...args, buffer('kinds'), buffer('cuts'), buffer('usual'));
+  const { rows, columns } = localSamples(ctx.data);
+  const { directory, starts, kinds, cuts, usual } = toAddresses(ctx.buffers);
+  ctx.kernels.sparse_open(rows, directory, starts, columns, kinds, cuts, usual);
 }
-
-/** Work memory of trees_bins. */
-const workBytes = 256;
 
 /** Sizes of a host's bins, in bytes, between which they get a copy that is stored column by column. */
 const columnCopyBytes = { min: 2 ** 21, max: 2 ** 28 };
@@ -89,70 +106,59 @@ function hasColumnCopy({ data, options }: Pick<Setup<BinOptions>, 'data' | 'opti
 
 function fillBins(ctx: Context): void {
   const { kernels, options } = ctx;
-  const data = localSamples(ctx.data as Samples);
-  const [kinds, cuts] = [ctx.buffer('kinds'), ctx.buffer('cuts')];
-  const [work, isCopied] = [ctx.scratch.at, hasColumnCopy(ctx)];
-  visitRows(ctx.state, splitOnHost(ctx, data.rows), ({ first: row, last: end, directory }) => {
-    ctx.poll();
-    if (options.sparse) {
-      const starts = ctx.buffer('starts') + row * 4;
-      const args = [end - row, directory, data.scale, kinds, cuts, starts] as const;
-      kernels.sparse_bins(...args, ctx.buffer('entries'));
-      return;
-    }
-    call(ctx, 'trees_bins', {
-      storage: storageCode[data.storage],
-      count: end - row,
-      directory,
-      d: data.columns,
-      scale: data.scale,
-      kinds,
-      cuts,
-      n: data.rows,
-      first: row,
-      width: options.width,
-      bins: ctx.buffer('bins'),
-      work,
-    });
-    if (!isCopied) return;
-    const sizes = [end - row, data.columns, data.rows, row, options.width] as const;
-    kernels.trees_transpose(...sizes, ctx.buffer('bins'), ctx.buffer('columnBins'));
-  });
+  const data = localSamples(ctx.data);
+  const { kinds, cuts, bins, columnBins, starts, entries } = toAddresses(ctx.buffers);
+  const [work, isCopied] = [ctx.work.byteOffset, hasColumnCopy(ctx)];
+  visitRows(
+    getRowReader(ctx),
+    splitOnHost(ctx, data.rows),
+    ({ first: row, last: end, directory }) => {
+      ctx.poll();
+      if (options.sparse) {
+        kernels.sparse_bins(
+          end - row,
+          directory,
+          data.scale,
+          kinds,
+          cuts,
+          starts + row * 4,
+          entries,
+        );
+        return;
+      }
+      call(ctx, 'trees_bins', {
+        storage: storageCode[data.storage],
+        count: end - row,
+        directory,
+        d: data.columns,
+        scale: data.scale,
+        kinds,
+        cuts,
+        n: data.rows,
+        first: row,
+        width: options.width,
+        bins,
+        work,
+      });
+      if (!isCopied) return;
+      kernels.trees_transpose(
+        end - row,
+        data.columns,
+        data.rows,
+        row,
+        options.width,
+        bins,
+        columnBins,
+      );
+    },
+  );
 }
 
-const phases = [indexRows, ...cutPhases, openEntries, fillBins];
-
-export const treesBins = defineProgram({
-  name: 'trees-bins',
-  tables: () => [],
-  buffers(setup: Setup<BinOptions>) {
-    const { rows, columns, blocks } = localSamples(setup.data as Samples);
-    const nonzeros = sumBy(blocks, (block) => block.nonzeros);
-    const { width, sparse } = setup.options;
-    return [
-      { name: 'directory', bytes: rows * 16 },
-      { name: 'weights', bytes: rows * 4 },
-      ...cutBuffers(setup),
-      // Kernels read 8 bytes at a time.
-      { name: 'bins', bytes: sparse ? 0 : Math.ceil(columns / width) * width * rows + 16 },
-      { name: 'columnBins', bytes: hasColumnCopy(setup) ? columns * rows : 0 },
-      { name: 'starts', bytes: sparse ? (rows + 1) * 4 : 0 },
-      { name: 'entries', bytes: sparse ? nonzeros * 4 : 0 },
-      { name: 'usual', bytes: sparse ? columns : 0 },
-    ];
-  },
-  scratchBytes: () => workBytes,
-  start: (ctx) =>
-    createRowReader(ctx, localSamples(ctx.data as Samples), {
-      directory: ctx.buffer('directory'),
-      grain: Math.min(chunkRows, leasedRows(ctx.data as Samples, 64)),
-    }),
-  push: (ctx: Context, phase: number) => phases[phase]!(ctx),
-  ...stepwise<BinOptions, number, void>(function* ({ workers, options }) {
-    for (const [index, phase] of phases.entries()) {
-      if (phase !== openEntries || options.sparse) yield new Array<number>(workers).fill(index);
-    }
-  }),
+export const treesBins = solver.workerProgram(indexRows, ...cutPhases, (ctx) => {
+  if (!ctx.options.sparse) return fillBins(ctx);
+  openEntries(ctx);
+  // A barrier: all workers need the rows' starts.
+  ctx.afterCollectives(() => fillBins(ctx));
 });
 
 /** Bytes of the binned rows, computed from the sizes of the data. */
@@ -202,18 +208,18 @@ export async function binRows(session: Session, data: Samples, binOptions: BinOp
   // Checkpoints are looked up by run number, and this run has none.
   const start = world.size === 1 ? runLocal : run;
   const result = await start({ ...session, checkpointer: undefined }, treesBins, request);
-  const at = (name: string) => bufferAddress(result, name);
+  const at = toAddresses(result.buffers);
   return {
-    bins: at('bins'),
+    bins: at.bins,
     /** A copy of `bins` that is stored column by column, or 0. */
-    columnBins: hasColumnCopy(request) ? at('columnBins') : 0,
-    kinds: at('kinds'),
-    cuts: at('cuts'),
-    directory: at('directory'),
-    weights: at('weights'),
+    columnBins: hasColumnCopy(request) ? at.columnBins : 0,
+    kinds: at.kinds,
+    cuts: at.cuts,
+    directory: at.directory,
+    weights: at.weights,
     /** The binned rows as lists of entries, in place of `bins`: assembly/trees/sparse.ts. */
     sparse: options.sparse
-      ? { starts: at('starts'), entries: at('entries'), usual: at('usual') }
+      ? { starts: at.starts, entries: at.entries, usual: at.usual }
       : undefined,
   };
 }

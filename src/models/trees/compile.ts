@@ -1,9 +1,14 @@
 // Compiles trees for scoring many rows at once: assembly/trees/compile.ts has the form. One worker compiles them in the
 // first clock of a scoring run, and leaves their addresses in the buffer `compiled`.
 import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { KernelContext } from '../../engine/dataset/rows/row-index.ts';
+import { quantizedTreesBytes, TILE_ROWS } from '../../engine/memory/bindings/trees/quantized.ts';
+import { compiledWorkBytes } from '../../engine/memory/bindings/trees/walk-compiled.ts';
 import { arenaEnd } from '../../engine/memory/layout.ts';
 import type { Context, Setup } from '../../engine/program/program.ts';
 import { call } from '../core/parallel/call.ts';
+import { u32 } from '../core/solver/buffers.ts';
+import type { WithBuffers } from '../core/solver/typed-program.ts';
 
 /** The number of stored trees and nodes, and the addresses of their tensors. */
 export type StoredTrees = Readonly<
@@ -22,7 +27,10 @@ const fields = [
 ] as const;
 export type CompiledTrees = Readonly<Record<(typeof fields)[number], number>>;
 
-export const compiledBuffer = { name: 'compiled', bytes: 4 * fields.length };
+export const compiledBuffers = { compiled: u32(fields.length) };
+type CompileContext = KernelContext &
+  WithBuffers<typeof compiledBuffers> &
+  Pick<Context<StoredTrees>, 'data' | 'options' | 'poll' | 'workers'>;
 
 /** With fewer rows, or fewer pairs of a row and a tree, the extra clock costs more than it saves. */
 const [minRows, minVisits] = [512, 20_000];
@@ -48,7 +56,7 @@ function chooseTileRows({ trees, nodeCount }: StoredTrees, inputs: number): numb
 }
 
 /** True if `bytes` and the workers' tiles take at most half of the free memory. */
-const hasRoom = ({ arena, workers }: Context<StoredTrees>, bytes: number): boolean =>
+const hasRoom = ({ arena, workers }: CompileContext, bytes: number): boolean =>
   2 * (bytes + workers * tileBytes.max) <= arenaEnd(arena.layout, workers) - arena.mark();
 
 /** Trees per kernel call. */
@@ -66,21 +74,17 @@ function countMaxInputs({ storage }: Samples, stored: StoredTrees): number {
   return Math.min(storage === 'csr' ? sparse : 32 * stored.trees, tileBytes.max / 32);
 }
 
-/** These sizes must match assembly/trees/quantized.ts. */
-const quantizedSizes = { tileRows: 128, inputBytes: 1088, nodeBytes: 32, planesBytes: 256 };
-
 /**
  * Returns the address of the quantized trees, or 0 if they would be slower or cannot be made. They evaluate every
  * split, which pays for small trees. Quantizing an input costs what 64 nodes save.
  */
 function quantizeTrees(
-  ctx: Context<StoredTrees>,
+  ctx: CompileContext,
   compiled: Omit<CompiledTrees, 'quantized' | 'tileRows'>,
 ): number {
   const { trees: treeCount, starts, nodes, nodeCount } = ctx.options;
   const { inputCount } = compiled;
-  const { inputBytes, nodeBytes } = quantizedSizes;
-  const bytes = inputBytes * inputCount + nodeBytes * nodeCount;
+  const bytes = quantizedTreesBytes(inputCount, nodeCount);
   const pays = nodeCount >= 64 * inputCount && areSmall(ctx.options);
   if (!pays || (ctx.data as Samples).rows < minQuantizedRows || !hasRoom(ctx, 2 * bytes)) return 0;
   const quantized = ctx.arena.allocate(bytes);
@@ -89,11 +93,11 @@ function quantizeTrees(
 }
 
 /** Compiles the trees for rows like `data`, unless they have too many inputs, or take over half of the free memory. */
-export function compileTrees(ctx: Context<StoredTrees>, data: Samples): void {
+export function compileTrees(ctx: CompileContext, data: Samples): void {
   const { arena, kernels, options } = ctx;
   const { starts, nodes, words, nodeCount } = options;
   const d = data.columns;
-  arena.wipe(ctx.buffer('compiled'), compiledBuffer.bytes);
+  ctx.buffers.compiled.fill(0);
   if (!hasRoom(ctx, 16 * nodeCount + 4 * d)) return;
   const columns = arena.allocate(4 * d);
   const inputCount = kernels.trees_inputs(nodeCount, nodes, d, columns);
@@ -103,24 +107,33 @@ export function compileTrees(ctx: Context<StoredTrees>, data: Samples): void {
   for (let first = 0; first < options.trees; first += batchTrees) {
     ctx.poll();
     const last = Math.min(options.trees, first + batchTrees);
-    kernels.trees_compile(first, last, starts, nodes, words, columns, inputs, trees, compiled);
+    call(ctx, 'trees_compile', {
+      first,
+      last,
+      starts,
+      nodes,
+      words,
+      columns,
+      inputs,
+      trees,
+      compiled,
+    });
   }
   const common = { columns, inputCount, inputs, trees, compiled };
   const quantized = quantizeTrees(ctx, common);
-  const tileRows = quantized === 0 ? chooseTileRows(options, inputCount) : quantizedSizes.tileRows;
+  const tileRows = quantized === 0 ? chooseTileRows(options, inputCount) : TILE_ROWS;
   const result: CompiledTrees = { ...common, quantized, tileRows };
-  arena.u32.set(
-    fields.map((name) => result[name]),
-    ctx.buffer('compiled') / 4,
-  );
+  ctx.buffers.compiled.set(fields.map((name) => result[name]));
 }
 
 /** What `compileTrees` has left, with work memory for the calling thread; false if it has left nothing. */
-export function openCompiledTrees({ arena, buffer }: Context<StoredTrees>) {
-  const entries = fields.map((name, i) => [name, arena.u32[buffer('compiled') / 4 + i]!]);
+export function openCompiledTrees({ arena, buffers }: CompileContext) {
+  const entries = fields.map((name, i) => [name, buffers.compiled[i]!]);
   const trees = Object.fromEntries(entries) as CompiledTrees;
   if (trees.compiled === 0) return false;
   const { tileRows, inputCount, quantized } = trees;
-  const planes = quantized === 0 ? 0 : quantizedSizes.planesBytes * inputCount;
-  return { ...trees, work: arena.allocate(4 * tileRows * (inputCount + 3) + 32 + planes) };
+  return {
+    ...trees,
+    work: arena.allocate(compiledWorkBytes(tileRows, inputCount, quantized !== 0)),
+  };
 }

@@ -9,11 +9,15 @@
 import type { Range } from '../../base/ranges.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import type { RowReader } from '../../engine/dataset/rows/blocks.ts';
-import { readAddress, writeAddress } from '../../engine/memory/address.ts';
-import type { PushContext, Setup } from '../../engine/program/program.ts';
+import { createRowReader } from '../../engine/dataset/rows/blocks.ts';
+import { leasedRows } from '../../engine/dataset/rows/file-blocks.ts';
+import { cutsWorkBytes } from '../../engine/memory/bindings/trees/bins.ts';
+import type { PushContext } from '../../engine/program/program.ts';
 import { call } from '../core/parallel/call.ts';
-import { countLocalRows, storageCode } from '../core/parallel/rows.ts';
+import { countLocalRows, localSamples, storageCode } from '../core/parallel/rows.ts';
+import { f32, i32, u32, viewRecord } from '../core/solver/buffers.ts';
+import { defineState, type SolverSetup } from '../core/solver/solver.ts';
+import type { WithBuffers } from '../core/solver/typed-program.ts';
 import { listColumnShards, locateWorker, splitOnHost, workerColumns } from './shards.ts';
 
 /** A sample of `count` of `repeated` rows, in which each is repeated by its weight. */
@@ -36,16 +40,17 @@ export type CutOptions = {
   readonly ignoresGaps?: boolean;
 };
 
-type Context = PushContext<CutOptions, RowReader>;
+type Context = Omit<PushContext<CutOptions, unknown>, 'buffer'> &
+  WithBuffers<ReturnType<typeof cutBuffers>> & { readonly data: Samples };
 
 /** Maximum bins per column. With more columns than rows, fewer bins give equally good trees in half the time. */
 const maxBins = ({ rows, columns }: Pick<Samples, 'rows' | 'columns'>) =>
   columns > rows ? 63 : 255;
 /** Number of values sampled for the cuts, over all columns together. */
 const sampledValues = 8_000_000;
-const [cutBytes, minSampleRows] = [1024, 2000];
+const [cutCells, minSampleRows] = [256, 2000];
 /** Rows per kernel call. */
-export const chunkRows = 2048;
+const chunkRows = 2048;
 
 /** Number of sampled rows from which cuts are made. */
 export function countSampledRows({ rows, columns, nonzeros, storage }: Samples): number {
@@ -54,42 +59,50 @@ export function countSampledRows({ rows, columns, nonzeros, storage }: Samples):
 }
 
 const countSample = ({ data, options }: Context): number =>
-  options.resampled?.count ??
-  countSampledRows({ ...(data as Samples), rows: options.trainingRows });
+  options.resampled?.count ?? countSampledRows({ ...data, rows: options.trainingRows });
 
-export function cutBuffers({ data, hosts }: Setup<CutOptions>) {
-  const { columns } = data as Samples;
-  return [
-    { name: 'kinds', bytes: columns * 4 },
-    { name: 'cuts', bytes: columns * cutBytes },
+export function cutBuffers({ data, hosts }: SolverSetup<CutOptions>) {
+  const { columns } = data;
+  return {
+    directory: i32(4 * countLocalRows(data)),
+    kinds: i32(columns),
+    cuts: f32(columns * cutCells),
     // For each column: the number of values in this host's rows, and the end of those in `values`.
-    { name: 'counts', bytes: columns * 4 },
-    { name: 'ends', bytes: columns * 4 },
+    counts: i32(columns),
+    ends: i32(columns),
     // For each host: its counts of this host's columns, and the address of its values.
-    { name: 'hostCounts', bytes: hosts.length * columns * 4 },
-    { name: 'addresses', bytes: (hosts.length + 1) * 4 },
-  ];
+    hostCounts: i32(hosts.length * columns),
+    addresses: u32(hosts.length + 1),
+  };
 }
+
+/** Reads this host's rows, numbered from 0, once `directory` has their index. */
+export const getRowReader = defineState((ctx: Context) =>
+  createRowReader(ctx, localSamples(ctx.data), {
+    directory: ctx.buffers.directory.byteOffset,
+    grain: Math.min(chunkRows, leasedRows(ctx.data, 64)),
+  }),
+);
 
 type SampleVisitor = (range: Range, directory: number) => void;
 
 /** The number of this host's rows that are sampled from. */
 function countLocalTrainingRows(ctx: Context): number {
-  const data = ctx.data as Samples;
+  const data = ctx.data;
   return Math.max(0, Math.min(countLocalRows(data), ctx.options.trainingRows - data.first));
 }
 
 /** The index into the sample of the first sampled row from this host's `row` on. */
 const toSampleIndex = (ctx: Context, row: number): number =>
-  Math.ceil((((ctx.data as Samples).first + row) * countSample(ctx)) / ctx.options.trainingRows);
+  Math.ceil(((ctx.data.first + row) * countSample(ctx)) / ctx.options.trainingRows);
 
 const countLocalSample = (ctx: Context): number =>
   toSampleIndex(ctx, countLocalTrainingRows(ctx)) - toSampleIndex(ctx, 0);
 
 /** Passes the sampled ones of this host's `rows` to `visit`, as ranges of indices into the sample. */
 function forEachSampled(ctx: Context, rows: Range, visit: SampleVisitor): void {
-  const data = ctx.data as Samples;
-  const source = ctx.state.blocks(rows);
+  const data = ctx.data;
+  const source = getRowReader(ctx).blocks(rows);
   for (let i = 0; i < source.count; i++) {
     const block = source.lease(i);
     const last = toSampleIndex(ctx, block.last);
@@ -105,13 +118,13 @@ function forEachSampled(ctx: Context, rows: Range, visit: SampleVisitor): void {
 
 /** Like `forEachSampled`, for resampled rows. They are never spilled. */
 function forEachResampled(ctx: Context, { at, localCount }: Resampled, visit: SampleVisitor): void {
-  const { i32, allocate } = ctx.arena;
-  const [rowIndex, chunk] = [ctx.buffer('directory') / 4, allocate(chunkRows * 16)];
+  const { i32: cells, allocate } = ctx.arena;
+  const [rowIndex, chunk] = [ctx.buffers.directory.byteOffset / 4, allocate(chunkRows * 16)];
   for (let first = 0; first < localCount; first += chunkRows) {
     ctx.poll();
-    const rows = i32.subarray(at / 4 + first, at / 4 + Math.min(localCount, first + chunkRows));
+    const rows = cells.subarray(at / 4 + first, at / 4 + Math.min(localCount, first + chunkRows));
     rows.forEach((row, i) =>
-      i32.copyWithin(chunk / 4 + 4 * i, rowIndex + 4 * row, rowIndex + 4 * row + 4),
+      cells.copyWithin(chunk / 4 + 4 * i, rowIndex + 4 * row, rowIndex + 4 * row + 4),
     );
     visit({ first: 0, last: rows.length }, chunk);
   }
@@ -119,7 +132,7 @@ function forEachResampled(ctx: Context, { at, localCount }: Resampled, visit: Sa
 
 /** Appends the values of the worker's share of all columns at the cursors `ends`. If `values` is 0, only counts them. */
 function scanSample(ctx: Context, ends: number, values: number): void {
-  const data = ctx.data as Samples;
+  const data = ctx.data;
   const { resampled, trainingRows } = ctx.options;
   const { first, last } = splitOnHost(ctx, data.columns);
   if (first === last) return;
@@ -147,13 +160,13 @@ function scanSample(ctx: Context, ends: number, values: number): void {
  * the workers divide the rows and read them once.
  */
 function keepsZeros({ data, options }: Context): boolean {
-  const { storage, columns } = data as Samples;
+  const { storage, columns } = data;
   return storage === 'f32' && columns <= 256 && options.resampled === undefined;
 }
 
 /** Copies all values of the worker's share of the sampled rows. */
 function copySample(ctx: Context, values: number): void {
-  const { scale, columns: d } = ctx.data as Samples;
+  const { scale, columns: d } = ctx.data;
   const stride = countLocalSample(ctx);
   const sizes = { n: ctx.options.trainingRows, sample: countSample(ctx), scale, d, stride };
   const rows = splitOnHost(ctx, countLocalTrainingRows(ctx));
@@ -163,80 +176,75 @@ function copySample(ctx: Context, values: number): void {
   });
 }
 
-/** The columns of this host, and the addresses of a host's counts and of the address of its values. */
+/** The columns of this host, and each host's counts of their values. */
 function locateInbox(ctx: Context) {
   const { host } = locateWorker(ctx);
   const shards = listColumnShards(ctx);
   const own = shards[host]!;
-  const width = own.last - own.first;
-  const countsAt = (from: number) =>
-    from === host
-      ? ctx.buffer('counts') + own.first * 4
-      : ctx.buffer('hostCounts') + from * width * 4;
   const readCounts = (from: number) =>
-    ctx.arena.i32.subarray(countsAt(from) / 4, countsAt(from) / 4 + width);
-  const slot = (from: number) => ctx.buffer('addresses') + from * 4;
-  return { host, shards, own, width, countsAt, readCounts, slot };
+    from === host
+      ? ctx.buffers.counts.subarray(own.first, own.last)
+      : viewRecord(ctx.buffers.hostCounts, from, own.last - own.first);
+  return { host, shards, own, readCounts };
 }
+
+const locate = ({ byteOffset, byteLength }: Int32Array) => ({ at: byteOffset, bytes: byteLength });
 
 const sumCounts = (counts: Int32Array): number => counts.reduce((sum, count) => sum + count, 0);
 
 const noMessage = { at: 0, bytes: 0 };
 
 function countValues(ctx: Context): void {
-  const counts = ctx.buffer('counts');
-  const { first, last } = splitOnHost(ctx, (ctx.data as Samples).columns);
+  const { counts } = ctx.buffers;
+  const { first, last } = splitOnHost(ctx, ctx.data.columns);
   const known = keepsZeros(ctx) ? countLocalSample(ctx) : 0;
-  ctx.arena.i32.fill(known, counts / 4 + first, counts / 4 + last);
-  if (!keepsZeros(ctx)) scanSample(ctx, counts, 0);
+  counts.fill(known, first, last);
+  if (!keepsZeros(ctx)) scanSample(ctx, counts.byteOffset, 0);
   if (ctx.hosts.length === 1) return;
-  const { host, shards, width, countsAt } = locateInbox(ctx);
+  const { host, shards, readCounts } = locateInbox(ctx);
   ctx.allToAll({
     sends: shards.map((shard, to) =>
-      to === host
-        ? noMessage
-        : { at: counts + shard.first * 4, bytes: (shard.last - shard.first) * 4 },
+      to === host ? noMessage : locate(counts.subarray(shard.first, shard.last)),
     ),
-    receives: shards.map((_, from) => ({ at: countsAt(from), bytes: width * 4 })),
+    receives: shards.map((_, from) => locate(readCounts(from))),
   });
 }
 
 function allocateValues(ctx: Context): void {
   if (locateWorker(ctx).index > 0) return;
   const { arena, hosts } = ctx;
-  const { host, own, readCounts, slot } = locateInbox(ctx);
-  const [counts, ends] = [ctx.buffer('counts') / 4, ctx.buffer('ends') / 4];
+  const { host, own, readCounts } = locateInbox(ctx);
+  const { counts, ends, addresses } = ctx.buffers;
   let total = 0;
-  for (let column = 0; column < (ctx.data as Samples).columns; column++) {
-    arena.i32[ends + column] = total;
-    total += arena.i32[counts + column]!;
+  for (let column = 0; column < ctx.data.columns; column++) {
+    ends[column] = total;
+    total += counts[column]!;
   }
   const values = arena.allocate(total * 4 + 16);
-  writeAddress(arena, slot(hosts.length), values);
+  addresses[hosts.length] = values;
   for (const from of hosts.keys()) {
-    const at =
+    addresses[from] =
       from === host
-        ? values + 4 * sumCounts(arena.i32.subarray(counts, counts + own.first))
+        ? values + 4 * sumCounts(counts.subarray(0, own.first))
         : arena.allocate(4 * sumCounts(readCounts(from)) + 16);
-    writeAddress(arena, slot(from), at);
   }
 }
 
 function collectValues(ctx: Context): void {
-  const { arena, hosts } = ctx;
-  const { host, shards, readCounts, slot } = locateInbox(ctx);
-  let end = readAddress(arena, slot(hosts.length));
+  const { hosts } = ctx;
+  const { counts, ends, addresses } = ctx.buffers;
+  const { host, shards, readCounts } = locateInbox(ctx);
+  let end = addresses[hosts.length]!;
   if (keepsZeros(ctx)) copySample(ctx, end);
-  else scanSample(ctx, ctx.buffer('ends'), end);
+  else scanSample(ctx, ends.byteOffset, end);
   if (hosts.length === 1) return;
-  const counts = arena.i32.subarray(ctx.buffer('counts') / 4);
   const sends = shards.map(({ first, last }, to) => {
     const bytes = 4 * sumCounts(counts.subarray(first, last));
     end += bytes;
     return to === host ? noMessage : { at: end - bytes, bytes };
   });
   const receives = shards.map((_, from) => ({
-    at: readAddress(arena, slot(from)),
+    at: addresses[from]!,
     bytes: 4 * sumCounts(readCounts(from)),
   }));
   ctx.allToAll({ sends, receives });
@@ -249,26 +257,27 @@ function collectValues(ctx: Context): void {
 const mergedTimeShare = 1 / 64;
 
 /** Returns the new number of bins. */
-function widenLastBin({ arena }: Context, cuts: number, bins: number): number {
+function widenLastBin(cuts: Float32Array, bins: number): number {
   const kept = bins - Math.round(mergedTimeShare * bins);
-  arena.f32.fill(Infinity, cuts / 4 + kept - 1, cuts / 4 + bins);
+  cuts.fill(Infinity, kept - 1, bins);
   return kept;
 }
 
 function cutColumns(ctx: Context): void {
   const { arena, kernels, options, hosts } = ctx;
-  const { columns } = ctx.data as Samples;
-  const { own, shards, readCounts, slot } = locateInbox(ctx);
+  const { kinds, addresses } = ctx.buffers;
+  const { columns } = ctx.data;
+  const { own, shards, readCounts } = locateInbox(ctx);
   const { first, last } = workerColumns(ctx, ctx.workers);
   const sources = upTo(hosts.length).map((from) => {
     const skipped = sumCounts(readCounts(from).subarray(0, first - own.first));
     const counts = readCounts(from).subarray(first - own.first, last - own.first);
-    return { counts, at: readAddress(arena, slot(from)) + 4 * skipped };
+    return { counts, at: addresses[from]! + 4 * skipped };
   });
   const totals = upTo(last - first).map((i) => sumBy(sources, ({ counts }) => counts[i]!));
   const maxCount = totals.reduce((a, b) => Math.max(a, b), 0);
   const values = arena.allocate(4 * maxCount + 16);
-  const work = arena.allocate(12 * (maxCount + 1) + 8192 + 64);
+  const work = arena.allocate(cutsWorkBytes(maxCount) + 64);
   const sample = countSample(ctx);
   const binsMax = maxBins({ columns, rows: options.resampled?.repeated ?? options.trainingRows });
   const categories = new Map(options.categories);
@@ -282,17 +291,27 @@ function cutColumns(ctx: Context): void {
       source.at += bytes;
       to += bytes;
     }
-    const cuts = ctx.buffer('cuts') + (first + i) * cutBytes;
-    let bins = kernels.trees_cuts(count, values, sample - count, binsMax, ignoresGaps, cuts, work);
-    if (options.timeColumns?.includes(first + i)) bins = widenLastBin(ctx, cuts, bins);
+    const cuts = viewRecord(ctx.buffers.cuts, first + i, cutCells);
+    let bins = kernels.trees_cuts(
+      count,
+      values,
+      sample - count,
+      binsMax,
+      ignoresGaps,
+      cuts.byteOffset,
+      work,
+    );
+    if (options.timeColumns?.includes(first + i)) bins = widenLastBin(cuts, bins);
     const codes = categories.get(first + i);
-    arena.i32[ctx.buffer('kinds') / 4 + first + i] =
-      codes === undefined ? bins : -Math.max(codes, bins);
+    kinds[first + i] = codes === undefined ? bins : -Math.max(codes, bins);
   });
   if (hosts.length === 1) return;
   const bounds = [0, ...shards.map((shard) => shard.last)];
-  ctx.allGather({ at: ctx.buffer('kinds'), shards: bounds.map((column) => column * 4) });
-  ctx.allGather({ at: ctx.buffer('cuts'), shards: bounds.map((column) => column * cutBytes) });
+  ctx.allGather({ at: kinds.byteOffset, shards: bounds.map((column) => column * 4) });
+  ctx.allGather({
+    at: ctx.buffers.cuts.byteOffset,
+    shards: bounds.map((column) => column * cutCells * 4),
+  });
 }
 
 /** The phases, in order. Every worker takes part in each. */

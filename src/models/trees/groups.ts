@@ -8,6 +8,7 @@ import type { Session } from '../core/model.ts';
 import { partitionRows } from '../core/parallel/rows.ts';
 import { lowerBound } from '../../base/lists.ts';
 import { shiftSeed } from '../../base/mix.ts';
+import { rankWorkBytes } from '../../engine/memory/bindings/trees/rank.ts';
 
 /** The groups of this host, with its rows counted from 0. */
 export type Groups = {
@@ -97,5 +98,4 @@ export function alignPartitionRows(
 }
 
 /** Bytes of per-thread memory that the ranking kernels need. */
-export const rankBytes = ({ top, most: maxGroupRows }: Groups): number =>
-  top * 4 + (maxGroupRows + 1) * 40 + 32;
+export const rankBytes = ({ top, most }: Groups): number => rankWorkBytes(top, most);

@@ -3,17 +3,15 @@ import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
-import type { RunResult } from '../../engine/supervisor/host.ts';
 import { concatHosts } from '../core/parallel/host-scan.ts';
 import { localSamples } from '../core/parallel/rows.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
-import { metricsFromSums } from '../core/evaluate/scoring.ts';
-import { readClassPredictions } from '../core/evaluate/untyped-scoring.ts';
+import { metricsFromSums, readClassPredictions } from '../core/evaluate/scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import type { Metrics } from '../core/options/options.ts';
 import type { PredictionIntervals, Predictions } from '../core/predict/predictions.ts';
 import { readExposures, storeFloats } from '../core/prepare/row-columns.ts';
-import { bufferAddress, sumPartitions } from '../core/train/run.ts';
+import { addPartitionSums } from '../core/solver/buffers.ts';
 import { arrangeRows } from './arrange.ts';
 import {
   includePrediction,
@@ -27,8 +25,8 @@ import { predictNumbers, rankCell, scoreRows, type ScoreInput } from './score.ts
 import type { TreesMetadata } from './stored.ts';
 
 /** Adds up the first `count` sums of a scoring run over all hosts. */
-async function sumScores(session: Session, run: RunResult, count: number): Promise<number[]> {
-  const local = sumPartitions(session, run, count);
+async function sumScores(session: Session, sums: Float64Array, count: number): Promise<number[]> {
+  const local = addPartitionSums(sums, count);
   const all = await concatHosts(session.world, Float64Array.from(local));
   return local.map((_, i) => all.reduce((sum, x, at) => (at % count === i ? sum + x : sum), 0));
 }
@@ -42,7 +40,9 @@ async function evaluateRanking(
   const [partitions, top] = [defaultPartitionCount(session.world), Number(trained.facts['top'])];
   const { data, groups } = await arrangeRows(session, rows, { partitions, top });
   const run = await scoreRows(session, trained, { data, groups });
-  const [sum = 0, count = 0] = (await sumScores(session, run, rankCell + 2)).slice(rankCell);
+  const [sum = 0, count = 0] = (await sumScores(session, run.buffers.sums, rankCell + 2)).slice(
+    rankCell,
+  );
   return count > 0 ? roundMetrics({ ndcg: sum / count }) : {};
 }
 
@@ -66,7 +66,7 @@ export async function evaluateTrees(
   const exposures =
     exposure !== undefined && readExposures(session.host.arena, rows.data, exposure);
   const run = await scoreRows(session, trained, { ...rows, ...(exposures && { exposures }) });
-  const sums = await sumScores(session, run, 4);
+  const sums = await sumScores(session, run.buffers.sums, 4);
   return sums[3] === 0 ? {} : roundMetrics(metricsFromSums(sums, classes.length > 0));
 }
 
@@ -87,10 +87,9 @@ export async function forEachTreeSum(
       at: trainingBins.at + first * trainingBins.columns,
     };
     const run = await scoreRows(session, trained, { data: rows, trainingBins: bins, sums: true });
-    const at = bufferAddress(run, 'scores') / 4;
     for (let row = 0; row < rows.rows; row++) {
-      const from = at + row * (outputs + 1);
-      onRow(first + row, session.host.arena.f32.subarray(from, from + outputs));
+      const from = row * (outputs + 1);
+      onRow(first + row, run.buffers.scores.subarray(from, from + outputs));
     }
   }
 }
@@ -168,8 +167,7 @@ export async function predictTrees(
   const exposureOptions = exposures && { exposures };
   const run = await scoreRows(session, trained, { data, ...exposureOptions });
   if (classes.length === 0) {
-    const at = bufferAddress(run, 'numbers') / 8;
-    const values = session.host.arena.f64.subarray(at, at + data.rows);
+    const values = run.buffers.numbers;
     const ends = interval && (await predictIntervals(session, trained, { data, values }));
     return {
       kind: 'numbers',
@@ -179,5 +177,5 @@ export async function predictTrees(
       ...(ends && { ends }),
     };
   }
-  return readClassPredictions(session, run, data.rows, classes);
+  return readClassPredictions(run, classes);
 }

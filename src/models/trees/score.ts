@@ -1,30 +1,24 @@
 // Scores rows with trees: sums the leaves that each row reaches, and turns the sums into predictions. Every
 // host scores its own rows.
+import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import {
-  rowIndexBytes,
-  createRowReader,
-  visitRows,
-  type RowReader,
-} from '../../engine/dataset/rows/blocks.ts';
-import {
-  defineProgram,
-  type PartitionWork,
-  type PushContext,
-  type Setup,
-} from '../../engine/program/program.ts';
+import { rowIndexBytes } from '../../engine/dataset/rows/blocks.ts';
+import { writeRowIndex } from '../../engine/dataset/rows/row-index.ts';
+import type { Setup } from '../../engine/program/program.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
-import type { RunResult } from '../../engine/supervisor/host.ts';
+import { rank_score } from '../../engine/memory/bindings/trees/rank.ts';
+import { sparseScoreWorkBytes } from '../../engine/memory/bindings/trees/walk-sparse.ts';
+import { scoreWorkBytes } from '../../engine/memory/bindings/trees/walk.ts';
+import { predictFromScores, scoringBuffers } from '../core/evaluate/scoring.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
-import { scoringBuffers, predictFromScores } from '../core/evaluate/untyped-scoring.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
-import { bufferAddress, countEntries, runLocal, sumsBytes } from '../core/train/run.ts';
+import { countEntries, runLocal } from '../core/train/run.ts';
 import { countLocalRows, storageCode } from '../core/parallel/rows.ts';
 import { partitionGroups, rankBytes, alignPartitionRows, type Groups } from './groups.ts';
 import { call } from '../core/parallel/call.ts';
 import {
-  compiledBuffer,
+  compiledBuffers,
   compileTrees,
   isWorthCompiling,
   openCompiledTrees,
@@ -34,6 +28,8 @@ import { type TreesMetadata } from './stored.ts';
 import { createRowExtender, extendShape, type RowEncodings } from './target-encoding/rows.ts';
 import { locateEncodings } from './target-encoding/tensor.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
+import { f32, u8, viewSums } from '../core/solver/buffers.ts';
+import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
 
 type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
   StoredTrees & {
@@ -51,12 +47,13 @@ type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
     /** True if only the sums of the trees are needed, not predictions. */
     readonly sums: boolean;
     readonly encodings: RowEncodings | undefined;
+    readonly chunkRows: number;
   };
 
 /** Rows per chunk. Large, because each chunk reads all trees again; smaller with many trees, or if the rows are copied or on disk. */
-function chunkRows(
+function chooseChunkRows(
   { storage, columns, spill }: Samples,
-  { encodings, trees }: ScoreOptions,
+  { encodings, trees }: Pick<ScoreOptions, 'encodings' | 'trees'>,
 ): number {
   const isCopied = storage === 'u8' || encodings !== undefined;
   const fitting = isCopied ? Math.max(16, 2 ** 20 / columns) : Infinity;
@@ -72,42 +69,59 @@ export const bagBytes = (rows: number): number => Math.ceil(rows / 8);
 /** The most entries of sparse rows that are scored together. */
 const countTileEntries = ({ columns }: Samples): number => Math.max(columns, 2 ** 16);
 
-/** Bytes of work memory. Trees read f32 values, so rows of bytes are unpacked first. */
-function workBytes(data: Samples, rows: number, groups: Groups | undefined): number {
-  const values = { f32: 0, u8: (rows + 2) * (data.columns + 16), csr: countTileEntries(data) };
-  return Math.max(
-    4 * (rows + values[data.storage]) + 3072,
-    groups === undefined ? 0 : rankBytes(groups),
-  );
+function workBytes(data: Samples, { chunkRows, groups }: ScoreOptions): number {
+  const scoring =
+    data.storage === 'csr'
+      ? sparseScoreWorkBytes(countTileEntries(data))
+      : scoreWorkBytes(chunkRows, data.columns, data.storage === 'u8');
+  return Math.max(scoring, groups === undefined ? 0 : rankBytes(groups));
 }
 
 /** Out-of-bag scores skip most rows of each tree, so compiled trees would gain little. */
 const usesCompiled = (setup: Setup<ScoreOptions>) =>
   setup.options.bags === 0 && isWorthCompiling(setup);
 
-type WorkerState = {
-  readonly work: number;
-  /** The table of trees_score_sparse. */
-  readonly columns: number;
-  readonly rows: RowReader;
-  /** The form of the rows that the trees read, and the function that converts a chunk to it. */
-  readonly shape: Samples;
-  readonly extend: ReturnType<typeof createRowExtender>;
-  compiled?: ReturnType<typeof openCompiledTrees>;
-};
+const solver = new Solver({
+  name: 'trees-score',
+  shape: (setup: SolverSetup<ScoreOptions>) => setup,
+  buffers: ({ data, options: { K, groups }, partitions }) => ({
+    ...compiledBuffers,
+    ...scoringBuffers(data.rows, K, partitions),
+    // A group may span several chunks, so a ranking is evaluated with an index of all rows.
+    directory: u8(groups === undefined ? 0 : rowIndexBytes(data)),
+  }),
+  perRow: ({ options }) => ({ scores: f32(options.outputs + 1) }),
+  chunkRows: ({ options }) => options.chunkRows,
+  workBytes: () => 0,
+});
+type Worker = typeof solver.DirectWorker;
+
+const getState = defineState((ctx: Worker) => {
+  const { arena, data, options } = ctx;
+  const { encodings, chunkRows: maxRows } = options;
+  const shape = extendShape(arena, data, encodings);
+  return {
+    /** The form of the rows that the trees read, and the function that converts a chunk to it. */
+    shape,
+    extend: createRowExtender(arena, data, { encodings, maxRows }),
+    /** The table of trees_score_sparse. */
+    columns: shape.storage === 'csr' ? allocateCleared(arena, 16 * shape.columns) : 0,
+    work: arena.allocate(workBytes(shape, options)),
+  };
+});
+const getCompiledTrees = defineState((ctx: Worker) => usesCompiled(ctx) && openCompiledTrees(ctx));
 
 /** Adds the predictions of the trees for a chunk of rows to their scores. */
 function addTreeScores(
-  ctx: PushContext<ScoreOptions, WorkerState>,
+  ctx: Worker,
   { row, ...chunk }: Readonly<Record<'row' | 'count' | 'directory' | 'scores', number>>,
 ): void {
-  const { options, state } = ctx;
+  const [{ options }, state, compiled] = [ctx, getState(ctx), getCompiledTrees(ctx)];
   const { storage, scale, columns: d } = state.shape;
   const { outputs: K, trees, starts, nodes, words, bags, bagBytes } = options;
   const common = { ...chunk, storage: storageCode[storage], scale, K, starts, nodes, words };
-  state.compiled ??= usesCompiled(ctx) && openCompiledTrees(ctx);
-  if (state.compiled !== false) {
-    call(ctx, 'trees_score_compiled', { ...common, ...state.compiled, treeCount: trees });
+  if (compiled !== false) {
+    call(ctx, 'trees_score_compiled', { ...common, ...compiled, treeCount: trees });
     return;
   }
   const stored = {
@@ -124,67 +138,59 @@ function addTreeScores(
   } else call(ctx, 'trees_score', { d, ...stored });
 }
 
-export const treesScore = defineProgram<ScoreOptions, PartitionWork, WorkerState>({
-  name: 'trees-score',
-  tables: () => [],
-  clocks: (setup) => (usesCompiled(setup) ? 2 : 1),
-  buffers({ data, options: { outputs, K }, partitions }) {
-    const { rows } = data as Samples;
-    return [
-      { name: 'directory', bytes: rowIndexBytes(data as Samples) },
-      { name: 'scores', bytes: rows * (outputs + 1) * 4 },
-      compiledBuffer,
-      ...scoringBuffers(rows, K, partitions),
-    ];
-  },
-  start(ctx) {
-    const { arena, options } = ctx;
-    const data = ctx.data as Samples;
-    const shape = extendShape(arena, data, options.encodings);
-    const [directory, grain] = [ctx.buffer('directory'), chunkRows(shape, options)];
-    return {
-      shape,
-      columns: shape.storage === 'csr' ? allocateCleared(arena, 16 * shape.columns) : 0,
-      extend: createRowExtender(arena, data, { encodings: options.encodings, maxRows: grain }),
-      work: arena.allocate(workBytes(shape, grain, options.groups)),
-      rows: createRowReader(ctx, data, { directory, grain }),
-    };
-  },
-  push(ctx, { partition, clock }) {
-    if (clock === 0 && usesCompiled(ctx)) {
-      if (partition === 0) compileTrees(ctx, ctx.state.shape);
-      return;
-    }
-    const { arena, kernels, options, state } = ctx;
-    const { outputs, K, offset, groups, exposures } = options;
-    const data = ctx.data as Samples;
-    const range = alignPartitionRows(ctx, { rows: data.rows, groups }, partition);
-    state.rows.open(range);
-    const sums = ctx.buffer('sums') + partition * sumsBytes;
-    arena.wipe(sums, sumsBytes);
-    const link = linkCode[options.link];
-    visitRows(state.rows, range, ({ first: row, last: end, directory }) => {
-      ctx.poll();
-      const count = end - row;
-      const scores = ctx.buffer('scores') + row * (outputs + 1) * 4;
-      arena.f32.fill(0, scores / 4, scores / 4 + count * (outputs + 1));
-      const extended = state.extend({ first: row, last: end, directory });
-      addTreeScores(ctx, { row, count, directory: extended, scores });
-      if (options.sums) return;
-      const factors = exposures === 0 ? 0 : exposures + row * 4;
-      const params = { K, width: outputs, link, base: offset, factors, scores, sums };
-      predictFromScores(ctx, { row, count, directory }, params);
+/** Adds the NDCG of the groups in `range` to the sums at the address `sums`. */
+function scoreGroups(ctx: Worker, range: Range, sums: number): void {
+  const { arena, buffers, data, options } = ctx;
+  const groups = options.groups!;
+  const { starts, top, ties } = groups;
+  const [directory, scores] = [buffers.directory.byteOffset, buffers.scores.byteOffset];
+  const { work } = getState(ctx);
+  writeRowIndex(ctx, data, range, directory + 16 * range.first);
+  const { first, last } = partitionGroups(arena, groups, range);
+  for (let group = first; group < last; group++) {
+    ctx.poll();
+    rank_score(ctx.kernels, {
+      first: group,
+      last: group + 1,
+      starts,
+      top,
+      ties,
+      directory,
+      scores,
+      stride: 8,
+      sums,
+      work,
     });
-    if (groups === undefined) return;
-    const { first, last } = partitionGroups(arena, groups, range);
-    const directory = ctx.buffer('directory');
-    for (let group = first; group < last; group++) {
-      ctx.poll();
-      const args = [group, group + 1, groups.starts, groups.top, groups.ties, directory] as const;
-      kernels.rank_score(...args, ctx.buffer('scores'), 8, sums + rankCell * 8, state.work);
-    }
-  },
-});
+  }
+}
+
+function scorePartition(ctx: Worker, { index, scan }: typeof solver.Partition): void {
+  const { arena, data, options } = ctx;
+  const { outputs, K, offset, groups, exposures } = options;
+  const { extend } = getState(ctx);
+  const range = alignPartitionRows(ctx, { rows: data.rows, groups }, index);
+  const sums = viewSums(ctx.buffers.sums, index).fill(0).byteOffset;
+  const link = linkCode[options.link];
+  scan(({ row, count, directory, scores }) => {
+    arena.f32.fill(0, scores / 4, scores / 4 + count * (outputs + 1));
+    const extended = extend({ first: row, last: row + count, directory });
+    addTreeScores(ctx, { row, count, directory: extended, scores });
+    if (options.sums) return;
+    const factors = exposures === 0 ? 0 : exposures + row * 4;
+    const params = { K, width: outputs, link, base: offset, factors, scores, sums };
+    predictFromScores(ctx, { row, count, directory }, params);
+  }, range);
+  if (groups !== undefined) scoreGroups(ctx, range, sums + rankCell * 8);
+}
+
+/** Compiled trees take a clock of their own. Without them, the first clock is the only one. */
+export const treesScore = {
+  ...solver.localProgram((ctx, partition) => {
+    if (!usesCompiled(ctx)) scorePartition(ctx, partition);
+    else if (partition.index === 0) compileTrees(ctx, getState(ctx).shape);
+  }, scorePartition),
+  clocks: (setup: Setup<ScoreOptions>) => (usesCompiled(setup) ? 2 : 1),
+};
 
 /** Single-thread cost in ns of a row in a tree, and of reading one of its values. */
 const [visitNs, entryNs] = [10, 4];
@@ -204,11 +210,14 @@ export async function scoreRows(
   session: Session,
   trained: TrainedModel,
   { data, bags = 0, trainingBins, groups, exposures, sums = false }: ScoreInput,
-): Promise<RunResult> {
+) {
   const { link, offset, trees, outputs, classes } = trained.facts as TreesMetadata;
   const at = (name: string) => tensorAddress(trained, name);
+  const encodings = locateEncodings(trained, trainingBins);
+  const shape = extendShape(session.host.arena, data, encodings);
   const options: ScoreOptions = {
-    encodings: locateEncodings(trained, trainingBins),
+    encodings,
+    chunkRows: chooseChunkRows(shape, { encodings, trees }),
     link,
     offset,
     trees,
@@ -235,8 +244,7 @@ export async function predictNumbers(
   trained: TrainedModel,
   data: Samples,
 ): Promise<Float64Array> {
-  const at = bufferAddress(await scoreRows(session, trained, { data }), 'numbers') / 8;
-  return session.host.arena.f64.subarray(at, at + countLocalRows(data));
+  return (await scoreRows(session, trained, { data })).buffers.numbers;
 }
 
 /** Returns the address of the scores. Each row has `outputs` scores, then the number of trees that scored it. */
@@ -245,5 +253,5 @@ export async function computeRawScores(
   trained: TrainedModel,
   data: Samples,
 ): Promise<number> {
-  return bufferAddress(await scoreRows(session, trained, { data }), 'scores');
+  return (await scoreRows(session, trained, { data })).buffers.scores.byteOffset;
 }

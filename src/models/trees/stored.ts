@@ -4,6 +4,7 @@
 //   starts  I32 [T + 1, 2]   first node and first word of each tree      words   I32 [M]    sets and mixtures
 //
 // A model with target-encoded columns has a fifth tensor, `encodings`: see encodings.ts.
+import * as walk from '../../engine/memory/bindings/trees/walk.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
 import { readEncodings } from './encodings.ts';
 import { sides, boundTensorName, type Interval } from './interval.ts';
@@ -30,9 +31,13 @@ export type TreesMetadata = {
 };
 
 export const nodeFlags = {
-  ...({ missingLeft: 1, category: 2, class: 4, mixture: 8 } as const),
-  ...({ sized: 16, zeroMissing: 32 } as const),
-};
+  missingLeft: walk.MISSING_LEFT,
+  category: walk.CATEGORY,
+  class: walk.CLASS,
+  mixture: walk.MIXTURE,
+  sized: walk.SIZED,
+  zeroMissing: walk.ZERO_MISSING,
+} as const;
 
 export type TreeCounts = {
   readonly trees: number;
@@ -40,10 +45,13 @@ export type TreeCounts = {
   readonly words: number;
 };
 
-/** Tensors of the trees; `at` returns the address of the buffer with the same name. */
+export const treeTensorNames = ['nodes', 'notes', 'starts', 'words'] as const;
+export type TreeTensorName = (typeof treeTensorNames)[number];
+
+/** Tensors of the trees; `at` returns the address of each. */
 export function treeTensors(
   { trees, nodes, words }: TreeCounts,
-  at: (name: string) => number,
+  at: (name: TreeTensorName) => number,
 ): readonly Tensor[] {
   return [
     { name: 'nodes', shape: [nodes, 4], at: at('nodes'), type: 'I32' },

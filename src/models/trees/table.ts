@@ -12,14 +12,19 @@ import { scanHosts } from '../core/parallel/host-scan.ts';
 import { balancedWeights, storeFloats } from '../core/prepare/row-columns.ts';
 import { countWeights } from '../core/prepare/sample-weights.ts';
 import { binRows } from './bins.ts';
-import type { TreeCounts, TreesMetadata } from './stored.ts';
+import {
+  treeTensorNames,
+  type TreeCounts,
+  type TreesMetadata,
+  type TreeTensorName,
+} from './stored.ts';
 import { readLabels } from '../core/prepare/read-labels.ts';
 
 /** Sizes of leaves count rows, and so do the weights. */
 export const treeWeights = { scale: 'counts', dropsInvalid: true } as const;
 
 /** The trees that a warm start continues from: their counts, and the addresses of their tensors. */
-export type WarmStartTrees = TreeCounts & { readonly at: Readonly<Record<string, number>> };
+export type WarmStartTrees = TreeCounts & { readonly at: Readonly<Record<TreeTensorName, number>> };
 
 /** Computes class weights that give every class the same total weight; returns their address. */
 async function computeBalancedWeights(
@@ -55,8 +60,8 @@ export function locateWarmStartTrees(from: TrainedModel | undefined): WarmStartT
   if (from === undefined) return undefined;
   const tensorLength = (name: string) =>
     from.tensors.find((tensor) => tensor.name === name)?.shape[0] ?? 0;
-  const names = ['nodes', 'notes', 'starts', 'words'];
-  const at = Object.fromEntries(names.map((name) => [name, tensorAddress(from, name)]));
+  const addresses = treeTensorNames.map((name) => [name, tensorAddress(from, name)]);
+  const at = Object.fromEntries(addresses) as WarmStartTrees['at'];
   const trees = (from.facts as TreesMetadata).trees;
   return { trees, nodes: tensorLength('nodes'), words: tensorLength('words'), at };
 }

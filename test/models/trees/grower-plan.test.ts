@@ -3,9 +3,9 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import { upTo } from '../../../src/base/lists.ts';
+import type { GroupContext } from '../../../src/models/trees/boosting/buffers.ts';
 import { planCapacity, planTasks } from '../../../src/models/trees/boosting/grower-plan.ts';
 import { initGrower } from '../../../src/models/trees/boosting/grower-state.ts';
-import type { GroupContext } from '../../../src/models/trees/boosting/worker-group.ts';
 
 const MiB = 2 ** 20;
 const tall = {
@@ -36,7 +36,7 @@ function measure({ rows, columns, ...shape }: typeof tall, workers: number, free
     data: { rows, columns, blocks: [{ rows }] },
     options: { ...shape, offsets, columns: upTo(columns), paddedCells: 256, signs: [] },
     hosts: [{ first: 0, last: workers }],
-    buffer: () => 0,
+    buffers: { gradients: cells, scores: cells, order: cells, grown: cells },
   } as unknown as GroupContext;
   const capacity = planCapacity(ctx.options, false);
   const plan = planTasks(ctx, capacity, { workers, freeBytes });

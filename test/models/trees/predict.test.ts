@@ -3,7 +3,6 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { bufferAddress } from '../../../src/models/core/train/run.ts';
 import { boosting } from '../../../src/models/trees/boosting/model.ts';
 import { randomForest } from '../../../src/models/trees/forest/model.ts';
 import { scoreRows } from '../../../src/models/trees/score.ts';
@@ -44,11 +43,10 @@ for (const { model, storage, trees, rows, columns, compiles } of cases) {
       );
       const score = async (count: number) => {
         const run = await scoreRows(session, trained, { data: place(count) });
-        const at = bufferAddress(run, 'scores') / 4;
-        const scores = host.arena.f32.slice(at, at + count * (classes + 1));
+        const scores = run.buffers.scores.slice(0, count * (classes + 1));
         return {
           clocks: run.clocks,
-          first: host.arena.u32[bufferAddress(run, 'compiled') / 4],
+          first: run.buffers.compiled[0],
           scores,
         };
       };

@@ -1,8 +1,17 @@
 // The link functions that turn raw scores into predictions, by their codes in the kernels.
+import * as links from '../../../engine/memory/bindings/trees/predict.ts';
 
 /** Conversion of scores to predictions: assembly/trees/predict.ts has the formulas. */
 export const linkCode = {
-  ...({ votes: 0, softmax: 1, logistic: 2, sum: 3, quantile: 4, exp: 5 } as const),
+  votes: links.VOTES,
+  softmax: links.DEFAULT_LINK,
+  logistic: links.LOGISTIC,
+  sum: links.DEFAULT_LINK,
+  quantile: links.DEFAULT_LINK,
+  exp: links.EXP,
   // These occur only in converted models of other programs.
-  ...({ chance: 6, softplus: 7, square: 8, apart: 9 } as const),
-};
+  chance: links.SIGMOID,
+  softplus: links.SOFTPLUS,
+  square: links.SQUARE,
+  apart: links.ONE_VS_REST,
+} as const;

@@ -449,11 +449,11 @@ export class Solver<
     return { ...program, clocks: () => steps.length, hostLockstep: () => steps.length > 1 };
   }
 
-  /** A program of one clock, in which every worker of every host calls `run`. That may call collectives. */
-  workerProgram(run: (ctx: this['DirectWorker']) => void) {
-    const schedule = stepwise<Options, null, void>(function* ({ workers }) {
-      yield Array.from({ length: workers }, () => null);
+  /** A program in which every worker of every host calls each step, in a clock of its own. Steps may call collectives. */
+  workerProgram(...steps: readonly ((ctx: this['DirectWorker']) => void)[]) {
+    const schedule = stepwise<Options, number, void>(function* ({ workers }) {
+      for (const step of steps.keys()) yield Array.from({ length: workers }, () => step);
     });
-    return { ...this.#defineDirect<null>(run), ...schedule };
+    return { ...this.#defineDirect((ctx, step: number) => steps[step]!(ctx)), ...schedule };
   }
 }

@@ -5,9 +5,10 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import type { CategoryBlocks } from '../target-encoding/blocks.ts';
+import type { GroupContext } from './buffers.ts';
 import { createHistogramLayout } from './layout.ts';
 import type { RoundParams } from './phases.ts';
-import type { BoostOptions, GroupContext } from './worker-group.ts';
+import type { BoostOptions } from './worker-group.ts';
 
 /** Adds the options that differ in a round with blocks. */
 export function addBlockOptions(
@@ -58,16 +59,15 @@ const [minCredit, maxCredit] = [-4, 8];
 
 /** Plans the next round with blocks, after one that added the nodes [first, last) to the model. */
 export function planBlockRound(
-  { arena: { i32, f32 }, options, buffer }: GroupContext,
+  { options, buffers: { nodes, notes } }: GroupContext,
   plan: BlockPlan,
   [first, last]: readonly [number, number],
 ): BlockPlan {
-  const [nodes, notes] = [buffer('nodes') / 4, buffer('notes') / 4];
   let [total, ofBlocks] = [0, 0];
   for (let node = first; node < last; node++) {
-    const gain = f32[notes + 2 * node]!;
+    const gain = notes[2 * node]!;
     total += gain;
-    if (i32[nodes + 4 * node]! >= options.offsets.length - 1) ofBlocks += gain;
+    if (nodes[4 * node]! >= options.offsets.length - 1) ofBlocks += gain;
   }
   const credit =
     ofBlocks > minGainShare * total

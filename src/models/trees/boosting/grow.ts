@@ -6,24 +6,27 @@
 import { upTo } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { align } from '../../../engine/memory/address.ts';
 import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
+import {
+  CONTINUE,
+  DONE,
+  GATHER_CANDIDATES,
+  REDUCE_HISTOGRAMS,
+  REDUCE_RESIDUALS,
+} from '../../../engine/memory/bindings/trees/grower/run.ts';
 import { Grower, Split } from '../../../engine/memory/bindings/trees/grower/state.ts';
 import { viewStruct } from '../../../engine/memory/struct.ts';
-import type { Context, PushContext } from '../../../engine/program/program.ts';
 import { locateWorker } from '../shards.ts';
 import { createRoundCache } from './block-rounds.ts';
+import { growerBytes, type BoostContext, type BoostWorker, type GroupContext } from './buffers.ts';
 import { planCapacity, planTasks, type Capacity } from './grower-plan.ts';
 import { initGrower } from './grower-state.ts';
 import { listHostColumns } from './layout.ts';
 import type { RoundParams } from './phases.ts';
-import type { BoostOptions, GroupContext } from './worker-group.ts';
+import type { BoostOptions } from './worker-group.ts';
 
 /** Values that a kernel call visits. They take a few milliseconds. */
 const budget = 5_000_000;
-
-/** What grower_run returns. */
-const requests = { done: 0, continue: 1, barrier: 2, histograms: 3, candidates: 4, residuals: 5 };
 
 /** Samples a tree's columns, seeded by the tree's index, and returns them in ascending order. */
 function sampleColumns(
@@ -73,7 +76,7 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
       minResidual: min,
       bucketWidth: (max - min) / 255 || Number.MIN_VALUE,
       refinements: residuals ? countRefinements(max - min, options.loss.usual!) : 0,
-      priors: turn === 0 ? ctx.buffer('prior') : 0,
+      priors: turn === 0 ? ctx.buffers.prior.byteOffset : 0,
       choiceCount: listed[0]!.length,
     });
     kernels.grower_begin(first, last, state);
@@ -81,35 +84,33 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
 }
 
 /** Returns a function that grows some trees of a round on this thread alone, one after the other. */
-export const createLocalGrower = (context: Context<BoostOptions>) =>
+export const createLocalGrower = (context: BoostContext) =>
   createRoundCache(context, (ctx) => {
     const group = { state: ctx.arena.allocate(Grower.bytes), host: 0, workers: 1 };
     const begin = createTreeStarter(ctx, planCapacity(ctx.options, true), group);
     return (round: RoundParams & Range) => {
       for (let k = round.first; k < round.last; k++) {
         begin(round, k, k + 1);
-        while (ctx.kernels.grower_run(0, budget, group.state) !== requests.done) ctx.poll();
+        while (ctx.kernels.grower_run(0, budget, group.state) !== DONE) ctx.poll();
       }
     };
   });
 
-type WorkerContext = PushContext<BoostOptions, unknown>;
-
 /** Returns a function that queues the collective of a request, if it has one. The leader contributes the host's terms. */
-function createExchange(ctx: WorkerContext, state: number, isLeader: boolean) {
+function createExchange(ctx: BoostWorker, state: number, isLeader: boolean) {
   const { arena, options, hosts } = ctx;
   const hostCells = listHostColumns(options, hosts).map((column) => options.offsets[column]! / 8);
   const [ranks, sparse] = [upTo(hosts.length + 1), options.sparse !== undefined];
   const read = viewStruct(arena, Grower, state).get;
   return (request: number): void => {
-    if (request === requests.histograms) {
+    if (request === REDUCE_HISTOGRAMS) {
       const [fills, terms] = [read('fillCount'), isLeader ? read('terms') : undefined];
       const [into, shards] = [read('reduced'), hostCells.map((cells) => fills * cells)];
       ctx.reduceScatter({ type: 'i64', length: shards.at(-1)!, terms, into, shards, sparse });
-    } else if (request === requests.candidates) {
+    } else if (request === GATHER_CANDIDATES) {
       const bytes = 2 * read('fillCount') * Split.bytes;
       ctx.allGather({ at: read('hostCandidates'), shards: ranks.map((rank) => rank * bytes) });
-    } else if (request === requests.residuals) {
+    } else if (request === REDUCE_RESIDUALS) {
       const [into, length] = [read('residuals'), read('leafCount') * COUNTERS];
       const terms = isLeader ? into : undefined;
       ctx.allReduce({ type: 'i64', length, terms, into, sparse: true });
@@ -117,19 +118,14 @@ function createExchange(ctx: WorkerContext, state: number, isLeader: boolean) {
   };
 }
 
-const growerBytes = align(Grower.bytes, 256);
-
-/** The states of the shared growers, for rounds without and with category blocks. */
-export const growerBuffer = { name: 'growers', bytes: 2 * growerBytes };
-
 /** Returns a function that grows a round's trees with all other workers, in as many stages of the push as that takes. */
-export const createSharedGrower = (context: WorkerContext) =>
+export const createSharedGrower = (context: BoostWorker) =>
   createRoundCache(context, (ctx) => {
     const { kernels, options } = ctx;
     const { host, index, count } = locateWorker(ctx);
     // On one host, only the workers with a partition get a task.
     const workers = ctx.hosts.length > 1 ? count : Math.min(count, ctx.partitions);
-    const state = ctx.buffer(growerBuffer.name) + (options.blockRows ? growerBytes : 0);
+    const state = ctx.buffers.growers.byteOffset + (options.blockRows ? growerBytes : 0);
     const capacity = planCapacity(options, false);
     const begin = index === 0 && createTreeStarter(ctx, capacity, { state, host, workers });
     const exchange = createExchange(ctx, state, index === 0);
@@ -137,10 +133,9 @@ export const createSharedGrower = (context: WorkerContext) =>
       const last = Math.min(options.outputs, first + capacity.trees);
       const resume = () => {
         let request: number;
-        while ((request = kernels.grower_run(index, budget, state)) === requests.continue)
-          ctx.poll();
+        while ((request = kernels.grower_run(index, budget, state)) === CONTINUE) ctx.poll();
         exchange(request);
-        if (request !== requests.done) ctx.afterCollectives(resume);
+        if (request !== DONE) ctx.afterCollectives(resume);
         else if (last < options.outputs) ctx.afterCollectives(() => growFrom(round, last));
       };
       if (begin) begin(round, first, last);

@@ -7,9 +7,10 @@ import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts
 import { NODE_BYTES } from '../../../engine/memory/bindings/trees/grower/state.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
+import type { GroupContext } from './buffers.ts';
 import { findColumnFrom, histogramBytes } from './layout.ts';
 import { countFillPasses, countGrowers, fillNs, isFasterAlone } from './worker-group.ts';
-import type { BoostOptions, GroupContext } from './worker-group.ts';
+import type { BoostOptions } from './worker-group.ts';
 
 type Input = Pick<GroupContext, 'data' | 'options'>;
 

@@ -2,6 +2,7 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
 import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
+import { ALLOWED } from '../../../engine/memory/bindings/trees/grower/search.ts';
 import {
   Fill,
   Grower,
@@ -13,21 +14,21 @@ import {
   Worker,
   WORKER_BYTES,
 } from '../../../engine/memory/bindings/trees/grower/state.ts';
+import { FILL_WORK_BYTES } from '../../../engine/memory/bindings/trees/histograms.ts';
 import { allocateFilled, allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { allocateStruct, viewStruct, type FieldValues } from '../../../engine/memory/struct.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { SparseBins } from '../bins.ts';
+import type { GroupContext } from './buffers.ts';
 import { countDenseColumns } from './grower-plan.ts';
 import type { Capacity, planTasks } from './grower-plan.ts';
 import { histogramBytes, listHostColumns } from './layout.ts';
 import { getCategorySmoothing, getMinGain, maxLogStep } from './loss.ts';
-import type { GroupContext } from './worker-group.ts';
-import { workBytes } from './worker.ts';
 
 type Fields = FieldValues<typeof Grower>;
 
 function describeRows(ctx: GroupContext): Fields {
-  const { arena, options, buffer } = ctx;
+  const { arena, options, buffers } = ctx;
   const { width, bins, columnBins, kinds, cuts, directory, paddedCells, outputs } = options;
   const storeSparse = (rows: SparseBins | undefined) => {
     if (rows === undefined) return 0;
@@ -50,10 +51,10 @@ function describeRows(ctx: GroupContext): Fields {
     offsets: options.offsetsAt,
     paddedCells,
     outputs,
-    gradients: buffer('gradients'),
-    scores: buffer('scores'),
-    order: buffer('order'),
-    grown: buffer('grown'),
+    gradients: buffers.gradients.byteOffset,
+    scores: buffers.scores.byteOffset,
+    order: buffers.order.byteOffset,
+    grown: buffers.grown.byteOffset,
   };
 }
 
@@ -87,10 +88,10 @@ export type GrowerPlan = Capacity &
 
 function allocateWorkers({ arena, data, options }: GroupContext, { workers, shards }: GrowerPlan) {
   const shardRows = Math.ceil(countLocalRows(data as Samples) / shards);
-  const filterBytes = options.together ? 4096 + 5 * options.offsets.length : 0;
+  const filterBytes = options.together ? ALLOWED + 5 * options.offsets.length : 0;
   const states = allocateCleared(arena, workers * WORKER_BYTES);
   for (let worker = 0; worker < workers; worker++) {
-    const scratch = arena.allocate(Math.max(workBytes, 5 * shardRows, filterBytes));
+    const scratch = arena.allocate(Math.max(FILL_WORK_BYTES, 5 * shardRows, filterBytes));
     const padded = allocateCleared(arena, options.width * options.paddedCells * 8);
     viewStruct(arena, Worker, states + worker * WORKER_BYTES).set({ scratch, padded });
   }

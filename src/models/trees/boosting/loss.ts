@@ -2,6 +2,7 @@
 import { collective } from '../../../base/collective.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import * as losses from '../../../engine/memory/bindings/trees/gradients.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { Session } from '../../core/model.ts';
 import {
@@ -17,12 +18,12 @@ import { computeMoments, gatherLabelSample, resampleLabels } from './labels.ts';
 /** The kernels' codes for the losses. Formulas: assembly/trees/gradients.ts, and assembly/trees/rank.ts for ranking. */
 export const lossCode = {
   rank: 0,
-  softmax: 1,
-  logistic: 2,
-  squared: 3,
-  quantile: 4,
-  huber: 5,
-  tweedie: 6,
+  softmax: losses.SOFTMAX,
+  logistic: losses.LOGISTIC,
+  squared: losses.SQUARES,
+  quantile: losses.QUANTILE,
+  huber: losses.HUBER,
+  tweedie: losses.TWEEDIE,
 } as const;
 
 /** Maximum change that one tree may make to a log-scale score: far from the optimum, Newton steps overshoot. */

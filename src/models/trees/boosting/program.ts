@@ -5,46 +5,37 @@
 //
 //   partition the rows ─▶ fill histograms ─▶ reduce-scatter by column ─▶ search ─▶ the best splits, to all ─▶ next level
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import {
-  defineProgram,
-  type ScheduleContext,
-  type Setup,
-} from '../../../engine/program/program.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
-import { stepwise, type StepState } from '../../../engine/program/steps.ts';
+import type { StepState } from '../../../engine/program/steps.ts';
 import { ranges } from '../../../engine/scheduler/rotation.ts';
 import {
   onEveryPartition,
   type PartitionTask,
   type ScheduleSteps,
 } from '../../core/parallel/phases.ts';
-import { countLocalRows } from '../../core/parallel/rows.ts';
+import { defineTypedProgram, toParts } from '../../core/solver/typed-program.ts';
+import type { TreeCounts } from '../stored.ts';
+import { viewTrees } from '../tree-buffers.ts';
 import { firstBlockPlan, planBlockRound, type BlockPlan } from './block-rounds.ts';
-import {
-  addTrees,
-  beginForest,
-  endForest,
-  forestBuffers,
-  forestBytes,
-  type ForestSizes,
-} from './forest.ts';
-import { createLocalGrower, createSharedGrower, growerBuffer } from './grow.ts';
+import { boostBuffers, stopsByMetric, sumCells, type BoostScheduler } from './buffers.ts';
+import { addTrees, beginForest, endForest } from './forest.ts';
+import { createLocalGrower, createSharedGrower } from './grow.ts';
 import { growsLocally } from './grower-plan.ts';
 import { maxLogStep } from './loss.ts';
 import { type BoostOptions, countGrowers, roundsPerBatch } from './worker-group.ts';
 import type { GrowPhase, Phase, RoundParams } from './phases.ts';
 import { describeScores, registerScores } from './scores.ts';
-import { computeHoldoutMetric, evaluateHeldRows, holdoutBuffer, stopsByMetric } from './stop-by.ts';
+import { computeHoldoutMetric, evaluateHeldRows } from './stop-by.ts';
 import type { HeldRows, HoldoutReply, HoldoutWork } from './stop-by.ts';
-import { runWorkerPhase, startWorker, sumCells } from './worker.ts';
+import { runWorkerPhase, startWorker } from './worker.ts';
 
 type Work =
   | PartitionTask<Phase | GrowPhase | { readonly kind: 'register' }>
   | (RoundParams & Range & { readonly kind: 'trees' })
   | HoldoutWork;
-type Ctx = ScheduleContext<BoostOptions, StepState<Work, HoldoutReply>> & {
+type Ctx = BoostScheduler<StepState<Work, HoldoutReply>> & {
   /** Set if the scheduler thread does the work itself. On small tables the work is cheaper than a message. */
   readonly inline?: { run(phase: Phase): void; grow(trees: RoundParams & Range): void };
 };
@@ -62,7 +53,7 @@ type State = {
   grows: boolean;
   /** The best round so far. `score` is the loss or the negated metric; `objective` is always the loss. */
   best: { readonly turn: number; readonly score: number; readonly objective: number };
-  forest: ForestSizes;
+  forest: TreeCounts;
   blocks?: BlockPlan;
   /** Constant added to regression scores, and the total weight of all rows. */
   readonly offset: number;
@@ -76,10 +67,9 @@ function* runPhase(ctx: Ctx, phase: Phase): Steps<void> {
 
 /** Adds up each cell of `sums` over the partitions, in partition order. */
 function sumPartitions(ctx: Ctx): Float64Array {
-  const cells = sumCells(ctx.data as Samples);
-  const at = ctx.buffer('sums');
-  ctx.kernels.f64_sum_parts(cells, ctx.partitions, at, ctx.buffer('total'));
-  return ctx.arena.f64.slice(ctx.buffer('total') / 8, ctx.buffer('total') / 8 + cells);
+  const { sums, total } = ctx.buffers;
+  ctx.kernels.f64_sum_parts(total.length, ctx.partitions, sums.byteOffset, total.byteOffset);
+  return total.slice();
 }
 
 /** Initial score for regression. */
@@ -96,7 +86,7 @@ function initialOffset({ loss, exposure }: BoostOptions, mean: number, weight: n
 
 /** Sets the initial scores (the classes' log odds, or the mean), and computes the total weight. */
 function* initState(ctx: Ctx): Steps<State> {
-  const { options, arena } = ctx;
+  const { options, buffers } = ctx;
   const K = (ctx.data as Samples).classes.length;
   yield* runPhase(ctx, { kind: 'prior' });
   const sums = sumPartitions(ctx);
@@ -113,8 +103,8 @@ function* initState(ctx: Ctx): Steps<State> {
     const odds = Array.from(sums.subarray(0, K), (x) => Math.log((x + 0.5) / (weight + K / 2)));
     prior = options.outputs === 1 ? [odds[1]! - odds[0]!] : odds;
   } else prior = new Array<number>(options.outputs).fill(0);
-  arena.f32.set(prior, ctx.buffer('prior') / 4);
-  ctx.share('prior', 0, prior.length * 4);
+  buffers.prior.set(prior);
+  ctx.shareArray(buffers.prior);
   const best = { turn: 0, score: Infinity, objective: Infinity };
   const forest = beginForest(ctx);
   return { turn: 0, loss, sizes: [0, 0], objective: 0, grows: true, best, forest, offset, weight };
@@ -206,10 +196,9 @@ function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
 }
 
 /** The range of the residuals of all rows, which the phase `turn` has measured for each partition. */
-function readResidualRange({ arena, data, partitions, buffer }: Ctx): readonly [number, number] {
+function readResidualRange({ data, partitions, buffers }: Ctx): readonly [number, number] {
   const cells = sumCells(data as Samples);
-  const read = (cell: number) =>
-    upTo(partitions).map((p) => arena.f64[buffer('sums') / 8 + p * cells + cell]!);
+  const read = (cell: number) => upTo(partitions).map((p) => buffers.sums[p * cells + cell]!);
   return [Math.min(...read(4)), Math.max(...read(5))];
 }
 
@@ -260,12 +249,12 @@ function finish(ctx: Ctx, { best, turn, offset, objective }: State): void {
   const usesBest = ctx.options.held > 0 && ctx.options.patience > 0 && best.turn > 0;
   endForest(ctx, (usesBest ? best.turn : turn) * ctx.options.outputs);
   const results = [usesBest ? best.turn : turn, offset, usesBest ? best.objective : objective];
-  ctx.arena.f64.set(results, ctx.buffer('results') / 8 + 3);
-  ctx.share('results', 0, 48);
+  ctx.buffers.results.set(results, 3);
+  ctx.shareArray(ctx.buffers.results);
 }
 
 function createInlineWorker(ctx: Ctx): Ctx['inline'] {
-  const worker = { ...ctx, state: startWorker(ctx), share: () => {} };
+  const worker = { ...ctx, state: startWorker(ctx), shareArray: () => {} };
   return {
     run: (phase) => runWorkerPhase(worker, phase, { first: 0, last: ctx.partitions }),
     grow: createLocalGrower(ctx),
@@ -284,29 +273,11 @@ function createContextPicker(ctx: Ctx): (round: number) => Ctx {
   };
 }
 
-function buffers(setup: Setup<BoostOptions>) {
-  const { options, partitions } = setup;
-  const data = setup.data as Samples;
-  const scores = countLocalRows(data) * options.outputs * 4;
-  const cells = sumCells(data) * 8;
-  return [
-    { name: 'scores', bytes: scores },
-    { name: 'gradients', bytes: 2 * scores },
-    { name: 'order', bytes: scores },
-    { name: 'prior', bytes: options.outputs * 4 },
-    growerBuffer,
-    { name: 'sums', bytes: partitions * cells },
-    { name: 'total', bytes: cells },
-    ...forestBuffers(options),
-    holdoutBuffer(setup),
-  ];
-}
-
-export const boostGrow = defineProgram({
+export const boostGrow = defineTypedProgram({
   name: 'boost-grow',
   canStopEarly: true,
   tables: () => [],
-  buffers,
+  buffers: boostBuffers,
   pieces: ({ partitions }) => ({ scores: partitions }),
   start: (ctx) => ({
     ...startWorker(ctx),
@@ -324,15 +295,15 @@ export const boostGrow = defineProgram({
     }
     return undefined;
   },
-  ...stepwise<BoostOptions, Work, HoldoutReply>(function* (ctx: Ctx) {
+  *steps(ctx: Ctx) {
     yield* onEveryPartition(ctx, { kind: 'register' as const });
     const pickContext = createContextPicker(ctx);
     const last = yield* walkPasses<BoostOptions, Work, HoldoutReply, State>(ctx, {
       begin: () => initState(ctx),
       pass: (state) => runRound(pickContext(state.turn), state),
-      checkpoint: ({ forest }) => forestBytes(forest),
+      checkpoint: ({ forest }) => toParts(viewTrees(ctx.buffers, forest)),
       sharded: describeScores(ctx),
     });
     finish(ctx, last);
-  }),
+  },
 });

@@ -3,7 +3,8 @@ import { findPartitionWorker } from '../../../base/assignment.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
 import type { ShardedState } from '../../../engine/program/pass-state.ts';
-import type { Context, Setup } from '../../../engine/program/program.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import type { BoostContext } from './buffers.ts';
 import type { BoostOptions } from './worker-group.ts';
 import { rowRange } from './worker.ts';
 
@@ -11,10 +12,10 @@ const countPieceBytes = ({ bounds, outputs }: BoostOptions, partition: number): 
   (bounds[partition + 1]! - bounds[partition]!) * outputs * 4;
 
 /** Registers the parts of the buffer `scores` that belong to some partitions of this host. */
-export function registerScores(ctx: Context<BoostOptions>, { first, last }: Range): void {
+export function registerScores(ctx: BoostContext, { first, last }: Range): void {
   for (let partition = first; partition < last; partition++) {
     const rows = rowRange(ctx, { first: partition, last });
-    const at = ctx.buffer('scores') + rows.first * ctx.options.outputs * 4;
+    const at = ctx.buffers.scores.byteOffset + rows.first * ctx.options.outputs * 4;
     ctx.pieces('scores').lay(partition, countPieceBytes(ctx.options, partition), at);
   }
 }

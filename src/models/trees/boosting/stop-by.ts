@@ -4,7 +4,6 @@
 //   totals of each partition ──▶ scheduler ──▶ counts, if the metric has any ── all-reduce ──▶ the metric
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { PushContext, ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import {
   onEveryPartition,
   rangeItems,
@@ -12,18 +11,12 @@ import {
   type ScheduleSteps,
 } from '../../core/parallel/phases.ts';
 import { signedScore } from '../../metrics/compare.ts';
-import {
-  createMergeableMetric,
-  mergeTotals,
-  type ScoreVisitor,
-  type Totals,
-} from '../../metrics/mergeable.ts';
-import { readPositiveClass } from '../../metrics/positive-class.ts';
+import { mergeTotals, type ScoreVisitor, type Totals } from '../../metrics/mergeable.ts';
 import { inferLink } from './loss.ts';
-import type { BoostOptions } from './worker-group.ts';
 import { rowRange, type WorkerState } from './worker.ts';
 import { isHeldOut } from '../../core/holdout/inner-splits.ts';
 import { weighsStopMetric } from '../../core/holdout/holdout.ts';
+import { createStopMetric, type BoostScheduler, type BoostWorker } from './buffers.ts';
 
 /** Asks for each partition's totals; with the `totals` of all rows, for the counts. `offset` is added to regression scores. */
 type HoldoutPhase = { readonly kind: 'holdout'; readonly offset: number; readonly totals?: Totals };
@@ -33,22 +26,7 @@ export type HoldoutReply = readonly Totals[] | undefined;
 /** The held-out rows of a worker's partitions, by partition. */
 export type HeldRows = Map<number, Int32Array>;
 
-type WorkerContext = PushContext<BoostOptions, WorkerState & { readonly held: HeldRows }>;
-type Problem = Pick<Setup<BoostOptions>, 'data' | 'options'>;
-
-export const stopsByMetric = ({ stopBy, held }: BoostOptions): boolean =>
-  stopBy !== undefined && held > 0;
-
-function createMetric({ data, options }: Problem) {
-  const samples = data as Samples;
-  const labels = { classes: samples.classes.length, positive: readPositiveClass(samples) };
-  return createMergeableMetric(options.stopBy!, labels);
-}
-
-export const holdoutBuffer = (setup: Problem) => ({
-  name: 'holdoutCounts',
-  bytes: stopsByMetric(setup.options) ? 4 * createMetric(setup).cells : 0,
-});
+type WorkerContext = BoostWorker<WorkerState & { readonly held: HeldRows }>;
 
 /** Leaves out rows of weight 0. */
 function listHeldRows(ctx: WorkerContext, partition: number): Int32Array {
@@ -69,7 +47,7 @@ function visitHeldRows(ctx: WorkerContext, partition: number, offset: number): S
   const classes = data.classes.length;
   const weights = weighsStopMetric(data) ? f64.subarray(data.weights!.at / 8) : undefined;
   const labels = (classes > 0 ? i32 : f32).subarray(directory / 4 + 3);
-  const [all, isExp] = [f32.subarray(ctx.buffer('scores') / 4), inferLink(loss) === 'exp'];
+  const [all, isExp] = [ctx.buffers.scores, inferLink(loss) === 'exp'];
   const scores = new Float64Array(Math.max(1, classes));
   return (visit) => {
     const rows = held.get(partition)!;
@@ -87,26 +65,25 @@ function visitHeldRows(ctx: WorkerContext, partition: number, offset: number): S
 }
 
 export function evaluateHeldRows(ctx: WorkerContext, work: HoldoutPhase & Range): HoldoutReply {
-  const metric = createMetric(ctx);
+  const metric = createStopMetric(ctx);
   const partitions = rangeItems(work).map((p) => visitHeldRows(ctx, p, work.offset));
   if (work.totals === undefined) return partitions.map((rows) => metric.total(rows));
   const counts = ctx.array('i32', metric.cells);
   for (const rows of partitions) metric.count(rows, work.totals, counts);
-  const [terms, into] = [counts.byteOffset, ctx.buffer('holdoutCounts')];
+  const [terms, into] = [counts.byteOffset, ctx.buffers.holdoutCounts.byteOffset];
   ctx.allReduce({ type: 'i32', length: metric.cells, terms, into, sparse: true });
   return undefined;
 }
 
 /** Computes the early-stopping metric of the trees so far. A larger `signed` is better. */
 export function* computeHoldoutMetric(
-  ctx: ScheduleContext<BoostOptions, unknown>,
+  ctx: BoostScheduler,
   offset: number,
 ): ScheduleSteps<HoldoutWork, HoldoutReply, Record<'value' | 'signed', number>> {
-  const [metric, name] = [createMetric(ctx), ctx.options.stopBy!];
+  const [metric, name] = [createStopMetric(ctx), ctx.options.stopBy!];
   const run = (phase: HoldoutPhase) => onEveryPartition<HoldoutPhase, HoldoutReply>(ctx, phase);
   const totals = mergeTotals((yield* run({ kind: 'holdout', offset })).flatMap((each) => each!));
   if (metric.cells > 0) yield* run({ kind: 'holdout', offset, totals });
-  const counts = ctx.arena.i32.subarray(ctx.buffer('holdoutCounts') / 4);
-  const value = metric.finish(totals, counts);
+  const value = metric.finish(totals, ctx.buffers.holdoutCounts);
   return { value, signed: signedScore({ [name]: value }, name) };
 }

@@ -2,7 +2,7 @@
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import { bufferAddress, viewBufferF64, run } from '../../core/train/run.ts';
+import { run } from '../../core/train/run.ts';
 import { treeTensors } from '../stored.ts';
 import type { TargetEncoder } from '../target-encoding/encoder.ts';
 import { addBlockOptions } from './block-rounds.ts';
@@ -57,9 +57,9 @@ export const createTrainer =
       : options;
     const runOptions = { data, seed, partitions, options: extended, stepNs, onEvent };
     const result = await run(session, boostGrow, runOptions);
-    const results = viewBufferF64(session, result, 'results');
+    const { results } = result.buffers;
     const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = results;
-    const tensors = treeTensors({ trees, nodes, words }, (name) => bufferAddress(result, name));
+    const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
     const encodings = encoded?.redirectSplits(tensors) ?? [];
     const facts = { trees, offset, ...encoded?.facts };
     return { run: result, facts, objective, passes, tensors: [...tensors, ...encodings] };

@@ -1,6 +1,6 @@
 // The options of the boosting program, and the cost of growing a tree: on all workers together, or on a single one.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
+import type { Setup } from '../../../engine/program/program.ts';
 import type { MergeableName } from '../../metrics/mergeable.ts';
 import type { BinnedRows, SparseBins } from '../bins.ts';
 import type { Groups } from '../groups.ts';
@@ -63,16 +63,11 @@ export type BoostOptions = BinnedRows &
 export const countOutputs = ({ classes }: Pick<Samples, 'classes'>): number =>
   classes.length > 2 ? classes.length : 1;
 
-export type GroupContext = Pick<
-  ScheduleContext<BoostOptions, unknown>,
-  'arena' | 'kernels' | 'options' | 'data' | 'seed' | 'workers' | 'partitions' | 'hosts' | 'buffer'
->;
-
 /** Number of workers that grow trees when each grows whole trees alone. */
 export const countGrowers = ({
   workers,
   options,
-}: Pick<GroupContext, 'workers' | 'options'>): number => Math.min(workers, options.outputs);
+}: Pick<Setup<BoostOptions>, 'workers' | 'options'>): number => Math.min(workers, options.outputs);
 
 /** Single-thread cost in ns: adding a row's value to a histogram, searching a histogram cell, merging two cells. */
 const [rowNs, findNs, mergeNs] = [0.7, 2.2, 0.3];
@@ -93,7 +88,7 @@ function estimateFillNs(rows: number, values: number, shape: TreeShape): number 
   return rowNs * (values + 4 * rows) * countFillPasses(shape);
 }
 
-export function fillNs({ data, options }: Pick<GroupContext, 'data' | 'options'>): number {
+export function fillNs({ data, options }: Pick<Setup<BoostOptions>, 'data' | 'options'>): number {
   const { rows, columns, nonzeros } = data as Samples;
   return estimateFillNs(rows, options.sparse === undefined ? rows * columns : nonzeros, options);
 }
@@ -111,7 +106,7 @@ export function estimateRoundCost(data: Samples, values: number, shape: TreeShap
 }
 
 /** Estimated single-thread time of a step: one level of a tree, or with several outputs all trees of a round. */
-export function boostStepNs(input: Pick<GroupContext, 'data' | 'options'>): number {
+export function boostStepNs(input: Pick<Setup<BoostOptions>, 'data' | 'options'>): number {
   const { outputs, depth } = input.options;
   return outputs > 1 ? outputs * fillNs(input) : fillNs(input) / depth;
 }

@@ -3,27 +3,22 @@
 // global numbers.
 import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Context, PushContext } from '../../../engine/program/program.ts';
+import { FILL_WORK_BYTES } from '../../../engine/memory/bindings/trees/histograms.ts';
 import { partitionGroups, rankBytes } from '../groups.ts';
 import { lossCode } from './loss.ts';
-import { align } from '../../../engine/memory/address.ts';
+import { rank_pairs } from '../../../engine/memory/bindings/trees/rank.ts';
 import { call } from '../../core/parallel/call.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { Phase, RoundParams } from './phases.ts';
-import type { BoostOptions, GroupContext } from './worker-group.ts';
 import { encodeHoldout } from '../../core/holdout/inner-splits.ts';
+import { viewRecord } from '../../core/solver/buffers.ts';
+import { sumCells, type BoostWorker, type GroupContext } from './buffers.ts';
 
 export type WorkerState = ReturnType<typeof startWorker>;
 
-type Ctx = GroupContext & Pick<PushContext<BoostOptions, WorkerState>, 'state' | 'poll' | 'share'>;
+type Ctx = GroupContext & Pick<BoostWorker<WorkerState>, 'state' | 'poll' | 'shareArray'>;
 
-/** Number of f64 sums per partition: class weights in the `sumPriors` phase, losses and weights in other phases. */
-export const sumCells = ({ classes }: Samples): number => align(Math.max(classes.length, 4), 8);
-
-/** Bytes of work memory for boost_gradients and boost_fill. */
-export const workBytes = 36 * 1024;
-
-export function startWorker({ arena, data, options, seed }: Context<BoostOptions>) {
+export function startWorker({ arena, data, options, seed }: GroupContext) {
   const rows = countLocalRows(data as Samples);
   const ranks = options.groups === undefined ? 0 : rankBytes(options.groups);
   return {
@@ -31,7 +26,7 @@ export function startWorker({ arena, data, options, seed }: Context<BoostOptions
     rows,
     /** The seed and the held-out rows, as kernels take them. */
     draws: encodeHoldout(options, seed, (data as Samples).first),
-    spare: arena.allocate(Math.max(ranks, workBytes)),
+    spare: arena.allocate(Math.max(ranks, FILL_WORK_BYTES)),
   };
 }
 
@@ -50,16 +45,13 @@ function sumByPartition(
   { first, last }: Range,
   add: (rows: Range, sums: number) => void,
 ): void {
-  const { arena } = ctx;
-  const data = ctx.data as Samples;
-  const bytes = sumCells(data) * 8;
+  const { sums } = ctx.buffers;
+  const cells = sumCells(ctx.data as Samples);
   for (let p = first; p < last; p++) {
     ctx.poll();
-    const sums = ctx.buffer('sums') + p * bytes;
-    arena.wipe(sums, bytes);
-    add(rowRange(ctx, { first: p, last: p + 1 }), sums);
+    add(rowRange(ctx, { first: p, last: p + 1 }), viewRecord(sums, p, cells).fill(0).byteOffset);
   }
-  if (last > first) ctx.share('sums', first * bytes, (last - first) * bytes);
+  ctx.shareArray(sums.subarray(first * cells, last * cells));
 }
 
 function sumPriors(ctx: Ctx, partitions: Range): void {
@@ -81,8 +73,8 @@ function sumPriors(ctx: Ctx, partitions: Range): void {
 /** Sets the scores before the first round. */
 function initScores(ctx: Ctx, { first, last }: Range): void {
   const { outputs, from } = ctx.options;
-  const addresses = [ctx.buffer('prior'), from, ctx.buffer('scores')] as const;
-  ctx.kernels.boost_start(first, last, outputs, ...addresses);
+  const { prior, scores } = ctx.buffers;
+  ctx.kernels.boost_start(first, last, outputs, prior.byteOffset, from, scores.byteOffset);
 }
 
 /** For ranking: sums each row's pairwise gradients, group by group, into the buffer `gradients`. */
@@ -91,26 +83,27 @@ function computePairGradients(ctx: Ctx, partitions: Range, round: number): void 
   const { directory, weights } = options;
   const groups = options.groups!;
   if (round === 0) initScores(ctx, rowRange(ctx, partitions));
-  const addresses = [
-    ctx.buffer('scores'),
-    state.draws.seed,
-    state.draws.held,
-    ctx.buffer('gradients'),
-  ] as const;
+  const [scores, pairs] = [ctx.buffers.scores.byteOffset, ctx.buffers.gradients.byteOffset];
+  const { seed, held } = state.draws;
   sumByPartition(ctx, partitions, (rows, sums) => {
     const { first, last } = partitionGroups(ctx.arena, groups, rows);
     for (let group = first; group < last; group++) {
       ctx.poll();
-      const args = [
-        group,
-        group + 1,
-        groups.starts,
-        groups.top,
-        groups.ties,
+      rank_pairs(kernels, {
+        first: group,
+        last: group + 1,
+        starts: groups.starts,
+        top: groups.top,
+        ties: groups.ties,
         directory,
         weights,
-      ] as const;
-      kernels.rank_pairs(...args, ...addresses, sums, state.spare);
+        scores,
+        seed,
+        held,
+        pairs,
+        sums,
+        work: state.spare,
+      });
     }
   });
 }
@@ -133,12 +126,12 @@ function computeGradients(
       sample: sample * 2 ** 32,
       gScale: scales[0],
       hScale: scales[1],
-      gradients: ctx.buffer('gradients'),
+      gradients: ctx.buffers.gradients.byteOffset,
     });
     return;
   }
   if (round === 0) initScores(ctx, rows);
-  const scores = ctx.buffer('scores');
+  const scores = ctx.buffers.scores.byteOffset;
   sumByPartition(ctx, partitions, ({ first, last }, sums) => {
     call(ctx, 'boost_gradients', {
       first,
@@ -157,7 +150,7 @@ function computeGradients(
       hScale: scales[1],
       base: offset,
       shape: loss.shape,
-      gradients: ctx.buffer('gradients'),
+      gradients: ctx.buffers.gradients.byteOffset,
       sums,
       work: state.spare,
     });

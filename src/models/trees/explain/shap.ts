@@ -2,10 +2,11 @@
 // so a row's values are bit-identical in any batch and on any thread.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { KernelContext } from '../../../engine/dataset/rows/row-index.ts';
+import { shap_add, shapWorkBytes, TILE_ROWS } from '../../../engine/memory/bindings/trees/shap.ts';
 import { buildRowIndex, storageCode } from '../../core/parallel/rows.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import type { Session } from '../../core/model.ts';
-import { runLocal, viewBufferF64 } from '../../core/train/run.ts';
+import { runLocal } from '../../core/train/run.ts';
 import { allocateArray, callKernel, f64, i32 } from '../../core/solver/buffers.ts';
 import { defineState, Solver } from '../../core/solver/solver.ts';
 import type { Field } from '../../explain/fields.ts';
@@ -14,10 +15,6 @@ import { createRowExtender, extendShape, type RowEncodings } from '../target-enc
 import { getQuadratureRule } from './quadrature.ts';
 import { createScoreTransform, type ExplainedScore } from './score-transform.ts';
 import type { TreeSummary } from './trees.ts';
-
-/** These sizes must match assembly/trees/shap.ts. */
-const tileRows = 32;
-const frameBytes = (3 + tileRows) * 112;
 
 type ShapOptions = Pick<TreeSummary, 'trees' | 'means' | 'offset'> &
   ReturnType<typeof mapColumns> & {
@@ -44,7 +41,7 @@ export function mapColumns(
   return { columns: table.byteOffset, inputs: inputs.length, width: fields.length };
 }
 
-/** Returns a function that writes the SHAP values of up to `tileRows` rows of `data` to the address `values`. */
+/** Returns a function that writes the SHAP values of up to `TILE_ROWS` rows of `data` to the address `values`. */
 function createTileExplainer(
   ctx: KernelContext & { poll?(): void },
   options: ShapOptions,
@@ -54,15 +51,16 @@ function createTileExplainer(
   const { trees, means, encodings, columns, inputs, width } = options;
   const transform = createScoreTransform(options.score);
   const { storage, scale, columns: d } = extendShape(arena, data, encodings);
-  const extend = createRowExtender(arena, data, { encodings, maxRows: tileRows });
-  const tile = arena.allocate(4 * tileRows * inputs);
+  const extend = createRowExtender(arena, data, { encodings, maxRows: TILE_ROWS });
+  const tile = arena.allocate(4 * TILE_ROWS * inputs);
   const gathering = { storage: storageCode[storage], d, scale, inputs, columns, tile };
   const lastSplits = allocateArray(ctx, i32(inputs)).fill(0).byteOffset;
   const maxHeight = trees.reduce((max, { height }) => Math.max(max, height), 0);
-  const work = arena.allocate(64 + (maxHeight + 1) * frameBytes);
+  const work = arena.allocate(shapWorkBytes(maxHeight));
   const rule = allocateArray(ctx, f64(8));
-  const factors = allocateArray(ctx, f64(means.length * tileRows));
-  const locateFactors = (tree: number) => factors.byteOffset + 8 * tileRows * (tree % means.length);
+  const factors = allocateArray(ctx, f64(means.length * TILE_ROWS));
+  const locateFactors = (tree: number) =>
+    factors.byteOffset + 8 * TILE_ROWS * (tree % means.length);
 
   /** Sums each row's scores, and replaces them by their factors in the explained score. */
   function computeFactors(count: number): void {
@@ -71,8 +69,8 @@ function createTileExplainer(
       kernels.shap_score(count, tree, words, numbers, columns, tile, locateFactors(t)),
     );
     for (let row = 0; row < count; row++) {
-      const scores = means.map((_, k) => factors[k * tileRows + row]!);
-      transform.factors(means, scores).forEach((x, k) => (factors[k * tileRows + row] = x));
+      const scores = means.map((_, k) => factors[k * TILE_ROWS + row]!);
+      transform.factors(means, scores).forEach((x, k) => (factors[k * TILE_ROWS + row] = x));
     }
   }
 
@@ -89,7 +87,7 @@ function createTileExplainer(
       for (const terms of getQuadratureRule(Math.min(height, inputs))) {
         ctx.poll?.();
         rule.set(terms);
-        kernels.shap_add(
+        shap_add(kernels, {
           count,
           width,
           tree,
@@ -97,12 +95,12 @@ function createTileExplainer(
           numbers,
           columns,
           tile,
-          rule.byteOffset,
-          locateFactors(t),
+          rule: rule.byteOffset,
+          factors: locateFactors(t),
           lastSplits,
           values,
           work,
-        );
+        });
       }
     });
   };
@@ -113,18 +111,15 @@ const solver = new Solver({
   shape: ({ options: { width } }: Setup<ShapOptions>) => ({ width }),
   buffers: () => ({}),
   perRow: ({ width }) => ({ values: f64(width) }),
-  chunkRows: () => tileRows,
+  chunkRows: () => TILE_ROWS,
   workBytes: () => 0,
 });
 
-const getTileExplainer = defineState((ctx: typeof solver.Worker) =>
+const getTileExplainer = defineState((ctx: typeof solver.DirectWorker) =>
   createTileExplainer(ctx, ctx.options, ctx.data),
 );
-const explainRows = solver.task('explain', {}, (ctx, { scan }) => scan(getTileExplainer(ctx)));
 
-export const treesShap = solver.program([], function* (ctx) {
-  yield* explainRows(ctx);
-});
+export const treesShap = solver.localProgram((ctx, { scan }) => scan(getTileExplainer(ctx)));
 
 /** Single-thread cost in ns of a row at a node. */
 const nodeNs = 4;
@@ -138,7 +133,7 @@ export async function computeShap(
   const stepNs = nodeNs * data.rows * options.trees.reduce((sum, { count }) => sum + count, 0);
   const partitions = session.host.threads;
   const run = await runLocal(session, treesShap, { data, options, stepNs, partitions });
-  return viewBufferF64(session, run, 'values').subarray(0, data.rows * options.width);
+  return run.buffers.values;
 }
 
 /** The SHAP values of one dense row, computed on the calling thread. */

@@ -3,6 +3,7 @@
 import type { KernelContext } from '../../../engine/dataset/rows/row-index.ts';
 import { allocateArray, f64 } from '../../core/solver/buffers.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import { shap_prepare } from '../../../engine/memory/bindings/trees/shap.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import type { TrainedModel } from '../../core/model.ts';
 import { viewEncodings } from '../target-encoding/tensor.ts';
@@ -51,7 +52,7 @@ export function summarizeTrees(host: KernelContext, trained: TrainedModel, class
     const first = starts[2 * t]!;
     const [tree, words] = [at('nodes') + 16 * first, at('words') + 4 * starts[2 * t + 1]!];
     const [notes, numbers] = [at('notes') + 8 * first, allNumbers + 8 * first];
-    kernels.shap_prepare(
+    shap_prepare(kernels, {
       count,
       classIndex,
       scale,
@@ -59,9 +60,9 @@ export function summarizeTrees(host: KernelContext, trained: TrainedModel, class
       words,
       notes,
       numbers,
-      splits.byteOffset,
-      subtrees.byteOffset,
-    );
+      splits: splits.byteOffset,
+      subtrees: subtrees.byteOffset,
+    });
     means[t % means.length]! += subtrees[0]!;
     return { count, tree, words, numbers, height: subtrees[1]! };
   });

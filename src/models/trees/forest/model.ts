@@ -26,7 +26,7 @@ import {
   type Metrics,
   type OptionValues,
 } from '../../core/options/options.ts';
-import { bufferAddress, viewBufferF64, run } from '../../core/train/run.ts';
+import { run } from '../../core/train/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { checkInterval, intervalOption } from '../../core/options/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
@@ -126,8 +126,8 @@ const createTrainer =
     const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
     const stepNs = (treeNs * options.trees) / partitions;
     const result = await run(session, forestGrow, { data, seed, partitions, options, stepNs });
-    const [trees = 0, nodes = 0, words = 0] = viewBufferF64(session, result, 'results');
-    const tensors = treeTensors({ trees, nodes, words }, (name) => bufferAddress(result, name));
+    const [trees = 0, nodes = 0, words = 0] = result.buffers.results;
+    const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
     const encodings = encoded?.redirectSplits(tensors) ?? [];
     const { several } = options;
     const tensorsByTarget = several
@@ -144,7 +144,7 @@ const createTrainer =
       };
       return { data: rows, trained: model, trainingBins: encoded?.trainingBins };
     });
-    return { run: result, grown, trees, nodes, bags: bufferAddress(result, 'bags') };
+    return { run: result, grown, trees, nodes, bags: result.buffers.bags.byteOffset };
   };
 
 /** Above `tuningMinTrees` trees, small trial forests are grown first: `trialTrees` trees on at most `maxTrialRows` rows. */

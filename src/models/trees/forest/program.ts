@@ -8,19 +8,28 @@ import { SystemError } from '../../../base/errors.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { readAddress, writeAddress } from '../../../engine/memory/address.ts';
-import { walkPasses } from '../../../engine/program/passes.ts';
+import { ForestJob } from '../../../engine/memory/bindings/trees/job.ts';
 import {
-  defineProgram,
-  type PushContext,
-  type ScheduleContext,
-  type Setup,
-} from '../../../engine/program/program.ts';
-import { stepwise, type StepState } from '../../../engine/program/steps.ts';
+  allocateStruct,
+  viewStruct,
+  type FieldValues,
+  type StructView,
+} from '../../../engine/memory/struct.ts';
+import { walkPasses } from '../../../engine/program/passes.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import type { StepState } from '../../../engine/program/steps.ts';
 import type { ScheduleSteps } from '../../core/parallel/phases.ts';
+import { f64, u8 } from '../../core/solver/buffers.ts';
+import {
+  defineTypedProgram,
+  toParts,
+  type TypedPushContext,
+  type TypedScheduleContext,
+} from '../../core/solver/typed-program.ts';
 import type { BinnedRows } from '../bins.ts';
 import { bagBytes } from '../score.ts';
 import type { WarmStartTrees } from '../table.ts';
+import { copyFirstTrees, treeBuffers, viewTrees, writeTreeStart } from '../tree-buffers.ts';
 import type { BootstrapPlan } from './draws.ts';
 import type { MultiTarget } from './multi-target.ts';
 import {
@@ -83,7 +92,7 @@ type Work =
 type TreeSizes = readonly TreeSize[];
 /** State of a worker that grows trees; it is allocated with the first tree. */
 type Grower = {
-  readonly job: number;
+  readonly job: StructView<typeof ForestJob>;
   readonly counts: number;
   /** Address of the unshuffled columns. */
   readonly columns: number;
@@ -134,6 +143,18 @@ export function largestForest(setup: Sizing) {
 const forestSize = (setup: Pick<Setup<GrowOptions>, 'data' | 'options'>): TreeSize =>
   fitForestSize(setup.options.room.forest, largestTree(setup), largestForest(setup));
 
+function forestBuffers(setup: Setup<GrowOptions>) {
+  const { trees } = setup.options;
+  return {
+    bags: u8(trees * bagBytes((setup.data as Samples).rows)),
+    ...treeBuffers({ ...forestSize(setup), trees }),
+    /** The forest's trees, nodes and words. */
+    results: f64(3),
+  };
+}
+type Buffers = ReturnType<typeof forestBuffers>;
+type Worker = TypedPushContext<GrowOptions, State, Buffers>;
+
 /** The part of the budgeted forest's capacity that falls to some trees. */
 function shareOfForest({ data, options }: Setup<GrowOptions>, trees: number): TreeSize {
   const { nodes, words } = forestSize({ data, options: { ...options, trees: options.room.trees } });
@@ -141,8 +162,8 @@ function shareOfForest({ data, options }: Setup<GrowOptions>, trees: number): Tr
   return { nodes: Math.ceil(share * nodes), words: Math.ceil(share * words) };
 }
 
-/** Writes the fields of assembly/trees/job.ts, in their order, and allocates the worker's memory for `trees` trees. */
-function createGrower(ctx: PushContext<GrowOptions, State>, trees: number): Grower {
+/** Creates the kernels' job, and allocates the worker's memory for `trees` trees. */
+function createGrower(ctx: Worker, trees: number): Grower {
   const { arena, data, options } = ctx;
   const { rows } = data as Samples;
   const { bins, kinds, cuts, directory, weights, columns, tries, depth, minLeaf, several } =
@@ -153,43 +174,36 @@ function createGrower(ctx: PushContext<GrowOptions, State>, trees: number): Grow
   const order = allocate(columns.length * 4);
   const unshuffled = allocate(columns.length * 4);
   arena.i32.set(Int32Array.from(columns), unshuffled / 4);
-  const job = allocate(256);
-  arena.wipe(job, 256);
-  arena.i32.set(
-    [
-      rows,
-      columns.length,
-      K,
-      tries,
-      depth === 0 ? -1 : depth,
-      bins,
-      kinds,
-      cuts,
-      directory,
-      weights,
-      list(),
-      list(),
-      list(),
-      allocate(rows * 12),
-      allocate(64 * 16),
-      0,
-      order,
-      allocate(Math.max(12_288, 1024 * K)),
-      allocate(rows),
-      list(),
-      allocate(outputs * 8),
-      allocate(outputs * 8),
-    ],
-    job / 4,
-  );
-  arena.f32[job / 4 + 27] = minLeaf;
-  arena.i32[job / 4 + 35] = options.minSplit ?? 0;
-  writeAddress(arena, job + 168, several?.place ?? 0);
-  arena.i32[job / 4 + 43] = several?.count ?? 0;
-  if (options.hasSets) {
-    writeAddress(arena, job + 164, allocate((data as Samples).columns * 256));
-  }
-  initSparseFields(ctx, job);
+  const at = allocateStruct(arena, ForestJob, {
+    rows,
+    columns: columns.length,
+    classes: K,
+    tries,
+    depth: depth === 0 ? -1 : depth,
+    bins,
+    kinds,
+    cuts,
+    directory,
+    weights,
+    treeRows: list(),
+    treeTargets: list(),
+    treeWeights: list(),
+    spare: allocate(rows * 12),
+    stack: allocate(64 * 16),
+    order,
+    cells: allocate(Math.max(12_288, 1024 * K)),
+    codes: allocate(rows),
+    sorted: list(),
+    left: allocate(outputs * 8),
+    totals: allocate(outputs * 8),
+    minWeight: minLeaf,
+    minSplit: options.minSplit ?? 0,
+    targets: several?.place ?? 0,
+    targetCount: several?.count ?? 0,
+    ranks: options.hasSets ? allocate((data as Samples).columns * 256) : 0,
+    ...describeSparseRows(ctx),
+  });
+  const job = viewStruct(arena, ForestJob, at);
   return {
     job,
     counts: list(),
@@ -202,13 +216,15 @@ function createGrower(ctx: PushContext<GrowOptions, State>, trees: number): Grow
   };
 }
 
-/** For sparse rows: builds a column-major copy of the entries, and writes the job's fields from STARTS on. */
-function initSparseFields(
-  { arena, kernels, options, data }: PushContext<GrowOptions, State>,
-  job: number,
-) {
+/** For sparse rows: builds a column-major copy of the entries, and returns the job's fields for them. */
+function describeSparseRows({
+  arena,
+  kernels,
+  options,
+  data,
+}: Worker): FieldValues<typeof ForestJob> {
   const { sparse } = options;
-  if (sparse === undefined) return;
+  if (sparse === undefined) return {};
   const { rows, columns, nonzeros } = data as Samples;
   const { starts, entries, usual: zeroBins } = sparse;
   const allocate = (bytes: number) => arena.allocate(bytes + 16);
@@ -221,50 +237,53 @@ function initSparseFields(
   const tallies = allocate(8 * columns);
   arena.wipe(tallies, 8 * columns);
   for (const column of options.columns) arena.u8[tallies + 8 * column + 6] = 1;
-  arena.i32.set(
-    [
-      starts,
-      entries,
-      zeroBins,
-      columnStarts,
-      columnRows,
-      columnBins,
-      allocate(4 * rows),
-      0,
-      tallies,
-      allocate(4 * columns),
-      allocate(4 * nonzeros),
-    ],
-    job / 4 + 44,
-  );
+  return {
+    starts,
+    entries,
+    zeroBins,
+    columnStarts,
+    columnRows,
+    columnBins,
+    positions: allocate(4 * rows),
+    tallies,
+    varying: allocate(4 * columns),
+    listed: allocate(4 * nonzeros),
+  };
 }
 
 /** Grows tree `tree` after the worker's earlier trees in memory; returns its numbers of nodes and words. */
-function growTree(ctx: PushContext<GrowOptions, State>, grower: Grower, tree: number): TreeSize {
+function growTree(ctx: Worker, grower: Grower, tree: number): TreeSize {
   const { arena, kernels, seed, options } = ctx;
   const { job, counts, room } = grower;
-  const { i32 } = arena;
   const bytes = bagBytes((ctx.data as Samples).rows);
-  const bag = ctx.buffer('bags') + tree * bytes;
+  const bag = ctx.buffers.bags.byteOffset + tree * bytes;
   arena.wipe(bag, bytes);
   let grown: TreeSize = { nodes: 0, words: 0 };
   const cells = () => {
     const next = room.cells(grown);
-    i32.set(room.addresses(), job / 4 + 22);
+    const [nodes = 0, nodeStats = 0, words = 0] = room.addresses();
+    job.set({ nodes, nodeStats, words });
     return Math.min(budget, next);
   };
   let cellBudget = cells();
   const prng = createPrng(seed, tree);
-  i32.set([prng.uint32(), prng.uint32()], job / 4 + 28);
+  job.set({ randomLow: prng.uint32(), randomHigh: prng.uint32() });
   // Restores the order of the columns, which the previous tree has shuffled: a tree must depend on its number alone.
-  arena.copy(readAddress(arena, job + 64), grower.columns, 4 * options.columns.length);
+  arena.copy(job.get('order'), grower.columns, 4 * options.columns.length);
   const { bootstrap, groupBags } = options;
   const ends = groupBags ? fillGroupBag(arena, groupBags, { tree, bag }) : (bootstrap?.ends ?? 0);
   const classSeed = options.ranksByTopClass ? 0 : prng.uint32();
-  kernels.forest_begin(job, counts, bag, ends, bootstrap?.count ?? groupBags?.rows ?? 0, classSeed);
+  kernels.forest_begin(
+    job.at,
+    counts,
+    bag,
+    ends,
+    bootstrap?.count ?? groupBags?.rows ?? 0,
+    classSeed,
+  );
   for (;;) {
-    const open = kernels.forest_grow(job, cellBudget);
-    grown = { nodes: i32[job / 4 + 25]!, words: i32[job / 4 + 26]! };
+    const open = kernels.forest_grow(job.at, cellBudget);
+    grown = { nodes: job.get('nodeCount'), words: job.get('wordCount') };
     ctx.poll();
     if (open === 0) break;
     cellBudget = cells();
@@ -274,22 +293,23 @@ function growTree(ctx: PushContext<GrowOptions, State>, grower: Grower, tree: nu
 }
 
 /** Copies the worker's trees to their place in the forest. */
-function copyTrees(ctx: PushContext<GrowOptions, State>, { room }: Grower, behind: TreeSize): void {
+function copyTrees(ctx: Worker, { room }: Grower, behind: TreeSize): void {
   for (const { part, at, bytes } of room.take()) {
     const from = countItems(behind, part) * itemBytes[part];
-    ctx.arena.copy(ctx.buffer(part) + from, at, bytes);
+    ctx.arena.copy(ctx.buffers[part].byteOffset + from, at, bytes);
   }
 }
 
 /** Gives every host the trees of a phase, and their bags. */
-function gatherTrees(
-  ctx: PushContext<GrowOptions, State>,
-  shards: readonly ForestProgress[],
-): void {
+function gatherTrees(ctx: Worker, shards: readonly ForestProgress[]): void {
   if (ctx.hosts.length === 1) return;
+  const views = shards.map((progress) => viewForest(ctx, progress));
   for (const name of [...treeParts, 'bags'] as const) {
-    const ends = shards.map((progress) => forestBytes(ctx, progress)[name]!);
-    ctx.allGather({ at: ctx.buffer(name) + ends[0]!, shards: ends.map((end) => end - ends[0]!) });
+    const ends = views.map((view) => view[name].byteLength);
+    ctx.allGather({
+      at: ctx.buffers[name].byteOffset + ends[0]!,
+      shards: ends.map((end) => end - ends[0]!),
+    });
   }
 }
 
@@ -320,43 +340,33 @@ function throwTooLarge({ nodes }: TreeSize): never {
   );
 }
 
-type Ctx = ScheduleContext<GrowOptions, StepState<Work, TreeSizes>>;
+type Ctx = TypedScheduleContext<GrowOptions, StepState<Work, TreeSizes>, Buffers>;
 /** Size of the forest so far. */
 type ForestProgress = { trees: number; nodes: number; words: number };
 
-/** Bytes of the forest so far in each buffer. */
-const forestBytes = (
-  { data }: Pick<Ctx, 'data'>,
-  done: ForestProgress,
-): Readonly<Record<string, number>> => ({
-  ...Object.fromEntries(treeParts.map((part) => [part, countItems(done, part) * itemBytes[part]])),
-  starts: (done.trees + 1) * 8,
-  bags: done.trees * bagBytes((data as Samples).rows),
+/** The parts of the buffers that hold the forest so far. */
+const viewForest = ({ data, buffers }: Pick<Ctx, 'data' | 'buffers'>, done: ForestProgress) => ({
+  ...viewTrees(buffers, done),
+  bags: buffers.bags.subarray(0, done.trees * bagBytes((data as Samples).rows)),
 });
 
-/** Records the next tree's node and word offsets in `starts`. */
-function writeTreeStart(
-  { arena, buffer }: Ctx,
-  capacity: TreeSize,
-  { trees, nodes, words }: ForestProgress,
-): void {
-  if (nodes > capacity.nodes || words > capacity.words) throwTooLarge(capacity);
-  arena.i32.set([nodes, words], buffer('starts') / 4 + 2 * trees);
+/** Records where the next tree begins. @throws ERR_LIMIT if the trees so far exceed the capacity */
+function recordProgress({ buffers }: Ctx, capacity: TreeSize, done: ForestProgress): void {
+  if (done.nodes > capacity.nodes || done.words > capacity.words) throwTooLarge(capacity);
+  writeTreeStart(buffers, done);
 }
 
 /** In a warm start, copies the trees of the earlier model. */
 function beginForest(ctx: Ctx, capacity: TreeSize): ForestProgress {
   const { first } = ctx.options;
   const done = { trees: first?.trees ?? 0, nodes: first?.nodes ?? 0, words: first?.words ?? 0 };
-  writeTreeStart(ctx, capacity, done);
+  recordProgress(ctx, capacity, done);
   if (first === undefined) return done;
-  const { bags = 0, ...treeBytes } = forestBytes(ctx, done);
-  for (const [name, bytes] of Object.entries(treeBytes)) {
-    ctx.arena.copy(ctx.buffer(name), first.at[name]!, bytes);
-  }
+  copyFirstTrees(ctx, first);
+  const views = viewForest(ctx, done);
   // The training rows of these trees are unknown. Mark every row as in the bag, so out-of-bag scores skip them.
-  ctx.arena.u8.fill(255, ctx.buffer('bags'), ctx.buffer('bags') + bags);
-  for (const [name, bytes] of Object.entries(forestBytes(ctx, done))) ctx.share(name, 0, bytes);
+  views.bags.fill(255);
+  for (const view of Object.values(views)) ctx.shareArray(view);
   return done;
 }
 
@@ -374,7 +384,7 @@ function* growPhase(
       done.trees += 1;
       done.nodes += nodes;
       done.words += words;
-      writeTreeStart(ctx, capacity, done);
+      recordProgress(ctx, capacity, done);
     }
     return start;
   });
@@ -384,25 +394,13 @@ function* growPhase(
   return false;
 }
 
-export const forestGrow = defineProgram({
+export const forestGrow = defineTypedProgram({
   name: 'forest-grow',
   canStopEarly: true,
   tables: () => [],
-  buffers(setup: Setup<GrowOptions>) {
-    const { trees } = setup.options;
-    const capacity = forestSize(setup);
-    return [
-      { name: 'bags', bytes: trees * bagBytes((setup.data as Samples).rows) },
-      ...treeParts.map((part) => ({
-        name: part,
-        bytes: countItems(capacity, part) * itemBytes[part],
-      })),
-      { name: 'starts', bytes: (trees + 1) * 8 },
-      { name: 'results', bytes: 24 },
-    ];
-  },
+  buffers: forestBuffers,
   start: (): State => ({ grower: undefined }),
-  push(ctx: PushContext<GrowOptions, State>, work: Work): TreeSizes {
+  push(ctx: Worker, work: Work): TreeSizes {
     if (work.kind === 'place') {
       if (ctx.state.grower) copyTrees(ctx, ctx.state.grower, work.offsets);
       gatherTrees(ctx, work.shards);
@@ -415,7 +413,7 @@ export const forestGrow = defineProgram({
     }
     return grown;
   },
-  ...stepwise<GrowOptions, Work, TreeSizes>(function* (ctx) {
+  *steps(ctx: Ctx) {
     const capacity = forestSize(ctx);
     const done = yield* walkPasses<GrowOptions, Work, TreeSizes, ForestProgress>(ctx, {
       // oxlint-disable-next-line require-yield -- no worker has to do with it
@@ -423,10 +421,10 @@ export const forestGrow = defineProgram({
         return beginForest(ctx, capacity);
       },
       pass: (state) => growPhase(ctx, capacity, state),
-      checkpoint: (state) => forestBytes(ctx, state),
+      checkpoint: (state) => toParts(viewForest(ctx, state)),
     });
-    ctx.arena.f64.set([done.trees, done.nodes, done.words], ctx.buffer('results') / 8);
-    ctx.share('starts', 0, forestBytes(ctx, done)['starts']!);
-    ctx.share('results', 0, 24);
-  }),
+    ctx.buffers.results.set([done.trees, done.nodes, done.words]);
+    ctx.shareArray(viewForest(ctx, done).starts);
+    ctx.shareArray(ctx.buffers.results);
+  },
 });

@@ -1,5 +1,4 @@
 // Timing cases for the kernels that compare rows with centres, points and atoms: see ../cases.ts.
-import type { TimingCases } from '../case.ts';
 import {
   assignWorkBytes,
   packedCentreBytes,
@@ -7,6 +6,8 @@ import {
 import { candidateBytes } from '../../../engine/memory/bindings/models/near-candidates.ts';
 import { descentWorkBytes } from '../../../engine/memory/bindings/models/codes-lanes.ts';
 import { nearWorkBytes } from '../../../engine/memory/bindings/models/neighbours.ts';
+import { call } from '../../../models/core/parallel/call.ts';
+import type { TimingCases } from '../case.ts';
 
 /** Number of clusters, and of atoms in a dictionary. */
 const [K, atoms] = [16, 64];
@@ -51,19 +52,29 @@ export const distances: TimingCases = {
         lab.allocate(packedCentreBytes(K, d)),
         lab.allocate(assignWorkBytes(d)),
       ];
-      lab.kernels.kmeans_pack(K, d, 1, 0, s, m, lab.floats(K * d), packed, work);
-      const norms = lab.allocate(8 * rows);
-      lab.kernels.rows_distances(
-        data.storage,
-        rows,
-        data.directory,
+      call(lab, 'kmeans_pack', {
+        K,
         d,
-        data.scale,
+        groups: 1,
+        hasPrevious: 0,
         s,
         m,
-        norms,
+        centres: lab.floats(K * d),
+        packed,
         work,
-      );
+      });
+      const norms = lab.allocate(8 * rows);
+      call(lab, 'rows_distances', {
+        storage: data.storage,
+        count: rows,
+        directory: data.directory,
+        d,
+        scale: data.scale,
+        s,
+        point: m,
+        out: norms,
+        work,
+      });
       return {
         ...data,
         K,

@@ -1,4 +1,5 @@
 // Timing cases for the kernels of dual coordinate ascent: see ../cases.ts.
+import { call } from '../../../models/core/parallel/call.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 
@@ -9,7 +10,20 @@ const firstPass = (width: number) => (lab: KernelLab, entries: number) => {
   const [dualBytes, weightBytes] = [4 * count * width, 4 * (d + 1) * width];
   const [duals, w] = [lab.allocate(dualBytes), lab.allocate(weightBytes)];
   const [skips, batch] = [lab.allocate(count + 16), lab.allocate(16 * count)];
-  lab.kernels.dual_select(0, 1, count, 1, 0, count, directory, 0, width, duals, skips, batch);
+  call(lab, 'dual_select', {
+    first: 0,
+    last: 1,
+    group: count,
+    hop: 1,
+    offset: 0,
+    count,
+    directory,
+    costs: 0,
+    width,
+    duals,
+    skips,
+    batch,
+  });
   const loss = { loss: 1, positive: 1, epsilon: 0, K: width, width };
   const step = { limit: 0, inset: 0, inverse: 1, rate: 1, boost: 1, w, stepSizes: 0, out: w };
   const scratch = { batch, sums: lab.allocate(24), work: lab.allocateWork(d, 16 * width) };

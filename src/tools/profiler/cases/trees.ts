@@ -1,4 +1,7 @@
 // Timing cases for the kernels that grow trees: see ../cases.ts.
+import { FindJob } from '../../../engine/memory/bindings/trees/find.ts';
+import { FILL_WORK_BYTES } from '../../../engine/memory/bindings/trees/histograms.ts';
+import { ForestJob } from '../../../engine/memory/bindings/trees/job.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 import { call } from '../../../models/core/parallel/call.ts';
@@ -9,49 +12,43 @@ const [d, bins] = [16, 64];
 const [depth, classes, tries] = [8, 2, 4];
 /** Bytes of a column in a padded histogram, and in a packed one. */
 const [columnBytes, packedBytes] = [8 * 256, 8 * (bins + 1)];
-/** The bit pattern of the f32 value 1.0. */
-const oneBits = 0x3f800000;
 
-/** A job whose root node holds a bootstrap sample of the rows: assembly/trees/job.ts has the fields. */
+/** A job whose root node holds a bootstrap sample of the rows. */
 function forestJob(lab: KernelLab, rows: number) {
   const [list, leaves] = [() => lab.allocate(4 * rows), 2 ** (depth + 1)];
   const stack = lab.allocate(1024);
-  const fields = [
+  const state = lab.struct(ForestJob, {
     rows,
-    d,
+    columns: d,
     classes,
     tries,
     depth,
-    lab.bytes(rows * d, () => lab.randomBelow(bins)),
-    lab.integers(d, () => bins),
-    lab.allocate(1024 * d),
-    lab.denseRows({ rows, columns: 1 }, classes),
-    lab.floats(rows, () => 1),
-    list(),
-    list(),
-    list(),
-    lab.allocate(12 * rows),
+    bins: lab.bytes(rows * d, () => lab.randomBelow(bins)),
+    kinds: lab.integers(d, () => bins),
+    cuts: lab.allocate(1024 * d),
+    directory: lab.denseRows({ rows, columns: 1 }, classes),
+    weights: lab.floats(rows, () => 1),
+    treeRows: list(),
+    treeTargets: list(),
+    treeWeights: list(),
+    spare: lab.allocate(12 * rows),
     stack,
-    0,
-    lab.integers(d, (i) => i),
-    lab.allocate(12_288),
-    lab.allocate(rows),
-    list(),
-    lab.allocate(8 * classes),
-    lab.allocate(8 * classes),
-    lab.allocate(16 * leaves),
-    lab.allocate(8 * leaves),
-    lab.allocate(32 * leaves),
-    0,
-    0,
-    oneBits,
-    1,
-    2,
-  ];
-  const job = lab.integers(64, (i) => fields[i] ?? 0);
-  lab.kernels.forest_begin(job, list(), lab.allocate(rows), 0, 0, 0);
-  const again = lab.snapshot([job, 256], [stack, 16]);
-  return { job, budget: 2 ** 31 - 1, again, steps: rows };
+    order: lab.integers(d, (i) => i),
+    cells: lab.allocate(12_288),
+    codes: lab.allocate(rows),
+    sorted: list(),
+    left: lab.allocate(8 * classes),
+    totals: lab.allocate(8 * classes),
+    nodes: lab.allocate(16 * leaves),
+    nodeStats: lab.allocate(8 * leaves),
+    words: lab.allocate(32 * leaves),
+    minWeight: 1,
+    randomLow: 1,
+    randomHigh: 2,
+  });
+  lab.kernels.forest_begin(state, list(), lab.allocate(rows), 0, 0, 0);
+  const again = lab.snapshot([state, ForestJob.bytes], [stack, 16]);
+  return { state, budget: 2 ** 31 - 1, again, steps: rows };
 }
 
 /** Binned rows with gradients, and a histogram of `width` columns. */
@@ -66,7 +63,7 @@ function histogram(lab: KernelLab, rows: number, width: number) {
     bins: lab.bytes(rows * width, () => lab.randomBelow(bins)),
     size: 256,
     cells: lab.allocate(columnBytes * width),
-    work: lab.allocate(36 * 1024),
+    work: lab.allocate(FILL_WORK_BYTES),
   };
 }
 
@@ -103,8 +100,7 @@ export const trees: TimingCases = {
       const offsets = lab.integers(count + 1, (j) => j * packedBytes);
       const cells = lab.allocate(count * packedBytes + 32);
       lab.kernels.boost_pack(count, offsets, size, padded, cells);
-      // 1/gScale, 1/hScale, λ, the minimum H of a child, and the bounds on leaf values.
-      const fields = [1 / 1024, 1 / 1024, 1, 1, -Infinity, Infinity];
+      const units = { gradientUnit: 1 / 1024, hessianUnit: 1 / 1024 };
       return {
         count,
         columns: lab.integers(count, (i) => i),
@@ -114,7 +110,13 @@ export const trees: TimingCases = {
         cells,
         least: 0,
         smoothing: 10,
-        job: lab.record(fields),
+        job: lab.struct(FindJob, {
+          ...units,
+          lambda: 1,
+          minHessian: 1,
+          low: -Infinity,
+          high: Infinity,
+        }),
         work: lab.allocate(4096),
       };
     },

@@ -1,0 +1,27 @@
+// The build writes this file from assembly/trees/find.ts.
+export const FindJob = {
+  bytes: 152,
+  fields: {
+    gradientUnit: { type: 'f64', offset: 0 },
+    hessianUnit: { type: 'f64', offset: 8 },
+    lambda: { type: 'f64', offset: 16 },
+    minHessian: { type: 'f64', offset: 24 },
+    low: { type: 'f64', offset: 32 },
+    high: { type: 'f64', offset: 40 },
+    gain: { type: 'f64', offset: 48 },
+    G: { type: 'f64', offset: 56 },
+    H: { type: 'f64', offset: 64 },
+    leftG: { type: 'f64', offset: 72 },
+    leftH: { type: 'f64', offset: 80 },
+    column: { type: 'i32', offset: 88 },
+    bin: { type: 'i32', offset: 92 },
+    missingLeft: { type: 'i32', offset: 96 },
+    isSet: { type: 'i32', offset: 100 },
+    set0: { type: 'u64', offset: 104 },
+    set1: { type: 'u64', offset: 112 },
+    set2: { type: 'u64', offset: 120 },
+    set3: { type: 'u64', offset: 128 },
+    noise: { type: 'f64', offset: 136 },
+    alpha: { type: 'f64', offset: 144 },
+  },
+} as const;

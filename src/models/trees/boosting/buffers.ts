@@ -1,0 +1,75 @@
+// The buffers of the boosting program.
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { align } from '../../../engine/memory/address.ts';
+import { grownTreeBytes } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
+import { Grower } from '../../../engine/memory/bindings/trees/grower/state.ts';
+import type { Setup } from '../../../engine/program/program.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import { f32, f64, i32, u8 } from '../../core/solver/buffers.ts';
+import type {
+  TypedContext,
+  TypedPushContext,
+  TypedScheduleContext,
+} from '../../core/solver/typed-program.ts';
+import { createMergeableMetric } from '../../metrics/mergeable.ts';
+import { readPositiveClass } from '../../metrics/positive-class.ts';
+import type { TreeCounts } from '../stored.ts';
+import { treeBuffers } from '../tree-buffers.ts';
+import type { BoostOptions } from './worker-group.ts';
+
+/** Number of f64 sums per partition: class weights in the `sumPriors` phase, losses and weights in other phases. */
+export const sumCells = ({ classes }: Samples): number => align(Math.max(classes.length, 4), 8);
+
+/** The distance between the states of two growers. */
+export const growerBytes = align(Grower.bytes, 256);
+
+export const stopsByMetric = ({ stopBy, held }: BoostOptions): boolean =>
+  stopBy !== undefined && held > 0;
+
+export function createStopMetric({ data, options }: Pick<Setup<BoostOptions>, 'data' | 'options'>) {
+  const samples = data as Samples;
+  const labels = { classes: samples.classes.length, positive: readPositiveClass(samples) };
+  return createMergeableMetric(options.stopBy!, labels);
+}
+
+/** Largest possible numbers of trees, nodes and words. */
+function maxTreeCounts({ turns, outputs, leaves, first }: BoostOptions): TreeCounts {
+  const trees = turns * outputs;
+  return {
+    trees: trees + (first?.trees ?? 0),
+    nodes: trees * 2 * leaves + (first?.nodes ?? 0),
+    words: trees * 8 * leaves + (first?.words ?? 0),
+  };
+}
+
+export function boostBuffers(setup: Setup<BoostOptions>) {
+  const { options, partitions } = setup;
+  const data = setup.data as Samples;
+  const scores = countLocalRows(data) * options.outputs;
+  return {
+    scores: f32(scores),
+    gradients: i32(2 * scores),
+    order: i32(scores),
+    prior: f32(options.outputs),
+    /** The states of the shared growers, for rounds without and with category blocks. */
+    growers: u8(2 * growerBytes),
+    sums: f64(partitions * sumCells(data)),
+    total: f64(sumCells(data)),
+    ...treeBuffers(maxTreeCounts(options)),
+    /** For each output, the tree of this round. */
+    grown: i32((options.outputs * grownTreeBytes(options.leaves)) / 4),
+    /** The model's trees, nodes and words; its rounds, offset and objective. */
+    results: f64(6),
+    holdoutCounts: i32(stopsByMetric(options) ? createStopMetric(setup).cells : 0),
+  };
+}
+
+type Buffers = ReturnType<typeof boostBuffers>;
+export type BoostContext = TypedContext<BoostOptions, Buffers>;
+export type BoostWorker<State = unknown> = TypedPushContext<BoostOptions, State, Buffers>;
+export type BoostScheduler<State = unknown> = TypedScheduleContext<BoostOptions, State, Buffers>;
+
+export type GroupContext = Pick<
+  BoostContext,
+  'arena' | 'kernels' | 'options' | 'data' | 'seed' | 'workers' | 'partitions' | 'hosts' | 'buffers'
+>;
