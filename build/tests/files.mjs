@@ -41,8 +41,11 @@ export const readWithHelpers = (sources) => collectHelpers(sources).map(read).jo
 /** The programs that these sources name, directly or through other programs. */
 export function findPrograms(sources) {
   const text = readWithHelpers(sources);
+  // Most tests import an example's source, or run its build in build/examples.
+  const isNamed = ({ path, name }) =>
+    text.includes(path.startsWith('examples/') ? `built('${name}.js')` : name);
   const found = listPrograms().filter(
-    ({ path, name }) => text.includes(name) && !sources.some((each) => each.path === path),
+    (program) => isNamed(program) && !sources.some(({ path }) => path === program.path),
   );
   return found.length === 0 ? [] : [...found, ...findPrograms([...sources, ...found])];
 }

@@ -1,5 +1,5 @@
 // A table whose `initial` keeps state between its calls. With the option `fails`, `push` throws.
-import { defineSamples } from '../../src/index.ts';
+import { defineSamples } from '../../src/models/custom/define.ts';
 
 export const program = defineSamples({
   labels: 'number',

@@ -1,5 +1,5 @@
 // Test program: means of groups of rows, in a table of which a host has its share and a few rows of others.
-import { defineSamples } from '../../src/index.ts';
+import { defineSamples } from '../../src/models/custom/define.ts';
 
 const groups = 500;
 const findGroup = (y: number) => Math.floor(1000 * Math.abs(y)) % groups;

@@ -1,5 +1,5 @@
 // Test program: least squares by gradient steps, until a pass gains little.
-import { defineSamples } from '../../src/index.ts';
+import { defineSamples } from '../../src/models/custom/define.ts';
 
 export const program = defineSamples({
   name: 'settling',

@@ -1,5 +1,5 @@
 // Test program: a linear classifier whose worker 1 is slow.
-import { defineSamples } from '../../src/index.ts';
+import { defineSamples } from '../../src/models/custom/define.ts';
 
 const asleep = new Int32Array(new SharedArrayBuffer(4));
 
