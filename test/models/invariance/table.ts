@@ -1,7 +1,7 @@
 // The table of invariances: variants (variants.ts) × properties (the test files of this folder).
 //
-//   npm test -- --only invariance                              every model × property once, and a seeded sample
-//   npm test -- --only invariance --all                        also random cells, within a time budget
+//   npm test -- --only invariance                              half of all model × property pairs, and a seeded sample
+//   npm test -- --only invariance --all                        all pairs, a larger sample, and random cells within a time budget
 //   INVARIANCE='^svr .*: weight' npm test -- --only invariance   every cell whose name matches; '.' runs them all
 //
 // A cell is named `MODEL TASK LAYOUT OPTIONS: PROPERTY`. exemptions.ts lists the cells that cannot hold.
@@ -9,7 +9,7 @@ import { createHash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { fuzzAsync } from '../../helpers/fuzz.ts';
-import { longTest } from '../../helpers/long.ts';
+import { all, longTest } from '../../helpers/long.ts';
 import { exemptions, isListed, refusals } from './exemptions.ts';
 import { variants, type Variant } from './variants.ts';
 
@@ -24,8 +24,8 @@ export type Cell = { readonly name: string; readonly variant: Variant; check(): 
 
 const selection = process.env['INVARIANCE'];
 
-/** Share of the other cells that `npm test` runs. */
-const sampleShare = 0.02;
+/** Share of the other cells that always run. */
+const sampleShare = all ? 0.02 : 0.01;
 
 /** Cells that have found a fault which no other test shows. They always run. */
 const pinnedCells = [
@@ -58,14 +58,27 @@ async function assertRefused(cell: Cell): Promise<void> {
 const runCell = (cell: Cell) =>
   isListed(refusals, cell.name) ? assertRefused(cell) : cell.check();
 
-/** Registers cells as tests. The first cell of each model always runs. `seconds` is the budget for unsampled cells. */
-export function registerCells(title: string, cells: readonly Cell[], seconds: number): void {
+/** The first cell of each model that is not exempt. */
+const listFirstCells = (cells: readonly Cell[]) =>
+  cells
+    .filter((cell) => !isExempt(cell))
+    .filter(
+      (cell, _, held) => held.find((one) => one.variant.model === cell.variant.model) === cell,
+    );
+
+/** Registers cells as tests. The `required` ones always run. `seconds` is the budget for unsampled cells. */
+export function registerCells(
+  title: string,
+  cells: readonly Cell[],
+  seconds: number,
+  required: readonly Cell[] = listFirstCells(cells),
+): void {
   const held = cells.filter((cell) => !isExempt(cell));
   const others: Cell[] = [];
   for (const cell of held) {
-    const { name, variant } = cell;
-    const isFirst = held.find((other) => other.variant.model === variant.model) === cell;
-    const isSampled = isFirst || pinnedCells.includes(name) || hashName(name) < sampleShare;
+    const { name } = cell;
+    const isSampled =
+      required.includes(cell) || pinnedCells.includes(name) || hashName(name) < sampleShare;
     if (selection === undefined ? isSampled : new RegExp(selection).test(name))
       test(name, () => runCell(cell));
     else others.push(cell);
@@ -82,16 +95,33 @@ export function registerCells(title: string, cells: readonly Cell[], seconds: nu
   });
 }
 
+/** Every second cell of each model, starting in turn with its first or second. No model and no property is left out. */
+function selectAlternately(byProperty: readonly (readonly Cell[])[]): readonly Cell[] {
+  const cells = byProperty.flat();
+  const models = [...new Set(cells.map(({ variant }) => variant.model))];
+  const selected = models.flatMap((model, turn) => {
+    const own = cells.filter(({ variant }) => variant.model === model);
+    return own.filter((_, i) => own.length === 1 || (i + turn) % 2 === 0);
+  });
+  const missed = byProperty.filter((own) => !own.some((cell) => selected.includes(cell)));
+  return [...selected, ...missed.flat()];
+}
+
 export function registerProperties(properties: readonly Property[], seconds = 6): void {
-  for (const property of properties) {
-    const cells = variants
+  const byProperty = properties.map((property) =>
+    variants
       .filter((variant) => property.applies?.(variant) ?? true)
       .map((variant) => ({
         name: `${variant.name}: ${property.name}`,
         variant,
         check: () => property.check(variant),
-      }));
-    registerCells(property.name, cells, seconds);
-    test(`${property.name}: applies to some model`, () => assert.ok(cells.length > 0));
+      })),
+  );
+  const firstCells = byProperty.map(listFirstCells);
+  const required = all ? firstCells.flat() : selectAlternately(firstCells);
+  for (const [i, { name }] of properties.entries()) {
+    const cells = byProperty[i]!;
+    registerCells(name, cells, seconds, required);
+    test(`${name}: applies to some model`, () => assert.ok(cells.length > 0));
   }
 }
