@@ -70,7 +70,7 @@ const writings: Readonly<Record<string, (table: Table) => string | Uint8Array>> 
 
 for (const [name, write] of Object.entries(writings)) {
   test(`training, prediction and inspect agree on random tables (${name})`, async () => {
-    await fuzzAsync({ seeds: SEEDS, seconds: 1 }, async (seed) => {
+    await fuzzAsync({ seeds: SEEDS, quickSeeds: 2, seconds: 1 }, async (seed) => {
       const table = drawTable(createPrng(seed));
       const path = put(host, write(table));
       const train = await loadPlainSamples(host, [path]);

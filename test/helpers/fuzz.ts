@@ -1,4 +1,4 @@
-// The seed loop of every randomized test. All tiers check the same fixed seeds. `npm run test:all` then checks new
+// The seed loop of every randomized test. All tiers start with the same fixed seeds. `npm run test:all` then checks new
 // ones, from a random first seed, until a time budget ends.
 //
 //   PERPETUUM_FUZZ_SECONDS                  the budget of each loop, in any tier; 0 leaves only the fixed seeds
@@ -9,6 +9,8 @@ import { all } from './long.ts';
 type FuzzOptions = {
   /** The number of fixed seeds. */
   readonly seeds: number;
+  /** How many of the fixed seeds run outside of `npm run test:all`. Default: all of them. */
+  readonly quickSeeds?: number;
   /** The first fixed seed. Default: 1. */
   readonly first?: number;
   /** The budget for new seeds in `npm run test:all`. A seed that has started runs to its end. Default: 15. */
@@ -32,7 +34,8 @@ const file = process.argv[2];
 const formatSettings = (first: number, count: number) =>
   `PERPETUUM_FIRST_SEED=${first} PERPETUUM_SEEDS=${count}`;
 
-function* generateSeeds({ seeds, first = 1, seconds = 15 }: FuzzOptions): Generator<number> {
+function* generateSeeds(options: FuzzOptions): Generator<number> {
+  const { seeds, quickSeeds = seeds, first = 1, seconds = 15 } = options;
   const report = (from: number, count: number) =>
     process.stdout.write(`\nSEED ${file}: ${formatSettings(from, count)}\n`);
   if (givenFirst !== undefined || givenCount !== undefined) {
@@ -41,7 +44,7 @@ function* generateSeeds({ seeds, first = 1, seconds = 15 }: FuzzOptions): Genera
     for (let i = 0; i < count; i++) yield from + i;
     return;
   }
-  for (let i = 0; i < seeds; i++) yield first + i;
+  for (let i = 0; i < (all ? seeds : quickSeeds); i++) yield first + i;
   const budgetMs = 1000 * (givenSeconds ?? (all ? seconds : 0));
   if (budgetMs === 0) return;
   const [from, endMs] = [randomInt(1e6, 1e9), performance.now() + budgetMs];

@@ -150,7 +150,8 @@ async function checkDraw(seed: number): Promise<string[]> {
 
 test('every row and value of a drawn table arrives in readTable, train and predict --keep', async () => {
   let failures = 0;
-  await fuzzAsync({ seeds: 30, seconds: 60 }, async (seed) => {
+  // The quick seeds draw every format, files and folders, and one to three hosts.
+  await fuzzAsync({ seeds: 30, quickSeeds: 10, seconds: 60 }, async (seed) => {
     for (const line of await checkDraw(seed)) {
       process.stdout.write(`${line}\n`);
       failures += 1;

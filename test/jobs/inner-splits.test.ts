@@ -12,6 +12,7 @@ import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import type { RegressionReport } from '../../src/models/metrics/report.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
+import { all } from '../helpers/long.ts';
 import { captureRefusal } from '../helpers/refusal.ts';
 import { trainable } from '../helpers/registry.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
@@ -66,7 +67,8 @@ function missRate({ test: holdout }: TrainDone) {
   return 1 - interval!.covered / rows;
 }
 
-for (const [what, line, measure, isDistributed] of [
+const rules = ['--group patient', '--time day --drop patient'];
+const splits = [
   ['early stopping of boosting', `boosting ${noise} --trees 30 --patience 5`, logLoss, true],
   [
     '--stop-by',
@@ -97,13 +99,15 @@ for (const [what, line, measure, isDistributed] of [
   ],
   ['the choice of k', `neighbours ${noise}`, logLoss, false],
   ['a linear prediction interval', `lasso ${noise} --lambda 0.003 --interval 80`, missRate, false],
-] as const) {
+] as const;
+
+for (const [turn, [what, line, measure, isDistributed]] of splits.entries()) {
   test(`inner splits: ${what} generalizes to new groups and times`, async () => {
     const leaking = measure(await runCommand(`train ${line} --drop patient`));
-    for (const rule of ['--group patient', '--time day --drop patient']) {
+    for (const rule of rules) {
       const loss = measure(await runCommand(`train ${line} ${rule}`));
       assert.ok(loss < 0.8 * leaking, `${rule}: ${loss}, and ${leaking} with splits by row`);
-      if (!isDistributed) continue;
+      if (!isDistributed || !(all || rule === rules[turn % 2])) continue;
       const job = parseTrainJob(`${line} ${rule} --partitions 4 --consistency bsp`);
       const train = (threads: number[]) => trainOnSite(job, { threads }, () => ({}));
       assert.is((await train([1, 1])).modelHash, (await train([1])).modelHash, rule);

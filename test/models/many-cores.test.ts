@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { chooseThreadCount } from '../../src/base/threads.ts';
-import { longTest } from '../helpers/long.ts';
+import { longTest, some } from '../helpers/long.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { writeSmallJobs } from '../helpers/small-jobs.ts';
 
@@ -21,8 +21,9 @@ async function checkTraining(line: string, threads: readonly number[]) {
 }
 
 for (const [name, line] of writeSmallJobs(folder)) {
-  test(`many cores: ${name} runs on the default threads of 64 and 192 cores`, async () => {
-    for (const threads of threadCounts) await checkTraining(line, [threads]);
+  test(`many cores: ${name} runs on the default threads of a large machine`, async () => {
+    for (const threads of some([...threadCounts].reverse(), 1))
+      await checkTraining(line, [threads]);
   });
   longTest(`many cores: ${name} runs on 192 cores in three processes`, () =>
     checkTraining(line, [64, 64, 64]),

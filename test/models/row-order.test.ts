@@ -10,6 +10,7 @@ import { createPrng } from '../../src/base/prng.ts';
 import { planDutyCycle, sliceBatch } from '../../src/models/nets/duty-cycle.ts';
 import type { Net } from '../../src/models/nets/network.ts';
 import { built, packageFolder } from '../helpers/command.ts';
+import { some } from '../helpers/long.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'row-order-'));
@@ -96,7 +97,7 @@ for (const line of [
   test(`row order: with bsp and --partitions, hosts and threads do not change the hash (${line})`, async () => {
     const fixed = `${line.replace('FILE', 'blobs.csv').replace(/--passes \d+/, '--passes 2')} --consistency bsp --partitions 4`;
     const { modelHash } = await train(fixed);
-    for (const threads of [[3], [1, 1], [1, 2, 1]]) {
+    for (const threads of some([[3], [1, 1], [1, 2, 1]], 2)) {
       assert.is((await train(fixed, threads)).modelHash, modelHash, threads.join());
     }
   });

@@ -16,7 +16,7 @@ const { simulate, succeed } = createProgramSimulator<CollectivesOptions>(
 );
 
 test('every host gets the sum in tree order, on random clusters with broken connections', () => {
-  fuzz({ seeds: 40, seconds: 5 }, (seed) => {
+  fuzz({ seeds: 40, quickSeeds: 20, seconds: 5 }, (seed) => {
     const prng = createTestPrng(seed);
     const draw = (count: number) => Math.floor(prng.uniform() * count);
     const threads = Array.from({ length: 1 + draw(6) }, () => 1 + draw(3));

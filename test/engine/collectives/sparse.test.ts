@@ -13,7 +13,7 @@ import { fuzz } from '../../helpers/fuzz.ts';
 const { simulate, succeed } = createProgramSimulator<SparseOptions>('sparse-program', program);
 
 test('sparse reduce-scatter and all-gather are exact despite connection resets', () => {
-  fuzz({ seeds: 60, seconds: 5 }, (seed) => {
+  fuzz({ seeds: 60, quickSeeds: 30, seconds: 5 }, (seed) => {
     const prng = createTestPrng(seed);
     const draw = (count: number) => Math.floor(prng.uniform() * count);
     const threads = Array.from({ length: 1 + draw(6) }, () => 1 + draw(3));

@@ -6,7 +6,7 @@ import { fuzzCluster } from '../../helpers/ps-fuzz.ts';
 
 test('simulated cluster: reads respect staleness bounds, and sums are exact', () => {
   const total = { reads: 0, finished: 0, faults: 0 };
-  const seeds = fuzz({ seeds: 120, seconds: 30 }, (seed) => {
+  const seeds = fuzz({ seeds: 120, quickSeeds: 100, seconds: 30 }, (seed) => {
     const { findings, reads, finished, faults, last } = fuzzCluster(seed);
     total.reads += reads;
     total.finished += finished;

@@ -103,7 +103,7 @@ function runForTables(seed: number, threads: readonly number[], options: FuzzOpt
 }
 
 test('simulated cluster: bulk-synchronous runs are bit-identical on 1 to 5 hosts', () => {
-  fuzz({ seeds: 2, seconds: 10 }, (seed) => {
+  fuzz({ seeds: 2, quickSeeds: 1, seconds: 10 }, (seed) => {
     const [expected] = runForTables(seed, [2]);
     assert.ok(expected?.every((table) => table.some((byte) => byte !== 0)));
     for (const threads of ways) {

@@ -11,7 +11,7 @@ import { fuzz } from '../../helpers/fuzz.ts';
 
 test('simulated network: delivery is exactly once and in order, or the peer is lost', () => {
   const total = { packets: 0, losses: 0, reconnects: 0 };
-  const seeds = fuzz({ seeds: 200 }, (seed) => {
+  const seeds = fuzz({ seeds: 200, quickSeeds: 100 }, (seed) => {
     const { findings, packets, losses, reconnects, last } = storm(seed);
     total.packets += packets;
     total.losses += losses;

@@ -21,7 +21,7 @@ import {
   startRanks,
 } from '../../helpers/network-runs.ts';
 import type { Result } from '../../helpers/network-runs.ts';
-import { all, longTest } from '../../helpers/long.ts';
+import { all, longTest, some } from '../../helpers/long.ts';
 
 const reason = whyNoNamespaces();
 if (reason !== undefined) process.stdout.write(`SKIPPED runs over a real network: ${reason}\n`);
@@ -56,7 +56,7 @@ async function runSingleHost(line: string): Promise<Result> {
 const mlr = (consistency: string, passes: number) =>
   `mlr ${digits} --solver sgd --partitions 6 --threads 1 --consistency ${consistency} --passes ${passes}`;
 
-for (const size of [2, 3]) {
+for (const size of some([3, 2], 1)) {
   test(`network: mlr on ${size} hosts matches one host with bsp, and nearly with essp`, async () => {
     if (reason !== undefined) return;
     const [bsp, essp] = [await runSingleHost(mlr('bsp', 3)), await runSingleHost(mlr('essp', 8))];

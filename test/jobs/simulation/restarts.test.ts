@@ -8,7 +8,7 @@ import { fuzzRestarts, type Planted } from '../../helpers/restarts-fuzz.ts';
 
 test('simulated launches: any kill gives the same result or an explained failure', () => {
   const total = { restarts: 0, finished: 0 };
-  const seeds = fuzz({ seeds: 1000 }, (seed) => {
+  const seeds = fuzz({ seeds: 1000, quickSeeds: 200 }, (seed) => {
     const { findings, restarts, code, trace } = fuzzRestarts(seed);
     total.restarts += restarts;
     if (code === 0) total.finished += 1;

@@ -95,7 +95,7 @@ for (const line of some(lines, 3)) {
     const { done, states, programs } = await traceSolvers(line, [1, 1]);
     assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
-    for (const threads of [[2, 1, 2], [3]]) {
+    for (const threads of some([[2, 1, 2], [3]], 1)) {
       const resumed = await resumeTraining(line, { threads }, states[states.length - 2]!);
       assert.is(resumed.modelHash, done.modelHash, `threads ${threads.join()}`);
     }
@@ -118,7 +118,7 @@ for (const line of some(serialLines, 4)) {
     const { done, states, programs } = await traceSolvers(serial, hosts);
     assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
-    for (const threads of [[2], [1, 2]]) {
+    for (const threads of some([[2], [1, 2]], 1)) {
       assert.is((await resumeTraining(serial, { threads }, states[1]!)).modelHash, done.modelHash);
     }
   });
@@ -204,7 +204,7 @@ for (const [model, file] of Object.entries({ svm: sorted, svr: trend })) {
     assert.equal(programs, ['dual-ascent']);
     await checkOptimum(line, done);
     assert.is((decodeSnapshot(states[0]!.bytes).state as { order: string }).order, 'shuffled');
-    for (const threads of [[2], [1, 1, 1]]) {
+    for (const threads of some([[1, 1, 1], [2]], 1)) {
       assert.is(
         (await resumeTraining(line, { threads }, states[states.length - 2]!)).modelHash,
         done.modelHash,
