@@ -9,6 +9,7 @@ import { upTo } from '../../src/base/lists.ts';
 import { close, Fm, FMClassifier, FmRegressor, FMRegressor, load } from '../../src/index.ts';
 import { factorRule } from '../../src/models/factors/fm/layout.ts';
 import { allClose, createTestPrng, noise } from '../helpers/lab.ts';
+import { some } from '../helpers/long.ts';
 import {
   parseTrainJob,
   resumeTraining,
@@ -133,7 +134,7 @@ test('fm: long-tailed columns leave it as accurate as the linear model, for ever
     const [rooms, beds] = [(1 + prng.uniform()) / households, (1 + prng.uniform()) / households];
     return { a, b, rooms, beds, y: 4 * a - 2 * b + prng.uniform() };
   });
-  for (const randomState of [1, 2, 3, 4]) {
+  for (const randomState of some([1, 2, 3, 4], 2)) {
     const model = await new FMRegressor({ threads: 1, randomState }).fit(rows, 'y');
     const errors = rows.map((row) => (model.predictOne(row) - row.y) ** 2);
     // The noise has a variance of 1/12.

@@ -16,7 +16,7 @@ for (const file of goldenFiles('session')) {
 
 test('session: delivers exactly once and in order over an unreliable channel', () => {
   let [delivered, cuts] = [0, 0];
-  const seeds = fuzz({ seeds: 2000, quickSeeds: 500, first: 0 }, (seed) => {
+  const seeds = fuzz({ seeds: 2000, first: 0 }, (seed) => {
     const report = runChannel(seed, 30);
     assert.is(report.problem, undefined, report.problem);
     delivered += report.delivered;
