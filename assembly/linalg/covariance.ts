@@ -8,7 +8,7 @@
 import { loadValues4, STORAGE_U8 } from '../data';
 import { f32_gemm_strided } from './gemm-strided';
 import { f64_add_floats } from './products';
-import { clearPadding, createRounder, multiplyPanels, quantizationStep, quantizedBytes } from './quantized';
+import { clearPadding, createRounder, multiplyPanels, quantizationStep, quantizedBytes, padToPanels } from './quantized';
 
 const TILE_BYTES: usize = 512;
 /** Added to the size of a panel, which is often a power of 2: all panels would compete for the same cache sets. */
@@ -99,10 +99,24 @@ function addTile(products: usize, rowSteps: usize, columnSteps: usize, tile: usi
   }
 }
 
+/** Work memory of covariance_add: a tile of products, steps and factors, and d + 8 columns of 512 rows. */
+@binding
+function covarianceWorkBytes(d: i32): usize {
+  const width = <usize>padToPanels(d);
+  return 256 + width * 20 + (width + 8) * quantizedBytes(512);
+}
+
+/** Number of f64 that covariance_add sums. */
+@binding
+function covarianceCells(d: i32): usize {
+  const width = <usize>padToPanels(d);
+  return width * (width + 8) / 2;
+}
+
 /**
  * Adds at most 512 dense rows, as they are stored, to `sums`. origin, factors: d f32 each, padded to a multiple of 4. For
  * unweighted bytes the origin must be integers from 0 to 255, and the factors 0 or 1. weights: f64 for each row, or 0.
- * work: as in src/models/core/train/work-sizes.ts.
+ * work: covarianceWorkBytes.
  */
 export function covariance_add(
   storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, sums: usize, work: usize,

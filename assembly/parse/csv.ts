@@ -9,6 +9,9 @@ import { storeLabel } from './labels';
 import { digitAfterZero, isFiniteF32, readNumber, parseShortNumber } from './number';
 import { stateAt } from './state';
 
+/** Values of `numeric`. NUMBER_TEXTS are indexed like texts, but each must be a decimal number. */
+@binding const TEXT_TARGETS: i32 = 0, NUMBER_TARGETS: i32 = 1, NUMBER_TEXTS: i32 = 2;
+
 const QUOTE: u32 = 34;
 
 /** Skips blanks around a field. A tab is skipped unless it is the delimiter. */
@@ -40,9 +43,8 @@ function skipText(p: usize, delimiter: u32): usize {
  * other fields are numbers. A label's text keeps its quotes.
  *
  *   x         rows × stride f32: the first `keep` features, then zeros
- *   target    rows × i32: index of the label; if numeric = 1, rows × f32: the label's value
+ *   target    rows × i32: index of the label; with NUMBER_TARGETS, rows × f32: the label's value
  *   exact     optional, rows × f64: the values of numeric labels before they are rounded
- *   numeric   2: labels are indexed as for 0, but each must be a decimal number
  *   notes     (in the state) 1 if a feature has a leading zero, as in 01234
  */
 export function parse_csv(
@@ -89,7 +91,7 @@ export function parse_csv(
         if (p == 0) return fail(state, OPEN_QUOTE, at, line, field);
         if (p == at) return fail(state, EMPTY_FIELD, at, line, field);
         const labelCell = target + (<usize>rows << 2);
-        if (numeric != 0) {
+        if (numeric != TEXT_TARGETS) {
           const inside: usize = quoted ? 1 : 0;
           if (readNumber(at + inside, state) + inside != p) {
             return fail(state, BAD_LABEL, at, line, field);
@@ -100,7 +102,7 @@ export function parse_csv(
           if (exact != 0) store<f64>(exact + (<usize>rows << 3), load<f64>(state, NUMBER));
         }
         if (
-          numeric != 1 &&
+          numeric != NUMBER_TARGETS &&
           !storeLabel(state, labels, labelsMax, labelBytesMax, at, p, line, field, labelCell)
         ) {
           return stateAt(state).code;

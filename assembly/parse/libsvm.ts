@@ -12,10 +12,13 @@ import { isFiniteF32, readNumber, subtractOffset } from './number';
 import { stateAt } from './state';
 
 /** Bits of the state's `notes`: irregular input that was accepted. */
-const QUERIES: i32 = 1;
-const UNSORTED: i32 = 2;
-const UNLABELLED: i32 = 4;
-const EMPTY_LINES: i32 = 8;
+@binding const QUERIES: i32 = 1;
+@binding const UNSORTED: i32 = 2;
+@binding const UNLABELLED: i32 = 4;
+@binding const EMPTY_LINES: i32 = 8;
+
+/** Values of `labelling`. */
+@binding const CLASS_LABELS: i32 = 0, NUMBER_LABELS: i32 = 1, IGNORED_LABELS: i32 = 2;
 
 const COLON: u32 = 58;
 const COMMENT: u32 = 35;
@@ -106,7 +109,7 @@ function shiftedValue(p: usize, end: usize, i: i32, offset: f64, state: usize): 
  * Parses the lines of [text, end). Entries of columns from index `columns` on are dropped and counted.
  *
  *   base        0, 1, or −1 if it is unknown: then indices are stored as if 1-based, and 0 becomes −1
- *   labelling   0 classes, 1 numbers, 2 labels are ignored
+ *   labelling   CLASS_LABELS, NUMBER_LABELS or IGNORED_LABELS
  *   target      rows × i32: index of the label; or × f32: its value, for numbers. A line without a label is an
  *               error unless `bare` is set. It then gets −1 as an i32, which is NaN as an f32
  *   rowStart    rows + 1
@@ -145,12 +148,12 @@ export function parse_libsvm(
     if (exact != 0) store<f64>(exact + (<usize>rows << 3), p == start ? NaN : load<f64>(state, NUMBER));
     if (p == start) {
       if (bare == 0) return fail(state, NO_LABEL, p, line, 0);
-      if (labelling != 2) notes |= UNLABELLED;
+      if (labelling != IGNORED_LABELS) notes |= UNLABELLED;
       store<i32>(labelCell, -1);
       p = skipMissing(p);
-    } else if (labelling == 2) {
+    } else if (labelling == IGNORED_LABELS) {
       store<i32>(labelCell, -1);
-    } else if (labelling != 0) {
+    } else if (labelling != CLASS_LABELS) {
       store<f32>(labelCell, <f32>load<f64>(state, NUMBER));
     } else if (!storeLabel(state, labels, labelsMax, labelBytesMax, start, p, line, 0, labelCell)) {
       return stateAt(state).code;

@@ -82,3 +82,9 @@ export class ForestJob {
     return changetype<usize>(this) + offsetof<ForestJob>('randomLow');
   }
 }
+
+/** Bytes of a job's `cells`. */
+@binding
+function histogramBytes(classes: i32): usize {
+  return max(12288, 1024 * <usize>classes);
+}

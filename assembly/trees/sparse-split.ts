@@ -99,11 +99,23 @@ function searchByColumn(job: ForestJob, lo: i32, m: i32): i64 {
   return examined + multiTargetCost(job, m, tried);
 }
 
-// `tallies` has a record for each column:
-//
-//   u32      the count of the node's entries; `listChosen` replaces it with the address to write the next entry to
-//   u8, u8   the minimum and maximum bin of these entries
-//   u8       1 if splits may use the column
+/** An element of `tallies`. */
+@binding
+@unmanaged
+class ColumnTally {
+  /** Of the node's entries. `listChosen` replaces it with the address to write the next entry to. */
+  count: u32;
+  minBin: u8;
+  maxBin: u8;
+  /** 1 if splits may use the column. */
+  isUsable: u8;
+  padding: u8;
+}
+
+@inline
+function tallyAt(at: usize): ColumnTally {
+  return changetype<ColumnTally>(at);
+}
 
 /** Counts the node's entries per column, and lists the columns that vary in the node. Returns how many vary. */
 function tallyColumns(job: ForestJob, lo: i32, m: i32): i32 {
@@ -116,15 +128,15 @@ function tallyColumns(job: ForestJob, lo: i32, m: i32): i32 {
       store<u32>(cell, count + 1);
       store<u32>(seen, entry >> 8);
       seen += select<usize>(4, 0, count == 0);
-      store<u8>(cell, count == 0 ? bin : min(bin, load<u8>(cell, 4)), 4);
-      store<u8>(cell, count == 0 ? bin : max(bin, load<u8>(cell, 5)), 5);
+      tallyAt(cell).minBin = count == 0 ? bin : min(bin, tallyAt(cell).minBin);
+      tallyAt(cell).maxBin = count == 0 ? bin : max(bin, tallyAt(cell).maxBin);
     }
   }
   let to = varying;
   for (let at = varying; at < seen; at += 4) {
-    const column = <usize>load<u32>(at), cell = tallies + (column << 3), minBin = load<u8>(cell, 4), maxBin = load<u8>(cell, 5);
+    const column = <usize>load<u32>(at), cell = tallies + (column << 3), minBin = tallyAt(cell).minBin, maxBin = tallyAt(cell).maxBin;
     const isOneBin = minBin == maxBin && (load<i32>(cell) == m || minBin == load<u8>(job.zeroBins + column));
-    if (isOneBin || !load<u8>(cell, 6)) {
+    if (isOneBin || !tallyAt(cell).isUsable) {
       store<u32>(cell, 0);
       continue;
     }

@@ -2,7 +2,10 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { covarianceCells, covarianceWorkBytes } from '../../src/models/core/train/work-sizes.ts';
+import {
+  covarianceCells,
+  covarianceWorkBytes,
+} from '../../src/engine/memory/bindings/linalg/covariance.ts';
 import { close, onEveryBuild } from '../helpers/lab.ts';
 
 for (const [isBytes, isWeighted, usesFloats] of [

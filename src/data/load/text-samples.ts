@@ -11,6 +11,12 @@ import type { Session } from './session.ts';
 import { selectLocalRows, parseShare } from './shares.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
 import { maxBy, sumBy } from '../../base/lists.ts';
+import {
+  EMPTY_LINES,
+  QUERIES,
+  UNLABELLED,
+  UNSORTED,
+} from '../../engine/memory/bindings/parse/libsvm.ts';
 import { chooseIndexOffsets, allocateIndexOffsets } from './libsvm-offsets.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */
@@ -50,10 +56,10 @@ export const warnOfDroppedEntries = (dropped: number, columns: number): string[]
 
 /** Warnings for the flags of the libsvm kernel. A warning applies if all bits of its mask are set. */
 const notes = [
-  [1, 'ignoring qid: entries (ranking groups)'],
-  [2, 'sorted indices that were out of order in their line'],
-  [4, 'there are lines without a label'],
-  [4 | 8, 'skipped empty lines; write an all-zero sample as 1:0'],
+  [QUERIES, 'ignoring qid: entries (ranking groups)'],
+  [UNSORTED, 'sorted indices that were out of order in their line'],
+  [UNLABELLED, 'there are lines without a label'],
+  [UNLABELLED | EMPTY_LINES, 'skipped empty lines; write an all-zero sample as 1:0'],
 ] as const;
 
 /** The warning about ignored `qid` entries is only given in training. */

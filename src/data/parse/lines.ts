@@ -10,8 +10,17 @@ import {
   type KernelOutput,
 } from './kernel.ts';
 import type { BagRules, CsvRules, LibsvmRules, ParseRules, TripleRules } from './rules.ts';
-import type { Labelling } from '../../engine/dataset/dataset.ts';
 import { LABEL, TERMS } from '../../engine/memory/bindings/parse/bags.ts';
+import {
+  NUMBER_TARGETS,
+  NUMBER_TEXTS,
+  TEXT_TARGETS,
+} from '../../engine/memory/bindings/parse/csv.ts';
+import {
+  CLASS_LABELS,
+  IGNORED_LABELS,
+  NUMBER_LABELS,
+} from '../../engine/memory/bindings/parse/libsvm.ts';
 import { BLANKS, COLONS, MATRIX_MARKET } from '../../engine/memory/bindings/parse/ratings.ts';
 import { createOutputAllocator } from './thread.ts';
 import { parseTextIdRatings } from './ids.ts';
@@ -19,9 +28,9 @@ import { runText } from './text.ts';
 
 const { columnsMax: indexMax, countMax } = limits;
 
-/** Kernels take these options as indices into the lists, in their arguments `labelling` and `numeric`. */
-const LABELLINGS: readonly Labelling[] = ['class', 'number', 'none'];
-const TARGETS = ['texts', 'numbers', 'number-texts'];
+/** The codes of these options in the kernels' arguments `labelling`, `numeric` and `head`. */
+const labellings = { class: CLASS_LABELS, number: NUMBER_LABELS, none: IGNORED_LABELS };
+const targets = { texts: TEXT_TARGETS, numbers: NUMBER_TARGETS, 'number-texts': NUMBER_TEXTS };
 const heads = { none: 0, label: LABEL, terms: TERMS };
 
 function runLibsvm(lines: LineBatch, rules: LibsvmRules) {
@@ -34,7 +43,7 @@ function runLibsvm(lines: LineBatch, rules: LibsvmRules) {
   const entriesMax = Math.min(entries, Math.max(bytes, limits.lineBytesMax) >> 2);
   const rows = allocateSparseRows(allocate, rowsMax, entriesMax);
   const groups = rules.queries ? allocate(rowsMax * 8) : 0;
-  const args = { indexMax, labelling: LABELLINGS.indexOf(rules.labels), queries: groups };
+  const args = { indexMax, labelling: labellings[rules.labels], queries: groups };
   const exact = rules.labels === 'number' ? allocate(rowsMax * 8) : 0;
   const output = { ...rows, groups, exact };
   return runKernel(lines, 'parse_libsvm', { ...rules, ...output, ...args }) && output;
@@ -84,7 +93,7 @@ function runWholeRows(lines: LineBatch, rules: CsvRules) {
   const exact = rules.targets === 'numbers' && rules.labelColumn >= 0 ? allocate(rowsMax * 8) : 0;
   const args = {
     columns: rules.fields,
-    numeric: TARGETS.indexOf(rules.targets),
+    numeric: targets[rules.targets],
     rowsMax,
     target,
     x,

@@ -118,13 +118,6 @@ export class KernelLab {
     return this.#repeat(8 * n, make, 8);
   }
 
-  /** A record of f64 numbers, with room for 32. */
-  record(numbers: readonly number[]): number {
-    const at = this.allocate(256);
-    this.#f64.set(numbers, at / 8);
-    return at;
-  }
-
   /** n i32 values, computed from their index. */
   integers(n: number, value: (i: number) => number): number {
     const at = this.allocate(4 * n);

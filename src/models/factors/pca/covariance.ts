@@ -6,8 +6,11 @@
 // integers (assembly/linalg/covariance.ts), exact for bytes. `gap` estimates ‖C v − θ v‖ / θ from their rounding. It is
 // large only for a direction with a tiny share of the variance; Lanczos can then refine the result.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import {
+  covarianceCells,
+  covarianceWorkBytes,
+} from '../../../engine/memory/bindings/linalg/covariance.ts';
 import type { Setup } from '../../../engine/program/program.ts';
-import { covarianceCells, covarianceWorkBytes } from '../../core/train/work-sizes.ts';
 import { f32, f64, i32 } from '../../core/solver/buffers.ts';
 import { Solver } from '../../core/solver/solver.ts';
 

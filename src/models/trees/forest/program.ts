@@ -8,7 +8,8 @@ import { SystemError } from '../../../base/errors.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { ForestJob } from '../../../engine/memory/bindings/trees/job.ts';
+import { ForestJob, histogramBytes } from '../../../engine/memory/bindings/trees/job.ts';
+import { ColumnTally } from '../../../engine/memory/bindings/trees/sparse-split.ts';
 import {
   allocateStruct,
   viewStruct,
@@ -191,7 +192,7 @@ function createGrower(ctx: Worker, trees: number): Grower {
     spare: allocate(rows * 12),
     stack: allocate(64 * 16),
     order,
-    cells: allocate(Math.max(12_288, 1024 * K)),
+    cells: allocate(histogramBytes(K)),
     codes: allocate(rows),
     sorted: list(),
     left: allocate(outputs * 8),
@@ -234,9 +235,10 @@ function describeSparseRows({
     allocate(nonzeros),
   ];
   kernels.sparse_turn(rows, starts, entries, columns, columnStarts, columnRows, columnBins);
-  const tallies = allocate(8 * columns);
-  arena.wipe(tallies, 8 * columns);
-  for (const column of options.columns) arena.u8[tallies + 8 * column + 6] = 1;
+  const tallies = allocate(ColumnTally.bytes * columns);
+  arena.wipe(tallies, ColumnTally.bytes * columns);
+  for (const column of options.columns)
+    arena.u8[tallies + ColumnTally.bytes * column + ColumnTally.fields.isUsable.offset] = 1;
   return {
     starts,
     entries,

@@ -1,7 +1,7 @@
 // Timing cases for the kernels that grow trees: see ../cases.ts.
 import { FindJob } from '../../../engine/memory/bindings/trees/find.ts';
 import { FILL_WORK_BYTES } from '../../../engine/memory/bindings/trees/histograms.ts';
-import { ForestJob } from '../../../engine/memory/bindings/trees/job.ts';
+import { ForestJob, histogramBytes } from '../../../engine/memory/bindings/trees/job.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 import { call } from '../../../models/core/parallel/call.ts';
@@ -34,7 +34,7 @@ function forestJob(lab: KernelLab, rows: number) {
     spare: lab.allocate(12 * rows),
     stack,
     order: lab.integers(d, (i) => i),
-    cells: lab.allocate(12_288),
+    cells: lab.allocate(histogramBytes(classes)),
     codes: lab.allocate(rows),
     sorted: list(),
     left: lab.allocate(8 * classes),

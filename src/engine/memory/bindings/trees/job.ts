@@ -56,3 +56,6 @@ export const ForestJob = {
     listed: { type: 'u32', offset: 216 },
   },
 } as const;
+export function histogramBytes(classes: number): number {
+  return Math.max(12288, 1024 * classes);
+}
