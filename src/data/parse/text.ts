@@ -1,6 +1,13 @@
 // Texts on a loader thread: the table of words, and lines that are documents.
 import { limits } from '../../base/limits.ts';
-import { JOINER, LETTERS_END, PARTS, PICTOGRAPH, WordEntry, WordTable } from '../../engine/memory/bindings/parse/words.ts';
+import {
+  JOINER,
+  LETTERS_END,
+  PARTS,
+  PICTOGRAPH,
+  WordEntry,
+  WordTable,
+} from '../../engine/memory/bindings/parse/words.ts';
 import { viewStruct } from '../../engine/memory/struct.ts';
 import type { LexiconTask } from '../tasks.ts';
 import type { TextRules } from './rules.ts';

@@ -8,15 +8,11 @@ import { withInitialRows } from '../../models/store/initial-rows.ts';
 import type { Session, TrainedModel, TrainOutcome } from '../../models/core/model.ts';
 import type { Metrics } from '../../models/core/options/options.ts';
 import type { Predictions } from '../../models/core/predict/predictions.ts';
-import {
-  bufferAddress,
-  viewBufferF64,
-  lockStep,
-  sumPartitions,
-} from '../../models/core/train/run.ts';
+import { lockStep } from '../../models/core/train/run.ts';
 import { computeMeanLoss, type CustomProgram } from '../../models/custom/define.ts';
 import { metadataBuffer, readMetadata } from '../../models/custom/metadata.ts';
 import { partsBuffer, type ReaderOptions } from '../../models/custom/reader.ts';
+import { bufferAddress, sumPartitions, viewBufferF64 } from '../../models/custom/run-buffers.ts';
 import { hasProbabilities, scoreSum, type ScorerOptions } from '../../models/custom/scorer.ts';
 import { readPassCount, readPassTotals as sumsOf } from '../../models/custom/sums.ts';
 import { createTableReader } from '../../models/custom/trained-tables.ts';

@@ -12,7 +12,7 @@ import type {
   Program,
 } from '../../engine/program/program.ts';
 import type { Tensor } from '../core/model.ts';
-import { sumsBytes } from '../core/train/run.ts';
+import { sumsBytes } from './run-buffers.ts';
 import { onDiskRowList, rowList, type Row } from './row-list.ts';
 
 /** Trained tables by name, each a list of its rows. */

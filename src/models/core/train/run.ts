@@ -185,23 +185,3 @@ export function runLocal<L extends Layout = NoBuffers>(
   const { partitions = Math.max(session.host.threads, useful) } = request;
   return start(session, program, { ...request, data, partitions }, true);
 }
-
-export const bufferAddress = ({ plan }: RunResult, name: string): number => plan.buffers[name] ?? 0;
-
-/** The f64 cells of a buffer, from its start to the end of memory. */
-export function viewBufferF64({ host }: Session, result: RunResult, name: string): Float64Array {
-  return host.arena.f64.subarray(bufferAddress(result, name) / 8);
-}
-
-/** Bytes of one partition's part of the buffer `sums`: a cache line, which no other thread writes. */
-export const sumsBytes = 64;
-
-/** Σ over the partitions, in their order, of the first `count` cells of the buffer `sums`. */
-export function sumPartitions(session: Session, result: RunResult, count: number): number[] {
-  const cells = viewBufferF64(session, result, 'sums');
-  const totals = new Array<number>(count).fill(0);
-  for (let p = 0; p < result.plan.partitions; p++) {
-    for (let i = 0; i < count; i++) totals[i]! += cells[(p * sumsBytes) / 8 + i]!;
-  }
-  return totals;
-}
