@@ -94,7 +94,9 @@ export function drawReplicaPlan(seed: number): ReplicaPlan {
     const own = prng.below(3) === 0 ? { staleness: prng.below(5) } : {};
     if (prng.below(5) > 0)
       return { ...table, ...own, uses: prng.below(5) > 0 ? listUses(rows) : undefined };
-    return { ...table, ...own, accumulators: 0, access: pickOne(prng, ['snapshot', 'rows']) };
+    const access = pickOne(prng, ['snapshot', 'rows'] as const);
+    const barrierOnly = access === 'snapshot' && seed % 2 === 0;
+    return { ...table, ...own, accumulators: 0, access, barrierOnly };
   });
   const [passClocks, passes] = [1 + prng.below(10), 1 + prng.below(3)];
   // With other tables, a mailbox may pause while it holds their lock, and a simulation has only one thread.

@@ -39,11 +39,13 @@ function visitRows(
   onRead?: (read: RowRead) => void,
 ) {
   const [table, { rows, addresses }] = [ctx.options.tables[id]!, ctx.state[id]!];
+  // Visits of a table that is read only at barriers are counted, but not judged.
+  const isRead = !table.barrierOnly || work.clock % (ctx.options.barrierEvery ?? NaN) === 0;
   const values = table.columns - ctx.partitions;
   ctx.table(table.name).locate(rows.byteOffset, rows.length, addresses.byteOffset);
   addresses.forEach((at, i) => {
     const cells = ctx.arena.f32.subarray(at / 4, at / 4 + table.columns);
-    onRead?.({ ...work, table, row: rows[i]!, counts: cells.subarray(values) });
+    if (isRead) onRead?.({ ...work, table, row: rows[i]!, counts: cells.subarray(values) });
     cells[values + work.partition]! += 1;
     if (ctx.options.visits === undefined) cells[work.partition]! += 1;
     else for (let j = 0; j < values; j++) cells[j]! += 0.3 * (ctx.prng.uniform() - cells[j]!);

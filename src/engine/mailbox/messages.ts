@@ -69,6 +69,8 @@ export type ReplicaMessage = {
   readonly chunk: number;
   /** The clocks that the sender had finished; for `merged`, that all hosts had. */
   readonly clock: number;
+  /** The clocks of a run that ends early, else 0. Rank 0's own notice could be overtaken by way of a third host. */
+  readonly lastClock: number;
   /** Of the sender's frequency classes. */
   readonly hash: number;
   readonly run: number;

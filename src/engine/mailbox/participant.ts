@@ -23,7 +23,7 @@ import type { PeerMessage, ReplicaMessage, RouterMessage } from './messages.ts';
 import { createInputQueue } from './input-queue.ts';
 import { createServerNode, type NodeTuning } from './create-node.ts';
 import { Outbox } from './outbox.ts';
-import { createClockPacer } from './pacer.ts';
+import { createClockPacer, createShardPacer } from './pacer.ts';
 import { ReplicaNode } from './replica-node.ts';
 import { ScheduleRouter } from './schedule-router.ts';
 import type { ClockStatus } from './clock-status.ts';
@@ -72,19 +72,19 @@ const isReplicaMessage = (header: unknown): header is ReplicaMessage =>
 
 /** The inputs that a server node shares with the node of the replicated tables. */
 function combineInputs(
-  { control }: ActorContext,
+  actor: ActorContext,
   inputs: ReturnType<typeof createServerNode>['inputs'],
   replicas: ReplicaNode | undefined,
 ) {
+  const areShardsDue = createShardPacer(actor);
   return {
     packet: (from: number, packet: Packet): Steps =>
       replicas && isReplicaMessage(packet.header)
         ? replicas.packet(from, packet.header, packet.payload)
         : inputs.packet(from, packet),
     *onWorkerProgress(): Steps {
-      // Read first: rank 0 then announces an early end before the rounds that follow it.
-      const clock = control.minClock();
-      yield* inputs.onWorkerProgress();
+      const clock = actor.control.minClock();
+      if (areShardsDue(clock)) yield* inputs.onWorkerProgress();
       if (replicas) yield* replicas.onClock(clock);
     },
   };

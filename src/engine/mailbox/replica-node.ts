@@ -78,6 +78,7 @@ export class ReplicaNode {
       const found = `they differ on ranks ${from} and ${this.#cluster.rank}`;
       throw new SystemError('ERR_PROGRAM', `${rule}, but ${found}\ncount uses over all the data`);
     }
+    if (message.lastClock > 0) this.#actor.control.setLastClock(message.lastClock);
     const part = { payload: acquirePayloadCopy(payload), clock: message.clock };
     if (message.kind === 'deltas') this.#getPending(message).deltas[from] = part;
     else this.#getPending(message).merged = part;
@@ -151,7 +152,8 @@ export class ReplicaNode {
       this.bytesSent[table] = (this.bytesSent[table] ?? 0) + sizes[i]!;
     });
     const { run } = this.#cluster;
-    const header: ReplicaMessage = { kind, round, chunk, clock, hash: this.#hash, run };
+    const lastClock = this.#actor.control.lastClock();
+    const header: ReplicaMessage = { kind, round, chunk, clock, lastClock, hash: this.#hash, run };
     this.#outbox.send(to, { header, payload: retainPayload(payload) });
   }
 

@@ -138,7 +138,7 @@ export class ServerNode {
     this.#sendEvictions();
     const clock = this.#control.hostClock();
     // `lastClock` must be read after `hostClock`: a worker sets `lastClock` before it gets past that clock.
-    yield* this.#broadcastLastClock();
+    yield* this.#adoptLastClock();
     if (clock <= this.#clock || !this.#canSendToAll()) return;
     this.#clock = clock;
     yield* this.#runClientOutputs(this.#client.step({ kind: 'clock', clock }));
@@ -146,14 +146,11 @@ export class ServerNode {
   }
 
   /** Rank 0 notifies the others of an early end, before it sends the clocks that follow. */
-  *#broadcastLastClock(): Steps {
-    const last = this.#control.lastClock();
-    if (this.#network.rank !== 0 || last === 0 || last === this.#clocks) return;
-    for (const to of this.#peers) this.#send(to, { kind: 'last', totalClocks: last });
-    yield* this.#endAfter(last);
-  }
-
-  *#endAfter(clocks: number): Steps {
+  *#adoptLastClock(): Steps {
+    const clocks = this.#control.lastClock();
+    if (clocks === 0 || clocks === this.#clocks) return;
+    if (this.#network.rank === 0)
+      for (const to of this.#peers) this.#send(to, { kind: 'last', totalClocks: clocks });
     this.#clocks = clocks;
     yield* this.#runShardOutputs(this.#shard.step({ kind: 'last', clocks }));
   }
@@ -230,7 +227,7 @@ export class ServerNode {
         break;
       case 'last':
         this.#control.setLastClock(message.totalClocks);
-        yield* this.#endAfter(message.totalClocks);
+        yield* this.#adoptLastClock();
         break;
       case 'drop': {
         const { table } = message;

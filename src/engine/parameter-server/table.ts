@@ -118,7 +118,8 @@ export function planTables(
     const encoding = policy.consistency === 'bsp' ? 'full' : asked;
     const shape = { rows, columns, type, layout, order, access, replaces, encoding } as const;
     const inPlace = { isInPlace: declared.access === 'replicated', accumulators };
-    return { id, name: spec.name, ...shape, ...inPlace, policy, reducer, cache, rowBytes, at };
+    const { name, barrierOnly = false } = spec;
+    return { id, name, barrierOnly, ...shape, ...inPlace, policy, reducer, cache, rowBytes, at };
   });
 }
 

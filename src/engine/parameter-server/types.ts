@@ -29,6 +29,8 @@ export type TableSpec = {
    * addresses from `locate`, and the hosts exchange and merge their changes; for SGD on dense f32 rows.
    */
   readonly access?: 'snapshot' | 'rows' | 'owned' | 'none' | 'replicated';
+  /** Pushes read the table only at the program's barriers. If all other tables are replicated, hosts then seldom exchange it. */
+  readonly barrierOnly?: boolean;
   /**
    * For a replicated table: about how often a pass updates each row, over all hosts. Hosts exchange frequent rows often and rare
    * rows seldom; without this, all rows after every clock. A number for each row, or the address of an i32 for each.

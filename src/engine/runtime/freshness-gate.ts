@@ -20,7 +20,7 @@ import { readPolicy } from '../parameter-server/table.ts';
 import type { DeclaredRows, TablePlan } from '../parameter-server/types.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';
 import { firstClock } from '#node/engine/runtime/checkpoint/between-passes';
-import { findOwnedRows, type RunPlan } from './plan.ts';
+import { findOwnedRows, readsOnlyReplicas, type RunPlan } from './plan.ts';
 import type { Reads } from '../program/program.ts';
 
 export type Gate = {
@@ -213,9 +213,9 @@ export function createGate(actor: ProgramActorContext): Gate {
   });
   const fetchedClock = (table: TablePlan, reads: Reads) =>
     isOnDemand(plan, table) ? findOldestClock(actor, table, reads) : undefined;
-  // A round can arrive by way of a third host. The shard's clock ensures that an early end by rank 0 is known by then.
-  const replicaClock = () =>
-    cluster?.replication ? Math.min(control.replicaClock(), control.shardClock()) : Infinity;
+  const replicaClock = () => (cluster?.replication ? control.replicaClock() : Infinity);
+  const skipsShards = (clock: number) => readsOnlyReplicas(plan) && !isBarrier(clock);
+  const { request, release } = createFetch(actor, { bound, requester });
 
   return {
     isOpen(clock) {
@@ -231,18 +231,23 @@ export function createGate(actor: ProgramActorContext): Gate {
       if (!hasArrived(clock)) return false;
       const lag = isBarrier(clock) ? 0 : (cluster.replication?.lag ?? 0);
       if (replicaClock() < gateClock - lag) return false;
+      if (skipsShards(clock)) return true;
       if (!isFresh(tightest, control.shardClock())) return false;
       return (
         !isEager(plan) ||
         listReadTables(plan).every(({ id, policy }) => isFresh(policy, control.tableClock(id)))
       );
     },
-    ...createFetch(actor, { bound, requester }),
+    request(clock, reads) {
+      if (!skipsShards(clock)) request(clock, reads);
+    },
+    release,
     isAnswered: requester.isAnswered,
     prefetch,
     fetchedClock,
     visibleClock(reads) {
       if (cluster === undefined) return control.minClock();
+      if (readsOnlyReplicas(plan)) return Math.min(control.minClock(), replicaClock());
       const cached = listReadTables(plan).map(
         (table) => fetchedClock(table, reads) ?? control.tableClock(table.id),
       );

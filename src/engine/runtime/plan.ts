@@ -239,3 +239,8 @@ export type ClusterInfo = Pick<ClusterPlan, 'rank' | 'size' | 'run' | 'sending'>
 /** Arena for memory that a program's kernels write: with guards in a checked run. */
 export const selectArena = (arena: Arena, check = false) =>
   check ? createGuardedArena(arena) : arena;
+
+/** True if pushes read nothing but replicated tables between two barriers. Their rounds then bound the staleness alone. */
+export const readsOnlyReplicas = ({ cluster, tables }: RunPlan): boolean =>
+  cluster?.replication !== undefined &&
+  tables.every(({ access, barrierOnly }) => access === 'replicated' || barrierOnly);

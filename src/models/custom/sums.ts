@@ -19,8 +19,8 @@ const sumsTable = '#sums';
 const namesTable = '#names';
 
 export const sumsTables = (partitions: number): readonly TableSpec[] => [
-  { name: sumsTable, rows: partitions, columns: 2 * width, type: 'i32' },
-  { name: namesTable, rows: 1, columns: nameCharacters, type: 'i32' },
+  { name: sumsTable, rows: partitions, columns: 2 * width, type: 'i32', barrierOnly: true },
+  { name: namesTable, rows: 1, columns: nameCharacters, type: 'i32', barrierOnly: true },
 ];
 
 /** Reads a row of one of the two tables: in a push, or after the run. It is empty beyond the last row. */

@@ -11,6 +11,7 @@ const tableFields: Readonly<Record<keyof TableSpec, true>> = {
   layout: true,
   staleness: true,
   access: true,
+  barrierOnly: true,
   uses: true,
   accumulators: true,
   cacheRows: true,

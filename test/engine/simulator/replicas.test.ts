@@ -72,6 +72,25 @@ test('replicated tables: an early end stops all workers after the same pass', ()
     }
 });
 
+test('replicated tables: a table that is read only at barriers is complete there, and holds no worker back in between', () => {
+  const replicated = createTable(5, 6);
+  const sums = { ...replicated, name: 'sums', accumulators: 0, access: 'snapshot' } as const;
+  for (const consistency of ['ssp', 'essp'] as const)
+    for (const endAt of [undefined, 3]) {
+      const { lags, clocks } = checkReplicas(
+        createPlan([1, 2, 1], {
+          tables: [replicated, { ...sums, barrierOnly: true }],
+          policy: { consistency, staleness: 4 },
+          barrierEvery: 12,
+          passes: 3,
+          endAt,
+        }),
+      );
+      assert.is(lags.get(0), 0);
+      assert.is(clocks, endAt === undefined ? 36 : 12);
+    }
+});
+
 test('replicated tables: a crashed host ends the others with ERR_PEER_LOST', () => {
   for (const leavesConnectionsOpen of [false, true]) {
     const plan = createPlan([1, 2, 1], { settings: drawReplicaPlan(1).settings });
