@@ -17,12 +17,12 @@ const toCamelCase = (name) => name.replace(/-(.)/g, (_, letter) => letter.toUppe
 function commentOptions(text, models) {
   return text.replace(
     // The table of auto is a declaration of its own.
-    /(export declare const (\w+): .*Defined<[^{]*\{\n|declare const table: \{\n(?=[^]*const auto:))([^}]*)/g,
+    /(export declare const (\w+): .*Defined<[^{]*\{\n|declare const table: \{\n(?=[^]*const auto:))([^]*?\n\})/g,
     (_, head, name = 'auto', body) => {
       const model = models.find((candidate) => toCamelCase(candidate.name) === name);
       const lines = body.split('\n').filter((line) => !line.trimStart().startsWith('/**'));
       const commented = lines.flatMap((line) => {
-        const [, indent, key] = /^(\s+)(\w+): .*Option</.exec(line) ?? [];
+        const [, indent, key] = /^( {4})(\w+): .*Option</.exec(line) ?? [];
         const option = model?.options.find((candidate) => toCamelCase(candidate.name) === key);
         if (option === undefined) return [line];
         const defaultValue = option.defaultText ?? option.default;

@@ -29,7 +29,7 @@ const modules = await Promise.all(
 const exported = Object.assign({}, ...modules);
 const catalogue = await readCatalogue();
 const { formatDefault, errorMeanings, commandEntries, exitCodeOf, limits } = exported;
-const { specializeOption, listCommandOptions, formatOptionSyntax } = exported;
+const { describeAliases, specializeOption, listCommandOptions, formatOptionSyntax } = exported;
 const training = listCommandOptions('train');
 const choices = new Set(
   [...training, ...catalogue.flatMap(({ options }) => options)].flatMap(
@@ -68,7 +68,11 @@ function formatCells(option) {
   const name = formatOptionSyntax(type === 'choice' ? { ...option, type: 'switch' } : option);
   const defaultValue = formatDefault(option) ?? (type === 'boolean' ? 'no' : '');
   const maxNote = isDocumentedLimit(option.maximum) ? [`at most ${option.maximum}`] : [];
-  const notes = [...maxNote, ...listUnexplainedChoices(option)].map((fact) => ` (${fact})`);
+  const notes = [
+    ...maxNote,
+    ...listUnexplainedChoices(option),
+    ...describeAliases(option).map((text) => markCode(text)),
+  ].map((fact) => ` (${fact})`);
   return [
     name.split(', ').map(code).join(', '),
     optionChoices?.includes(defaultValue) ? code(defaultValue) : markCode(defaultValue),

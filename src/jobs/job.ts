@@ -14,7 +14,7 @@ import type { Explanation, ExplainRequest } from '../models/explain/explanation.
 import type { EarlyEnd } from '../base/signals.ts';
 import type { Evaluation } from '../models/core/evaluate/evaluate.ts';
 import type { Checkpointer, Session, TrainOutcome } from '../models/core/model.ts';
-import type { Metrics, ModelOptions } from '../models/core/options/options.ts';
+import type { Metrics, ModelOptions, ScalarOptions } from '../models/core/options/options.ts';
 import type { ClusterConfig } from '../base/cluster-config.ts';
 import type { Dataset, RatingNames } from '../engine/dataset/dataset.ts';
 import type { LoadOptions } from '../data/load-samples.ts';
@@ -386,9 +386,9 @@ export type TrainDone = Omit<TrainOutcome, 'trained' | 'policy' | 'workers'> & {
   /** The target and the feature columns. */
   readonly training?: DataSummary;
   /** If several models were tried: the best, with its options. */
-  readonly bestModel?: { readonly model: string; readonly options: ModelOptions };
+  readonly bestModel?: { readonly model: string; readonly options: ScalarOptions };
   /** The results of a hyperparameter search. Options have their command-line names. */
-  readonly search?: SearchSummary<ModelOptions>;
+  readonly search?: SearchSummary<ScalarOptions>;
   /** The evaluation on the test set or on held-out rows. */
   readonly test?: HoldoutEvaluation;
   /** Hash of the model's parameters. Equal hashes mean bit-identical models. */

@@ -11,7 +11,8 @@ import {
   Mlr,
   RandomForestClassifier,
 } from '../../src/index.ts';
-import { parseClassWeights } from '../../src/models/core/prepare/class-weights.ts';
+import { parseForm } from '../../src/models/core/options/forms.ts';
+import { listClassWeights } from '../../src/models/core/prepare/class-weights.ts';
 import { parseTrainJob } from '../helpers/resumed.ts';
 
 test.after(() => close());
@@ -26,6 +27,8 @@ function assertClose(actual: readonly number[], expected: readonly number[], tol
     assert.ok(Math.abs(actual[i]! - value) <= tolerance, `[${i}]: ${actual[i]}, not ${value}`),
   );
 }
+
+const parseWeights = (text) => parseForm('weights', 'classWeight', text);
 
 test('nEstimators is the number of boosting rounds, unless early stopping is asked for', async () => {
   const estimator = new GradientBoostingClassifier({
@@ -113,12 +116,15 @@ test('a class weight counts like the same sample weight on every row of the clas
 
 test('a list of class weights takes any label, and rejects unknown classes and invalid weights', () => {
   assert.equal(
-    parseClassWeights('<=50K=2, a,b=0.5,1=3', ['+1', '<=50K', 'a,b', 'c']),
+    listClassWeights(parseWeights('<=50K=2, a,b=0.5,1=3'), ['+1', '<=50K', 'a,b', 'c']),
     [3, 2, 0.5, 1],
   );
-  assert.throws(() => parseClassWeights('yse=5', ['no', 'yes']), /"yse", which is not a class/);
-  assert.throws(() => parseClassWeights('yes=0', ['no', 'yes']), /got "yes=0"/);
-  assert.throws(() => parseClassWeights('yes=1,yes=2', ['no', 'yes']), /twice/);
+  assert.throws(
+    () => listClassWeights(parseWeights('yse=5'), ['no', 'yes']),
+    /"yse", which is not a class/,
+  );
+  assert.throws(() => listClassWeights(parseWeights('yes=0'), ['no', 'yes']), /got "yes=0"/);
+  assert.throws(() => listClassWeights(parseWeights('yes=1,yes=2'), ['no', 'yes']), /twice/);
 });
 
 test("the command line takes scikit-learn's and XGBoost's values", () => {

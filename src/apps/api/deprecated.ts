@@ -77,10 +77,8 @@ export type OwnProgram = CustomProgram;
 
 /** A released class: the standard one, which then also takes the released option names. */
 function deriveClass<Instance extends BaseEstimator<object>>(name: string, Standard: object) {
-  const { derive, spec, of } = findLoadSpec(Standard)!;
-  // Releases ignored boosting's synonyms, some of whose values are errors now.
-  const inherited = of.startsWith('boosting') ? { task: spec.task } : spec;
-  return derive({ ...inherited, name, status: 'deprecated' }) as new (
+  const { derive, spec } = findLoadSpec(Standard)!;
+  return derive({ ...spec, name, status: 'deprecated' }) as new (
     options?: Instance['params'],
   ) => Instance;
 }

@@ -258,7 +258,7 @@ export type TrainResult = Retype<
   {
     training: Retype<DataSummary, { label: Target; targets: readonly Target[] }>;
     test: TestResult;
-    search: SearchSummary<options.ModelOptions>;
+    search: SearchSummary<options.ScalarOptions>;
     optionSearch: OptionSearch;
     path: Path;
     clusters: readonly Cluster[];

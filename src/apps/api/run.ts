@@ -12,7 +12,7 @@ import { SystemError } from '../../base/errors.ts';
 import { evaluateModel, predictRows } from '../../models/core/evaluate/evaluate.ts';
 import { loadModel } from '../../models/store/saved.ts';
 import type { Model, Session, TrainedModel } from '../../models/core/model.ts';
-import type { Metrics, ModelOptions } from '../../models/core/options/options.ts';
+import type { Metrics, ScalarOptions } from '../../models/core/options/options.ts';
 import { createProgramModel } from '../../jobs/custom/custom-model.ts';
 import { preloadTables } from '../../jobs/memory/preload-tables.ts';
 import { checkPredicts } from '../../jobs/predict/predict.ts';
@@ -59,7 +59,7 @@ export type RunOptions = FitOptions & {
   /** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */
   readonly target?: Target;
   /** The program's options by their names. */
-  readonly options?: ModelOptions;
+  readonly options?: ScalarOptions;
   /** @deprecated Use `warmStart`. */
   readonly from?: ProgramModel;
 };

@@ -4,6 +4,7 @@
 //   upgradeOptions, downgradeOptions   keyed by command-line names: `min-leaf`, `min-samples-leaf`
 //   upgradeParams, downgradeParams     keyed by library names: `minLeaf`, `minSamplesLeaf`
 import { camelCase, kebabCase } from '../name-case.ts';
+import { toOptionText } from '../option-text.ts';
 import {
   downgradeFlag,
   downgradeKeys,
@@ -141,7 +142,7 @@ function downgradeValue<T>(model: string, released: string, value: T): T {
   const found = Object.entries(listRenamedValues(model, released)).find(
     ([, standard]) => standard === value,
   );
-  return (found?.[0] ?? value) as T;
+  return (found?.[0] ?? toOptionText(value)) as T;
 }
 
 const readOption = (options: Dictionary<unknown>, name: string) =>
@@ -235,7 +236,7 @@ export function toStoredOptions<T>(model: string, options: Dictionary<T>): Dicti
 /** The fields of a train job that name options. */
 type Job = {
   readonly model: string;
-  readonly options: Dictionary<Value>;
+  readonly options: Dictionary<unknown>;
   readonly typed?: readonly string[] | undefined;
   readonly search?: { readonly space: Dictionary<unknown> } | undefined;
 };

@@ -9,7 +9,11 @@ import { withInitialRows } from '../../models/store/initial-rows.ts';
 import { datasetMetadata, idTensors } from '../../models/core/save/metadata.ts';
 import { auditMetrics, type Model, type Session } from '../../models/core/model.ts';
 import type { TrainedModel, TrainOutcome, TrainRequest } from '../../models/core/model.ts';
-import { toOptionSpecs, type ModelOptions } from '../../models/core/options/options.ts';
+import {
+  toOptionSpecs,
+  type ModelOptions,
+  type ScalarOptions,
+} from '../../models/core/options/options.ts';
 import { createCheckpointHooks } from '../../models/core/train/checkpoint-hooks.ts';
 import { reportAudit } from '../../models/core/train/run.ts';
 import { isShardedModel } from '../../models/store/windows.ts';
@@ -74,7 +78,7 @@ function warnAboutMetadata({ warn }: Session, data: Dataset, from: TrainedModel 
 /** Fills in defaults if the program declares options; otherwise returns `values` unchanged. */
 function resolveOptions({ program }: ProgramWithOrigin, values: ModelOptions): ModelOptions {
   const { options } = getDeclaration(program);
-  return options === undefined ? values : readOptions(options, values);
+  return options === undefined ? values : readOptions(options, values as ScalarOptions);
 }
 
 type RunOutcome = Pick<TrainOutcome, 'objective' | 'converged' | 'passes' | 'metrics' | 'stalled'>;

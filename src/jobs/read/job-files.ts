@@ -11,7 +11,7 @@ import {
 } from '../../base/files/address.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
 import type { InputOptions, Job, JobHooks, TrainJob } from '../job.ts';
-import { parseInlineRows } from '../../base/inline-rows.ts';
+import { parsePoints } from '../../base/option-text.ts';
 
 /** `option`: the option that holds the path; undefined for data and ratings. */
 type Rename = (path: string, option?: string) => string;
@@ -26,8 +26,7 @@ const fileOptions = ['validation', 'centers'];
 /** Applies `rename` to the file paths in a model's options. */
 export function mapOptionPaths<O extends ModelOptions>(options: O, rename: Rename): O {
   const named = Object.entries(options).map(([name, value]) => {
-    const isFile =
-      fileOptions.includes(name) && typeof value === 'string' && !parseInlineRows(value);
+    const isFile = fileOptions.includes(name) && typeof value === 'string' && !parsePoints(value);
     return [name, isFile ? rename(value, name) : value];
   });
   return Object.fromEntries(named) as O;

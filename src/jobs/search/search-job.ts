@@ -12,7 +12,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { createDivision } from '../../models/core/holdout/fold-model.ts';
 import type { LooseModel, Model, TrainRequest } from '../../models/core/model.ts';
-import { formatOptionFlags, type ModelOptions } from '../../models/core/options/options.ts';
+import { formatOptionFlags, type ScalarOptions } from '../../models/core/options/options.ts';
 import { explainOrigin } from '../../models/core/prepare/origin.ts';
 import { createSplitUnits } from '../../models/core/holdout/subset.ts';
 import { listSearchCandidates } from '../../models/search/space.ts';
@@ -55,7 +55,7 @@ export type SearchContext = {
 function applyCandidate(
   job: TrainJob,
   model: Pick<Model<never>, 'options'>,
-  candidate: ModelOptions,
+  candidate: ScalarOptions,
 ): TrainJob {
   const [options, limits] = [{ ...job.options }, { passes: job.passes, tolerance: job.tolerance }];
   for (const [name, value] of Object.entries(candidate)) {
@@ -66,7 +66,7 @@ function applyCandidate(
 }
 
 /** @throws ERR_CONFIG for options that a search cannot honour */
-function checkSearchJob({ job, model }: SearchContext, candidates: readonly ModelOptions[]): void {
+function checkSearchJob({ job, model }: SearchContext, candidates: readonly ScalarOptions[]): void {
   const conflicts = { 'warm-start': job.warmStart, record: job.record };
   const [conflict] = Object.entries(conflicts).find(([, value]) => value !== undefined) ?? [];
   if (conflict !== undefined) {
@@ -104,7 +104,7 @@ function createFolds({ host, data, job }: LoadedTraining, folds: number): readon
   });
 }
 
-function formatProgress(result: CandidateResult<ModelOptions>, by: string | undefined): string {
+function formatProgress(result: CandidateResult<ScalarOptions>, by: string | undefined): string {
   const { params, metrics, folds, error } = result;
   if (error !== undefined) return `diverged  ${formatOptionFlags(params)}`;
   const metric = by ?? (choosePrimaryMetric(metrics) || Object.keys(metrics)[0]!);
@@ -113,7 +113,7 @@ function formatProgress(result: CandidateResult<ModelOptions>, by: string | unde
   return `${score} (${count})  ${formatOptionFlags(params)}`;
 }
 
-type Trial = { readonly candidate: ModelOptions; readonly fold: number };
+type Trial = { readonly candidate: ScalarOptions; readonly fold: number };
 
 /** Only rank 0 gets the summary. */
 async function searchLoaded(
@@ -123,10 +123,10 @@ async function searchLoaded(
     candidates,
     checkpoint,
   }: {
-    readonly candidates: readonly ModelOptions[];
+    readonly candidates: readonly ScalarOptions[];
     readonly checkpoint: SearchCheckpoint | undefined;
   },
-): Promise<SearchSummary<ModelOptions> | undefined> {
+): Promise<SearchSummary<ScalarOptions> | undefined> {
   const { job, host, hooks, data } = loaded;
   const session = { ...createSession(host, hooks, loaded.world), byWork: job.byWork };
   const splits = createFolds(loaded, search.folds);

@@ -3,7 +3,7 @@ import { upgradeRunName } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { checkOptions } from '../../models/core/options/check-option.ts';
-import type { ModelOptions, OptionSpec } from '../../models/core/options/options.ts';
+import type { ScalarOptions, OptionSpec } from '../../models/core/options/options.ts';
 import { runOptions } from '../../models/core/options/run-options.ts';
 import {
   chooseMethod,
@@ -16,7 +16,7 @@ import {
 
 export type SearchSpec = Omit<Sampling, 'seed'> & {
   /** Keyed by the options' command-line names. */
-  readonly space: Space<ModelOptions[string]>;
+  readonly space: Space<ScalarOptions[string]>;
   readonly folds: number;
   /** The metric's key in evaluations, such as `logLoss`. */
   readonly by?: string | undefined;
@@ -84,7 +84,7 @@ export function createSearchSpec(model: SearchedModel, settings: SearchSettings)
 }
 
 /** One value of each searched option. Defaults that depend on the given options treat these as given. */
-export const listSearchedValues = (search: SearchSpec | undefined): ModelOptions =>
+export const listSearchedValues = (search: SearchSpec | undefined): ScalarOptions =>
   Object.fromEntries(
     Object.entries(search?.space ?? {}).map(([name, values]) => {
       return [name, isRange(values) ? values.min : values[0]!];

@@ -1,7 +1,11 @@
 // The models that auto compares on a table: first one of each kind, then variants.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Defined } from '../core/define.ts';
-import { formatOptionFlags, type ModelOptions, type OptionTable } from '../core/options/options.ts';
+import {
+  formatOptionFlags,
+  type ScalarOptions,
+  type OptionTable,
+} from '../core/options/options.ts';
 import { weightOf } from '../core/prepare/sample-weights.ts';
 import { elasticNet } from '../linear/lasso/model.ts';
 import { logistic } from '../linear/logistic/model.ts';
@@ -16,7 +20,7 @@ import { randomForest } from '../trees/forest/model.ts';
 
 export type Candidate = {
   readonly model: Defined<Samples, OptionTable>;
-  readonly options: ModelOptions;
+  readonly options: ScalarOptions;
 };
 
 /**
@@ -34,7 +38,7 @@ function isTextData({ storage, columns, schema }: Samples): boolean {
 /** Nearest neighbours are tried only if rows² · columns is at most this, which takes a few seconds. */
 const comparisonsMax = 5e10;
 
-const withStandardize = (data: Samples, options: ModelOptions = {}): ModelOptions => ({
+const withStandardize = (data: Samples, options: ScalarOptions = {}): ScalarOptions => ({
   standardize: !hasUniformScale(data),
   ...options,
 });
@@ -64,7 +68,7 @@ function listLinearCandidates(data: Samples): Candidate[] {
 /** `taskOptions`: options passed to the candidates that support both classification and regression. */
 export function listCandidates(
   data: Samples,
-  taskOptions: ModelOptions = {},
+  taskOptions: ScalarOptions = {},
 ): readonly Candidate[] {
   const trees = [randomForest, boosting].map((model): Candidate => ({
     model,
@@ -82,7 +86,7 @@ export function listCandidates(
 }
 
 /** The candidate's options with every fold count capped at `rows`. */
-export const capFolds = ({ options }: Candidate, rows: number): ModelOptions =>
+export const capFolds = ({ options }: Candidate, rows: number): ScalarOptions =>
   Object.fromEntries(
     Object.entries(options).map(([name, value]) => {
       const maxFolds = rows > 1 ? rows : 0;

@@ -18,6 +18,9 @@ import type { FitResult } from '../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
 import {
+  type Option,
+  withForm,
+  withAutoDefault,
   standardizeFlag,
   choice,
   integer,
@@ -45,7 +48,8 @@ import { kmeansProgram } from './lloyd.ts';
 import { lockStepUnusedOptions } from '../core/options/unused.ts';
 import { weightsInMemory, weightsOption } from '../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
-import { parseInlineRows } from '../../base/inline-rows.ts';
+import type { Points } from '../../base/option-text.ts';
+import type { FormValues } from '../core/options/forms.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
 
 const defaultLimits = { passes: 300, tolerance: 1e-5 };
@@ -54,11 +58,17 @@ export const [minTextColumns, textRestarts] = [1000, 5];
 
 const options = {
   nClusters: orAuto(integer('number of clusters', { default: 8, min: 1, max: 100_000 })),
-  centers: text('table of initial centers, instead of --n-clusters', { placeholder: 'FILE' }),
-  init: choice(
-    'initialization; parallel: k-means‖, which samples many centers at once; k-means++: one at a time',
-    ['parallel', 'k-means++'],
+  centers: withForm(
+    text('table of initial centers, instead of --n-clusters', { placeholder: 'FILE' }),
+    'points',
   ),
+  init: {
+    ...choice(
+      'initialization; parallel: k-means‖, which samples many centers at once; k-means++: one at a time',
+      ['parallel', 'k-means++'],
+    ),
+    listAs: { option: 'centers', length: 'nClusters' },
+  } as Option<'parallel' | 'k-means++', FormValues['points']>,
   nInit: orAuto(
     integer('number of runs with different initial centers; the best is kept', {
       min: 1,
@@ -66,7 +76,9 @@ const options = {
       defaultText: '1; 5 for text',
     }),
   ),
-  batchSize: integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
+  batchSize: withAutoDefault(
+    integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
+  ),
   standardize: standardizeFlag('standardize numeric features to unit variance'),
   ...weightsOption,
 };
@@ -119,8 +131,9 @@ async function readCentres(session: Session, { columns }: Samples, path: string)
   return { clusters: rows.rows, centres: at };
 }
 
-/** Centres that a program passed as arrays, which arrive as JSON. */
-function copyCentres({ host: { arena } }: Session, data: Samples, rows: number[][]) {
+/** Centres that a program passed as arrays. */
+function copyCentres({ host: { arena } }: Session, data: Samples, { points }: Points) {
+  const rows = points.map((row) => [...row]);
   const { columns } = data;
   const invalid = rows.find((row) => row.length !== columns || !row.every(Number.isFinite));
   if (invalid)
@@ -135,8 +148,7 @@ function copyCentres({ host: { arena } }: Session, data: Samples, rows: number[]
 /** The number of clusters, and the address of the initial centres (0 if they are to be drawn). */
 async function loadInitialCentres(session: Session, { data, from, options: values }: Request) {
   const { nClusters: clusters, centers } = values;
-  const listed = parseInlineRows(centers);
-  if (listed) return copyCentres(session, data, listed);
+  if (typeof centers === 'object') return copyCentres(session, data, centers);
   if (centers !== undefined) return readCentres(session, data, centers);
   if (from === undefined) return { clusters, centres: 0 };
   checkShape(from, 'clusters', clusters, 'n-clusters');

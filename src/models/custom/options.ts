@@ -4,7 +4,7 @@ import { checkOptions } from '../core/options/check-option.ts';
 import {
   toOptionSpecs,
   resolveOptions,
-  type ModelOptions,
+  type ScalarOptions,
   type Option,
 } from '../core/options/options.ts';
 
@@ -61,7 +61,7 @@ const normalizeName = (name: string) => name.replaceAll('-', '').toLowerCase();
  * The values of all options. `input` may have names as in the program or as on the command line. @throws ERR_CONFIG
  * for an unknown option, or for a value that violates the option's rule
  */
-export function readOptions(declared: Declarations, input: ModelOptions): ModelOptions {
+export function readOptions(declared: Declarations, input: ScalarOptions): ScalarOptions {
   const table = toOptionTable(declared);
   const specs = toOptionSpecs(table);
   const known = Object.entries(input).map(([name, value]) => {

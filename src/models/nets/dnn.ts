@@ -6,6 +6,7 @@ import { SystemError } from '../../base/errors.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { defineModel } from '../core/define.ts';
 import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
+import { sumGivenWeights } from '../core/prepare/sample-weights.ts';
 import type { TrainRequest } from '../core/model.ts';
 import type { OptionValues } from '../core/options/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
@@ -46,6 +47,11 @@ const createDesign = (options: DnnValues): NetDesign => ({
   minPasses: minPasses[options.task === 'autoencoder' ? 'codes' : 'others'],
 });
 
+function resolveWeightDecay(data: Samples, { alpha, weightDecay, batchSize = 200 }: DnnValues) {
+  if (alpha === undefined) return weightDecay;
+  return alpha / (sumGivenWeights(data) * Math.min(1, batchSize / data.rows));
+}
+
 type Request = TrainRequest<Samples, DnnValues>;
 
 export const dnn = defineModel({
@@ -56,7 +62,10 @@ export const dnn = defineModel({
   everyday: ['hiddenLayerSizes', 'task', 'maxIter', 'learningRate', 'batchSize', 'dropout'],
   ...({ input: 'samples', multiTarget: true } as const),
   options: dnnOptions,
-  unused: listUnusedOptions,
+  unused: (options) => ({
+    ...listUnusedOptions(options),
+    weightDecay: options.alpha !== undefined && 'with --alpha',
+  }),
   mustNotSpill,
   shuffles: (_, execution) => hasSeveralWorkerGroups(execution),
   needs(sizeEstimate, modelOptions) {
@@ -74,7 +83,7 @@ export const dnn = defineModel({
     const { data, options: modelOptions } = request;
     // With several targets, each has its own task.
     const task = data.targets ? 'regression' : resolveTask(data, modelOptions.task);
-    const options = { ...modelOptions, task };
+    const options = { ...modelOptions, task, weightDecay: resolveWeightDecay(data, modelOptions) };
     return trainNet(session, { ...request, options }, createDesign(options));
   },
   defaultPasses: `${minPasses.others}; ${minPasses.codes} for an autoencoder; more with few rows`,

@@ -3,6 +3,9 @@ import { classWeightOption } from '../core/prepare/class-weights.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import {
+  withAliases,
+  withForm,
+  withAutoDefault,
   withWords,
   choice,
   flag,
@@ -55,11 +58,13 @@ const trainingOptions = {
     min: 0,
     max: 1,
   }),
-  batchSize: integer('mini-batch size; with several hosts, the maximum per host', {
-    min: 1,
-    max: 1e9,
-    defaultText: '16 to 128, by the number of rows; at most 64 for an autoencoder',
-  }),
+  batchSize: withAutoDefault(
+    integer('mini-batch size; with several hosts, the maximum per host', {
+      min: 1,
+      max: 1e9,
+      defaultText: '16 to 128, by the number of rows; at most 64 for an autoencoder',
+    }),
+  ),
   weightDecay: number('L2 regularization strength (weight decay): λ in λ/2 ‖W‖²', {
     default: 1e-5,
     min: 0,
@@ -96,21 +101,52 @@ export const dnnOptions = {
     'task type; auto: inferred from the labels; autoencoder: learn a low-dimensional code',
     [...tasks, 'autoencoder'],
   ),
-  hiddenLayerSizes: text('hidden layer sizes; or a layer description, inline or in FILE.txt', {
-    placeholder: 'N,N,…',
-    defaultText: '128,64; 64,8,64 for an autoencoder',
-  }),
+  hiddenLayerSizes: withForm(
+    text('hidden layer sizes; or a layer description, inline or in FILE.txt', {
+      placeholder: 'N,N,…',
+      defaultText: '128,64; 64,8,64 for an autoencoder',
+    }),
+    'sizes',
+  ),
   ...trainingOptions,
+  optimizer: withAliases(trainingOptions.optimizer, {
+    solver: {
+      values: { adam: { sets: { optimizer: 'adam' } }, sgd: { sets: { optimizer: 'momentum' } } },
+    },
+  }),
+  // scikit-learn's `learningRate` names a schedule.
+  learningRate: withAliases(
+    {
+      ...trainingOptions.learningRate,
+      shorthands: { constant: { sets: { schedule: 'constant' } } },
+    },
+    { learningRateInit: {} },
+  ),
+  validationFraction: withAliases(trainingOptions.validationFraction, {
+    earlyStopping: {
+      values: {
+        true: { defaults: { validationFraction: 0.1 }, unless: 'validation' },
+        false: { sets: { nIterNoChange: 0 } },
+      },
+    },
+  }),
+  alpha: number(
+    "scikit-learn's L2 penalty: sets --weight-decay to alpha over the weight of a batch, of 200 rows unless --batch-size is given",
+    { min: 0 },
+  ),
   ...weightsOption,
   batchNorm: flag('batch normalization', false),
 };
 
 export const cnnOptions = {
   task: choice('task type; auto: inferred from the labels', tasks),
-  layers: text('hidden layers, as in "conv 16, pool, 64", inline or in FILE.txt', {
-    placeholder: 'LAYERS',
-    defaultText: 'depends on the image size',
-  }),
+  layers: withForm(
+    text('hidden layers, as in "conv 16, pool, 64", inline or in FILE.txt', {
+      placeholder: 'LAYERS',
+      defaultText: 'depends on the image size',
+    }),
+    'layers',
+  ),
   image: text('image shape, if the data does not specify it', {
     placeholder: 'WIDTHxHEIGHTxCHANNELS',
     defaultText: 'square grayscale, else a single row',
@@ -131,7 +167,7 @@ type CnnOptionValues = OptionValues<typeof cnnOptions>;
 /** The options, once the labels have determined the task. */
 export type NetOptionValues = Omit<
   DnnOptionValues,
-  'task' | 'sampleWeight' | 'hiddenLayerSizes'
+  'task' | 'sampleWeight' | 'hiddenLayerSizes' | 'alpha'
 > & {
   readonly task: Exclude<DnnOptionValues['task'], 'auto'>;
 };
@@ -217,11 +253,13 @@ export function needsTrialRun({
   return isUnspecified && isSmall && task !== 'autoencoder' && from === undefined;
 }
 
-export function listUnusedOptions({
-  optimizer,
-  nIterNoChange,
-}: Pick<DnnOptionValues, 'optimizer' | 'nIterNoChange'>) {
+export function listUnusedOptions(
+  options: Pick<DnnOptionValues, 'optimizer' | 'nIterNoChange'> &
+    Partial<Pick<DnnOptionValues, 'hiddenLayerSizes'> & Pick<CnnOptionValues, 'layers'>>,
+) {
+  const { optimizer, nIterNoChange, hiddenLayerSizes, layers = hiddenLayerSizes ?? '' } = options;
   return {
+    kernels: !/\bown\b|\.txt$/.test(layers) && 'without an own layer',
     tol: 'because it stops after its epochs, or by --n-iter-no-change',
     momentum: optimizer !== 'momentum' && 'without --optimizer momentum',
     validationFraction: nIterNoChange === 0 && 'with --n-iter-no-change 0',

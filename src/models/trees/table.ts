@@ -1,7 +1,7 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
 import { readPositiveClass } from '../metrics/positive-class.ts';
 import { throwConfigError } from '../../base/errors.ts';
-import { parseClassWeights, type ClassWeight } from '../core/prepare/class-weights.ts';
+import { listClassWeights, type ClassWeight } from '../core/prepare/class-weights.ts';
 import { collective } from '../../base/collective.ts';
 import { isDateName } from '../../data/table/names.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -100,7 +100,7 @@ async function writeClassWeights(
   const weights =
     classWeight === 'balanced'
       ? await computeBalancedWeights(session, data, rowWeights)
-      : Float32Array.from(parseClassWeights(classWeight, classes));
+      : Float32Array.from(listClassWeights(classWeight, classes));
   if (scalePosWeight !== 1) weights[readPositiveClass(data)]! *= scalePosWeight;
   return storeFloats(session.host.arena, weights);
 }

@@ -161,7 +161,7 @@ test('k-means starts from an array of centers, also far from the origin', async 
   const kmeans = new KMeans({ nJobs: 1, init: [rows[4]!, rows[0]!, rows[2]!] });
   assert.equal(await kmeans.fitPredict(rows), [1, 1, 2, 2, 0, 0]);
   await assertRejects(() => kmeans.fit(X), 'must have 2 finite numbers');
-  await assertRejects(() => kmeans.clone({ nClusters: 2 }), 'one center for each');
+  await assertRejects(() => kmeans.clone({ nClusters: 2 }), 'one item for each of nClusters');
 });
 
 test("an MLP's alpha is weightDecay times the rows of a batch", async () => {

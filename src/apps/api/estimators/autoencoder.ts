@@ -24,7 +24,6 @@ import { declareNoOptions } from '../options/resolve-options.ts';
 import type { Transformer } from './estimator-types.ts';
 import { countIterations, listFeatureNames } from '../fitted/attributes.ts';
 import type { WithReleased } from '../../../base/compat/option-types.ts';
-import { perceptronSpec } from '../options/mlp-options.ts';
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): number[][] {
@@ -115,7 +114,6 @@ declareNoOptions(AutoencoderModel, ['transform', 'inverseTransform', 'score', 's
 export const Autoencoder = defineUnsupervised<
   Transformer<WithReleased<MLPOptions, 'dnn'>, AutoencoderModel>
 >(dnn, AutoencoderModel, {
-  ...perceptronSpec,
   name: 'Autoencoder',
   task: 'autoencoder',
   status: 'released',

@@ -67,8 +67,9 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
     };
   };
   const open = (fitted: Fitted) => new Model(fitted, {});
-  const more = labels === 'class' ? thresholdOptionKeys : {};
-  return createEstimatorClass<Instance>({ ...model, more }, spec, {
+  const classifies = labels === 'class';
+  const more = classifies ? thresholdOptionKeys : {};
+  return createEstimatorClass<Instance>({ ...model, classifies, more }, spec, {
     createMembers,
     predicts: true,
     open,

@@ -19,13 +19,7 @@ import { defineClassifier, defineRegressor } from './estimator-factories.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { WithReleased } from '../../../base/compat/option-types.ts';
-import { perceptronSpec, type PerceptronOptions } from '../options/mlp-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
-import {
-  describeBoosting,
-  describeHistBoosting,
-  type BoostingSynonyms,
-} from '../options/boosting-options.ts';
 
 /** Options of a class; the class itself selects the task. */
 type Options<Model extends { readonly table: OptionTable }> = CommonOptions &
@@ -45,8 +39,7 @@ export type RandomForestOptions = Options<typeof randomForest> &
   FixedOptions<'random-forest'> &
   ThresholdOptions;
 /** Options of `GradientBoostingClassifier`, `GradientBoostingRegressor` and `GradientBoostingRanker`. */
-export type GradientBoostingOptions = Omit<Options<typeof boosting>, 'loss'> &
-  BoostingSynonyms &
+export type GradientBoostingOptions = Options<typeof boosting> &
   FixedOptions<'boosting'> &
   ThresholdOptions;
 /** Options of `KNeighborsClassifier` and `KNeighborsRegressor`. */
@@ -56,12 +49,15 @@ export type KNeighborsOptions = Options<typeof neighbours> &
 /** Options of `FMClassifier` and `FMRegressor`. */
 export type FMOptions = Options<typeof fm> & ThresholdOptions;
 /** Options of `MLPClassifier`, `MLPRegressor` and `Autoencoder`. */
-export type MLPOptions = Options<typeof dnn> &
-  FixedOptions<'dnn'> &
-  PerceptronOptions &
-  ThresholdOptions;
+export type MLPOptions = Options<typeof dnn> & FixedOptions<'dnn'> & ThresholdOptions;
 /** Options of `CNNClassifier` and `CNNRegressor`. */
 export type CNNOptions = Options<typeof cnn> & ThresholdOptions;
+
+/** In scikit-learn's histogram classes, `maxIter` is the number of rounds. Elsewhere it only caps them. */
+const histogramSpec = {
+  counterparts: { maxIter: 'nEstimators' },
+  toModelOptions: (options: CommonOptions) => ({ nEstimators: options.maxIter, ...options }),
+};
 
 /**
  * Automatic model selection: cross-validates several classifiers and fits the best one.
@@ -122,80 +118,76 @@ export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
  * Gradient-boosted decision trees for classification.
  * @example const model = await new GradientBoostingClassifier({ nEstimators: 300, maxDepth: 6 }).fit(customers, 'churned');
  */
-export const GradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(
-  boosting,
-  describeBoosting('GradientBoostingClassifier', 'classification'),
-);
+export const GradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(boosting, {
+  name: 'GradientBoostingClassifier',
+});
 export type GradientBoostingClassifier = InstanceType<typeof GradientBoostingClassifier>;
 
 /**
  * Gradient-boosted decision trees for regression.
  * @example const model = await new GradientBoostingRegressor({ nEstimators: 300, maxDepth: 6 }).fit(houses, 'price');
  */
-export const GradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(
-  boosting,
-  describeBoosting('GradientBoostingRegressor', 'regression'),
-);
+export const GradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
+  name: 'GradientBoostingRegressor',
+});
 export type GradientBoostingRegressor = InstanceType<typeof GradientBoostingRegressor>;
 
 /**
  * Gradient-boosted decision trees for learning to rank. Within a group, rows with higher scores rank first.
  * @example const model = await new GradientBoostingRanker({ group: 'query' }).fit(results, 'relevance');
  */
-export const GradientBoostingRanker = defineRegressor<GradientBoostingOptions>(
-  boosting,
-  describeBoosting('GradientBoostingRanker', 'ranking'),
-);
+export const GradientBoostingRanker = defineRegressor<GradientBoostingOptions>(boosting, {
+  name: 'GradientBoostingRanker',
+  task: 'ranking',
+});
 export type GradientBoostingRanker = InstanceType<typeof GradientBoostingRanker>;
 
 /**
  * Another name for `GradientBoostingClassifier`, with its algorithm and defaults, not XGBoost's.
  * @example const model = await new XGBClassifier({ nEstimators: 300 }).fit(customers, 'churned');
  */
-export const XGBClassifier = defineClassifier<GradientBoostingOptions>(
-  boosting,
-  describeBoosting('XGBClassifier', 'classification'),
-);
+export const XGBClassifier = defineClassifier<GradientBoostingOptions>(boosting, {
+  name: 'XGBClassifier',
+});
 export type XGBClassifier = InstanceType<typeof XGBClassifier>;
 
 /**
  * Another name for `GradientBoostingRegressor`, with its algorithm and defaults, not XGBoost's.
  * @example const model = await new XGBRegressor({ nEstimators: 300 }).fit(houses, 'price');
  */
-export const XGBRegressor = defineRegressor<GradientBoostingOptions>(
-  boosting,
-  describeBoosting('XGBRegressor', 'regression'),
-);
+export const XGBRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
+  name: 'XGBRegressor',
+});
 export type XGBRegressor = InstanceType<typeof XGBRegressor>;
 
 /**
  * Another name for `GradientBoostingRanker`, with its algorithm and defaults, not XGBoost's.
  * @example const model = await new XGBRanker({ group: 'query' }).fit(results, 'relevance');
  */
-export const XGBRanker = defineRegressor<GradientBoostingOptions>(
-  boosting,
-  describeBoosting('XGBRanker', 'ranking'),
-);
+export const XGBRanker = defineRegressor<GradientBoostingOptions>(boosting, {
+  name: 'XGBRanker',
+  task: 'ranking',
+});
 export type XGBRanker = InstanceType<typeof XGBRanker>;
 
 /**
  * Another name for `GradientBoostingClassifier`, with its algorithm and defaults, not scikit-learn's. `maxIter` is `nEstimators`.
  * @example const model = await new HistGradientBoostingClassifier({ maxIter: 300 }).fit(customers, 'churned');
  */
-export const HistGradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(
-  boosting,
-  describeHistBoosting('HistGradientBoostingClassifier', 'classification'),
-);
+export const HistGradientBoostingClassifier = defineClassifier<GradientBoostingOptions>(boosting, {
+  ...histogramSpec,
+  name: 'HistGradientBoostingClassifier',
+});
 export type HistGradientBoostingClassifier = InstanceType<typeof HistGradientBoostingClassifier>;
 
 /**
  * Another name for `GradientBoostingRegressor`, with its algorithm and defaults, not scikit-learn's. `maxIter` is `nEstimators`.
  * @example const model = await new HistGradientBoostingRegressor({ maxIter: 300 }).fit(houses, 'price');
  */
-export const HistGradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(
-  boosting,
-  describeHistBoosting('HistGradientBoostingRegressor', 'regression'),
-);
+export const HistGradientBoostingRegressor = defineRegressor<GradientBoostingOptions>(boosting, {
+  ...histogramSpec,
+  name: 'HistGradientBoostingRegressor',
+});
 export type HistGradientBoostingRegressor = InstanceType<typeof HistGradientBoostingRegressor>;
 
 /**
@@ -235,7 +227,6 @@ export type FMRegressor = InstanceType<typeof FMRegressor>;
  * @example const model = await new MLPClassifier({ hiddenLayerSizes: [64, 32] }).fit(customers, 'churned');
  */
 export const MLPClassifier = defineClassifier<MLPOptions>(dnn, {
-  ...perceptronSpec,
   name: 'MLPClassifier',
 });
 export type MLPClassifier = InstanceType<typeof MLPClassifier>;
@@ -245,7 +236,6 @@ export type MLPClassifier = InstanceType<typeof MLPClassifier>;
  * @example const model = await new MLPRegressor({ hiddenLayerSizes: [64, 32] }).fit(houses, 'price');
  */
 export const MLPRegressor = defineRegressor<MLPOptions>(dnn, {
-  ...perceptronSpec,
   name: 'MLPRegressor',
 });
 export type MLPRegressor = InstanceType<typeof MLPRegressor>;

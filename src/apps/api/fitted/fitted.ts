@@ -2,6 +2,7 @@
 // save it. The command line reads and writes the same folders.
 import { readCardOptions } from '../../../models/store/card.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { toOptionText } from '../../../base/option-text.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { tensorSize, type TensorValues } from '../../../models/store/tensors.ts';
 import { openModel } from '../../../jobs/apply/saved-model.ts';
@@ -113,7 +114,9 @@ export function extractFitted(
   return {
     ...copy,
     facts: schema === undefined ? facts : { ...facts, schema },
-    options,
+    options: Object.fromEntries(
+      Object.entries(options).map(([name, value]) => [name, toOptionText(value)]),
+    ),
     summary: createSummary(outcome, notes, outcome.trained),
     training: {
       seed: fit.randomState ?? 1,

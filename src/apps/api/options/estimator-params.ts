@@ -10,6 +10,7 @@ import {
   toStoredOptions,
   upgradeParams,
 } from '../../../base/compat/options.ts';
+import { listAliases } from '../../../models/core/options/aliases.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
   camelCase,
@@ -40,6 +41,8 @@ type Params = Readonly<Record<string, unknown>>;
 export type ModelSpec = {
   readonly name: string;
   readonly table: OptionTable;
+  /** True if the class predicts classes. */
+  readonly classifies?: boolean;
   /** Valid options that are not in the table. */
   readonly more?: KeyTree;
 };
@@ -118,8 +121,6 @@ function checkConflicts(
   for (const [other, standard] of status === 'deprecated' ? [] : otherNames) {
     const values = [params[other], params[standard]];
     if (values.includes(undefined) || values[0] === values[1]) continue;
-    // scikit-learn's `learningRate` names a schedule.
-    if (other === 'learningRateInit' && typeof values[1] === 'string') continue;
     const text = `${name} got both ${standard} and ${other}, which set the same option: remove one`;
     if (status === undefined) throw new SystemError('ERR_CONFIG', text);
     warnOnce(text);
@@ -149,11 +150,14 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
     ...filterKeys(model.table, (name) => !omits.includes(name) && !(isStrict && name === 'task')),
     ...own,
   };
-  const keys = { ...toKeyTree([...Object.keys(table), ...raw]), ...model.more, ...fitOptionKeys };
-  const has = (name: string) => Object.hasOwn(keys, name);
   const specs = toOptionSpecs(filterKeys({ ...runTable, ...table }, (name) => !raw.includes(name)));
+  const aliases = new Map(listAliases(specs).map(({ name, target }) => [name, target]));
+  const names = [...Object.keys(table), ...aliases.keys(), ...raw];
+  const keys = { ...toKeyTree(names), ...model.more, ...fitOptionKeys };
+  const has = (name: string) => Object.hasOwn(keys, name);
+  const route = { caller: spec.name, isStrict, task: model.classifies ? 'classification' : task };
   const otherNames = listOtherNames(model, spec);
-  const toStandardName = (name: string) => otherNames.get(name) ?? name;
+  const toStandardName = (name: string) => otherNames.get(name) ?? aliases.get(name) ?? name;
   function advise(name: string) {
     const fixed = listFixedOptions(model.name);
     if (fixed.has(name)) return describeFix(fixed.get(name)!);
@@ -181,7 +185,7 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       // JavaScript cannot tell the count 1 from the fraction 1.0.
       if (upgraded['maxFeatures'] === 1 && spec.status !== 'deprecated' && !('tries' in params))
         warnOnce("maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'");
-      const values = toOptionValues(specs, resolveSynonyms(upgraded));
+      const values = toOptionValues(specs, resolveSynonyms(upgraded), route);
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));
       return copyOptions(params, {
         ...(spec.toModelOptions?.(values as never) ?? values),

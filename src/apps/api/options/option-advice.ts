@@ -2,16 +2,7 @@
 
 /** The names, the advice, and an option that a class must have for the advice to apply. */
 const advice: readonly (readonly [names: RegExp, text: string, needs?: string])[] = [
-  [
-    /^(minSamplesLeaf|minChildSamples|minDataInLeaf|minSplitGain)$/i,
-    'limit the trees with minChildWeight (a sum of Hessians), gamma, maxDepth or maxLeaves',
-    'minChildWeight',
-  ],
-  [
-    /^(alpha|lambdaL1)$/i,
-    'use regAlpha for L1 regularization, or quantile for quantile regression',
-    'regLambda',
-  ],
+  [/^lambdaL1$/i, 'use regAlpha for L1 regularization', 'regLambda'],
   [
     /^(objective|numClass)$/i,
     'remove it; the class selects the task, and loss the regression loss',

@@ -1,118 +1,122 @@
-// Converts the values that programs write to the numbers, strings and booleans of the option tables. The estimator
-// classes and `train` share it.
-//
-//     hiddenLayerSizes: [64, 32]  ──>  '64,32'        monotoneConstraints: { age: 1 }  ──>  'age:+'
-import { resolveWord } from '../../../models/core/options/check-option.ts';
-import { configError } from '../../../base/errors.ts';
+// Converts the options that a program writes to those of a model, as their declarations say. The estimator classes and
+// `train` share it.
+import { configError, formatExcerpt, throwConfigError } from '../../../base/errors.ts';
+import type { ClassWeightList } from '../../../base/option-text.ts';
+import { defaultThreads } from '../../../base/threads.ts';
+import { expandAliases, listAliases } from '../../../models/core/options/aliases.ts';
+import { findViolatedRule, resolveWord } from '../../../models/core/options/check-option.ts';
+import { readForm } from '../../../models/core/options/forms.ts';
 import {
   camelCase,
   type OptionSpec,
   type OptionTable,
 } from '../../../models/core/options/options.ts';
-import { quoteName } from '../../../models/core/options/option-lists.ts';
-import { defaultThreads } from '../../../base/threads.ts';
 import type { CommonOptions } from '../estimators/estimator.ts';
+import { warnOnce } from './resolve-options.ts';
 
-/** What options take in addition to the type in their table. */
-type NaturalValues = {
-  activation: 'logistic';
-  batchSize: 'auto';
-  classWeight: Readonly<Record<string, number>> | null;
-  earlyStoppingRounds: false | null;
-  evalMetric: (string & {}) | readonly string[];
-  hiddenLayerSizes: number | readonly number[];
-  init: readonly ArrayLike<number>[];
-  interactionConstraints: readonly (readonly (string | number)[])[] | null;
-  layers: readonly (string | number)[];
-  maxDepth: null;
-  maxFeatures: null;
-  maxLeaves: null;
-  monotoneConstraints: Readonly<Record<string, number>> | readonly number[] | null;
-  sampleWeight: ArrayLike<number> | null;
-  scoring: string & {};
-  solver: 'cd' | 'mu';
-  transformAlgorithm: 'lasso_cd' | 'lasso_lars';
-};
+type Params = Readonly<Record<string, unknown>>;
+
+/** A program may also write a structured value as its text. */
+type Written<Value> = Value extends ClassWeightList
+  ? `${string}=${string}`
+  : Value extends object
+    ? string
+    : Value;
+
+type Intersect<Union> = (Union extends unknown ? (each: Union) => void : never) extends (
+  all: infer All,
+) => void
+  ? All
+  : never;
+
+type AliasSettings<Table extends OptionTable> = Partial<
+  Intersect<{ [Name in keyof Table]: NonNullable<Table[Name]['types']>['aliases'] }[keyof Table]>
+>;
 
 /** The hyperparameters of a model, as programs may write them. */
 export type NaturalSettings<Model extends { readonly table: OptionTable }> = {
   readonly [Name in keyof Model['table']]?:
-    | NonNullable<Model['table'][Name]['default']>
-    | NaturalValues[Name & keyof NaturalValues];
+    | Written<NonNullable<Model['table'][Name]['default']>>
+    | NonNullable<Model['table'][Name]['types']>['takes'];
+} & AliasSettings<Model['table']>;
+
+/** `null` selects the default, unless the option has the word `none`. */
+function convertValue(spec: OptionSpec, value: unknown): unknown {
+  const { form, name } = spec;
+  if (value === null) return resolveWord(spec, 'none');
+  if (form === 'sizes' && typeof value === 'number') return String(value);
+  const read = form && typeof value === 'object' ? readForm(form, camelCase(name), value) : value;
+  const isScalar = ['string', 'number', 'boolean'].includes(typeof read);
+  return isScalar ? (resolveWord(spec, String(read)) ?? read) : read;
+}
+
+/** Moves a list to the option that takes it in place of the given one. */
+function redirectLists(specs: readonly OptionSpec[], params: Params): Params {
+  const entries = Object.entries(params).map(([key, value]) => {
+    const { listAs } = specs.find(({ name }) => camelCase(name) === key) ?? {};
+    if (listAs === undefined || !Array.isArray(value)) return [key, value] as const;
+    if (value.length > 0 && value.length === (params[listAs.length] ?? value.length))
+      return [listAs.option, value] as const;
+    throw configError(
+      `${key} must have one item for each of ${listAs.length}`,
+      `${value.length} items`,
+    );
+  });
+  return Object.fromEntries(entries);
+}
+
+/** Reports an invalid value under the name that the caller has used. */
+function dropInvalidAliases(
+  specs: readonly OptionSpec[],
+  params: Params,
+  report: (problem: string) => void,
+): Params {
+  const invalid = listAliases(specs).flatMap(({ name, alias, spec }) => {
+    const value = alias.values ? undefined : convertValue(spec, params[name]);
+    const rule = value === undefined ? undefined : findViolatedRule(spec, value);
+    if (rule === undefined) return [];
+    report(
+      [`${name} must be ${rule}, got ${formatExcerpt(value)}`, alias.hint ?? []].flat().join('; '),
+    );
+    return [name];
+  });
+  return Object.fromEntries(Object.entries(params).filter(([name]) => !invalid.includes(name)));
+}
+
+type Route = {
+  /** The name of the class or model, for messages. */
+  readonly caller: string;
+  /** An alias that cannot be used is an error. In `train` and the released classes it has always been a warning. */
+  readonly isStrict: boolean;
+  readonly task?: string | undefined;
 };
 
-const listEntries = (value: object): [unknown, unknown][] =>
-  value instanceof Map ? [...value] : Object.entries(value);
-
-function formatMonotone(signs: object): string {
-  const parts = listEntries(signs).flatMap(([column, sign]) => {
-    if (sign === 1 || sign === -1) return `${quoteName(column)}:${sign === 1 ? '+' : '-'}`;
-    if (sign === 0) return [];
-    throw configError(`monotoneConstraints of ${String(column)} must be 1, -1 or 0`, sign);
-  });
-  return parts.join();
-}
-
-/** k-means takes its initial centers as JSON, in place of a file name. */
-function formatCenters(
-  centers: readonly ArrayLike<number>[],
-  { nClusters = centers.length }: { readonly nClusters?: unknown },
-): string {
-  if (nClusters !== centers.length || nClusters === 0)
-    throw configError(
-      'init must have one center for each of nClusters',
-      `${centers.length} centers`,
-    );
-  return JSON.stringify(centers.map((center) => Array.from(center)));
-}
-
-function convertObject(spec: OptionSpec, name: string, value: object): unknown {
-  if (name === 'monotoneConstraints') return formatMonotone(value);
-  if (name === 'classWeight')
-    return listEntries(value)
-      .map(([label, weight]) => `${quoteName(label)}=${String(weight)}`)
-      .join();
-  if (!Array.isArray(value)) return value;
-  // XGBoost stops by the last of several metrics.
-  if (name === 'evalMetric') return convertValue(spec, name, value.at(-1));
-  if (name === 'interactionConstraints' && value.every(Array.isArray))
-    return value.map((group) => group.map(quoteName).join()).join(';');
-  return name === 'hiddenLayerSizes' || name === 'layers' ? value.join() : value;
-}
-
-function convertValue(spec: OptionSpec, name: string, value: unknown): unknown {
-  if (name === 'earlyStoppingRounds' && (value === false || value === null)) return 0;
-  if (value === null) return resolveWord(spec, 'none');
-  if (value === 'auto' && name === 'batchSize') return undefined;
-  if (typeof value === 'object') return convertObject(spec, name, value);
-  if (typeof value === 'string') return resolveWord(spec, value) ?? value;
-  return name === 'hiddenLayerSizes' && typeof value === 'number' ? String(value) : value;
-}
-
 /**
- * Converts the options that `specs` lists, by their standard names in camel case or kebab case. `null` selects the
- * default. Other keys and invalid values pass unchanged, for `checkOptions` to report. @throws ERR_CONFIG
+ * Gives the options that `specs` lists their standard names and values. All names are in camel case. Other keys and
+ * invalid values pass unchanged, for the caller to report. @throws ERR_CONFIG
  */
 export function toOptionValues(
   specs: readonly OptionSpec[],
-  options: object,
-): Record<string, unknown> {
-  const entries = Object.entries(options).flatMap(
-    ([key, value]: [string, unknown]): (readonly [string, unknown])[] => {
-      const name = camelCase(key);
-      const spec = specs.find((candidate) => camelCase(candidate.name) === name);
-      if (
-        spec &&
-        name === 'init' &&
-        Array.isArray(value) &&
-        specs.some((other) => other.name === 'centers')
-      )
-        return [['centers', formatCenters(value, options)] as const];
-      const converted = spec ? convertValue(spec, name, value) : value;
-      return converted === undefined ? [] : [[key, converted] as const];
-    },
-  );
-  return Object.fromEntries(entries);
+  params: Params,
+  { caller, isStrict, task }: Route,
+): Params {
+  const convertAll = (settings: Params) =>
+    Object.entries(settings).flatMap(([key, value]): (readonly [string, unknown])[] => {
+      const spec = specs.find(({ name }) => camelCase(name) === key);
+      const converted = spec ? convertValue(spec, value) : value;
+      return converted === undefined ? [] : [[key, converted]];
+    });
+  const report = (problem: string) =>
+    isStrict
+      ? throwConfigError(`${caller}: ${problem}`)
+      : warnOnce(`${caller} ignores an alias: ${problem}`);
+  const usable = dropInvalidAliases(specs, params, report);
+  const expanded = expandAliases(specs, redirectLists(specs, usable), {
+    task,
+    report,
+    spell: (name, value) => (value === undefined ? name : `${name}: ${formatExcerpt(value)}`),
+  });
+  return Object.fromEntries(convertAll(expanded));
 }
 
 /** The threads for scikit-learn's `nJobs`: -1 is all cores, -2 all but one, and so on. @throws ERR_CONFIG */

@@ -17,6 +17,8 @@ import {
   type SearchSpec,
 } from '../../../jobs/search/spec.ts';
 import { catalogue } from '../../../models/catalogue.ts';
+import { toOptionText } from '../../../base/option-text.ts';
+import { listAliasSpecs, renameAlias } from '../../../models/core/options/aliases.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
   listDefaults,
@@ -89,15 +91,20 @@ function normalizeOptions({ model: name, options: given = {}, search }: TrainCal
     ...upgradeOptions(name, given, camelCase),
     ...listImpliedOptions(name, { ...given, ...search?.space }),
   };
-  const named = Object.entries(options).map(([key, value]) => {
-    const spec = specs.find(
-      (candidate) => candidate.name === key || camelCase(candidate.name) === key,
+  const names = [...specs, ...listAliasSpecs(specs)].map((spec) => spec.name);
+  resolveOptions(name, options, toKeyTree([...names.map(camelCase), ...names]));
+  const renameKnown = (entries: object, rename: (key: string) => string) =>
+    Object.fromEntries(
+      Object.entries(entries).map(([key, value]: [string, unknown]) => [
+        names.includes(kebabCase(key)) ? rename(key) : key,
+        value,
+      ]),
     );
-    return [spec?.name ?? key, value] as const;
+  const values = toOptionValues(specs, renameKnown(options, camelCase), {
+    caller: name,
+    isStrict: false,
   });
-  const validNames = specs.flatMap((spec) => [camelCase(spec.name), spec.name]);
-  resolveOptions(model.name, options, toKeyTree(validNames));
-  return { specs, options: toOptionValues(specs, Object.fromEntries(named)) as ModelOptions };
+  return { specs, options: renameKnown(values, kebabCase) as ModelOptions };
 }
 
 function createInput(request: TrainCallOptions): InputOptions {
@@ -161,10 +168,18 @@ function createCheckpoint({ checkpoint }: TrainCallOptions): Pick<TrainJob, 'che
 /** Converts the names and the listed values of a search space to those of the command line. */
 function normalizeSpace(specs: readonly OptionSpec[], space: TrainSearchOptions<unknown>['space']) {
   const entries = Object.entries(space).map(([key, values]) => {
-    const name = kebabCase(key);
+    const name = renameAlias(specs, kebabCase(key));
     const fallback = specs.find((spec) => spec.name === name)?.default;
-    const convert = (value: unknown) =>
-      toOptionValues(specs, { [name]: value })[name] ?? fallback ?? value;
+    const convert = (value: unknown) => {
+      const route = { caller: 'search', isStrict: true };
+      const { [camelCase(name)]: own = fallback, ...others } = toOptionValues(
+        specs,
+        { [camelCase(name)]: value },
+        route,
+      );
+      // A search varies one option at a time, and reports its values as text.
+      return Object.keys(others).length > 0 ? value : toOptionText(own ?? value);
+    };
     return [name, Array.isArray(values) ? values.map(convert) : values];
   });
   return Object.fromEntries(entries) as SearchSpec['space'];

@@ -2,7 +2,7 @@
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
 import type { InputOptions } from '../../../jobs/job.ts';
-import type { ModelOptions } from '../../../models/core/options/options.ts';
+import type { ScalarOptions } from '../../../models/core/options/options.ts';
 import type { SearchMethod, SearchRange } from '../../../models/search/space.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import type { JobEvent } from '../results.ts';
@@ -46,7 +46,7 @@ export type ReadOptions = {
 };
 
 /** A hyperparameter search before the training. The data is loaded once on each host. */
-export type TrainSearchOptions<Value = ModelOptions[string]> = {
+export type TrainSearchOptions<Value = ScalarOptions[string]> = {
   /** A list of values or a range for each option to tune, such as `{ maxDepth: [4, 6], subsample: { min: 0.5, max: 1 } }`. */
   readonly space: Readonly<Record<string, readonly Value[] | SearchRange>>;
   /** The search method. Default: `'grid'` for lists, `'random'` with a range or `nIter`. */
@@ -101,7 +101,7 @@ export type ClusterOptions = {
 };
 
 /** Options of `train`. `Value` is the type of hyperparameters; `train` also takes arrays, objects and `null`. */
-export type TrainFilesOptions<Value = ModelOptions[string]> = ReadOptions &
+export type TrainFilesOptions<Value = ScalarOptions[string]> = ReadOptions &
   ThresholdOptions &
   ClusterOptions & {
     /** A model name such as `'boosting'`, or the path of a module that exports `program`. */
@@ -189,4 +189,4 @@ export type TrainFilesOptions<Value = ModelOptions[string]> = ReadOptions &
   };
 
 /** The options of `train`, with hyperparameters in any form that the estimator classes take. */
-export type TrainCallOptions = TrainFilesOptions<ModelOptions[string] | object | null>;
+export type TrainCallOptions = TrainFilesOptions<ScalarOptions[string] | object | null>;

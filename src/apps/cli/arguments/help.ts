@@ -1,4 +1,5 @@
 // The help texts, formatted for the width of the terminal. Parser and help use the same tables of options.
+import { kebabCase } from '../../../base/name-case.ts';
 import { exitCodeOf } from '../../../base/errors.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import {
@@ -23,7 +24,7 @@ const choicesMax = 45;
 
 const isLongList = (choices: readonly string[]) => choices.join('|').length > choicesMax;
 
-const integerPlaceholders = { none: 'N', auto: 'N|auto', share: 'N|P%', pairs: 'NAME=N' } as const;
+const integerPlaceholders = { none: 'N', auto: 'N|auto', share: 'N|P%' } as const;
 
 /** An option with its value: `--n-estimators N`. */
 export function formatOptionSyntax(option: CommandOption): string {
@@ -65,6 +66,12 @@ export function specializeOption(model: ModelInfo, option: CommandOption): Comma
   return { name: option.name, ...tolerance };
 }
 
+/** The other names of an option, as a note. */
+export function describeAliases({ aliases }: CommandOption): readonly string[] {
+  const flags = Object.keys(aliases ?? {}).map((name) => `--${kebabCase(name)}`);
+  return flags.length === 0 ? [] : [`also ${flags.join(', ')}`];
+}
+
 /** An option's help entry, with its default. `showRange`: also show its valid range. */
 function describeOption(option: CommandOption, showRange: boolean): Definition {
   const { type, minimum, maximum, choices = [] } = option;
@@ -74,6 +81,7 @@ function describeOption(option: CommandOption, showRange: boolean): Definition {
     ...(showRange && numeric && (minimum ?? maximum) !== undefined ? [describeRange(option)] : []),
     ...(type === 'choice' && isLongList(choices) ? [choices.join(', ')] : []),
     ...(defaultValue === undefined ? [] : [`default: ${defaultValue}`]),
+    ...describeAliases(option),
   ];
   return [
     formatOptionSyntax(option),

@@ -1,6 +1,13 @@
 // Reads the options of a built-in model (from its option table) or of a user's program.
 import { assert } from '../../../base/assert.ts';
-import type { ModelOptions, OptionSpec } from '../../../models/core/options/options.ts';
+import { expandAliases } from '../../../models/core/options/aliases.ts';
+import { checkOptions } from '../../../models/core/options/check-option.ts';
+import {
+  camelCase,
+  kebabCase,
+  type OptionSpec,
+  type ScalarOptions,
+} from '../../../models/core/options/options.ts';
 import type { Flags } from './option.ts';
 import type { ModelInfo } from './request.ts';
 import { usageError } from './values.ts';
@@ -15,7 +22,7 @@ export function parseProgramOptions(
   settings: readonly string[],
   program: Pick<ModelInfo, 'options'> | undefined,
   flags: Flags,
-): ModelOptions {
+): ScalarOptions {
   const options: Options = {};
   for (const { name } of program?.options ?? []) {
     const value = flags[name];
@@ -43,7 +50,7 @@ export function parseProgramOptions(
 export function parseModelOptions(
   model: { readonly options: readonly OptionSpec[] },
   flags: Flags,
-): ModelOptions {
+): ScalarOptions {
   const options: Options = {};
   for (const spec of model.options) {
     const value = flags[spec.name] ?? spec.default;
@@ -52,4 +59,20 @@ export function parseModelOptions(
     options[spec.name] = value;
   }
   return options;
+}
+
+const renameKeys = (flags: object, rename: (name: string) => string) =>
+  Object.fromEntries(Object.entries(flags).map(([name, value]) => [rename(name), value])) as Flags;
+
+/** Replaces the aliases and shorthands of a model's options. @throws ERR_CONFIG */
+export function expandFlags({ options }: ModelInfo, flags: Flags, context: string): Flags {
+  if (!options.some(({ aliases, shorthands }) => aliases ?? shorthands)) return flags;
+  const expanded = expandAliases(options, renameKeys(flags, camelCase), {
+    report(problem) {
+      throw usageError(problem, `${context} --help all explains all options`);
+    },
+    spell: (name, value) => [`--${kebabCase(name)}`, value ?? []].flat().join(' '),
+  });
+  checkOptions(options, expanded);
+  return renameKeys(expanded, kebabCase);
 }

@@ -20,6 +20,7 @@ import {
   text,
   type OptionSpec,
 } from '../../../models/core/options/options.ts';
+import { renameAlias } from '../../../models/core/options/aliases.ts';
 import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { defaultTrials, searchMethods } from '../../../models/search/space.ts';
 import { pickExplicit, repeatable, type Flags } from './option.ts';
@@ -118,10 +119,11 @@ export function parseSearch(model: ModelInfo | undefined, flags: Flags): SearchS
   }
   const space: Record<string, SearchSpec['space'][string]> = {};
   for (const setting of search) {
-    const [, name, values] = /^([^=]+)=(.+)$/s.exec(setting) ?? [];
-    if (name === undefined || values === undefined) {
+    const [, typed, values] = /^([^=]+)=(.+)$/s.exec(setting) ?? [];
+    if (typed === undefined || values === undefined) {
       throw usageError(`--search must be NAME=VALUES, got "${setting}"`, example);
     }
+    const name = renameAlias(model.options, typed);
     const option = findSearchableOption(model, name);
     if (name in space || flags[name] !== undefined) {
       throw usageError(

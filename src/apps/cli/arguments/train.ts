@@ -1,6 +1,7 @@
 // perpetuum train. Its options depend on MODEL, but options may come before MODEL. So a first pass finds MODEL, using
 // the options of all models. A second pass parses the line with that model's options.
 import { kebabCase } from '../../../models/core/options/options.ts';
+import { listAliasSpecs } from '../../../models/core/options/aliases.ts';
 import { assert } from '../../../base/assert.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
@@ -16,7 +17,7 @@ import { createJobRequest, type Command } from './command.ts';
 import { checkData, inputGroups, parseInputOptions, resolveResources } from './input.ts';
 import { parseJoinOptions } from './joining.ts';
 import { parseEvaluation } from './evaluation-options.ts';
-import { parseModelOptions, parseProgramOptions } from './model-options.ts';
+import { expandFlags, parseModelOptions, parseProgramOptions } from './model-options.ts';
 import { commonOptions, isOption, pickExplicit, resolveValues } from './option.ts';
 import type { CommandOption, Flags, OptionValues } from './option.ts';
 import { parseSearch } from './search-options.ts';
@@ -103,7 +104,7 @@ function listModelOptions(model: ModelInfo): readonly CommandOption[] {
     const clash = [...reserved, ...commonOptions].some((option) => option.name === name);
     assert(!clash, `option --${name} of ${model.name} is not an option of train`);
   }
-  return model.options;
+  return [...model.options, ...listAliasSpecs(model.options)];
 }
 
 /** All options of a training, the model's first. A general option that the model overrides keeps its released name. */
@@ -311,7 +312,7 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
   const isCustom = isProgramPath(name);
   const model = isCustom ? models.find((each) => each.name === name) : findModel(name, models);
   const context = `perpetuum train ${name}`;
-  const { words, given } = readArguments(args, {
+  const { words, given: flags } = readArguments(args, {
     model: name,
     ...(isCustom && model && { declared: model.options.map((option) => option.name) }),
     options: listTrainOptions(model),
@@ -319,6 +320,7 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
     ...(model && { missing: listUnsupportedOptions(model) }),
     ...(!model && { unknownHint: "pass a custom algorithm's options as --set NAME=VALUE" }),
   });
+  const given = model ? expandFlags(model, flags, context) : flags;
   const general = selectGeneralFlags(given, model);
   const options = resolveValues(trainOptions, general);
   const [setting] = options.set;

@@ -3,6 +3,7 @@
 import { SystemError } from '../../../base/errors.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import {
+  hasForm,
   resolveWord,
   isInRange,
   describeRange,
@@ -125,8 +126,9 @@ function readOption(args: readonly string[], at: number, grammar: Grammar) {
     throw usageError(`--${name} needs a value, got ${got}`, `write --${name} ${placeholder}`);
   }
   const numeric = option.type === 'number' || option.type === 'integer';
+  const isKept = hasForm(option, text) || Object.hasOwn(option.shorthands ?? {}, text);
   const value =
-    resolveWord(option, text) ??
+    (isKept ? text : resolveWord(option, text)) ??
     (numeric
       ? parseNumber(option, text, formatHelpCommand(grammar))
       : option.type === 'choice'

@@ -13,7 +13,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { takeSamples } from './subset.ts';
 import { evaluatePredictions } from '../evaluate/evaluate.ts';
 import { metricWords, resolveMetricKey, metricNames, type MetricName } from '../options/metrics.ts';
-import { withWords, choice, text } from '../options/options.ts';
+import { withForm, withWords, choice, text } from '../options/options.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import type { Predictions } from '../predict/predictions.ts';
 import { readLabels } from '../prepare/read-labels.ts';
@@ -28,9 +28,12 @@ export const validationOption = {
 };
 
 export const evalMetricOption = {
-  evalMetric: withWords(
-    choice('validation metric for early stopping', ['loss', ...metricNames]),
-    metricWords,
+  evalMetric: withForm(
+    withWords(
+      choice('validation metric for early stopping', ['loss', ...metricNames]),
+      metricWords,
+    ),
+    'last',
   ),
 };
 

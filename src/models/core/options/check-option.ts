@@ -1,4 +1,5 @@
 // Checks the values of options by the same rules for the command line and the library.
+import { parseForm } from './forms.ts';
 import { toMetricKey } from './metrics.ts';
 import { formatExcerpt, SystemError } from '../../../base/errors.ts';
 import { camelCase, kebabCase, type ModelOptions, type OptionSpec } from './options.ts';
@@ -47,13 +48,24 @@ export function resolveWord(
   { or, words = {} }: Pick<OptionSpec, 'or' | 'words'>,
   word: string,
 ): number | string | undefined {
-  if (or === 'pairs' ? word.includes('=') : or === 'auto' && word === 'auto') return word;
+  if (or === 'auto' && word === 'auto') return word;
   const key = [word, toMetricKey(word)].find((spelling) => Object.hasOwn(words, spelling));
   return key && words[key];
 }
 
+/** True for a structured value of the option's form, or its text. @throws ERR_CONFIG for a malformed text */
+export function hasForm(
+  { name, form }: Pick<OptionSpec, 'name' | 'form'>,
+  value: unknown,
+): boolean {
+  if (form === undefined) return false;
+  const parsed = typeof value === 'string' ? parseForm(form, name, value) : value;
+  return typeof parsed === 'object' && parsed !== null && form in parsed;
+}
+
 /** The rule that an option's value violates; undefined if it is valid. */
-function findViolatedRule(option: OptionSpec, value: unknown): string | undefined {
+export function findViolatedRule(option: OptionSpec, value: unknown): string | undefined {
+  if (hasForm(option, value)) return undefined;
   if (typeof value === 'string' && resolveWord(option, value) === value) return undefined;
   switch (option.type) {
     case 'number':

@@ -1,10 +1,31 @@
 // Options, metrics and λ paths of models as data, for the command line, the library and jobs.
 import { camelCase, kebabCase } from '../../../base/name-case.ts';
+import { toOptionText, type StructuredValue } from '../../../base/option-text.ts';
+import { parseForm, type Form, type FormValues } from './forms.ts';
 
 export { camelCase, kebabCase };
 
-/** The hyperparameters of a model, by name. */
-export type ModelOptions = Readonly<Record<string, number | string | boolean>>;
+/** Hyperparameters by name, as results, searches and custom programs have them. */
+export type ScalarOptions = Readonly<Record<string, number | string | boolean>>;
+
+/** The hyperparameters of a model, by their command-line names. A structured value may also be given as its text. */
+export type ModelOptions = Readonly<Record<string, Value>>;
+
+/** The options that an alias or a shorthand stands for, by their names in programs. */
+export type Expansion = {
+  readonly sets?: Readonly<Record<string, unknown>>;
+  /** Values for options that are not given, unless the option `unless` is. */
+  readonly defaults?: ScalarOptions;
+  readonly unless?: string;
+};
+
+/** Another library's name of an option. Its value is that of the option, unless it has `values` of its own. */
+export type Alias = Omit<Expansion, 'sets'> & {
+  readonly values?: Readonly<Record<string, Expansion>>;
+  /** Values that other options must have, and advice if they do not. */
+  readonly requires?: ScalarOptions;
+  readonly hint?: string;
+};
 
 /** An option of a model: how the command line reads, checks and explains it. */
 export type OptionSpec = {
@@ -22,8 +43,15 @@ export type OptionSpec = {
   readonly exclusive?: boolean;
   /** The largest allowed value. */
   readonly maximum?: number;
-  /** Another value that the option accepts: the word `auto`, a fraction between 0 and 1, or pairs such as `a=1,b=2`. */
-  readonly or?: 'auto' | 'share' | 'pairs';
+  /** Another value that the option accepts: the word `auto`, or a fraction between 0 and 1. */
+  readonly or?: 'auto' | 'share';
+  /** Set if the option takes a list or an object. */
+  readonly form?: Form;
+  /** A list is the value of another `option`, and has as many items as the option `length` says. */
+  readonly listAs?: Readonly<Record<'option' | 'length', string>>;
+  readonly aliases?: Readonly<Record<string, Alias>>;
+  /** Values that stand for other settings. */
+  readonly shorthands?: Readonly<Record<string, Expansion>>;
   /** Further words that the option accepts, with the values that they stand for. In the library, `null` is `none`. */
   readonly words?: Readonly<Record<string, number | string>>;
   /** Placeholder of the value in help: FILE, DIR, … */
@@ -33,15 +61,33 @@ export type OptionSpec = {
   readonly help: string;
 };
 
-type Value = number | string | boolean;
+type Value = number | string | boolean | StructuredValue;
 
 /** An option without its name; the type of its value follows from its default. */
-export type Option<T extends Value | undefined> = Omit<OptionSpec, 'name' | 'default'> & {
+export type Option<T extends Value | undefined, Takes = never, Aliases = {}> = Omit<
+  OptionSpec,
+  'name' | 'default'
+> & {
   readonly default: T;
+  /** Only a type: what else a program may write for the option, and for each of its aliases. */
+  readonly types?: { readonly takes: Takes; readonly aliases: Aliases };
 };
 
+/** Words as a program writes them. */
+type Spelled<Word> = Word extends 'none'
+  ? null
+  : Word extends 'true'
+    ? true
+    : Word extends 'false'
+      ? false
+      : Word extends string
+        ? string extends Word
+          ? string & {}
+          : Word
+        : never;
+
 /** Options of a model by their names in programs: `learningRate`. */
-export type OptionTable = Readonly<Record<string, Option<Value | undefined>>>;
+export type OptionTable = Readonly<Record<string, Option<Value | undefined, unknown>>>;
 
 /** The values of options, as the model reads them. */
 export type OptionValues<O extends OptionTable> = {
@@ -99,10 +145,51 @@ export const orShare = <T extends number | undefined>(option: Option<T>): Option
 });
 
 /** Adds words, such as other libraries' names of the choices. */
-export const withWords = <T extends Value | undefined, const W extends number | string>(
-  option: Option<T>,
-  words: Readonly<Record<string, W>>,
-): Option<T | W> => ({ ...option, words });
+export const withWords = <
+  T extends Value | undefined,
+  X,
+  const W extends Readonly<Record<string, number | string>>,
+>(
+  option: Option<T, X>,
+  words: W,
+): Option<T | W[keyof W], X | Spelled<keyof W>> => ({ ...option, words });
+
+/** Adds values that stand for other settings. */
+export const withShorthands = <T extends Value | undefined, X, Word extends string>(
+  option: Option<T, X>,
+  shorthands: Readonly<Record<Word, Expansion>>,
+): Option<T, X | Word> => ({ ...option, shorthands });
+
+/** As in scikit-learn, the value `auto` selects the default. */
+export const withAutoDefault = <T extends number | undefined>(option: Option<T>) =>
+  withShorthands(option, { auto: {} });
+
+type AliasTypes<Aliases, Own> = {
+  readonly [Name in keyof Aliases]: Aliases[Name] extends { readonly values: infer Values }
+    ? Spelled<keyof Values>
+    : Own;
+};
+
+/** Adds the names that other libraries have for the option. */
+export const withAliases = <
+  T extends Value | undefined,
+  X,
+  A extends Readonly<Record<string, Alias>>,
+>(
+  option: Option<T, X>,
+  aliases: A,
+) => ({ ...option, aliases }) as unknown as Option<T, X, AliasTypes<A, NonNullable<T> | X>>;
+
+/** What a model reads for an option of a form, if that is not a text. */
+type Parsed<T, F extends Form> = F extends 'signs' | 'groups'
+  ? Exclude<T, string> | Extract<StructuredValue, Record<F, unknown>>
+  : T | Extract<StructuredValue, Record<F, unknown>>;
+
+/** Lets the option take a list or an object. */
+export const withForm = <T extends Value | undefined, X, F extends Form>(
+  option: Option<T, X>,
+  form: F,
+) => ({ ...option, form }) as Option<Parsed<T, F>, X | FormValues[F]>;
 
 export function flag(help: string, defaultValue: boolean): Option<boolean> {
   return { type: 'boolean', help, default: defaultValue };
@@ -123,10 +210,10 @@ export function choice<const C extends string>(
 }
 
 /** A flag, or a choice, whose default follows from the data. */
-export function dataDependent<T extends Value | undefined>(
-  option: Option<T>,
+export function dataDependent<T extends Value | undefined, X>(
+  option: Option<T, X>,
   defaultText: string,
-): Option<T | undefined> {
+): Option<T | undefined, X> {
   return { ...option, default: undefined, defaultText };
 }
 
@@ -154,17 +241,21 @@ export const dualityGapTolerance = (defaultValue: number) =>
 /** Options as a command line, such as `--lambda 0.01 --no-fit-intercept`. */
 export function formatOptionFlags(options: ModelOptions): string {
   const flags = Object.entries(options).map(([name, value]) =>
-    typeof value === 'boolean' ? `--${value ? '' : 'no-'}${name}` : `--${name} ${value}`,
+    typeof value === 'boolean'
+      ? `--${value ? '' : 'no-'}${name}`
+      : `--${name} ${toOptionText(value)}`,
   );
   return flags.join(' ');
 }
 
 export function toOptionSpecs(table: OptionTable): readonly OptionSpec[] {
-  return Object.entries(table).map(([name, option]) => ({ name: kebabCase(name), ...option }));
+  return Object.entries(table).map(
+    ([name, option]) => ({ name: kebabCase(name), ...option }) as OptionSpec,
+  );
 }
 
 /** The constant defaults of options, by their names on the command line. */
-export function listDefaults(specs: readonly OptionSpec[]): ModelOptions {
+export function listDefaults(specs: readonly OptionSpec[]): ScalarOptions {
   const fixed = specs.flatMap(({ name, default: defaultValue }) =>
     defaultValue === undefined ? [] : [[name, defaultValue] as const],
   );
@@ -176,8 +267,12 @@ export function resolveOptions<O extends OptionTable>(
   table: O,
   options: ModelOptions,
 ): OptionValues<O> {
-  const values = Object.entries(table).map(([name, option]) => {
-    return [name, options[kebabCase(name)] ?? option.default] as const;
+  const values = Object.entries(table).map(([name, { form, default: fallback }]) => {
+    const value = options[kebabCase(name)] ?? fallback;
+    return [
+      name,
+      form && typeof value === 'string' ? parseForm(form, name, value) : value,
+    ] as const;
   });
   return Object.fromEntries(values) as OptionValues<O>;
 }

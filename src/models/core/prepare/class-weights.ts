@@ -1,19 +1,18 @@
 // The option --class-weight: none, balanced, or a weight for each listed class.
 import { SystemError } from '../../../base/errors.ts';
-import { splitList, unquoteName } from '../options/option-lists.ts';
-import { choice, type Option } from '../options/options.ts';
+import { choice, withForm } from '../options/options.ts';
 
-export type ClassWeight = 'none' | 'balanced' | `${string}=${string}`;
-
-export const classWeightOption: { readonly classWeight: Option<ClassWeight> } = {
-  classWeight: {
-    ...choice('balanced: inverse class frequencies; or weights, as in yes=5,no=1', [
+export const classWeightOption = {
+  classWeight: withForm(
+    choice('balanced: inverse class frequencies; or weights, as in yes=5,no=1', [
       'none',
       'balanced',
     ]),
-    or: 'pairs',
-  },
+    'weights',
+  ),
 };
+
+export type ClassWeight = typeof classWeightOption.classWeight.default;
 
 const [minWeight, maxWeight] = [1e-9, 1e9];
 
@@ -24,7 +23,7 @@ function findClass(classes: readonly string[], label: string): number {
 }
 
 /** The weight of each class; 1 for a class that is not listed. @throws ERR_CONFIG */
-export function parseClassWeights(
+export function listClassWeights(
   option: Exclude<ClassWeight, 'balanced'>,
   classes: readonly string[],
 ): readonly number[] {
@@ -33,12 +32,11 @@ export function parseClassWeights(
     throw new SystemError('ERR_CONFIG', `--class-weight ${rule}`);
   };
   let unknown: string | undefined;
-  // Labels may contain commas and equals signs, as in <=50K.
-  for (const pair of option === 'none' ? [] : splitList(option, /(?<==\s*[-+.\de]+\s*),/)) {
-    const [, name, text] = /^\s*(\S.*?)\s*=([^=]*)$/s.exec(pair) ?? [];
-    const [label, weight] = [name && unquoteName(name), Number(text)];
-    if (label === undefined || !(weight >= minWeight && weight <= maxWeight))
-      return fail(`needs a class and a weight from 1e-9 to 1e9, as in yes=5,no=1; got "${pair}"`);
+  for (const [label, weight] of option === 'none' ? [] : option.weights) {
+    if (!(weight >= minWeight && weight <= maxWeight))
+      fail(
+        `needs a class and a weight from 1e-9 to 1e9, as in yes=5,no=1; got "${label}=${weight}"`,
+      );
     const index = findClass(classes, label);
     if (index < 0) unknown = label;
     else if (weights[index] === undefined) weights[index] = weight;

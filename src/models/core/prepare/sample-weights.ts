@@ -3,7 +3,8 @@
 //
 //   --sample-weight COLUMN   a row of weight 2 counts like two rows
 //   --class-weight     balanced: each class has the same total weight
-import { parseClassWeights, type ClassWeight } from './class-weights.ts';
+import { toOptionText } from '../../../base/option-text.ts';
+import { listClassWeights, type ClassWeight } from './class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -12,11 +13,15 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import type { Train } from '../train/fit-result.ts';
 import type { Session } from '../model.ts';
-import { text } from '../options/options.ts';
+import { type Option, text } from '../options/options.ts';
 import { readLabels } from './read-labels.ts';
 
 export const weightsOption = {
-  sampleWeight: text('sample weight column', { placeholder: 'COLUMN' }),
+  // A program may also pass the weights themselves.
+  sampleWeight: text('sample weight column', { placeholder: 'COLUMN' }) as Option<
+    string | undefined,
+    ArrayLike<number> | null
+  >,
 };
 
 /** The reason that `mustNotSpill` gives with --sample-weight. */
@@ -90,7 +95,7 @@ export function withSampleWeights<Options extends { readonly classWeight?: Class
     if (isByClass && data.classes.length === 0) {
       const why = data.targets ? 'supports only one target' : 'is for classification';
       const rule =
-        `--class-weight ${classWeight} ${why}, but ${data.targets ? 'several' : 'numbers'} are ` +
+        `--class-weight ${toOptionText(classWeight)} ${why}, but ${data.targets ? 'several' : 'numbers'} are ` +
         'predicted here';
       throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
     }
@@ -102,7 +107,7 @@ export function withSampleWeights<Options extends { readonly classWeight?: Class
     else rescale(weights, data.rows, sum);
     if (classWeight === 'balanced') await balanceClassWeights(session, data, weights);
     else if (isByClass) {
-      const factors = parseClassWeights(classWeight, data.classes);
+      const factors = listClassWeights(classWeight, data.classes);
       readLabels(arena, data).forEach((k, row) => (weights[row]! *= factors[k]!));
     }
     const total = scale === 'given' ? sum * unit : data.rows;

@@ -13,6 +13,7 @@ import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
 import { estimateBufferBytes } from '../../core/train/size-estimate.ts';
 import {
+  withAutoDefault,
   withWords,
   choice,
   flag,
@@ -46,7 +47,9 @@ const options = {
     max: 1e9,
   }),
   nonNegative: flag('constrain atoms and codes to be non-negative', false),
-  batchSize: integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
+  batchSize: withAutoDefault(
+    integer('mini-batch size; 0: full batch', { default: 0, min: 0, max: 1e9 }),
+  ),
   transformAlgorithm: withWords(
     choice(
       'encoding of new rows; lasso: as in training; omp: orthogonal matching pursuit; ' +

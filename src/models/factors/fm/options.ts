@@ -6,6 +6,7 @@ import { align } from '../../../engine/memory/address.ts';
 import { validationOption } from '../../core/holdout/holdout.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import {
+  withAutoDefault,
   choice,
   dataDependent,
   flag,
@@ -45,12 +46,14 @@ export const fmOptions = {
     max: 1e9,
     defaultText: 'up to 32, as needed to leave 65,536 features with factors',
   }),
-  batchSize: integer('rows per clock, summed over all partitions; every row takes a step', {
-    min: 1,
-    max: 1e9,
-    defaultText:
-      'rows / 128, less above 4 hosts; at least 32; at most 8192 with bsp or a sharded table',
-  }),
+  batchSize: withAutoDefault(
+    integer('rows per clock, summed over all partitions; every row takes a step', {
+      min: 1,
+      max: 1e9,
+      defaultText:
+        'rows / 128, less above 4 hosts; at least 32; at most 8192 with bsp or a sharded table',
+    }),
+  ),
   standardize: dataDependent(
     flag('standardize numeric features', true),
     'on, except for sparse data with small values',

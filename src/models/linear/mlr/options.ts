@@ -1,6 +1,6 @@
 // The options of mlr.
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
-import { choice, flag, integer, number } from '../../core/options/options.ts';
+import { withAutoDefault, choice, flag, integer, number } from '../../core/options/options.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
@@ -35,9 +35,11 @@ export const mlrOptions = {
     max: 1e38,
     defaultText: '40 / mean ‖x‖²',
   }),
-  batchSize: integer('sgd: mini-batch size, summed over all partitions', {
-    default: 128,
-    min: 1,
-    max: 1e9,
-  }),
+  batchSize: withAutoDefault(
+    integer('sgd: mini-batch size, summed over all partitions', {
+      default: 128,
+      min: 1,
+      max: 1e9,
+    }),
+  ),
 };

@@ -1,5 +1,6 @@
 // Weights of rows by their class.
-import { parseClassWeights, classWeightOption } from '../../core/prepare/class-weights.ts';
+import { toOptionText } from '../../../base/option-text.ts';
+import { listClassWeights, classWeightOption } from '../../core/prepare/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { number, type OptionValues } from '../../core/options/options.ts';
 import { balanceClassWeights, weightOf } from '../../core/prepare/sample-weights.ts';
@@ -29,12 +30,12 @@ export function resolveClassWeights(
     throw new SystemError('ERR_CONFIG', `${rule}: leave --positive-weight ${positive} out`);
   };
   if (positive !== 1 && classWeight !== 'none') {
-    fail(`--class-weight ${classWeight} sets the weights of all classes`);
+    fail(`--class-weight ${toOptionText(classWeight)} sets the weights of all classes`);
   }
   if (positive !== 1 && classes.length !== 2)
     fail(`--positive-weight needs 2 classes, got ${classes.length}`);
   if (classWeight === 'balanced') return 'balanced';
-  const [first = 1, second = 1, ...others] = parseClassWeights(classWeight, classes);
+  const [first = 1, second = 1, ...others] = listClassWeights(classWeight, classes);
   return [first, second * positive, ...others];
 }
 

@@ -65,7 +65,7 @@ type LossOptions = {
   readonly delta: number | undefined;
   readonly quantile: number | undefined;
   readonly exposure: string | undefined;
-  readonly monotoneConstraints: string | undefined;
+  readonly monotoneConstraints: object | undefined;
   /** In a warm start, the link function of the earlier model. */
   readonly link?: TreesMetadata['link'] | undefined;
 };

@@ -2,6 +2,9 @@
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { evalMetricOption, validationOption } from '../../core/holdout/holdout.ts';
 import {
+  withForm,
+  withShorthands,
+  withAliases,
   withWords,
   dataDependent,
   choice,
@@ -43,6 +46,24 @@ export const defaultMinLeaf = { usual: 1, ofMany: 0.1, classes: 10 };
 const depthLimit = 30;
 export const defaultPatience = 20;
 
+const classification = { sets: { task: 'classification' } };
+const regression = (loss: string) => ({ sets: { task: 'regression', loss } });
+const absoluteError = { sets: { ...regression('quantile').sets, quantile: 0.5 } };
+
+/** XGBoost's objectives. */
+const objectives = {
+  'binary:logistic': classification,
+  'multi:softprob': classification,
+  'multi:softmax': classification,
+  'reg:squarederror': regression('squared_error'),
+  'reg:absoluteerror': absoluteError,
+  'reg:quantileerror': regression('quantile'),
+  'reg:gamma': regression('gamma'),
+  'reg:tweedie': regression('tweedie'),
+  'count:poisson': regression('poisson'),
+  'rank:ndcg': { sets: { task: 'ranking' } },
+};
+
 export const options = {
   nEstimators: integer(
     'number of boosting rounds; each adds one tree, or one per class for multiclass',
@@ -61,20 +82,36 @@ export const options = {
     defaultText: 'qid',
   }),
   top: integer('ranking: NDCG cutoff', { default: 10, min: 1, max: 1000 }),
-  quantile: number('regression: predict this quantile instead of the mean', {
-    above: 0,
-    max: 0.9999,
-  }),
-  ...lossOptions,
-  loss: dataDependent(lossOptions.loss, 'squared_error; tweedie for heavily skewed targets'),
-  ...intervalOption,
-  learningRate: number(
-    'shrinkage of each tree: smaller values need more rounds, and often generalize better',
+  quantile: withAliases(
+    number('regression: predict this quantile instead of the mean', {
+      above: 0,
+      max: 0.9999,
+    }),
     {
+      quantileAlpha: {},
+      alpha: {
+        requires: { loss: 'quantile' },
+        hint: 'use regAlpha for L1 regularization, or delta for the Huber loss',
+      },
+    },
+  ),
+  ...lossOptions,
+  loss: withAliases(
+    withShorthands(
+      dataDependent(lossOptions.loss, 'squared_error; tweedie for heavily skewed targets'),
+      { log_loss: classification, absolute_error: absoluteError },
+    ),
+    { objective: { values: objectives } },
+  ),
+  power: withAliases(lossOptions.power, { tweedieVariancePower: {} }),
+  ...intervalOption,
+  learningRate: withAliases(
+    number('shrinkage of each tree: smaller values need more rounds, and often generalize better', {
       default: 0.1,
       above: 0,
       max: 1,
-    },
+    }),
+    { eta: {} },
   ),
   maxDepth: withWords(
     integer('maximum tree depth', {
@@ -84,28 +121,44 @@ export const options = {
         `${defaultShape.depth}; on small data sets ${smallDepth} to ${trialDepth}, ` +
         'whichever validates better',
     }),
-    { none: depthLimit },
+    { none: depthLimit, 0: depthLimit },
   ),
-  maxLeaves: integer(
-    'maximum number of leaves per tree, grown best first; 0: as many as --max-depth allows',
-    {
-      default: 0,
-      min: 0,
-      max: 65_536,
-    },
+  maxLeaves: withAliases(
+    withWords(
+      integer(
+        'maximum number of leaves per tree, grown best first; 0: as many as --max-depth allows',
+        {
+          default: 0,
+          min: 0,
+          max: 65_536,
+        },
+      ),
+      { none: 0 },
+    ),
+    { maxLeafNodes: { defaults: { maxDepth: depthLimit } } },
   ),
   minChildWeight: number('minimum sum of Hessians in a leaf; 1 per row for squared loss', {
     above: 0,
     max: 1e9,
     defaultText: `${defaultMinLeaf.usual}, falling to ${defaultMinLeaf.ofMany} from ${defaultMinLeaf.classes / 2} to ${defaultMinLeaf.classes} classes; for regression ${coarseShape.rowsPerLeaf} if that validates better; with --loss poisson or tweedie that of a typical row`,
   }),
-  regLambda: number('L2 regularization of leaf values', {
-    min: 0,
+  minSamplesLeaf: integer('minimum number of rows in a leaf', {
+    min: 1,
     max: 1e9,
-    defaultText: '1; with --loss poisson or tweedie the Hessian of a typical row',
+    defaultText: '1',
   }),
+  regLambda: withAliases(
+    number('L2 regularization of leaf values', {
+      min: 0,
+      max: 1e9,
+      defaultText: '1; with --loss poisson or tweedie the Hessian of a typical row',
+    }),
+    { l2Regularization: {} },
+  ),
   regAlpha: number('L1 regularization of leaf values', { min: 0, max: 1e30 }),
-  gamma: number('minimum gain of a split, as in XGBoost', { min: 0, max: 1e30 }),
+  gamma: withAliases(number('minimum gain of a split, as in XGBoost', { min: 0, max: 1e30 }), {
+    minSplitLoss: {},
+  }),
   subsample: number('fraction of rows sampled per round', { default: 1, above: 0, max: 1 }),
   colsampleBytree: number('fraction of features sampled per tree', {
     above: 0,
@@ -115,9 +168,12 @@ export const options = {
       `--max-depth, about ${columnSampling.columns} features (a fraction of ` +
       `${columnSampling.least} to ${columnSampling.most}), or all if that validates better`,
   }),
-  interactionConstraints: text('interaction constraints: groups of features that can interact', {
-    placeholder: 'A,B;C,D',
-  }),
+  interactionConstraints: withForm(
+    text('interaction constraints: groups of features that can interact', {
+      placeholder: 'A,B;C,D',
+    }),
+    'groups',
+  ),
   validationFraction: number('validation fraction for early stopping', {
     default: 0,
     min: 0,
@@ -129,21 +185,30 @@ export const options = {
       'on, except for large data sets, and with --n-estimators unless --early-stopping-rounds or --validation-fraction is given',
     ),
   ),
-  earlyStoppingRounds: integer(
-    'early stopping: rounds without improvement on the validation set; 0: never stop',
-    {
-      defaultText: `${defaultPatience}`,
-      min: 0,
-      max: 100_000,
-    },
+  earlyStoppingRounds: withAliases(
+    withWords(
+      integer('early stopping: rounds without improvement on the validation set; 0: never stop', {
+        defaultText: `${defaultPatience}`,
+        min: 0,
+        max: 100_000,
+      }),
+      { none: 0, false: 0 },
+    ),
+    { nIterNoChange: {} },
   ),
   ...validationOption,
-  ...evalMetricOption,
-  monotoneConstraints: text(
-    'monotonic constraints: features in which the prediction can only increase (+) or decrease (-)',
-    {
-      placeholder: 'A:+,B:-',
-    },
+  // The loss of a ranking is 1 − NDCG.
+  evalMetric: withShorthands(evalMetricOption.evalMetric, {
+    ndcg: { sets: { task: 'ranking', evalMetric: 'loss' } },
+  }),
+  monotoneConstraints: withForm(
+    text(
+      'monotonic constraints: features in which the prediction can only increase (+) or decrease (-)',
+      {
+        placeholder: 'A:+,B:-',
+      },
+    ),
+    'signs',
   ),
   ...classWeightOption,
   scalePosWeight: number('binary classification: weight of the positive class', {

@@ -12,13 +12,13 @@ import { arrangeRows } from '../arrange.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
 import { createTargetEncoder } from '../target-encoding/encoder.ts';
-import { parseInteractions, parseMonotone } from './constraints.ts';
+import { resolveInteractions, resolveMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
 import { createHistogramLayout } from './layout.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
 import { chooseGroupWidth, usesSparseBins } from './memory.ts';
 import type { options, Options } from './options.ts';
-import { chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
+import { chooseLeafLimits, chooseShape, convertLeafSize, selectRamp } from './shape.ts';
 import { choosePatience, countMaxRounds, planTrials, tunesRounds } from './trials.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
 
@@ -67,7 +67,7 @@ function checkOptions({
   data,
   options: requested,
 }: TrainRequest<Samples, OptionValues<typeof options>>) {
-  const given = { ...requested, task: resolveTask(data, requested.task) };
+  const given = convertLeafSize(data, { ...requested, task: resolveTask(data, requested.task) });
   checkLoss(given);
   checkInterval(given);
   if (given.task === 'classification') requireClasses('boosting', data);
@@ -130,8 +130,8 @@ export async function prepareBoosting(
     stopBy,
     columns: columns.length > 0 ? columns : [0],
     ...createHistogramLayout(arena, binned.kinds, data.columns),
-    signs: parseMonotone(data, given),
-    together: parseInteractions(data, given),
+    signs: resolveMonotone(data, given),
+    together: resolveInteractions(data, given),
     from: await computeInitialScores(session, data, { from, exposures }),
     offset: (from?.facts as TreesMetadata | undefined)?.offset ?? 0,
     exposure: exposures === undefined ? 1 : await computeMeanExposure(session, data, exposures),

@@ -7,6 +7,7 @@
 // it is the share of wrong rows, for numbers the mean squared error. A warm start keeps the model's trees and adds
 // others until there are --n-estimators; its objective is the error of the added trees. With several targets, each tree
 // grows for all of them (multi-target.ts), and the objective is the sum of their errors.
+import { toOptionText } from '../../../base/option-text.ts';
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
@@ -388,9 +389,9 @@ export const randomForest = defineModel({
 });
 
 /** @throws ERR_CONFIG for options that need a single target */
-function checkSingleTarget({ classWeight }: { classWeight: string }): void {
+function checkSingleTarget({ classWeight }: Pick<ForestOptions, 'classWeight'>): void {
   if (classWeight === 'none') return;
-  const rule = `--class-weight ${classWeight} supports only one target`;
+  const rule = `--class-weight ${toOptionText(classWeight)} supports only one target`;
   throw new SystemError('ERR_CONFIG', `${rule}: remove it, or choose one with --label`);
 }
 
