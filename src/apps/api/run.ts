@@ -31,13 +31,13 @@ import {
   predictionOptions,
   type FitOptions,
 } from './estimators/estimator.ts';
+import { fitInMemory } from './estimators/fit-in-memory.ts';
 import {
   loadFitted,
   registerFitted,
   copyModelToHost,
   saveFitted,
   createTrainRequest,
-  extractFitted,
   type Fitted,
   type FitSummary,
 } from './fitted/fitted.ts';
@@ -53,7 +53,7 @@ import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts'
 import { resolveSynonyms } from './options/option-values.ts';
 
 /** Options of `run`. */
-export type RunOptions = FitOptions & {
+export type RunOptions = Omit<FitOptions, 'checkpoint'> & {
   /** The path of a file, or data in memory: rows as objects, rows of numbers, ratings or texts. */
   readonly data: ProgramData;
   /** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */
@@ -250,6 +250,9 @@ export function run(program: ProgramOrModule, runOptions: RunOptions): Promise<P
   return withCallerStack(() => trainProgram(program, runOptions));
 }
 
+// A checkpoint could not tell whether a program in memory has changed. `train` has checkpoints of programs.
+const { checkpoint: _, ...runKeys } = fitOptionKeys;
+
 async function trainProgram(
   program: ProgramOrModule,
   runOptions: RunOptions,
@@ -260,12 +263,12 @@ async function trainProgram(
     options = {},
     ...others
   } = resolveCallOptions('run', upgradeKeys(runOptions, renamedInputOptions), {
-    ...fitOptionKeys,
+    ...runKeys,
     data: true,
     target: true,
     options: true,
   });
-  const fit = resolveSynonyms(others);
+  const { checkpoint: _ignored, ...fit }: FitOptions = resolveSynonyms(others);
   const call = { options: fit, input: captureProgramInput({ data, target }, fit) };
   const runnable = await createRunnable(program);
   const { model } = runnable;
@@ -276,9 +279,13 @@ async function trainProgram(
       { session, model },
       { ...input, table: fit.table, from: common.from },
     );
-    const request = { ...common, data: loaded.data as never, options };
-    const outcome = await model.train(session, request);
-    const fitted = extractFitted(session, outcome, { fit, options, read: loaded.read });
+    const fitted = await fitInMemory(session, {
+      model,
+      params: fit,
+      options,
+      loaded,
+      request: common,
+    });
     const { labels } = loaded;
     const facts = {
       ...fitted.facts,

@@ -117,9 +117,9 @@ function createRunLength(actor: ProgramActorContext, isDone: () => boolean) {
   const leader = upTo(plan.workers).find((worker) => hasPartitions(plan, worker)) ?? 0;
   const isLeader = thread === leader && (plan.cluster?.rank ?? 0) === 0;
   const canCheckpoint = isLeader && needsPauseToSave(actor);
-  const startMs = nowMs();
+  const savedMs = nowMs() - (plan.keptAgoMs ?? 0);
   const isCheckpointDue = () =>
-    canCheckpoint && (control.stateAsked() || nowMs() - startMs >= (plan.keepEveryMs ?? Infinity));
+    canCheckpoint && (control.stateAsked() || nowMs() - savedMs >= (plan.keepEveryMs ?? Infinity));
   const pausing = openPausing(actor.arena, plan.workers);
   const canMove =
     isLeader &&

@@ -42,6 +42,8 @@ export type RunPlan = ScratchPlan & {
   readonly resume?: Snapshot | undefined;
   /** Minimum time between two checkpoints; if absent, none are saved. */
   readonly keepEveryMs?: number | undefined;
+  /** Time since the job's last checkpoint, so that the interval also holds over a series of short runs. */
+  readonly keptAgoMs?: number | undefined;
   /** Size in bytes above which each host saves its part of the sharded state to files. If absent, no host does. */
   readonly filedFrom?: number | undefined;
   /** Set if the run may be paused (pausing.ts): the most bytes of sharded state that rank 0 collects for that. */

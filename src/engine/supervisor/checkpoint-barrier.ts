@@ -112,7 +112,11 @@ export async function runWithCheckpoints(
     const goesOn = before !== undefined;
     const result = mergeRunResults(
       before,
-      await runProgram(program, { ...request, resume, goesOn, shares: world.shares }, hooks),
+      await runProgram(
+        program,
+        { ...request, resume, goesOn, shares: world.shares, ...(goesOn && { keptAgoMs: 0 }) },
+        hooks,
+      ),
     );
     const { plan } = result;
     if (!needsPauseToSave({ plan, program })) return result;

@@ -13,9 +13,11 @@ import { collective, type Communicator } from '../../base/collective.ts';
 import { defaultPartitionCount, type World } from '../../base/world.ts';
 import { isS3 } from '../../base/files/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
+import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
+import { createCheckpointer, describeResumedState, type SharedState } from './checkpointer.ts';
 import { decodeSnapshot, encodeSnapshot } from './snapshot-codec.ts';
 import {
   modelCopyName,
@@ -41,16 +43,16 @@ export type Checkpoint = {
   readonly checkpointer: Checkpointer;
   /** Requests a message to the user when the next state has been saved. */
   announce(): void;
-  /** Finishes the writes but keeps the folder's lock, for a job that opens its checkpoint again. */
+  /** Finishes the writes of a training that has failed. It keeps the folder's lock: the job may open its checkpoint again. */
   suspend(): Promise<void>;
   /** `isComplete`: the training has finished, so its states can be removed. */
   end(isComplete: boolean): Promise<void>;
 };
 
-type CheckpointedJob = TrainJob & { readonly checkpoint: NonNullable<TrainJob['checkpoint']> };
-
-/** The description of a saved state that is sent to every host. `parts`: the names of its parts. */
-type SharedState = Omit<SavedState, 'identity'> & { readonly parts: readonly string[] };
+type CheckpointedJob = Pick<TrainJob, 'model' | 'options'> &
+  Partial<Pick<TrainJob, 'partitions' | 'out' | 'warmStart' | 'launch'>> & {
+    readonly checkpoint: NonNullable<TrainJob['checkpoint']>;
+  };
 
 /** The states found in the folder at the start of the job, as every host knows them. */
 export type ResumeInfo = {
@@ -212,16 +214,6 @@ function formatSavedNote({ pass }: Snapshot, directory: string): string {
 
 type StateInfo = Omit<StateHeader, 'identity'>;
 
-/** Properties of the state that the job resumes from. */
-const describeResumedState = ([state]: ResumeInfo['states']) => ({
-  hosts: state?.kept.hosts,
-  hasAllColumns: state !== undefined && state.occurring !== true,
-  hasRawColumns: state !== undefined && state.centred !== true,
-  hasRawLabels: state !== undefined && state.labelScaling !== true,
-  hasShortWindows: state !== undefined && state.longWindows !== true,
-  hasLegacyTrees: state !== undefined && state.gradualTrees !== true,
-});
-
 /** The flags for new states. A resumed job keeps those of the version that began it. */
 function listVersionFlags(states: ResumeInfo['states']) {
   const resumed = describeResumedState(states);
@@ -298,63 +290,24 @@ function createWriter(write: (snapshot: Snapshot, header: StateInfo) => Promise<
 }
 
 /** Warns if no state is saved for a long time, as with very long passes or none. Returns a cancel function. */
-function warnIfNeverSaved({ model }: TrainJob, everyMs: number, hooks: JobHooks): () => void {
+function warnIfNeverSaved(
+  { model }: CheckpointedJob,
+  everyMs: number,
+  hooks: JobHooks,
+): () => void {
   const text = `--checkpoint: nothing is saved yet; ${model} only checkpoints at the end of a pass, if at all`;
   const warn = () => hooks.onEvent({ kind: 'warning', text });
   const timer = setTimeout(warn, Math.min(Math.max(3 * everyMs, 60_000), 2 ** 31 - 1)).unref();
   return () => clearTimeout(timer);
 }
 
-/** Gives each run of the job its state to resume from, if any, and the functions to save new ones. */
-function createCheckpointer(
-  { states }: ResumeInfo,
-  files: ReturnType<typeof createStateFiles>,
-  {
-    everyMs,
-    onResume,
-    saveSnapshot,
-  }: {
-    readonly everyMs: number;
-    onResume(saved: SharedState): void;
-    saveSnapshot(snapshot: Snapshot, of: Pick<StateHeader, 'run' | 'program'>): void;
-  },
-): Checkpointer {
-  let runs = 0;
-  return {
-    everyMs,
-    ...describeResumedState(states),
-    get next() {
-      return states.find(({ run }) => run === runs);
-    },
-    mark() {
-      const marked = runs;
-      return () => void (runs = marked);
-    },
-    peek(ahead) {
-      const saved = states.find(({ run }) => run === runs + ahead);
-      return (
-        saved && { ...saved, files: files.of(saved.run, saved), announce: () => onResume(saved) }
-      );
-    },
-    begin(program, takesOver) {
-      const run = takesOver ? runs - 1 : runs++;
-      const saved = states.find((state) => state.run === run && state.program === program);
-      if (saved !== undefined) onResume(saved);
-      return {
-        resume: saved?.kept,
-        files: files.of(run, saved),
-        keep: (snapshot) => saveSnapshot(snapshot, { run, program }),
-      };
-    },
-  };
-}
-
 /** The checkpoint of a rank other than 0: it resumes with the others, and writes only part files of large states. */
 const createFollowerCheckpoint = (
-  resumed: ResumeInfo,
-  files: ReturnType<typeof createStateFiles>,
+  states: readonly SharedState[],
+  ports: Pick<Parameters<typeof createCheckpointer>[1], 'nowMs' | 'hasEndedEarly' | 'openFiles'>,
 ): Checkpoint => ({
-  checkpointer: createCheckpointer(resumed, files, {
+  checkpointer: createCheckpointer(states, {
+    ...ports,
     everyMs: Infinity,
     onResume: () => undefined,
     saveSnapshot: () => undefined,
@@ -368,7 +321,9 @@ type CheckpointContext = {
   /** The host's kernel variant. */
   readonly kernels: string;
   readonly hooks: JobHooks;
-  readonly arena: Arena;
+  readonly host: Pick<JobHost, 'arena' | 'endedBy'>;
+  /** On rank 0: the identity of this training, in a form that can be compared with a saved one. */
+  identify(saved?: Identity): Promise<Identity>;
 };
 
 /** Checks the states' identity, and warns if other kernels computed them. @throws ERR_CONFIG on all hosts */
@@ -390,16 +345,12 @@ function verifySameTraining(
   });
 }
 
-/** @throws ERR_CONFIG if the states belong to a different training */
-export async function openCheckpoint(
-  job: CheckpointedJob,
-  resumed: ResumeInfo,
-  { kernels, hooks, arena }: CheckpointContext,
-): Promise<Checkpoint> {
-  const { directory, everyMs } = job.checkpoint;
-  const { world, states } = resumed;
-  const identity = await prepareIdentity(job, { world, kernels }, hooks);
-  await verifySameTraining(resumed, identity, { directory, kernels, hooks });
+/** Writes states in the background. A failure is a warning, once: the training goes on. */
+function openWriter(
+  directory: string,
+  world: World,
+  { hooks, identify }: Pick<CheckpointContext, 'hooks' | 'identify'>,
+) {
   let [failed, shouldAnnounce] = [false, false];
   const fail = (thrown: unknown) => {
     const { code, message } = toFault(thrown);
@@ -410,7 +361,7 @@ export async function openCheckpoint(
   };
   const writer = createWriter(async (snapshot, header) => {
     try {
-      const fullHeader = { ...header, identity: await identity() };
+      const fullHeader = { ...header, identity: await identify() };
       await withStates(directory, { needsContent: false }, (folder) =>
         writeState(folder, fullHeader, snapshot),
       );
@@ -421,12 +372,35 @@ export async function openCheckpoint(
       fail(thrown);
     }
   });
-  const files = createStateFiles(directory, { world, arena }, { idle: writer.idle, fail });
-  if (world.rank > 0) return createFollowerCheckpoint(resumed, files);
+  return { writer, fail, announce: () => void (shouldAnnounce = true) };
+}
+
+/** @throws ERR_CONFIG if the states belong to a different training */
+export async function openCheckpoint(
+  job: CheckpointedJob,
+  resumed: ResumeInfo,
+  { kernels, hooks, host, identify }: CheckpointContext,
+): Promise<Checkpoint> {
+  const { directory, everyMs } = job.checkpoint;
+  const { world, states } = resumed;
+  await verifySameTraining(resumed, identify, { directory, kernels, hooks });
+  const { writer, fail, announce } = openWriter(directory, world, { hooks, identify });
+  const files = createStateFiles(
+    directory,
+    { world, arena: host.arena },
+    { idle: writer.idle, fail },
+  );
+  const ports = {
+    nowMs: () => performance.now(),
+    hasEndedEarly: () => host.endedBy !== undefined,
+    openFiles: files.of,
+  };
+  if (world.rank > 0) return createFollowerCheckpoint(states, ports);
   const partitions = defaultPartitionCount(world);
   const cancelWarning = warnIfNeverSaved(job, everyMs, hooks);
   return {
-    checkpointer: createCheckpointer(resumed, files, {
+    checkpointer: createCheckpointer(states, {
+      ...ports,
       everyMs,
       onResume: (saved) =>
         hooks.onEvent({ kind: 'facts', text: formatResumeNote(saved, directory) }),
@@ -441,9 +415,7 @@ export async function openCheckpoint(
         writer.put(snapshot, { ...of, partitions, ...flags, written, files: partFiles });
       },
     }),
-    announce() {
-      shouldAnnounce = true;
-    },
+    announce,
     suspend() {
       cancelWarning();
       return writer.end(false);
@@ -459,4 +431,18 @@ export async function openCheckpoint(
       });
     },
   };
+}
+
+/** Opens the checkpoint of a job on files. All hosts must call this. @throws ERR_CONFIG */
+export async function openJobCheckpoint(
+  job: TrainJob & CheckpointedJob,
+  resumed: ResumeInfo,
+  context: Omit<CheckpointContext, 'identify'>,
+): Promise<Checkpoint> {
+  const identify = await prepareIdentity(
+    job,
+    { world: resumed.world, kernels: context.kernels },
+    context.hooks,
+  );
+  return openCheckpoint(job, resumed, { ...context, identify });
 }

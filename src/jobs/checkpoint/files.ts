@@ -21,6 +21,11 @@ import type { StateFile } from './state-files.ts';
 /** A state with part files has format 2, so that versions which cannot read part files reject it. */
 const [formatVersion, partFilesVersion] = [1, 2];
 
+/** The results of finished trials, each with the number of runs that the job had begun by its end. */
+export type TrialResults = Readonly<
+  Record<string, { readonly runs: number; readonly result: unknown }>
+>;
+
 /** The header of a state file. */
 export type StateHeader = {
   /** Number of the run in its job, from 0, and its program. */
@@ -38,6 +43,7 @@ export type StateHeader = {
   readonly longWindows?: boolean | undefined;
   /** True if trees have category blocks, and defaults that change gradually with size. Those of earlier versions do not. */
   readonly gradualTrees?: boolean | undefined;
+  readonly trials?: TrialResults;
   readonly identity: Identity;
   readonly written: string;
   /** With --fresh: the id of the launch that wrote the state. */
@@ -99,7 +105,12 @@ const marginMs = 60_000;
  * @throws ERR_CHECKPOINT if the model is damaged
  */
 export async function copyStoppedModel(
-  { model, options, out, warmStart }: TrainJob,
+  {
+    model,
+    options,
+    out,
+    warmStart,
+  }: Pick<TrainJob, 'model' | 'options'> & Partial<Pick<TrainJob, 'out' | 'warmStart'>>,
   { directory, state }: { readonly directory: string; readonly state: string },
 ): Promise<boolean> {
   if (out === undefined || warmStart !== undefined) return false;

@@ -103,23 +103,16 @@ async function hashFiles(paths: readonly string[], { signal, remote }: Access): 
   return files.map(({ bytes, sha256 }) => ({ bytes, sha256 }));
 }
 
-async function describeJob(
-  job: TrainJob,
+/** The part of an identity that does not depend on files. */
+export function describeSettings(
+  job: Pick<TrainJob, 'model' | 'options'> & Partial<TrainJob>,
   kernels: string,
-  access: Access,
-): Promise<Omit<Identity, 'data'>> {
-  const portable = toPortableJob(job);
-  const fields = Object.entries(portable).filter(([name]) => !ignoredFields.has(name));
+): Omit<Identity, 'data' | 'program'> {
+  const fields = Object.entries(job).filter(([name]) => !ignoredFields.has(name));
   const { typed, ...stored } = downgradeJob({
     ...(Object.fromEntries(fields) as TrainJob),
     typed: job.typed,
   });
-  const validation = listValidationFiles(job.options);
-  const named = [...listOptionPaths(job)].filter(([, path]) => !validation.includes(path));
-  const hashes = await hashFiles(
-    named.map(([, path]) => path),
-    access,
-  );
   return {
     job: normalizeJson(stored) as Identity['job'],
     ...(typed && { given: typed }),
@@ -131,6 +124,22 @@ async function describeJob(
     ...(job.positionalLists === undefined && { integerTags: true }),
     ...(!job.legacyTypes && { logicalTypes: true }),
     kernels,
+  };
+}
+
+async function describeJob(
+  job: TrainJob,
+  kernels: string,
+  access: Access,
+): Promise<Omit<Identity, 'data'>> {
+  const validation = listValidationFiles(job.options);
+  const named = [...listOptionPaths(job)].filter(([, path]) => !validation.includes(path));
+  const hashes = await hashFiles(
+    named.map(([, path]) => path),
+    access,
+  );
+  return {
+    ...describeSettings(toPortableJob(job), kernels),
     program: await hashFiles(isProgramPath(job.model) ? [job.model] : [], access),
     named: {
       ...Object.fromEntries(

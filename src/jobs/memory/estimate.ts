@@ -10,16 +10,18 @@ import { estimateRowBytes } from './budget.ts';
 import type { LooseModel, TrainedModel } from '../../models/core/model.ts';
 
 /** A training whose memory is planned. */
-export type Training = {
+export type PlannedTraining = {
   readonly job: Pick<TrainJob, 'data' | 'options' | 'memory' | 'spill' | 'heldBack' | 'cluster'>;
   readonly model: LooseModel;
   /** The hosts that share the rows. */
   readonly world: World;
   readonly host: JobHost;
-  readonly hooks: JobHooks;
   /** The model of a warm start. */
   readonly from?: TrainedModel | undefined;
 };
+
+/** A training that reads files. */
+export type Training = PlannedTraining & { readonly hooks: JobHooks };
 
 export type MemoryEstimate = {
   /** `valueBytes`: bytes of the values of all rows. `spillBytes`: extra bytes that the training writes to the spill file. */
@@ -45,7 +47,7 @@ const countWorkers = ({ threads }: World) => threads.reduce((sum, count) => sum 
  * Thread, worker and host counts for the memory estimate. Sizes of samples are already divided among the hosts. Sizes
  * of ratings are totals, although each host keeps only the ratings of its own users.
  */
-export function computeParallelism(training: Training): Parallelism {
+export function computeParallelism(training: PlannedTraining): Parallelism {
   const {
     host: { threads },
     model,
@@ -60,7 +62,10 @@ export function computeParallelism(training: Training): Parallelism {
 }
 
 /** The sizes of this host's share of the data. */
-export function estimateLocalShare({ world, model }: Training, sizes: SizeEstimate): SizeEstimate {
+export function estimateLocalShare(
+  { world, model }: PlannedTraining,
+  sizes: SizeEstimate,
+): SizeEstimate {
   if (model.whole === true || sizes.kind === 'ratings') return sizes;
   const { threads, shares = threads, rank } = world;
   const share = shares[rank]! / sumBy(shares);
@@ -108,7 +113,7 @@ export const rowsNoun = ({ input }: Pick<LooseModel, 'input'>) =>
   input === 'ratings' ? input : 'rows';
 
 /** The reason why the rows cannot be on disk; undefined if they can. Callers append the words "in memory". */
-export function findNoSpillReason({ model, job }: Training): string | undefined {
+export function findNoSpillReason({ model, job }: PlannedTraining): string | undefined {
   const { name, mustNotSpill } = model;
   return mustNotSpill ? mustNotSpill(job.options) : `${name} keeps its ${rowsNoun(model)}`;
 }

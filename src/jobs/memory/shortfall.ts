@@ -12,7 +12,7 @@ import { estimatedShare, computeMemoryBudget, computeEmptyCapacity } from './bud
 import { canReadFromDisk } from './disk.ts';
 import {
   estimateMemory,
-  type Training,
+  type PlannedTraining,
   computeParallelism,
   describeModelState,
   findNoSpillReason,
@@ -21,7 +21,11 @@ import {
 import type { LooseModel } from '../../models/core/model.ts';
 
 /** True if `other` solves the same task as the requested model, from the same labels. */
-function isAlternative(other: LooseModel, { model }: Training, estimate: SizeEstimate): boolean {
+function isAlternative(
+  other: LooseModel,
+  { model }: PlannedTraining,
+  estimate: SizeEstimate,
+): boolean {
   if (other.name === model.name || other.input !== model.input) return false;
   if (other.purpose !== model.purpose) return false;
   if (estimate.kind === 'ratings' || model.purpose !== 'column') return true;
@@ -31,7 +35,7 @@ function isAlternative(other: LooseModel, { model }: Training, estimate: SizeEst
 
 /** Advice if the rows do not fit. Models that read rows from disk need memory only for their own state. */
 async function suggestRemedy(
-  training: Training,
+  training: PlannedTraining,
   estimate: SizeEstimate,
   capacity: number,
 ): Promise<string> {
@@ -56,7 +60,7 @@ async function suggestRemedy(
 }
 
 /** True if the training can restart in several processes: not with piped input, or with requested held-out rows. */
-function canRestart({ job }: Training): boolean {
+function canRestart({ job }: PlannedTraining): boolean {
   const isPiped = (path: string) => isPipe(path, statSync(path, { throwIfNoEntry: false }));
   return job.heldBack?.asked !== true && !job.data.some(isPiped);
 }
@@ -66,7 +70,7 @@ function canRestart({ job }: Training): boolean {
  * space. Undefined if no number fits, or if the training needs all rows in one process.
  */
 export function countRequiredProcesses(
-  training: Training,
+  training: PlannedTraining,
   estimate: SizeEstimate,
 ): number | undefined {
   const { job, model, host, world } = training;
@@ -94,7 +98,10 @@ export function countRequiredProcesses(
  * The number of local processes for the next attempt, if the memory need cannot be computed in advance: at least twice
  * as many, up to what the machine's memory allows. Undefined if it allows no more.
  */
-function chooseNextProcessCount(training: Training, wantedBytes: number): number | undefined {
+function chooseNextProcessCount(
+  training: PlannedTraining,
+  wantedBytes: number,
+): number | undefined {
   const { job, host, world } = training;
   const { size } = world;
   if ((job.cluster?.hostsHere ?? 1) < size || !canRestart(training)) return undefined;
@@ -112,15 +119,17 @@ type Shortfall = {
   readonly reason: string;
 };
 
+const nameData = ({ data: [path = 'the data'] }: PlannedTraining['job']) => path;
+
 const formatShortfall = (
-  { model, job }: Training,
+  { model, job }: PlannedTraining,
   { neededBytes, availableBytes: capacity, reason }: Shortfall,
 ) =>
-  `${job.data[0]}: ${model.name} would need at least ${formatBytes(neededBytes)} of memory, and has ${formatBytes(capacity)}: ${reason} in memory`;
+  `${nameData(job)}: ${model.name} would need at least ${formatBytes(neededBytes)} of memory, and has ${formatBytes(capacity)}: ${reason} in memory`;
 
 /** The error for a training that would fit into several processes; undefined if it would not. */
 function createShardingError(
-  training: Training,
+  training: PlannedTraining,
   estimate: SizeEstimate,
   shortfall: Shortfall,
 ): SystemError | undefined {
@@ -134,7 +143,7 @@ function createShardingError(
 
 /** @throws ERR_LIMIT that suggests what would fit: more processes, or other models */
 export async function throwOutOfMemory(
-  training: Training,
+  training: PlannedTraining,
   estimate: SizeEstimate,
   shortfall: Shortfall,
 ): Promise<never> {
@@ -145,7 +154,7 @@ export async function throwOutOfMemory(
 }
 
 /** The error for a training whose estimate exceeds the memory of one process, but would fit into several. */
-function createEstimatedError(training: Training, data: Dataset): SystemError | undefined {
+function createEstimatedError(training: PlannedTraining, data: Dataset): SystemError | undefined {
   if (data.kind === 'corpus') return undefined;
   const { inMemory: neededBytes } = estimateMemory(
     training.model,
@@ -166,7 +175,7 @@ function createEstimatedError(training: Training, data: Dataset): SystemError | 
 
 /** The error for a model that is sharded across hosts and ran out of memory, if the machine can hold more hosts. */
 function createRuntimeError(
-  training: Training,
+  training: PlannedTraining,
   data: Dataset,
   wantedBytes: number,
 ): SystemError | undefined {
@@ -176,7 +185,7 @@ function createRuntimeError(
   const hosts = isSharded ? chooseNextProcessCount(training, wantedBytes) : undefined;
   if (hosts === undefined) return undefined;
   const have = world.size === 1 ? 'one process has' : `${world.size} processes have`;
-  const rule = `${job.data[0]}: ${model.name} needs more memory than ${have}`;
+  const rule = `${nameData(job)}: ${model.name} needs more memory than ${have}`;
   const remedy = `${hosts} processes have more memory: perpetuum launch --local ${hosts}`;
   return new SystemError('ERR_LIMIT', `${rule}\n${remedy}`, { hosts });
 }
@@ -185,7 +194,11 @@ function createRuntimeError(
  * The error for a training that failed after its data was read. If it ran out of memory and would fit into several
  * processes, the error says so. Small files are not measured in advance, but can have large models.
  */
-export function explainMemoryFailure(thrown: unknown, training: Training, data: Dataset): unknown {
+export function explainMemoryFailure(
+  thrown: unknown,
+  training: PlannedTraining,
+  data: Dataset,
+): unknown {
   if (!(thrown instanceof SystemError) || thrown.wantedBytes === undefined) return thrown;
   return (
     createEstimatedError(training, data) ??

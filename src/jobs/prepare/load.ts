@@ -5,22 +5,21 @@ import { SystemError } from '../../base/errors.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { collective } from '../../base/collective.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
-import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import { checkWarmStart } from '../../models/core/warm-start/warm-start-checks.ts';
 import type { TrainRequest, LooseModel } from '../../models/core/model.ts';
 import { reserveFolder, type ModelFolder } from '../../models/store/model-folder.ts';
-import { listUnusedWarnings } from '../../models/core/options/unused.ts';
+import { listDefaults } from '../../models/core/options/options.ts';
 import type { Chooser } from '../../models/auto/model.ts';
 import { findModel, loadModels } from '../../models/registry.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { adaptPolicyToHosts } from '../../engine/parameter-server/freshness.ts';
 import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
-import { resolveDataDefaults } from '../adapt/data-defaults.ts';
+import { adaptToData } from '../adapt/adapt.ts';
 import type { TrainingSetup } from '../adapt/data-defaults-types.ts';
 import { choosePartitionCount } from '../read/partition-count.ts';
-import { findLeakageWarnings } from '../adapt/leakage.ts';
 import { createSession, filterHooks, joinWorld } from '../host/job-host.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
 import { createOwnFileTest } from '../guard/own-files.ts';
@@ -200,69 +199,78 @@ async function prepareJob(
 
 type PreparedJob = Awaited<ReturnType<typeof prepareJob>>;
 
-/** Warns of problems in the data, and sets the job's word weighting and column scaling. */
-async function tunePreprocessing(
-  host: JobHost,
-  { job, resumed, world, model, from }: PreparedJob,
-  { hooks, read }: { readonly hooks: JobHooks; readonly read: TrainingData },
-): Promise<{ readonly job: TrainJob; readonly read: TrainingData }> {
-  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  // TypeScript cannot know that the data has the kind that the model reads.
-  const usage = { ...job, typed: job.typed ?? [], data: read.data as Samples };
-  listUnusedWarnings(model, usage).forEach(warn);
-  if (world.size === 1) findLeakageWarnings(host.arena, read.data).forEach(warn);
-  const updateJob = ({ options, table }: Omit<TrainingSetup<unknown>, 'read'>): TrainJob => ({
-    ...job,
-    options,
-    input: { ...job.input, ...(table && { table }) },
-  });
-  const quiet = { ...hooks, onEvent: () => undefined };
-  const tuned = await resolveDataDefaults(
-    {
-      session: createSession(host, hooks, world),
-      model,
-      alike: job.alike === true,
-      typed: usage.typed,
-      request: createTrainingRequest(
-        { job, world, model },
-        { data: read.data, test: undefined, from },
-      ),
-      hasCheckpoint: job.checkpoint !== undefined,
-      keepsScaling: resumed?.defaults['standardize'] !== undefined,
-      reload: (settings) =>
-        readTrainingData(host, model, { job: updateJob(settings), hooks: quiet, world }),
-    },
-    { options: job.options, table: job.input.table, read },
-  );
-  if (tuned.note !== undefined) hooks.onEvent({ kind: 'facts', text: tuned.note });
-  return { job: updateJob(tuned), read: tuned.read };
-}
+/** The job with the model and the settings that the data has decided. */
+const updateJob = (
+  job: TrainJob,
+  { options, table, model }: Omit<TrainingSetup<unknown>, 'read'> & { readonly model?: string },
+): TrainJob => ({
+  ...job,
+  ...(model && { model }),
+  options,
+  input: { ...job.input, ...(table && { table }) },
+});
 
 /** The steps after the data is read. */
 async function finishLoading(
   host: JobHost,
-  loadRequest: LoadRequest,
-  prepared: PreparedJob,
-  raw: TrainingData,
+  { hooks: allHooks, startMs }: LoadRequest,
+  { job, resumed, world, model, from }: PreparedJob,
+  read: TrainingData,
 ): Promise<LoadedTraining> {
-  const { hooks: allHooks, startMs } = loadRequest;
-  const { resumed, world, model, from } = prepared;
   const hooks = filterHooks(world, allHooks);
-  const timeWarning = formatUnusedTimeWarning(prepared.job, world, from);
-  if (timeWarning) hooks.onEvent({ kind: 'warning', text: timeWarning });
-  const { job, read } = await tunePreprocessing(host, prepared, { hooks, read: raw });
-  const loadedMs = performance.now();
-  const loaded = { job, resumed, allHooks, hooks, host, world, ...read, from, startMs, loadedMs };
+  const session = createSession(host, hooks, world);
+  const timeWarning = formatUnusedTimeWarning(job, world, from);
+  if (timeWarning) session.warn(timeWarning);
   const request = createTrainingRequest({ job, world, model }, { ...read, from });
   const trial = { model, request, heldBack: job.heldBack };
-  checkEvaluationPossible(
-    createSession(host, hooks, world),
-    trial,
-    resolveThresholdSpec(job, read.data),
+  checkEvaluationPossible(session, trial, resolveThresholdSpec(job, read.data));
+  const readAgain = (reader: LooseModel, changed: TrainJob) =>
+    readTrainingData(host, reader, {
+      job: changed,
+      hooks: { ...hooks, onEvent: () => undefined },
+      world,
+    });
+  const { task = 'auto', 'sample-weight': weights } = job.options;
+  const shared = { task, ...(weights !== undefined && { 'sample-weight': weights }) };
+  if ('choose' in model) allHooks.onCanEndEarly?.((by) => host.endEarly?.(by));
+  const readMs = performance.now();
+  const adapted = await adaptToData(
+    {
+      session,
+      model,
+      request: { ...request, test: undefined },
+      alike: job.alike === true,
+      typed: job.typed ?? [],
+      given: job.typed ?? [],
+      warnOfUnused: session.warn,
+      hasCheckpoint: job.checkpoint !== undefined,
+      keepsScaling: resumed?.defaults['standardize'] !== undefined,
+      reload: (settings) => readAgain(model, updateJob(job, settings)),
+      readCoded: (coded) =>
+        readAgain(coded, {
+          ...job,
+          model: coded.name,
+          options: { ...listDefaults(coded.options), ...shared },
+        }),
+    },
+    { options: job.options, table: job.input.table, read },
   );
-  if (!('choose' in model)) return { ...loaded, model };
-  const { selectBestModel } = await import('../adapt/choose.ts');
-  return selectBestModel(model, loaded, request);
+  const { note, chosen } = adapted;
+  if (note !== undefined) session.say?.(note);
+  return {
+    resumed,
+    allHooks,
+    hooks,
+    host,
+    world,
+    from,
+    startMs,
+    ...adapted.read,
+    job: updateJob(job, { ...adapted, model: chosen?.model.name ?? job.model }),
+    model: adapted.model,
+    // The trials of auto count as training.
+    ...(chosen ? { chosen, loadedMs: readMs } : { loadedMs: performance.now() }),
+  };
 }
 
 /** Makes rank 0 the only host of a training, and reopens the checkpoints for that single host. */

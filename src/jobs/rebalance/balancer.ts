@@ -252,7 +252,6 @@ export class Balancer {
       ...loaded,
       runProgram,
       isReloaded,
-      isMoving: () => this.#pending !== undefined,
       loadedMs: (this.#loadedMs ??= loaded.loadedMs),
     };
   }

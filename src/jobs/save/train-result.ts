@@ -9,7 +9,7 @@ import { isShardedModel } from '../../models/store/windows.ts';
 import type { Host, JobHost } from '../../engine/supervisor/host.ts';
 import { toPortableJob } from '../read/job-files.ts';
 import { asThreadedHost } from '../host/job-host.ts';
-import type { ResumeInfo, Checkpoint } from '../checkpoint/checkpoint.ts';
+import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
 import type { JobHooks, TimeShares, TrainDone, Trained, TrainJob } from '../job.ts';
 import { summarizeData } from '../read/data-summary.ts';
 import type { Trainable } from '../read/training-data.ts';
@@ -42,8 +42,6 @@ export type LoadedTraining = {
   readonly runProgram?: JobHost['run'];
   /** True if the data was read again in the middle of the training. */
   readonly isReloaded?: boolean;
-  /** True if the training was interrupted to move partitions, and will be opened again. */
-  isMoving?(): boolean;
 };
 
 /** A trained model, before anything is saved. */
@@ -139,7 +137,6 @@ async function summarizeResult(
 export async function finishTraining(
   loaded: LoadedTraining,
   fitResult: FitResult,
-  checkpoint: Checkpoint | undefined,
 ): Promise<TrainDone> {
   const { job, allHooks, host, world, startMs, loadedMs } = loaded;
   const { session, saver, outcome, end, test, trainedMs, lagMs } = fitResult;
@@ -169,9 +166,6 @@ export async function finishTraining(
       out,
     };
   });
-  // Checkpoints are removed only once every reachable host knows that the model is finished. If a host is lost before
-  // that, the run restarts from the last checkpoint.
-  await checkpoint?.end(end.stoppedEarly === undefined);
   for (const profile of (await host.meters?.end()) ?? []) allHooks.onEvent(profile);
   const threaded = job.record === undefined ? undefined : await asThreadedHost(host);
   if (threaded && done.stoppedEarly === undefined) {

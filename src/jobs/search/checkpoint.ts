@@ -1,6 +1,6 @@
 // Saves the finished trials of a search in the job's checkpoint folder, as the state of a single run. Used on rank 0.
 import type { SearchState } from '../../models/search/tune.ts';
-import { openCheckpoint, type ResumeInfo } from '../checkpoint/checkpoint.ts';
+import { openJobCheckpoint, type ResumeInfo } from '../checkpoint/checkpoint.ts';
 import type { TrainJob } from '../job.ts';
 import type { LoadedTraining } from '../save/train-result.ts';
 
@@ -20,10 +20,10 @@ export async function openSearchCheckpoint(
   { host, world, hooks }: LoadedTraining,
 ): Promise<SearchCheckpoint | undefined> {
   if (job.checkpoint === undefined || resumed === undefined) return undefined;
-  const checkpoint = await openCheckpoint(
+  const checkpoint = await openJobCheckpoint(
     { ...job, checkpoint: job.checkpoint },
     { ...resumed, world },
-    { kernels: host.variant ?? 'release', hooks, arena: host.arena },
+    { kernels: host.variant ?? 'release', hooks, host },
   );
   const { checkpointer } = checkpoint;
   const run = checkpointer.begin('search');

@@ -1,4 +1,4 @@
-// The train job: load → train → save, on the actors of one host.
+// The train job, on the actors of one host: ../prepare reads and adapts the files, and fit.ts runs the stages that follow.
 import { monitorEventLoopDelay } from 'node:perf_hooks';
 import { limits } from '../../base/limits.ts';
 import { isInputSmall } from '../../base/small-files.ts';
@@ -7,7 +7,6 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import { toLocalPath } from '../../base/files/address.ts';
 import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import { chooseVariant } from '../../engine/memory/kernels.ts';
-import { trainFinite } from '../../models/core/train/finite.ts';
 import { hasReport } from '../../models/core/evaluate/evaluate.ts';
 import type { Session, TrainedModel, TrainOutcome } from '../../models/core/model.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
@@ -17,7 +16,7 @@ import { createSession, withHost } from '../host/job-host.ts';
 import { withExcerpts, withRowReader } from '../read/input.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
 import { countFreeBytes } from '../memory/budget.ts';
-import { explainMemoryFailure } from '../memory/shortfall.ts';
+import { fit } from './fit.ts';
 import { attachSchema } from '../../models/core/save/attach-schema.ts';
 import { createModelSaver, addHoldoutResults } from '../save/model-saver.ts';
 import { computeInlineBytesLimit } from '../host/small.ts';
@@ -47,14 +46,18 @@ function describeEnd(outcome: TrainOutcome, host: JobHost, reported: number) {
 
 /** Opens the checkpoint, which saves the states of the job. @throws ERR_CONFIG */
 async function maybeOpenCheckpoint(
-  { job, resumed, allHooks, host: { arena } }: LoadedTraining,
+  { job, resumed, allHooks: hooks, host }: LoadedTraining,
   kernels: string,
 ): Promise<Checkpoint | undefined> {
   const { checkpoint } = job;
   if (checkpoint === undefined || resumed === undefined) return undefined;
-  const { openCheckpoint } = await import('#node-lazy/jobs/checkpoint/checkpoint');
-  const context = { kernels, hooks: allHooks, arena };
-  return openCheckpoint({ ...job, checkpoint }, resumed, context);
+  const { openJobCheckpoint } = await import('#node-lazy/jobs/checkpoint/checkpoint');
+  const opened = await openJobCheckpoint({ ...job, checkpoint }, resumed, { kernels, hooks, host });
+  hooks.onCanCheckpoint?.(() => {
+    opened.announce();
+    host.keepState?.();
+  });
+  return opened;
 }
 
 /** Warns if the threshold for --cost was not tuned on held-out rows, as after an early end. */
@@ -69,96 +72,112 @@ function warnOfUntunedCosts(
   warn(`${reason}: the threshold is ${point.threshold}, ${caveat}`);
 }
 
-/** The hooks for the fit. `getPasses` returns the last pass that was reported through them. */
-function createFitHooks(
-  loaded: LoadedTraining,
-  checkpointer: Checkpoint['checkpointer'] | undefined,
-) {
+/** The session of the training. `getPasses` returns the last pass that was reported through it. */
+function createFitSession({ job, hooks, host, world, data }: LoadedTraining) {
   let passes = 0;
-  const hooks: JobHooks = {
-    ...loaded.hooks,
-    checkpointer: checkpointer ?? loaded.hooks.checkpointer,
-    onEvent(event) {
-      if (event.kind === 'progress') passes = event.values['pass'] ?? passes;
-      loaded.hooks.onEvent(event);
-    },
+  const onEvent: JobHooks['onEvent'] = (event) => {
+    if (event.kind === 'progress') passes = event.values['pass'] ?? passes;
+    hooks.onEvent(event);
   };
-  return { hooks, getPasses: () => passes };
-}
-
-function startStatusReports({ job, host, startMs, allHooks }: LoadedTraining) {
-  const { watched = false } = job;
-  const intervalMs = watched === 'listed' ? limits.aliveMs : limits.statusMs;
-  return watched === false ? undefined : host.report?.(startMs, allHooks.onEvent, intervalMs);
-}
-
-/** Trains the model, and evaluates it on held-out rows. `requestedJob`: the job as the user gave it. */
-async function fitAndEvaluate(
-  loaded: LoadedTraining,
-  requestedJob: TrainJob,
-  checkpointer: Checkpoint['checkpointer'] | undefined,
-) {
-  const { job, allHooks, host, world, model, data, test, validation, from } = loaded;
-  const { hooks, getPasses } = createFitHooks(loaded, checkpointer);
   const baseSession = {
-    ...createSession(host, hooks, world),
+    ...createSession(host, { ...hooks, onEvent }, world),
     byWork: job.byWork,
     countFreeBytes: () => countFreeBytes(host, job),
   };
   const excerpting = withExcerpts(baseSession, { ...job, remote: hooks.remote }, data);
-  const session = withRowReader(excerpting, { input: job.input, data });
-  const saver = createModelSaver(job, { host, world }, allHooks);
-  const request = createTrainingRequest({ job, world, model }, { data, test, validation, from });
-  const trial = { model, request, heldBack: job.heldBack };
-  const thresholdSpec = resolveThresholdSpec(job, data);
-  const point = createThresholdMetadata(trial, thresholdSpec);
-  /** Adds the metadata that is saved with the model. */
-  const complete = (trained: TrainedModel): TrainedModel => {
-    const { facts, ...named } = attachSchema(trained, data);
-    return { ...named, facts: { ...facts, ...point } };
+  return {
+    session: withRowReader(excerpting, { input: job.input, data }),
+    getPasses: () => passes,
   };
-  const arrived = (trained: TrainedModel) => saver.onTrained(complete(trained));
-  allHooks.onCanEndEarly?.((by) => saver.endEarly(by));
-  const endReport = startStatusReports(loaded);
-  // The test file is scored afterwards, as `evaluate` does it.
-  const isSkipped = model.skipsTest?.(data as Samples, job.options, world.size) === true;
-  const evaluatesHere = !isSkipped && hasReport(model, job.options, data);
-  const testData = evaluatesHere ? test : undefined;
-  const leakedRows = await countTestOverlap(session, data, testData);
+}
+
+/** Reports the status of the host while `train` runs, and measures that time and the event loop's lag. */
+async function watchTraining(
+  { job, host, startMs, allHooks }: LoadedTraining,
+  train: () => Promise<TrainOutcome>,
+) {
+  const { watched = false } = job;
+  const intervalMs = watched === 'listed' ? limits.aliveMs : limits.statusMs;
+  const endReport =
+    watched === false ? undefined : host.report?.(startMs, allHooks.onEvent, intervalMs);
   const lag = monitorEventLoopDelay({ resolution: lagTickMs });
   lag.enable();
   const fitStartMs = performance.now();
-  const fitSession = { ...session, arrived, runProgram: loaded.runProgram };
-  const rawOutcome = await trainFinite(model.options, job.options, () =>
-    model.train(fitSession, evaluatesHere ? { ...request, test: undefined } : request),
-  )
+  const outcome = await train()
     .catch(async (thrown: unknown) => {
       await endReport?.(false);
       throw thrown;
     })
     .finally(() => lag.disable());
-  const trained = { ...rawOutcome, trained: complete(rawOutcome.trained) };
   await endReport?.(true);
   const trainedMs = performance.now();
-  await arrived(trained.trained);
-  const end = describeEnd(trained, host, getPasses());
-  const evaluation = await evaluateTraining(session, trained, {
-    ...trial,
-    // After an early stop, the user should not have to wait for a held-out evaluation.
-    heldBack: end.stoppedEarly === undefined ? job.heldBack : undefined,
-    testData,
-    leakedRows,
-    // If the test files were chosen automatically, the result names them.
-    ...(job.test.join() !== requestedJob.test.join() && { names: job.test }),
-    thresholdSpec,
-    trainingMs: trainedMs - fitStartMs,
-  });
-  const { operatingPoint = point.operatingPoint } = evaluation ?? {};
-  if (operatingPoint === point.operatingPoint) warnOfUntunedCosts(session, thresholdSpec, point);
-  const metrics = { ...trained.metrics, ...loaded.chosen?.metrics };
-  const outcome = addHoldoutResults({ ...trained, metrics }, evaluation);
   const lagMs = Math.max(0, lag.percentile(99) / 1e6 - lagTickMs);
-  return { session, saver, outcome, end, test: evaluation, trainedMs, lagMs } satisfies FitResult;
+  return { outcome, trainedMs, trainingMs: trainedMs - fitStartMs, lagMs };
+}
+
+type Watched = Awaited<ReturnType<typeof watchTraining>> & {
+  readonly leakedRows: Awaited<ReturnType<typeof countTestOverlap>>;
+};
+
+/** The stages of a training on files. `requestedJob`: the job as the user gave it. */
+function describeFit(loaded: LoadedTraining, requestedJob: TrainJob) {
+  const { job, allHooks, host, world, model, data, test, validation, from } = loaded;
+  const { session, getPasses } = createFitSession(loaded);
+  const saver = createModelSaver(job, { host, world }, allHooks);
+  const request = createTrainingRequest({ job, world, model }, { data, test, validation, from });
+  const trial = { model, request, heldBack: job.heldBack };
+  const thresholdSpec = resolveThresholdSpec(job, data);
+  const point = createThresholdMetadata(trial, thresholdSpec);
+  const addThreshold = (trained: TrainedModel) => ({
+    ...trained,
+    facts: { ...trained.facts, ...point },
+  });
+  const arrived = (trained: TrainedModel) =>
+    saver.onTrained(addThreshold(attachSchema(trained, data)));
+  // The test file is scored afterwards, as `evaluate` does it.
+  const isSkipped = model.skipsTest?.(data as Samples, job.options, world.size) === true;
+  const evaluatesHere = !isSkipped && hasReport(model, job.options, data);
+  const testData = evaluatesHere ? test : undefined;
+  let watched: Watched;
+  return {
+    job,
+    model,
+    session: { ...session, arrived, runProgram: loaded.runProgram },
+    request: evaluatesHere ? { ...request, test: undefined } : request,
+    async watch(train: () => Promise<TrainOutcome>) {
+      allHooks.onCanEndEarly?.((by) => saver.endEarly(by));
+      const leakedRows = await countTestOverlap(session, data, testData);
+      watched = { ...(await watchTraining(loaded, train)), leakedRows };
+      return watched.outcome;
+    },
+    async evaluate(raw: TrainOutcome): Promise<FitResult> {
+      const { trainedMs, trainingMs, lagMs, leakedRows } = watched;
+      const trained = { ...raw, trained: addThreshold(raw.trained) };
+      await saver.onTrained(trained.trained);
+      const end = describeEnd(trained, host, getPasses());
+      const evaluation = await evaluateTraining(session, trained, {
+        ...trial,
+        // After an early stop, the user should not have to wait for a held-out evaluation.
+        heldBack: end.stoppedEarly === undefined ? job.heldBack : undefined,
+        testData,
+        leakedRows,
+        // If the test files were chosen automatically, the result names them.
+        ...(job.test.join() !== requestedJob.test.join() && { names: job.test }),
+        thresholdSpec,
+        trainingMs,
+      });
+      const { operatingPoint = point.operatingPoint } = evaluation ?? {};
+      if (operatingPoint === point.operatingPoint)
+        warnOfUntunedCosts(session, thresholdSpec, point);
+      const metrics = { ...trained.metrics, ...loaded.chosen?.metrics };
+      const outcome = addHoldoutResults({ ...trained, metrics }, evaluation);
+      return { session, saver, outcome, end, test: evaluation, trainedMs, lagMs };
+    },
+    async save(result: FitResult) {
+      await allHooks.onTrained?.({ ...result, data });
+      return finishTraining(loaded, result);
+    },
+  };
 }
 
 async function trainOnHost(
@@ -180,30 +199,15 @@ async function trainOnHost(
   const { hostsHere } = job.cluster ?? {};
   const options = { threads, pushTimeoutMs, reproducible, recording, check, hostsHere };
   const folders: LoadRequest['folders'] = [];
-  const trainOn = async (loaded: LoadedTraining) => {
+  const trainOn = (loaded: LoadedTraining) => {
     const { host } = loaded;
     if (!loaded.isReloaded) host.takeIdleTime?.(); // Waits so far count as loading.
-    const kernels = chooseVariant({ reproducible, check });
-    const checkpoint = await maybeOpenCheckpoint(loaded, kernels);
-    if (checkpoint !== undefined) {
-      hooks.onCanCheckpoint?.(() => {
-        checkpoint.announce();
-        host.keepState?.();
-      });
-    }
-    const fitResult = await fitAndEvaluate(loaded, job, checkpoint?.checkpointer).catch(
-      async (thrown: unknown) => {
-        if (loaded.isMoving?.()) await checkpoint?.suspend();
-        // Advice on memory is based on all hosts of the job, even if rank 0 has trained alone.
-        throw explainMemoryFailure(
-          thrown,
-          { ...loaded, world: explicitWorld ?? host.world },
-          loaded.data,
-        );
-      },
-    );
-    await hooks.onTrained?.({ ...fitResult, data: loaded.data });
-    return finishTraining(loaded, fitResult, checkpoint);
+    return fit({
+      ...describeFit(loaded, job),
+      // Advice on memory is based on all hosts of the job, even if rank 0 has trained alone.
+      world: explicitWorld ?? host.world,
+      openCheckpoint: () => maybeOpenCheckpoint(loaded, chooseVariant({ reproducible, check })),
+    });
   };
   const train = (host: JobHost) =>
     withLoadedTraining(host, { job, hooks, explicitWorld, startMs, folders }, (loaded) => {

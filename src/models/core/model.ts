@@ -116,6 +116,11 @@ export type Checkpointer = {
   /** For migrations: the state of the next run (0) or a later one, whatever its program is. */
   peek?(ahead: number): SavedRun | undefined;
   /**
+   * Runs a trial that chooses a hyperparameter, unless a state has its result, which must be plain data. The trials of a
+   * series count from 0, and share the run number of the first.
+   */
+  runTrial?<Result>(index: number, run: (own: Checkpointer) => Promise<Result>): Promise<Result>;
+  /**
    * Called when a run of the job begins. `resume`: state from which it continues. A run that `takesOver` has the number
    * of the previous run, whose states it replaces.
    */
@@ -124,6 +129,8 @@ export type Checkpointer = {
     takesOver?: boolean,
   ): {
     readonly resume?: Snapshot | undefined;
+    /** See `RunRequest`. */
+    readonly keptAgoMs?: number;
     keep(snapshot: Snapshot): void;
     /** Stores the parts of large states. Absent if the whole state is passed to `keep`. */
     readonly files?: StateFiles;

@@ -28,7 +28,7 @@ function listRoutes(model, spec, written) {
   const others = prerequisites[`${model.name} ${spec.name}`] ?? {};
   const params = { ...others, [camelCase(spec.name)]: written.value };
   const flags = [
-    ...Object.entries(others).map(([name, value]) => `--${name}=${value}`),
+    ...Object.entries(others).map(([name, value]) => `--${name}=${String(value)}`),
     formatFlag(spec, written),
   ];
   return {

@@ -16,6 +16,7 @@ import { defaultThreads } from '../../../base/threads.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { withCallbacks } from '../hosts/callbacks.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
+import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts';
 import { toLibraryWording } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import type { OptionKeys } from '../options/resolve-options.ts';
@@ -45,6 +46,8 @@ export type CommonOptions = {
   readonly staleness?: number;
   /** A fitted or loaded model of the same kind, from which training continues. */
   readonly warmStart?: FittedModel;
+  /** A directory in which `fit` saves its state periodically. The same fit resumes from it after an interruption. */
+  readonly checkpoint?: string | Omit<CheckpointOptions, 'everySeconds'>;
   /** Overrides the inferred column types, and selects the feature columns. */
   readonly table?: TableOptions;
   /** Memory limit in bytes for the data and the training on it. Rows that do not fit are read from disk. Default: 80% of the machine's. */
@@ -94,6 +97,7 @@ export const fitOptionKeys: OptionKeys<CommonOptions> = {
   consistency: true,
   staleness: true,
   warmStart: true,
+  checkpoint: checkpointKeys,
   table: tableOptionKeys,
   copy: true,
   memory: true,

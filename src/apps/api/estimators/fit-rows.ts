@@ -1,20 +1,15 @@
 // Fits models to rows: the common part of all classes.
-import { resolveDataDefaults, shouldStandardize } from '../../../jobs/adapt/data-defaults.ts';
-import { countFreeBytes } from '../../../jobs/memory/budget.ts';
-import { findLeakageWarnings } from '../../../jobs/adapt/leakage.ts';
+import type { Adapted } from '../../../jobs/adapt/adapt.ts';
 import { importSpillRules, withRowReader } from '../../../jobs/read/input.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import { readClassLabels } from '../../../models/anywhere/labels.ts';
 import type { Chooser } from '../../../models/auto/model.ts';
 import type { Defined } from '../../../models/core/define.ts';
 import { rejectNumericLabels } from '../../../models/core/prepare/labels.ts';
-import type { Session, TrainedModel } from '../../../models/core/model.ts';
+import type { Session, TrainedModel, TrainOutcome } from '../../../models/core/model.ts';
 import {
   camelCase,
-  kebabCase,
-  listDefaults,
   toModelOptions,
-  type Metrics,
   type ModelOptions,
   type OptionTable,
 } from '../../../models/core/options/options.ts';
@@ -25,15 +20,13 @@ import {
 } from '../../../jobs/adapt/positive-class.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { resolveModelOptions, withDefaults, type FitOptions } from './estimator.ts';
-import { findWarmStart, createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
+import { findWarmStart, createTrainRequest, type Fitted } from '../fitted/fitted.ts';
 import { withCachedInput } from '../inputs/input-cache.ts';
-import type { InputData, LoadedInput, Reload } from '../inputs/input-data.ts';
+import type { InputData, LoadedInput } from '../inputs/input-data.ts';
 import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
-import { isMatrix, type RowsOptions } from '../inputs/rows.ts';
-import { listUnusedWarnings } from '../../../models/core/options/unused.ts';
-import { toLibraryWording } from '../options/option-names.ts';
-import { warnOnce } from '../options/resolve-options.ts';
+import { isMatrix } from '../inputs/rows.ts';
+import { fitInMemory } from './fit-in-memory.ts';
 import { recordHistory } from './history.ts';
 import { toThresholdSpec, type ThresholdOptions } from '../options/threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
@@ -58,8 +51,6 @@ export type Learner = Defined<Samples, OptionTable> & {
 /** The options of an estimator, with what no option table can hold. */
 export type ClassFitOptions = FitOptions &
   WeightOptions & {
-    /** The options that the caller has set; the class may have added others. */
-    readonly givenKeys?: readonly string[];
     /** Options of the model that depend on the rows, by their names on the command line. */
     readonly deriveOptions?: (data: Samples, options: ModelOptions) => ModelOptions;
   };
@@ -79,85 +70,18 @@ function checkTask({ name, table }: Pick<Learner, 'name' | 'table'>, data: Sampl
   rejectNumericLabels(data, `${classPrefixes[name] ?? name.toUpperCase()}Regressor`);
 }
 
-/** A model, its options, and the rows that it learns from. */
-type TrainingInput = {
-  readonly model: Learner;
-  readonly options: ModelOptions;
-  readonly loaded: LoadedInput;
-  /** Metrics that are known before the training. */
-  readonly metrics?: Metrics;
-};
-
-/** A fit whose model or options still depend on its rows. */
-type Undecided = Pick<TrainingInput, 'options' | 'loaded'> & {
-  readonly fit: ClassFitOptions;
-  readonly reload: Reload | undefined;
-};
-
-/** Gives a table the defaults that it gets as a file. Rows of numbers are used as they are. */
-async function applyDataDefaults(
-  session: Session,
-  model: Learner,
-  { fit, options, loaded, reload }: Undecided,
-): Promise<TrainingInput> {
-  if (reload === undefined) return { model, options, loaded };
-  const given = toModelOptions(model.table, fit);
-  const context = {
-    session,
-    model,
-    alike: shouldStandardize(model, given),
-    typed: Object.keys(given),
-    request: createTrainRequest(session.host, fit),
-    reload: ({ table }: Pick<RowsOptions, 'table'>) => reload({ table }),
-  };
-  const tuned = await resolveDataDefaults(context, { options, table: fit.table, read: loaded });
-  const { read } = tuned.read;
-  const notes = [...(read.notes ?? []), ...(tuned.note === undefined ? [] : [tuned.note])];
-  return { model, options: tuned.options, loaded: { ...tuned.read, read: { ...read, notes } } };
-}
-
-/** Settles the model and the options that depend on the rows. */
-async function adaptToData(
-  session: Session,
-  learner: Learner,
-  undecided: Undecided,
-): Promise<TrainingInput> {
-  const { fit, loaded } = undecided;
-  const variant = learner.selectVariant?.(
-    loaded.data,
-    Object.keys(toModelOptions(learner.table, fit)),
-  );
-  const model = variant ?? learner;
-  const own = Object.entries(undecided.options).filter(([name]) => camelCase(name) in model.table);
-  const options = variant
-    ? withDefaults(variant.options, Object.fromEntries(own))
-    : undecided.options;
-  const input = await applyDataDefaults(session, model, { ...undecided, options });
-  return {
-    ...input,
-    options: { ...input.options, ...fit.deriveOptions?.(input.loaded.data, input.options) },
-  };
-}
-
-/** Chooses the best model for the rows, and reads the rows as this model needs them. */
-async function selectModel(
-  session: Session,
-  { choose }: Chooser,
-  { fit, options, loaded, reload }: Undecided,
-): Promise<TrainingInput> {
-  const codedRows = (await reload?.({ coded: true, manyCategories: true })) ?? loaded;
-  const selectData = ({ coded }: Pick<Learner, 'coded'>) => (coded === true ? codedRows : loaded);
-  const request = { ...createTrainRequest(session.host, fit), data: loaded.data, options };
-  const { model, metrics, ...chosen } = await choose(session, {
-    ...request,
-    rowsFor: (candidate) => Promise.resolve(selectData(candidate).data),
-  });
-  return {
-    model,
-    options: withDefaults(model.options, chosen.options),
-    loaded: { ...selectData(model), data: chosen.data },
-    metrics,
-  };
+/** The variant of a class's model that suits the rows, with its options. */
+function selectVariant(
+  learner: Learner | Chooser,
+  fit: ClassFitOptions,
+  options: ModelOptions,
+  data: Samples,
+) {
+  const given = Object.keys(toModelOptions(learner.table, fit));
+  const model = (learner as Partial<Learner>).selectVariant?.(data, given);
+  if (model === undefined) return { model: learner, options };
+  const own = Object.entries(options).filter(([name]) => camelCase(name) in model.table);
+  return { model, options: withDefaults(model.options, Object.fromEntries(own)) };
 }
 
 /** The cluster of each training row; undefined if rows were dropped, or would have to be read from disk again. */
@@ -179,63 +103,41 @@ async function assignClusters(
   return assignments;
 }
 
-function warnAboutUnused({ model, options, loaded }: TrainingInput, fit: ClassFitOptions): void {
-  const { givenKeys = [], consistency = 'essp' } = fit;
-  // The options of a loaded model include the defaults.
-  const defaults = listDefaults(model.options);
-  const typed = givenKeys
-    .map(kebabCase)
-    .filter((name) => !(name in defaults && defaults[name] === options[name]));
-  const usage = { data: loaded.data, typed, options, consistency };
-  for (const text of listUnusedWarnings(model, usage))
-    warnOnce(toLibraryWording(text), 'UNUSED_OPTION');
-}
-
 type FitCall = {
-  readonly fit: FitOptions & ThresholdOptions;
+  readonly fit: ClassFitOptions & ThresholdOptions;
   readonly labels: Labelling;
   readonly validation: InputData | undefined;
+  readonly request: ReturnType<typeof createTrainRequest>;
 };
 
-async function fitModel(
-  session: Session,
-  { model, options, loaded, metrics }: TrainingInput,
-  call: FitCall,
-): Promise<Fitted> {
-  const { host } = session;
+/** Adds what only rows have: a positive class and its threshold, a validation set, learning curves and clusters. */
+async function prepareRows(session: Session, adapted: Adapted<LoadedInput>, call: FitCall) {
   const { fit } = call;
-  const leakageWarnings = findLeakageWarnings(host.arena, loaded.data);
-  const read = { ...loaded.read, warnings: [...loaded.read.warnings, ...leakageWarnings] };
+  // A class trains only models of samples.
+  const model = adapted.model as unknown as Learner;
   const spec = toThresholdSpec(fit);
   const data = await assignPositiveClass(
-    loaded.data,
-    { arena: host.arena },
+    adapted.read.data,
+    session.host,
     spec.label ?? readSavedPositiveClass(findWarmStart(fit, model.name)),
   );
+  const options = { ...adapted.options, ...fit.deriveOptions?.(data, adapted.options) };
   const rowSession = withRowReader(session, { input: { label: 'last' }, data });
   const validation = await loadValidationSet(session, model, { ...call, options, data });
-  const request = { ...createTrainRequest(host, fit), data, validation, options };
+  const request = { ...call.request, data, validation, options };
   const hasThreshold = (spec.threshold ?? spec.costs) !== undefined;
   const findThreshold = hasThreshold && prepareThreshold(rowSession, { model, request }, spec);
-  const recorded = recordHistory(rowSession);
-  const outcome = await model.train(
-    { ...recorded.session, countFreeBytes: () => countFreeBytes(host, fit) },
-    request,
-  );
-  const scored = { ...outcome, metrics: { ...outcome.metrics, ...metrics } };
-  const fitted = extractFitted(session, scored, { fit, options, read });
-  const { history } = recorded;
-  return {
+  const { session: recording, history } = recordHistory(rowSession);
+  const complete = async (fitted: Fitted, { trained }: TrainOutcome) => ({
     ...fitted,
     code: model,
-    ...(model.clusters && {
-      assignments: await assignClusters(session, model, outcome.trained, data),
-    }),
+    ...(model.clusters && { assignments: await assignClusters(session, model, trained, data) }),
     ...(findThreshold && { facts: { ...fitted.facts, operatingPoint: await findThreshold() } }),
     // Each target has a run of its own.
     ...(data.targets === undefined && { history }),
     ...(history.validation.length > 0 && { training: { ...fitted.training, history } }),
-  };
+  });
+  return { session: recording, request, complete };
 }
 
 /** A warm start standardizes if its model did. */
@@ -244,10 +146,12 @@ function inheritScaling(saved: Fitted | undefined) {
 }
 
 /** Classes of a warm start's model keep their types, also if the batch lacks them. */
-function keepLabelTypes(saved: Fitted | undefined, classes: readonly ClassLabel[]) {
+function addLabelTypes(fitted: Fitted, saved: Fitted | undefined, classes: readonly ClassLabel[]) {
   const isTyped = saved !== undefined && ('labels' in saved.facts || 'labelType' in saved.facts);
   const savedLabels = isTyped ? readClassLabels(saved.facts) : undefined;
-  return classes.map((label, k) => savedLabels?.[k] ?? label);
+  const labels = classes.map((label, k) => savedLabels?.[k] ?? label);
+  const { facts } = fitted;
+  return { ...fitted, facts: { ...facts, ...createLabelMetadata(labels, facts['classes']) } };
 }
 
 /** Restores the caller's label types in each target's classes. A trained model stores all classes as strings. */
@@ -324,24 +228,25 @@ export async function fitRows(
     async (session, loaded, reload) => {
       const { data, classes } = loaded;
       if (saved === undefined && labels === 'class') checkTask(model, data);
-      const undecided = { fit, options, loaded, reload };
-      const trainingInput =
-        'choose' in model
-          ? await selectModel(session, model, undecided)
-          : await adaptToData(session, model, undecided);
-      warnAboutUnused(trainingInput, fit);
-      // Training may take hours, and needs the memory.
-      await reload?.release?.();
-      const fitted = await fitModel(session, trainingInput, { fit, labels, validation });
-      if (labels === 'class' && loaded.labelsByTarget)
-        return restoreLabelTypes(fitted, loaded.labelsByTarget);
-      return {
-        ...fitted,
-        facts: {
-          ...fitted.facts,
-          ...createLabelMetadata(keepLabelTypes(saved, classes), fitted.facts['classes']),
+      const request = createTrainRequest(session.host, fit);
+      const fitted = await fitInMemory<LoadedInput>(session, {
+        ...selectVariant(model, fit, options, data),
+        params: fit,
+        loaded,
+        request,
+        ...(reload && {
+          reload: ({ table }) => reload({ table }),
+          readCoded: () => reload({ coded: true, manyCategories: true }),
+        }),
+        async prepare(adapted) {
+          // Training may take hours, and needs the memory.
+          await reload?.release?.();
+          return prepareRows(session, adapted, { fit, labels, validation, request });
         },
-      };
+      });
+      return labels === 'class' && loaded.labelsByTarget
+        ? restoreLabelTypes(fitted, loaded.labelsByTarget)
+        : addLabelTypes(fitted, saved, classes);
     },
   );
 }

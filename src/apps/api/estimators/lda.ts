@@ -6,7 +6,7 @@
 import { assert } from '../../../base/assert.ts';
 import { lda } from '../../../models/topics/lda/model.ts';
 import { listSavedTopics } from '../../../models/topics/lda/saved.ts';
-import type { Session, TrainedModel } from '../../../models/core/model.ts';
+import type { Session, TrainedModel, TrainOutcome } from '../../../models/core/model.ts';
 import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
 import {
   runOnSharedHost,
@@ -15,6 +15,7 @@ import {
   type CommonOptions,
   type FitOptions,
 } from './estimator.ts';
+import { fitInMemory } from './fit-in-memory.ts';
 import {
   copyParams,
   getEstimator,
@@ -26,8 +27,6 @@ import {
   registerFitted,
   withModelOnHost,
   saveFitted,
-  createTrainRequest,
-  extractFitted,
   type Fitted,
   type FitSummary,
 } from '../fitted/fitted.ts';
@@ -202,9 +201,20 @@ async function fitLda(
     const saved = findWarmStart(fit, lda.name);
     const batch = saved && { like: extractPreprocessing('corpus', saved), extend: true };
     const data = await loadTexts(host, snapshot, { ...words, ...batch, signal: session.signal });
-    const outcome = await lda.train(session, { ...createTrainRequest(host, fit), data, options });
-    const topics = await listTopics(session, outcome.trained);
-    return new TopicModel(extractFitted(session, outcome, { fit, options }), topics, fit);
+    let topics: readonly Topic[] = [];
+    const complete = async (_: Fitted, { trained }: TrainOutcome) => {
+      topics = await listTopics(session, trained);
+      return {};
+    };
+    const prepare = () => Promise.resolve({ complete });
+    const fitted = await fitInMemory(session, {
+      model: lda,
+      params: fit,
+      options,
+      loaded: { data },
+      prepare,
+    });
+    return new TopicModel(fitted, topics, fit);
   });
 }
 

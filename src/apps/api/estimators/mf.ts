@@ -24,6 +24,7 @@ import {
 } from '../../../models/factors/mf/ids.ts';
 import { evaluateRanking } from '../../../models/factors/mf/evaluate-ranking.ts';
 import { findSimilarItems, recommend } from '../../../models/factors/mf/recommend.ts';
+import { fitInMemory } from './fit-in-memory.ts';
 import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
 import {
   copyNumbers,
@@ -47,7 +48,6 @@ import {
   withModelOnHost,
   saveFitted,
   createTrainRequest,
-  extractFitted,
   type Fitted,
   type FitSummary,
 } from '../fitted/fitted.ts';
@@ -352,8 +352,13 @@ async function fitMf(
     const request = createTrainRequest(host, params);
     const like = saved && extractPreprocessing('ratings', request.from!);
     const data = like ? extendRatings(host.arena, batch, like) : batch;
-    const outcome = await mf.train(session, { ...request, data, options });
-    const fitted = extractFitted(session, outcome, { fit: params, options });
+    const fitted = await fitInMemory(session, {
+      model: mf,
+      params,
+      options,
+      loaded: { data },
+      request,
+    });
     return new MatrixFactorizationModel(
       fitted,
       warmStart ? restoreIdTypes(readIdMaps(fitted), warmStart, sides) : sides,

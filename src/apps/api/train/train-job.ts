@@ -35,6 +35,7 @@ import { toMetricKey } from '../../../models/core/options/metrics.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
 import { searchMethods } from '../../../models/search/space.ts';
 import { listGivenOptions } from '../estimators/estimator.ts';
+import { resolveCheckpoint } from '../options/checkpoint.ts';
 import { toOptionValues } from '../options/option-values.ts';
 import { toThresholdSpec } from '../options/threshold.ts';
 import type { TrainCallOptions, TrainSearchOptions } from './train-options.ts';
@@ -156,15 +157,6 @@ function createEvaluation(
   };
 }
 
-function createCheckpoint({ checkpoint }: TrainCallOptions): Pick<TrainJob, 'checkpoint'> {
-  if (checkpoint === undefined) return {};
-  const options = typeof checkpoint === 'string' ? { directory: checkpoint } : checkpoint;
-  const { directory, intervalSeconds = 300, fresh = false } = options;
-  if (intervalSeconds >= 0)
-    return { checkpoint: { directory, everyMs: intervalSeconds * 1000, fresh } };
-  throw configError('intervalSeconds must be a number >= 0', intervalSeconds);
-}
-
 /** Converts the names and the listed values of a search space to those of the command line. */
 function normalizeSpace(specs: readonly OptionSpec[], space: TrainSearchOptions<unknown>['space']) {
   const entries = Object.entries(space).map(([key, values]) => {
@@ -263,7 +255,7 @@ export async function createTrainJob(request: TrainCallOptions): Promise<TrainJo
       rebalance: request.rebalance,
     }),
     ...(check === true && { check }),
-    ...createCheckpoint(request),
+    ...resolveCheckpoint(request.checkpoint),
     ...createEvaluation(request),
   };
 }

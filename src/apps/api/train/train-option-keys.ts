@@ -14,11 +14,11 @@ import {
   type NestedKeys,
   type OptionKeys,
 } from '../options/resolve-options.ts';
+import { checkpointKeys } from '../options/checkpoint.ts';
 import { resolveSynonyms } from '../options/option-values.ts';
 import { textOptionKeys } from '../inputs/texts.ts';
 import { thresholdOptionKeys } from '../options/threshold.ts';
 import type {
-  CheckpointOptions,
   ClusterOptions,
   ReadOptions,
   TrainCallOptions,
@@ -100,10 +100,7 @@ const trainKeys: OptionKeys<TrainCallOptions, Synonym | ReleasedKey> = {
   pushTimeout: true,
   signal: true,
   onEvent: true,
-  checkpoint: { directory: true, intervalSeconds: true, fresh: true } satisfies OptionKeys<
-    CheckpointOptions,
-    keyof Released['checkpoint']
-  >,
+  checkpoint: checkpointKeys,
   ...readKeys,
   ...thresholdOptionKeys,
   ...clusterKeys,

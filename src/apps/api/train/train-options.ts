@@ -1,4 +1,5 @@
 // The options of `train`. test/apps/api/parity.test.ts holds them against those of `perpetuum train` and `launch`.
+import type { CheckpointOptions } from '../options/checkpoint.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
 import type { InputOptions } from '../../../jobs/job.ts';
@@ -6,18 +7,6 @@ import type { ScalarOptions } from '../../../models/core/options/options.ts';
 import type { SearchMethod, SearchRange } from '../../../models/search/space.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import type { JobEvent } from '../results.ts';
-
-/** Where and how often checkpoints are written. */
-export type CheckpointOptions = {
-  /** Directory for the checkpoints. */
-  readonly directory: string;
-  /** Seconds between checkpoints. Default: 300. */
-  readonly intervalSeconds?: number;
-  /** Starts from scratch, even if the directory has a checkpoint. */
-  readonly fresh?: boolean;
-  /** @deprecated Use `intervalSeconds`. */
-  readonly everySeconds?: number;
-};
 
 /** How files are read. Each setting is detected by default. */
 export type ReadOptions = {

@@ -76,7 +76,7 @@ export function createCheckpointer(actor: ProgramActorContext) {
   /** Scheduled runs always save the partitions' state. In other runs it is already among the program's parts. */
   const partitionParts: Parts =
     plan.scheduled && plan.ownState ? { [partitionStateBuffer]: stateBytes(plan.ownState) } : {};
-  let lastSavedMs = nowMs();
+  let lastSavedMs = nowMs() - (plan.keptAgoMs ?? 0);
   const isEnabled = keep !== undefined && keepEveryMs !== undefined;
   /** True once the program is known to run in passes, so that it has a state to save. */
   let inPasses = false;

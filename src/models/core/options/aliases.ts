@@ -3,7 +3,14 @@
 //
 //     eta: 0.3  ──▶  learningRate: 0.3        objective: 'reg:gamma'  ──▶  task: 'regression', loss: 'gamma'
 import { formatExcerpt } from '../../../base/errors.ts';
-import { camelCase, kebabCase, type Alias, type Expansion, type OptionSpec } from './options.ts';
+import {
+  camelCase,
+  kebabCase,
+  type Alias,
+  type Expansion,
+  type OptionSpec,
+  type ScalarOptions,
+} from './options.ts';
 
 /** Options by their names in programs. */
 type Settings = Readonly<Record<string, unknown>>;
@@ -12,7 +19,7 @@ type Settings = Readonly<Record<string, unknown>>;
 export type AliasRoute = {
   /** If it returns, the alias is ignored. */
   report(problem: string): void;
-  spell(name: string, value?: unknown): string;
+  spell(name: string, value?: ScalarOptions[string]): string;
 };
 
 /** The aliases of a model's options, each with the name of its option. All names are in camel case. */

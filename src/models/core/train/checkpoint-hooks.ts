@@ -27,13 +27,22 @@ export function shareCheckpoint(session: Session): Session {
   return { ...session, checkpointer: { ...checkpointer, begin } };
 }
 
+/** Runs one of a series of trials, so that a resumed job continues it, or skips it if it had finished. */
+export const runCheckpointedTrial = <Result>(
+  session: Session,
+  index: number,
+  run: (session: Session) => Promise<Result>,
+): Promise<Result> =>
+  session.checkpointer?.runTrial?.(index, (checkpointer) => run({ ...session, checkpointer })) ??
+  run({ ...session, checkpointer: undefined });
+
 /** The request fields and hooks for a checkpointed run. Both are empty if the session keeps no state. */
 export async function createCheckpointHooks(
   { checkpointer, world, host }: Session,
   program: AnyProgram,
 ) {
   if (checkpointer === undefined) return { request: {}, hooks: {} };
-  const { resume, keep, files } = checkpointer.begin(program.name);
+  const { resume, keep, files, keptAgoMs } = checkpointer.begin(program.name);
   const canUseFiles = host.files === true && files !== undefined;
   const mustLoadFiles = resume?.filed !== undefined && !canUseFiles && files !== undefined;
   const resumed = mustLoadFiles ? await loadSnapshotFiles(resume, files) : resume;
@@ -49,6 +58,7 @@ export async function createCheckpointHooks(
     request: {
       resume: resumed && selectRankParts(resumed, world.rank),
       keepEveryMs: checkpointer.everyMs,
+      keptAgoMs,
       ...(canUseFiles && { filedFrom: limits.shardedCheckpointBytes }),
     },
     hooks: { onKept: keep, ...(canUseFiles && { onFiling }) },

@@ -3,6 +3,7 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../../core/model.ts';
 import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
+import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
 import {
   defaultPatience,
   coarseShape,
@@ -133,7 +134,8 @@ export async function tuneTrees(
 ): Promise<{ readonly options: BoostOptions; readonly objective: number }> {
   const { arena } = session.host;
   const { turns, patience, rate } = baseOptions;
-  const runTrial = async (candidate: BoostOptions, trialSession: Session) => {
+  let index = 0;
+  const runTrial = async (candidate: BoostOptions) => {
     const mark = arena.mark();
     const tried = {
       ...candidate,
@@ -142,20 +144,20 @@ export async function tuneTrees(
       rate: rate * speedup,
       held: 0.2,
     };
-    const { passes, objective } = await trainerFor(trialSession)(tried, 'heldOutLoss');
+    const { passes, objective } = await runCheckpointedTrial(session, index++, async (own) => {
+      const result = await trainerFor(own)(tried, 'heldOutLoss');
+      return { passes: result.passes, objective: result.objective };
+    });
     arena.release(mark);
     const chosen = interpolate(Math.min(turns, passes * speedup), turns, fade);
     return { options: { ...candidate, turns: Math.round(chosen) }, objective };
   };
-  const first = await runTrial(baseOptions, session);
+  const first = await runTrial(baseOptions);
   let best = first;
   const triesCoarse =
     coarse !== undefined && (alternatives.length > 0 || first.options.turns < overfitShare * turns);
   for (const change of triesCoarse ? [...alternatives, coarse] : alternatives) {
-    const trial = await runTrial(
-      { ...best.options, ...change },
-      { ...session, checkpointer: undefined },
-    );
+    const trial = await runTrial({ ...best.options, ...change });
     const tolerance = change === coarse ? coarseTolerance : 0;
     if (trial.objective < (1 + tolerance) * best.objective) best = trial;
   }

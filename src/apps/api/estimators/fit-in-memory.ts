@@ -1,0 +1,116 @@
+// Fits a model to a program's data, once that is in a host's memory: rows, ratings or texts. The stages are those of a
+// training on files (src/jobs/train/fit.ts); here the model is copied out of the host instead of being saved.
+import { throwConfigError } from '../../../base/errors.ts';
+import type { Dataset } from '../../../engine/dataset/dataset.ts';
+import { adaptToData, type AdaptContext, type Adapted } from '../../../jobs/adapt/adapt.ts';
+import { shouldStandardize } from '../../../jobs/adapt/data-defaults.ts';
+import { countFreeBytes } from '../../../jobs/memory/budget.ts';
+import { fit } from '../../../jobs/train/fit.ts';
+import type { Chooser } from '../../../models/auto/model.ts';
+import type { Model, Session, TrainOutcome, TrainRequest } from '../../../models/core/model.ts';
+import {
+  kebabCase,
+  listDefaults,
+  type ModelOptions,
+} from '../../../models/core/options/options.ts';
+import type { AnyModel } from '../../../models/registry.ts';
+import { createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
+import type { LoadedInput } from '../inputs/input-types.ts';
+import { resolveCheckpoint } from '../options/checkpoint.ts';
+import { toLibraryWording } from '../options/option-names.ts';
+import { warnOnce } from '../options/resolve-options.ts';
+import type { FitOptions } from './estimator.ts';
+
+type Loaded = { readonly data: Dataset; readonly read?: LoadedInput['read'] | undefined };
+
+/** What a source adds to the adapted training. */
+type Additions = {
+  readonly session?: Session;
+  readonly request?: Partial<TrainRequest<Dataset>>;
+  /** Runs after the training. Returns fields of the fitted model that replace those of `fitted`. */
+  complete?(fitted: Fitted, outcome: TrainOutcome): Promise<Partial<Fitted>>;
+};
+
+type Source<Read> = Pick<AdaptContext<Read>, 'reload' | 'readCoded'> & {
+  readonly model: AnyModel | Model<never> | Chooser;
+  /** The options of the call. `givenKeys`: those that the caller has set; a class may have added others. */
+  readonly params: FitOptions & { readonly givenKeys?: readonly string[] };
+  /** The options of the model, with its defaults. */
+  readonly options: ModelOptions;
+  readonly loaded: Read;
+  /** The result of `createTrainRequest`, if the source has needed it. */
+  readonly request?: AdaptContext<Read>['request'];
+  prepare?(adapted: Adapted<Read>): Promise<Additions>;
+};
+
+function createAdaptContext<Read>(session: Session, source: Source<Read>): AdaptContext<Read> {
+  const { params, options, request = createTrainRequest(session.host, params) } = source;
+  // TypeScript cannot know that the data has the kind that the model reads.
+  const model = source.model as AdaptContext<Read>['model'];
+  const isSet = (name: string) => model.options.some((option) => option.name === name);
+  const settings = Object.entries(params).map(([key, value]) => [kebabCase(key), value] as const);
+  const set = settings.filter(([name, value]) => value !== undefined && isSet(name));
+  const defaults = listDefaults(model.options);
+  return {
+    ...source,
+    model,
+    session,
+    request,
+    alike: shouldStandardize(model, Object.fromEntries(set)),
+    typed: set.map(([name]) => name),
+    // The options of a loaded model include the defaults.
+    given: (params.givenKeys ?? [])
+      .map(kebabCase)
+      .filter((name) => !(name in defaults && defaults[name] === options[name])),
+    warnOfUnused: (text) => warnOnce(toLibraryWording(text), 'UNUSED_OPTION'),
+  };
+}
+
+/** @throws ERR_CONFIG, ERR_NOT_FINITE, ERR_LIMIT, ERR_CHECKPOINT, or ERR_ABORTED when the signal fires */
+export async function fitInMemory<Read extends Loaded>(
+  outer: Session,
+  source: Source<Read>,
+): Promise<Fitted> {
+  const { params } = source;
+  const { checkpoint } = resolveCheckpoint(params.checkpoint);
+  if (checkpoint && 'choose' in source.model)
+    throwConfigError('checkpoint cannot be combined with automatic model selection: remove it');
+  const context = createAdaptContext(outer, source);
+  const setup = { options: source.options, table: params.table, read: source.loaded };
+  const adapted = await adaptToData(context, setup);
+  const { model, options, read: loaded, note, chosen } = adapted;
+  const added = (await source.prepare?.(adapted)) ?? {};
+  const fresh = {
+    session: {
+      ...(added.session ?? outer),
+      countFreeBytes: () => countFreeBytes(outer.host, params),
+    },
+    request: { ...context.request, data: loaded.data, options, ...added.request },
+  };
+  const resumed =
+    checkpoint &&
+    (await (
+      await import('#node-lazy/jobs/checkpoint/in-memory')
+    ).resumeInMemory(fresh.session, { ...context, ...fresh, model: model.name, checkpoint }));
+  const { session, request } = resumed ?? fresh;
+  const notes = [...(loaded.read?.notes ?? []), ...(note === undefined ? [] : [note])];
+  const read = { warnings: [], ...loaded.read, notes };
+  return fit({
+    session,
+    model,
+    request,
+    job: { data: [], options: request.options, memory: params.memory },
+    world: session.world,
+    openCheckpoint: async () => resumed?.open(),
+    evaluate: (outcome) =>
+      Promise.resolve({ ...outcome, metrics: { ...outcome.metrics, ...chosen?.metrics } }),
+    async save(outcome) {
+      const fitted = extractFitted(session, outcome, {
+        fit: params,
+        options: request.options,
+        read,
+      });
+      return { ...fitted, ...(await added.complete?.(fitted, outcome)) };
+    },
+  }).finally(() => resumed?.release());
+}

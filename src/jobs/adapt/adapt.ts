@@ -1,0 +1,78 @@
+// The stage of a fit between reading and training: settles the model and the options that depend on the data. Files and
+// a program's data take this same way, so that a table gives one model from any source.
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import type { Choice, Chooser } from '../../models/auto/model.ts';
+import type { Model } from '../../models/core/model.ts';
+import { listDefaults } from '../../models/core/options/options.ts';
+import { listUnusedWarnings } from '../../models/core/options/unused.ts';
+import type { Trainable } from '../read/training-data.ts';
+import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
+import { resolveDataDefaults } from './data-defaults.ts';
+import { findLeakageWarnings } from './leakage.ts';
+
+type WithData = { readonly data: Dataset };
+
+export type AdaptContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
+  readonly model: Trainable | Chooser;
+  /** Absent for data that is used as it is, such as a program's matrix. */
+  readonly reload?: DefaultsContext<Read>['reload'] | undefined;
+  /** For `auto`: reads a table again for a model that takes categories and missing cells as they are. */
+  readCoded?(model: Model<Samples>): Promise<Read>;
+  /** The options to warn about if they have no effect, by their command-line names. */
+  readonly given: readonly string[];
+  warnOfUnused(text: string): void;
+};
+
+/** `chosen`: set if `auto` has selected the model. */
+export type Adapted<Read> = TrainingSetup<Read> & {
+  readonly model: Trainable;
+  readonly chosen?: Choice;
+};
+
+function warnOfInput<Read extends WithData>(
+  { session, model, given, request, warnOfUnused }: AdaptContext<Read>,
+  { options, read }: TrainingSetup<Read>,
+): void {
+  // TypeScript cannot know that the data has the kind that the model reads.
+  const usage = { typed: given, options, data: read.data as Samples, ...request.policy };
+  listUnusedWarnings(model, usage).forEach((text) => warnOfUnused(text));
+  if (session.world.size > 1) return;
+  findLeakageWarnings(session.host.arena, read.data).forEach((text) => session.warn(text));
+}
+
+/** Picks the model that suits the data best, and continues as if it had been requested. */
+async function selectModel<Read extends WithData>(
+  { session, request, readCoded }: AdaptContext<Read>,
+  { choose }: Chooser,
+  setup: TrainingSetup<Read>,
+): Promise<Adapted<Read>> {
+  const data = setup.read.data as Samples;
+  let coded: Promise<Read> | undefined;
+  const readFor = (model: Model<Samples>) =>
+    model.coded === true && data.schema && readCoded ? (coded ??= readCoded(model)) : setup.read;
+  const chosen = await choose(session, {
+    ...request,
+    data,
+    options: setup.options,
+    rowsFor: async (model) => (await readFor(model)).data as Samples,
+  });
+  const { model } = chosen;
+  const options = { ...listDefaults(model.options), ...chosen.options };
+  return {
+    ...setup,
+    model,
+    options,
+    chosen,
+    read: { ...(await readFor(model)), data: chosen.data },
+  };
+}
+
+export async function adaptToData<Read extends WithData>(
+  context: AdaptContext<Read>,
+  initial: TrainingSetup<Read>,
+): Promise<Adapted<Read>> {
+  const { model, reload } = context;
+  warnOfInput(context, initial);
+  const setup = reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial;
+  return 'choose' in model ? selectModel(context, model, setup) : { ...setup, model };
+}

@@ -1,0 +1,57 @@
+// The one way in which a model is trained for a user, once its data is read and adapted (../adapt). The command line and
+// `train` come here from train.ts, and the estimator classes and `run` from src/apps/api/estimators/fit-in-memory.ts.
+//
+//     open the checkpoint ──▶ train ──▶ evaluate ──▶ save ──▶ remove the checkpoint
+import type { Dataset } from '../../engine/dataset/dataset.ts';
+import type { Session, TrainOutcome, TrainRequest } from '../../models/core/model.ts';
+import { attachSchema } from '../../models/core/save/attach-schema.ts';
+import { trainFinite } from '../../models/core/train/finite.ts';
+import type { Checkpoint } from '../checkpoint/checkpoint.ts';
+import type { PlannedTraining } from '../memory/estimate.ts';
+import { explainMemoryFailure } from '../memory/shortfall.ts';
+import type { Trainable } from '../read/training-data.ts';
+
+/** A training, and what its source does at each stage. */
+export type Fit<Evaluated, Result> = Pick<PlannedTraining, 'job' | 'world'> & {
+  readonly session: Session;
+  readonly model: Trainable;
+  readonly request: TrainRequest<Dataset>;
+  /** Undefined for a training without checkpoints. */
+  openCheckpoint(): Promise<Checkpoint | undefined>;
+  /** Runs the training, to report on it meanwhile. */
+  watch?(train: () => Promise<TrainOutcome>): Promise<TrainOutcome>;
+  evaluate(outcome: TrainOutcome): Promise<Evaluated>;
+  save(evaluated: Evaluated): Promise<Result>;
+};
+
+/** @throws ERR_NOT_FINITE if the training diverges */
+async function train(
+  { session, model, request }: Fit<unknown, unknown>,
+  checkpoint: Checkpoint | undefined,
+): Promise<TrainOutcome> {
+  const { checkpointer } = checkpoint ?? session;
+  const outcome = await trainFinite(model.options, request.options, () =>
+    // TypeScript cannot know that the data has the kind that the model reads.
+    model.train({ ...session, checkpointer }, request as TrainRequest<never>),
+  );
+  return { ...outcome, trained: attachSchema(outcome.trained, request.data) };
+}
+
+export async function fit<Evaluated, Result>(source: Fit<Evaluated, Result>): Promise<Result> {
+  const { session, request, watch = (body) => body() } = source;
+  const { host } = session;
+  const checkpoint = await source.openCheckpoint();
+  try {
+    const outcome = await watch(() => train(source, checkpoint));
+    const isComplete = host.endedBy === undefined;
+    const evaluated = await source.evaluate(outcome);
+    const result = await source.save(evaluated);
+    // Only now does every reachable host know that the model is finished. A run that loses a host earlier restarts from
+    // the checkpoint.
+    await checkpoint?.end(isComplete);
+    return result;
+  } catch (thrown) {
+    await checkpoint?.suspend();
+    throw explainMemoryFailure(thrown, { ...source, host }, request.data);
+  }
+}
