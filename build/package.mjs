@@ -1,4 +1,5 @@
 // Everything that the package has: kernels, bundles, type declarations and the generated parts of the manual.
+import { writeTraits } from './bundles/catalogue.mjs';
 import { writeDeclarations } from './bundles/declarations.mjs';
 import { bundlePackage } from './bundles/dist.mjs';
 import { bundleInputs } from './bundles/node.mjs';
@@ -17,6 +18,10 @@ const writeManual = () =>
 
 export async function buildPackage() {
   await buildKernels();
+  await runStep('traits', hashInputs(bundleInputs), async () => {
+    await writeTraits();
+    return ['src/models/traits.ts'];
+  });
   await bundlePackage();
   await writeDeclarations();
   await writeManual();

@@ -2,6 +2,7 @@
 // model.
 import { join } from 'node:path';
 import { importSource } from './import-source.mjs';
+import { writeIfChanged } from '../incremental.mjs';
 import { root } from '../setup.mjs';
 
 const source = join(root, 'src/models/catalogue.ts');
@@ -25,3 +26,22 @@ const createPlugin = (keys) => ({
 export const catalogueData = createPlugin();
 /** Browsers have no command line: they need only names and choices, for messages. */
 export const catalogueNames = createPlugin(['name', 'options', 'choices']);
+
+/** Writes the models' traits to a source file that imports no model, so that pages and the command's first lines can use it. */
+export async function writeTraits() {
+  const entries = (await readCatalogue()).flatMap(({ name, traits }) => {
+    const fields = Object.entries(traits ?? {}).map(
+      ([key, value]) => `${key}: ${typeof value === 'string' ? `'${value}'` : value}`,
+    );
+    const key = name.includes('-') ? `'${name}'` : name;
+    return fields.length > 0 ? `  ${key}: { ${fields.join(', ')} },` : [];
+  });
+  const lines = [
+    "// The traits of the models, by name. The build writes this file from the models' definitions.",
+    "import type { Traits } from './core/model/traits.ts';\n",
+    'export const traits: Readonly<Record<string, Traits>> = {',
+    ...entries,
+    '};\n',
+  ];
+  writeIfChanged(join(root, 'src/models/traits.ts'), lines.join('\n'));
+}

@@ -15,6 +15,10 @@ const fields = [
   'options',
   'defaultPasses',
   'tolerance',
+  'traits',
+  'otherNames',
+  'nextSteps',
+  'noWeights',
 ] as const;
 
 export type CatalogueEntry = Pick<AnyModel, (typeof fields)[number]>;

@@ -87,6 +87,7 @@ export const interfaces: readonly GroupInterface[] = [
     entries: [
       'src/models/registry.ts',
       'src/models/catalogue.ts',
+      'src/models/traits.ts',
       'src/models/core/',
       'src/models/store/',
       'src/models/metrics/',

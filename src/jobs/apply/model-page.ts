@@ -6,6 +6,7 @@ import { renderHtmlPage } from '../../base/page/document.ts';
 import { escapeHtml } from '../../base/page/escape-html.ts';
 import type { Schema } from '../../engine/dataset/schema.ts';
 import type { ModelCard } from '../../models/store/card.ts';
+import { traits } from '../../models/traits.ts';
 
 type Card = Pick<ModelCard, 'model' | 'facts'>;
 
@@ -16,7 +17,7 @@ export const canHavePage = (card: Card): boolean => readSchema(card)?.named === 
 
 /** True if the weights of a model contain rows of its training data. */
 export const containsTrainingRows = ({ model, facts }: Card): boolean =>
-  model === 'neighbours' || facts['kernel'] === 'rbf';
+  traits[model]?.containsRows === true || facts['kernel'] === 'rbf';
 
 const categoriesShown = 8;
 

@@ -1,21 +1,7 @@
 // Size limits for small jobs, which run in the command's own process without threads. For them, starting a process and
 // its threads would take longer than it saves.
 import { limits } from '../../base/limits.ts';
-
-/** Models that need few passes over the rows. */
-const quickModels: ReadonlySet<string> = new Set([
-  'elastic-net',
-  'kmeans',
-  'lasso',
-  'logistic',
-  'mlr',
-  'pca',
-  'svm',
-  'svr',
-]);
-
-/** Models that may compute for minutes on a small file. */
-const slowModels: ReadonlySet<string> = new Set(['auto', 'cnn', 'dnn', 'lda', 'medlda']);
+import { traits } from '../../models/traits.ts';
 
 /** Option values that make a quick model take many passes or updates. */
 const slowOptions: Readonly<Record<string, unknown>> = {
@@ -42,9 +28,10 @@ export function computeInlineBytesLimit(work: Work): number {
   // Recommendations in bulk take time in proportion to users × items.
   if (work.allUsers === true || work.usersFile !== undefined) return limits.smallJobBytes;
   if (quickCommands.has(command)) return limits.quickJobBytes;
-  if (slowModels.has(model)) return limits.slowJobBytes;
+  const duration = traits[model]?.duration;
+  if (duration === 'long') return limits.slowJobBytes;
   const isSlow =
     Boolean(options['path']) ||
     Object.entries(slowOptions).some(([name, value]) => options[name] === value);
-  return quickModels.has(model) && !isSlow ? limits.quickJobBytes : limits.smallJobBytes;
+  return duration === 'short' && !isSlow ? limits.quickJobBytes : limits.smallJobBytes;
 }

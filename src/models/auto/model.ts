@@ -316,6 +316,8 @@ export const auto: Chooser = {
   table,
   name: 'auto',
   summary: 'automatic model selection: start here',
+  traits: { duration: 'long' },
+  classPrefix: 'Auto',
   purpose: 'column',
   everyday: ['budget', 'scoring', 'task'],
   input: 'samples',

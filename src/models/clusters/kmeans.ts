@@ -218,6 +218,11 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
 export const kmeans = defineModel({
   name: 'kmeans',
   summary: 'k-means clustering',
+  traits: { duration: 'short' },
+  nextSteps: [
+    ['explain', '', 'cluster centers'],
+    ['predict', 'FILE', 'assign new rows to clusters'],
+  ],
   rebalancing: 'exact',
   formula: [
     'Σ_i w_i min_k ‖s (x_i − c_k)‖²',

@@ -1,4 +1,5 @@
 // Display names of reported metrics, and the progress line of a training run.
+import { traits } from '../traits.ts';
 import { formatMetric, formatNumber, metricLabel } from '../../base/format.ts';
 import type { Progress } from '../../engine/program/events.ts';
 
@@ -42,14 +43,8 @@ export function metricName(name: string, model = ''): string {
   return words.replace(/\b(rmse|mse|mae|auc|ndcg)(?![a-z])/g, (acronym) => acronym.toUpperCase());
 }
 
-const stepUnits = new Map([
-  ['boosting', 'round'],
-  ['random-forest', 'tree'],
-  ...['dnn', 'cnn', 'mlr', 'mf', 'fm'].map((model) => [model, 'epoch'] as const),
-]);
-
 /** What one of a model's `--max-iter` is called. */
-export const getStepUnit = (model = ''): string => stepUnits.get(model) ?? 'iteration';
+export const getStepUnit = (model = ''): string => traits[model]?.stepUnit ?? 'iteration';
 
 /** `37 rounds` */
 export const formatStepCount = (model: string, passes: number): string =>

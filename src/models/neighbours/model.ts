@@ -185,6 +185,9 @@ async function storeRows(
 export const neighbours = defineModel({
   name: 'neighbours',
   summary: 'k-nearest neighbours',
+  traits: { containsRows: true, isBlackBox: true },
+  otherNames: ['knn', 'isolation-forest'],
+  classPrefix: 'KNeighbors',
   purpose: 'column',
   everyday: ['nNeighbors', 'task', 'sampleWeight'],
   ...({ input: 'samples', whole: true, ids: true } as const),

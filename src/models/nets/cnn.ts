@@ -69,6 +69,10 @@ function trainImages(session: Session, request: Request): Promise<FitResult> {
 export const cnn = defineModel({
   name: 'cnn',
   summary: 'convolutional neural network for images',
+  traits: { stepUnit: 'epoch', duration: 'long', reusesParameters: true },
+  classPrefix: 'CNN',
+  nextSteps: [['predict', 'FOLDER', 'classify new images']],
+  noWeights: 'images have no weight column; --class-weight balanced weights all classes equally',
   formula,
   purpose: 'media',
   everyday: ['layers', 'task', 'maxIter', 'flip', 'dropout'],

@@ -57,6 +57,9 @@ type Request = TrainRequest<Samples, DnnValues>;
 export const dnn = defineModel({
   name: 'dnn',
   summary: 'multilayer perceptron or autoencoder',
+  traits: { stepUnit: 'epoch', duration: 'long', isBlackBox: true },
+  otherNames: ['mlp'],
+  classPrefix: 'MLP',
   formula,
   purpose: 'column',
   everyday: ['hiddenLayerSizes', 'task', 'maxIter', 'learningRate', 'batchSize', 'dropout'],

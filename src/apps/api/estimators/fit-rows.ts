@@ -55,19 +55,13 @@ export type ClassFitOptions = FitOptions &
     readonly deriveOptions?: (data: Samples, options: ModelOptions) => ModelOptions;
   };
 
-/** What precedes `Regressor` in the name of each model's class. */
-const classPrefixes: Readonly<Record<string, string>> = {
-  auto: 'Auto',
-  boosting: 'GradientBoosting',
-  dnn: 'MLP',
-  neighbours: 'KNeighbors',
-  'random-forest': 'RandomForest',
-};
-
 /** @throws ERR_CONFIG if a classifier gets a numeric target, and its `…Regressor` class should be used instead */
-function checkTask({ name, table }: Pick<Learner, 'name' | 'table'>, data: Samples): void {
+function checkTask(
+  { classPrefix = '…', table }: Pick<Learner, 'classPrefix' | 'table'>,
+  data: Samples,
+): void {
   if (!('task' in table)) return;
-  rejectNumericLabels(data, `${classPrefixes[name] ?? name.toUpperCase()}Regressor`);
+  rejectNumericLabels(data, `${classPrefix}Regressor`);
 }
 
 /** The variant of a class's model that suits the rows, with its options. */

@@ -5,17 +5,20 @@ import type { FeatureColumn } from '../../../engine/dataset/schema.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { createRowEncoder } from '../../../models/anywhere/rows.ts';
 import { hasNamedFeatures } from '../../../models/anywhere/samples.ts';
+import { traits } from '../../../models/traits.ts';
 import type { Fitted } from './fitted.ts';
 import type { InputData } from '../inputs/input-types.ts';
 import { countMatrixRows, type Numbers, type SparseMatrix } from '../inputs/matrix.ts';
 import { isMatrix } from '../inputs/rows.ts';
 
-/** True if a prediction takes a few milliseconds at most. Convolutions use each parameter many times, and never qualify. */
+/** True if a prediction takes a few milliseconds at most. */
 export function isSmallBatch({ model, tensors }: Fitted, X: InputData['X']): boolean {
   const rows = Array.isArray(X) ? X.length : isMatrix(X) ? countMatrixRows(X) : Infinity;
   const parameters = tensors.reduce((sum, { values }) => sum + values.length, 0);
   return (
-    model !== 'cnn' && rows <= limits.inlineRowsMax && rows * parameters <= limits.inlineWorkMax
+    !traits[model]?.reusesParameters &&
+    rows <= limits.inlineRowsMax &&
+    rows * parameters <= limits.inlineWorkMax
   );
 }
 

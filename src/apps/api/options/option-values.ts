@@ -29,16 +29,17 @@ type Intersect<Union> = (Union extends unknown ? (each: Union) => void : never) 
   ? All
   : never;
 
-type AliasSettings<Table extends OptionTable> = Partial<
-  Intersect<{ [Name in keyof Table]: NonNullable<Table[Name]['types']>['aliases'] }[keyof Table]>
->;
+type AliasesOf<Table extends OptionTable> = NonNullable<Table[keyof Table]['types']>['aliases'];
+
+/** Without aliases it is `unknown`: an empty object type would let any value pass as options. */
+type AliasSettings<Aliases> = [Aliases] extends [never] ? unknown : Partial<Intersect<Aliases>>;
 
 /** The hyperparameters of a model, as programs may write them. */
 export type NaturalSettings<Model extends { readonly table: OptionTable }> = {
   readonly [Name in keyof Model['table']]?:
     | Written<NonNullable<Model['table'][Name]['default']>>
     | NonNullable<Model['table'][Name]['types']>['takes'];
-} & AliasSettings<Model['table']>;
+} & AliasSettings<AliasesOf<Model['table']>>;
 
 /** `null` selects the default, unless the option has the word `none`. */
 function convertValue(spec: OptionSpec, value: unknown): unknown {

@@ -9,7 +9,17 @@ import type { JsonVersion } from '../../../base/compat/results.ts';
 /** The properties of a model that the command line uses. */
 export type ModelInfo = Pick<Model<Dataset>, 'name' | 'summary' | 'options' | 'defaultPasses'> &
   Partial<
-    Pick<Model<Dataset>, 'formula' | 'purpose' | 'everyday' | 'input' | 'labels' | 'tolerance'>
+    Pick<
+      Model<Dataset>,
+      | 'formula'
+      | 'purpose'
+      | 'everyday'
+      | 'input'
+      | 'labels'
+      | 'tolerance'
+      | 'otherNames'
+      | 'noWeights'
+    >
   >;
 
 export type JsonFlags = { readonly json: boolean; readonly jsonVersion?: JsonVersion };

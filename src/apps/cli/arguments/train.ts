@@ -37,22 +37,17 @@ const pageHint =
 
 const dropHint = '--drop COLUMN excludes a column';
 
-/** Reasons why some models have no --sample-weight. */
+/** Reasons why models of each kind of data have no --sample-weight. */
 const noWeightsReasons: Readonly<Record<string, string>> = {
-  cnn: 'images have no weight column; --class-weight balanced weights all classes equally',
-  dml: 'the model trains on pairs of rows; choose them with --similar and --dissimilar',
   corpus: 'documents have no weight column; repeat a document to give it more weight',
   ratings: 'a rating consists only of a user, an item and a value',
   samples: 'the model weights all rows equally',
 };
 
 /** Remedies for options that only other commands or programs have. */
-const listUnsupportedOptions = ({ name, input = 'samples' }: ModelInfo) => ({
+const listUnsupportedOptions = ({ input = 'samples', noWeights }: ModelInfo) => ({
   ...Object.fromEntries(
-    ['sample-weight', 'weights'].map((flag) => [
-      flag,
-      noWeightsReasons[name] ?? noWeightsReasons[input]!,
-    ]),
+    ['sample-weight', 'weights'].map((flag) => [flag, noWeights ?? noWeightsReasons[input]!]),
   ),
   page: pageHint,
   ignore: dropHint,
@@ -130,24 +125,12 @@ function findModelName(args: readonly string[], models: readonly ModelInfo[]): s
   return upgraded[findFirstPositional(upgraded, { options, context: 'perpetuum train' })];
 }
 
-/** Names of models in other libraries, with the nearest model here. */
-const foreignModelNames: ReadonlyMap<string, string> = new Map([
-  ['knn', 'neighbours'],
-  ['isolation-forest', 'neighbours'],
-  ['xgboost', 'boosting'],
-  ['lightgbm', 'boosting'],
-  ['catboost', 'boosting'],
-  ['mlp', 'dnn'],
-  ['softmax', 'mlr'],
-  ['ridge', 'elastic-net'],
-  ['als', 'mf'],
-]);
-
 function findModel(name: string, models: readonly ModelInfo[]): ModelInfo {
   const model = models.find((candidate) => candidate.name === name);
   if (model) return model;
   const names = models.map((candidate) => candidate.name);
-  const alias = foreignModelNames.get(name.toLowerCase()) ?? name;
+  const alias =
+    models.find(({ otherNames }) => otherNames?.includes(name.toLowerCase()))?.name ?? name;
   const programHint = 'the path of a custom algorithm ends in .js, .mjs or .ts';
   const next = `${suggestForFile(name)}perpetuum models lists the models\n${programHint}`;
   throw usageError(`unknown model "${name}"${didYouMean(alias, names)}`, next);

@@ -15,6 +15,9 @@ import type { InputOptions, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { DataSummary } from '../../../jobs/read/data-summary.ts';
 import type { StallReason } from '../../../models/core/options/options.ts';
 import { isConvergenceMetric, stepInfoNames } from '../../../tools/dashboard/reading/progress.ts';
+import { catalogue } from '../../../models/catalogue.ts';
+import type { NextStep } from '../../../models/core/model.ts';
+import { traits } from '../../../models/traits.ts';
 import { metricName, formatStepCount } from '../../../models/metrics/progress.ts';
 import { wrapText, type OutputStyle, formatPairs, metricRows } from './text-layout.ts';
 import { listScoreWarnings } from './score-warnings.ts';
@@ -206,29 +209,11 @@ function formatEnding(done: TrainDone, quiet: boolean): string {
   return lines.length === 0 ? '' : `${lines.join('\n')}\n`;
 }
 
-type NextStep = readonly [command: string, rest: string, why: string];
-
 const predictStep: NextStep = ['predict', 'FILE', 'predict new rows'];
-const topicsStep: NextStep = ['topics', '', 'top words of each topic'];
-/** Suggested commands for each kind of model. */
-const nextSteps: Readonly<Record<string, readonly NextStep[]>> = {
-  mf: [['recommend', '--user ID', 'top items for a user']],
-  lda: [topicsStep, ['predict', 'FILE', 'predict new documents']],
-  medlda: [topicsStep, ['predict', 'FILE', 'predict new documents']],
-  cnn: [['predict', 'FOLDER', 'classify new images']],
-  pca: [['explain', '', 'component loadings'], predictStep],
-  nmf: [['explain', '', 'component loadings'], predictStep],
-  'sparse-coding': [['explain', '', 'dictionary atoms'], predictStep],
-  dml: [['explain', '', 'learned projection'], predictStep],
-  kmeans: [
-    ['explain', '', 'cluster centers'],
-    ['predict', 'FILE', 'assign new rows to clusters'],
-  ],
-};
 
 /** True for black-box models, which `explain` can only probe by predicting rows. */
 const needsRows = (model: string, { options }: TrainJob) =>
-  ['dnn', 'fm', 'neighbours'].includes(model) || options['kernel'] === 'rbf';
+  traits[model]?.isBlackBox === true || options['kernel'] === 'rbf';
 
 function createExplainStep(model: string, { training }: TrainDone, job: TrainJob): NextStep {
   const target = training?.targets?.[0];
@@ -247,7 +232,8 @@ function formatNextSteps(done: TrainDone, job: TrainJob, program = 'perpetuum'):
   const defaults = isAutoencoder
     ? [predictStep]
     : [createExplainStep(model, done, job), predictStep];
-  const lines = (nextSteps[model] ?? defaults).map(([command, rest, why]) => {
+  const { nextSteps = defaults } = catalogue.find(({ name }) => name === model) ?? {};
+  const lines = nextSteps.map(([command, rest, why]) => {
     const flags = rest.endsWith('FILE') ? inputFlags : [];
     const words = [program, command, quoteForShell(out), rest, ...flags];
     return { typed: words.filter((word) => word !== '').join(' '), why };

@@ -64,7 +64,7 @@ export type OptionSpec = {
 type Value = number | string | boolean | StructuredValue;
 
 /** An option without its name; the type of its value follows from its default. */
-export type Option<T extends Value | undefined, Takes = never, Aliases = {}> = Omit<
+export type Option<T extends Value | undefined, Takes = never, Aliases = never> = Omit<
   OptionSpec,
   'name' | 'default'
 > & {
@@ -87,7 +87,7 @@ type Spelled<Word> = Word extends 'none'
         : never;
 
 /** Options of a model by their names in programs: `learningRate`. */
-export type OptionTable = Readonly<Record<string, Option<Value | undefined, unknown>>>;
+export type OptionTable = Readonly<Record<string, Option<Value | undefined, unknown, unknown>>>;
 
 /** The values of options, as the model reads them. */
 export type OptionValues<O extends OptionTable> = {

@@ -164,6 +164,10 @@ export const sparseCoding = defineModel({
     '‖d_t‖ ≤ 1 for each atom; with --non-negative C, D ≥ 0; w_i: sample weight',
   ].join('\n'),
   purpose: 'patterns',
+  nextSteps: [
+    ['explain', '', 'dictionary atoms'],
+    ['predict', 'FILE', 'predict new rows'],
+  ],
   everyday: ['nComponents', 'alpha', 'nonNegative', 'sampleWeight'],
   ...({ input: 'samples', labels: 'none' } as const),
   options,

@@ -232,6 +232,11 @@ async function findBestBlend(
 export const dml = defineModel({
   name: 'dml',
   summary: 'distance metric learning',
+  nextSteps: [
+    ['explain', '', 'learned projection'],
+    ['predict', 'FILE', 'predict new rows'],
+  ],
+  noWeights: 'the model trains on pairs of rows; choose them with --similar and --dissimilar',
   rebalancing: 'exact',
   formula: [
     '(1/|S|) Σ_S ‖L s (x − y)‖² + λ (1/|D|) Σ_D max(0, c − ‖L s (x − y)‖²)',

@@ -263,6 +263,9 @@ async function predict(
 export const mf = defineModel({
   name: 'mf',
   summary: 'matrix factorization for recommendations',
+  traits: { stepUnit: 'epoch' },
+  otherNames: ['als'],
+  nextSteps: [['recommend', '--user ID', 'top items for a user']],
   formula: [
     'Σ_(u,i) (r_ui − μ − b_u − b_i − p_u·q_i)² + λ Σ_(u,i) (‖p_u‖² + ‖q_i‖²)',
     'r_ui: ratings; μ: their mean; b: biases; p, q: factors of users and items',

@@ -209,6 +209,10 @@ export const nmf = defineModel({
     'Y = W H; W, H ≥ 0; D = ½ ‖X − Y‖², or with --beta-loss kullback-leibler Σ x log(x / y) − x + y',
   ].join('\n'),
   purpose: 'patterns',
+  nextSteps: [
+    ['explain', '', 'component loadings'],
+    ['predict', 'FILE', 'predict new rows'],
+  ],
   everyday: ['nComponents', 'lambda', 'sampleWeight'],
   ...({ input: 'samples', labels: 'none', coded: 'numbers' } as const),
   options,

@@ -227,6 +227,11 @@ async function sumSquaredDeviations(
 export const pca = defineModel({
   name: 'pca',
   summary: 'principal component analysis',
+  traits: { duration: 'short' },
+  nextSteps: [
+    ['explain', '', 'component loadings'],
+    ['predict', 'FILE', 'predict new rows'],
+  ],
   rebalancing: 'exact',
   formula: [
     '(1/n) Σ_i w_i ‖y_i − V Vᵀ y_i‖²',

@@ -404,6 +404,7 @@ const commonDefinition = {
 export const lasso = defineModel({
   name: 'lasso',
   summary: 'linear regression with L1 regularization',
+  traits: { duration: 'short' },
   purpose: 'column',
   everyday: ['standardize', 'sampleWeight', 'interval', 'alpha', 'cv'],
   ...commonDefinition,
@@ -428,6 +429,8 @@ async function trainElasticNet(session: Session, request: ElasticNetRequest): Pr
 export const elasticNet = defineModel({
   name: 'elastic-net',
   summary: 'linear regression and GLMs with L1 and L2 regularization',
+  traits: { duration: 'short' },
+  otherNames: ['ridge'],
   purpose: 'column',
   everyday: [
     'standardize',

@@ -177,6 +177,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
 export const logistic = defineModel({
   name: 'logistic',
   summary: 'logistic regression (binary classification)',
+  traits: { duration: 'short' },
   formula: [
     '(1/n) Σ_i c_i ln(1 + exp(−y_i z_i)) + λ (α ‖w‖₁ + (1 − α)/2 ‖w‖²)',
     'z = w·x + b, b is not regularized; y = −1 for the first class, 1 for the second',

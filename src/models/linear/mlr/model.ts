@@ -243,6 +243,8 @@ async function trainCentred(session: Session, request: RawRequest): Promise<FitR
 export const mlr = defineModel({
   name: 'mlr',
   summary: 'multinomial logistic regression',
+  traits: { stepUnit: 'epoch', duration: 'short' },
+  otherNames: ['softmax'],
   formula: [
     '(1/n) Σ_i −c_i ln softmax(Wᵀx_i + b)_{y_i} + λ/2 ‖W‖²',
     'b is not regularized; c_i: sample weight times class weight',

@@ -150,6 +150,7 @@ function trainSvm(session: Session, request: Request): Promise<FitResult> {
 export const svm = defineModel({
   name: 'svm',
   summary: 'support vector classifier',
+  traits: { duration: 'short' },
   formula: [
     '(1/n) Σ_i c_i max(0, 1 − y_i z_i)² + λ/2 ‖w‖²',
     'z = w·x + b, b is not regularized; c_i: sample weight times class weight',

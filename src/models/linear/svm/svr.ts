@@ -103,6 +103,7 @@ export const svr = defineModel({
   ...linearRegressionBase,
   name: 'svr',
   summary: 'support vector regression',
+  traits: { duration: 'short' },
   rebalancing: 'exact',
   formula: [
     '(1/n) Σ_i c_i max(0, |y_i − z_i| − ε)² + λ/2 ‖w‖²',

@@ -275,6 +275,11 @@ async function predict(
 export const lda = defineModel({
   name: 'lda',
   summary: 'topic modeling (latent Dirichlet allocation)',
+  traits: { duration: 'long' },
+  nextSteps: [
+    ['topics', '', 'top words of each topic'],
+    ['predict', 'FILE', 'predict new documents'],
+  ],
   formula: [
     '(1/M) Σ_d [ lnΓ(Σα) − lnΓ(N_d + Σα) + Σ_k lnΓ(n_dk + α_k) − lnΓ(α_k) ]',
     '+ (1/M) Σ_k [ lnΓ(Vβ) − lnΓ(n_k + Vβ) + Σ_w lnΓ(n_kw + β) − lnΓ(β) ]',

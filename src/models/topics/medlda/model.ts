@@ -292,6 +292,11 @@ async function predict(
 export const medlda = defineModel({
   name: 'medlda',
   summary: 'supervised topic modeling (max-margin LDA)',
+  traits: { duration: 'long' },
+  nextSteps: [
+    ['topics', '', 'top words of each topic'],
+    ['predict', 'FILE', 'predict new documents'],
+  ],
   formula: [
     '(1/M) [ log p(w, z) − 2c Σ_d Σ_t max(0, ℓ − y_dt η_t·z̄_d) − Σ_t ‖η_t‖² / 2 ]',
     'maximized; log p(w, z) as for lda; M tokens; y_dt = 1 if t is the class of d, else −1',

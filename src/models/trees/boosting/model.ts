@@ -34,6 +34,9 @@ import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 export const boosting = defineModel({
   name: 'boosting',
   summary: 'gradient-boosted trees',
+  traits: { stepUnit: 'round' },
+  otherNames: ['xgboost', 'lightgbm', 'catboost'],
+  classPrefix: 'GradientBoosting',
   rebalancing: 'exact',
   purpose: 'column',
   formula: [

@@ -283,6 +283,8 @@ async function buildForestTable(
 export const randomForest = defineModel({
   name: 'random-forest',
   summary: 'random forest',
+  traits: { stepUnit: 'tree' },
+  classPrefix: 'RandomForest',
   purpose: 'column',
   everyday: ['nEstimators', 'task', 'interval', 'classWeight', 'sampleWeight'],
   ...({ input: 'samples', coded: true, multiTarget: true } as const),

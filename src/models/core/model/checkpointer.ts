@@ -1,0 +1,74 @@
+// How a training saves its state, and resumes from it. src/jobs/checkpoint implements this.
+import type { Snapshot, LocalSlice } from '../../../engine/program/passes.ts';
+
+/** Files with the parts of a large state. All hosts of a job save them together; each reads what it needs. */
+export type StateFiles = {
+  save(parts: readonly LocalSlice[]): Promise<void>;
+  read(
+    parts: readonly (Omit<LocalSlice, 'at' | 'whole'> & { readonly into: Uint8Array })[],
+  ): Promise<void>;
+};
+
+/** The saved state of a run. On ranks other than 0, `kept` of a scheduled run has only the header. */
+export type SavedRun = {
+  readonly program: string;
+  readonly parts: readonly string[];
+  readonly kept: Snapshot;
+  readonly files: StateFiles;
+  /** Tells the user that the job resumes from this state. */
+  announce(): void;
+};
+
+/** Checkpointing: saves the state of each run of a job, and supplies it when the job resumes. */
+export type Checkpointer = {
+  /** Minimum time between two checkpoints. */
+  readonly everyMs: number;
+  /** Number of hosts that wrote the state from which the job resumes; undefined for a new job. */
+  readonly hosts?: number | undefined;
+  /**
+   * The state that the next run resumes from, with the names of its program and parts. Undefined if it starts from scratch.
+   * States are matched to runs by number, and a run ignores the state of another program. So a solve that may switch
+   * programs must run them all in one `shareCheckpoint` session, and skip those that come before `next.program`.
+   */
+  readonly next?:
+    | {
+        readonly program: string;
+        readonly parts: readonly string[];
+        readonly kept: Pick<Snapshot, 'state' | 'partitions'>;
+      }
+    | undefined;
+  /** True if the state also has the columns that occur in no row of the data. */
+  readonly hasAllColumns?: boolean | undefined;
+  /** True if the state is of a solver that neither centred nor preconditioned its columns. */
+  readonly hasRawColumns?: boolean | undefined;
+  /** True if the state is of a version without label scaling: it goes on without an offset, and with its defaults. */
+  readonly hasRawLabels?: boolean | undefined;
+  /** True if the state is of a version in which the windows of lda had 64 tokens for each word. It keeps them. */
+  readonly hasShortWindows?: boolean | undefined;
+  /** True if the state is of a version whose trees had other bins, encodings and defaults. It keeps them. */
+  readonly hasLegacyTrees?: boolean | undefined;
+  /** Returns a function that undoes all later calls of `begin`, for a training that starts over. */
+  mark?(): () => void;
+  /** For migrations: the state of the next run (0) or a later one, whatever its program is. */
+  peek?(ahead: number): SavedRun | undefined;
+  /**
+   * Runs a trial that chooses a hyperparameter, unless a state has its result, which must be plain data. The trials of a
+   * series count from 0, and share the run number of the first.
+   */
+  runTrial?<Result>(index: number, run: (own: Checkpointer) => Promise<Result>): Promise<Result>;
+  /**
+   * Called when a run of the job begins. `resume`: state from which it continues. A run that `takesOver` has the number
+   * of the previous run, whose states it replaces.
+   */
+  begin(
+    program: string,
+    takesOver?: boolean,
+  ): {
+    readonly resume?: Snapshot | undefined;
+    /** See `RunRequest`. */
+    readonly keptAgoMs?: number;
+    keep(snapshot: Snapshot): void;
+    /** Stores the parts of large states. Absent if the whole state is passed to `keep`. */
+    readonly files?: StateFiles;
+  };
+};

@@ -1,0 +1,41 @@
+// How a model wants its data to be read.
+import type { SamplesOptions } from '../../../data/load/sample-options.ts';
+import type { Dataset, Labelling } from '../../../engine/dataset/dataset.ts';
+import type { ModelOptions } from '../options/options.ts';
+
+export type DataRules<Data extends Dataset> = {
+  readonly input: Data['kind'];
+  /** Kind of the samples' labels; classes when absent. `none`: labels are not used. */
+  readonly labels?: Labelling;
+  /**
+   * Kind of the labels, if it depends on options. `settings`: the training options, or the facts of a trained model.
+   * `either`: classes, or numbers if there are many distinct labels.
+   */
+  labelsBy?(settings: Readonly<Record<string, unknown>>): Labelling | 'either';
+  /** True if the model supports several targets (jointly or one model each), or several labels per document. */
+  readonly several?: boolean;
+  /** For models that rank rows in groups: name of the column with the groups, from the options or the model's facts. */
+  groupBy?(settings: Readonly<Record<string, unknown>>): string | undefined;
+  /**
+   * Turns off one-hot encoding and imputation: a category is stored as its index, and a missing cell as NaN.
+   * The value 'numbers' turns off only imputation, unless --missing asks for it.
+   */
+  readonly coded?: SamplesOptions['coded'];
+  /**
+   * True if columns with thousands of categories cost the model little: trees encode them by the label, and linear models
+   * read them as sparse rows. Other models leave them out.
+   */
+  takesManyCategories?(options: ModelOptions): boolean;
+  /** Set if the model takes sample weights. */
+  readonly weightRules?: SamplesOptions['weightRules'];
+  /** Why subtracting a constant from a column would change what the model means. Columns then get no offsets. */
+  readonly needsOrigin?: string;
+  /** The model reads its files itself: its data consists of file names. */
+  readonly readsFiles?: boolean;
+  /** True if the training needs the names (ids) of the rows, too. */
+  readonly ids?: boolean;
+  /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/adapt/word-weights.ts). */
+  readonly weighsWords?: boolean;
+  /** For models of ratings: true if the options ask for user–item counts as input. Undefined: the files decide. */
+  takesPairs?(options: ModelOptions): boolean | undefined;
+};

@@ -1,0 +1,147 @@
+// What a model's training is given, and what it returns.
+import type { Range } from '../../../base/ranges.ts';
+import type { World } from '../../../base/world.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Event, JobHost, Policy, RunResult } from '../../../engine/supervisor/host.ts';
+import type { OpenFile } from '../../store/safetensors.ts';
+import type { TensorType } from '../../store/tensors.ts';
+import type { Metrics, ModelOptions, OptionSearch, Path, StallReason } from '../options/options.ts';
+import type { TopicsSummary } from '../predict/listings.ts';
+import type { Checkpointer } from './checkpointer.ts';
+
+/** Rows that a host has gathered at `at`. `list`: the row numbers, if the host has only some of the requested rows. */
+export type GatheredRows = { readonly at: number; readonly list?: Int32Array };
+
+/** Rows of a tensor in an open file. */
+export type OnDiskRows = Range & {
+  readonly file: OpenFile;
+  /** Byte offset of the first row in the file. */
+  readonly at: number;
+  /** The concatenated SHA-256 hashes of the blocks; absent if one hash covers the whole file. */
+  readonly hashes?: Uint8Array;
+  /** That hash, in hex. */
+  readonly fileHash?: string;
+};
+
+/** An array of the model: its shape, and the address of its values in the host's memory. */
+export type Tensor = {
+  readonly name: string;
+  readonly shape: readonly number[];
+  /** Address of the values. If `own` is set, only those rows are stored there. */
+  readonly at: number;
+  /** Type of the values; F32 when absent. */
+  readonly type?: TensorType;
+  /** The rows on this host, if the tensor is distributed over the hosts. */
+  readonly own?: Range;
+  /**
+   * Set if the rows are not stored in order. Gathers this host's rows in [first, last). Saving calls it for one range
+   * at a time, so it may reuse one buffer.
+   */
+  readonly lay?: (rows: Range) => GatheredRows;
+  /** Set if the rows stay in the saved model's files instead of being loaded. `at` is then unused. */
+  readonly files?: readonly OnDiskRows[];
+};
+
+/** A trained model: plain metadata (`facts`) for model.json, and tensors for weights.safetensors. */
+export type TrainedModel = {
+  readonly model: string;
+  /** Metadata that predictions need besides the tensors: classes, scale, mean, … */
+  readonly facts: Readonly<Record<string, unknown>>;
+  readonly tensors: readonly Tensor[];
+};
+
+export type Session = {
+  readonly host: JobHost;
+  /**
+   * How a run chooses its number of workers.
+   * True if the user gave no thread count: the cost of a step decides.
+   * False if the user gave a count: threads stay idle only if they would slow the run down.
+   * Absent: all threads work.
+   */
+  readonly byWork?: boolean | undefined;
+  /** Present if the job's state is saved during the training. */
+  readonly checkpointer?: Checkpointer | undefined;
+  /** Replaces `host.run` in a training whose partitions may change hosts. */
+  readonly runProgram?: JobHost['run'] | undefined;
+  /**
+   * Called after training and before slow metrics are computed, so that a run that was asked to end can save the model
+   * at once. Absent if the trained model is not the job's final model.
+   */
+  readonly arrived?: ((trained: TrainedModel) => Promise<void>) | undefined;
+  /** The hosts that take part; only this one for models that run on one host. */
+  readonly world: World;
+  readonly signal: AbortSignal;
+  onProgress(clock: number, values: Metrics): void;
+  onEvent(event: Event, thread: number): void;
+  warn(text: string): void;
+  /** Prints a note during the training. */
+  say?(text: string, how?: { readonly transient: true }): void;
+  /** First characters of training documents, by document number; documents without texts are left out. */
+  excerpts?(documents: readonly number[]): Promise<ReadonlyMap<number, string>>;
+  /** Bytes that this host may still allocate within the job's memory limit. */
+  readonly countFreeBytes?: () => number;
+  /** Reads a file whose rows have the columns of the training data. Every host reads it. */
+  readRows?(path: string): Promise<Samples>;
+};
+
+export type TrainRequest<Data, Values = ModelOptions> = {
+  readonly data: Data;
+  readonly test: Data | undefined;
+  /** Validation rows for early stopping, for models that support it. */
+  readonly validation?: Data | undefined;
+  readonly options: Values;
+  readonly policy: Policy;
+  /** See `RunPlan`. */
+  readonly stalenessCap?: number | undefined;
+  readonly partitions: number | undefined;
+  readonly passes: number | undefined;
+  readonly tolerance: number | undefined;
+  readonly seed: number;
+  readonly audit: boolean;
+  /** The model for a warm start. It is of the same kind, and every host has its tensors. */
+  readonly from?: TrainedModel & { readonly options?: Readonly<Record<string, unknown>> };
+  /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */
+  readonly newColumns?: Uint8Array;
+};
+
+export type TrainOutcome = {
+  readonly trained: TrainedModel;
+  /** The final value of the objective function, computed in float64. */
+  readonly objective: number;
+  /** Metrics that the training computed, by name. */
+  readonly metrics: Metrics;
+  /** True if the solver met its tolerance. Null for solvers without a stopping criterion, which run all their passes. */
+  readonly converged: boolean | null;
+  /** The final value of the stopping criterion, such as the duality gap. */
+  readonly gap: number | null;
+  /** The tolerance that `gap` was compared with. */
+  readonly tolerance: number | null;
+  /** The gap is compared with `tolerance` × `gapScale`. Default 1. */
+  readonly gapScale?: number;
+  /** The reason why more passes would not help, if the solver has not converged. */
+  readonly stalled?: StallReason;
+  /** Present if the model was trained for several λ. */
+  readonly path?: Path;
+  /** Present if an option was chosen among several values. */
+  readonly optionSearch?: OptionSearch;
+  /** Present for topic models. */
+  readonly topics?: TopicsSummary;
+  /** Number of iterations of the parameter server. */
+  readonly clocks: number;
+  /** Number of epochs, iterations or boosting rounds. With early stopping, boosting gives its best round. */
+  readonly passes: number;
+  /** Number of reads for each staleness, in clocks. */
+  readonly stalenessHistogram: readonly number[];
+  /** The actual policy of the run, and its workers on this host. */
+  readonly policy: Policy;
+  readonly workers: number;
+};
+
+/** The number of audited pairs as a metric; empty if the run had no auditor. */
+export function auditMetrics({ auditedPairs }: RunResult): Metrics {
+  return auditedPairs === undefined ? {} : { auditedPairs };
+}
+
+/** The reply to --audit for scheduled programs without conflicts, whose reads cannot be stale. */
+export const nothingToAudit =
+  '--audit has nothing to check: this solver is synchronous, so reads are never stale';

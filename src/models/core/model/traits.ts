@@ -1,0 +1,14 @@
+// Facts about a model that code without the catalogue needs, such as pages. The build copies them to ../../traits.ts.
+
+export type Traits = {
+  /** What one of its `--max-iter` is called. Default: iteration. */
+  readonly stepUnit?: 'round' | 'tree' | 'epoch';
+  /** `short`: it needs few passes over the rows. `long`: it may compute for minutes on a small file. */
+  readonly duration?: 'short' | 'long';
+  /** The saved model contains rows of its training data. */
+  readonly containsRows?: true;
+  /** A prediction uses each parameter many times, so their number understates its work. */
+  readonly reusesParameters?: true;
+  /** Only predictions for rows can show which features matter. */
+  readonly isBlackBox?: true;
+};
