@@ -91,6 +91,7 @@ export { readTable, type ReadTableOptions } from './apps/api/tables/read-table.t
 export type { DataTable } from './apps/api/tables/data-table.ts';
 export { convert, train } from './apps/api/train/jobs.ts';
 export type * from './apps/api/train/train-options.ts';
+export type { CheckpointOptions } from './apps/api/options/checkpoint.ts';
 export type { FitOptions } from './apps/api/estimators/estimator.ts';
 export type { FitSummary } from './apps/api/fitted/fitted.ts';
 export type {

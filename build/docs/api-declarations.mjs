@@ -122,6 +122,28 @@ function describeOption(option, name, typeText) {
   };
 }
 
+const formatSettings = (settings) =>
+  Object.entries(settings)
+    .map(([name, value]) => `\`${name}: ${typeof value === 'string' ? `'${value}'` : value}\``)
+    .join(', ');
+
+/** What an alias of an option stands for. */
+function describeAlias(option, name) {
+  const { values, requires, defaults } = option.aliases[name];
+  if (values !== undefined) {
+    const meanings = Object.entries(values).map(
+      ([value, { sets, defaults: usual }]) =>
+        `\`${value}\` is ${formatSettings({ ...usual, ...sets })}`,
+    );
+    return `Sets other options: ${meanings.join('; ')}.`;
+  }
+  return [
+    `The same as \`${toCamelCase(option.name)}\`.`,
+    ...(requires ? [`It needs ${formatSettings(requires)}.`] : []),
+    ...(defaults ? [`It changes the default to ${formatSettings(defaults)}.`] : []),
+  ].join(' ');
+}
+
 /** `options`: the model options that may define the member; their help is then the comment. */
 function readMember(checker, symbol, options) {
   const node = getNode(symbol);
@@ -137,6 +159,13 @@ function readMember(checker, symbol, options) {
         .replace(/^NonNullable<(.*) \| undefined>$/, '$1');
   const option = options.find((each) => toCamelCase(each.name) === symbol.name);
   if (option !== undefined) return describeOption(option, name, typeText);
+  const target = options.find(({ aliases = {} }) => Object.hasOwn(aliases, symbol.name));
+  if (target !== undefined)
+    return {
+      signatures: [`${name}: ${typeText}`],
+      doc: describeAlias(target, symbol.name),
+      tags: [],
+    };
   const signatures = isMethod
     ? formatSignatures(checker, type, SignatureKind.Call).map((text) => name + text)
     : [`${name}: ${isOptional ? typeText.replace(/ \| undefined$/, '') : typeText}`];

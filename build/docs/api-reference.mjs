@@ -22,7 +22,10 @@ const topics = [
   ['Pipelines', /api\/pipelines/],
   ['Metrics', /(api|models)\/metrics/],
   ['Results', /api\/results/],
-  ['Training on files and clusters', /api\/train|core\/options|src\/(jobs|tools)\//],
+  [
+    'Training on files and clusters',
+    /api\/(train|options\/checkpoint)|core\/options|src\/(jobs|tools)\//,
+  ],
   ['Input data', /api\/(inputs\/(?!program)|tables)|src\/data\/|anywhere\/cells/],
   ['Browsers and edge runtimes', /models\/(anywhere|store)|apps\/tab/],
   [

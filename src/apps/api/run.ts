@@ -48,12 +48,14 @@ import {
   type ProgramData,
   type Target,
 } from './inputs/program-data.ts';
-import { declareNoOptions, resolveCallOptions } from './options/resolve-options.ts';
+import { declareNoOptions, resolveCallOptions, warnOnce } from './options/resolve-options.ts';
 import { addRenamedMembers, renamedMembers } from '../../base/compat/members.ts';
 import { resolveSynonyms } from './options/option-values.ts';
 
 /** Options of `run`. */
-export type RunOptions = Omit<FitOptions, 'checkpoint'> & {
+export type RunOptions = FitOptions & {
+  /** Not available here: `train` writes checkpoints of a program. */
+  readonly checkpoint?: never;
   /** The path of a file, or data in memory: rows as objects, rows of numbers, ratings or texts. */
   readonly data: ProgramData;
   /** A list of labels, or the name of the label column. For rows as objects and rows of numbers. */
@@ -250,9 +252,6 @@ export function run(program: ProgramOrModule, runOptions: RunOptions): Promise<P
   return withCallerStack(() => trainProgram(program, runOptions));
 }
 
-// A checkpoint could not tell whether a program in memory has changed. `train` has checkpoints of programs.
-const { checkpoint: _, ...runKeys } = fitOptionKeys;
-
 async function trainProgram(
   program: ProgramOrModule,
   runOptions: RunOptions,
@@ -263,12 +262,15 @@ async function trainProgram(
     options = {},
     ...others
   } = resolveCallOptions('run', upgradeKeys(runOptions, renamedInputOptions), {
-    ...runKeys,
+    ...fitOptionKeys,
     data: true,
     target: true,
     options: true,
   });
-  const { checkpoint: _ignored, ...fit }: FitOptions = resolveSynonyms(others);
+  const { checkpoint, ...fit } = resolveSynonyms(others);
+  // A checkpoint could not tell whether a program in memory has changed.
+  if (checkpoint !== undefined)
+    warnOnce('run has no option checkpoint, which is ignored: use train');
   const call = { options: fit, input: captureProgramInput({ data, target }, fit) };
   const runnable = await createRunnable(program);
   const { model } = runnable;

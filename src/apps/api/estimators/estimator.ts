@@ -47,7 +47,7 @@ export type CommonOptions = {
   /** A fitted or loaded model of the same kind, from which training continues. */
   readonly warmStart?: FittedModel;
   /** A directory in which `fit` saves its state periodically. The same fit resumes from it after an interruption. */
-  readonly checkpoint?: string | Omit<CheckpointOptions, 'everySeconds'>;
+  readonly checkpoint?: string | CheckpointOptions;
   /** Overrides the inferred column types, and selects the feature columns. */
   readonly table?: TableOptions;
   /** Memory limit in bytes for the data and the training on it. Rows that do not fit are read from disk. Default: 80% of the machine's. */

@@ -2,6 +2,7 @@
 import {
   renamedInputOptions,
   renamedTextOptions,
+  renamedTrainOptions,
   upgradeKeys,
 } from '../../../base/compat/flags.ts';
 import {
@@ -174,10 +175,10 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
     resolve(params: object): Params {
       if (isStrict && (typeof params !== 'object' || params === null || Array.isArray(params)))
         throw configError(`${spec.name} takes its options by name, in one object`, params);
-      const renamed = upgradeKeys(
-        isStrict ? params : upgradeParams(model.name, params),
-        renamedInputOptions,
-      );
+      const renamed = upgradeKeys(isStrict ? params : upgradeParams(model.name, params), {
+        ...renamedInputOptions,
+        checkpoint: renamedTrainOptions.checkpoint,
+      });
       const upgraded = dropFixedOptions(model, spec, renamed as Params, keys);
       if (isStrict) rejectUnknownOptions(spec.name, upgraded, keys, advise);
       else checkKeys(model.name, upgraded, keys, advise);

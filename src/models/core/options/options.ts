@@ -49,6 +49,7 @@ export type OptionSpec = {
   readonly form?: Form;
   /** A list is the value of another `option`, and has as many items as the option `length` says. */
   readonly listAs?: Readonly<Record<'option' | 'length', string>>;
+  /** The names that other libraries have for the option. */
   readonly aliases?: Readonly<Record<string, Alias>>;
   /** Values that stand for other settings. */
   readonly shorthands?: Readonly<Record<string, Expansion>>;
@@ -80,11 +81,13 @@ type Spelled<Word> = Word extends 'none'
     ? true
     : Word extends 'false'
       ? false
-      : Word extends string
-        ? string extends Word
-          ? string & {}
-          : Word
-        : never;
+      : Word extends `${number}${string}`
+        ? never
+        : Word extends string
+          ? string extends Word
+            ? string & {}
+            : Word
+          : never;
 
 /** Options of a model by their names in programs: `learningRate`. */
 export type OptionTable = Readonly<Record<string, Option<Value | undefined, unknown, unknown>>>;
