@@ -20,7 +20,7 @@ export async function buildPackage() {
   await buildKernels();
   await runStep('traits', hashInputs(bundleInputs), async () => {
     await writeTraits();
-    return ['src/models/traits.ts'];
+    return ['src/models/traits/by-model.ts'];
   });
   await bundlePackage();
   await writeDeclarations();

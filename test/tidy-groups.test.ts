@@ -31,7 +31,7 @@ const layers: Readonly<Record<string, readonly string[]>> = {
     'supervisor',
     'simulator',
   ],
-  models: ['splits', 'metrics', '*', 'anywhere'],
+  models: ['traits', 'splits', 'metrics', '*', 'anywhere'],
   jobs: ['*', 'launcher'],
   tools: ['dashboard', 'profiler', 'report'],
   apps: ['cli', 'api', 'tab'],

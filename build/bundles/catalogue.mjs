@@ -38,10 +38,10 @@ export async function writeTraits() {
   });
   const lines = [
     "// The traits of the models, by name. The build writes this file from the models' definitions.",
-    "import type { Traits } from './core/model/traits.ts';\n",
+    "import type { Traits } from './traits.ts';\n",
     'export const traits: Readonly<Record<string, Traits>> = {',
     ...entries,
     '};\n',
   ];
-  writeIfChanged(join(root, 'src/models/traits.ts'), lines.join('\n'));
+  writeIfChanged(join(root, 'src/models/traits/by-model.ts'), lines.join('\n'));
 }

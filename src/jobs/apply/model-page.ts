@@ -6,7 +6,7 @@ import { renderHtmlPage } from '../../base/page/document.ts';
 import { escapeHtml } from '../../base/page/escape-html.ts';
 import type { Schema } from '../../engine/dataset/schema.ts';
 import type { ModelCard } from '../../models/store/card.ts';
-import { traits } from '../../models/traits.ts';
+import { traits } from '../../models/traits/by-model.ts';
 
 type Card = Pick<ModelCard, 'model' | 'facts'>;
 

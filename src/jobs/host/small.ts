@@ -1,7 +1,7 @@
 // Size limits for small jobs, which run in the command's own process without threads. For them, starting a process and
 // its threads would take longer than it saves.
 import { limits } from '../../base/limits.ts';
-import { traits } from '../../models/traits.ts';
+import { traits } from '../../models/traits/by-model.ts';
 
 /** Option values that make a quick model take many passes or updates. */
 const slowOptions: Readonly<Record<string, unknown>> = {

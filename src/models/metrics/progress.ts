@@ -1,5 +1,5 @@
 // Display names of reported metrics, and the progress line of a training run.
-import { traits } from '../traits.ts';
+import { traits } from '../traits/by-model.ts';
 import { formatMetric, formatNumber, metricLabel } from '../../base/format.ts';
 import type { Progress } from '../../engine/program/events.ts';
 

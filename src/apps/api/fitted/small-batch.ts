@@ -5,7 +5,7 @@ import type { FeatureColumn } from '../../../engine/dataset/schema.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { createRowEncoder } from '../../../models/anywhere/rows.ts';
 import { hasNamedFeatures } from '../../../models/anywhere/samples.ts';
-import { traits } from '../../../models/traits.ts';
+import { traits } from '../../../models/traits/by-model.ts';
 import type { Fitted } from './fitted.ts';
 import type { InputData } from '../inputs/input-types.ts';
 import { countMatrixRows, type Numbers, type SparseMatrix } from '../inputs/matrix.ts';

@@ -17,7 +17,7 @@ import type { StallReason } from '../../../models/core/options/options.ts';
 import { isConvergenceMetric, stepInfoNames } from '../../../tools/dashboard/reading/progress.ts';
 import { catalogue } from '../../../models/catalogue.ts';
 import type { NextStep } from '../../../models/core/model.ts';
-import { traits } from '../../../models/traits.ts';
+import { traits } from '../../../models/traits/by-model.ts';
 import { metricName, formatStepCount } from '../../../models/metrics/progress.ts';
 import { wrapText, type OutputStyle, formatPairs, metricRows } from './text-layout.ts';
 import { listScoreWarnings } from './score-warnings.ts';

@@ -1,6 +1,6 @@
 // What help, messages and the manual say about a model. It is plain data, which the catalogue has without the model's code.
 import type { Option } from '../options/options.ts';
-import type { Traits } from './traits.ts';
+import type { Traits } from '../../traits/traits.ts';
 
 /** Purpose of a model: to predict a column, to find patterns, or to learn from non-tabular data. */
 export type Purpose = 'column' | 'patterns' | 'media';

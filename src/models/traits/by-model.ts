@@ -1,5 +1,5 @@
 // The traits of the models, by name. The build writes this file from the models' definitions.
-import type { Traits } from './core/model/traits.ts';
+import type { Traits } from './traits.ts';
 
 export const traits: Readonly<Record<string, Traits>> = {
   auto: { duration: 'long' },

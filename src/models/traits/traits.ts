@@ -1,4 +1,4 @@
-// Facts about a model that code without the catalogue needs, such as pages. The build copies them to ../../traits.ts.
+// Facts about a model that code without the catalogue needs, such as pages. The build copies them to by-model.ts.
 
 export type Traits = {
   /** What one of its `--max-iter` is called. Default: iteration. */
