@@ -5,6 +5,7 @@ import { item, setItem } from './lists';
  * Appends the nonzeros of dense rows, u8 or f32, multiplied by `scale`. starts[0] is the number of entries so far, and
  * starts[1 … rows] are written. `index` and `value` must hold rows · columns more entries.
  */
+@binding
 export function batch_append_dense(
   isBytes: i32, rows: i32, columns: i32, stride: i32, scale: f32, x: usize, starts: usize, index: usize, value: usize,
 ): void {

@@ -13,7 +13,7 @@ const unitSeconds = 1.5;
 
 /** The other files of `npm test`, by what they protect. A name that ends in a hyphen stands for all that begin so. */
 const essential = Object.values({
-  'the rules of the source tree': ['tidy', 'tidy-buffers', 'tidy-groups'],
+  'the rules of the source tree': ['tidy', 'tidy-buffers', 'tidy-groups', 'tidy-kernels'],
   'compatibility with releases': [
     'kernels-released',
     'jobs-stored-',

@@ -9,6 +9,7 @@ import {
   type Arena,
   type BufferAllocator,
 } from '../../engine/memory/arena.ts';
+import { batch_append_dense } from '../../engine/memory/bindings/tables/batch.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import { createIdLocalizer } from '../../engine/program/distinct-ids.ts';
 import type { PartitionWork } from '../../engine/program/program.ts';
@@ -49,8 +50,17 @@ export function appendBlock(
   const { storage, columns, stride, scale } = data;
   const { rows, nonzeros, x } = block;
   if (storage !== 'csr') {
-    const shape = [Number(storage === 'u8'), rows, columns, stride, scale] as const;
-    kernels.batch_append_dense(...shape, x, rowStart, position, value);
+    batch_append_dense(kernels, {
+      isBytes: Number(storage === 'u8'),
+      rows,
+      columns,
+      stride,
+      scale,
+      x,
+      starts: rowStart,
+      index: position,
+      value,
+    });
     return;
   }
   const [to, from] = [arena.i32[rowStart / 4]!, arena.i32[block.rowStart / 4]!];
