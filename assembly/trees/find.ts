@@ -34,6 +34,10 @@ export class FindJob {
   /** The variance of a row's g as a multiple of its h. */
   noise: f64;
   alpha: f64;
+  /** A child needs a quantized H of `sureHessian`, or `minRows` in its bits of `rowMask` (`boost_mark_rows`). */
+  sureHessian: f64;
+  minRows: i32;
+  rowMask: i32;
 }
 
 // @ts-ignore: decorator
@@ -58,6 +62,11 @@ function leafGain(G: f64, H: f64, bounds: i32, job: FindJob): f64 {
   return -value * (2 * G + H * value) - 2 * alpha * abs(value);
 }
 
+@inline
+function hasEnoughRows(job: FindJob, cell: i64): bool {
+  return <f64><u32>cell >= job.sureHessian || (<i32>cell & job.rowMask) >= job.minRows;
+}
+
 /**
  * Records the split whose left side has the sums `left`, if it is the best so far. `extraLambda` is added to λ.
  * `noiseGain`, the gain expected by chance, is subtracted.
@@ -70,7 +79,7 @@ function offerSplit(job: FindJob, left: i64, total: i64, extraLambda: f64, noise
   if (HL < minHessian || HR < minHessian) return false;
   const GL = g * <f64><i32>(left >> 32), GR = g * <f64><i32>((total - left) >> 32);
   const gain = leafGain(GL, HL + lambda, bounds, job) + leafGain(GR, HR + lambda, bounds, job) - noiseGain;
-  if (!(gain > job.gain)) return false;
+  if (!(gain > job.gain) || !hasEnoughRows(job, left) || !hasEnoughRows(job, total - left)) return false;
   if (sign != 0 && <f64>sign * (boundedValue(GR, HR + lambda, job) - boundedValue(GL, HL + lambda, job)) < 0) return false;
   job.gain = gain;
   job.leftG = GL;

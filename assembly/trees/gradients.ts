@@ -391,6 +391,22 @@ export function boost_cells(
 }
 
 /**
+ * Replaces h by h · 2^bits + 1 in the nonzero cells of rows [first, last), so that the lowest bits of a sum count its rows.
+ * `gradients` has n cells for each of K trees. Returns the largest new h.
+ */
+export function boost_mark_rows(first: i32, last: i32, n: i32, K: i32, bits: i32, gradients: usize): f64 {
+  let largest: u32 = 0;
+  for (let k = 0; k < K; k++, gradients += <usize>n << 3) {
+    for (let at = gradients + (<usize>first << 3), end = gradients + (<usize>last << 3); at < end; at += 8) {
+      const h = (load<u32>(at) << bits) + u32(load<i64>(at) != 0);
+      store<u32>(at, h);
+      largest = max(largest, h);
+    }
+  }
+  return <f64>largest;
+}
+
+/**
  * Weighted histogram of y − s over a leaf's rows. `cells` (258 u64) has an underflow bin, 256 bins of width `step`
  * starting at `from`, and an overflow bin. The weights are the rows' integer hessians, which add up exactly.
  */

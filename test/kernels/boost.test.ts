@@ -226,7 +226,7 @@ onEveryBuild(
         1,
         -Infinity,
         Infinity,
-        ...new Array<number>(13).fill(0),
+        ...new Array<number>(15).fill(0),
       );
       job[17] = noise;
       const at = lab.output(job);

@@ -117,4 +117,12 @@ onEveryBuild('ranking: gradients of sampled rows are quantized in place', (lab) 
   assert.ok(lab.u8(none, rows * 8).every((byte) => byte === 0));
 });
 
+onEveryBuild('boosting: the lowest bits of the Hessians count the rows that have a cell', (lab) => {
+  // Hessian and gradient of three rows, for two trees.
+  const cells = lab.output(Int32Array.of(9, 9, 5, -3, 0, 0, 9, 9, 0, -1, 7, 2));
+  assert.is(lab.kernels.boost_mark_rows(1, 3, 3, 2, 4, cells), 113);
+  lab.check('cells');
+  assert.equal([...lab.i32(cells, 12)], [9, 9, 81, -3, 0, 0, 9, 9, 1, -1, 113, 2]);
+});
+
 test.run();

@@ -88,6 +88,9 @@ function searchNode(g: Grower, job: usize, node: Node, first: i32, last: i32, to
   find.high = node.high;
   find.noise = g.noise;
   find.alpha = g.alpha;
+  find.sureHessian = g.sureHessian;
+  find.minRows = g.minRows;
+  find.rowMask = g.rowMask;
   const score = boost_find(count, columns, g.kinds, g.signs, g.offsets, cells, g.minGain, g.smoothing, job, job + WORK);
   copySplit(to, job + RESULTS);
   // Without a split, the candidate still has the node's sums.

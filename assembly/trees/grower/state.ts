@@ -10,6 +10,9 @@ export class Grower {
   noise: f64;
   lambda: f64;
   minHessian: f64;
+  sureHessian: f64;
+  minRows: i32;
+  rowMask: i32;
   low: f64;
   high: f64;
   minGain: f64;

@@ -253,6 +253,7 @@ export const kernelArguments = {
   trees_inputs: ['count', 'nodes', 'd', 'columns'],
   forest_begin: ['state', 'counts', 'bag', 'ends', 'draws', 'classSeed'],
   forest_grow: ['state', 'budget'],
+  boost_mark_rows: ['first', 'last', 'n', 'K', 'bits', 'gradients'],
   boost_add: ['count', 'rows', 'value', 'K', 'k', 'scores'],
   boost_start: ['first', 'last', 'K', 'prior', 'from', 'scores'],
   boost_pack: ['d', 'offsets', 'size', 'padded', 'cells'],

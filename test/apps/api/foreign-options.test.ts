@@ -33,9 +33,6 @@ test('a value that states the behavior is accepted; another is refused, or a war
     /must be true.*remove it/,
   );
   assert.throws(() => new XGBClassifier({ objective: 'reg:gamma' }), /binary:logistic/);
-  await new library.HistGradientBoostingClassifier({ minSamplesLeaf: 5 })
-    .fit(X, y)
-    .then(assert.unreachable, ({ message }) => assert.match(message, 'minChildWeight'));
   assert.throws(() => new library.XGBRanker({ objective: 'reg:gamma' }), /rank:ndcg/);
   assert.throws(() => new XGBRegressor({ alpha: 2 }), /regAlpha/);
   const warnings = await captureWarnings(() => [

@@ -62,7 +62,9 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
   const grower = viewStruct(arena, Grower, state);
   const choices = grower.get('choices') / 4;
   const listed: (readonly number[])[] = [];
-  return ({ turn, scales, noise, offset, residuals }: RoundParams, first: number, last: number) => {
+  const { min: minRows = 0, bits = 0 } = options.leafRows ?? {};
+  return (round: RoundParams, first: number, last: number) => {
+    const { turn, scales, noise, offset, residuals, maxHessian = 0 } = round;
     for (let i = 0; i < last - first; i++) {
       const columns = sampleColumns(options, seed, turn * options.outputs + first + i);
       if (columns !== listed[i]) arena.i32.set((listed[i] = columns), choices + i * columns.length);
@@ -72,6 +74,9 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
       gradientUnit: 1 / scales[0],
       hessianUnit: 1 / scales[1],
       noise,
+      minRows,
+      rowMask: 2 ** bits - 1,
+      sureHessian: minRows * maxHessian,
       offset,
       minResidual: min,
       bucketWidth: (max - min) / 255 || Number.MIN_VALUE,

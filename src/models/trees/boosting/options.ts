@@ -142,7 +142,7 @@ export const options = {
     max: 1e9,
     defaultText: `${defaultMinLeaf.usual}, falling to ${defaultMinLeaf.ofMany} from ${defaultMinLeaf.classes / 2} to ${defaultMinLeaf.classes} classes; for regression ${coarseShape.rowsPerLeaf} if that validates better; with --loss poisson or tweedie that of a typical row`,
   }),
-  minSamplesLeaf: integer('minimum number of rows in a leaf', {
+  minSamplesLeaf: integer('minimum number of rows in a leaf, whatever their weights', {
     min: 1,
     max: 1e9,
     defaultText: '1',

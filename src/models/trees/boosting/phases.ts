@@ -14,6 +14,8 @@ export type RoundParams = {
   readonly offset: number;
   /** True if the trees may split on category blocks. */
   readonly hasBlocks?: boolean;
+  /** With --min-samples-leaf: the largest quantized Hessian of any row. */
+  readonly maxHessian?: number;
   /** For quantiles: the range of the residuals of all rows. */
   readonly residuals?: readonly [min: number, max: number];
 };

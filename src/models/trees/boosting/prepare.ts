@@ -15,10 +15,11 @@ import { createTargetEncoder } from '../target-encoding/encoder.ts';
 import { resolveInteractions, resolveMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
 import { createHistogramLayout } from './layout.ts';
+import { convertLeafRows, planLeafRows } from './leaf-rows.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
 import { chooseGroupWidth, usesSparseBins } from './memory.ts';
 import type { options, Options } from './options.ts';
-import { chooseLeafLimits, chooseShape, convertLeafSize, selectRamp } from './shape.ts';
+import { chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
 import { choosePatience, countMaxRounds, planTrials, tunesRounds } from './trials.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
 
@@ -67,7 +68,7 @@ function checkOptions({
   data,
   options: requested,
 }: TrainRequest<Samples, OptionValues<typeof options>>) {
-  const given = convertLeafSize(data, { ...requested, task: resolveTask(data, requested.task) });
+  const given = convertLeafRows(data, { ...requested, task: resolveTask(data, requested.task) });
   checkLoss(given);
   checkInterval(given);
   if (given.task === 'classification') requireClasses('boosting', data);
@@ -122,6 +123,7 @@ export async function prepareBoosting(
     width,
     ...shape,
     ...chooseLeafLimits(data, given, { loss, isLegacy }),
+    leafRows: planLeafRows(data, given),
     sample,
     patience,
     turns,

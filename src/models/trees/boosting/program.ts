@@ -23,6 +23,7 @@ import { boostBuffers, stopsByMetric, sumCells, type BoostScheduler } from './bu
 import { addTrees, beginForest, endForest } from './forest.ts';
 import { createLocalGrower, createSharedGrower } from './grow.ts';
 import { growsLocally } from './grower-plan.ts';
+import { maxHessianCell } from './leaf-rows.ts';
 import { maxLogStep } from './loss.ts';
 import { type BoostOptions, countGrowers, roundsPerBatch } from './worker-group.ts';
 import type { GrowPhase, Phase, RoundParams } from './phases.ts';
@@ -195,17 +196,23 @@ function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
   return metric?.value;
 }
 
-/** The range of the residuals of all rows, which the phase `turn` has measured for each partition. */
-function readResidualRange({ data, partitions, buffers }: Ctx): readonly [number, number] {
+/** Adds what the phase `turn` has measured for each partition. */
+function addExtremes({ data, options, partitions, buffers }: Ctx, round: RoundParams): RoundParams {
   const cells = sumCells(data as Samples);
   const read = (cell: number) => upTo(partitions).map((p) => buffers.sums[p * cells + cell]!);
-  return [Math.min(...read(4)), Math.max(...read(5))];
+  return {
+    ...round,
+    ...(options.loss.kind === 'quantile' && {
+      residuals: [Math.min(...read(4)), Math.max(...read(5))],
+    }),
+    ...(options.leafRows && { maxHessian: Math.max(...read(maxHessianCell)) }),
+  };
 }
 
 /** Grows a tree for each output: either each tree on one worker, or on all workers together. */
 function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
-  const { outputs, loss } = ctx.options;
-  const round = loss.kind === 'quantile' ? { ...given, residuals: readResidualRange(ctx) } : given;
+  const { outputs } = ctx.options;
+  const round = addExtremes(ctx, given);
   if (ctx.inline) ctx.inline.grow({ ...round, first: 0, last: outputs });
   else if (growsLocally(ctx)) {
     const treeRanges = ranges(outputs, countGrowers(ctx));

@@ -1,5 +1,4 @@
 // Chooses the size of the trees and the limits of their leaves from the options and the data.
-import { configError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
 import { getRowCurvature, type Loss } from './loss.ts';
@@ -77,19 +76,4 @@ export function chooseLeafLimits(
     ...(regAlpha !== undefined && { alpha: regAlpha / unit }),
     ...(gamma !== undefined && { gamma: gamma / unit }),
   };
-}
-
-/** Histograms have sums of Hessians, not row counts. The two are equal only if each row's Hessian is 1. @throws ERR_CONFIG */
-export function convertLeafSize<O extends Options>({ weights }: Samples, options: O): O {
-  const { minSamplesLeaf = 1, task, loss = 'squared_error' } = options;
-  if (minSamplesLeaf === 1) return options;
-  const refuse = (where: string) =>
-    configError(
-      `--min-samples-leaf must be 1 ${where} (use --min-child-weight, a sum of Hessians)`,
-      minSamplesLeaf,
-    );
-  if (task !== 'regression') throw refuse(`for ${task}`);
-  if (loss !== 'squared_error' && loss !== 'quantile') throw refuse('with this loss');
-  if (weights !== undefined) throw refuse('with sample weights');
-  return { ...options, loss, minChildWeight: minSamplesLeaf };
 }

@@ -6,6 +6,7 @@ import type { BinnedRows, SparseBins } from '../bins.ts';
 import type { Groups } from '../groups.ts';
 import type { WarmStartTrees } from '../table.ts';
 import { histogramBytes, type HistogramLayout } from './layout.ts';
+import type { LeafRows } from './leaf-rows.ts';
 import type { Loss } from './loss.ts';
 import type { Holdout } from '../../core/holdout/inner-splits.ts';
 import type { StepCost } from '../../core/parallel/single-host.ts';
@@ -29,6 +30,7 @@ export type BoostOptions = BinnedRows &
     readonly rate: number;
     readonly lambda: number;
     readonly minLeaf: number;
+    readonly leafRows?: LeafRows | undefined;
     /** The L1 penalty on leaf values, and the minimum gain of a split. */
     readonly alpha?: number;
     readonly gamma?: number;

@@ -5,6 +5,7 @@ import type { Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { FILL_WORK_BYTES } from '../../../engine/memory/bindings/trees/histograms.ts';
 import { partitionGroups, rankBytes } from '../groups.ts';
+import { maxHessianCell, type LeafRows } from './leaf-rows.ts';
 import { lossCode } from './loss.ts';
 import { rank_pairs } from '../../../engine/memory/bindings/trees/rank.ts';
 import { call } from '../../core/parallel/call.ts';
@@ -117,6 +118,7 @@ function computeGradients(
   const { seed, held } = state.draws;
   const { outputs: K, loss, directory, weights, sample } = options;
   const rows = rowRange(ctx, partitions);
+  const hScale = scales[1] / 2 ** (options.leafRows?.bits ?? 0);
   if (loss.kind === 'rank') {
     call(ctx, 'boost_cells', {
       first: rows.first,
@@ -125,7 +127,7 @@ function computeGradients(
       turn: round,
       sample: sample * 2 ** 32,
       gScale: scales[0],
-      hScale: scales[1],
+      hScale,
       gradients: ctx.buffers.gradients.byteOffset,
     });
     return;
@@ -147,7 +149,7 @@ function computeGradients(
       held,
       sample: sample * 2 ** 32,
       gScale: scales[0],
-      hScale: scales[1],
+      hScale,
       base: offset,
       shape: loss.shape,
       gradients: ctx.buffers.gradients.byteOffset,
@@ -157,6 +159,23 @@ function computeGradients(
   });
 }
 
+/** Makes the Hessians count their rows: see leaf-rows.ts. */
+function markRows(ctx: Ctx, { first, last }: Range, { bits }: LeafRows): void {
+  const { kernels, options, state } = ctx;
+  const { sums, gradients } = ctx.buffers;
+  const cells = sumCells(ctx.data as Samples);
+  for (let p = first; p < last; p++) {
+    const rows = rowRange(ctx, { first: p, last: p + 1 });
+    const shape = [rows.first, rows.last, state.rows, options.outputs] as const;
+    sums[p * cells + maxHessianCell] = kernels.boost_mark_rows(
+      ...shape,
+      bits,
+      gradients.byteOffset,
+    );
+  }
+  ctx.shareArray(sums.subarray(first * cells, last * cells));
+}
+
 export function runWorkerPhase(ctx: Ctx, phase: Phase, partitions: Range): void {
   switch (phase.kind) {
     case 'prior':
@@ -164,6 +183,7 @@ export function runWorkerPhase(ctx: Ctx, phase: Phase, partitions: Range): void 
     case 'pairs':
       return computePairGradients(ctx, partitions, phase.turn);
     case 'turn':
-      return computeGradients(ctx, partitions, phase);
+      computeGradients(ctx, partitions, phase);
+      return ctx.options.leafRows && markRows(ctx, partitions, ctx.options.leafRows);
   }
 }

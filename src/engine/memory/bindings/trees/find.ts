@@ -1,6 +1,6 @@
 // The build writes this file from assembly/trees/find.ts.
 export const FindJob = {
-  bytes: 152,
+  bytes: 168,
   fields: {
     gradientUnit: { type: 'f64', offset: 0 },
     hessianUnit: { type: 'f64', offset: 8 },
@@ -23,5 +23,8 @@ export const FindJob = {
     set3: { type: 'u64', offset: 128 },
     noise: { type: 'f64', offset: 136 },
     alpha: { type: 'f64', offset: 144 },
+    sureHessian: { type: 'f64', offset: 152 },
+    minRows: { type: 'i32', offset: 160 },
+    rowMask: { type: 'i32', offset: 164 },
   },
 } as const;
