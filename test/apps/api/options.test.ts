@@ -74,6 +74,8 @@ test('messages use the API spelling of option names', () => {
       '; override with table.numeric, table.categorical or table.text',
     '--out model cannot be written': 'model cannot be written',
     'perpetuum launch --local 2 -- train …': 'perpetuum launch --local 2 -- train …',
+    '--class-weight names "--no-sale", which is no class':
+      'classWeight names "--no-sale", which is no class',
     'a -- b and x--y': 'a -- b and x--y',
   };
   for (const [said, told] of Object.entries(pairs)) assert.is(toLibraryWording(said), told);

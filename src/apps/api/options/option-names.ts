@@ -49,11 +49,11 @@ function formatOption(no: string | undefined, name: string, value: string | unde
   return listChoices(name).has(value) ? `${key}: '${value}'` : key + suffix;
 }
 
-/** Converts the options in a text to their library names. Quoted `perpetuum …` commands stay unchanged. */
+/** Converts the options in a text to their library names. Commands and text in double quotes, which is the user's, stay unchanged. */
 export function toLibraryWording(text: string): string {
   if (!text.includes('--')) return text;
   return text
-    .split(/(`?perpetuum [a-z]+[^\n`]*`?)/)
+    .split(/(`?perpetuum [a-z]+[^\n`]*`?|"[^"\n]*")/)
     .map((part, i) =>
       i % 2 === 1
         ? part
