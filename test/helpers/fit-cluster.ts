@@ -5,11 +5,10 @@ import type { LoaderPool } from '../../src/data/loader-pool.ts';
 import { loadSamples } from '../../src/data/load-samples.ts';
 import type { Samples } from '../../src/engine/dataset/dataset.ts';
 import type { ModelOptions } from '../../src/models/core/options/options.ts';
-import type { Model } from '../../src/models/core/model.ts';
+import type { Model, FeatureStats } from '../../src/models/core/model.ts';
 import type { Host, JobHost } from '../../src/engine/supervisor/host.ts';
 import { withCluster } from './joined-hosts.ts';
 import { hashTensors, createTrainRequest, createTestSession } from './models.ts';
-import type { FeatureStats } from '../../src/models/explain/fields.ts';
 
 /** Loads on the host's own workers, in chunks of that size. */
 export function createLoaderPool(host: Host, chunkBytes: number): LoaderPool {
@@ -68,7 +67,7 @@ export async function fitSamples(
           createTrainRequest(model.name, data, options, asked),
         );
         const { objective, metrics, clocks } = outcome;
-        const seen = outcome.trained.facts['seen'] as FeatureStats | undefined;
+        const { seen } = outcome.trained.facts;
         return { hash: hashTensors(host, outcome), objective, metrics, clocks, seen };
       }),
     );

@@ -110,6 +110,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/factors/dml/model.ts',
       'src/models/factors/mf/ids.ts',
       'src/models/factors/mf/model.ts',
+      'src/models/factors/mf/packed.ts',
       'src/models/factors/nmf/model.ts',
       'src/models/factors/pca/model.ts',
       'src/models/linear/lasso/model.ts',

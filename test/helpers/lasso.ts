@@ -2,7 +2,6 @@
 import type { Samples, Storage } from '../../src/engine/dataset/dataset.ts';
 import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
-import type { LassoMetadata } from '../../src/models/linear/lasso/model.ts';
 import { findModel } from './registry.ts';
 import type { Model, TrainRequest } from '../../src/models/core/model.ts';
 import type { Host } from '../../src/engine/supervisor/host.ts';
@@ -15,6 +14,7 @@ import {
   createTestSession,
   readTensor,
 } from './models.ts';
+import type { RegressionFacts } from '../../src/models/linear/shared/facts.ts';
 
 export type Regression = {
   readonly storage: Storage;
@@ -84,7 +84,7 @@ export async function fit(
   const warnings: string[] = [];
   const session = { ...createTestSession(host), warn: (text: string) => warnings.push(text) };
   const outcome = await found.train(session, { ...asked, audit: false });
-  const facts = outcome.trained.facts as LassoMetadata;
+  const facts = outcome.trained.facts as RegressionFacts;
   const beta = [...readTensor(host, outcome, 'weights')];
   const hash = hashTensors(host, outcome);
   const bytes = host.arena.mark() - mark;

@@ -144,7 +144,7 @@ export class ProgramModel {
 
   /** The `metadata` that the program's `prepare` returned; undefined without it. */
   get metadata(): unknown {
-    return this.#fitted.facts['programMetadata'];
+    return this.#fitted.facts.programMetadata;
   }
 
   /** Labels of the classes, in the order of their indices; empty for a regressor. */
@@ -291,7 +291,7 @@ async function trainProgram(
     const { labels } = loaded;
     const facts = {
       ...fitted.facts,
-      ...(labels && createLabelMetadata(labels, fitted.facts['classes'])),
+      ...(labels && createLabelMetadata(labels, fitted.facts.classes!)),
     };
     return new ProgramModel(runnable, { ...fitted, facts }, fit);
   });

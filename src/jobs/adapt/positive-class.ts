@@ -49,7 +49,7 @@ function splitByTarget(data: Dataset): readonly Labelled[] {
 
 /** The class of interest of a warm start's model. It stays, whichever class is rarer in the batch. */
 export const readSavedPositiveClass = (from: Pick<TrainedModel, 'facts'> | undefined) =>
-  from?.facts['wanted'] as string | undefined;
+  from?.facts.wanted;
 
 /** Sets the class of interest: `requested`, or else the choice of `choosePositiveClass`. @throws ERR_CONFIG for an unknown class */
 export async function assignPositiveClass<Data extends Dataset>(

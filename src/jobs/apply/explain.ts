@@ -13,6 +13,8 @@ import { createEscapeWatcher } from '../predict/escape-warning.ts';
 import { formatKeptCell, renameKept } from '../predict/kept-cells.ts';
 import { selectTableOptions } from '../read/training-data.ts';
 import { pickRowCounts, type RowCounts } from '../../base/row-counts.ts';
+import type { ColumnFacts } from '../../models/core/model/facts.ts';
+import type { TrainedModel } from '../../models/core/model.ts';
 
 /** The error for a model of texts or ratings: it points to `topics` or `recommend`. */
 function wrongCommandError(
@@ -84,7 +86,7 @@ export async function explainTrained(
   const rowsFormat = data && (await output?.open(data as Samples));
   const explanation = await explainModel(
     session,
-    { model, trained },
+    { model, trained: trained as TrainedModel<ColumnFacts> },
     { ...ask, rowsFormat, data: data as Samples | undefined },
   );
   return { explanation, ...pickRowCounts(data) };

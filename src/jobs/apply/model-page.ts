@@ -4,26 +4,25 @@ import { listRequiredColumns } from '../../models/anywhere/page/predictions.ts';
 import { text as style } from '../../models/anywhere/page/style.css?page';
 import { renderHtmlPage } from '../../base/page/document.ts';
 import { escapeHtml } from '../../base/page/escape-html.ts';
-import type { Schema } from '../../engine/dataset/schema.ts';
 import type { ModelCard } from '../../models/store/card.ts';
 import { traits } from '../../models/traits/by-model.ts';
 
 type Card = Pick<ModelCard, 'model' | 'facts'>;
 
-const readSchema = ({ facts }: Card) => facts['schema'] as Schema | undefined;
+const readSchema = ({ facts }: Card) => facts.schema;
 
 /** True for models of tables with named columns: the page matches columns by name. */
 export const canHavePage = (card: Card): boolean => readSchema(card)?.named === true;
 
 /** True if the weights of a model contain rows of its training data. */
 export const containsTrainingRows = ({ model, facts }: Card): boolean =>
-  traits[model]?.containsRows === true || facts['kernel'] === 'rbf';
+  traits[model]?.containsRows === true || facts.kernel === 'rbf';
 
 const categoriesShown = 8;
 
 /** Tells readers of the page what information from the training data it contains. */
 function describeContents(card: Card): string {
-  const { features } = card.facts['schema'] as Schema;
+  const { features } = card.facts.schema!;
   const texts = features.flatMap((feature) =>
     feature.part !== undefined
       ? []

@@ -67,7 +67,7 @@ function applyWarmStart(
 
 /** A warm start copies rows by their numbers, which may mean something else with other metadata. */
 function warnAboutMetadata({ warn }: Session, data: Dataset, from: TrainedModel | undefined): void {
-  const saved = from?.facts['programMetadata'];
+  const saved = from?.facts.programMetadata;
   if (saved === undefined || JSON.stringify(saved) === JSON.stringify((data as Samples).metadata))
     return;
   warn(

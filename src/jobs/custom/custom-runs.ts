@@ -100,7 +100,7 @@ export function runProgramReader(
 
 type ScoringInput = { readonly trained: TrainedModel; readonly data: Dataset };
 
-const listClasses = ({ facts }: TrainedModel) => (facts['classes'] ?? []) as readonly string[];
+const listClasses = ({ facts }: TrainedModel) => facts.classes ?? [];
 
 /** Predicts the rows of this host. */
 function predictLocally(
@@ -159,7 +159,7 @@ export async function predictWithProgram(
   input: ScoringInput & { readonly probabilities: boolean },
 ): Promise<Predictions> {
   const { data, trained } = input;
-  if (trained.facts['programHash'] !== custom.origin.hash) {
+  if (trained.facts.programHash !== custom.origin.hash) {
     session.warn(`${custom.origin.path} has changed since this model was trained`);
   }
   const done = await predictLocally(session, custom, input);

@@ -237,10 +237,7 @@ export async function evaluateTraining(
 ): Promise<HoldoutEvaluation | undefined> {
   const result = await evaluateOnHoldout(session, outcome, input);
   if (testData === undefined) return result;
-  const { operatingPoint: saved } = outcome.trained.facts as Pick<
-    HoldoutEvaluation,
-    'operatingPoint'
-  >;
+  const { operatingPoint: saved } = outcome.trained.facts;
   const point = result?.operatingPoint ?? saved;
   const facts = { ...outcome.trained.facts, ...(point && { operatingPoint: point }) };
   const trained = { ...outcome.trained, facts };

@@ -20,7 +20,7 @@ import {
   hasReport,
   type ReportWithCurves,
 } from '../../models/core/evaluate/evaluate.ts';
-import type { Codes, Model, Session, TrainedModel } from '../../models/core/model.ts';
+import type { Codes, Model, Session, TrainedModel, ColumnFacts } from '../../models/core/model.ts';
 import { restoreUnits, type CodePredictions } from '../../models/core/predict/predictions.ts';
 import { requireSingleTarget } from '../../models/core/save/targets.ts';
 import { loadModels } from '../../models/registry.ts';
@@ -346,7 +346,7 @@ async function restoreRows(
 ): Promise<CodePredictions> {
   const { trained } = applied;
   const restored = await (await requireCodes(applied)).restore(session, trained, data);
-  const { columnNames, base } = trained.facts as Pick<Samples, 'columnNames' | 'base'>;
+  const { columnNames, base } = trained.facts as ColumnFacts;
   const names = Array.from({ length: restored.columns }, (_, j) => columnNames[j] ?? `${j + base}`);
   return { ...restoreUnits(restored, trained.facts), names };
 }

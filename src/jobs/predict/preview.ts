@@ -2,7 +2,6 @@
 import { lastItem } from '../../base/assert.ts';
 import { formatShare } from '../../models/metrics/format.ts';
 import { isTotalName } from '../../data/tidy/total-names.ts';
-import type { Schema } from '../../engine/dataset/schema.ts';
 import type { TrainedModel } from '../../models/core/model.ts';
 import type { ClassPredictions, Predictions } from '../../models/core/predict/predictions.ts';
 import { countPredictions, listColumns, readCell } from './prediction-columns.ts';
@@ -73,7 +72,7 @@ const formatCell = (cell: string | number) =>
 
 /** Receives predictions in batches, and keeps the top `maxRows` rows. */
 export function createPreviewCollector(maxRows: number, { facts }: Pick<TrainedModel, 'facts'>) {
-  const label = (facts['schema'] as Schema | undefined)?.label?.name || 'prediction';
+  const label = facts.schema?.label?.name || 'prediction';
   let top: { readonly probability: number; readonly cells: readonly string[] }[] = [];
   let header: Omit<Preview, 'rows'> = { columns: [] };
   return {

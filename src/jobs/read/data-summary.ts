@@ -1,10 +1,6 @@
 // Summarises the training data for the user: the label column and the feature columns.
 import type { Dataset } from '../../engine/dataset/dataset.ts';
-import {
-  uniqueBySourceColumn,
-  type Schema,
-  type TargetColumn,
-} from '../../engine/dataset/schema.ts';
+import { uniqueBySourceColumn, type TargetColumn } from '../../engine/dataset/schema.ts';
 import type { TrainedModel } from '../../models/core/model.ts';
 
 type TargetSummary = {
@@ -38,7 +34,7 @@ export function summarizeData(
 ): DataSummary | undefined {
   if (data.kind !== 'samples' || data.schema === undefined) return undefined;
   const { rows, classes, wanted, labels } = data;
-  const { features, label, targets } = (facts['schema'] as Schema | undefined) ?? data.schema;
+  const { features, label, targets } = facts.schema ?? data.schema;
   const hasLabel = label !== null && labels !== 'none';
   return {
     rows,

@@ -4,7 +4,7 @@ import type { ModelOpeners, BaseRowModel, SavedModel } from './row-model.ts';
 import { vectorModelOpener, scoreModelOpener } from './samples.ts';
 
 const openNetModel = (saved: SavedModel): BaseRowModel => {
-  const createOpener = saved.facts['task'] === 'autoencoder' ? vectorModelOpener : scoreModelOpener;
+  const createOpener = saved.facts.task === 'autoencoder' ? vectorModelOpener : scoreModelOpener;
   return createOpener(createNetPredictor)(saved);
 };
 

@@ -7,6 +7,7 @@ import { readTensors } from './tensors.ts';
 
 export type SavedModel = {
   readonly model: string;
+  /** Not `AnyFacts`, which would bring the engine's types into the declarations for browsers. */
   readonly facts: Readonly<Record<string, unknown>>;
   readonly tensors: readonly (Pick<NamedTensor, 'name' | 'values'> & {
     /** Present instead of the values if the tensor is on disk. */

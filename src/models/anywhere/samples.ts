@@ -17,31 +17,28 @@ import {
 } from './row-model.ts';
 import { readClassLabels } from './labels.ts';
 import { createRowEncoder } from './rows.ts';
-import type { OperatingPoint } from '../metrics/positive-class.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
-import { listOffsets, type WithOffsets } from '../../data/offsets/saved.ts';
+import { listOffsets } from '../../data/offsets/saved.ts';
+import type { ColumnFacts, SharedFacts, SampleFacts } from '../core/model/facts.ts';
 
-type Metadata = WithOffsets & {
-  readonly classes: readonly string[];
-  readonly features: number;
-  readonly operatingPoint?: OperatingPoint;
-};
+/** The facts that decide how a row is read. */
+type EncodingFacts = SharedFacts & Pick<ColumnFacts, 'features'>;
 
 /** Computes a model's output from the numbers of a row. */
 type Scorer = (row: ArrayLike<number>) => readonly number[];
-type ScorerFactory = (facts: never, tensors: Tensors) => Scorer;
+type ScorerFactory<Facts> = (facts: Facts, tensors: Tensors) => Scorer;
 /** Ends of the interval around the prediction for a row; undefined if the model has none. */
 type IntervalFunction = (
   row: ArrayLike<number>,
   value: number,
 ) => readonly [low: number, high: number];
-type IntervalFactory = (facts: never, tensors: Tensors) => IntervalFunction | undefined;
+type IntervalFactory<Facts> = (facts: Facts, tensors: Tensors) => IntervalFunction | undefined;
 
 export const hasNamedFeatures = (schema: Schema | undefined): schema is Schema =>
   schema?.features.every(({ name }) => name !== '') === true;
 
 function createReader(
-  facts: Metadata,
+  facts: EncodingFacts,
   allowsNaN: boolean,
 ): (row: RowInput) => Float32Array | number[] {
   const { schema, features } = facts;
@@ -67,7 +64,7 @@ function createReader(
 }
 
 export function createEncoder(
-  facts: Metadata,
+  facts: EncodingFacts,
   allowsNaN = false,
 ): (row: RowInput) => ArrayLike<number> {
   const [read, column] = [createReader(facts, allowsNaN), findWeightColumn(facts)];
@@ -76,25 +73,25 @@ export function createEncoder(
 
 /** Models whose output is the prediction: one number, or several. */
 export const vectorModelOpener =
-  (open: ScorerFactory) =>
+  <Facts>(open: ScorerFactory<Facts>) =>
   (saved: SavedModel): BaseRowModel => {
-    const facts = saved.facts as unknown as Metadata;
-    const score = open(facts as never, createTensorLookup(saved.tensors));
+    const facts = saved.facts as SampleFacts & Facts;
+    const score = open(facts, createTensorLookup(saved.tensors));
     const encode = createEncoder(facts);
     return { classes: [], predict: (row) => score(encode(row)), predictProba: throwNoClasses };
   };
 
 /** Models whose output is a score for each class, or, if there are no classes, the predicted number. */
 export const scoreModelOpener =
-  (
-    open: ScorerFactory,
-    createInterval?: IntervalFactory,
+  <Facts>(
+    open: ScorerFactory<Facts>,
+    createInterval?: IntervalFactory<Facts>,
     { allowsNaN = false, openEncoder = createEncoder } = {},
   ) =>
   (saved: SavedModel): BaseRowModel => {
-    const facts = saved.facts as unknown as Metadata;
+    const facts = saved.facts as SampleFacts & Facts;
     const tensors = createTensorLookup(saved.tensors);
-    const score = open(facts as never, tensors);
+    const score = open(facts, tensors);
     const encode = openEncoder(facts, allowsNaN);
     const { classes: names, operatingPoint: point } = facts;
     const classes = readClassLabels(facts) as readonly Prediction[];
@@ -105,7 +102,7 @@ export const scoreModelOpener =
         const value = (score(encode(row))[0] ?? NaN) + offset;
         return isDate ? formatDay(value) : value;
       };
-      const computeInterval = createInterval?.(facts as never, tensors);
+      const computeInterval = createInterval?.(facts, tensors);
       const interval = (row: RowInput) => {
         const x = encode(row);
         const value = score(x)[0]!;

@@ -17,10 +17,12 @@ import {
 import { createEncoder, vectorModelOpener, scoreModelOpener } from './samples.ts';
 import { tableModels } from './table-models.ts';
 import { openLdaModel, openMedldaModel } from './texts.ts';
+import type { FmFacts } from '../factors/fm/stored.ts';
+import type { MfFacts } from '../factors/mf/packed.ts';
 
 function openRatingModel(saved: SavedModel): BaseRowModel {
   const score = createRatingPredictor(
-    saved.facts as never,
+    saved.facts as MfFacts,
     readIdMaps(saved),
     createTensorLookup(saved.tensors),
   );
@@ -43,7 +45,7 @@ function openFmModel(saved: SavedModel): BaseRowModel {
     return (row) => (takesSparseRows && isSparseRow(row) ? (row as never) : encode(row));
   };
   const open = scoreModelOpener(
-    (facts, tensors) => createFmScorer(facts, tensors, readRow),
+    (facts: FmFacts, tensors) => createFmScorer(facts, tensors, readRow),
     undefined,
     { openEncoder },
   );

@@ -58,7 +58,7 @@ function createDocumentReader({
 
 /** Counts of words by topic, from tensors whose names begin with `name`. */
 function readTopicCounts(saved: SavedModel, name: 'word' | 'mean') {
-  const { topics, words, alpha, beta, samples = 1 } = saved.facts as unknown as Metadata;
+  const { topics, words, alpha, beta, samples = 1 } = saved.facts as Metadata;
   const { integers } = createTensorLookup(saved.tensors);
   return {
     topics,
@@ -73,13 +73,13 @@ function readTopicCounts(saved: SavedModel, name: 'word' | 'mean') {
 }
 
 export function openLdaModel(saved: SavedModel): BaseRowModel {
-  const read = createDocumentReader(saved.facts as unknown as Metadata);
+  const read = createDocumentReader(saved.facts as Metadata);
   const mix = createTopicPredictor(readTopicCounts(saved, 'word'));
   return { classes: [], predict: (text) => mix(read(text)), predictProba: throwNoClasses };
 }
 
 export function openMedldaModel(saved: SavedModel): BaseRowModel {
-  const facts = saved.facts as unknown as Metadata;
+  const facts = saved.facts as Metadata;
   const { classes } = facts;
   const read = createDocumentReader(facts);
   const score = createClassScorer(

@@ -1,6 +1,7 @@
 // Human-readable cluster summaries: row counts, and centres in the units of the input file.
 import type { Cluster } from '../core/predict/listings.ts';
-import { listFields, formatValue, type ColumnMetadata, type Field } from '../explain/fields.ts';
+import { listFields, formatValue, type Field } from '../explain/fields.ts';
+import type { SampleFacts } from '../core/model/facts.ts';
 
 const formatPercent = (fraction: number) => `${Math.round(100 * fraction)}%`;
 const maxWordsShown = 3;
@@ -67,7 +68,7 @@ const maxFieldsShown = 100;
 
 /** `sizes`: number of rows of each cluster, or their weight; `maxClusters`: number of clusters to describe. */
 export function describeClusters(
-  facts: ColumnMetadata,
+  facts: SampleFacts,
   flatCentres: Float32Array,
   {
     sizes,

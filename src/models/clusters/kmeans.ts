@@ -15,7 +15,13 @@ import { checkShape, tensorAddress } from '../core/warm-start/warm-start-checks.
 import { defineModel } from '../core/define.ts';
 import { chooseRowPartitions } from '../core/parallel/single-host.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
-import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import type {
+  Session,
+  TrainedModel,
+  TrainRequest,
+  ColumnFacts,
+  FittedFacts,
+} from '../core/model.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
 import {
   type Option,
@@ -38,7 +44,6 @@ import {
   resolveLimits,
   run,
 } from '../core/train/run.ts';
-import type { ColumnMetadata } from '../explain/fields.ts';
 import { withFeatureStats } from '../core/prepare/feature-stats.ts';
 import { hasUniformScale, momentBytes, computeScales } from '../core/parallel/moments.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
@@ -87,12 +92,24 @@ const options = {
 const defaultRestarts = (data: Samples) =>
   data.columns >= minTextColumns && hasUniformScale(data) ? textRestarts : 1;
 
+type ClusterFacts = ColumnFacts & {
+  readonly clusters: number;
+  /** The number of training rows in each cluster. Absent in models of older versions. */
+  readonly sizes?: readonly number[];
+  /** The sizes are sums of sample weights. */
+  readonly areWeights?: boolean;
+};
+
 type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
 /** The nearest centre of each row, and its distance. */
-async function findNearestCentres(session: Session, trained: TrainedModel, data: Samples) {
+async function findNearestCentres(
+  session: Session,
+  trained: TrainedModel<ClusterFacts>,
+  data: Samples,
+) {
   const [, means, density] = await computeScales(session, data, false);
-  const clusters = trained.facts['clusters'] as number;
+  const { clusters } = trained.facts;
   const addresses = {
     scales: tensorAddress(trained, 'scales'),
     means,
@@ -155,7 +172,7 @@ async function loadInitialCentres(session: Session, { data, from, options: value
   return { clusters, centres: tensorAddress(from, 'centres') };
 }
 
-type ClusterFitResult = FitResult & { readonly objective: number };
+type ClusterFitResult = FitResult<FittedFacts<ClusterFacts>> & { readonly objective: number };
 
 /** Restarts for each candidate number of clusters. */
 const autoRestarts = 3;
@@ -215,7 +232,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
   };
 }
 
-export const kmeans = defineModel({
+export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
   name: 'kmeans',
   summary: 'k-means clustering',
   traits: { duration: 'short' },
@@ -278,18 +295,16 @@ export const kmeans = defineModel({
   train: withFeatureStats(trainClusters),
   factors: 'centres',
   async clusters(session, trained, { data, most: maxClusters }) {
-    const clusters = trained.facts['clusters'] as number;
-    const facts = trained.facts as unknown as ColumnMetadata;
+    const { facts } = trained;
+    const { clusters } = facts;
     const countRows = async (rows: Samples) => {
       const counts = new Int32Array(clusters);
       const { best } = await findNearestCentres(session, trained, rows);
       for (const cluster of best) counts[cluster]! += 1;
       return counts;
     };
-    // Cluster sizes are row counts or sums of row weights. Models saved by older versions lack them.
-    const storedSizes = trained.facts['sizes'] as readonly number[] | undefined;
-    const areRows = data !== undefined || trained.facts['areWeights'] !== true;
-    const sizes = data === undefined ? storedSizes : await countRows(data);
+    const areRows = data !== undefined || facts.areWeights !== true;
+    const sizes = data === undefined ? facts.sizes : await countRows(data);
     const start = tensorAddress(trained, 'centres') / 4;
     const { f32 } = session.host.arena;
     const centres = f32.subarray(start, start + clusters * facts.features);
@@ -297,7 +312,7 @@ export const kmeans = defineModel({
   },
   async predict(session, trained, data) {
     const { best, apart } = await findNearestCentres(session, trained, data);
-    const classes = Array.from({ length: trained.facts['clusters'] as number }, (_, k) => `${k}`);
+    const classes = Array.from({ length: trained.facts.clusters }, (_, k) => `${k}`);
     const distance = (row: number) => roundToDigits(Math.sqrt(apart[row]!), 6);
     return { kind: 'classes', classes, best, beside: [{ name: 'distance', of: distance }] };
   },

@@ -6,7 +6,18 @@ import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../engine/supervisor/host.ts';
 import type { Axes } from './warm-start/axes.ts';
 import { checkWarmStart, checkSamples } from './warm-start/warm-start-checks.ts';
-import type { Model, Session, Tensor, TrainedModel, TrainOutcome, TrainRequest } from './model.ts';
+import type {
+  Model,
+  Session,
+  Tensor,
+  TrainedModel,
+  TrainOutcome,
+  TrainRequest,
+  ColumnFacts,
+  AnyFacts,
+  FittedFacts,
+  TargetsFacts,
+} from './model.ts';
 import { withPreservedWeights } from './warm-start/keep-weights.ts';
 import { withNonEmptyEstimate, withNonEmptyColumns } from './prepare/non-empty-columns.ts';
 import {
@@ -44,16 +55,24 @@ type PerColumnRules<Options> = {
   keepsAll?(options: Options): boolean;
 };
 
+/** A method of `Model` as a function type, whose parameters TypeScript checks more strictly. */
+type StrictMethod<Method extends (...args: never) => unknown> = (
+  ...args: Parameters<Method>
+) => ReturnType<Method>;
+
+/** `Facts`: the facts of a saved model. `train` must return them, and all other methods receive them. */
 type ModelDefinition<
   Kind extends Dataset['kind'],
   O extends OptionTable,
   Data extends DataOf<Kind>,
+  Facts extends AnyFacts = AnyFacts,
 > = Omit<
-  Model<Data>,
+  Model<Data, Facts>,
   | 'input'
   | 'options'
   | 'everyday'
   | 'train'
+  | 'predict'
   | 'evaluate'
   | 'choosePartitions'
   | 'countPartitions'
@@ -82,11 +101,15 @@ type ModelDefinition<
   readonly sampleWeights?: SampleWeights;
   /** Declares the facts and tensors of a saved model, with their rules. */
   state(stored: StateRules): void;
-  train(session: Session, request: TrainRequest<Data, OptionValues<O>>): Promise<FitResult>;
+  readonly train: (
+    session: Session,
+    request: TrainRequest<Data, OptionValues<O>, Facts>,
+  ) => Promise<FitResult<Kind extends 'samples' ? FittedFacts<Facts> | TargetsFacts : Facts>>;
+  readonly predict: StrictMethod<Model<Data, Facts>['predict']>;
   /** Metrics of a task that has no classes or numbers to predict. These are scored by evaluate.ts, from `predict`. */
-  readonly evaluate?: Model<Data>['evaluate'];
+  readonly evaluate?: StrictMethod<Model<Data, Facts>['evaluate']>;
   /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
-  readonly test?: Model<Data>['evaluate'] | false;
+  readonly test?: StrictMethod<Model<Data, Facts>['evaluate']> | false;
   countPartitions?(size: DataSize, options: OptionValues<O>): number | undefined;
   readonly choosePartitions?: PartitionCountRule<Data, OptionValues<O>>;
   mustNotSpill?(options: OptionValues<O>): string | undefined;
@@ -96,7 +119,7 @@ type ModelDefinition<
   unused?(options: OptionValues<O>, data: Data): Unused<keyof O>;
   takesPairs?(options: OptionValues<O>): boolean | undefined;
   /** Required of models of samples, for warm starts: declares how the tensors of a saved model are indexed. @throws ERR_CONFIG */
-  axes?(from: TrainedModel, options: OptionValues<O>): Axes;
+  readonly axes?: (from: TrainedModel<Facts>, options: OptionValues<O>) => Axes<Facts>;
 };
 
 /** A model with the types of its options. */
@@ -190,7 +213,9 @@ async function prepareWarmStart(
   request: TrainRequest<Dataset>,
   declareAxes: (from: TrainedModel) => Axes | undefined,
 ) {
-  const { from, options, data } = request;
+  const { options, data } = request;
+  // The column facts are read only for samples, and once the model is known to be of this kind.
+  const from = request.from as TrainedModel<ColumnFacts> | undefined;
   if (from === undefined) return undefined;
   checkWarmStart(model, options, from);
   if (data.kind !== 'samples') return undefined;
@@ -200,7 +225,7 @@ async function prepareWarmStart(
   const { createWarmStart } = await import('./warm-start/warm-start.ts');
   return createWarmStart(
     session,
-    { ...request, data, test: undefined, validation: undefined },
+    { ...request, from, data, test: undefined, validation: undefined },
     axes,
   );
 }
@@ -345,10 +370,18 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
   return input === 'samples' ? (wrapSamples(defined as never) as never) : defined;
 }
 
-export function defineModel<Kind extends Dataset['kind'], const O extends OptionTable>({
-  consumesData,
-  ...definition
-}: ModelDefinition<Kind, O, DataOf<Kind>>): Defined<DataOf<Kind>, O> {
+/** Without type arguments, a definition's facts are `AnyFacts`. */
+export function defineModel<
+  Kind extends Dataset['kind'],
+  const O extends OptionTable,
+  Facts extends AnyFacts = AnyFacts,
+>(typed: ModelDefinition<Kind, O, DataOf<Kind>, NoInfer<Facts>>): Defined<DataOf<Kind>, O> {
+  // A saved model is paired with its definition by name, at run time.
+  const { consumesData, ...definition } = typed as unknown as ModelDefinition<
+    Kind,
+    O,
+    DataOf<Kind>
+  >;
   const { needs, test } = definition;
   return assembleDefinition<Kind, O>({
     ...withFittingScorers(definition),

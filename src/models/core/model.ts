@@ -11,18 +11,21 @@ import type { Session, TrainedModel, TrainOutcome, TrainRequest } from './model/
 import type { Metrics, ModelOptions, OptionSpec } from './options/options.ts';
 import type { Unused } from './options/unused.ts';
 import type { Predictions } from './predict/predictions.ts';
+import type { AnyFacts } from './model/facts.ts';
 
 export type * from './model/capabilities.ts';
 export type * from './model/checkpointer.ts';
 export type * from './model/description.ts';
 export type * from './model/distribution.ts';
+export type * from './model/facts.ts';
 export * from './model/training.ts';
 
-export type Model<Data extends Dataset> = Description &
+/** `Facts` types the methods of a definition. Everywhere else a model takes any saved model of its name. */
+export type Model<Data extends Dataset, Facts extends AnyFacts = AnyFacts> = Description &
   DataRules<Data> &
-  Distribution<Data> &
+  Distribution<Data, Facts> &
   MemoryRules<Data> &
-  Capabilities<Data> & {
+  Capabilities<Data, Facts> & {
     readonly name: string;
     readonly options: readonly OptionSpec[];
     /** Options that have no effect with these options and this data. Maps command-line names to reasons. */
@@ -30,10 +33,10 @@ export type Model<Data extends Dataset> = Description &
     /** Validates a saved model's facts and tensors. Used if its card has no checksum. */
     readonly rules?: (stored: StateRules) => void;
     train(session: Session, request: TrainRequest<Data>): Promise<TrainOutcome>;
-    evaluate(session: Session, trained: TrainedModel, data: Data): Promise<Metrics>;
+    evaluate(session: Session, trained: TrainedModel<Facts>, data: Data): Promise<Metrics>;
     predict(
       session: Session,
-      trained: TrainedModel,
+      trained: TrainedModel<Facts>,
       data: Data,
       options: { readonly probabilities: boolean },
     ): Promise<Predictions>;

@@ -4,7 +4,7 @@ import type { Samples } from '../../engine/dataset/dataset.ts';
 import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { predictRows } from '../core/evaluate/evaluate.ts';
-import type { Model, Session, TrainedModel } from '../core/model.ts';
+import type { Model, Session, TrainedModel, SampleFacts } from '../core/model.ts';
 import type { CurvePoint, ScoreUnit } from './explanation.ts';
 import { formatValue, wordTexts, type Field } from './fields.ts';
 import { readDenseColumn, allocateDenseRows, writeDenseColumn, sampleDenseRows } from './sample.ts';
@@ -13,7 +13,7 @@ import { fromDisplayValue } from './units.ts';
 export type ExplainTarget = {
   readonly session: Session;
   readonly model: Model<Samples>;
-  readonly trained: TrainedModel;
+  readonly trained: TrainedModel<SampleFacts>;
 };
 /** `classIndex`: index of the class whose score is explained, 0 for regression. `isTimedOut`: true once the time is up. */
 export type ExplainContext = ExplainTarget & { readonly classIndex: number; isTimedOut(): boolean };

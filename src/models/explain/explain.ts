@@ -3,11 +3,11 @@
 import { dirname, resolve } from 'node:path';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import type { LabelScaling, Samples } from '../../engine/dataset/dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import { readPositiveClass } from '../metrics/positive-class.ts';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
 import { predictRows } from '../core/evaluate/evaluate.ts';
-import type { Session, TrainedModel } from '../core/model.ts';
+import type { Session, TrainedModel, SampleFacts } from '../core/model.ts';
 import { takeSamples } from '../core/holdout/subset.ts';
 import type {
   ColumnExplanation,
@@ -18,14 +18,7 @@ import type {
   RowExplanation,
 } from './explanation.ts';
 import { describeFactors, readFactorVectors } from './factors.ts';
-import {
-  getOffset,
-  formatCell,
-  formatShort,
-  formatSubject,
-  type ColumnMetadata,
-  type Field,
-} from './fields.ts';
+import { getOffset, formatCell, formatShort, formatSubject, type Field } from './fields.ts';
 import { createPartialDependence, type Curves, type ExplainTarget } from './curves.ts';
 import { explainPredictions, notExplainableMessage } from './model-agnostic.ts';
 import { viewDenseRow, sampleDenseRows } from './sample.ts';
@@ -74,11 +67,11 @@ type PredictedRow = Awaited<ReturnType<typeof predictRequestedRow>>;
  * that all explanations are about the same class), the predicted class of the explained row, the last class.
  */
 function chooseExplainedClass(
-  { facts }: TrainedModel,
+  { facts }: TrainedModel<SampleFacts>,
   label: string | undefined,
   row: PredictedRow | undefined,
 ): number {
-  const { classes } = facts as ColumnMetadata;
+  const { classes } = facts;
   if (classes.length === 0) return 0;
   const positiveClass = readPositiveClass(facts);
   const fallback = positiveClass >= 0 ? positiveClass : (row?.best ?? classes.length - 1);
@@ -125,7 +118,7 @@ function computeHistogram(
 
 /** Checks that a model without its own explainer can be explained from these rows. @throws ERR_CONFIG */
 function checkExplainable({ model, trained }: ExplainTarget, data: Samples | undefined): void {
-  const { image, task } = trained.facts as ColumnMetadata & { readonly task?: string };
+  const { image, task } = trained.facts;
   if (model.labels === 'none' || task === 'autoencoder')
     throwConfigError(notExplainableMessage(trained));
   if (image !== undefined) {
@@ -147,14 +140,14 @@ async function prepareExplainer(target: ExplainTarget, { data, row: number, labe
   const row =
     data && number !== undefined ? await predictRequestedRow(target, data, number) : undefined;
   const classIndex = chooseExplainedClass(trained, label, row);
-  if (label !== undefined && (trained.facts as ColumnMetadata).classes.length === 0)
+  if (label !== undefined && trained.facts.classes.length === 0)
     session.warn('--class has no effect on a regression model');
   const context = {
     ...target,
     classIndex,
     isTimedOut: () => performance.now() - started > limits.explainMs,
   };
-  const { features } = trained.facts as ColumnMetadata;
+  const { features } = trained.facts;
   const maxRows = Math.min(
     limits.explainedRowsMax,
     Math.floor(limits.explainedCellsMax / features),
@@ -229,9 +222,9 @@ async function explainColumns(target: ExplainTarget, request: Request): Promise<
     sample &&
     Array.from({ length: sample.rows }, (_, i) => viewDenseRow(session.host.arena, sample, i));
   const columns = await describeColumns(explainer, { importance, curves, rows }, show);
-  const facts = trained.facts as ColumnMetadata;
+  const { facts } = trained;
   const subject = formatSubject(facts, context.classIndex);
-  const { labelOffset, labelScale = 1 } = trained.facts as LabelScaling;
+  const { labelOffset, labelScale = 1 } = trained.facts;
   const offsetDigits = countOffsetDigits(facts);
   if (file !== undefined)
     await writeContributions(session, explainer, {
@@ -307,7 +300,7 @@ export async function explainModel(
   if (page === undefined) return explanation;
   const { renderExplanationPage } = await import('#node-lazy/models/explain/page/html');
   const { toImageUrl } = await import('#node-lazy/models/explain/page/pictures');
-  const { image } = trained.facts as ColumnMetadata;
+  const { image } = trained.facts;
   const pictures = readFactorVectors(session, model, trained).map((vector) =>
     toImageUrl(vector, image),
   );

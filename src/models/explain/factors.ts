@@ -2,7 +2,6 @@
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { Factor } from '../core/predict/listings.ts';
 import type { Model, Session, TrainedModel } from '../core/model.ts';
-import type { ColumnMetadata } from './fields.ts';
 import { largestIndices } from '../../base/floats.ts';
 
 /** Number of columns that describe a vector. */
@@ -30,8 +29,7 @@ export function describeFactors(
   trained: TrainedModel,
   limit: number,
 ): readonly Factor[] {
-  const { columnNames, base } = trained.facts as ColumnMetadata;
-  const { shares } = trained.facts as { readonly shares?: readonly number[] };
+  const { columnNames = [], base = 0, shares } = trained.facts;
   const order = readFactorVectors(session, model, trained).map((vector, factor) => ({
     vector,
     factor,

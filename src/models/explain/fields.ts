@@ -1,8 +1,8 @@
 // Columns of a file, called fields, for explanations. A field may be several columns of the data, one per category.
-import type { ImageShape, ColumnOffset } from '../../engine/dataset/dataset.ts';
 import { formatDay } from '../../base/format-day.ts';
 import { monthNames } from '../../data/table/derived-features.ts';
-import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
+import type { FeatureColumn } from '../../engine/dataset/schema.ts';
+import type { SampleFacts } from '../core/model/facts.ts';
 
 /** Statistics from the training of a linear model, for the regression target or for one class. */
 export type Estimate = {
@@ -13,21 +13,6 @@ export type Estimate = {
    * For a category, it is the standard error of the difference from the other categories.
    */
   readonly errors: readonly number[];
-};
-
-/** Metadata of the columns in a saved model of samples. */
-export type ColumnMetadata = {
-  readonly classes: readonly string[];
-  readonly columnNames: readonly string[];
-  readonly features: number;
-  /** Number of the first column in its file. */
-  readonly base: number;
-  readonly schema?: Schema;
-  readonly columnOffsets?: readonly ColumnOffset[];
-  readonly seen?: FeatureStats;
-  /** One estimate per class. Regression has a single one, and so do two classes (for the second class). */
-  readonly estimates?: readonly Estimate[];
-  readonly image?: ImageShape;
 };
 
 export type Field = {
@@ -47,7 +32,13 @@ function listDataColumns(feature: FeatureColumn): readonly number[] {
 
 /** `eachWord`: each word of a text is a field of its own. */
 export function listFields(
-  { schema, columnOffsets, columnNames, features, base }: Omit<ColumnMetadata, 'classes'>,
+  {
+    schema,
+    columnOffsets,
+    columnNames,
+    features,
+    base,
+  }: Pick<SampleFacts, 'schema' | 'columnNames' | 'features' | 'base' | 'columnOffsets'>,
   eachWord: boolean,
 ): readonly Field[] {
   if (schema === undefined) {
@@ -130,18 +121,8 @@ export function formatCell({ feature, columns }: Field, row: ArrayLike<number>):
 }
 
 /** `churned = yes`, or only the class if the label has no name. */
-export function formatSubject({ classes, schema }: ColumnMetadata, classIndex: number): string {
+export function formatSubject({ classes, schema }: SampleFacts, classIndex: number): string {
   const label = schema?.label?.name ?? '';
   if (classes.length === 0) return label === '' ? 'the number' : label;
   return label === '' ? `"${classes[classIndex]}"` : `${label} = ${classes[classIndex]}`;
 }
-
-/** Statistics of the training data. Each array has one value per column. */
-export type FeatureStats = {
-  readonly means: readonly number[];
-  readonly deviations: readonly number[];
-  readonly least: readonly number[];
-  readonly most: readonly number[];
-  /** Per class: its share of the rows, and its column means. Absent for regression, wide data, and older models. */
-  readonly classes?: readonly { readonly share: number; readonly means: readonly number[] }[];
-};

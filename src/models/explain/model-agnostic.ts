@@ -6,7 +6,7 @@ import { limits } from '../../base/limits.ts';
 import type { TrainedModel } from '../core/model.ts';
 import { computeMean, predictScores, type ExplainContext } from './curves.ts';
 import type { Explainer, Contributions, RankedField } from './explanation.ts';
-import { listFields, type ColumnMetadata, type Field } from './fields.ts';
+import { listFields, type Field } from './fields.ts';
 import { allocateDenseRows, viewDenseRow, sampleDenseRows, withShuffledColumns } from './sample.ts';
 
 /** Number of rows whose predictions are compared. */
@@ -63,7 +63,7 @@ export async function explainPredictions(
   sample: Samples,
 ): Promise<Explainer> {
   const { session, trained } = context;
-  const all = listFields(trained.facts as ColumnMetadata, false);
+  const all = listFields(trained.facts, false);
   const data = sampleDenseRows(session, sample, rowsCompared);
   const { unit, values } = await predictScores(context, data);
   const changes: number[] = [];

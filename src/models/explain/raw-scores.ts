@@ -4,9 +4,9 @@ import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
 import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
 import { createTensorLookup, type Tensors } from '../store/tensors.ts';
 import { createTreeScorer, readTreeValues } from '../trees/one-row.ts';
-import type { TrainedModel } from '../core/model.ts';
+import type { TrainedModel, ColumnFacts } from '../core/model.ts';
 
-type SavedModel = Pick<TrainedModel, 'model' | 'facts'> & {
+type SavedModel = Pick<TrainedModel<ColumnFacts>, 'model' | 'facts'> & {
   readonly tensors: Parameters<typeof createTensorLookup>[0];
 };
 
@@ -33,10 +33,10 @@ export function createMarginScorer({ model, facts, tensors }: SavedModel): RowSc
   const scoreDense =
     model === 'boosting'
       ? createTreeScorer(unscaled, readTreeValues(unscaled, lookup))
-      : facts['kernel'] === 'rbf' && createKernelScorer(unscaled, lookup);
+      : facts.kernel === 'rbf' && createKernelScorer(unscaled, lookup);
   if (scoreDense) return ({ x }) => scoreDense(x);
   if (!['logistic', 'mlr', 'svm'].includes(model)) return undefined;
-  return createSparseScorer(facts['features'] as number, lookup);
+  return createSparseScorer(facts.features, lookup);
 }
 
 /** The Euclidean distance to each k-means center, in the scaled columns that the model clusters. */

@@ -1,7 +1,7 @@
 // Synthetic rows that resemble the training data, drawn from the statistics saved in a model. Each column is drawn
 // independently, around its mean in a class.
 import { createPrng } from '../../base/prng.ts';
-import type { FeatureStats } from './fields.ts';
+import type { FeatureStats } from '../core/model/facts.ts';
 
 export type TypicalRow = { readonly weight: number; readonly cells: Float64Array };
 

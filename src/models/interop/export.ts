@@ -5,7 +5,7 @@ import { makeFolder, openAtomicFile, writeFileAtomic } from '../../base/files/at
 import { listOffsets } from '../../data/offsets/saved.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { getLabelOffset } from '../core/prepare/label-offset.ts';
-import type { TrainedModel } from '../core/model.ts';
+import type { TrainedModel, ColumnFacts } from '../core/model.ts';
 import { requireSingleTarget } from '../core/save/targets.ts';
 import { toStreamedTensor, writeSafetensors } from '../store/safetensors.ts';
 import { readTreeValues } from '../trees/one-row.ts';
@@ -41,7 +41,7 @@ function formatXgboost(arena: Arena, trained: TrainedModel, from: string): strin
     throw new SystemError('ERR_CONFIG', `${rule}, got ${trained.model}: export it to FILE.onnx`);
   }
   const { floats, integers } = createTensorLookup(arena, trained);
-  const facts = trained.facts as TreesMetadata & { readonly columnNames: readonly string[] };
+  const facts = trained.facts as TreesMetadata & ColumnFacts;
   const values = { ...readTreeValues(facts, { integers }), notes: floats('notes').values };
   return writeXgboost(facts, values);
 }
@@ -59,7 +59,7 @@ function describeRounding(path: string, offset: number): string {
 /** Warnings for XGBoost and PyTorch, which subtract no offsets: they round a column as it is given. */
 const describeRoundedColumns = (facts: TrainedModel['facts']): string[] =>
   listOffsets(facts).map(({ column, offset }) => {
-    const name = (facts['columnNames'] as readonly string[])[column] ?? `column ${column}`;
+    const name = facts.columnNames?.[column] ?? `column ${column}`;
     const rule = `${name} is near ${offset}, where 32-bit floats are ${measureSpacing(offset)} apart`;
     return `${rule}: this format rounds it, so predictions may differ; FILE.onnx keeps full precision`;
   });

@@ -47,16 +47,15 @@ export function choosePositiveClass(
 }
 
 /** Index of a saved model's positive class, from its metadata. Cards of earlier versions do not name the class. */
-export function readPositiveClass(facts: Readonly<Record<string, unknown>>): number {
-  const {
-    classes = [],
-    wanted,
-    operatingPoint,
-  } = facts as {
-    readonly classes?: readonly string[];
-    readonly wanted?: string;
-    readonly operatingPoint?: OperatingPoint;
-  };
+export function readPositiveClass({
+  classes = [],
+  wanted,
+  operatingPoint,
+}: {
+  readonly classes?: readonly string[];
+  readonly wanted?: string;
+  readonly operatingPoint?: OperatingPoint;
+}): number {
   const label = wanted ?? operatingPoint?.label;
   return label === undefined ? choosePositiveClass(classes) : classes.indexOf(label);
 }

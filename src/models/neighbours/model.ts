@@ -38,7 +38,7 @@ import {
   neighboursBytes,
   storePoints,
   shouldStandardize,
-  type NeighboursMetadata,
+  type NeighboursFacts,
 } from './search.ts';
 
 const options = {
@@ -93,7 +93,11 @@ function checkState(stored: StateRules): void {
 }
 
 /** Renumbers the columns of points that are stored as lists of entries. */
-function remapEntries(arena: Arena, { tensors }: TrainedModel, { columns }: Remapping) {
+function remapEntries(
+  arena: Arena,
+  { tensors }: TrainedModel<NeighboursFacts>,
+  { columns }: Remapping,
+) {
   return tensors.map((tensor) => {
     if (tensor.name !== 'columns') return tensor;
     const entries = arena.i32.subarray(tensor.at / 4, tensor.at / 4 + tensor.shape[0]!);
@@ -107,13 +111,13 @@ function remapEntries(arena: Arena, { tensors }: TrainedModel, { columns }: Rema
   });
 }
 
-function neighboursAxes({ facts }: TrainedModel): Axes {
+function neighboursAxes({ facts }: TrainedModel<NeighboursFacts>): Axes {
   const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
   const points = !('entries' in facts) && { points: { column: 1 } };
   return { tensors: { ...scaling, ...points }, remap: remapEntries, learnsFromOneClass: true };
 }
 
-type Request = TrainRequest<Samples, OptionValues<typeof options>>;
+type Request = TrainRequest<Samples, OptionValues<typeof options>, NeighboursFacts>;
 
 /**
  * Repeats each row by its weight, so that it counts as that many neighbours; undefined for fractional or too large
@@ -133,8 +137,8 @@ function collectRowNames(
   { ids, rows, rowNumbers }: Samples,
   repeated: Int32Array | undefined,
   from: Request['from'],
-): Pick<NeighboursMetadata, 'names'> {
-  const existing = from === undefined ? [] : (from.facts as NeighboursMetadata).names;
+): Pick<NeighboursFacts, 'names'> {
+  const existing = from === undefined ? [] : from.facts.names;
   // Do not split a part with a single row: it may be a file name that contains a newline.
   const newNames = (ids?.parts ?? []).flatMap((part) =>
     part.rows === 1 ? [part.lines] : part.lines.split('\n'),
@@ -150,7 +154,7 @@ function collectRowNames(
 async function storeRows(
   session: Session,
   { data: allData, options: values, from }: Request,
-): Promise<FitResult> {
+): Promise<FitResult<NeighboursFacts>> {
   const repeated = repeatRows(session, allData);
   const data = repeated ? takeUnweighted(session.host.arena, allData, repeated) : allData;
   const task = resolveTask(data, values.task);
@@ -182,7 +186,7 @@ async function storeRows(
   };
 }
 
-export const neighbours = defineModel({
+export const neighbours = defineModel<'samples', typeof options, NeighboursFacts>({
   name: 'neighbours',
   summary: 'k-nearest neighbours',
   traits: { containsRows: true, isBlackBox: true },
@@ -210,7 +214,7 @@ export const neighbours = defineModel({
   sampleWeights: { scale: 'counts' },
   train: storeRows,
   async predict(session, trained, data): Promise<Predictions> {
-    const { classes, votes: kind } = trained.facts as NeighboursMetadata;
+    const { classes, votes: kind } = trained.facts;
     const { run, beside } = await findNeighbours(session, trained, data);
     if (classes.length === 0) {
       const values = run.buffers.numbers;

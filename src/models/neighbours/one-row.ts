@@ -1,7 +1,7 @@
 // Finds the neighbours of one row in the caller's thread; assembly/models/neighbours.ts does the same for many rows.
 // Every operation is rounded to f32, as in the kernel: distances that tie in f32 might not tie in f64.
 import type { Tensors } from '../store/tensors.ts';
-import type { NeighboursMetadata } from './search.ts';
+import type { NeighboursFacts } from './search.ts';
 import { sharedVotes, weighByDistance } from './votes.ts';
 
 type Points = {
@@ -68,7 +68,7 @@ const sum = (values: readonly number[]) => values.reduce((a, b) => fround(a + b)
 
 /** Returns a function that predicts a row: a number; or for each class the logarithm of its share of the votes. */
 export function createNeighboursPredictor(
-  facts: NeighboursMetadata & { readonly scale: number },
+  facts: NeighboursFacts & { readonly scale: number },
   { floats, integers }: Tensors,
 ): (row: ArrayLike<number>) => number[] {
   const { classes, neighbours, rows, features, scale, votes = 'equal' } = facts;

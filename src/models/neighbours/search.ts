@@ -34,7 +34,7 @@ const maxEvaluationRows = 1000;
 /** Maximum size of the sample for choosing the scales. */
 const maxSampleRows = 10_000;
 
-export type NeighboursMetadata = {
+export type NeighboursFacts = {
   readonly classes: readonly string[];
   readonly features: number;
   /** Number of rows in the model. */
@@ -92,8 +92,12 @@ type SearchInput = {
   readonly kept?: number;
 };
 
-function runSearch(session: Session, { facts, tensors }: TrainedModel, input: SearchInput) {
-  const { rows: count, classes, entries, votes = 'equal' } = facts as NeighboursMetadata;
+function runSearch(
+  session: Session,
+  { facts, tensors }: TrainedModel<NeighboursFacts>,
+  input: SearchInput,
+) {
+  const { rows: count, classes, entries, votes = 'equal' } = facts;
   const at = (name: string) => tensorAddress({ model: '', facts, tensors }, name);
   return runLocal(session, neighboursFind, {
     data: input.data,
@@ -137,7 +141,10 @@ export const findBestChoice = (scores: readonly Metrics[]): number =>
 function storeVoteWeights(
   arena: Arena,
   data: Samples,
-  { from, before }: { readonly from: TrainedModel | undefined; readonly before: number },
+  {
+    from,
+    before,
+  }: { readonly from: TrainedModel<NeighboursFacts> | undefined; readonly before: number },
 ): readonly Tensor[] {
   const existing = from?.tensors.find(({ name }) => name === 'weights');
   if (existing === undefined && data.weights === undefined) return [];
@@ -151,7 +158,7 @@ function storeVoteWeights(
 type StoreInput = {
   readonly scaling: Scaling;
   /** `from`: the warm-start model, whose points come first. `before`: its number of points. */
-  readonly from: TrainedModel | undefined;
+  readonly from: TrainedModel<NeighboursFacts> | undefined;
   readonly before: number;
 };
 
@@ -196,7 +203,7 @@ async function storeSparsePoints(
   { scaling, from, before }: StoreInput,
 ) {
   const { arena } = session.host;
-  const { entries: existingEntries = 0 } = (from?.facts ?? {}) as Partial<NeighboursMetadata>;
+  const existingEntries = from?.facts.entries ?? 0;
   const options = { ...scaling, before, entries: existingEntries };
   const run = await runLocal(session, neighboursEntries, { data, options });
   const copyExisting = (name: keyof typeof run.buffers, count: number) => {
@@ -222,12 +229,12 @@ async function storeSparsePoints(
 
 /** True if the points are stored sparsely, which saves memory if most cells are 0. A warm start keeps its format. */
 function isStoredSparse(arena: Arena, data: Samples, { scaling, from }: StoreInput): boolean {
-  if (from !== undefined) return (from.facts as NeighboursMetadata).entries !== undefined;
+  if (from !== undefined) return from.facts.entries !== undefined;
   const centres = arena.f32.subarray(scaling.centres / 4, scaling.centres / 4 + data.columns);
   return isMostlyZeros(data) && centres.every((centre) => centre === 0);
 }
 
-type StoreOptions = ScalingOptions & { readonly from?: TrainedModel | undefined };
+type StoreOptions = ScalingOptions & { readonly from?: TrainedModel<NeighboursFacts> | undefined };
 
 /** Stores the rows as points, after the points of a given model. */
 export async function storePoints(
@@ -236,7 +243,7 @@ export async function storePoints(
   { from, ...scalingOptions }: StoreOptions,
 ) {
   const { arena } = session.host;
-  const { rows: before } = (from?.facts ?? { rows: 0 }) as Pick<NeighboursMetadata, 'rows'>;
+  const before = from?.facts.rows ?? 0;
   const at = (name: string) => tensorAddress(from!, name);
   const scaling =
     from === undefined
@@ -389,8 +396,12 @@ const [distanceNeighbours, namedNeighbours] = [10, 5];
 /**
  * Predictions with two more columns: the mean distance of a row from its nearest rows, and the names of the first few.
  */
-export async function findNeighbours(session: Session, trained: TrainedModel, data: Samples) {
-  const { neighbours: k, names } = trained.facts as NeighboursMetadata;
+export async function findNeighbours(
+  session: Session,
+  trained: TrainedModel<NeighboursFacts>,
+  data: Samples,
+) {
+  const { neighbours: k, names } = trained.facts;
   const run = await runSearch(session, trained, { data, choices: [k], kept: distanceNeighbours });
   const { f32, i32 } = session.host.arena;
   const first = run.buffers.near.byteOffset / 4;

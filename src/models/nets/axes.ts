@@ -4,8 +4,8 @@ import type { TrainedModel } from '../core/model.ts';
 import { evaluateNet } from './predict.ts';
 import { netFromFacts, listTensorNumbers, type NetFacts } from './stored.ts';
 
-export function netAxes(from: TrainedModel): Axes {
-  const facts = from.facts as NetFacts;
+export function netAxes(from: TrainedModel<NetFacts>): Axes<NetFacts> {
+  const facts = from.facts;
   const net = netFromFacts(facts);
   const last = listTensorNumbers(net).at(-1)!;
   const tensors: Record<string, TensorAxes> = {

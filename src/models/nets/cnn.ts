@@ -9,7 +9,7 @@ import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import { defineModel } from '../core/define.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
-import type { Session, TrainRequest } from '../core/model.ts';
+import type { Session, TrainRequest, TargetsFacts } from '../core/model.ts';
 import type { OptionValues } from '../core/options/options.ts';
 import { hasSeveralWorkerGroups } from './worker-group.ts';
 import { parseLayers } from './description.ts';
@@ -24,7 +24,7 @@ import {
   listUnusedOptions,
 } from './options.ts';
 import { evaluateNet, predictNet } from './predict.ts';
-import { netState } from './stored.ts';
+import { netState, type NetFacts } from './stored.ts';
 
 /**
  * Default layers: each stage halves the sides and doubles the channels, until few pixels are left. While the image is
@@ -44,7 +44,7 @@ function defaultLayers({ width, height }: ImageShape): string {
 
 const minPasses = 12;
 
-type Request = TrainRequest<Samples, OptionValues<typeof cnnOptions>>;
+type Request = TrainRequest<Samples, OptionValues<typeof cnnOptions>, NetFacts>;
 
 function createDesign(data: Samples, modelOptions: Request['options']): NetDesign {
   const image = resolveImageShape(data, modelOptions);
@@ -59,14 +59,17 @@ function createDesign(data: Samples, modelOptions: Request['options']): NetDesig
   };
 }
 
-function trainImages(session: Session, request: Request): Promise<FitResult> {
+function trainImages(
+  session: Session,
+  request: Request,
+): Promise<FitResult<NetFacts | TargetsFacts>> {
   const { data, options: modelOptions } = request;
   const design = createDesign(data, modelOptions);
   const options = { ...modelOptions, task: resolveTask(data, modelOptions.task) };
   return trainNet(session, { ...request, options }, design);
 }
 
-export const cnn = defineModel({
+export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
   name: 'cnn',
   summary: 'convolutional neural network for images',
   traits: { stepUnit: 'epoch', duration: 'long', reusesParameters: true },

@@ -16,7 +16,7 @@ import { trainNet, estimateNetMemory, chooseNetPartitions, type NetDesign } from
 import { dnnOptions, formula, likelyTask, mustNotSpill, listUnusedOptions } from './options.ts';
 import { evaluateNet, predictNet } from './predict.ts';
 import { describeCodes, restoreNet } from './restore.ts';
-import { netState } from './stored.ts';
+import { netState, type NetFacts } from './stored.ts';
 
 type DnnValues = OptionValues<typeof dnnOptions>;
 
@@ -52,9 +52,9 @@ function resolveWeightDecay(data: Samples, { alpha, weightDecay, batchSize = 200
   return alpha / (sumGivenWeights(data) * Math.min(1, batchSize / data.rows));
 }
 
-type Request = TrainRequest<Samples, DnnValues>;
+type Request = TrainRequest<Samples, DnnValues, NetFacts>;
 
-export const dnn = defineModel({
+export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   name: 'dnn',
   summary: 'multilayer perceptron or autoencoder',
   traits: { stepUnit: 'epoch', duration: 'long', isBlackBox: true },

@@ -77,13 +77,12 @@ function sliceColumns(
 /** The network of each target. */
 export function separateNets(
   arena: Arena,
-  { model, facts, tensors }: TrainedModel,
+  { model, facts: joint, tensors }: TrainedModel<NetFacts>,
   {
     targets,
     multiTargets,
   }: { readonly targets: readonly Target[]; readonly multiTargets: MultiTargets },
-): readonly TargetModel<Tensor>[] {
-  const joint = facts as NetFacts;
+): readonly TargetModel<Tensor, NetFacts>[] {
   const last = listTensorNumbers(netFromFacts(joint)).at(-1)!;
   const isLast = ({ name }: Tensor) => name === `weights${last}` || name === `bias${last}`;
   let next = 0;

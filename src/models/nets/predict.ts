@@ -130,10 +130,10 @@ export const netScore = solver.localProgram((ctx, { index, scan }) => {
 
 function createScoreOptions(
   { host }: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   isSumsOnly: boolean,
 ): ScoreOptions {
-  const facts = trained.facts as NetFacts;
+  const facts = trained.facts;
   return {
     net: netFromFacts(facts),
     weights: loadWeights(host, trained),
@@ -148,11 +148,11 @@ function createScoreOptions(
 
 function scoreRows(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   data: Samples,
   { isSumsOnly }: Pick<ScoreOptions, 'isSumsOnly'>,
 ) {
-  const { kernels: userKernels } = trained.facts as NetFacts;
+  const { kernels: userKernels } = trained.facts;
   const options = createScoreOptions(session, trained, isSumsOnly);
   return runLocal(session, netScore, { data, options, userKernels });
 }
@@ -160,10 +160,10 @@ function scoreRows(
 /** The outputs of a network for each row, without any conversion. */
 export async function computeOutputs(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   data: Samples,
 ): Promise<CodePredictions> {
-  const { outputs: columns } = trained.facts as NetFacts;
+  const { outputs: columns } = trained.facts;
   const options = { ...createScoreOptions(session, trained, false), loss: undefined, K: 0 };
   const { scores } = (await runLocal(session, netScore, { data, options })).buffers;
   const at = scores.byteOffset;
@@ -174,7 +174,7 @@ export async function computeOutputs(
 /** Metrics of the predictions, and the mean loss. */
 export async function evaluateNet(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   data: Samples,
 ): Promise<{ readonly loss: number; readonly metrics: Metrics }> {
   const totals = await collective(session.world, 'scores', async (comm) => {
@@ -183,18 +183,18 @@ export async function evaluateNet(
     return hostSums.reduce((sum, hostSum) => sum.map((x, i) => x + hostSum[i]!));
   });
   const loss = totals[4]! / totals[5]!;
-  const { task } = trained.facts as NetFacts;
+  const { task } = trained.facts;
   if (task === 'autoencoder') return { loss, metrics: { loss } };
   return { loss, metrics: metricsFromSums(totals, task === 'classification') };
 }
 
 export async function predictNet(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   data: Samples,
 ): Promise<Predictions> {
   const run = await scoreRows(session, trained, data, { isSumsOnly: false });
-  const facts = trained.facts as NetFacts;
+  const facts = trained.facts;
   const { classes, task } = facts;
   const { codes, numbers } = run.buffers;
   if (task === 'autoencoder')

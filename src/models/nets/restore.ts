@@ -9,7 +9,11 @@ import { computeOutputs } from './predict.ts';
 import { codeLayer, type NetFacts } from './stored.ts';
 
 /** A copy of the last layer that undoes the column scaling: it returns x = z / s + m instead of z. */
-function undoScaling({ host: { arena } }: Session, trained: TrainedModel, layer: Layer): Layer {
+function undoScaling(
+  { host: { arena } }: Session,
+  trained: TrainedModel<NetFacts>,
+  layer: Layer,
+): Layer {
   const { f32 } = arena;
   const [means, scales] = [
     tensorAddress(trained, 'means') / 4,
@@ -33,9 +37,9 @@ function undoScaling({ host: { arena } }: Session, trained: TrainedModel, layer:
 
 type Layer = { readonly weights: Tensor; readonly bias: Tensor };
 
-function createDecoder(session: Session, trained: TrainedModel): TrainedModel {
+function createDecoder(session: Session, trained: TrainedModel<NetFacts>): TrainedModel<NetFacts> {
   const { arena } = session.host;
-  const facts = trained.facts as NetFacts;
+  const facts = trained.facts;
   const code = codeLayer(facts);
   const features = facts.hidden[code]!;
   const find = (name: string) => trained.tensors.find((tensor) => tensor.name === name)!;
@@ -64,8 +68,8 @@ function createDecoder(session: Session, trained: TrainedModel): TrainedModel {
 }
 
 /** @throws ERR_CONFIG for a network that predicts classes or numbers */
-export function describeCodes(facts: TrainedModel['facts']) {
-  const { task, hidden } = facts as NetFacts;
+export function describeCodes(facts: NetFacts) {
+  const { task, hidden } = facts;
   if (task === 'autoencoder') return { columns: hidden[codeLayer({ hidden })]! };
   throw new SystemError(
     'ERR_CONFIG',
@@ -76,6 +80,6 @@ export function describeCodes(facts: TrainedModel['facts']) {
 /** The columns that an autoencoder restores from codes. */
 export const restoreNet = (
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   codes: Samples,
 ): Promise<CodePredictions> => computeOutputs(session, createDecoder(session, trained), codes);

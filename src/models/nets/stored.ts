@@ -9,8 +9,9 @@ import { parseLayers } from './description.ts';
 import type { Loss } from './loss.ts';
 import { tableRows, type Layer, type Net } from './network.ts';
 import type { NetOptionValues } from './options.ts';
+import type { SharedFacts } from '../core/model/facts.ts';
 
-export type NetFacts = {
+export type NetFacts = SharedFacts & {
   readonly task: NetOptionValues['task'];
   readonly classes: readonly string[];
   readonly features: number;
@@ -19,8 +20,6 @@ export type NetFacts = {
   readonly hidden: readonly number[];
   /** Description of the hidden layers (description.ts), if some are not fully connected. */
   readonly layers?: string;
-  /** Shape of the columns as an image, for layers with windows. */
-  readonly image?: ImageShape;
   /** The module with the user's kernels, as a data URL. */
   readonly kernels?: string;
   readonly outputs: number;

@@ -53,8 +53,8 @@ export function exportWeights(
 }
 
 /** The weights of a saved network in the form that a program reads. */
-export function loadWeights({ arena, kernels }: JobHost, trained: TrainedModel): Weights {
-  const net = netFromFacts(trained.facts as NetFacts);
+export function loadWeights({ arena, kernels }: JobHost, trained: TrainedModel<NetFacts>): Weights {
+  const net = netFromFacts(trained.facts);
   const layers = listTensorNumbers(net).map((number, l) => {
     if (number === undefined) return { at: 0, panels: 0 };
     const layer = net.layers[l]!;
@@ -80,7 +80,11 @@ export function loadWeights({ arena, kernels }: JobHost, trained: TrainedModel):
 }
 
 /** The weights of a model as rows of the tables. @throws ERR_CONFIG if the model lacks needed batch normalization */
-export function createWarmStartRows({ arena }: JobHost, from: TrainedModel, net: Net): InitialRows {
+export function createWarmStartRows(
+  { arena }: JobHost,
+  from: TrainedModel<NetFacts>,
+  net: Net,
+): InitialRows {
   const { f32 } = arena;
   const rows = listTensorNumbers(net).flatMap((number, l) => {
     if (number === undefined) return [];

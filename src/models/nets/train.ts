@@ -18,7 +18,7 @@ import { joinValidation, stopMetric } from '../core/holdout/holdout.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { requireClasses } from '../core/prepare/labels.ts';
 import { withInitialRows } from '../store/initial-rows.ts';
-import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import type { Session, TrainedModel, TrainRequest, TargetsFacts } from '../core/model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
 import type { Metrics } from '../core/options/options.ts';
 import { mergeTargets } from '../core/save/targets.ts';
@@ -60,7 +60,7 @@ import { withWinograd } from './winograd.ts';
 import type { Holdout } from '../core/holdout/inner-splits.ts';
 import { planHoldout } from '../core/holdout/inner-splits.ts';
 
-type Request = TrainRequest<Samples, NetOptionValues>;
+type Request = TrainRequest<Samples, NetOptionValues, NetFacts>;
 
 /** The settings in which dnn and cnn differ. */
 export type NetDesign = {
@@ -159,7 +159,7 @@ async function createFacts(
       ...(isNumber ? await computeTargetStats(session, data, options.loss) : unscaled),
     };
   }
-  const saved = from.facts as NetFacts;
+  const saved = from.facts;
   const { mean, deviation } = saved;
   const formatLayers = ({ layers, hidden }: NetDesign['shape']) => layers ?? hidden.join();
   const formatImageSize = ({ image }: NetDesign['shape']) =>
@@ -181,7 +181,7 @@ async function createFacts(
 /** The objective that the header of this file states. */
 async function computeObjective(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   data: Samples,
   lambda: number,
 ) {
@@ -190,7 +190,11 @@ async function computeObjective(
 }
 
 /** λ/2 Σ ‖W‖² */
-function computePenalty({ host }: Session, trained: TrainedModel, lambda: number): number {
+function computePenalty(
+  { host }: Session,
+  trained: TrainedModel<NetFacts>,
+  lambda: number,
+): number {
   const { f32_sum_squares } = host.kernels;
   const weights = trained.tensors.filter(({ name }) => name.startsWith('weights'));
   const squares = weights.reduce((sum, { shape: [rows = 0, columns = 0], at }) => {
@@ -410,7 +414,7 @@ async function prepareScaling(
 /** Returns the tensors and scores of `trained`, or of the warm start's model if that is no worse. */
 async function chooseBetterModel(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   { data, options: { weightDecay: lambda }, from }: Request,
 ) {
   const { facts, tensors } = trained;
@@ -431,7 +435,7 @@ export async function trainNet(
   session: Session,
   request: Request,
   design: NetDesign,
-): Promise<FitResult> {
+): Promise<FitResult<NetFacts | TargetsFacts>> {
   const { data, options: modelOptions, seed, audit, policy, from } = request;
   checkData(design.name, data, modelOptions);
   const facts = await createFacts(session, request, design);
@@ -475,7 +479,7 @@ export async function trainNet(
     { name: 'scales', shape: [data.columns], at: scaling.scales },
   ];
   const tensors = [...scales, ...exportWeights(session.host, options.net, addresses)];
-  const trained: TrainedModel = { model: design.name, facts, tensors };
+  const trained: TrainedModel<NetFacts> = { model: design.name, facts, tensors };
   if (multiTargets) {
     return {
       run: runResult,
@@ -501,7 +505,7 @@ const prefixTrainMetrics = (metrics: Metrics): Metrics =>
 /** Splits the network into one per target; they share all layers but the last. The objective sums their losses. */
 async function splitByTarget(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<NetFacts>,
   {
     data,
     multiTargets,

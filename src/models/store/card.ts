@@ -5,15 +5,13 @@ import { toStoredOptions, upgradeOptions } from '../../base/compat/options.ts';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
-import type { Schema } from '../../engine/dataset/schema.ts';
+import type { AnyFacts } from '../core/model/facts.ts';
 
 /** Facts of the preprocessing that a reader of format 3 would ignore, and then predict wrongly. */
 const FORMAT_4_FACTS: readonly string[] = ['labelOffset', 'columnOffsets', 'whitensAll'];
 
-type Metadata = ModelCard['facts'];
-
-function needsFormat4(facts: Metadata): boolean {
-  const targets = (facts['targets'] ?? []) as readonly { readonly facts: Metadata }[];
+function needsFormat4(facts: AnyFacts): boolean {
+  const targets = facts.targets ?? [];
   return (
     FORMAT_4_FACTS.some((name) => facts[name] !== undefined) ||
     listOffsets(facts).length > 0 ||
@@ -22,9 +20,9 @@ function needsFormat4(facts: Metadata): boolean {
 }
 
 /** True if a reader of format 4 would ignore how a column is read: its time zone, merged spellings, tags, or target encoding. */
-function needsFormat5(facts: Metadata): boolean {
+function needsFormat5(facts: AnyFacts): boolean {
   if (facts['targetEncoded'] === true) return true;
-  const { features = [] } = (facts['schema'] ?? {}) as Partial<Schema>;
+  const features = facts.schema?.features ?? [];
   return features.some(
     (feature) =>
       feature.merged === true ||
@@ -34,8 +32,8 @@ function needsFormat5(facts: Metadata): boolean {
 }
 
 /** True if a reader of format 5 would count the neighbours' votes equally, instead of by inverse distance. */
-function needsFormat6(facts: Metadata): boolean {
-  const targets = (facts['targets'] ?? []) as readonly { readonly facts: Metadata }[];
+function needsFormat6(facts: AnyFacts): boolean {
+  const targets = facts.targets ?? [];
   return facts['votes'] === 'distance' || targets.some((target) => needsFormat6(target.facts));
 }
 
@@ -64,7 +62,7 @@ export type ModelCard = {
   readonly model: string;
   readonly version: string;
   readonly options: Readonly<Record<string, unknown>>;
-  readonly facts: Readonly<Record<string, unknown>>;
+  readonly facts: AnyFacts;
   readonly training: Readonly<Record<string, unknown>>;
   readonly modelHash: string;
   /** The files with the model's weights, if there are several. */
@@ -88,7 +86,7 @@ export const readCardOptions = ({ model, facts, options = {} }: ModelCard): Mode
   'program' in facts ? options : upgradeOptions(model, options);
 
 /** The facts of a card, with those that earlier releases left implicit. */
-export function readCardMetadata({ facts, options, version }: ModelCard): Metadata {
+export function readCardMetadata({ facts, options, version }: ModelCard): AnyFacts {
   // Ratings and corpora have no schema with `logicalTypes`. As a fact, the mark survives saving by a later version.
   const isRatingsOrCorpus = 'userBase' in facts || 'words' in facts;
   if (isRatingsOrCorpus && version === '0.1.0') return { ...facts, legacyTypes: true };
@@ -96,7 +94,7 @@ export function readCardMetadata({ facts, options, version }: ModelCard): Metada
   const name = options?.['weights'];
   const isComplete = ['schema', 'weightColumn', 'program'].some((fact) => fact in facts);
   if (isComplete || typeof name !== 'string' || name === options['exposure']) return facts;
-  const weightColumn = Number(name) - Number(facts['base']);
+  const weightColumn = Number(name) - Number(facts.base);
   return Number.isInteger(weightColumn) ? { ...facts, weightColumn } : facts;
 }
 

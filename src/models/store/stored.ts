@@ -87,7 +87,7 @@ const needsShapes = (name: string) => {
 /** The tensors that `state` declares, at the given `addresses`. Their values come from a run and are not checked. */
 export function listDeclaredTensors(
   state: (stored: StateRules) => void,
-  facts: TrainedModel['facts'],
+  facts: Readonly<Record<string, unknown>>,
   addresses: Readonly<Record<string, number>>,
 ): readonly Tensor[] {
   const tensors: Tensor[] = [];

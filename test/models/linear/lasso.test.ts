@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { Lasso } from '../../../src/apps/api/estimators/predicting.ts';
 import { loadSamples } from '../../../src/data/load-samples.ts';
-import { lasso, type LassoMetadata } from '../../../src/models/linear/lasso/model.ts';
+import { lasso } from '../../../src/models/linear/lasso/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { createLoaderPool } from '../../helpers/fit-cluster.ts';
 import { withHost } from '../../helpers/hosts.ts';
@@ -17,6 +17,7 @@ import { fit, createLassoProblem, randomRegression, type Regression } from '../.
 import { createTrainRequest, createTestSession, readTensor } from '../../helpers/models.ts';
 import { lassoGap, lassoObjective, solveLasso } from '../../oracle/lasso.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
+import type { RegressionFacts } from '../../../src/models/linear/shared/facts.ts';
 
 const shapes = [
   { storage: 'f32', rows: 90, columns: 12, seed: 1 },
@@ -441,7 +442,7 @@ test('lasso: several hosts reach the same objective, also with cross-validation'
     return `${data.y[i]} ${entries.join(' ')}\n`;
   });
   writeFileSync(path, lines.join(''));
-  const found: { objective: number; facts: LassoMetadata; beta: Float32Array }[] = [];
+  const found: { objective: number; facts: RegressionFacts; beta: Float32Array }[] = [];
   for (const threads of some([[2], [1, 2, 1], [1, 1]], 2)) {
     const all = await withCluster(threads, (hosts) =>
       Promise.all(
@@ -452,7 +453,7 @@ test('lasso: several hosts reach the same objective, also with cross-validation'
           const samples = await loadOn(host, path);
           const request = createTrainRequest('lasso', samples, options, asked);
           const outcome = await lasso.train(session, request);
-          const facts = outcome.trained.facts as LassoMetadata;
+          const facts = outcome.trained.facts as RegressionFacts;
           return {
             objective: outcome.objective,
             facts,
@@ -477,7 +478,7 @@ test('lasso: several hosts reach the same objective, also with cross-validation'
       ),
     );
   for (const { converged, objective, trained } of all ? await fewAtOnce() : []) {
-    const { lambda, nonzeros } = trained.facts as LassoMetadata;
+    const { lambda, nonzeros } = trained.facts as RegressionFacts;
     const problem = createLassoProblem(data, { lambda });
     const best = lassoObjective(problem, solveLasso(problem));
     assert.ok(nonzeros > 16);

@@ -8,7 +8,7 @@ import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { dml } from '../../../models/factors/dml/model.ts';
 import { sparseCoding } from '../../../models/factors/dictionary/model.ts';
 import { nmf } from '../../../models/factors/nmf/model.ts';
-import { pca } from '../../../models/factors/pca/model.ts';
+import { pca, type PcaFacts } from '../../../models/factors/pca/model.ts';
 import { createEstimatorClass } from './estimator-class.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
@@ -53,12 +53,6 @@ function copyCodes(predictions: Predictions): Float32Array[] {
   return splitRows(predictions.values.slice() as Float32Array, predictions.columns);
 }
 
-type PcaMetadata = Readonly<Record<'variances' | 'shares', readonly number[]>> & {
-  readonly features: number;
-  /** Absent in models saved before version 1.0. */
-  readonly rows?: number;
-};
-
 /** A fitted decomposition or learned metric. `transform` maps rows to their embeddings. */
 export class FactorModel {
   /** Results of the training: objective, metrics, convergence and notes. */
@@ -76,10 +70,7 @@ export class FactorModel {
   /** The principal axes, NMF components, dictionary atoms, or rows of a learned metric. Each has one number per column. */
   get components(): Float32Array[] {
     const { facts } = this.#predictor.fitted;
-    return splitRows(
-      this.#predictor.findFloatTensor(this.#predictor.factors),
-      facts['features'] as number,
-    );
+    return splitRows(this.#predictor.findFloatTensor(this.#predictor.factors), facts.features);
   }
 
   /** @deprecated Use `components`. */
@@ -128,9 +119,9 @@ export class FactorModel {
     );
   }
 
-  #readPca(member: string): PcaMetadata {
+  #readPca(member: string): PcaFacts {
     const { fitted } = this.#predictor;
-    if (fitted.model === pca.name) return fitted.facts as PcaMetadata;
+    if (fitted.model === pca.name) return fitted.facts as PcaFacts;
     return throwMissingMember(
       fitted,
       member,

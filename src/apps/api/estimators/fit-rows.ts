@@ -145,19 +145,16 @@ function addLabelTypes(fitted: Fitted, saved: Fitted | undefined, classes: reado
   const savedLabels = isTyped ? readClassLabels(saved.facts) : undefined;
   const labels = classes.map((label, k) => savedLabels?.[k] ?? label);
   const { facts } = fitted;
-  return { ...fitted, facts: { ...facts, ...createLabelMetadata(labels, facts['classes']) } };
+  return { ...fitted, facts: { ...facts, ...createLabelMetadata(labels, facts.classes!) } };
 }
 
 /** Restores the caller's label types in each target's classes. A trained model stores all classes as strings. */
 function restoreLabelTypes(fitted: Fitted, cells: ReadonlyMap<string, Iterable<unknown>>): Fitted {
-  type TargetMetadata = { readonly name: string; readonly facts: Fitted['facts'] };
-  const targets = (fitted.facts['targets'] as readonly TargetMetadata[]).map(
-    ({ name, facts }): TargetMetadata => {
-      const classes = (facts['classes'] ?? fitted.facts['classes']) as readonly string[];
-      const labels = restoreClassTypes(classes, cells.get(name) ?? []);
-      return { name, facts: { ...facts, ...createLabelMetadata(labels, classes) } };
-    },
-  );
+  const targets = fitted.facts.targets!.map(({ name, facts }) => {
+    const classes = facts.classes ?? fitted.facts.classes!;
+    const labels = restoreClassTypes(classes, cells.get(name) ?? []);
+    return { name, facts: { ...facts, ...createLabelMetadata(labels, classes) } };
+  });
   return { ...fitted, facts: { ...fitted.facts, targets } };
 }
 

@@ -46,10 +46,7 @@ export class KMeansModel {
 
   /** The center of each cluster, with a number for each column. */
   get clusterCenters(): Float64Array[] {
-    const [centers, columns] = [
-      this.#restoreCenters(),
-      this.#predictor.fitted.facts['features'] as number,
-    ];
+    const [centers, columns] = [this.#restoreCenters(), this.#predictor.fitted.facts.features];
     return splitRows(Float64Array.from(centers), columns);
   }
 
@@ -60,11 +57,7 @@ export class KMeansModel {
 
   #restoreCenters(): Float32Array | Float64Array {
     const { fitted, offsets } = this.#predictor;
-    return addOffsets(
-      this.#predictor.findFloatTensor('centres'),
-      fitted.facts['features'] as number,
-      offsets,
-    );
+    return addOffsets(this.#predictor.findFloatTensor('centres'), fitted.facts.features, offsets);
   }
 
   /** Names of the features of `clusterCenters`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */

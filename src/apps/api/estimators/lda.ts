@@ -5,7 +5,7 @@
 //     const [shares] = await model.transform(['a bridge']);   // one for each topic
 import { assert } from '../../../base/assert.ts';
 import { lda } from '../../../models/topics/lda/model.ts';
-import { listSavedTopics } from '../../../models/topics/lda/saved.ts';
+import { listSavedTopics, type TopicFacts } from '../../../models/topics/lda/saved.ts';
 import type { Session, TrainedModel, TrainOutcome } from '../../../models/core/model.ts';
 import { createEstimatorClass, type BuiltInEstimator } from './estimator-class.ts';
 import {
@@ -65,8 +65,9 @@ export type Topic = {
 const WORDS = 20;
 
 /** Lists all topics of a model that is loaded in the session's host. */
-async function listTopics(session: Session, trained: TrainedModel): Promise<readonly Topic[]> {
-  const show = trained.facts['topics'] as number;
+async function listTopics(session: Session, saved: TrainedModel): Promise<readonly Topic[]> {
+  const trained = saved as TrainedModel<TopicFacts>;
+  const show = trained.facts.topics;
   const ask = { by: 'relevance' as const, show, words: WORDS, topic: undefined };
   const { rows } = await listSavedTopics(session, trained, {
     ask,
@@ -76,8 +77,8 @@ async function listTopics(session: Session, trained: TrainedModel): Promise<read
   return rows;
 }
 
-const countTopicWords = cachePerModel(({ facts, tensors }) => {
-  const { topics, words, beta } = facts as Readonly<Record<'topics' | 'words' | 'beta', number>>;
+const countTopicWords = cachePerModel(({ facts, tensors }: Fitted<TopicFacts>) => {
+  const { topics, words, beta } = facts;
   const { integers } = createTensorLookup(tensors);
   const [starts, topic, count] = [
     integers('word_starts'),
@@ -98,13 +99,13 @@ export class TopicModel {
   readonly summary: FitSummary;
   /** All topics, the largest first. */
   readonly topics: readonly Topic[];
-  readonly #fitted: Fitted;
+  readonly #fitted: Fitted<TopicFacts>;
   readonly #options: FitOptions;
 
   constructor(fitted: Fitted, topics: readonly Topic[], options: FitOptions) {
     this.summary = fitted.summary;
     this.topics = topics;
-    this.#fitted = registerFitted(this, fitted);
+    this.#fitted = registerFitted(this, fitted) as Fitted<TopicFacts>;
     this.#options = predictionOptions(options);
   }
 
@@ -158,7 +159,7 @@ export class TopicModel {
 
   /** The words that the model knows. */
   get vocabulary(): readonly string[] {
-    return this.#fitted.facts['vocabulary'] as readonly string[];
+    return this.#fitted.facts.vocabulary;
   }
 
   /** Number of iterations, epochs or boosting rounds of the fit. */

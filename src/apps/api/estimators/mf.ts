@@ -73,6 +73,7 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
+import type { MfFacts } from '../../../models/factors/mf/packed.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;
@@ -105,14 +106,14 @@ const idsByModel = new WeakMap<Fitted, IdMaps>();
 export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
   /** Results of the training: objective, metrics, convergence and notes. */
   readonly summary: FitSummary;
-  readonly #fitted: Fitted;
+  readonly #fitted: Fitted<MfFacts>;
   readonly #sides: IdMaps;
   readonly #options: FitOptions;
   #rowModel: RowModel<number> | undefined;
 
   constructor(fitted: Fitted, sides: IdMaps, options: FitOptions) {
     this.summary = fitted.summary;
-    this.#fitted = registerFitted(this, fitted);
+    this.#fitted = registerFitted(this, fitted) as Fitted<MfFacts>;
     this.#sides = sides;
     idsByModel.set(fitted, sides);
     this.#options = predictionOptions(options);
@@ -281,7 +282,9 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     });
   }
 
-  #withModel<T>(body: (session: Session, trained: TrainedModel) => Promise<T>): Promise<T> {
+  #withModel<T>(
+    body: (session: Session, trained: TrainedModel<MfFacts>) => Promise<T>,
+  ): Promise<T> {
     return withModelOnHost({ fitted: this.#fitted, options: this.#options }, body);
   }
 }

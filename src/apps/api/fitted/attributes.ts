@@ -3,11 +3,12 @@
 import { SystemError } from '../../../base/errors.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { sourceColumnName } from '../../../engine/dataset/schema.ts';
-import { listFields, type ColumnMetadata } from '../../../models/explain/fields.ts';
+import { listFields } from '../../../models/explain/fields.ts';
 import { sumSplitGains } from '../../../models/explain/split-gains.ts';
 import type { FmFacts } from '../../../models/factors/fm/stored.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { readFloatTensor, type Fitted } from './fitted.ts';
+import type { ColumnFacts, AnyFacts } from '../../../models/core/model/facts.ts';
 
 /** @throws ERR_CONFIG always */
 export function throwMissingMember({ model }: Fitted, member: string, remedy: string): never {
@@ -15,8 +16,10 @@ export function throwMissingMember({ model }: Fitted, member: string, remedy: st
 }
 
 /** Computes an attribute once per model, so that a loop may index the getter. */
-export function cachePerModel<T>(compute: (fitted: Fitted) => T): (fitted: Fitted) => T {
-  const cache = new WeakMap<Fitted, T>();
+export function cachePerModel<T, Facts extends AnyFacts = ColumnFacts & AnyFacts>(
+  compute: (fitted: Fitted<Facts>) => T,
+): (fitted: Fitted<Facts>) => T {
+  const cache = new WeakMap<Fitted<Facts>, T>();
   return (fitted) => {
     if (!cache.has(fitted)) cache.set(fitted, compute(fitted));
     return cache.get(fitted)!;
@@ -25,16 +28,17 @@ export function cachePerModel<T>(compute: (fitted: Fitted) => T): (fitted: Fitte
 
 /** Nearest neighbours and kernel SVMs also have a tensor named `weights`, but with a weight per training row. */
 export const isLinear = ({ facts }: Fitted): boolean =>
-  'intercept' in facts && facts['kernel'] === undefined;
+  'intercept' in facts && facts.kernel === undefined;
 
 const hasTrees = ({ model }: Fitted) => model === 'boosting' || model === 'random-forest';
 
 /** The input columns by name, each with the data columns that encode it. */
-function groupColumnsByInput({ facts }: Fitted): ReadonlyMap<string, readonly number[]> {
-  const metadata = facts as unknown as ColumnMetadata;
-  const isNamed = metadata.schema?.named ?? metadata.columnNames.length > 0;
+function groupColumnsByInput({
+  facts,
+}: Fitted<ColumnFacts>): ReadonlyMap<string, readonly number[]> {
+  const isNamed = facts.schema?.named ?? facts.columnNames.length > 0;
   const inputs = new Map<string, readonly number[]>();
-  for (const { name, columns, feature } of listFields(metadata, false)) {
+  for (const { name, columns, feature } of listFields(facts, false)) {
     const input = isNamed
       ? sourceColumnName({ ...feature, name })
       : `x${feature?.at ?? columns[0]}`;
@@ -71,10 +75,7 @@ export const readCoefficients = cachePerModel((fitted): number[][] => {
     const alternative = hasTrees(fitted) ? 'featureImportances' : 'explain(X)';
     throwMissingMember(fitted, 'coef', `it is not linear; use ${alternative}`);
   }
-  const [weights, length] = [
-    readFloatTensor(fitted, 'weights')!,
-    fitted.facts['features'] as number,
-  ];
+  const [weights, length] = [readFloatTensor(fitted, 'weights')!, fitted.facts.features];
   const outputs = weights.length / length;
   return upTo(outputs).map((k) => Array.from({ length }, (_, j) => weights[j * outputs + k]!));
 });

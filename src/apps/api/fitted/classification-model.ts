@@ -3,7 +3,6 @@ import { assert } from '../../../base/assert.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import { readClassLabels } from '../../../models/anywhere/labels.ts';
-import type { OperatingPoint } from '../../../models/metrics/positive-class.ts';
 import type { ClassPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
 import { explainUncalibrated } from '../../../models/linear/svm/calibrated.ts';
@@ -115,7 +114,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /** `intercept` without rounding. A column that is far from zero makes it large, and a score then needs all its digits. */
   get interceptFloat64(): Float64Array {
     const { fitted } = this.#predictor;
-    if (fitted.facts['intercept'] === false && 'C' in fitted.options && isLinear(fitted))
+    if (fitted.facts.intercept === false && 'C' in fitted.options && isLinear(fitted))
       return new Float64Array(this.coef.length);
     const stored = this.#predictor.findFloatTensor('intercept');
     return Float64Array.from(stored, (value, k) =>
@@ -252,8 +251,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
 
   /** The minimum probability at which the positive class is predicted. Undefined unless `threshold` or `costs` set it. */
   get threshold(): number | undefined {
-    return (this.#predictor.fitted.facts['operatingPoint'] as OperatingPoint | undefined)
-      ?.threshold;
+    return this.#predictor.fitted.facts.operatingPoint?.threshold;
   }
 
   /**

@@ -3,6 +3,7 @@ import { configError } from '../../../base/errors.ts';
 import type { explainModel } from '../../../models/explain/explain.ts';
 import type { Fitted } from './fitted.ts';
 import type { NestedKeys, OptionKeys } from '../options/resolve-options.ts';
+import type { ColumnFacts } from '../../../models/core/model/facts.ts';
 
 /** Options of `explain`. */
 export type ExplainOptions = {
@@ -52,13 +53,13 @@ export async function guardExplainFiles({ rows, page }: ExplainOptions): Promise
 
 /** The request for an explanation. `hasRows`: true if rows are given. @throws ERR_CONFIG */
 export function createExplainRequest(
-  { facts }: Fitted,
+  { facts }: Fitted<ColumnFacts>,
   { row, label, show, page, rows }: ExplainOptions,
   hasRows: boolean,
 ): Omit<Parameters<typeof explainModel>[2], 'data'> {
   if (show !== undefined) checkCount('show', show);
   if (row !== undefined) checkCount('row', row);
-  const classes = facts['classes'] as readonly string[];
+  const { classes } = facts;
   if (label !== undefined && !classes.includes(String(label))) {
     throw configError(`label must be one of ${classes.slice(0, 20).join(', ')}`, label);
   }

@@ -16,6 +16,8 @@ import type {
   Session,
   TrainOutcome,
   TrainRequest,
+  SharedFacts,
+  AnyFacts,
 } from '../../../models/core/model.ts';
 import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { runOptions } from '../../../models/core/options/run-options.ts';
@@ -61,11 +63,11 @@ const createSummary = (
     findBuiltInName(trained),
   );
 
-export type Fitted = {
+export type Fitted<Facts extends AnyFacts = AnyFacts> = {
   readonly model: string;
   /** The library's code for the model; undefined for the caller's own programs. */
   readonly code?: AnyModel;
-  readonly facts: Readonly<Record<string, unknown>>;
+  readonly facts: SharedFacts & Facts;
   readonly tensors: readonly (Pick<Tensor, 'name' | 'shape' | 'type' | 'files'> & {
     /** Empty if the tensor is kept on disk, in `files`. */
     readonly values: TensorValues;
@@ -110,7 +112,7 @@ export function extractFitted(
   const texts = [...(read?.notes ?? []), ...(read?.warnings ?? []), ...listWarnings(session)];
   const notes = [...new Set(texts)].map(toLibraryWording);
   const { facts, ...copy } = copyModelFromHost(host, outcome.trained);
-  const schema = facts['schema'] ?? read?.schema;
+  const schema = facts.schema ?? read?.schema;
   return {
     ...copy,
     facts: schema === undefined ? facts : { ...facts, schema },
@@ -134,13 +136,13 @@ function copyToArena({ arena }: JobHost, values: TensorValues, type: Tensor['typ
   return address;
 }
 
-type ModelContents = Pick<Fitted, 'model' | 'facts' | 'tensors'>;
+type ModelContents<Facts extends AnyFacts> = Pick<Fitted<Facts>, 'model' | 'facts' | 'tensors'>;
 
 /** Copies a model's tensors into a host. */
-export function copyModelToHost(
+export function copyModelToHost<Facts extends AnyFacts>(
   host: JobHost,
-  { model, facts, tensors }: ModelContents,
-): TrainedModel {
+  { model, facts, tensors }: ModelContents<Facts>,
+): TrainedModel<Facts> {
   const copies = tensors.map(({ values, ...tensor }) => {
     return { ...tensor, at: copyToArena(host, values, tensor.type) };
   });
@@ -157,10 +159,7 @@ class LazyTensor implements Tensor {
   #address: number | undefined;
   #buffer = { at: 0, length: 0 };
 
-  constructor(
-    host: JobHost,
-    { name, shape, type = 'F32', values }: ModelContents['tensors'][number],
-  ) {
+  constructor(host: JobHost, { name, shape, type = 'F32', values }: Fitted['tensors'][number]) {
     this.name = name;
     this.shape = shape;
     this.type = type;
@@ -187,10 +186,10 @@ class LazyTensor implements Tensor {
  * The first read of `tensor.at` copies the whole tensor. The caller must not release arena memory while it uses the
  * model.
  */
-export function createLazyModel(
+export function createLazyModel<Facts extends AnyFacts>(
   host: JobHost,
-  { model, facts, tensors }: ModelContents,
-): TrainedModel {
+  { model, facts, tensors }: ModelContents<Facts>,
+): TrainedModel<Facts> {
   const lazyTensors = tensors.map((tensor): Tensor =>
     tensor.files ? { at: 0, ...tensor } : new LazyTensor(host, tensor),
   );
@@ -198,17 +197,17 @@ export function createLazyModel(
 }
 
 /** Arguments of `withModelOnHost`. `copyModel` copies the model into the host: `copyModelToHost` (the default) or `createLazyModel`. */
-type ModelCall<D> = {
-  readonly fitted: Fitted;
+type ModelCall<D, Facts extends AnyFacts> = {
+  readonly fitted: Fitted<Facts>;
   readonly options?: FitOptions;
   readonly data?: D;
   readonly put?: typeof copyModelToHost;
 };
 
 /** Runs `body` with the model copied into a host. `data` is captured at the time of the call. */
-export const withModelOnHost = <T, D = undefined>(
-  { fitted, options = {}, data, put = copyModelToHost }: ModelCall<D>,
-  body: (session: Session, trained: TrainedModel, data: D) => Promise<T>,
+export const withModelOnHost = <T, D = undefined, Facts extends AnyFacts = AnyFacts>(
+  { fitted, options = {}, data, put = copyModelToHost }: ModelCall<D, Facts>,
+  body: (session: Session, trained: TrainedModel<Facts>, data: D) => Promise<T>,
 ): Promise<T> =>
   runOnSharedHost('predict', options, data as D, (host, session, snapshot) =>
     body(session, put(host, fitted), snapshot),

@@ -26,7 +26,7 @@ function convertLosses(fitted: Fitted, curve: readonly number[]): Curves {
   const values = dropStart(fitted, curve);
   if (link === 'logistic') return { logloss: values };
   if (link === 'softmax') return { mlogloss: values };
-  if (fitted.facts['task'] === 'ranking') return { ndcg: values.map((value) => 1 - value) };
+  if (fitted.facts.task === 'ranking') return { ndcg: values.map((value) => 1 - value) };
   return link === 'sum' && !loss
     ? { rmse: values.map((value) => Math.sqrt(2 * value)) }
     : { loss: values };

@@ -71,7 +71,7 @@ const classes = [estimators, deprecated].flatMap((exports) =>
 function listClasses({ model, facts }: Fitted) {
   const select = (name: string) =>
     classes.filter(({ of, spec }) => of === name || spec.otherModels?.includes(name));
-  const forTask = select(`${model} ${String(facts['task'])}`);
+  const forTask = select(`${model} ${String(facts.task)}`);
   return forTask.length > 0 ? forTask : select(model);
 }
 
@@ -161,7 +161,7 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
     directory,
     openLazily(findLoadSpec(type)?.of === 'mf' ? recommendsByRows : servesByRows),
   );
-  if (fitted.facts['program'] !== undefined) {
+  if (fitted.facts.program !== undefined) {
     const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or pass its module`);
   }

@@ -24,7 +24,13 @@ import {
   predictRows,
   type Evaluation,
 } from '../../../models/core/evaluate/evaluate.ts';
-import type { Model, Session, TrainedModel } from '../../../models/core/model.ts';
+import type {
+  Model,
+  Session,
+  TrainedModel,
+  ColumnFacts,
+  AnyFacts,
+} from '../../../models/core/model.ts';
 import { restoreUnits, type Predictions } from '../../../models/core/predict/predictions.ts';
 import { computeShapValues, explainModel } from '../../../models/explain/explain.ts';
 import type { ShapValues } from '../../../models/explain/shap-values.ts';
@@ -88,12 +94,12 @@ export const missingIntervalRule = 'the model must be trained with the interval 
 /** Makes a model of dates predict days since 1970 instead of text, so that `predictOne` matches `predict`. */
 function dropDateLabel(fitted: Fitted): Fitted {
   if (!predictsDates(fitted.facts)) return fitted;
-  const schema: Schema = { ...(fitted.facts['schema'] as Schema), label: null };
+  const schema: Schema = { ...fitted.facts.schema!, label: null };
   return { ...fitted, facts: { ...fitted.facts, schema } };
 }
 
 export class Predictor<P> {
-  readonly fitted: Fitted;
+  readonly fitted: Fitted<ColumnFacts & AnyFacts>;
   /** The single-row model, its `strict` check and its encoder. All are created on first use. */
   #rowModel: RowModel | undefined;
   #check: ReturnType<typeof createRowCheck>;
@@ -106,7 +112,7 @@ export class Predictor<P> {
   /** `owner`: the caller's model object, from which a later fit may continue. */
   constructor(owner: object, fitted: Fitted, options: FitOptions, spec: PredictorSpec<P>) {
     assert(fitted.code !== undefined, 'a fitted model of rows is one of the library');
-    this.fitted = registerFitted(owner, fitted);
+    this.fitted = registerFitted(owner, fitted) as Fitted<ColumnFacts>;
     this.#spec = spec;
     this.#options = predictionOptions(options);
     this.#model = fitted.code as Model<Samples>;
@@ -114,7 +120,7 @@ export class Predictor<P> {
 
   /** Names of the columns that weights are for: `age`, `city=Paris`. Empty if trained on rows of numbers. */
   get columns(): readonly string[] {
-    return this.fitted.facts['columnNames'] as readonly string[];
+    return this.fitted.facts.columnNames;
   }
 
   /** Index of a name in `columns`. @throws ERR_CONFIG for an unknown column */
@@ -239,6 +245,11 @@ export class Predictor<P> {
     throw configError(missingIntervalRule, 'none');
   }
 
+  /** The model's code, with its copy on a host. */
+  #pairWith(trained: TrainedModel) {
+    return { model: this.#model, trained: trained as TrainedModel<ColumnFacts> };
+  }
+
   /** Name of the tensor that holds the model's factors; '' if there is none. */
   get factors(): string {
     return this.#model.factors ?? '';
@@ -310,7 +321,7 @@ export class Predictor<P> {
       await guardExplainFiles(options);
       return toPublicResult(
         'explanation',
-        await explainModel(session, { model: this.#model, trained }, { ...request, data }),
+        await explainModel(session, this.#pairWith(trained), { ...request, data }),
       );
     };
     if (X === undefined) {
@@ -325,14 +336,14 @@ export class Predictor<P> {
     const options = resolveOptions('shapValues', given, { label: true });
     const { label } = createExplainRequest(this.fitted, options, true);
     const explain = (session: Session, trained: TrainedModel, data: Samples) =>
-      computeShapValues({ session, model: this.#model, trained }, { data, label });
+      computeShapValues({ session, ...this.#pairWith(trained) }, { data, label });
     const { fitted } = this;
     const { schema, scale } = extractPreprocessing('samples', fitted);
     const isOneRecord =
       Array.isArray(X) && X.length === 1 && !isMatrix(X) && hasNamedFeatures(schema);
     if (!isOneRecord) return this.#withInput({ X }, {}, explain);
     // Loading a table would take longer than explaining its only row.
-    const row = (this.#encode ??= createEncoder(fitted.facts as never))(X[0]);
+    const row = (this.#encode ??= createEncoder(fitted.facts))(X[0]);
     return withModelOnHost({ fitted, options: this.#options }, (session, trained) =>
       explain(session, trained, { ...storeDenseRow(session.host, row), scale }),
     );

@@ -106,7 +106,7 @@ export class RegressionModel {
   /** Intercept of a linear model. */
   get intercept(): number {
     const { facts } = this.#predictor.fitted;
-    const intercept = facts['intercept'] as number;
+    const intercept = Number(facts.intercept);
     return typeof intercept === 'number'
       ? this.#predictor.restoreIntercept(intercept) + getLabelOffset(facts)
       : intercept;

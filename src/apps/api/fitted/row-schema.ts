@@ -15,8 +15,8 @@ import {
 } from '../../../engine/dataset/schema.ts';
 import { isUnreadable } from './strict.ts';
 import { findFitted } from './fitted.ts';
-import type { FeatureStats } from '../../../models/explain/fields.ts';
-import { listOffsets, type WithOffsets } from '../../../data/offsets/saved.ts';
+import { listOffsets } from '../../../data/offsets/saved.ts';
+import type { FeatureStats, ColumnFacts, SharedFacts } from '../../../models/core/model/facts.ts';
 
 type JsonType = 'array' | 'boolean' | 'null' | 'number' | 'object' | 'string';
 
@@ -44,15 +44,12 @@ export type JsonSchema = {
   readonly maxItems?: number;
 };
 
-type RowMetadata = WithOffsets & {
-  readonly features: number;
-  readonly seen?: FeatureStats;
-};
+type RowMetadata = SharedFacts & Pick<ColumnFacts, 'features'>;
 
 /** @throws ERR_CONFIG if the object is not a fitted model that takes rows */
 function readRowMetadata(model: object): RowMetadata {
   const metadata = findFitted(model)?.facts;
-  if (metadata !== undefined && typeof metadata['features'] === 'number')
+  if (metadata !== undefined && typeof metadata.features === 'number')
     return metadata as RowMetadata;
   throw configError('the model must be a tabular model returned by fit or load', model);
 }

@@ -23,7 +23,7 @@ export type Answer<R, T> = 0 extends 1 & R ? T : R extends ImageFile ? Promise<T
 
 /** True if a model of images gets a file. Bytes that do not begin like an image file are a row of pixels. */
 export function isImageFile(input: unknown, { facts }: Fitted): input is ImageFile {
-  if (facts['image'] === undefined) return false;
+  if (facts.image === undefined) return false;
   const isNamed = typeof input === 'string' || input instanceof URL;
   const isUpload = input instanceof ArrayBuffer || input instanceof Blob;
   return isNamed || isUpload || (input instanceof Uint8Array && isImage(input));

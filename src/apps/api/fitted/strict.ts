@@ -17,6 +17,7 @@ import type { FeatureColumn, NumberColumn, Schema } from '../../../engine/datase
 import { booleanWords } from '../../../base/booleans.ts';
 import { limits } from '../../../base/limits.ts';
 import { isList, isRecord, type toCell } from '../../../data/cells/values.ts';
+import type { AnyFacts } from '../../../models/core/model/facts.ts';
 
 /** Options that validate rows before a prediction. */
 export type RowChecks = {
@@ -92,10 +93,10 @@ function createCellRule(
 
 /** The check of a model's rows; undefined without `strict`. */
 export function createRowCheck(
-  { facts }: { readonly facts: Readonly<Record<string, unknown>> },
+  { facts }: { readonly facts: AnyFacts },
   { strict = false }: RowChecks,
 ): RowCheck | undefined {
-  const schema = facts['schema'] as Schema | undefined;
+  const schema = facts.schema;
   return strict && schema !== undefined ? createStrictCheck(schema) : undefined;
 }
 

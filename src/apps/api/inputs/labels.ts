@@ -3,8 +3,8 @@ import { configError } from '../../../base/errors.ts';
 import { unknownClassTarget } from '../../../base/unknown-classes.ts';
 import { findCategory, indexCategories, mergeSpellings } from '../../../data/cells/categories.ts';
 import { toCell, toNumber, type DriverValue } from '../../../data/cells/values.ts';
-import type { SavedLabels } from '../../../models/anywhere/labels.ts';
 import { isMissingLabel } from '../../../data/missing.ts';
+import type { SharedFacts } from '../../../models/core/model/facts.ts';
 
 /** A class label that is a string or a number. */
 export type Label = string | number;
@@ -88,9 +88,9 @@ export function restoreClassTypes(
 /** The entries in a model's `facts` that preserve its labels. Empty if they are the class names. */
 export function createLabelMetadata(
   labels: readonly ClassLabel[],
-  classes: unknown,
-): Omit<SavedLabels, 'classes'> {
-  if (labels.every((label, k) => label === (classes as readonly string[])[k])) return {};
+  classes: readonly string[],
+): Pick<SharedFacts, 'labels' | 'labelType'> {
+  if (labels.every((label, k) => label === classes[k])) return {};
   if (labels.every((label) => typeof label === 'bigint')) return { labelType: 'bigint' };
   const toJson = (label: ClassLabel) => {
     if (typeof label !== 'bigint') return label;

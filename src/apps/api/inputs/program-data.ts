@@ -124,7 +124,7 @@ async function loadPairs(
     copy: false,
   });
   const warmStart =
-    from?.facts['legacyTypes'] === true
+    from?.facts.legacyTypes === true
       ? readIdMaps(copyModelFromHost(session.host, from))
       : undefined;
   const encoding = known ? { known: readIdMaps(known.fitted) } : { warmStart };

@@ -19,7 +19,6 @@ import {
   toOptionSpecs,
   type OptionTable,
 } from '../../../models/core/options/options.ts';
-import type { OperatingPoint } from '../../../models/metrics/positive-class.ts';
 import { fitOptionKeys } from '../estimators/estimator.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import { resolveSynonyms, toOptionValues } from './option-values.ts';
@@ -80,7 +79,7 @@ const toParams = ({ task: _, ...options }: Params): Params =>
 /** The saved options of a model, by their names in the library. */
 function readSavedParams({ options, training, facts }: Fitted): Params {
   const { seed } = training;
-  const point = facts['operatingPoint'] as OperatingPoint | undefined;
+  const point = facts.operatingPoint;
   return {
     ...toParams(options),
     ...(seed !== undefined && { randomState: seed }),

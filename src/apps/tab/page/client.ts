@@ -19,6 +19,7 @@ import { readPositiveClass } from '../../../models/metrics/positive-class.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import type { WorkerMessage, Outcome, PageData, Task } from './messages.ts';
 import { createZip } from './zip.ts';
+import type { SharedFacts } from '../../../models/core/model/facts.ts';
 
 const { worker: script, sample } = JSON.parse(byId('data').textContent) as PageData;
 const [statusLine, warnings, table, result] = ['said', 'warnings', 'table', 'result'].map(byId) as [
@@ -142,7 +143,9 @@ const toFolderName = (label: string) => label.replace(/[^\p{L}\p{N}_-]+/gu, '-')
 
 /** The predictions for the table's rows. Omitted if the table has no column names. */
 async function renderPredictions({ files }: Outcome, task: Task): Promise<readonly HTMLElement[]> {
-  const card = JSON.parse(files['model.json']) as { readonly facts: { readonly schema: Schema } };
+  const card = JSON.parse(files['model.json']) as {
+    readonly facts: SharedFacts & { readonly schema: Schema };
+  };
   const { schema } = card.facts;
   if (!schema.named) return [];
   const columns = listRequiredColumns(schema);

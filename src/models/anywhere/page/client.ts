@@ -8,10 +8,14 @@ import { findTable } from './predictions.ts';
 import { readLines, type TableFile } from './read-table.ts';
 import { showPredictions } from './view.ts';
 import { countOffsetDigits } from '../../core/prepare/label-offset.ts';
+import type { SharedFacts } from '../../core/model/facts.ts';
 
 /** Data that the command has written into the page. */
 export type PageData = {
-  readonly card: { readonly model: string; readonly facts: { readonly schema: Schema } };
+  readonly card: {
+    readonly model: string;
+    readonly facts: SharedFacts & { readonly schema: Schema };
+  };
   /** weights.safetensors in base64. */
   readonly weights: string;
   readonly label: string;

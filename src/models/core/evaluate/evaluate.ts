@@ -24,7 +24,7 @@ import {
 } from '../../metrics/report.ts';
 import { readPositiveClass, type OperatingPoint } from '../../metrics/positive-class.ts';
 import { averageMetrics } from '../../metrics/compare.ts';
-import type { Model, Session, TrainedModel } from '../model.ts';
+import type { Model, Session, TrainedModel, SharedFacts } from '../model.ts';
 import type { Metrics } from '../options/options.ts';
 import type { Predictions } from '../predict/predictions.ts';
 import { readTrueLabels, type TrueLabels } from '../prepare/read-labels.ts';
@@ -114,10 +114,10 @@ export function evaluatePredictions(
 /** True if predictions of a model can be compared with the labels of these rows. */
 export function hasReport(
   model: Pick<Model<never>, 'labels' | 'labelsBy'>,
-  facts: object,
+  facts: SharedFacts,
   data: Pick<Samples | Ratings, 'kind'> | Pick<Corpus, 'kind' | 'classes'>,
 ) {
-  if ('task' in facts && (facts.task === 'ranking' || facts.task === 'autoencoder')) return false;
+  if (facts.task === 'ranking' || facts.task === 'autoencoder') return false;
   // Documents with several labels are evaluated by the model's own metrics.
   if ('sets' in facts) return false;
   if (data.kind === 'corpus') return data.classes.length > 0;
@@ -153,7 +153,7 @@ export async function predictRows<Data extends Dataset>(
     }
     return { kind: 'targets', targets };
   }
-  const point = trained.facts['operatingPoint'] as OperatingPoint | undefined;
+  const point = trained.facts.operatingPoint;
   const options = { probabilities: probabilities || point !== undefined };
   const predictions = await model.predict(session, trained, data, options);
   const decided = point === undefined ? predictions : applyOperatingPoint(predictions, point);
@@ -252,7 +252,7 @@ export async function evaluateModel<Data extends Dataset>(
   }
   // A metric learner (purpose `patterns`) trains on labels, but predicts coordinates.
   if (model.purpose === 'patterns' || !hasReport(model, trained.facts, data)) {
-    const rows = trained.facts['task'] === 'ranking' ? data : repeatByWeight(session, data);
+    const rows = trained.facts.task === 'ranking' ? data : repeatByWeight(session, data);
     return { metrics: await model.evaluate(session, trained, rows as Data) };
   }
   const isSharded = trained.tensors.some(({ own }) => own !== undefined);

@@ -4,6 +4,7 @@ import type { Metrics, ModelOptions } from '../options/options.ts';
 import type { Cluster, ListingRequest, TopicsListing } from '../predict/listings.ts';
 import type { CodePredictions } from '../predict/predictions.ts';
 import type { Session, TrainedModel } from './training.ts';
+import type { SharedFacts, AnyFacts } from './facts.ts';
 
 /** An item's index and its predicted rating. */
 export type ScoredItem = { readonly item: number; readonly score: number };
@@ -44,59 +45,63 @@ export type RankingRequest<Data> = {
   readonly top: number;
 };
 
-export type Codes<Data> = {
+export type Codes<Data, Facts extends AnyFacts = AnyFacts> = {
   /** Returns the number of code columns, and the prefix of their names. */
-  of(facts: TrainedModel['facts']): Pick<CodePredictions, 'name' | 'columns'>;
+  of(facts: SharedFacts & Facts): Pick<CodePredictions, 'name' | 'columns'>;
   /** Reconstructs approximate rows from their codes. */
-  restore(session: Session, trained: TrainedModel, codes: Data): Promise<CodePredictions>;
+  restore(session: Session, trained: TrainedModel<Facts>, codes: Data): Promise<CodePredictions>;
 };
 
-export type Capabilities<Data> = {
+export type Capabilities<Data, Facts extends AnyFacts> = {
   /** The reason why training with these options cannot continue from a trained model. */
   refuseWarmStart?(options: ModelOptions): string | undefined;
   /** The reason why a classifier has no probabilities; a function of a model's facts or training options. */
-  readonly noProbabilities?: string | ((facts: TrainedModel['facts']) => string | undefined);
+  readonly noProbabilities?: string | ((facts: SharedFacts & Facts) => string | undefined);
   /** The reason why a saved model with these facts cannot predict, and advice; undefined: it can. */
-  noPredictions?(facts: TrainedModel['facts']): string | undefined;
+  noPredictions?(facts: SharedFacts & Facts): string | undefined;
   /** For topic models: lists the topics. */
-  topics?(session: Session, trained: TrainedModel, request: ListingRequest): Promise<TopicsListing>;
+  topics?(
+    session: Session,
+    trained: TrainedModel<Facts>,
+    request: ListingRequest,
+  ): Promise<TopicsListing>;
   /**
    * For models whose effects follow from their parameters: how columns change the score of a class, or the predicted
    * number. Undefined: this trained model has no such explanation.
    */
-  explain?(
+  readonly explain?: (
     session: Session,
-    trained: TrainedModel,
+    trained: TrainedModel<Facts>,
     request: { readonly one: number; readonly data: Data | undefined },
-  ): Explainer | undefined | Promise<Explainer | undefined>;
+  ) => Explainer | undefined | Promise<Explainer | undefined>;
   /** For models of clusters: describes them. `data`: rows to count instead of the training rows. */
   clusters?(
     session: Session,
-    trained: TrainedModel,
+    trained: TrainedModel<Facts>,
     request: { readonly data: Data | undefined; readonly most: number },
   ): Promise<readonly Cluster[]>;
   /** For models that express rows as combinations of vectors: the name of the tensor with those vectors. */
   readonly factors?: string;
   /** For models that turn rows into codes, and back. */
-  readonly codes?: Codes<Data>;
+  readonly codes?: Codes<Data, Facts>;
   /** For models of ratings: the best items of users, best first. */
   recommend?(
     session: Session,
-    trained: TrainedModel,
+    trained: TrainedModel<Facts>,
     request: RecommendRequest,
   ): Promise<readonly Recommendations[]>;
   /** For models of ratings: the indices of all users of the training data. */
-  listUsers?(session: Session, trained: TrainedModel): Promise<Int32Array>;
+  listUsers?(session: Session, trained: TrainedModel<Facts>): Promise<Int32Array>;
   /** For models of ratings: compares the recommended items with the items that users like. */
   ranking?(
     session: Session,
-    trained: TrainedModel,
+    trained: TrainedModel<Facts>,
     request: RankingRequest<Data>,
   ): Promise<Metrics>;
   /** For models of ratings: the most similar items of each item. */
   itemsAlike?(
     session: Session,
-    trained: TrainedModel,
+    trained: TrainedModel<Facts>,
     request: SimilarItemsRequest,
   ): Promise<readonly (readonly ScoredItem[])[]>;
 };

@@ -3,6 +3,7 @@ import type { DataSize } from '../../../base/world.ts';
 import type { Policy } from '../../../engine/supervisor/host.ts';
 import type { ModelOptions } from '../options/options.ts';
 import type { Session, TrainedModel, TrainRequest } from './training.ts';
+import type { AnyFacts } from './facts.ts';
 
 /** How a training is divided. `partitions`: the number that the user gave. Memory estimates know only `hosts`. */
 export type Execution = {
@@ -11,7 +12,7 @@ export type Execution = {
   readonly policy?: Policy;
 };
 
-export type Distribution<Data> = {
+export type Distribution<Data, Facts extends AnyFacts> = {
   /** Every host holds all of the data, not only its own partitions. */
   readonly whole?: boolean;
   /** True if the training state is split across the hosts, so that each holds only a share. */
@@ -39,5 +40,9 @@ export type Distribution<Data> = {
   /** True if `train` cannot score test data on this many hosts. It warns of that itself. */
   skipsTest?(data: Data, options: ModelOptions, hosts: number): boolean;
   /** For a sharded model: returns one with the rows that `predict` needs for this host's data. All hosts must call it. */
-  fetchShards?(session: Session, trained: TrainedModel, data: Data): Promise<TrainedModel>;
+  fetchShards?(
+    session: Session,
+    trained: TrainedModel<Facts>,
+    data: Data,
+  ): Promise<TrainedModel<Facts>>;
 };

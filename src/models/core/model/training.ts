@@ -8,6 +8,7 @@ import type { TensorType } from '../../store/tensors.ts';
 import type { Metrics, ModelOptions, OptionSearch, Path, StallReason } from '../options/options.ts';
 import type { TopicsSummary } from '../predict/listings.ts';
 import type { Checkpointer } from './checkpointer.ts';
+import type { SharedFacts, AnyFacts } from './facts.ts';
 
 /** Rows that a host has gathered at `at`. `list`: the row numbers, if the host has only some of the requested rows. */
 export type GatheredRows = { readonly at: number; readonly list?: Int32Array };
@@ -43,10 +44,10 @@ export type Tensor = {
 };
 
 /** A trained model: plain metadata (`facts`) for model.json, and tensors for weights.safetensors. */
-export type TrainedModel = {
+export type TrainedModel<Facts extends AnyFacts = AnyFacts> = {
   readonly model: string;
   /** Metadata that predictions need besides the tensors: classes, scale, mean, … */
-  readonly facts: Readonly<Record<string, unknown>>;
+  readonly facts: SharedFacts & Facts;
   readonly tensors: readonly Tensor[];
 };
 
@@ -84,7 +85,7 @@ export type Session = {
   readRows?(path: string): Promise<Samples>;
 };
 
-export type TrainRequest<Data, Values = ModelOptions> = {
+export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = AnyFacts> = {
   readonly data: Data;
   readonly test: Data | undefined;
   /** Validation rows for early stopping, for models that support it. */
@@ -99,7 +100,7 @@ export type TrainRequest<Data, Values = ModelOptions> = {
   readonly seed: number;
   readonly audit: boolean;
   /** The model for a warm start. It is of the same kind, and every host has its tensors. */
-  readonly from?: TrainedModel & { readonly options?: Readonly<Record<string, unknown>> };
+  readonly from?: TrainedModel<Facts> & { readonly options?: Readonly<Record<string, unknown>> };
   /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */
   readonly newColumns?: Uint8Array;
 };

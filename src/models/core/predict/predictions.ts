@@ -5,6 +5,7 @@ import { countOffsetDigits, getLabelOffset } from '../prepare/label-offset.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
 import { addOffsets, listOffsets, type WithOffsets } from '../../../data/offsets/saved.ts';
+import type { SharedFacts } from '../model/facts.ts';
 
 /** An additional column of the predictions, for output formats that have columns. */
 export type ExtraColumn = { readonly name: string; readonly of: (row: number) => string | number };
@@ -135,7 +136,7 @@ export function joinPredictions(
 }
 
 /** Adds the label offset of a model to the output of its parameters, in float64. */
-export function shiftPredictions<P extends Predictions>(predictions: P, facts: object): P {
+export function shiftPredictions<P extends Predictions>(predictions: P, facts: SharedFacts): P {
   const offset = getLabelOffset(facts);
   if (offset === 0 || predictions.kind !== 'numbers') return predictions;
   const shift = (values: Float32Array | Float64Array) =>

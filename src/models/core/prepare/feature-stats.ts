@@ -7,10 +7,9 @@ import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Train } from '../train/fit-result.ts';
-import type { Session } from '../model.ts';
+import type { Session, FeatureStats } from '../model.ts';
 import { visitSampleInMemory, visitSample, type SampledRow } from '../holdout/visit-sample.ts';
 import { countWeights } from './sample-weights.ts';
-import type { FeatureStats } from '../../explain/fields.ts';
 
 /** Wider data gets no statistics: they would be the largest part of the saved model. */
 const columnsMax = 5_000;
@@ -149,10 +148,10 @@ async function computeFeatureStats(
 }
 
 /** Wraps `train`: adds the statistics of the data's columns to the model. `eachClass`: also for each class. */
-export function withFeatureStats<Values>(
-  train: Train<Values>,
+export function withFeatureStats<Values, Facts>(
+  train: Train<Values, Facts>,
   { eachClass = false }: { readonly eachClass?: boolean } = {},
-): Train<Values> {
+): Train<Values, Facts> {
   return async (session, request) => {
     const { data } = request;
     const seen = await computeFeatureStats(session, data, eachClass ? data.classes : []);

@@ -2,10 +2,9 @@
 import type { LabelScaling } from '../../../engine/dataset/dataset.ts';
 
 /** The number to add to the output of a model's parameters. */
-export const getLabelOffset = (facts: object): number => (facts as LabelScaling).labelOffset ?? 0;
+export const getLabelOffset = (facts: LabelScaling): number => facts.labelOffset ?? 0;
 
 /** Number of leading digits of a prediction that belong to the offset. Printed predictions need that many more. */
-export function countOffsetDigits(facts: object): number {
-  const { labelOffset, labelScale = 1 } = facts as LabelScaling;
+export function countOffsetDigits({ labelOffset, labelScale = 1 }: LabelScaling): number {
   return labelOffset ? Math.max(0, Math.ceil(Math.log10(Math.abs(labelOffset) / labelScale))) : 0;
 }

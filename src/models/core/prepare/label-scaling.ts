@@ -106,7 +106,7 @@ async function fitScalings(
   const { data, from } = request;
   if (data.targets === undefined) {
     // A warm start keeps the scale of its model, and so its defaults.
-    const { labelScale } = (from?.facts ?? {}) as LabelScaling;
+    const labelScale = from?.facts.labelScale;
     const fitted = await fitScaling(session, request, whole);
     return { label: { ...fitted, ...(labelScale !== undefined && { labelScale }) } };
   }
@@ -124,7 +124,7 @@ const toMetadata = ({ labelMedian: _, ...facts }: LabelScaling = {}) => facts;
 function addMetadata(trained: TrainedModel, { label, targets }: Scalings): TrainedModel {
   const { facts } = trained;
   if (targets === undefined) return { ...trained, facts: { ...facts, ...toMetadata(label) } };
-  const each = (facts['targets'] as readonly { name: string; facts: object }[]).map((target) => ({
+  const each = facts.targets!.map((target) => ({
     ...target,
     facts: { ...target.facts, ...toMetadata(targets.get(target.name)) },
   }));

@@ -117,7 +117,7 @@ const countBitmapWords = (columns: number): number => Math.ceil(columns / 32);
 const endAddress = (tensor: Tensor): number => align(tensor.at + tensorBytes(tensor), 16);
 
 /** Finds the model's tensors that have one row per column, and maps their names to their row lengths. */
-function findPerColumnWidths(state: (stored: StateRules) => void, facts: TrainedModel['facts']) {
+function findPerColumnWidths(state: (stored: StateRules) => void, facts: object) {
   const [one, two] = [1, 2].map((features) =>
     listDeclaredTensors(state, { ...facts, features }, {}),
   );

@@ -3,7 +3,7 @@ import { freeBuffer } from '../../../base/free.ts';
 import type { Range } from '../../../base/ranges.ts';
 import { singleHostComm } from '../../../base/collective.ts';
 import { tensorBytes, tensorSize } from '../../store/tensors.ts';
-import type { Session, Tensor, TrainedModel } from '../model.ts';
+import type { Session, Tensor, TrainedModel, AnyFacts } from '../model.ts';
 import { withHostGroup } from '../../store/weights.ts';
 import {
   isShardedTensor,
@@ -91,11 +91,11 @@ async function copyToAll({ arena, comm }: HostGroup, from: Tensor): Promise<Tens
 }
 
 /** Gives every host a full copy of the tensors that `isRead` selects. All hosts must call it. */
-export const replicateTensors = (
+export const replicateTensors = <Facts extends AnyFacts>(
   { host, world }: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<Facts>,
   isRead: (name: string) => boolean,
-): Promise<TrainedModel> =>
+): Promise<TrainedModel<Facts>> =>
   withHostGroup(host.arena, trained, world, async (group) => {
     const tensors: Tensor[] = [];
     for (const tensor of trained.tensors) {

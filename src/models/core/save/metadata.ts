@@ -2,7 +2,7 @@
 // classes and columns.
 import type { Corpus, Dataset, Ratings } from '../../../engine/dataset/dataset.ts';
 import { classMetadata, columnMetadata } from '../define.ts';
-import type { Tensor } from '../model.ts';
+import type { Tensor, AnyFacts } from '../model.ts';
 import { localSamples } from '../parallel/rows.ts';
 
 const corpusMetadata = (data: Corpus) => ({
@@ -23,7 +23,7 @@ const ratingMetadata = ({ users, items, userBase, itemBase, columns, legacyTypes
   ...(legacyTypes && { legacyTypes }),
 });
 
-export function datasetMetadata(data: Dataset): Readonly<Record<string, unknown>> {
+export function datasetMetadata(data: Dataset): AnyFacts {
   if (data.kind === 'corpus') return corpusMetadata(data);
   return data.kind === 'ratings' ? ratingMetadata(data) : columnMetadata(data);
 }

@@ -3,24 +3,24 @@
 //   facts     { …facts that are equal for all targets, targets: [{ name, facts }, …] }
 //   tensors   0.nodes, 1.nodes … with a prefix: one target's own; means … without a prefix: shared by all targets
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
-import type { Schema } from '../../../engine/dataset/schema.ts';
 import { schemaForTarget } from '../../../engine/dataset/targets.ts';
-
-type Metadata = Readonly<Record<string, unknown>>;
-type TargetEntry = { readonly name: string; readonly facts: Metadata };
+import type { AnyFacts, TargetsFacts } from '../model/facts.ts';
 
 /** A model with any representation of tensors: in a host's memory, or as read from files. */
-type ModelWith<T> = {
+type ModelWith<T, Facts = AnyFacts> = {
   readonly model: string;
-  readonly facts: Metadata;
+  readonly facts: Facts;
   readonly tensors: readonly T[];
 };
 type Named = { readonly name: string };
 
-export type TargetModel<T> = { readonly name: string; readonly trained: ModelWith<T> };
+export type TargetModel<T, Facts = AnyFacts> = {
+  readonly name: string;
+  readonly trained: ModelWith<T, Facts>;
+};
 
 /** @throws ERR_CONFIG for a model of several targets; `what`: the command or option that needs a single target */
-export function requireSingleTarget(facts: Metadata, what: string): void {
+export function requireSingleTarget(facts: AnyFacts, what: string): void {
   const names = listTargetNames(facts);
   if (names === undefined) return;
   const rule = `${what} supports only single-target models, and this one predicts ${names.join(', ')}`;
@@ -28,8 +28,8 @@ export function requireSingleTarget(facts: Metadata, what: string): void {
 }
 
 /** Names of the targets of a model; undefined for a model of a single target. */
-export const listTargetNames = (facts: Metadata): readonly string[] | undefined =>
-  (facts['targets'] as readonly TargetEntry[] | undefined)?.map(({ name }) => name);
+export const listTargetNames = (facts: AnyFacts): readonly string[] | undefined =>
+  facts.targets?.map(({ name }) => name);
 
 /** The models of all targets. `deriveSchema`: derives the schema of one target from the common schema. */
 export function splitTargetsWith<T extends Named>(
@@ -38,7 +38,7 @@ export function splitTargetsWith<T extends Named>(
 ): readonly TargetModel<T>[] {
   const { targets, schema, ...shared } = facts;
   const hasNumber = (tensor: T) => /^\d+\./.test(tensor.name);
-  return (targets as readonly TargetEntry[]).map(({ name, facts: targetFacts }, t) => {
+  return targets!.map(({ name, facts: targetFacts }, t) => {
     const prefix = `${t}.`;
     const named = tensors.flatMap((tensor) => {
       if (tensor.name.startsWith(prefix)) {
@@ -46,7 +46,7 @@ export function splitTargetsWith<T extends Named>(
       }
       return hasNumber(tensor) ? [] : [tensor];
     });
-    const columns = schema === undefined ? {} : { schema: deriveSchema(schema as Schema, name) };
+    const columns = schema === undefined ? {} : { schema: deriveSchema(schema, name) };
     return {
       name,
       trained: { model, facts: { ...shared, ...targetFacts, ...columns }, tensors: named },
@@ -70,9 +70,9 @@ export function selectTarget<T extends Named>(trained: ModelWith<T>, name: strin
 /** Merges per-target models into one set of facts and tensors. A tensor that all of them share is stored once. */
 export function mergeTargets<T extends Named & { readonly at: number }>(
   models: readonly TargetModel<T>[],
-): Pick<ModelWith<T>, 'facts' | 'tensors'> {
+): Pick<ModelWith<T, AnyFacts & TargetsFacts>, 'facts' | 'tensors'> {
   const [first, ...others] = models.map(({ trained }) => trained);
-  const text = (facts: Metadata, name: string) => JSON.stringify(facts[name]);
+  const text = (facts: AnyFacts, name: string) => JSON.stringify(facts[name]);
   const shared = Object.entries(first!.facts).filter(
     ([name]) =>
       name !== 'schema' &&

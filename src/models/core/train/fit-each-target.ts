@@ -87,7 +87,7 @@ function combineModels(
   const { facts, tensors } = mergeTargets(models);
   if (schema === undefined) return { facts, tensors };
   // The schema in a model's facts may have more detail about the columns than the data's schema.
-  const modelSchema = models[0]!.trained.facts['schema'] as typeof schema | undefined;
+  const modelSchema = models[0]!.trained.facts.schema;
   const { features } = modelSchema ?? schema;
   return { facts: { ...facts, schema: { ...schema, features } }, tensors };
 }

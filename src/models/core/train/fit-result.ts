@@ -1,37 +1,44 @@
 // The result of a model's training function. `defineModel` (define.ts) turns it into the outcome of a job.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
-import type { Session, Tensor, TrainOutcome, TrainRequest } from '../model.ts';
+import type {
+  Session,
+  Tensor,
+  TrainOutcome,
+  TrainRequest,
+  SharedFacts,
+  AnyFacts,
+} from '../model.ts';
 
 /** Metrics of a model, and metadata that depends on them. */
 export type FitMetrics = Pick<TrainOutcome, 'objective'> &
   Partial<Pick<TrainOutcome, 'metrics' | 'topics'>> & {
-    readonly facts?: Readonly<Record<string, unknown>>;
+    readonly facts?: AnyFacts;
   };
 
 /** Fields that the run itself reports. */
 export type RunField = 'clocks' | 'stalenessHistogram' | 'policy' | 'workers';
 
 /** Result of a training without its metrics. */
-type FitOutput = Pick<TrainOutcome, 'passes'> &
+type FitOutput<Facts> = Pick<TrainOutcome, 'passes'> &
   Partial<Omit<TrainOutcome, 'trained' | 'objective' | 'metrics' | 'topics' | RunField>> & {
     readonly run: RunResult;
     /** Metadata that predictions need besides tensors. `defineModel` adds the metadata of the columns of samples. */
-    readonly facts: Readonly<Record<string, unknown>>;
+    readonly facts: SharedFacts & Facts;
     /** Either the addresses of the tensors that `state` declares, by name, or complete tensors with shapes. */
     readonly tensors: Readonly<Record<string, number>> | readonly Tensor[];
   };
 
 /** Metrics that are computed during the training. */
-type EagerMetrics = FitMetrics & { readonly evaluate?: undefined };
+type EagerMetrics = Omit<FitMetrics, 'facts'> & { readonly evaluate?: undefined };
 
 /** Slow metrics: `evaluate` computes them after the model has been handed over for saving. */
 type DeferredMetrics = { evaluate(): FitMetrics | Promise<FitMetrics> };
 
-export type FitResult = FitOutput & (EagerMetrics | DeferredMetrics);
+export type FitResult<Facts = AnyFacts> = FitOutput<Facts> & (EagerMetrics | DeferredMetrics);
 
 /** A training function for samples. Wrappers such as `weighing` take one and add an option to it. */
-export type Train<Values> = (
+export type Train<Values, Facts = AnyFacts> = (
   session: Session,
   request: TrainRequest<Samples, Values>,
-) => Promise<FitResult>;
+) => Promise<FitResult<Facts>>;

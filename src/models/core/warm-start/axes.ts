@@ -2,7 +2,7 @@
 // extend-model.ts makes room for new columns and classes, and keep-absent.ts keeps the parameters of absent ones.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import type { Session, Tensor, TrainedModel } from '../model.ts';
+import type { Session, Tensor, TrainedModel, AnyFacts } from '../model.ts';
 
 /** The axes of an f32 tensor, counted from 0. */
 export type TensorAxes = {
@@ -20,7 +20,7 @@ export type TensorAxes = {
   readonly masksAbsent?: boolean;
 };
 
-export type Axes = {
+export type Axes<Facts extends AnyFacts = AnyFacts> = {
   readonly tensors?: Readonly<Record<string, TensorAxes>>;
   /** The tensor that is subtracted from the columns. A column of zeros is absent only if its value there is 0. */
   readonly centre?: string;
@@ -32,9 +32,9 @@ export type Axes = {
   /** The parameters that serve all categories, such as "hidden layers". Training them also affects absent ones. */
   readonly sharedParameters?: string;
   /** Required with `masksAbsent`: the weighted sum of the log losses of all hosts' rows, divided by their number. */
-  measureLoss?(session: Session, model: TrainedModel, data: Samples): Promise<number>;
+  measureLoss?(session: Session, model: TrainedModel<Facts>, data: Samples): Promise<number>;
   /** For tensors whose values are column indices or category codes: returns the rewritten tensors. */
-  remap?(arena: Arena, from: TrainedModel, batch: Remapping): readonly Tensor[];
+  remap?(arena: Arena, from: TrainedModel<Facts>, batch: Remapping): readonly Tensor[];
 };
 
 /** `columns`: the batch's column for each column of the saved model. */

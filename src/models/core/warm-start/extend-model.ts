@@ -1,11 +1,11 @@
 // Extends the saved model of a warm start to the columns and classes of the batch, whose preprocessing extends the
 // model's own (data/table/extend-schema.ts). New columns get neutral parameters, so the predictions stay the same.
 import type { Dataset, Samples } from '../../../engine/dataset/dataset.ts';
-import { mapColumns, type Schema } from '../../../engine/dataset/schema.ts';
+import { mapColumns } from '../../../engine/dataset/schema.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { splitShape, viewFloats, type Axes } from './axes.ts';
 import { mapIdsToModelRows, throwWarmStartError } from './warm-start-checks.ts';
-import type { Tensor, TrainedModel } from '../model.ts';
+import type { Tensor, TrainedModel, ColumnFacts } from '../model.ts';
 
 /** Kernels read whole vectors, so tensors are followed by zeros. */
 const paddingBytes = 64;
@@ -41,14 +41,14 @@ export function growTensor(arena: Arena, tensor: Tensor, growth: Growth): Tensor
 
 /** The batch's column for each column of the saved model; undefined if no column has moved. */
 export function findColumnMapping({ facts }: TrainedModel, data: Samples): Int32Array | undefined {
-  const { schema, features } = facts as { readonly schema?: Schema; readonly features: number };
+  const { schema, features } = facts;
   if (schema === undefined || data.schema === undefined) return undefined;
-  return mapColumns(schema, data.schema, features);
+  return mapColumns(schema, data.schema, features!);
 }
 
 /** @throws ERR_CONFIG if the batch has new columns or classes, and the model cannot grow */
-function checkGrowth({ model, facts }: TrainedModel, data: Samples, axes: Axes): void {
-  const { classes, features } = facts as { readonly classes: string[]; readonly features: number };
+function checkGrowth({ model, facts }: TrainedModel<ColumnFacts>, data: Samples, axes: Axes): void {
+  const { classes, features } = facts;
   const remedy = 'remove these rows, or train a new model on all rows';
   const added = data.classes[classes.length];
   if (added !== undefined && axes.fixedClasses === true) {
@@ -87,7 +87,7 @@ export function checkStableIndices(from: TrainedModel, data: Dataset): void {
 /** Returns the model with parameters for all columns and classes of `data`. @throws ERR_CONFIG */
 export function extendModel(
   arena: Arena,
-  from: TrainedModel,
+  from: TrainedModel<ColumnFacts>,
   data: Samples,
   axes: Axes,
 ): TrainedModel {

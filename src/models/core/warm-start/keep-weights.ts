@@ -32,7 +32,7 @@ function viewLinearModel(
   arena: Arena,
   model: Pick<TrainedModel, 'facts' | 'tensors'>,
 ): LinearModel {
-  const [tensor, fact] = [findTensor(model, 'intercept'), model.facts['intercept']];
+  const [tensor, fact] = [findTensor(model, 'intercept'), model.facts.intercept];
   return {
     weights: viewFloats(arena, findTensor(model, 'weights')!),
     intercepts:
@@ -147,7 +147,7 @@ export function withPreservedWeights<Values>(
       facts,
       fitResult.tensors as Readonly<Record<string, number>>,
     );
-    const after = viewLinearModel(arena, { facts, tensors });
+    const after = viewLinearModel(arena, { facts: fitResult.facts, tensors });
     setConstants(after, batch, before.weights);
     if (features.length > 0) {
       anchorCategories({ before, after }, { ...batch, features }, (j) => newColumns?.[j] === 1);

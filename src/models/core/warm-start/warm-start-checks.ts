@@ -2,7 +2,7 @@
 // add columns, classes, words, users and items to it. Each model's header describes its warm start.
 import { SystemError } from '../../../base/errors.ts';
 import type { Ratings, Samples } from '../../../engine/dataset/dataset.ts';
-import type { Model, TrainedModel } from '../model.ts';
+import type { Model, TrainedModel, ColumnFacts } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 
 export function throwWarmStartError(
@@ -32,7 +32,7 @@ export function checkWarmStart(
 
 /** Options that determine the shape of the model must have the same values as in the first training. */
 export function checkShape(
-  { facts }: Pick<TrainedModel, 'facts'>,
+  { facts }: { readonly facts: Readonly<Record<string, unknown>> },
   name: string,
   requested: number | boolean | string,
   flag = name,
@@ -48,14 +48,14 @@ export function checkShape(
 }
 
 /** @throws ERR_CONFIG if the samples cannot continue the model's training; the message names the difference */
-export function checkSamples({ facts }: TrainedModel, data: Samples): void {
+export function checkSamples({ facts }: TrainedModel<ColumnFacts>, data: Samples): void {
   if (data.targets !== undefined) {
     throwWarmStartError(
       'the model has one target, but this run has several',
       'choose one with --label',
     );
   }
-  const { scale, classes } = facts as Pick<Samples, 'scale' | 'classes'>;
+  const { scale, classes } = facts;
   if (scale !== data.scale) {
     throwWarmStartError(`the model has values in units of ${scale}, the data ${data.scale}`);
   }
@@ -82,7 +82,7 @@ type Side = 'user' | 'item';
 
 /** Maps each user or item of the data to its row in the model, or to −1 if it is new. */
 export function mapIdsToModelRows({ facts }: TrainedModel, data: Ratings, side: Side): Int32Array {
-  const [size, base] = [facts[`${side}s`] as number, facts[`${side}Base`] as number];
+  const [size, base] = [facts[`${side}s`]!, facts[`${side}Base`]!];
   // The batch's ids extend the saved ones (data/load/extend-ids.ts). Only a range of integers may begin earlier.
   const shift = data[`${side}Ids`] === undefined ? base - data[`${side}Base`] : 0;
   return Int32Array.from({ length: data[`${side}s`] }, (_, row) =>

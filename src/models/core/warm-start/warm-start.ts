@@ -4,20 +4,22 @@
 import { findLostDigits } from '../../../data/load/rounded-formats.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { FeatureStats } from '../../explain/fields.ts';
 import { findAbsentCategories } from './absent-categories.ts';
 import { hasSharedLayers, type Axes } from './axes.ts';
 import { extendModel, findColumnMapping } from './extend-model.ts';
 import { keepAbsentClasses, keepAbsentColumns, maskAbsentClasses } from './keep-absent.ts';
 import { countClassRows } from '../prepare/label-values.ts';
-import type { Session, TrainedModel, TrainOutcome, TrainRequest } from '../model.ts';
+import type {
+  Session,
+  TrainedModel,
+  TrainOutcome,
+  TrainRequest,
+  ColumnFacts,
+  SampleFacts,
+  FeatureStats,
+} from '../model.ts';
+import type { ModelOptions } from '../options/options.ts';
 import { averageWithSaved, calibrateAbsentClasses } from './shared-layers.ts';
-
-type SavedMetadata = Pick<Samples, 'schema' | 'columnNames' | 'classes' | 'wanted'> & {
-  readonly features: number;
-  readonly seen?: FeatureStats;
-  readonly labels?: readonly unknown[];
-};
 
 export type WarmStart = {
   /** The fields of the training request that change. */
@@ -44,7 +46,7 @@ function mergeRanges(
 }
 
 /** Adds what the saved model knows about the batch. */
-function completeBatch(data: Samples, { schema, columnNames, classes }: SavedMetadata): Samples {
+function completeBatch(data: Samples, { schema, columnNames, classes }: SampleFacts): Samples {
   const { label = { name: '', at: -1, isGuessed: false } } = data;
   return {
     ...data,
@@ -113,13 +115,13 @@ function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest
 /** Prepares a training from `request.from`. @throws ERR_CONFIG if the model cannot be extended to the batch */
 export async function createWarmStart(
   session: Session,
-  request: TrainRequest<Samples>,
+  request: TrainRequest<Samples, ModelOptions, ColumnFacts>,
   axes: Axes,
 ): Promise<WarmStart> {
   const { arena } = session.host;
   const saved = request.from!;
-  const { classes, seen, labels, features } = saved.facts as SavedMetadata;
-  const data = completeBatch(request.data, saved.facts as SavedMetadata);
+  const { classes, seen, labels, features } = saved.facts;
+  const data = completeBatch(request.data, saved.facts);
   warnOfOmittedOptions(session, request);
   const reason = 'the model has no offset for it';
   for (const text of findLostDigits(arena, data, 'warm start', reason)) session.warn(text);
@@ -161,7 +163,7 @@ export async function createWarmStart(
           averageWithSaved(arena, { from, trained }, absent.length / classes.length);
         await calibrateAbsentClasses(session, { from, trained }, { data, rows, axes });
       }
-      const batch = trained.facts['seen'] as FeatureStats | undefined;
+      const batch = trained.facts.seen;
       const ranges = seen && batch && { seen: mergeRanges(seen, batch, mapping) };
       return { ...trained, facts: { ...carried, ...trained.facts, ...ranges } };
     },

@@ -10,7 +10,13 @@ import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-chec
 import { defineModel } from '../../core/define.ts';
 import { chooseRowPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import type {
+  Session,
+  TrainedModel,
+  TrainRequest,
+  ColumnFacts,
+  FittedFacts,
+} from '../../core/model.ts';
 import { estimateBufferBytes } from '../../core/train/size-estimate.ts';
 import {
   withAutoDefault,
@@ -69,7 +75,7 @@ const options = {
   ...weightsOption,
 };
 
-type SparseCodingFacts = {
+type SparseCodingFacts = ColumnFacts & {
   readonly atoms: number;
   readonly lambda: number;
   readonly nonNegative: boolean;
@@ -82,7 +88,7 @@ const toFactorizeOptions = ({
   lambda,
   nonNegative,
   nonzeros,
-}: Omit<SparseCodingFacts, 'transform'>) => ({
+}: Omit<FittedFacts<SparseCodingFacts>, 'transform'>) => ({
   ...({ rank, loss: 'frobenius', solver: 'coordinate', atoms: true } as const),
   signed: !nonNegative,
   l1: lambda,
@@ -90,8 +96,8 @@ const toFactorizeOptions = ({
   nonzeros,
 });
 
-function computeCodes(session: Session, trained: TrainedModel, data: Samples) {
-  const facts = trained.facts as SparseCodingFacts;
+function computeCodes(session: Session, trained: TrainedModel<SparseCodingFacts>, data: Samples) {
+  const facts = trained.facts;
   const initialFactors = tensorAddress(trained, 'dictionary');
   return encodeRows(session, data, {
     ...toFactorizeOptions(facts),
@@ -102,7 +108,10 @@ function computeCodes(session: Session, trained: TrainedModel, data: Samples) {
 
 type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
-async function trainRows(session: Session, request: Request): Promise<FitResult> {
+async function trainRows(
+  session: Session,
+  request: Request,
+): Promise<FitResult<FittedFacts<SparseCodingFacts>>> {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
   const {
@@ -154,7 +163,7 @@ const computeMetrics = (
   meanObjective: objective / rows,
 });
 
-export const sparseCoding = defineModel({
+export const sparseCoding = defineModel<'samples', typeof options, SparseCodingFacts>({
   name: 'sparse-coding',
   needsOrigin: 'sparse-coding has no intercept',
   summary: 'sparse coding (dictionary learning)',

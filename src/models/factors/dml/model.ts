@@ -35,6 +35,9 @@ import { minPartitions } from '../../../base/world.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
+/** `rank`: the number of rows of the learned matrix. */
+type DmlFacts = { readonly rank: number };
+
 const options = {
   nComponents: integer('output dimension', {
     min: 1,
@@ -143,11 +146,11 @@ async function prepareStart(
 }
 
 /** Maps the rows by L. It runs locally, because every host has all rows. */
-async function projectRows(session: Session, trained: TrainedModel, data: Samples) {
+async function projectRows(session: Session, trained: TrainedModel<DmlFacts>, data: Samples) {
   const { arena } = session.host;
   const means = arena.allocate(data.columns * 4);
   arena.f32.fill(0, means / 4, means / 4 + data.columns);
-  const count = trained.facts['rank'] as number;
+  const count = trained.facts.rank;
   const addresses = {
     vectors: tensorAddress(trained, 'matrix'),
     scales: tensorAddress(trained, 'scales'),
@@ -162,7 +165,7 @@ async function projectRows(session: Session, trained: TrainedModel, data: Sample
 /** Leave-one-out nearest-neighbour accuracy after mapping the rows by L. */
 async function computeMappedAccuracy(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<DmlFacts>,
   data: Samples,
 ): Promise<number> {
   const { arena } = session.host;
@@ -181,7 +184,7 @@ async function computeMappedAccuracy(
 /** Leave-one-out nearest-neighbour accuracy on the scaled columns (`plainAccuracy`) and under L (`accuracy`). */
 async function compareAccuracy(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<DmlFacts>,
   data: Samples,
 ): Promise<Metrics> {
   if (data.classes.length === 0) return {};
@@ -204,7 +207,7 @@ const maxBlendRows = 5000;
 async function findBestBlend(
   session: Session,
   all: Samples,
-  { axes, trained }: { readonly axes: number; readonly trained: TrainedModel },
+  { axes, trained }: { readonly axes: number; readonly trained: TrainedModel<DmlFacts> },
 ): Promise<number | undefined> {
   const { arena, kernels } = session.host;
   const [matrix, scales] = trained.tensors;
@@ -229,7 +232,7 @@ async function findBestBlend(
   return best.at === learnedMatrix ? undefined : best.at;
 }
 
-export const dml = defineModel({
+export const dml = defineModel<'samples', typeof options, DmlFacts>({
   name: 'dml',
   summary: 'distance metric learning',
   nextSteps: [
@@ -261,7 +264,7 @@ export const dml = defineModel({
   async train(session, request) {
     const { data, options: modelOptions, seed, from } = request;
     const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
-    const requested = modelOptions.nComponents ?? (from?.facts['rank'] as number | undefined);
+    const requested = modelOptions.nComponents ?? from?.facts.rank;
     const rank = resolveDirectionCount(data, {
       option: 'n-components',
       requested,

@@ -3,7 +3,7 @@ import { SystemError } from '../../../base/errors.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
-import type { Model, Session, TrainedModel } from '../../core/model.ts';
+import type { Model, Session, TrainedModel, ColumnFacts, AnyFacts } from '../../core/model.ts';
 import { run, type RunOptions } from '../../core/train/run.ts';
 import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { paddedWidth } from '../products.ts';
@@ -81,20 +81,27 @@ export const encodeRows = (
 export const relativeError = (loss: number, sumSquares: number): number =>
   sumSquares > 0 ? Math.sqrt((2 * Math.max(0, loss)) / sumSquares) : 0;
 
-type CodingSpec = {
+type CodingSpec<Count extends string, Facts extends AnyFacts> = {
   /** `name`: the term for one vector, such as "atom". `count`, `tensor`: keys of the vectors' count and tensor. */
   readonly name: string;
-  readonly count: string;
+  readonly count: Count;
   readonly tensor: string;
   /** Computes the codes of rows. */
-  solve(session: Session, trained: TrainedModel, data: Samples): ReturnType<typeof encodeRows>;
+  solve(
+    session: Session,
+    trained: TrainedModel<Facts>,
+    data: Samples,
+  ): ReturnType<typeof encodeRows>;
 };
 
 /** The fields of a model's definition that deal with codes. */
-export function defineCoding({ name, count, tensor, solve }: CodingSpec) {
-  const describeCodes = (facts: TrainedModel['facts']) => ({
+export function defineCoding<
+  Count extends string,
+  Facts extends AnyFacts & Readonly<Record<Count, number>>,
+>({ name, count, tensor, solve }: CodingSpec<Count, Facts>) {
+  const describeCodes = (facts: Facts) => ({
     name,
-    columns: facts[count] as number,
+    columns: facts[count],
   });
   return {
     factors: tensor,
@@ -112,9 +119,9 @@ export function defineCoding({ name, count, tensor, solve }: CodingSpec) {
       of: describeCodes,
       async restore(session, trained, codes) {
         const { decodeRows } = await import('../restore.ts');
-        const columns = trained.facts['features'] as number;
+        const columns = trained.facts.features;
         return decodeRows(session, codes, { vectors: tensorAddress(trained, tensor), columns });
       },
     },
-  } satisfies Partial<Model<Samples>>;
+  } satisfies Partial<Model<Samples, ColumnFacts & Facts>>;
 }

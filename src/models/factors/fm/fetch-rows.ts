@@ -12,10 +12,15 @@ import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { localSamples } from '../../core/parallel/rows.ts';
 import { tensorSize } from '../../store/tensors.ts';
 import { readLocalRows } from '../../store/windows.ts';
-import { listCentredColumns } from './stored.ts';
+import { listCentredColumns, type FmFacts } from './stored.ts';
 
 /** Sets the bit of each column that this host's rows use. */
-function* markColumns({ host }: Session, trained: TrainedModel, data: Samples, bits: Uint8Array) {
+function* markColumns(
+  { host }: Session,
+  trained: TrainedModel<FmFacts>,
+  data: Samples,
+  bits: Uint8Array,
+) {
   const { arena, kernels } = host;
   const mark = (column: number) => (bits[column >> 3]! |= 1 << (column & 7));
   if (data.storage !== 'csr') {
@@ -89,9 +94,9 @@ export function exchangeRows(session: Session, table: Tensor, rows: Int32Array, 
 /** For a sharded table, all hosts must call this. */
 export async function fetchRows(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<FmFacts>,
   data: Samples,
-): Promise<TrainedModel> {
+): Promise<TrainedModel<FmFacts>> {
   const table = findTensor(trained, 'embeddings')!;
   if ((table.files ?? table.own) === undefined) return trained;
   const { arena, kernels } = session.host;

@@ -30,8 +30,8 @@ import { hasRandomOrder } from './row-order.ts';
 import { checkFmState, countOutputs, type FmFacts } from './stored.ts';
 import { trainFm } from './train.ts';
 
-function declareAxes({ facts }: TrainedModel, options: FmOptions): Axes {
-  const { classes, rank } = facts as FmFacts;
+function declareAxes({ facts }: TrainedModel<FmFacts>, options: FmOptions): Axes {
+  const { classes, rank } = facts;
   if (rank !== options.nComponents)
     throwWarmStartError(
       `the model has rank ${rank}, not ${options.nComponents}`,
@@ -81,7 +81,7 @@ function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOp
   );
 }
 
-export const fm = defineModel({
+export const fm = defineModel<'samples', typeof fmOptions, FmFacts>({
   name: 'fm',
   summary: 'factorization machine, for clicks and recommendations',
   traits: { stepUnit: 'epoch', isBlackBox: true },

@@ -16,7 +16,7 @@ import {
 } from '../../core/options/options.ts';
 import { countEntries } from '../../core/train/run.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
-import { countOutputs } from './stored.ts';
+import { countOutputs, type FmFacts } from './stored.ts';
 
 export const defaultPasses = 30;
 /** With fewer rows, the validation loss is too noisy to choose the number of epochs. */
@@ -81,7 +81,7 @@ export const fmOptions = {
 };
 
 export type FmOptions = OptionValues<typeof fmOptions>;
-export type FmRequest = TrainRequest<Samples, FmOptions>;
+export type FmRequest = TrainRequest<Samples, FmOptions, FmFacts>;
 
 /** The columns of the tables: see assembly/models/fm-layout.ts. */
 export function describeRows(data: Samples, rank: number) {

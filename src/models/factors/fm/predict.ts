@@ -73,11 +73,11 @@ function measureLongestRow({ i32 }: Arena, { storage, columns, blocks }: Samples
 
 export async function predictFm(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<FmFacts>,
   data: Samples,
 ): Promise<Predictions> {
   const { arena } = session.host;
-  const { classes, rank, mean, deviation } = trained.facts as FmFacts;
+  const { classes, rank, mean, deviation } = trained.facts;
   const model = await fetchRows(session, trained, data);
   const centres = findTensor(model, 'centres');
   const centred = centres ? listCentredColumns(viewFloats(arena, centres)) : [];

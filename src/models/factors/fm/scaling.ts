@@ -19,7 +19,6 @@ import { withScaledRows } from '../../linear/shared/scaled-rows.ts';
 import { countFeatures, type FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import type { FmRequest } from './options.ts';
 import type { FmSettings } from './program.ts';
-import type { FmFacts } from './stored.ts';
 
 /** The tensors `centres` and `scales`, or none. */
 type Scaling = readonly Tensor[];
@@ -120,7 +119,7 @@ export async function measureLabels(
   { data, from }: FmRequest,
 ): Promise<Pick<FmSettings, 'mean' | 'deviation' | 'initialIntercept'>> {
   if (from !== undefined) {
-    const { mean, deviation } = from.facts as FmFacts;
+    const { mean, deviation } = from.facts;
     return {
       mean,
       deviation,

@@ -1,10 +1,8 @@
 // The facts and tensors of a saved factorization machine.
 import type { StateRules } from '../../store/stored-rules.ts';
+import type { ColumnFacts } from '../../core/model/facts.ts';
 
-export type FmFacts = {
-  readonly classes: readonly string[];
-  readonly features: number;
-  readonly scale: number;
+export type FmFacts = ColumnFacts & {
   readonly rank: number;
   /** A regression model predicts mean + deviation · score. Classifiers have 0 and 1. */
   readonly mean: number;

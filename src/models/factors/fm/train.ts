@@ -6,7 +6,7 @@ import { findTensor } from '../../core/warm-start/axes.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { planHoldout } from '../../core/holdout/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
-import type { Session, Tensor } from '../../core/model.ts';
+import type { Session, Tensor, FittedFacts } from '../../core/model.ts';
 import { countEntries, hasEndedEarly, run } from '../../core/train/run.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
@@ -29,8 +29,7 @@ import { fmProgram, hasStalled, type FmSettings } from './program.ts';
 import { collectPeaks, measureLabels, prepareFeatures, withScaling } from './scaling.ts';
 import type { FmFacts } from './stored.ts';
 
-const getSeenWeight = ({ from }: FmRequest) =>
-  Math.max(0, Number((from?.facts as FmFacts | undefined)?.seenWeight) || 0);
+const getSeenWeight = ({ from }: FmRequest) => Math.max(0, Number(from?.facts.seenWeight) || 0);
 
 /** The rows of the model of a warm start. Every host has them all. */
 function findSavedRows({ from }: FmRequest): SavedRows {
@@ -149,7 +148,10 @@ async function fit(
   return { ...(await train(data, { passes: trial.bestPasses })), heldOutLoss: trial.heldOutLoss };
 }
 
-export async function trainFm(session: Session, request: FmRequest): Promise<FitResult> {
+export async function trainFm(
+  session: Session,
+  request: FmRequest,
+): Promise<FitResult<FittedFacts<FmFacts>>> {
   const task = resolveTask(request.data, request.options.task);
   if (task === 'classification') requireClasses('fm', request.data);
   const { scaling, ...counts } = await prepareFeatures(session, request);

@@ -4,6 +4,7 @@ import { promisify } from 'node:util';
 import { deflate, inflate } from 'node:zlib';
 import { SystemError } from '../../../base/errors.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
+import type { MfFacts } from './packed.ts';
 
 export async function packCounts(counts: Int32Array): Promise<string> {
   // A copy, since zlib does not accept shared memory.
@@ -30,11 +31,11 @@ const unpackCache = {
 };
 
 async function unpackOnce(
-  { facts }: TrainedModel,
+  { facts }: TrainedModel<MfFacts>,
   name: keyof typeof unpackCache,
   size: number,
 ): Promise<Buffer> {
-  const bytes = unpackCache[name].get(facts) ?? (await unpack(name, facts[name] as string, size));
+  const bytes = unpackCache[name].get(facts) ?? (await unpack(name, facts[name]!, size));
   unpackCache[name].set(facts, bytes);
   return bytes;
 }
@@ -49,13 +50,13 @@ export async function packRatedUsers(counts: Int32Array): Promise<string> {
   return (await promisify(deflate)(rated)).toString('base64');
 }
 
-export const unpackRatedUsers = (trained: TrainedModel, users: number) =>
+export const unpackRatedUsers = (trained: TrainedModel<MfFacts>, users: number) =>
   unpackOnce(trained, 'userRated', users);
 
 /** Copies the counts into the arena, and returns their address. @throws ERR_CHECKPOINT if they do not fit the model */
 export async function loadItemCounts(
   { host }: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   items: number,
 ): Promise<number> {
   const bytes = await unpackOnce(trained, 'itemRatings', items * 4);

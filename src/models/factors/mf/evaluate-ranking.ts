@@ -11,7 +11,14 @@ import { defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { loadItemCounts } from './counts.ts';
 import { gatherFromShards } from './gather.ts';
 import { getRatings } from './layout.ts';
-import { getMfFacts, minLikedRating, packRows, rankingFactors, packedRowBytes } from './packed.ts';
+import {
+  getMfFacts,
+  minLikedRating,
+  packRows,
+  rankingFactors,
+  packedRowBytes,
+  type MfFacts,
+} from './packed.ts';
 import {
   sortByPopularity,
   sampleEvenly,
@@ -101,10 +108,10 @@ async function listUserItems(
 }
 
 /** Items by descending count of training ratings. Older models lack the counts, so `seen` is counted instead. */
-async function listPopularItems(session: Session, trained: TrainedModel, seen: Ratings) {
+async function listPopularItems(session: Session, trained: TrainedModel<MfFacts>, seen: Ratings) {
   const { items } = getMfFacts(trained);
   const { i32 } = session.host.arena;
-  const { itemRatings } = trained.facts as { readonly itemRatings?: string };
+  const { itemRatings } = trained.facts;
   if (itemRatings !== undefined) {
     const at = (await loadItemCounts(session, trained, items)) / 4;
     return sortByPopularity(i32.subarray(at, at + items));
@@ -117,7 +124,7 @@ async function listPopularItems(session: Session, trained: TrainedModel, seen: R
 /** Compares recommendations with liked items; `seen` has the ratings that the model was trained on. */
 export async function evaluateRanking(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   { data, seen, top: k }: RankingRequest<Ratings>,
 ): Promise<Metrics> {
   const facts = getMfFacts(trained);

@@ -10,7 +10,7 @@ import { sumOverHosts } from '../../core/parallel/host-sums.ts';
 import { storeFloats } from '../../core/prepare/row-columns.ts';
 import { loadTensor } from './initial-rows.ts';
 import { sides, type Side } from './layout.ts';
-import { getMfFacts, getFitSettings } from './packed.ts';
+import { getMfFacts, getFitSettings, type MfFacts } from './packed.ts';
 
 /** Upper bound on ‖a_i‖² of a new item, which keeps s_i = a_i / (1 − ‖a_i‖²) in the range of the other items. */
 const maxSquaredNorm = 0.5;
@@ -69,7 +69,7 @@ async function addRows(
 /** The choice tensors for the ids of `data`; none if the saved model has none. `known`: see `mapIdsToModelRows`. */
 export async function foldInChoices(
   session: Session,
-  from: TrainedModel,
+  from: TrainedModel<MfFacts>,
   data: Ratings,
   known: Readonly<Record<Side, Int32Array>>,
 ): Promise<readonly Tensor[]> {

@@ -1,8 +1,8 @@
 // Maps user and item ids to a model's rows. Small integers are used directly as row indices. Other ids are numbered
 // in order of appearance.
 import { configError } from '../../../base/errors.ts';
-import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import type { NamedTensor } from '../../store/tensors.ts';
+import type { IdFacts, SharedFacts } from '../../core/model/facts.ts';
 
 /** Id of a user or an item. 7 and '7' are the same. */
 export type Id = number | string;
@@ -68,21 +68,18 @@ export function createListedIdMap(ids: readonly (Id | bigint)[], isRounded = fal
 export type IdMaps = { readonly users: IdMap; readonly items: IdMap };
 
 type SavedIds = {
-  readonly facts: Readonly<Record<string, unknown>>;
+  readonly facts: SharedFacts;
   readonly tensors: readonly Pick<NamedTensor, 'name' | 'values'>[];
 };
 
 /** The users and items of a saved model. */
 export function readIdMaps({ facts, tensors }: SavedIds): IdMaps {
-  const { users, items, userBase, itemBase } = facts as Pick<
-    Ratings,
-    'users' | 'items' | 'userBase' | 'itemBase'
-  >;
+  const { users, items, userBase, itemBase } = facts as IdFacts;
   const readIdMap = (name: string, size: number, base: number): IdMap => {
     const bytes = tensors.find((tensor) => tensor.name === name)?.values;
     if (!(bytes instanceof Uint8Array)) return createIntegerIdMap(size, base);
     const texts = new TextDecoder().decode(bytes).split('\n').slice(0, size);
-    return createListedIdMap(texts, facts['legacyTypes'] === true && areRounded(texts));
+    return createListedIdMap(texts, facts.legacyTypes === true && areRounded(texts));
   };
   return {
     users: readIdMap('userIds', users, userBase),

@@ -26,13 +26,13 @@ import {
   type WarmStartRows,
   type WarmStartSide,
 } from './layout.ts';
-import { getFitSettings, getMfFacts } from './packed.ts';
+import { getFitSettings, getMfFacts, type MfFacts } from './packed.ts';
 import type { MfContext, SgdContext, SgdScheduler } from './context.ts';
 import { getPartIds, ensurePiece, partRange } from './shards.ts';
 import { openGridBlock, dequantizerAddress } from './grid.ts';
 
 /** Address of a tensor, which is loaded first if it is still on disk. 0 if the model has no such tensor. */
-export function loadTensor(arena: Arena, { tensors }: TrainedModel, name: string): number {
+export function loadTensor(arena: Arena, { tensors }: TrainedModel<MfFacts>, name: string): number {
   const tensor = tensors.find((candidate) => candidate.name === name);
   if (tensor?.files === undefined) return tensor?.at ?? 0;
   const at = arena.allocate(tensorBytes(tensor) + 16);
@@ -44,7 +44,7 @@ export function loadTensor(arena: Arena, { tensors }: TrainedModel, name: string
 
 export function loadWarmStartRows(
   { host }: Session,
-  from: TrainedModel,
+  from: TrainedModel<MfFacts>,
   data: Ratings,
 ): WarmStartRows {
   const { arena } = host;

@@ -93,7 +93,7 @@ async function packCountFacts(session: Session, { buffers }: TypedRun<MfBuffers>
 }
 
 /** The lowest and the highest rating, including those of a warm start's model. */
-function findRange({ minimum, maximum }: Ratings, from: TrainedModel | undefined) {
+function findRange({ minimum, maximum }: Ratings, from: TrainedModel<MfFacts> | undefined) {
   const saved = from ? getMfFacts(from) : { minimum, maximum };
   return [Math.min(minimum, saved.minimum), Math.max(maximum, saved.maximum)] as const;
 }
@@ -184,7 +184,7 @@ async function trainBatch(session: Session, request: MfRequest) {
   };
 }
 
-async function train(session: Session, request: MfRequest): Promise<FitResult> {
+async function train(session: Session, request: MfRequest): Promise<FitResult<MfFacts>> {
   const { data, test, from } = request;
   if (from === undefined) return trainBatch(session, request);
   const { rank, bias, implicit } = resolveSolverConfig(request).options;
@@ -215,7 +215,7 @@ async function train(session: Session, request: MfRequest): Promise<FitResult> {
  */
 function runPredict(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   data: Ratings,
   storePredictions: boolean,
 ) {
@@ -244,7 +244,11 @@ function runPredict(
   return runLocal(session, mfPredict, { data, options: { scorer, kept: storePredictions } });
 }
 
-async function evaluate(session: Session, trained: TrainedModel, data: Ratings): Promise<Metrics> {
+async function evaluate(
+  session: Session,
+  trained: TrainedModel<MfFacts>,
+  data: Ratings,
+): Promise<Metrics> {
   const runResult = await runPredict(session, trained, data, false);
   const shards = await gatherFromShards(session, data, addPartitionSums(runResult.buffers.sums, 2));
   const [squares = 0, absolutes = 0] = [0, 1].map((i) => sumBy(shards, (sums) => sums[i]!));
@@ -253,14 +257,14 @@ async function evaluate(session: Session, trained: TrainedModel, data: Ratings):
 
 async function predict(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   data: Ratings,
 ): Promise<NumberPredictions> {
   const values = (await runPredict(session, trained, data, true)).buffers.predictions;
   return shiftPredictions({ kind: 'numbers', values }, trained.facts);
 }
 
-export const mf = defineModel({
+export const mf = defineModel<'ratings', typeof options, MfFacts>({
   name: 'mf',
   summary: 'matrix factorization for recommendations',
   traits: { stepUnit: 'epoch' },

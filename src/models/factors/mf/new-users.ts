@@ -39,7 +39,7 @@ type RowAddresses = { readonly items: number; readonly to: number };
 /** Writes the users' rows for predicting ratings. */
 export function solveNewUserRows(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   users: readonly (readonly UserRating[])[],
   { items, to }: RowAddresses,
 ): void {
@@ -104,7 +104,7 @@ export function solveNewUserRows(
 /** Writes the users' rows for ranking items. */
 export function sumNewUserChoices(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   users: readonly (readonly UserRating[])[],
   { items, to }: RowAddresses,
 ): void {

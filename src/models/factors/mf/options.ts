@@ -12,7 +12,7 @@ import {
 } from '../../core/options/options.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import { maxBlocks, type MfOptions } from './layout.ts';
-import { getMfFacts } from './packed.ts';
+import { getMfFacts, type MfFacts } from './packed.ts';
 import type { RowsOptions } from './rows/layout.ts';
 import { lockStepOnly, type Unused } from '../../core/options/unused.ts';
 
@@ -96,7 +96,7 @@ export const options = {
 };
 
 type MfOptionValues = OptionValues<typeof options>;
-export type MfRequest = TrainRequest<Ratings, MfOptionValues>;
+export type MfRequest = TrainRequest<Ratings, MfOptionValues, MfFacts>;
 
 /** The options, with defaults that follow from the data. */
 function resolveOptions({ options: values, data }: Pick<MfRequest, 'options' | 'data'>) {

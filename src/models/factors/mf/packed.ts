@@ -22,12 +22,25 @@ export type ChoiceFacts = {
 /** Facts about a factorization in model.json. */
 export type MfFacts = Pick<
   Ratings,
-  'mean' | 'users' | 'items' | 'userBase' | 'itemBase' | 'minimum' | 'maximum' | 'labelOffset'
+  | 'mean'
+  | 'users'
+  | 'items'
+  | 'userBase'
+  | 'itemBase'
+  | 'minimum'
+  | 'maximum'
+  | 'labelOffset'
+  | 'columns'
 > & {
   readonly rank: number;
   readonly bias: boolean;
   /** Absent in implicit models and models saved by older versions. Those rank items by predicted rating. */
   readonly choices?: ChoiceFacts;
+  /** Absent in models of older versions: see `getFitSettings`. */
+  readonly fit?: FitSettings;
+  /** The number of ratings of each item, and which users have any, packed by counts.ts. */
+  readonly itemRatings?: string;
+  readonly userRated?: string;
 };
 
 /** Adds a number to the facts that are ratings. */
@@ -38,8 +51,8 @@ export function shiftMfFacts(facts: MfFacts, by: number): MfFacts {
 }
 
 /** The facts as kernels need them: minus the offset, like loaded ratings. The saved ones include it. */
-export const getMfFacts = ({ facts }: TrainedModel) =>
-  shiftMfFacts(facts as MfFacts, -getLabelOffset(facts));
+export const getMfFacts = ({ facts }: TrainedModel<MfFacts>) =>
+  shiftMfFacts(facts, -getLabelOffset(facts));
 
 /** Declares the facts and tensors of a model: see src/models/store/stored.ts. */
 export function mfState(stored: StateRules): void {
@@ -72,8 +85,8 @@ export type FitSettings = {
 };
 
 /** Settings of a model's training. Models of earlier versions lack them, and get the defaults for star ratings. */
-export function getFitSettings(trained: TrainedModel): FitSettings {
-  const { fit } = trained.facts as { readonly fit?: FitSettings };
+export function getFitSettings(trained: TrainedModel<MfFacts>): FitSettings {
+  const { fit } = trained.facts;
   if (fit !== undefined) return fit;
   const { minimum, maximum, bias, mean } = getMfFacts(trained);
   const isImplicit = !bias && mean === 0 && minimum === 0 && maximum === 1;
@@ -81,7 +94,7 @@ export function getFitSettings(trained: TrainedModel): FitSettings {
   return { lambda: (0.05 * (maximum - minimum)) / 4, confidence: 0, shrinkage: 0 };
 }
 
-export function minLikedRating(trained: TrainedModel): number {
+export function minLikedRating(trained: TrainedModel<MfFacts>): number {
   const { minimum, maximum, mean } = getMfFacts(trained);
   const { confidence, mean: trainingMean } = getFitSettings(trained);
   // Models of earlier versions that have no biases do not store the mean.
@@ -95,13 +108,13 @@ export type FactorSet = Pick<MfFacts, 'users' | 'items' | 'rank' | 'bias'> & {
 };
 
 /** Factors that predict ratings. */
-export function ratingFactors(trained: TrainedModel): FactorSet {
+export function ratingFactors(trained: TrainedModel<MfFacts>): FactorSet {
   const { users, items, rank, bias } = getMfFacts(trained);
   return { users, items, rank, bias, tensors: { user: 'users', item: 'items' } };
 }
 
 /** Factors that rank items. */
-export function rankingFactors(trained: TrainedModel): FactorSet {
+export function rankingFactors(trained: TrainedModel<MfFacts>): FactorSet {
   const { rank } = getMfFacts(trained).choices ?? {};
   if (rank === undefined) return ratingFactors(trained);
   const tensors = { user: 'userChoices', item: 'itemChoices' };
@@ -149,7 +162,7 @@ type RowSelection = { readonly factors: FactorSet; readonly only?: readonly numb
 /** Packs a model's tensors for mf_predict: user rows [b, 1, f…], item rows [1, b, f…]. `only`: see `selectRowRuns`. */
 export const packRows = (
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   side: 'user' | 'item',
   selection: RowSelection,
 ): number => runToCompletion(packRowsInSteps(session, trained, side, selection));
@@ -163,7 +176,7 @@ const stepRows = 4096;
  */
 function* packTensor(
   { host: { arena, kernels } }: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   { at, rowBytes, only }: Pick<RowSelection, 'only'> & Readonly<Record<'at' | 'rowBytes', number>>,
   {
     name,
@@ -187,7 +200,7 @@ function* packTensor(
 /** `packRows` for callers that must not block the event loop. */
 export function* packRowsInSteps(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   side: 'user' | 'item',
   { factors, only }: RowSelection,
 ): Steps<number> {

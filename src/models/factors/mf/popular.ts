@@ -4,7 +4,13 @@ import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
 import { getTensorReader } from '#node/models/store/on-disk-rows';
 import { tensorSize } from '../../store/tensors.ts';
-import { getMfFacts, rankingFactors, ratingFactors, type FactorSet } from './packed.ts';
+import {
+  getMfFacts,
+  rankingFactors,
+  ratingFactors,
+  type FactorSet,
+  type MfFacts,
+} from './packed.ts';
 import { scanItems, type ItemSearch } from './top-items.ts';
 
 /**
@@ -17,7 +23,11 @@ const minPriorCount = 5;
 const maxAveragedUsers = 10_000;
 
 /** The user rows to average, contiguous in memory: all of them, or an evenly spaced sample if they are on disk. */
-function loadRowsToAverage({ host: { arena } }: Session, { tensors }: TrainedModel, name: string) {
+function loadRowsToAverage(
+  { host: { arena } }: Session,
+  { tensors }: TrainedModel<MfFacts>,
+  name: string,
+) {
   const tensor = tensors.find((candidate) => candidate.name === name)!;
   const { files, at } = tensor;
   const { rows, rowBytes } = tensorSize(tensor);
@@ -37,7 +47,7 @@ function loadRowsToAverage({ host: { arena } }: Session, { tensors }: TrainedMod
  */
 function scoreItems(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   { factors, counts }: { readonly factors: FactorSet; readonly counts: number },
 ): Float32Array {
   const { arena, kernels } = session.host;
@@ -69,7 +79,11 @@ type AverageScores = Readonly<Record<'ranking' | 'ratings', Float32Array>>;
 /** Keyed by the model's facts. Averaging reads all users, which is too slow to repeat for each batch of users. */
 const scoreCache = new WeakMap<object, AverageScores>();
 
-function getAverageScores(session: Session, trained: TrainedModel, counts: number): AverageScores {
+function getAverageScores(
+  session: Session,
+  trained: TrainedModel<MfFacts>,
+  counts: number,
+): AverageScores {
   const cached = scoreCache.get(trained.facts);
   if (cached !== undefined) return cached;
   const ratings = scoreItems(session, trained, { factors: ratingFactors(trained), counts });
@@ -83,7 +97,7 @@ function getAverageScores(session: Session, trained: TrainedModel, counts: numbe
 /** The most popular items, with their predicted rating for an average user. `counts`: see `scoreItems`. */
 export function findPopularItems(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   { counts, ...search }: ItemSearch & { readonly counts: number },
 ): readonly ScoredItem[] {
   const { arena } = session.host;

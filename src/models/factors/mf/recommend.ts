@@ -26,16 +26,17 @@ import {
   ratingFactors,
   packedRowBytes,
   type FactorSet,
+  type MfFacts,
 } from './packed.ts';
 import { findPopularItems } from './popular.ts';
 import { predictRatings, type Scorer } from './predict.ts';
 import { readList, scanItems, searchUsers, type ItemSearch, type Scorers } from './top-items.ts';
 
 /** Builds a u8 mask of the items with fewer than `minRatings` ratings. Models of earlier versions lack the counts. */
-async function markRareItems(session: Session, trained: TrainedModel, minRatings: number) {
+async function markRareItems(session: Session, trained: TrainedModel<MfFacts>, minRatings: number) {
   const { arena, kernels } = session.host;
   const { items, bias } = getMfFacts(trained);
-  const { itemRatings } = trained.facts as { readonly itemRatings?: string };
+  const { itemRatings } = trained.facts;
   const marks = arena.allocate(items);
   if (itemRatings === undefined && minRatings > 1) {
     const rule = 'the model was saved without item rating counts';
@@ -54,10 +55,10 @@ async function markRareItems(session: Session, trained: TrainedModel, minRatings
  */
 async function createRatedPredicate(
   { host }: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
 ): Promise<(user: number) => boolean> {
   const { users } = getMfFacts(trained);
-  if (trained.facts['userRated'] !== undefined) {
+  if (trained.facts.userRated !== undefined) {
     const rated = await unpackRatedUsers(trained, users);
     return (user) => rated[user] === 1;
   }
@@ -71,7 +72,10 @@ async function createRatedPredicate(
 }
 
 /** The rows of all users that have ratings in the training data. */
-export async function listRatedUsers(session: Session, trained: TrainedModel): Promise<Int32Array> {
+export async function listRatedUsers(
+  session: Session,
+  trained: TrainedModel<MfFacts>,
+): Promise<Int32Array> {
   const isRated = await createRatedPredicate(session, trained);
   const rows = new Int32Array(getMfFacts(trained).users);
   function* selectRows(): Steps<number> {
@@ -94,7 +98,7 @@ type RequestedUsers = {
 /** Packs the rows of some users, and of all items or of some. */
 function* packScorer(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   factors: FactorSet,
   { users, items }: { readonly users: readonly number[]; readonly items?: readonly number[] },
 ): Steps<Scorer> {
@@ -115,7 +119,7 @@ function* packScorer(
 /** Packs the rows that rank items, and the rows that predict ratings. They may be the same. */
 function* packBoth(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   { known, newUsers }: RequestedUsers,
 ): Steps<Scorers> {
   const users = [...known, ...newUsers.map(() => -1)];
@@ -136,7 +140,7 @@ function* packBoth(
 /** The list of a single user, the usual request in a service. This thread finds it sooner than a run would start. */
 function searchOneUser(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   { itemCount, marks: rare, top }: ItemSearch,
   {
     requested,
@@ -171,7 +175,7 @@ function searchOneUser(
 /** Returns a function that reads the list of a requested user: first come the known users, then the new ones. */
 async function searchLists(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   search: ItemSearch,
   {
     requested,
@@ -196,7 +200,7 @@ function selectPopular(popular: readonly ScoredItem[], known: ArrayLike<number>,
 /** The best items of every user; for unknown users the most popular ones. */
 export async function recommend(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   { users, top, leastRatings }: RecommendRequest,
 ): Promise<readonly Recommendations[]> {
   const { items: itemCount, labelOffset } = getMfFacts(trained);
@@ -246,7 +250,7 @@ export async function recommend(
  */
 export async function findSimilarItems(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MfFacts>,
   { items: requested, top, leastRatings }: SimilarItemsRequest,
 ): Promise<readonly (readonly ScoredItem[])[]> {
   const { arena } = session.host;

@@ -18,7 +18,7 @@ import { packCounts, packRatedUsers, loadItemCounts, unpackRatedUsers } from './
 import { loadTensor } from './initial-rows.ts';
 import { foldInChoices } from './fold-in.ts';
 import { sides, type Side } from './layout.ts';
-import { getMfFacts, getFitSettings } from './packed.ts';
+import { getMfFacts, getFitSettings, type MfFacts } from './packed.ts';
 
 /** By row of the batch: its row in the saved model or −1, and its numbers of ratings before and in the batch. */
 type Counts = Readonly<Record<'known' | 'before' | 'batch', Int32Array>>;
@@ -26,7 +26,7 @@ type Counts = Readonly<Record<'known' | 'before' | 'batch', Int32Array>>;
 const sum = (counts: Int32Array) => counts.reduce((total, count) => total + count, 0);
 
 /** 1 for each saved row that has ratings. For models of earlier versions, which lack the counts, that is a row not all 0. */
-function findRated(arena: Arena, from: TrainedModel, side: Side): Int32Array {
+function findRated(arena: Arena, from: TrainedModel<MfFacts>, side: Side): Int32Array {
   const { rank, [`${side}s` as const]: rows } = getMfFacts(from);
   if (findTensor(from, `${side}Ids`)) return new Int32Array(rows).fill(1);
   const factors = viewFloats(arena, {
@@ -39,7 +39,7 @@ function findRated(arena: Arena, from: TrainedModel, side: Side): Int32Array {
 }
 
 /** The number of ratings of each saved user and item. `defaultCount`: assumed for the items of a model that lacks the counts. */
-async function countSaved(session: Session, from: TrainedModel, defaultCount: number) {
+async function countSaved(session: Session, from: TrainedModel<MfFacts>, defaultCount: number) {
   const { arena } = session.host;
   const { users, items } = getMfFacts(from);
   const at =
@@ -96,7 +96,7 @@ export function copyRatings(arena: Arena, data: Ratings): Ratings | undefined {
  * Compares the batch with the saved model, before training. Returns a function that merges the trained model with the
  * saved one; undefined if the batch includes the earlier ratings. @throws ERR_CONFIG if they share no id
  */
-export async function planUpdate(session: Session, from: TrainedModel, data: Ratings) {
+export async function planUpdate(session: Session, from: TrainedModel<MfFacts>, data: Ratings) {
   const { arena } = session.host;
   const batch = await countRatings({ arena, world: session.world }, data);
   const defaultCount = Math.ceil(data.count / batch.item.filter((count) => count > 0).length);
@@ -120,7 +120,7 @@ export async function planUpdate(session: Session, from: TrainedModel, data: Rat
     item.before.every((m, row) => item.batch[row]! >= requiredCount(m));
   if (isIncluded) return undefined;
   const choices = await foldInChoices(session, from, data, { user: user.known, item: item.known });
-  return async (trained: TrainedModel): Promise<TrainedModel> => {
+  return async (trained: TrainedModel<MfFacts>): Promise<TrainedModel<MfFacts>> => {
     const isChoice = (name: string) => name.endsWith('Choices');
     const { tensors: all } = await replicateTensors(session, trained, (name) => !isChoice(name));
     const tensors = all.filter(({ name }) => !isChoice(name));
@@ -134,7 +134,7 @@ export async function planUpdate(session: Session, from: TrainedModel, data: Rat
     const { mean } = getFitSettings(from);
     const facts = {
       ...unranked,
-      ...(choices.length > 0 && { choices: getMfFacts(from).choices }),
+      ...(choices.length > 0 && { choices: getMfFacts(from).choices! }),
       ...(await mergeCountFacts(counts)),
       fit: { ...getFitSettings(trained), ...(mean !== undefined && { mean }) },
     };

@@ -13,7 +13,7 @@ import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-chec
 import { defineModel } from '../../core/define.ts';
 import { chooseFactorPartitions, estimatePartitions, resolvePartitions } from '../partitions.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import type { Session, TrainedModel, TrainRequest, ColumnFacts } from '../../core/model.ts';
 import { estimateBufferBytes } from '../../core/train/size-estimate.ts';
 import {
   withWords,
@@ -76,6 +76,7 @@ type NmfFacts = {
   readonly loss: FactorizeOptions['loss'];
   readonly lambda: number;
   readonly l1Ratio: number;
+  readonly shares: readonly number[];
 };
 
 const splitPenalty = ({ lambda, l1Ratio }: Pick<NmfFacts, 'lambda' | 'l1Ratio'>) => ({
@@ -140,8 +141,8 @@ async function initializeNndsvd(
 const nmfOptions = { atoms: false, signed: false, coder: 'lasso', nonzeros: 0 } as const;
 
 /** Computes the codes w of rows for the model's parts. */
-function computeCodes(session: Session, trained: TrainedModel, data: Samples) {
-  const { rank, loss, ...penalty } = trained.facts as NmfFacts;
+function computeCodes(session: Session, trained: TrainedModel<NmfFacts>, data: Samples) {
+  const { rank, loss, ...penalty } = trained.facts;
   const solverOptions = {
     rank,
     loss,
@@ -159,7 +160,7 @@ const computeErrorMetric = (loss: NmfFacts['loss'], lossValue: number, squares: 
 
 type Request = TrainRequest<Samples, OptionValues<typeof options>>;
 
-async function trainRows(session: Session, request: Request): Promise<FitResult> {
+async function trainRows(session: Session, request: Request): Promise<FitResult<NmfFacts>> {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
@@ -199,7 +200,7 @@ async function trainRows(session: Session, request: Request): Promise<FitResult>
   };
 }
 
-export const nmf = defineModel({
+export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts>({
   name: 'nmf',
   needsOrigin: 'nmf has no intercept',
   summary: 'non-negative matrix factorization',
@@ -252,7 +253,7 @@ export const nmf = defineModel({
       const { left, squares } = await computeCodes(session, trained, part);
       return [left, squares];
     });
-    return computeErrorMetric((trained.facts as NmfFacts).loss, sums[0]!, sums[1]!);
+    return computeErrorMetric(trained.facts.loss, sums[0]!, sums[1]!);
   },
   topics: (session, trained, request) => {
     const { by = 'weight' } = request.ask;

@@ -9,7 +9,7 @@ import { throwConfigError, SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
-import type { TrainedModel } from '../../core/model.ts';
+import type { TrainedModel, ColumnFacts } from '../../core/model.ts';
 import { largestIndices } from '../../../base/floats.ts';
 
 type Parts = Pick<Samples, 'columns' | 'columnNames' | 'base'> & {
@@ -83,18 +83,16 @@ function createPartRows(
 /** @throws ERR_CONFIG for a part that does not exist, or if a page or documents are requested */
 export function listParts(
   arena: Arena,
-  trained: TrainedModel,
+  trained: TrainedModel<ColumnFacts & Pick<Parts, 'shares'>>,
   { ask, page, data }: ListingRequest,
 ): TopicsListing {
   const { facts } = trained;
-  const partFacts = facts as Pick<Parts, 'columnNames' | 'base' | 'shares'> &
-    Pick<Samples, 'schema'> & { features: number };
   const parts = {
-    ...partFacts,
-    columns: partFacts.features,
+    ...facts,
+    columns: facts.features,
     parts: tensorAddress(trained, 'parts'),
   };
-  const rank = partFacts.shares.length;
+  const rank = facts.shares.length;
   if (page !== undefined || data !== undefined) {
     throwConfigError('an nmf model has no documents and no page: remove those arguments');
   }
@@ -103,15 +101,15 @@ export function listParts(
     throw new SystemError('ERR_CONFIG', `--topic must be from 0 to ${rank - 1}, got ${topic}`);
   }
   const shown = topic === undefined ? sortBySize(parts).slice(0, show) : [topic];
-  const totals = partFacts.shares.map((_, part) => sumValues(viewPart(arena, parts, part)));
+  const totals = facts.shares.map((_, part) => sumValues(viewPart(arena, parts, part)));
   const overallShare = (column: number) =>
-    partFacts.shares.reduce((sum, share, part) => {
+    facts.shares.reduce((sum, share, part) => {
       const value = viewPart(arena, parts, part)[column]!;
       return sum + (share * value) / Math.max(totals[part]!, Number.MIN_VALUE);
     }, 0);
   const details = shown.map((part) => ({
     topic: part,
-    share: partFacts.shares[part]!,
+    share: facts.shares[part]!,
     nearest: [],
     documents: [],
     words: findTopColumns(arena, parts, part, words).map(({ word, weight, column }) => {
@@ -121,5 +119,5 @@ export function listParts(
     }),
   }));
   const rows = topic === undefined ? createPartRows(arena, parts, { show, words }) : [];
-  return { rows, details, ...(hasNonTextFeatures(partFacts) && { ofColumns: true }) };
+  return { rows, details, ...(hasNonTextFeatures(facts) && { ofColumns: true }) };
 }

@@ -10,7 +10,13 @@ import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-chec
 import { defineModel } from '../../core/define.ts';
 import { chooseFactorPartitions, estimatePartitions, resolvePartitions } from '../partitions.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import type {
+  Session,
+  TrainedModel,
+  TrainRequest,
+  ColumnFacts,
+  FittedFacts,
+} from '../../core/model.ts';
 import {
   standardizeFlag,
   flag,
@@ -59,7 +65,7 @@ const options = {
   ...weightsOption,
 };
 
-type Request = TrainRequest<Samples, OptionValues<typeof options>>;
+type Request = TrainRequest<Samples, OptionValues<typeof options>, PcaFacts>;
 
 /** Writes the column scales and means to the arena, and computes the total variance. */
 async function prepareColumns(session: Session, { data, from, options: { standardize } }: Request) {
@@ -90,18 +96,27 @@ async function prepareColumns(session: Session, { data, from, options: { standar
   return { total, columnVariances, addresses, stats: { means, deviations, scales } };
 }
 
-type PcaFacts = WhitenFacts & { readonly components: number; readonly features: number };
+export type PcaFacts = ColumnFacts &
+  WhitenFacts & {
+    readonly components: number;
+    readonly shares: readonly number[];
+    /** Number of training rows. Absent in models saved before version 1.0. */
+    readonly rows?: number;
+  };
 
-const locateTensors = (trained: TrainedModel) => ({
-  count: trained.facts['components'] as number,
+const locateTensors = (trained: TrainedModel<PcaFacts>) => ({
+  count: trained.facts.components,
   vectors: tensorAddress(trained, 'components'),
   scales: tensorAddress(trained, 'scales'),
   means: tensorAddress(trained, 'means'),
 });
 
 /** Address of the vectors whose products with a row are its codes; with --whiten they are scaled. */
-function getCodingVectors({ host: { arena, kernels } }: Session, trained: TrainedModel): number {
-  const { components, features, ...facts } = trained.facts as PcaFacts;
+function getCodingVectors(
+  { host: { arena, kernels } }: Session,
+  trained: TrainedModel<PcaFacts>,
+): number {
+  const { components, features, ...facts } = trained.facts;
   const vectors = tensorAddress(trained, 'components');
   const factors = computeWhiteningFactors(facts);
   if (factors === undefined) return vectors;
@@ -133,11 +148,14 @@ function residualVariance(
   }, 0);
 }
 
-async function train(session: Session, request: Request): Promise<FitResult> {
+async function train(
+  session: Session,
+  request: Request,
+): Promise<FitResult<FittedFacts<PcaFacts>>> {
   const { data, options: modelOptions, seed, from } = request;
   const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
   const partitions = resolvePartitions(session, request);
-  const requested = modelOptions.nComponents ?? (from?.facts['components'] as number | undefined);
+  const requested = modelOptions.nComponents ?? from?.facts.components;
   const isShare = requested !== undefined && requested < 1;
   const componentCount = isShare
     ? 0
@@ -195,13 +213,13 @@ async function train(session: Session, request: Request): Promise<FitResult> {
   };
 }
 
-const describeCodes = (facts: TrainedModel['facts']) => {
-  return { name: 'component', columns: facts['components'] as number };
+const describeCodes = (facts: PcaFacts) => {
+  return { name: 'component', columns: facts.components };
 };
 
-async function restore(session: Session, trained: TrainedModel, codes: Samples) {
+async function restore(session: Session, trained: TrainedModel<PcaFacts>, codes: Samples) {
   const { decodeRows } = await import('../restore.ts');
-  const { features: columns, ...facts } = trained.facts as PcaFacts;
+  const { features: columns, ...facts } = trained.facts;
   const lengths = computeWhiteningFactors(facts)?.map((factor) => (factor > 0 ? 1 / factor : 0));
   const decoder = { ...locateTensors(trained), columns, ...(lengths && { lengths }) };
   return decodeRows(session, codes, decoder);
@@ -224,7 +242,7 @@ async function sumSquaredDeviations(
   return total;
 }
 
-export const pca = defineModel({
+export const pca = defineModel<'samples', typeof options, PcaFacts>({
   name: 'pca',
   summary: 'principal component analysis',
   traits: { duration: 'short' },

@@ -214,7 +214,7 @@ export function writeTableModel(
   find: Find,
   version: string,
 ): Uint8Array {
-  const facts = rawFacts as unknown as Metadata;
+  const facts = rawFacts as Metadata;
   if ('program' in rawFacts || !('intercept' in rawFacts || convertible.includes(model))) {
     const rule = `ONNX export supports neural networks, linear models, ${convertible.join(', ')}`;
     throw new SystemError('ERR_CONFIG', `${rule}, got ${model}`);

@@ -2,7 +2,7 @@
 // numbers in another order.
 import { SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { listOffsets, type WithOffsets } from '../../../data/offsets/saved.ts';
+import { listOffsets } from '../../../data/offsets/saved.ts';
 import { asFloats, type EncodedTrees } from '../../trees/one-row.ts';
 import { listCategories, listDecodedTrees, listTrees, type TreeView } from '../../trees/nodes.ts';
 import type { TreesMetadata } from '../../trees/stored.ts';
@@ -10,12 +10,9 @@ import { nextFloat } from '../foreign-trees.ts';
 import type { JsonModel, JsonTree } from './json.ts';
 import { f32Max } from '../../../base/floats.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
+import type { ColumnFacts, SharedFacts } from '../../core/model/facts.ts';
 
-type Metadata = TreesMetadata &
-  WithOffsets & {
-    readonly task?: string;
-    readonly columnNames: readonly string[];
-  };
+type Metadata = SharedFacts & TreesMetadata & Pick<ColumnFacts, 'columnNames'>;
 type Values = EncodedTrees & { readonly notes: Float32Array };
 
 const noParent = 2_147_483_647;

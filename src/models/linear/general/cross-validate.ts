@@ -4,11 +4,12 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { computeRowLoss, type RegressionLoss } from '../../metrics/losses.ts';
 import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
-import type { PathPoint, OptionValues } from '../../core/options/options.ts';
+import type { OptionValues } from '../../core/options/options.ts';
 import { countWeights } from '../../core/prepare/sample-weights.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
 import { checkCanSplit, fitSplit, type SplitResult } from '../shared/fit-split.ts';
 import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
+import type { RegressionFacts } from '../shared/facts.ts';
 
 type Values = OptionValues<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -56,8 +57,11 @@ function averageLoss(
 export async function trainWithCrossValidation(
   session: Session,
   request: Request,
-  { loss, train }: { readonly loss: RegressionLoss; readonly train: Train<Values> },
-): Promise<FitResult> {
+  {
+    loss,
+    train,
+  }: { readonly loss: RegressionLoss; readonly train: Train<Values, RegressionFacts> },
+): Promise<FitResult<RegressionFacts>> {
   const { data, options, seed } = request;
   const { cv: folds, oneStandardError } = options;
   checkCanSplit(session, data, `--cv with --loss ${options.loss}`);
@@ -88,7 +92,7 @@ export async function trainWithCrossValidation(
   session.say?.(
     `selected λ = ${formatShort(chosen.ratio)} × λmax, with cross-validation loss ${formatShort(error)}`,
   );
-  const path = fitResult.facts['path'] as readonly PathPoint[];
+  const { path } = fitResult.facts;
   const scored = path.map((point) => ({ ...point, error, standardError }));
   return { ...fitResult, facts: { ...fitResult.facts, path: scored } };
 }

@@ -24,6 +24,7 @@ import { addStandardization } from '../shared/standardize.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import { solveLinear, splitWeights } from '../solvers/solve.ts';
+import type { RegressionFacts, UnsavedRegressionFacts } from '../shared/facts.ts';
 
 type Values = OptionValues<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -45,7 +46,11 @@ function checkOptions({ loss, cv, updates, alpha, l1Ratio, path }: Values): void
   }
 }
 
-async function solve(session: Session, request: Request, loss: RegressionLoss): Promise<FitResult> {
+async function solve(
+  session: Session,
+  request: Request,
+  loss: RegressionLoss,
+): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from, tolerance = defaultTolerance, passes = defaultPasses } = request;
   const { l1Ratio, alphaRatio = defaultLambdaRatio, fitIntercept: intercept } = options;
   // With a log link, the coefficients do not grow with the labels.
@@ -81,7 +86,10 @@ async function solve(session: Session, request: Request, loss: RegressionLoss): 
 }
 
 /** Trains with a loss other than the squared one. */
-export async function trainGeneralLoss(session: Session, request: Request): Promise<FitResult> {
+export async function trainGeneralLoss(
+  session: Session,
+  request: Request,
+): Promise<FitResult<RegressionFacts>> {
   const { data, options, from } = request;
   checkOptions(options);
   checkTargets(session.host.arena, data, options.loss);

@@ -21,7 +21,12 @@ import {
   computeLabelStdDev,
   addIntervalSupport,
 } from '../shared/regression.ts';
-import { nothingToAudit, type Session, type TrainRequest } from '../../core/model.ts';
+import {
+  nothingToAudit,
+  type Session,
+  type TrainRequest,
+  type ColumnFacts,
+} from '../../core/model.ts';
 import type { LassoSolution } from './independent.ts';
 import {
   lambdaCell,
@@ -58,6 +63,7 @@ import { planFolds } from '../../core/holdout/inner-splits.ts';
 import { chooseMethod } from '../solvers/choose.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import type { RegressionFacts } from '../shared/facts.ts';
 
 const defaultTolerance = 1e-6;
 /** Maximum number of block solves per λ. */
@@ -69,22 +75,6 @@ function choosePartitionCount(world: World, { data, partitions }: Request): numb
     partitions ?? (world.size > 1 ? defaultPartitionCount(world) : chooseColumnPartitions(data))
   );
 }
-
-/** Metadata in model.json besides the tensors. */
-export type LassoMetadata = {
-  readonly features: number;
-  readonly base: number;
-  readonly scale: number;
-  readonly storage: Samples['storage'];
-  readonly classes: readonly string[];
-  readonly columnNames: readonly string[];
-  readonly intercept: number;
-  readonly lambda: number;
-  readonly alpha: number;
-  readonly nonzeros: number;
-  /** Every λ of a path; with folds also its mean squared error and the standard error of this mean. */
-  readonly path: readonly PathPoint[];
-};
 
 type Kind = 'lasso' | 'elastic-net';
 type Request = TrainRequest<Samples, LassoValues>;
@@ -269,7 +259,11 @@ async function solveScaledLasso(
   return solved;
 }
 
-async function train(kind: Kind, session: Session, request: Request): Promise<FitResult> {
+async function train(
+  kind: Kind,
+  session: Session,
+  request: Request,
+): Promise<FitResult<RegressionFacts>> {
   const { data } = request;
   const { tolerance = defaultTolerance, passes: maxPasses = defaultPasses } = request;
   const { from } = request;
@@ -401,7 +395,7 @@ const commonDefinition = {
   unused: listUnusedLassoOptions,
 };
 
-export const lasso = defineModel({
+export const lasso = defineModel<'samples', typeof lassoOptions, ColumnFacts & RegressionFacts>({
   name: 'lasso',
   summary: 'linear regression with L1 regularization',
   traits: { duration: 'short' },
@@ -419,14 +413,21 @@ export const lasso = defineModel({
 type ElasticNetRequest = TrainRequest<Samples, OptionValues<typeof elasticNetOptions>>;
 
 /** Trains with the loss that the options name. */
-async function trainElasticNet(session: Session, request: ElasticNetRequest): Promise<FitResult> {
+async function trainElasticNet(
+  session: Session,
+  request: ElasticNetRequest,
+): Promise<FitResult<RegressionFacts>> {
   checkExposure(request.options);
   if (request.options.loss === 'squared_error') return train('elastic-net', session, request);
   const { trainGeneralLoss } = await import('../general/train.ts');
   return trainGeneralLoss(session, request);
 }
 
-export const elasticNet = defineModel({
+export const elasticNet = defineModel<
+  'samples',
+  typeof elasticNetOptions,
+  ColumnFacts & RegressionFacts
+>({
   name: 'elastic-net',
   summary: 'linear regression and GLMs with L1 and L2 regularization',
   traits: { duration: 'short' },

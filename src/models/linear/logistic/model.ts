@@ -15,7 +15,7 @@ import { addEstimates } from '../shared/estimates.ts';
 import { addStandardization } from '../shared/standardize.ts';
 import { unusedIfJoint, rejectSampleWeights, solveIndependent } from '../shared/independent.ts';
 import { loadSoftmax, predictSoftmax, computeLinearAccuracy } from '../shared/predict.ts';
-import type { Session, TrainRequest } from '../../core/model.ts';
+import type { Session, TrainRequest, ColumnFacts } from '../../core/model.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { requireTwoClasses } from '../../core/prepare/labels.ts';
 import { defineModel } from '../../core/define.ts';
@@ -34,6 +34,7 @@ import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
+import type { ClassifierFacts } from '../shared/facts.ts';
 
 type Values = OptionValues<typeof logisticOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -102,7 +103,10 @@ function warmStartOptions({ from }: Request) {
 }
 
 /** Trains with --updates independent, which runs the program linear-phases. */
-async function trainScheduled(session: Session, request: Request): Promise<FitResult> {
+async function trainScheduled(
+  session: Session,
+  request: Request,
+): Promise<FitResult<ClassifierFacts>> {
   const { data, options, tolerance = defaultTolerance } = request;
   const penalty = { alpha: options.l1Ratio, ...resolveLambdas(options, data) };
   const lossOptions = {
@@ -146,7 +150,7 @@ async function trainScheduled(session: Session, request: Request): Promise<FitRe
   };
 }
 
-async function train(session: Session, request: Request): Promise<FitResult> {
+async function train(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
   const { data, options } = request;
   requireTwoClasses('logistic', session, data);
   checkLambdas(options, data);
@@ -174,7 +178,11 @@ async function train(session: Session, request: Request): Promise<FitResult> {
   };
 }
 
-export const logistic = defineModel({
+export const logistic = defineModel<
+  'samples',
+  typeof logisticOptions,
+  ColumnFacts & ClassifierFacts
+>({
   name: 'logistic',
   summary: 'logistic regression (binary classification)',
   traits: { duration: 'short' },

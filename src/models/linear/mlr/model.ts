@@ -12,7 +12,7 @@ import { batchBytes } from '../../../engine/dataset/rows/windows.ts';
 import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import { run } from '../../core/train/run.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import type { Session, TrainedModel, TrainRequest, ColumnFacts } from '../../core/model.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { explainLinearClassifier } from '../shared/explain.ts';
@@ -45,6 +45,7 @@ import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes, solveLinear, splitWeights } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
+import type { ClassifierFacts } from '../shared/facts.ts';
 
 type RawRequest = TrainRequest<Samples, OptionValues<typeof mlrOptions>>;
 type Values = OptionValues<typeof mlrOptions> & { readonly lambda: number };
@@ -71,7 +72,7 @@ const describeObjective = (
   alpha: l1Ratio,
 });
 
-async function trainBatch(session: Session, request: Request): Promise<FitResult> {
+async function trainBatch(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
   const { data, from, tolerance = defaultTolerance, passes = batchPasses } = request;
   const { lambda, fitIntercept: intercept, method } = request.options;
   if (!(lambda > 0)) {
@@ -143,7 +144,7 @@ function createInitialRows({ host }: Session, from: TrainedModel, data: Samples)
   };
 }
 
-async function trainSgd(session: Session, request: Request): Promise<FitResult> {
+async function trainSgd(session: Session, request: Request): Promise<FitResult<ClassifierFacts>> {
   const { data, seed, audit, policy, passes = sgdPasses, from } = request;
   const { lambda, fitIntercept: intercept } = request.options;
   const batchSize = Math.min(request.options.batchSize, data.rows);
@@ -205,7 +206,10 @@ async function computeObjective(
  */
 const defaultLambda = (data: Samples) => Math.max(1e-4, 0.3 / weightOf(data));
 
-async function train(session: Session, rawRequest: RawRequest): Promise<FitResult> {
+async function train(
+  session: Session,
+  rawRequest: RawRequest,
+): Promise<FitResult<ClassifierFacts>> {
   const { data } = rawRequest;
   const options = {
     ...rawRequest.options,
@@ -229,7 +233,10 @@ const trainStandardized = addStandardization(
 );
 
 /** Adding a number to all intercepts changes no probability. With --C they sum to 0, as in scikit-learn. */
-async function trainCentred(session: Session, request: RawRequest): Promise<FitResult> {
+async function trainCentred(
+  session: Session,
+  request: RawRequest,
+): Promise<FitResult<ClassifierFacts>> {
   const result = await trainStandardized(session, request);
   const { data, options } = request;
   if (options.C === undefined || !options.fitIntercept) return result;
@@ -240,7 +247,7 @@ async function trainCentred(session: Session, request: RawRequest): Promise<FitR
   return result;
 }
 
-export const mlr = defineModel({
+export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & ClassifierFacts>({
   name: 'mlr',
   summary: 'multinomial logistic regression',
   traits: { stepUnit: 'epoch', duration: 'short' },

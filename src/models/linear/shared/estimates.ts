@@ -26,6 +26,7 @@ import {
   computeRegressionDerivatives,
   type SandwichMoments,
 } from './standard-errors.ts';
+import type { LinearFacts } from './facts.ts';
 
 /** Maximum number of multiplications for the second moments: about 20 ms. */
 const maxProducts = 1e7;
@@ -80,19 +81,15 @@ async function sampleRows(session: Session, data: Samples, step: number): Promis
 /** The trained model's linear scores. `width`: the number of classes that have weights; 0 for regression. */
 function createLinearModel(
   session: Session,
-  { facts, tensors }: FitResult,
+  { facts, tensors }: FitResult<LinearFacts>,
   width: number,
 ): LinearModel {
   const { weights = 0, intercept = 0 } = tensors as Readonly<Record<string, number>>;
   if (width === 0) {
-    const loss = facts['loss'] as RegressionLoss | undefined;
-    return createRegressionModel(session, {
-      weights,
-      intercept: facts['intercept'] as number,
-      loss,
-    });
+    const { loss } = facts;
+    return createRegressionModel(session, { weights, intercept: Number(facts.intercept), loss });
   }
-  const addresses = { weights, intercept: facts['intercept'] === true ? intercept : 0, width };
+  const addresses = { weights, intercept: facts.intercept === true ? intercept : 0, width };
   return createClassifierModel(session, addresses, { scoreLabel: '', unit: 'log odds' });
 }
 
@@ -193,10 +190,10 @@ function computeEstimate(sums: OutputSums, data: Samples, columns: readonly numb
  * Wraps `train` to add the estimates to the model's metadata. `width` returns the number of classes that have weights,
  * 0 for regression, or undefined if the estimates do not apply, as with the class weights of `logistic`.
  */
-export function addEstimates<Values>(
-  train: Train<Values>,
+export function addEstimates<Values, Facts extends LinearFacts>(
+  train: Train<Values, Facts>,
   width: (data: Samples, options: Values) => number | undefined,
-): Train<Values> {
+): Train<Values, Facts> {
   return async (session, request) => {
     const { data, options } = request;
     const [classWidth, step] = [width(data, options), chooseSampleStep(data)];
@@ -215,7 +212,7 @@ export function addEstimates<Values>(
       {
         linear: model,
         columns,
-        loss: fitResult.facts['loss'] as RegressionLoss | undefined,
+        loss: fitResult.facts.loss,
         areWhole: data.weights?.areWhole === true,
       },
       sample,

@@ -1,9 +1,9 @@
 // Explains linear models: the effect of a change of a column on the score, in the units of the file.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
-import type { Session, TrainedModel } from '../../core/model.ts';
+import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
 import type { Explainer, RankedField } from '../../explain/explanation.ts';
-import { listFields, type ColumnMetadata, type Field } from '../../explain/fields.ts';
+import { listFields, type Field } from '../../explain/fields.ts';
 import { logOddsSecant } from '../../explain/odds.ts';
 import { computeLocalFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { computePartialDependence, computeLinearEffects } from './effects.ts';
@@ -18,6 +18,7 @@ import {
   type ExplainedModel,
 } from './linear-model.ts';
 import { listOffsets } from '../../../data/offsets/saved.ts';
+import type { LinearFacts } from './facts.ts';
 
 /** A column hardly matters if it moves the score by less than this fraction of the most important one. */
 const minorFraction = 0.1;
@@ -61,7 +62,7 @@ function computeContributions(
 /** `data` supplies the distribution of the columns if the model does not store it. */
 export function explainLinearModel(
   { host }: Session,
-  { facts: metadata }: TrainedModel,
+  { facts }: TrainedModel<ColumnFacts & LinearFacts>,
   {
     linear,
     classIndex,
@@ -72,7 +73,6 @@ export function explainLinearModel(
     readonly data: Samples | undefined;
   },
 ): Explainer {
-  const facts = metadata as ColumnMetadata;
   const model = createExplainedModel(linear, classIndex, {
     facts,
     seen: facts.seen ?? (data && computeLocalFeatureStats(host.arena, data)),
@@ -126,7 +126,7 @@ const logOddsLabels = { scoreLabel: 'log odds of', unit: 'log odds' } as const;
 /** Explains a classifier whose scores are log odds. */
 export function explainLinearClassifier(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<ColumnFacts & LinearFacts>,
   { one: classIndex, data }: { readonly one: number; readonly data: Samples | undefined },
 ): Explainer {
   const shape = trained.tensors.find(({ name }) => name === 'weights')?.shape ?? [];

@@ -9,6 +9,7 @@ import { takeSamples } from '../../core/holdout/subset.ts';
 import { predictRegression } from './regression.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import type { Split } from '../../splits/attributes.ts';
+import type { RegressionFacts } from './facts.ts';
 
 /** @throws ERR_CONFIG unless all rows are in the memory of this host */
 export function checkCanSplit({ world }: Session, { spill }: Samples, option: string): void {
@@ -31,7 +32,10 @@ export type SplitResult = { readonly truth: Float32Array; readonly predictions: 
 /** Trains on the split's training rows; `use` gets the result before its memory is released. */
 export async function fitSplit<Options, T>(
   session: Session,
-  { request, train }: { request: TrainRequest<Samples, Options>; train: Train<Options> },
+  {
+    request,
+    train,
+  }: { request: TrainRequest<Samples, Options>; train: Train<Options, RegressionFacts> },
   { split, use }: { readonly split: Split; use(result: SplitResult): T },
 ): Promise<T> {
   const { arena } = session.host;

@@ -9,6 +9,7 @@ import { countWeights } from '../../core/prepare/sample-weights.ts';
 import { computeErrorScale, type LinearInterval } from '../one-row.ts';
 import { checkCanSplit, fitSplit } from './fit-split.ts';
 import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
+import type { RegressionFacts } from './facts.ts';
 
 /** From this many rows on, holding out a fifth gives enough errors. Fewer rows are cross-validated. */
 const minHoldoutRows = 1000;
@@ -25,8 +26,8 @@ function computeErrorQuantiles({ count, at }: OrderStatistics, percent: number):
 export async function trainWithInterval<Options extends { readonly exposure?: string | undefined }>(
   session: Session,
   request: TrainRequest<Samples, Options>,
-  { train, percent }: { readonly train: Train<Options>; readonly percent: number },
-): Promise<FitResult> {
+  { train, percent }: { readonly train: Train<Options, RegressionFacts>; readonly percent: number },
+): Promise<FitResult<RegressionFacts>> {
   const { data, options, seed } = request;
   checkInterval({ ...options, interval: percent, task: 'regression' });
   checkCanSplit(session, data, '--interval');

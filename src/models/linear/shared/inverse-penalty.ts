@@ -23,10 +23,10 @@ type Options = Readonly<Record<'C' | 'lambda', number | undefined>> & {
 };
 
 /** Wraps `train`, which then gets C as `lambda`. `getFactor` is for a model whose penalty has another scale. */
-export function addInversePenalty<Values extends Options>(
-  train: Train<Values>,
+export function addInversePenalty<Values extends Options, Facts>(
+  train: Train<Values, Facts>,
   getFactor: (data: Samples) => number = () => 1,
-): Train<Values> {
+): Train<Values, Facts> {
   return async (session, request) => {
     const { data, options } = request;
     const { C, lambdaRatio, path } = options;

@@ -1,11 +1,12 @@
 // For explanations: the scores of a linear model, and how they move when cells of typical rows are changed.
 import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
-import type { Session } from '../../core/model.ts';
+import type { Session, SampleFacts, FeatureStats } from '../../core/model.ts';
 import type { ScoreUnit } from '../../explain/explanation.ts';
-import type { ColumnMetadata, Estimate, Field, FeatureStats } from '../../explain/fields.ts';
+import type { Estimate, Field } from '../../explain/fields.ts';
 import { meanLogOddsGradient, computeLogOdds } from '../../explain/odds.ts';
 import { drawTypicalRows } from '../../explain/typical.ts';
 import { meanScore, fromDisplayValue, shiftBetween, type Weighted } from '../../explain/units.ts';
+import type { LinearFacts } from './facts.ts';
 
 /** Scores x·w + b: one for regression, else one for each class. */
 export type LinearModel = {
@@ -101,7 +102,10 @@ export const selectExplainedScore = (scores: readonly number[], classIndex: numb
   scores.length === 1 ? scores[0]! : computeLogOdds(scores, classIndex);
 
 /** Means of the columns, as far as they are known. */
-function getColumnMeans(facts: ColumnMetadata, seen: FeatureStats | undefined): ArrayLike<number> {
+function getColumnMeans(
+  facts: SampleFacts & LinearFacts,
+  seen: FeatureStats | undefined,
+): ArrayLike<number> {
   if (seen !== undefined) return seen.means;
   const means = new Float64Array(facts.features);
   for (const feature of facts.schema?.features ?? []) {
@@ -126,7 +130,7 @@ const computeMeanShift = (
   );
 
 function selectEstimate(
-  { classes, estimates = [] }: ColumnMetadata,
+  { classes, estimates = [] }: SampleFacts & LinearFacts,
   classIndex: number,
 ): Estimate | undefined {
   const [second] = estimates;
@@ -137,7 +141,10 @@ function selectEstimate(
 export function createExplainedModel(
   linear: LinearModel,
   classIndex: number,
-  { facts, seen }: { readonly facts: ColumnMetadata; readonly seen: FeatureStats | undefined },
+  {
+    facts,
+    seen,
+  }: { readonly facts: SampleFacts & LinearFacts; readonly seen: FeatureStats | undefined },
 ): ExplainedModel {
   const { unit, outputs, getWeight } = linear;
   const means = getColumnMeans(facts, seen);

@@ -3,23 +3,14 @@
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
-import type { Session, TrainedModel } from '../../core/model.ts';
+import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
 import type { ClassPredictions } from '../../core/predict/predictions.ts';
 import { runLocal } from '../../core/train/run.ts';
 import { mlrEvaluate, type MlrEvaluateOptions } from '../mlr/evaluate.ts';
 import { mlrShape } from '../mlr/shape.ts';
+import type { ClassifierFacts } from './facts.ts';
 
 /** The metadata that a classifier needs for prediction, besides its weights. */
-export type ClassifierMetadata = {
-  readonly classes: readonly string[];
-  readonly features: number;
-  readonly base: number;
-  readonly scale: number;
-  readonly storage: Samples['storage'];
-  readonly intercept: boolean;
-  readonly columnNames: readonly string[];
-};
-
 export type Softmax = Omit<MlrEvaluateOptions, 'probabilities'>;
 /** `known`: rows whose label is a class of the model; the others have no loss and count as wrong. */
 type Totals = { loss: number; known: number; wrong: number };
@@ -31,7 +22,11 @@ export type WeightAddresses = Readonly<Record<'weights' | 'intercept' | 'width',
 export function layOutWeights(
   session: Session,
   { width, ...addresses }: WeightAddresses,
-  { features, intercept, classes }: Pick<ClassifierMetadata, 'features' | 'intercept' | 'classes'>,
+  {
+    features,
+    intercept,
+    classes,
+  }: Pick<ColumnFacts & ClassifierFacts, 'features' | 'intercept' | 'classes'>,
 ): Softmax {
   const { arena, kernels } = session.host;
   const { rows, rowBytes } = mlrShape({ columns: features, classes }, intercept);
@@ -52,8 +47,10 @@ export const locateWeights = (trained: TrainedModel): WeightAddresses => ({
   width: trained.tensors.find(({ name }) => name === 'weights')?.shape[1] ?? 1,
 });
 
-export const loadSoftmax = (session: Session, trained: TrainedModel): Softmax =>
-  layOutWeights(session, locateWeights(trained), trained.facts as ClassifierMetadata);
+export const loadSoftmax = (
+  session: Session,
+  trained: TrainedModel<ColumnFacts & ClassifierFacts>,
+): Softmax => layOutWeights(session, locateWeights(trained), trained.facts);
 
 /** Evaluates this host's rows, in a single-host run. */
 async function evaluateLocal(session: Session, data: Samples, options: MlrEvaluateOptions) {

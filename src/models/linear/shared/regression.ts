@@ -1,21 +1,21 @@
 // Shared by all linear regression models: x·w + b, its errors, and the saved model.
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { RegressionLoss } from '../../metrics/losses.ts';
 import { tensorAddress, type InitialWeights } from '../../core/warm-start/warm-start-checks.ts';
 import type { FitResult, Train } from '../../core/train/fit-result.ts';
-import type { Session, TrainedModel } from '../../core/model.ts';
+import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
 import type { Metrics } from '../../core/options/options.ts';
 import type { NumberPredictions } from '../../core/predict/predictions.ts';
 import { runLocal } from '../../core/train/run.ts';
 import { readExposures } from '../../core/prepare/row-columns.ts';
-import { computeIntervalBounds, scoreToPrediction, type LinearInterval } from '../one-row.ts';
+import { computeIntervalBounds, scoreToPrediction } from '../one-row.ts';
 import type { Explainer } from '../../explain/explanation.ts';
 import { linearAxes } from '../axes.ts';
 import { checkLassoState } from '../stored.ts';
 import { explainLinearModel } from './explain.ts';
 import { createRegressionModel } from './linear-model.ts';
 import { linearScore, type LinearScoreOptions } from './score.ts';
+import type { RegressionFacts, UnsavedRegressionFacts } from './facts.ts';
 
 async function scoreLocal(session: Session, options: LinearScoreOptions, data: Samples) {
   const runResult = await runLocal(session, linearScore, { data, options });
@@ -23,20 +23,16 @@ async function scoreLocal(session: Session, options: LinearScoreOptions, data: S
   return { sums: { errors, labels, squares }, scores: runResult.buffers.scores };
 }
 
-const locateCoefficients = ({ facts, tensors }: TrainedModel): LinearScoreOptions => ({
+const locateCoefficients = ({
+  facts,
+  tensors,
+}: TrainedModel<RegressionFacts>): LinearScoreOptions => ({
   weights: tensors[0]?.at ?? 0,
-  intercept: facts['intercept'] as number,
+  intercept: facts.intercept,
 });
 
-/** Metadata that says how a score becomes a prediction. A plain least-squares model has none. */
-type ScoringMetadata = {
-  readonly loss?: RegressionLoss;
-  readonly exposure?: number;
-  readonly interval?: LinearInterval;
-};
-
 /** Bounds of the prediction intervals, if the model has an interval. */
-function computeIntervals({ interval, ...facts }: ScoringMetadata, values: Float64Array) {
+function computeIntervals({ interval, ...facts }: RegressionFacts, values: Float64Array) {
   if (interval === undefined) return {};
   const bounds = Array.from(values, (value) =>
     computeIntervalBounds({ ...facts, interval }, value),
@@ -48,10 +44,10 @@ function computeIntervals({ interval, ...facts }: ScoringMetadata, values: Float
 /** Predictions for the rows on this host. */
 export async function predictRegression(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<RegressionFacts>,
   data: Samples,
 ): Promise<NumberPredictions> {
-  const facts = trained.facts as ScoringMetadata;
+  const { facts } = trained;
   const { scores } = await scoreLocal(session, locateCoefficients(trained), data);
   const { loss, exposure = data.exposureColumn } = facts;
   if (loss === undefined)
@@ -107,14 +103,14 @@ export async function computeLabelStdDev(
 /** Addresses of a warm-start model's weights and intercept. The intercept is metadata, so it is copied to memory. */
 export function loadWarmStartWeights({ host }: Session, from: TrainedModel): InitialWeights {
   const intercept = host.arena.allocate(4);
-  host.arena.f32[intercept / 4] = from.facts['intercept'] as number;
+  host.arena.f32[intercept / 4] = Number(from.facts.intercept);
   return { weights: tensorAddress(from, 'weights'), intercept };
 }
 
 /** Wraps a `train` that returns the intercept as a tensor. Regression models store it as metadata instead. */
 export function storeInterceptAsMetadata<Request>(
-  train: (session: Session, request: Request) => Promise<FitResult>,
-): (session: Session, request: Request) => Promise<FitResult> {
+  train: (session: Session, request: Request) => Promise<FitResult<UnsavedRegressionFacts>>,
+): (session: Session, request: Request) => Promise<FitResult<RegressionFacts>> {
   return async (session, request) => {
     const fitResult = await train(session, request);
     const { weights = 0, intercept = 0 } = fitResult.tensors as Readonly<Record<string, number>>;
@@ -126,7 +122,7 @@ export function storeInterceptAsMetadata<Request>(
 /** Wraps `train` to support `--interval`. */
 export function addIntervalSupport<
   Options extends { readonly interval: number | undefined; readonly exposure?: string | undefined },
->(train: Train<Options>): Train<Options> {
+>(train: Train<Options, RegressionFacts>): Train<Options, RegressionFacts> {
   return async (session, request) => {
     const { interval: percent } = request.options;
     if (percent === undefined) return train(session, request);
@@ -142,10 +138,10 @@ export const linearRegressionBase = {
   predict: predictRegression,
   explain(
     session: Session,
-    trained: TrainedModel,
+    trained: TrainedModel<ColumnFacts & RegressionFacts>,
     { data }: { readonly data: Samples | undefined },
   ): Explainer {
-    const { loss } = trained.facts as ScoringMetadata;
+    const { loss } = trained.facts;
     const linear = createRegressionModel(session, { ...locateCoefficients(trained), loss });
     return explainLinearModel(session, trained, { linear, classIndex: 0, data });
   },

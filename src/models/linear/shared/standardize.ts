@@ -9,7 +9,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { FitResult, Train } from '../../core/train/fit-result.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import type { Session, TrainedModel, TrainRequest, AnyFacts } from '../../core/model.ts';
 import { standardizeFlag } from '../../core/options/options.ts';
 import {
   columnScales,
@@ -172,7 +172,7 @@ function restoreWeights(
   const { arena, kernels } = host;
   const { factors, means, centres, width } = layout;
   const { weights = 0, intercept = 0 } = result.tensors as Readonly<Record<string, number>>;
-  const intercepts = result.facts['intercept'] === true ? intercept : 0;
+  const intercepts = result.facts.intercept === true ? intercept : 0;
   const work = arena.allocate(width * 8);
   kernels.weights_restore(data.columns, width, factors, means, weights, intercepts, work);
   for (let k = 0; k < width && centres.size > 0; k++) {
@@ -184,11 +184,11 @@ function restoreWeights(
  * Wraps `train` to support `--standardize`, and columns far from 0. `width` returns the number of weights per column;
  * `isSensitive` is true if the solver slows down as soon as a column is not centred.
  */
-export function addStandardization<Values extends Options>(
-  train: Train<Values>,
+export function addStandardization<Values extends Options, Facts extends AnyFacts>(
+  train: Train<Values, Facts>,
   width: (data: Samples, options: Values) => number,
   isSensitive: (options: Values) => boolean = () => false,
-): Train<Values> {
+): Train<Values, Facts> {
   return async (session, request) => {
     const { data, options, from } = request;
     const distance = centringThresholds[isSensitive(options) ? 'sensitive' : 'others'];

@@ -14,7 +14,7 @@ import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { requireClasses, warnIfNumericLabels } from '../../core/prepare/labels.ts';
-import type { Session, TrainRequest } from '../../core/model.ts';
+import type { Session, TrainRequest, ColumnFacts } from '../../core/model.ts';
 import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
 import { resolveClassWeights, applyClassWeights } from '../shared/class-weights.ts';
 import { addStandardization } from '../shared/standardize.ts';
@@ -41,6 +41,7 @@ import {
   hasInterceptColumn,
   interceptColumnInMemory,
 } from './intercept-column.ts';
+import type { SvmFacts } from '../shared/facts.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svmOptions>>;
 
@@ -74,7 +75,7 @@ function describeObjective(options: Request['options']): Objective {
 const countWeightColumns = (data: Samples, options: Request['options']): number =>
   countOutputs(data, describeObjective(options).loss).outputs;
 
-async function train(session: Session, request: Request): Promise<FitResult> {
+async function train(session: Session, request: Request): Promise<FitResult<SvmFacts>> {
   await checkData(session, request);
   const { data, options, from } = request;
   const {
@@ -131,7 +132,7 @@ async function train(session: Session, request: Request): Promise<FitResult> {
 const trainLinear = addStandardization(train, countWeightColumns);
 
 /** Trains a linear or an RBF machine, as `--kernel` says. */
-function trainSvm(session: Session, request: Request): Promise<FitResult> {
+function trainSvm(session: Session, request: Request): Promise<FitResult<SvmFacts>> {
   const { data, options } = request;
   if (options.kernel === 'linear') return trainLinear(session, request);
   const width = countWeightColumns(data, options);
@@ -147,7 +148,7 @@ function trainSvm(session: Session, request: Request): Promise<FitResult> {
   });
 }
 
-export const svm = defineModel({
+export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFacts>({
   name: 'svm',
   summary: 'support vector classifier',
   traits: { duration: 'short' },
@@ -193,7 +194,7 @@ export const svm = defineModel({
     const { kernel = 'linear', together, classes } = from.facts;
     checkShape({ facts: { kernel } }, 'kernel', 'linear');
     // For two classes, only Crammer–Singer has weights for each class.
-    if ((classes as string[]).length === 2 && together !== (multiClass === 'crammer-singer')) {
+    if (classes.length === 2 && together !== (multiClass === 'crammer-singer')) {
       const saved = together === true ? 'crammer-singer' : 'coupled';
       checkShape({ facts: { 'multi-class': saved } }, 'multi-class', multiClass);
     }

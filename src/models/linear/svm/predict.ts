@@ -2,7 +2,7 @@
 // machine also gives probabilities (calibrate.ts).
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
-import type { Session, TrainedModel } from '../../core/model.ts';
+import type { Session, TrainedModel, ColumnFacts } from '../../core/model.ts';
 import { assert } from '../../../base/assert.ts';
 import { joinPredictions, type ClassPredictions } from '../../core/predict/predictions.ts';
 import { isKernelModel, mapRbfBatches } from './kernel/machine.ts';
@@ -14,19 +14,18 @@ import {
   loadSoftmax,
   locateWeights,
   layOutWeights,
-  type ClassifierMetadata,
   type WeightAddresses,
   type Softmax,
 } from '../shared/predict.ts';
-
-type SvmMetadata = ClassifierMetadata & { readonly calibrated: boolean };
-
-const getMetadata = ({ facts }: TrainedModel) => facts as SvmMetadata;
+import type { SvmFacts, KernelFacts } from '../shared/facts.ts';
 
 /** Folds the calibration map into a copy of the weights; returns its addresses. */
-function foldCalibration(session: Session, trained: TrainedModel): WeightAddresses {
+function foldCalibration(
+  session: Session,
+  trained: TrainedModel<ColumnFacts & SvmFacts>,
+): WeightAddresses {
   const { arena, kernels } = session.host;
-  const { features } = getMetadata(trained);
+  const { features } = trained.facts;
   const { weights, intercept, width } = locateWeights(trained);
   const at = arena.allocate((features + 1) * width * 4);
   const map = tensorAddress(trained, 'calibration');
@@ -34,19 +33,22 @@ function foldCalibration(session: Session, trained: TrainedModel): WeightAddress
   return { weights: at, intercept: at + features * width * 4, width };
 }
 
-function loadCalibratedSoftmax(session: Session, trained: TrainedModel): Softmax {
-  const facts = { ...getMetadata(trained), intercept: true };
+function loadCalibratedSoftmax(
+  session: Session,
+  trained: TrainedModel<ColumnFacts & SvmFacts>,
+): Softmax {
+  const facts = { ...trained.facts, intercept: true };
   return layOutWeights(session, foldCalibration(session, trained), facts);
 }
 
 /** Explains the log odds if the model was calibrated, else the distance from the boundary. */
 export function explainSvm(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<ColumnFacts & SvmFacts>,
   { one: classIndex, data }: { readonly one: number; readonly data: Samples | undefined },
 ): Explainer | undefined {
   if (isKernelModel(trained)) return undefined;
-  const facts = getMetadata(trained);
+  const { facts } = trained;
   const addresses = facts.calibrated ? foldCalibration(session, trained) : locateWeights(trained);
   const labels = facts.calibrated
     ? ({ scoreLabel: 'log odds of', unit: 'log odds' } as const)
@@ -58,7 +60,7 @@ export function explainSvm(
 /** Predicts with an RBF machine, in batches of rows. */
 async function predictKernel(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<ColumnFacts & SvmFacts & KernelFacts>,
   data: Samples,
   options: { readonly probabilities: boolean },
 ): Promise<ClassPredictions> {
@@ -73,12 +75,12 @@ async function predictKernel(
 
 export async function predictSvm(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<ColumnFacts & SvmFacts>,
   data: Samples,
   { probabilities }: { readonly probabilities: boolean },
 ): Promise<ClassPredictions> {
   if (isKernelModel(trained)) return predictKernel(session, trained, data, { probabilities });
-  const facts = getMetadata(trained);
+  const { facts } = trained;
   const softmax = loadSoftmax(session, trained);
   const predictions = await predictSoftmax(session, data, { ...softmax, probabilities });
   const { probabilities: scores, ...labels } = predictions;

@@ -8,7 +8,7 @@ import { SystemError } from '../../../base/errors.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
-import type { Session, TrainRequest } from '../../core/model.ts';
+import type { Session, TrainRequest, ColumnFacts } from '../../core/model.ts';
 import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
 import {
   evaluateRegression,
@@ -35,6 +35,7 @@ import {
   hasInterceptColumn,
   interceptColumnInMemory,
 } from './intercept-column.ts';
+import type { RegressionFacts, UnsavedRegressionFacts } from '../shared/facts.ts';
 
 type Request = TrainRequest<Samples, OptionValues<typeof svrOptions>>;
 
@@ -67,7 +68,10 @@ async function resolveLambdaEpsilon(session: Session, { data, options }: Request
   };
 }
 
-async function solve(session: Session, request: Request): Promise<FitResult> {
+async function solve(
+  session: Session,
+  request: Request,
+): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from } = request;
   const { lambda, epsilon } = await resolveLambdaEpsilon(session, request);
   const { tolerance = defaultTolerance } = request;
@@ -94,12 +98,12 @@ async function solve(session: Session, request: Request): Promise<FitResult> {
 
 const standardized = storeInterceptAsMetadata(addStandardization(solve, () => 1));
 
-function train(session: Session, request: Request): Promise<FitResult> {
+function train(session: Session, request: Request): Promise<FitResult<RegressionFacts>> {
   if (request.data.rows > 0) return standardized(session, request);
   throw new SystemError('ERR_DATA', 'svr needs at least 1 row, got 0');
 }
 
-export const svr = defineModel({
+export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & RegressionFacts>({
   ...linearRegressionBase,
   name: 'svr',
   summary: 'support vector regression',

@@ -51,7 +51,7 @@ import {
   loadModelTopics,
   prepareInference,
   listSavedTopics,
-  type TopicFacts,
+  type LdaFacts,
 } from './saved.ts';
 import { createCountTensors } from './count-tensors.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
@@ -86,12 +86,6 @@ async function chooseTopicCount(
   return { option: 'n-components', metric: 'coherence (NPMI)', values, bestValue };
 }
 
-/** Facts of a trained model besides its counts. */
-type LdaFacts = TopicFacts & {
-  /** Number of particles for left-to-right scores of held-out documents; 0: document completion. */
-  readonly particles: number;
-};
-
 function checkHasTokens({ data }: Pick<LdaRequest, 'data'>): void {
   if (data.tokens > 0) return;
   throw new SystemError('ERR_DATA', 'the documents have no words');
@@ -101,7 +95,10 @@ function checkHasTokens({ data }: Pick<LdaRequest, 'data'>): void {
 const trialPassShare = 0.5;
 
 /** Trains a model; with --n-components auto it first finds the number of topics. */
-async function train(session: Session, request: UnresolvedLdaRequest): Promise<FitResult> {
+async function train(
+  session: Session,
+  request: UnresolvedLdaRequest,
+): Promise<FitResult<LdaFacts>> {
   const { data, options, passes = defaultPasses } = request;
   const withTopics = (topics: number): LdaRequest => ({
     ...request,
@@ -122,7 +119,7 @@ async function train(session: Session, request: UnresolvedLdaRequest): Promise<F
   return { ...(await trainTopics(session, withTopics(optionSearch.bestValue))), optionSearch };
 }
 
-type TopicsFit = FitResult & { readonly tensors: readonly Tensor[] };
+type TopicsFit = FitResult<LdaFacts> & { readonly tensors: readonly Tensor[] };
 
 async function trainTopics(session: Session, request: LdaRequest): Promise<TopicsFit> {
   checkHasTokens(request);
@@ -176,15 +173,15 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
 /** Adds the counts of a warm start's model. Its α and β stay too, unless the options set or fit them. */
 async function mergeWithSaved(
   session: Session,
-  batch: TrainedModel,
+  batch: TrainedModel<LdaFacts>,
   { from, options }: LdaRequest,
 ) {
   const { tensors } = await gatherModel(session, batch, isWordTensor);
-  const { alpha, beta, tokens } = from!.facts as LdaFacts;
+  const { alpha, beta, tokens } = from!.facts;
   const keepsPriors = options.optimizeInterval === 0;
   const facts = {
     ...batch.facts,
-    tokens: tokens + (batch.facts as LdaFacts).tokens,
+    tokens: tokens + batch.facts.tokens,
     ...(keepsPriors && options.docTopicPrior === undefined && { alpha }),
     ...(keepsPriors && options.topicWordPrior === defaultBeta && { beta }),
   };
@@ -195,9 +192,9 @@ async function mergeWithSaved(
 /** Copies a model that is sharded over the hosts to every host. `isRead` selects the tensors to copy. */
 async function gatherModel(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<LdaFacts>,
   isRead: (name: string) => boolean = () => true,
-): Promise<TrainedModel> {
+): Promise<TrainedModel<LdaFacts>> {
   if (session.world.size === 1 || !isShardedModel(trained)) return trained;
   const { replicateTensors } = await import('../../core/save/exchange.ts');
   return replicateTensors(session, trained, isRead);
@@ -209,7 +206,7 @@ const maxCopyShare = 0.8;
 /** True if every host has room for all rows of the tensors that `isRead` names. */
 async function fitsOnAllHosts(
   { host: { arena, loaders }, world }: Session,
-  { tensors }: TrainedModel,
+  { tensors }: TrainedModel<LdaFacts>,
   isRead: (name: string) => boolean = () => true,
 ): Promise<boolean> {
   const copied = tensors.filter((tensor) => isShardedTensor(tensor) && isRead(tensor.name));
@@ -229,9 +226,9 @@ type ReportInput = { readonly data: Corpus; readonly page: PageRequest | undefin
  */
 async function prepareReport(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<LdaFacts>,
   { data, page }: ReportInput,
-): Promise<ReportInput & { readonly shown: TrainedModel }> {
+): Promise<ReportInput & { readonly shown: TrainedModel<LdaFacts> }> {
   const dated = await collective(session.world, 'dated', (comm) =>
     comm.allGather(data.dates !== undefined),
   );
@@ -247,16 +244,23 @@ async function prepareReport(
 }
 
 /** To infer the topics of documents, each host needs the counts of all words. */
-const prepareInferenceOnAllHosts = async (session: Session, trained: TrainedModel, data: Corpus) =>
-  prepareInference(session, await gatherModel(session, trained, isWordTensor), data);
+const prepareInferenceOnAllHosts = async (
+  session: Session,
+  trained: TrainedModel<LdaFacts>,
+  data: Corpus,
+) => prepareInference(session, await gatherModel(session, trained, isWordTensor), data);
 
 /** Perplexity by document completion, or by left-to-right scores if the model was trained with --particles. */
 const scorePerplexity = (
   inference: InferenceInput,
-  { facts }: TrainedModel,
-): Promise<HoldoutScore> => scoreHoldout(inference, { particles: (facts as LdaFacts).particles });
+  { facts }: TrainedModel<LdaFacts>,
+): Promise<HoldoutScore> => scoreHoldout(inference, { particles: facts.particles });
 
-async function evaluate(session: Session, trained: TrainedModel, data: Corpus): Promise<Metrics> {
+async function evaluate(
+  session: Session,
+  trained: TrainedModel<LdaFacts>,
+  data: Corpus,
+): Promise<Metrics> {
   const inference = await prepareInferenceOnAllHosts(session, trained, data);
   const { perplexity, tokens } = await scorePerplexity(inference, trained);
   const { meanNpmi } = await computeCoherence(inference);
@@ -265,14 +269,14 @@ async function evaluate(session: Session, trained: TrainedModel, data: Corpus): 
 
 async function predict(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<LdaFacts>,
   data: Corpus,
   { probabilities }: { readonly probabilities: boolean },
 ): Promise<Predictions> {
   return predictTopics(await prepareInferenceOnAllHosts(session, trained, data), probabilities);
 }
 
-export const lda = defineModel({
+export const lda = defineModel<'corpus', typeof options, LdaFacts>({
   name: 'lda',
   summary: 'topic modeling (latent Dirichlet allocation)',
   traits: { duration: 'long' },

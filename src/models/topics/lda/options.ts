@@ -4,6 +4,7 @@ import { choice, integer, number, orAuto, type OptionValues } from '../../core/o
 import type { Checkpointer, TrainRequest } from '../../core/model.ts';
 import { pageOptions } from '../shared/report/report.ts';
 import type { LdaOptions, SamplerName } from './layout.ts';
+import type { LdaFacts } from './saved.ts';
 
 export const defaultPasses = 100;
 export const defaultBeta = 0.01;
@@ -72,8 +73,8 @@ type ResumedState = Pick<Checkpointer, 'hasShortWindows'>;
 type LdaOptionValues = OptionValues<typeof options>;
 /** Options with a known number of topics. */
 type ResolvedValues = Omit<LdaOptionValues, 'nComponents'> & { readonly nComponents: number };
-export type LdaRequest = TrainRequest<Corpus, ResolvedValues>;
-export type UnresolvedLdaRequest = TrainRequest<Corpus, LdaOptionValues>;
+export type LdaRequest = TrainRequest<Corpus, ResolvedValues, LdaFacts>;
+export type UnresolvedLdaRequest = TrainRequest<Corpus, LdaOptionValues, LdaFacts>;
 
 /**
  * Expected number of topics in a document with n tokens, by the prior. Each of the K topics is missing with

@@ -25,6 +25,11 @@ export type TopicFacts = Pick<
   readonly beta: number;
 };
 
+export type LdaFacts = TopicFacts & {
+  /** Number of particles for left-to-right scores of held-out documents; 0: document completion. */
+  readonly particles: number;
+};
+
 /** The facts that a topic model takes from its corpus. */
 export const corpusFacts = (data: Corpus) => ({
   words: data.words,
@@ -40,13 +45,13 @@ export const corpusFacts = (data: Corpus) => ({
 });
 
 /** True if counts of words or documents stay in the files of a large model. */
-const areOnDisk = ({ tensors }: TrainedModel, name: 'word' | 'doc'): boolean =>
+const areOnDisk = ({ tensors }: TrainedModel<TopicFacts>, name: 'word' | 'doc'): boolean =>
   tensors.some((tensor) => tensor.files !== undefined && tensor.name.startsWith(`${name}_`));
 
 /** Topic counts of the words or documents on this host. */
 function readLocalCounts(
   { host }: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TopicFacts>,
   name: 'word' | 'doc',
 ): TopicCounts {
   const { i32 } = host.arena;
@@ -83,10 +88,10 @@ const wordsPerStep = 4096;
  */
 function* loadUsedWords(
   arena: Arena,
-  trained: TrainedModel,
+  trained: TrainedModel<TopicFacts>,
   { blocks, filed }: Pick<Corpus, 'blocks'> & { readonly filed: DiskCounts },
-): Generator<void, TrainedModel> {
-  const { words } = trained.facts as TopicFacts;
+): Generator<void, TrainedModel<TopicFacts>> {
+  const { words } = trained.facts;
   const isUsed = new Uint8Array(words);
   for (const { nonzeros, index } of blocks) {
     // Unknown words have indices past the end of `isUsed`; a typed array ignores such writes.
@@ -122,21 +127,21 @@ function* loadUsedWords(
   return { ...trained, tensors: [...others, ...loaded] };
 }
 
-export function getDocumentTopics(session: Session, trained: TrainedModel): DocTopics {
+export function getDocumentTopics(session: Session, trained: TrainedModel<TopicFacts>): DocTopics {
   const counts = readLocalCounts(session, trained, 'doc');
   return { documents: counts.filed?.lists ?? counts.starts.length - 1, ...counts };
 }
 
 /** The saved counts as plain arrays, without a copy. */
-function getWordTopics(session: Session, trained: TrainedModel): WordTopics {
-  const { topics, words, alpha, beta } = trained.facts as TopicFacts;
+function getWordTopics(session: Session, trained: TrainedModel<TopicFacts>): WordTopics {
+  const { topics, words, alpha, beta } = trained.facts;
   const at = tensorAddress(trained, 'topic_totals') / 4;
   const totals = session.host.arena.i32.subarray(at, at + topics);
   return { words, topics, ...readLocalCounts(session, trained, 'word'), totals, alpha, beta };
 }
 
 /** Copies trained topics to where kernels can read them. */
-export const loadModelTopics = (session: Session, trained: TrainedModel): ArenaTopics =>
+export const loadModelTopics = (session: Session, trained: TrainedModel<TopicFacts>): ArenaTopics =>
   loadTopics(session.host, getWordTopics(session, trained));
 
 /** Adds the coherence of each topic in the documents. */
@@ -160,10 +165,10 @@ async function addCoherence(
 /** Lists the topics of a saved model for `perpetuum topics`. */
 export async function listSavedTopics(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TopicFacts>,
   request: ListingRequest,
 ): Promise<TopicsListing> {
-  const { base, vocabulary } = trained.facts as TopicFacts;
+  const { base, vocabulary } = trained.facts;
   const documents = getDocumentTopics(session, trained);
   const data = { first: 0, base, vocabulary, names: [] };
   const placed = loadModelTopics(session, trained);
@@ -175,7 +180,7 @@ export async function listSavedTopics(
 /** Prepares a model for inference on documents. A large model loads only the counts of their words. */
 export async function prepareInference(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TopicFacts>,
   data: Corpus,
 ): Promise<InferenceInput> {
   const placed = loadModelTopics(session, trained);

@@ -45,7 +45,13 @@ import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
-import { defaultPasses, options, resolveMedldaOptions, type MedldaRequest } from './options.ts';
+import {
+  defaultPasses,
+  options,
+  resolveMedldaOptions,
+  type MedldaRequest,
+  type MedldaFacts,
+} from './options.ts';
 import { medldaRotation } from './program.ts';
 import { prepareWarmStart } from './warm-start.ts';
 import { predictLabels, formatLabelSet } from './predict-labels.ts';
@@ -56,11 +62,6 @@ import { readLabels } from '../../core/prepare/read-labels.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 
 /** `samples`: number of averaged passes. */
-type MedldaFacts = TopicFacts & {
-  readonly samples: number;
-  /** Documents have several labels: see sets.ts. */
-  readonly sets?: true;
-};
 
 function checkCorpus({ data }: MedldaRequest): void {
   const refuse = (text: string): never => {
@@ -78,13 +79,13 @@ function checkCorpus({ data }: MedldaRequest): void {
 function expandLabelSets({ host }: Session, request: MedldaRequest) {
   const { data } = request;
   if (data.sets === undefined) return { request, sets: 0 };
-  const savedClasses = (request.from?.facts['classes'] ?? []) as readonly string[];
+  const savedClasses = request.from?.facts.classes ?? [];
   const classes = [...new Set([...savedClasses, ...listLabels(data)])];
   const sets = writeLabelSets(host.arena, data, classes);
   return { request: { ...request, data: { ...data, classes } }, sets };
 }
 
-async function train(session: Session, original: MedldaRequest): Promise<FitResult> {
+async function train(session: Session, original: MedldaRequest): Promise<FitResult<MedldaFacts>> {
   const { world } = session;
   const { request, sets } = expandLabelSets(session, original);
   checkCorpus(request);
@@ -121,7 +122,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
     facts,
     tensors: [...countTensors(runResult), weights],
   };
-  const trained: TrainedModel = warmStart?.merge(batch) ?? batch;
+  const trained: TrainedModel<MedldaFacts> = warmStart?.merge(batch) ?? batch;
   const objective = results[resultFields.objective]!;
   const others = { drift: results[resultFields.drift]!, ...auditMetrics(runResult) };
   return {
@@ -160,8 +161,12 @@ function countTensors(trained: WithBuffers<MedldaBuffers>): Tensor[] {
 }
 
 /** The model with φ averaged over the last S passes. Its counts are sums over S passes, so β is multiplied by S. */
-function toMeanModel({ model, facts: modelFacts, tensors }: TrainedModel): TrainedModel {
-  const { samples, ...facts } = modelFacts as MedldaFacts;
+function toMeanModel({
+  model,
+  facts: modelFacts,
+  tensors,
+}: TrainedModel<MedldaFacts>): TrainedModel<TopicFacts> {
+  const { samples, ...facts } = modelFacts;
   const means: Readonly<Record<string, string>> = {
     mean_starts: 'word_starts',
     mean_topics: 'word_topics',
@@ -179,9 +184,9 @@ function toMeanModel({ model, facts: modelFacts, tensors }: TrainedModel): Train
  * Returns the predicted class index of each document on this host, and the accuracy over all hosts. A document counts
  * as wrong if the model does not know its class.
  */
-async function classify(session: Session, trained: TrainedModel, data: Corpus) {
+async function classify(session: Session, trained: TrainedModel<MedldaFacts>, data: Corpus) {
   const { arena } = session.host;
-  const { topics, words, alpha, classes } = trained.facts as TopicFacts;
+  const { topics, words, alpha, classes } = trained.facts;
   const weights = tensorAddress(trained, 'class_weights');
   const scoresBytes = classes.length * 4;
   const predictedClasses = arena.allocate(data.documents * 4);
@@ -236,7 +241,11 @@ const maxAccuracySample = 1000;
  * from training were drawn given the labels, and would leak them. The sample depends only on the documents' indices
  * in the corpus, not on the hosts.
  */
-async function computeTrainAccuracy(session: Session, trained: TrainedModel, data: Corpus) {
+async function computeTrainAccuracy(
+  session: Session,
+  trained: TrainedModel<MedldaFacts>,
+  data: Corpus,
+) {
   const step = Math.ceil(data.documents / maxAccuracySample);
   const first = Math.ceil(data.first / step);
   const length = Math.ceil((data.first + countLocalSizes(data).documents) / step) - first;
@@ -249,11 +258,11 @@ async function computeTrainAccuracy(session: Session, trained: TrainedModel, dat
 /** Quality of predicted labels: accuracy if documents have one label, `scoreLabelSets` if they have several. */
 async function scoreLabels(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MedldaFacts>,
   data: Corpus,
 ): Promise<Metrics> {
   const { accuracy, getScores } = await classify(session, trained, data);
-  const { classes, sets } = trained.facts as MedldaFacts;
+  const { classes, sets } = trained.facts;
   if (sets === undefined) return { accuracy };
   const targets = Array.from(readLabels(session.host.arena, data));
   const predictions = targets.flatMap((target, document) => {
@@ -263,7 +272,11 @@ async function scoreLabels(
   return scoreLabelSets(session, classes, predictions);
 }
 
-async function evaluate(session: Session, trained: TrainedModel, data: Corpus): Promise<Metrics> {
+async function evaluate(
+  session: Session,
+  trained: TrainedModel<MedldaFacts>,
+  data: Corpus,
+): Promise<Metrics> {
   const metrics = await withArenaScope(session.host, () => scoreLabels(session, trained, data));
   const { perplexity, tokens } = await scoreHoldout(
     await prepareInference(session, toMeanModel(trained), data),
@@ -273,10 +286,10 @@ async function evaluate(session: Session, trained: TrainedModel, data: Corpus): 
 
 async function predict(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<MedldaFacts>,
   data: Corpus,
 ): Promise<ClassPredictions> {
-  const { classes, sets } = trained.facts as MedldaFacts;
+  const { classes, sets } = trained.facts;
   const { best, getScores } = await classify(session, trained, data);
   if (sets === undefined) return { kind: 'classes', classes, best };
   const predicted = Array.from(best, (_, document) => formatLabelSet(classes, getScores(document)));
@@ -289,7 +302,7 @@ async function predict(
   };
 }
 
-export const medlda = defineModel({
+export const medlda = defineModel<'corpus', typeof options, MedldaFacts>({
   name: 'medlda',
   summary: 'supervised topic modeling (max-margin LDA)',
   traits: { duration: 'long' },

@@ -5,6 +5,7 @@ import type { TrainRequest } from '../../core/model.ts';
 import { priorOptions } from '../lda/options.ts';
 import { pageOptions } from '../shared/report/report.ts';
 import type { MedldaOptions } from './layout.ts';
+import type { TopicFacts } from '../lda/saved.ts';
 
 export const defaultPasses = 40;
 /** Σ α if --doc-topic-prior is not given. */
@@ -36,7 +37,14 @@ export const options = {
   ...pageOptions,
 };
 
-export type MedldaRequest = TrainRequest<Corpus, OptionValues<typeof options>>;
+export type MedldaFacts = TopicFacts & {
+  /** Number of passes whose counts were added up. */
+  readonly samples: number;
+  /** Documents have several labels: see sets.ts. */
+  readonly sets?: true;
+};
+
+export type MedldaRequest = TrainRequest<Corpus, OptionValues<typeof options>, MedldaFacts>;
 
 export function resolveMedldaOptions(request: MedldaRequest): Omit<MedldaOptions, 'sets'> {
   const { passes = defaultPasses } = request;

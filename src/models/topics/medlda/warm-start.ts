@@ -8,19 +8,22 @@ import { countClassRows } from '../../core/prepare/label-values.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { addSavedCounts, loadWarmStartTopics } from '../shared/warm-start.ts';
 import { listLabels } from './sets.ts';
+import type { MedldaFacts } from './options.ts';
 
 const axes = { tensors: { class_weights: { class: 0 } } };
 
 /** `given`: the documents as they were read. `data`: the same, with a class for each label if they have several. */
 type Batch = { readonly data: Corpus; readonly given: Corpus; readonly topics: number };
 
-type Sizes = Pick<Corpus, 'classes' | 'tokens'> & { readonly samples: number };
-
 /** Returns the initial topics and weights, and a function that merges its result with the saved model. */
-export async function prepareWarmStart(session: Session, from: TrainedModel, batch: Batch) {
+export async function prepareWarmStart(
+  session: Session,
+  from: TrainedModel<MedldaFacts>,
+  batch: Batch,
+) {
   const { arena } = session.host;
   const { data, given } = batch;
-  const saved = from.facts as Sizes;
+  const saved = from.facts;
   const topics = await loadWarmStartTopics(session, from, batch);
   const growth = { axis: 0, length: data.classes.length };
   const weights = growTensor(arena, findTensor(from, 'class_weights')!, growth);
@@ -32,11 +35,11 @@ export async function prepareWarmStart(session: Session, from: TrainedModel, bat
   const savedClassCount = data.sets ? 0 : saved.classes.length;
   return {
     first: { ...topics, weights: weights.at },
-    merge(trained: TrainedModel): TrainedModel {
+    merge(trained: TrainedModel<MedldaFacts>): TrainedModel<MedldaFacts> {
       const update = { from: { ...from, tensors: [weights] }, tensors: trained.tensors };
       keepAbsentClasses(arena, update, { rows, savedClassCount, axes });
       if (!topics.isPrior) return trained;
-      const { samples, tokens } = trained.facts as Sizes;
+      const { samples, tokens } = trained.facts;
       const words = addSavedCounts(arena, { from, tensors: trained.tensors }, 'word');
       const tensors = addSavedCounts(
         arena,

@@ -1,14 +1,7 @@
 // Explains a model of trees by the gains of its splits, and by the number of rows in each of its nodes.
-import type { Session, TrainedModel } from '../../core/model.ts';
+import type { Session, TrainedModel, SampleFacts, FeatureStats } from '../../core/model.ts';
 import type { Explainer, CurvePoint, ScoreUnit, RankedField } from '../../explain/explanation.ts';
-import {
-  listFields,
-  orderByColumn,
-  formatValue,
-  type ColumnMetadata,
-  type Field,
-  type FeatureStats,
-} from '../../explain/fields.ts';
+import { listFields, orderByColumn, formatValue, type Field } from '../../explain/fields.ts';
 import type { TreesMetadata } from '../stored.ts';
 import type { Encoding } from '../encodings.ts';
 import { locateEncodings, viewEncodings } from '../target-encoding/tensor.ts';
@@ -17,7 +10,7 @@ import { createScoreTransform, type ScoreTransform } from './score-transform.ts'
 import { computeRowShap, computeShap, mapColumns } from './shap.ts';
 import { readScoreTrees, summarizeTrees, type ScoreTrees, type TreeSummary } from './trees.ts';
 
-type Metadata = TreesMetadata & ColumnMetadata;
+type Metadata = TreesMetadata & SampleFacts;
 
 /** Largest number of values in the curve of a column. */
 const curveMax = 16;

@@ -157,6 +157,6 @@ export const schemaMetadata = (schema: Schema) => {
     schema,
     base: 0,
     scale: 1,
-    storage: 'f32',
+    storage: 'f32' as const,
   };
 };

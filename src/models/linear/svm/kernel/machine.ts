@@ -11,7 +11,7 @@ import { sliceSamples } from '../../../../engine/dataset/rows/slice.ts';
 import { GEMM_WORK_BYTES, panelBytes } from '../../../../engine/memory/bindings/linalg/gemm.ts';
 import { tensorAddress } from '../../../core/warm-start/warm-start-checks.ts';
 import type { FitResult } from '../../../core/train/fit-result.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../../core/model.ts';
+import type { Session, TrainedModel, TrainRequest, ColumnFacts } from '../../../core/model.ts';
 import type { OptionValues } from '../../../core/options/options.ts';
 import { runLocal } from '../../../core/train/run.ts';
 import { countEffectiveRows, weightOf } from '../../../core/prepare/sample-weights.ts';
@@ -25,21 +25,14 @@ import { rbfRows, rbfStride, whitenPoints, type Points } from './program.ts';
 import { call } from '../../../core/parallel/call.ts';
 import { createInnerSplits } from '../../../core/holdout/inner-splits.ts';
 import { toAddresses } from '../../../core/solver/buffers.ts';
+import type { SvmFacts, KernelFacts } from '../../shared/facts.ts';
 
 type Values = OptionValues<typeof svmOptions>;
 export type SvmRequest = TrainRequest<Samples, Values>;
-type TrainLinear = (session: Session, request: SvmRequest) => Promise<FitResult>;
+type TrainLinear = (session: Session, request: SvmRequest) => Promise<FitResult<SvmFacts>>;
 
-/** The metadata that an RBF machine adds to a linear machine's. */
-export type KernelMetadata = {
-  readonly kernel: 'rbf';
-  readonly gamma: number;
-  readonly landmarks: number;
-  readonly features: number;
-};
-
-export const isKernelModel = ({ facts }: Pick<TrainedModel, 'facts'>): boolean =>
-  facts['kernel'] === 'rbf';
+export const isKernelModel = (trained: TrainedModel): trained is TrainedModel<KernelFacts> =>
+  trained.facts.kernel === 'rbf';
 
 /** Number of rows and of landmarks used for tuning γ and λ. */
 export const tuningSizes = { rows: 2000, landmarks: 200 } as const;
@@ -244,7 +237,7 @@ export async function trainKernel(
   session: Session,
   request: SvmRequest,
   linear: { readonly width: number; train: TrainLinear; score: Score },
-): Promise<FitResult> {
+): Promise<FitResult<SvmFacts>> {
   const { data, options, seed } = request;
   if (session.world.size > 1)
     throwConfigError('--kernel rbf does not support distributed training: use one host');
@@ -261,7 +254,7 @@ export async function trainKernel(
     tolerance: request.tolerance ?? kernelTolerance,
   });
   const tensors = fitResult.tensors as Readonly<Record<string, number>>;
-  const facts: Omit<KernelMetadata, 'features'> = { kernel: 'rbf', gamma, landmarks: drawn.count };
+  const facts: KernelFacts = { kernel: 'rbf', gamma, landmarks: drawn.count };
   return {
     ...fitResult,
     facts: { ...fitResult.facts, ...facts },
@@ -280,12 +273,12 @@ export async function trainKernel(
  */
 export async function mapRbfBatches<T>(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<ColumnFacts & SvmFacts & KernelFacts>,
   data: Samples,
-  use: (linear: TrainedModel, rbfFeatures: Samples) => Promise<T>,
+  use: (linear: TrainedModel<ColumnFacts & SvmFacts>, rbfFeatures: Samples) => Promise<T>,
 ): Promise<readonly T[]> {
   const { arena, kernels } = session.host;
-  const { landmarks: count, gamma, features } = trained.facts as KernelMetadata;
+  const { landmarks: count, gamma, features } = trained.facts;
   const points = tensorAddress(trained, 'landmarks');
   const stride = rbfStride(count);
   const [norms, panels] = [arena.allocate(stride * 4), arena.allocate(panelBytes(features, count))];
@@ -297,7 +290,10 @@ export async function mapRbfBatches<T>(
   };
   const options = { ...scaling, points, count, gamma, norms, panels, turned: 0 };
   const { kernel: _, ...facts } = trained.facts;
-  const linear = { ...trained, facts: { ...facts, features: count, storage: 'f32', scale: 1 } };
+  const linear = {
+    ...trained,
+    facts: { ...facts, features: count, storage: 'f32' as const, scale: 1 },
+  };
   const results: T[] = [];
   for (let first = 0; first < data.rows; first += batchRows) {
     const mark = arena.mark();
