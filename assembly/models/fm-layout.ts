@@ -10,6 +10,24 @@ import { encodeCount } from '../tables/replicas';
 
 @binding const RARE_BUCKETS = 256;
 
+/** The floats that hold the factors of one output. */
+@binding
+function padRank(rank: i32): i32 {
+  return rank + 3 & -4;
+}
+
+/** The accumulators, with which a row ends. */
+@binding
+function countAccumulators(outputs: i32, hasFactors: i32): i32 {
+  return outputs * (1 + hasFactors);
+}
+
+/** The floats of a row. `hasFactors`: 1 for a frequent feature, 0 for a rare one. */
+@binding
+function countRowFloats(outputs: i32, rank: i32, hasFactors: i32): i32 {
+  return outputs * (hasFactors * padRank(rank) + 1) + 1 + countAccumulators(outputs, hasFactors);
+}
+
 /**
  * Writes the bucket of the features [first, last) to `map`, and counts them in `histogram` (512 × i32): first the frequent ones by
  * descending count, then the rare ones. A feature keeps its saved factors and weight. Without either, an absent one gets −1.
@@ -93,7 +111,7 @@ export function fm_initialize(
   range: f32, rate: f32, root: f32, constant: f32, linear: f32, earlierShare: f32, earlierSquare: f32, squaredNorm: f32,
   features: usize, counts: usize, peaks: usize, saved: usize, out: usize,
 ): void {
-  const rankBytes = hasFactors ? <usize>((rank + 3) & ~3) << 2 : 0, outputBytes = <usize>outputs << 2;
+  const rankBytes = hasFactors ? <usize>padRank(rank) << 2 : 0, outputBytes = <usize>outputs << 2;
   for (let i = 0; i < count; i++, out += rowBytes) {
     const j = item(features, i), n = item(counts, j), peak = peaks ? load<f32>(peaks + (<usize>j << 2)) : 0;
     const factorSquares = boundStep(rate, FACTOR_CURVATURE * peak * peak), weights = out + <usize>outputs * rankBytes;
@@ -123,7 +141,7 @@ export function fm_expand(
   first: i32, last: i32, rank: i32, outputs: i32, replicated: i32, frequentBytes: i32, rareBytes: i32,
   map: usize, head: usize, tail: usize, rare: usize, out: usize,
 ): void {
-  const rankBytes = <usize>((rank + 3) & ~3) << 2, factorBytes = <usize>rank << 2;
+  const rankBytes = <usize>padRank(rank) << 2, factorBytes = <usize>rank << 2;
   for (let j = first; j < last; j++, out += <usize>outputs * (factorBytes + 4)) {
     const code = item(map, j);
     if (code == 0) continue;

@@ -9,6 +9,7 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Snapshot } from '../../../engine/program/passes.ts';
 import type { SavedRun, Session } from '../../core/model.ts';
+import { padRank } from '../../../engine/memory/bindings/models/fm-layout.ts';
 import { describeRows } from './options.ts';
 import type { FmSettings } from './program.ts';
 import { countOutputs } from './stored.ts';
@@ -100,7 +101,7 @@ async function convertState(
         penalty.constant,
         penalty.linear,
       );
-      const shape = { rank, padded: code > 0 ? align(rank, 4) : 0, outputs, penalties };
+      const shape = { rank, padded: code > 0 ? padRank(rank) : 0, outputs, penalties };
       convertRow(old, row, shape, intercept.subarray(outputs));
     }
   }

@@ -3,6 +3,10 @@ import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { chooseWorkersForShortSteps } from '../../../base/threads.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
+import {
+  countAccumulators,
+  countRowFloats,
+} from '../../../engine/memory/bindings/models/fm-layout.ts';
 import { validationOption } from '../../core/holdout/holdout.ts';
 import type { TrainRequest } from '../../core/model.ts';
 import {
@@ -83,13 +87,14 @@ export const fmOptions = {
 export type FmOptions = OptionValues<typeof fmOptions>;
 export type FmRequest = TrainRequest<Samples, FmOptions, FmFacts>;
 
-/** The columns of the tables: see assembly/models/fm-layout.ts. */
+/** The columns of the tables of frequent and of rare features. */
 export function describeRows(data: Samples, rank: number) {
   const outputs = countOutputs(data);
-  return {
-    frequent: { columns: outputs * (align(rank, 4) + 3) + 1, accumulators: 2 * outputs },
-    rare: { columns: 2 * outputs + 1, accumulators: outputs },
-  };
+  const describe = (hasFactors: number) => ({
+    columns: countRowFloats(outputs, rank, hasFactors),
+    accumulators: countAccumulators(outputs, hasFactors),
+  });
+  return { frequent: describe(1), rare: describe(0) };
 }
 
 export const countRowBytes = (data: Samples, { nComponents }: FmOptions): number =>
