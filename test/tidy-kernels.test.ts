@@ -43,19 +43,11 @@ test('kernel boundary: the rules find what they forbid', () => {
   assert.ok(findCopiedNumber({ text: '// These sizes must\n// match assembly/math.ts.' }));
 });
 
-/** Files that still call by position. This list may only shrink. */
-const exceptions = [
-  'src/models/factors/pca/covariance.ts',
-  'src/models/linear/solvers/dual/rows.ts',
-  'src/models/nets/augmentation.ts',
-  'src/models/nets/optimizer.ts',
-];
-
 test('kernel boundary: kernels with eight or more arguments are called by name', () => {
   const paths = files
     .filter((file) => findPositionalKernels(file).length > 0)
     .map(({ path }) => path);
-  assert.equal(paths, exceptions, 'use call or callKernel, or mark the kernel with @binding');
+  assert.equal(paths, [], 'use callKernel, or mark the kernel with @binding');
 });
 
 test('kernel boundary: no comment ties a number to its copy in another file', () => {

@@ -62,6 +62,7 @@ export function addPairs(n: i32, columns: usize, values: usize, a: f32, w: usize
  * Writes the rows of steps [first, last) of a pass over `count` rows to `batch`, and returns their number. Step j takes
  * group (hop · j + offset) mod groups, of `group` adjacent rows. costs: f64, or 0 for all 1; rows of cost 0 are left out.
  */
+@binding
 export function dual_select(
   first: i32, last: i32, group: i32, hop: i32, offset: i32, count: i32, directory: usize, costs: usize, width: i32,
   duals: usize, skips: usize, batch: usize,

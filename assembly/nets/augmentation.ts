@@ -6,6 +6,7 @@ import { mix } from '../math';
  * Uncovered pixels become 0. The result depends only on the seed and the image's index, which starts at `first`.
  * work: scratch for one image.
  */
+@binding
 export function net_move(
   count: i32, seed: i32, first: i32, shift: i32, flip: i32, width: i32, height: i32, channels: i32, rowBytes: i32, x: usize,
   work: usize,

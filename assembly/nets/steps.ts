@@ -20,6 +20,7 @@ function applyChange(change: v128, apply: i32, w: usize, G: usize): bool {
   return true;
 }
 
+@binding
 export function net_momentum(
   count: i32, list: usize, rowBytes: i32, rate: f32, momentum: f32, decay: f32, apply: i32, w: usize, v: usize, G: usize,
 ): i32 {
@@ -40,6 +41,7 @@ export function net_momentum(
  * One Adam step. The buffer `v` holds both moments of each row: first m, then v. β₁ and β₂ (`first`, `second`) are
  * arguments, because V8 rebuilds a vector constant at each use.
  */
+@binding
 export function net_adam(
   count: i32, list: usize, rowBytes: i32, rate: f32, first: f32, second: f32, epsilon: f32, decay: f32, apply: i32, w: usize, v: usize, G: usize,
 ): i32 {

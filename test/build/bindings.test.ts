@@ -7,7 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { Kernels } from '../../src/engine/memory/signatures.ts';
 import { viewStruct } from '../../src/engine/memory/struct.ts';
-import { bindKernel } from '../../src/models/core/parallel/call.ts';
+import { bindKernel } from '../../src/models/core/solver/buffers.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
 
 async function translate(folder: string, source: string) {

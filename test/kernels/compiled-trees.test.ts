@@ -4,7 +4,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
-import { call } from '../../src/models/core/parallel/call.ts';
+import { callKernel } from '../../src/models/core/solver/buffers.ts';
 import { listTrees, type TreeView } from '../../src/models/trees/nodes.ts';
 import { nodeFlags } from '../../src/models/trees/stored.ts';
 import { onEveryBuild, type Lab } from '../helpers/lab.ts';
@@ -128,9 +128,9 @@ function compileForest(lab: Lab, forest: Forest) {
     quantized: lab.output(1088 * inputCount + 2 * forest.nodes.byteLength),
   };
   const model = { ...stored, columns, inputCount, treeCount: count, ...outputs };
-  call(lab, 'trees_compile', { ...model, first: 5, last: count });
-  call(lab, 'trees_compile', { ...model, first: 0, last: 5 });
-  return call(lab, 'trees_quantize', model) === 0 ? { ...model, quantized: 0 } : model;
+  callKernel(lab, 'trees_compile', { ...model, first: 5, last: count });
+  callKernel(lab, 'trees_compile', { ...model, first: 0, last: 5 });
+  return callKernel(lab, 'trees_quantize', model) === 0 ? { ...model, quantized: 0 } : model;
 }
 
 type Rows = Readonly<Record<'storage' | 'tileRows' | 'scale', number>> & {
@@ -145,7 +145,15 @@ function checkScores(lab: Lab, forest: Forest, { rows, ...sizes }: Rows) {
   const scores = lab.output(new Float32Array(count * (K + 1)));
   const planes = model.quantized === 0 ? 0 : 256 * model.inputCount;
   const work = lab.output(4 * tileRows * (model.inputCount + 3) + 32 + planes);
-  call(lab, 'trees_score_compiled', { ...model, ...sizes, count, K, directory, scores, work });
+  callKernel(lab, 'trees_score_compiled', {
+    ...model,
+    ...sizes,
+    count,
+    K,
+    directory,
+    scores,
+    work,
+  });
   lab.check(`tiles of ${tileRows}`);
   const trees = listTrees(forest, model.treeCount);
   const scaled = rows.map((row) => row.map((x) => Math.fround(scale * Math.fround(x))));
@@ -223,7 +231,7 @@ onEveryBuild('sparse rows are scored by their out-of-bag trees', (lab) => {
     );
     for (const capacity of [d, 40, 64 * d]) {
       const scores = lab.output(new Float32Array(expected.length));
-      call(lab, 'trees_score_sparse', {
+      callKernel(lab, 'trees_score_sparse', {
         ...args,
         bags,
         capacity,

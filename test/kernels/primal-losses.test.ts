@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { align } from '../../src/engine/memory/address.ts';
-import { call } from '../../src/models/core/parallel/call.ts';
+import { callKernel } from '../../src/models/core/solver/buffers.ts';
 import { allClose, close, noise, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 import { gamma, sum, U32, U64 } from '../oracle/rounding.ts';
 
@@ -119,7 +119,7 @@ function placeProblem(
       lab.input(z.map((score, i) => score - offsets[i]!)),
       lab.output(32 * (count + 1)),
     ];
-    call(lab, 'loss_evaluate', {
+    callKernel(lab, 'loss_evaluate', {
       loss: code,
       parameter,
       sigma,
@@ -242,7 +242,7 @@ function checkClasses(
   function evaluate(by: number, offset = 0) {
     const [outputs, read] = placeOutputs(lab, count * width);
     const Z = lab.input(tabulate((i, k) => scores(i, 1, by)[k]! + offset));
-    call(lab, 'loss_evaluate_classes', {
+    callKernel(lab, 'loss_evaluate_classes', {
       loss,
       classes,
       sigma,

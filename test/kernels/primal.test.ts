@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { align } from '../../src/engine/memory/address.ts';
-import { call } from '../../src/models/core/parallel/call.ts';
+import { callKernel } from '../../src/models/core/solver/buffers.ts';
 import { PANEL_ROW, PANEL_VALUES } from '../../src/engine/memory/bindings/primal/gram.ts';
 import { allClose, close, noise, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 import { placeRows, randomRows, storages } from '../helpers/samples.ts';
@@ -64,14 +64,20 @@ onEveryBuild(
       for (const width of widths) {
         const [V, U] = [noise((d + 1) * width, 1), noise(count * width, 2)];
         const Z = lab.output((count + 3) * width * 8);
-        call(lab, 'rows_multiply', { ...rows, width, V: lab.input(V, 8), Z });
+        callKernel(lab, 'rows_multiply', { ...rows, width, V: lab.input(V, 8), Z });
         const scores = tabulate(count, width, (i, k) =>
           sumOver(d + 1, (j) => x(i, j) * V[j * width + k]!),
         );
         allClose(lab.f64(Z, scores.length), scores, boundSum(d + 1), `${label} × ${width}`);
         for (const squared of [0, 1]) {
           const G = lab.output(V, 8);
-          call(lab, 'rows_multiply_transposed', { ...rows, width, squared, U: lab.input(U), G });
+          callKernel(lab, 'rows_multiply_transposed', {
+            ...rows,
+            width,
+            squared,
+            U: lab.input(U),
+            G,
+          });
           const want = tabulate(
             d + 1,
             width,
@@ -108,7 +114,7 @@ onEveryBuild('hessian_multiply_f32 computes Xᵀ H X V and keeps the padding 0',
         lab.output(64 * (width + 1)),
       ];
       const inputs = { H: lab.input(H), V: lab.input(narrow), bias: lab.input(bias) };
-      call(lab, 'hessian_multiply_f32', { ...rows, ...inputs, width, G, biasSums, work });
+      callKernel(lab, 'hessian_multiply_f32', { ...rows, ...inputs, width, G, biasSums, work });
       const Z = tabulate(count, width, (i, k) =>
         sumOver(d + 1, (j) => x(i, j) * V[j * stride + k]!),
       );
@@ -133,7 +139,7 @@ onEveryBuild('hessian_multiply_f32 computes Xᵀ H X v for one output', (lab) =>
     const narrow = Float32Array.from({ length: align(d, 4) }, (_, j) => (j < d ? v[j]! : NaN));
     const [G, biasSums] = [lab.output(narrow), lab.output(v.slice(d))];
     const inputs = { H: lab.input(h), V: lab.input(narrow), bias: lab.input(v.slice(d)) };
-    call(lab, 'hessian_multiply_f32', { ...rows, ...inputs, width: 1, G, biasSums });
+    callKernel(lab, 'hessian_multiply_f32', { ...rows, ...inputs, width: 1, G, biasSums });
     const u = h.map((curvature, i) => curvature * sumOver(d + 1, (j) => x(i, j) * v[j]!));
     const want = v.map((before, j) => before + sumOver(count, (i) => x(i, j) * u[i]!));
     allClose(
@@ -201,7 +207,7 @@ onEveryBuild(
       ] as const) {
         let total = spacing / 2;
         const weights = isSoftmax ? lab.input(costs) : 0;
-        const carry = call(lab, 'curvature_sample', {
+        const carry = callKernel(lab, 'curvature_sample', {
           count,
           width,
           output,
@@ -268,7 +274,7 @@ onEveryBuild(
       const centred = r.map((value, at) => value - m[at]! * b[at % width]!);
       for (const diagonal of [0, lab.input(h)]) {
         const [z, sums] = [lab.output(8 * cells), lab.output(new Float64Array(2 + width).fill(1))];
-        call(lab, 'gradient_precondition', { ...inputs, diagonal, z, sums });
+        callKernel(lab, 'gradient_precondition', { ...inputs, diagonal, z, sums });
         const want = centred.map((y, at) => (diagonal ? y / Math.max(h[at]! + ridge, floor) : y));
         allClose(lab.f64(z, cells), want, boundSum(1), label);
         const totals = [
@@ -323,8 +329,8 @@ onEveryBuild('weights_transfer round-trips weights through the listed rows of a 
       const model = lab.output(new Float32Array(columns * stride).fill(7));
       const loaded = lab.output(new Float64Array(cells).fill(7));
       const common = { columns, classes, width, ids, base: 5, stride, model };
-      call(lab, 'weights_transfer', { ...common, stores: 1, x: lab.input(x) });
-      call(lab, 'weights_transfer', { ...common, stores: 0, x: loaded });
+      callKernel(lab, 'weights_transfer', { ...common, stores: 1, x: lab.input(x) });
+      callKernel(lab, 'weights_transfer', { ...common, stores: 0, x: loaded });
       const want = tabulate(columns, stride, (j, k) => cell(ids ? columns - 1 - j : j, k));
       same(lab.f32(model, want.length), want, label);
       same(lab.f64(loaded, cells), tabulate(columns, width, cell), label);
@@ -413,7 +419,7 @@ onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of �
         const before = noise((stride - first) * stride, 3);
         const [G, panel] = [lab.output(before), lab.output(stride * PANEL_ROW)];
         if (kind === 'csr')
-          call(lab, 'gram_add_sparse', { ...rows, U, slots, first, last, stride, G });
+          callKernel(lab, 'gram_add_sparse', { ...rows, U, slots, first, last, stride, G });
         else {
           for (let filled = 0; filled < count; filled += 3) {
             const part = {
@@ -421,7 +427,7 @@ onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of �
               directory: rows.directory + 16 * filled,
               U: U + 8 * filled,
             };
-            call(lab, 'panel_append', {
+            callKernel(lab, 'panel_append', {
               ...rows,
               ...part,
               order: last,
@@ -453,7 +459,7 @@ onEveryBuild('rows_centre computes √u (x − means), padded with zeros', (lab)
   for (const { rows, count, d, x, label } of listRows(lab)) {
     const [u, m, stride] = [positive(count, 1), positive(d, 2), align(d, 4)];
     const out = lab.output(4 * count * stride);
-    call(lab, 'rows_centre', { ...rows, U: lab.input(u), means: lab.input(m), stride, out });
+    callKernel(lab, 'rows_centre', { ...rows, U: lab.input(u), means: lab.input(m), stride, out });
     const want = tabulate(count, stride, (i, j) =>
       j < d ? Math.sqrt(u[i]!) * (x(i, j) - m[j]!) : 0,
     );
@@ -533,9 +539,9 @@ onEveryBuild(
         lab.output(new Int32Array(d)),
       ];
       const appended = { ...source, row: 0, rows };
-      call(lab, 'sweep_append', { ...appended, cursors: counts, values: 0 });
+      callKernel(lab, 'sweep_append', { ...appended, cursors: counts, values: 0 });
       const starts = Int32Array.from(upTo(d + 1), (k) => sumOver(k, (j) => lab.i32(counts, d)[j]!));
-      call(lab, 'sweep_append', { ...appended, cursors: lab.output(starts), values });
+      callKernel(lab, 'sweep_append', { ...appended, cursors: lab.output(starts), values });
       const step = lab.output(new Float64Array(d));
       const operands = {
         // Feature 0 is not in the working set.
@@ -558,14 +564,14 @@ onEveryBuild(
         shift: lab.output(new Float64Array(1)),
         violations: lab.output(new Float64Array(d)),
       };
-      const first = call(lab, 'sweep_update', operands);
+      const first = callKernel(lab, 'sweep_update', operands);
       close(
         sumOver(d, (j) => lab.f64(operands.violations, d)[j]!),
         first,
         boundSum(d),
         label,
       );
-      const later = upTo(200).map(() => call(lab, 'sweep_update', operands));
+      const later = upTo(200).map(() => callKernel(lab, 'sweep_update', operands));
       assert.ok(first > 0.1 && later[199]! < boundSum(n * d, U32), label);
       const p = lab.f64(step, d);
       assert.is(p[0], 0);

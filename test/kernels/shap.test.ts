@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
-import { call } from '../../src/models/core/parallel/call.ts';
+import { callKernel } from '../../src/models/core/solver/buffers.ts';
 import { getQuadratureRule } from '../../src/models/trees/explain/quadrature.ts';
 import type { WeightedTree } from '../../src/models/trees/explain/trees.ts';
 import { onEveryBuild, type Lab } from '../helpers/lab.ts';
@@ -56,10 +56,10 @@ onEveryBuild('shap: tree SHAP matches brute-force Shapley values', (lab) => {
       scores: zeros(count),
       values: zeros(count * d),
     };
-    call(lab, 'shap_prepare', { ...args, count: tree.nodes });
-    call(lab, 'shap_gather', args);
+    callKernel(lab, 'shap_prepare', { ...args, count: tree.nodes });
+    callKernel(lab, 'shap_gather', args);
     lab.kernels.shap_score(count, args.tree, 0, args.numbers, args.columns, args.tile, args.scores);
-    call(lab, 'shap_add', args);
+    callKernel(lab, 'shap_add', args);
     assertClose(lab.f64(args.subtrees, 1)[0]!, expectTree(tree, [], 0));
     rows.forEach((row, i) => {
       assertClose(lab.f64(args.scores, count)[i]!, expectTree(tree, row, 2 ** d - 1));

@@ -1,5 +1,6 @@
 // Data augmentation: random shifts and flips of training images, new in each pass.
 import type { ImageShape } from '../../engine/dataset/dataset.ts';
+import { net_move } from '../../engine/memory/bindings/nets/augmentation.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import { paddedRowBytes, type Net } from './network.ts';
 import { activationAddress, type BatchPart } from './activations.ts';
@@ -17,19 +18,24 @@ export type Augmentation = {
  * batch. `work`: scratch for one image.
  */
 export function augmentImages(
-  { net_move }: Kernels,
+  kernels: Kernels,
   net: Net,
   part: BatchPart,
   { image, shift, flip }: Augmentation,
   work: number,
 ): void {
   const { width, height, channels } = image;
-  const args = [part.seed, part.first, shift, Number(flip), width, height, channels] as const;
-  net_move(
-    part.count,
-    ...args,
-    paddedRowBytes(net.features),
-    activationAddress(net, part, 'a', -1),
+  net_move(kernels, {
+    count: part.count,
+    seed: part.seed,
+    first: part.first,
+    shift,
+    flip: Number(flip),
+    width,
+    height,
+    channels,
+    rowBytes: paddedRowBytes(net.features),
+    x: activationAddress(net, part, 'a', -1),
     work,
-  );
+  });
 }

@@ -9,7 +9,6 @@ import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { Context } from '../../engine/program/program.ts';
 import type { Layer } from './network.ts';
 import { forEachRowGroup, type BatchPart } from './activations.ts';
-import { call } from '../core/parallel/call.ts';
 import { callKernel } from '../core/solver/buffers.ts';
 
 export type UserKernels = Context<unknown>['userKernels'];
@@ -57,7 +56,7 @@ const dense: LayerOps = {
   sums(args) {
     const { layer, count: m, x: A, xBytes: aBytes, panels, z: C, work } = args;
     const { units: n, inputs: k, rowBytes: cBytes } = layer;
-    call(args, 'gemm_sparse', {
+    callKernel(args, 'gemm_sparse', {
       transposed: 0,
       add: 0,
       m,
@@ -74,13 +73,37 @@ const dense: LayerOps = {
   backward(args, C, adds) {
     const { layer, count: m, xBytes: cBytes, z: A, back: panels, work } = args;
     const [{ units: k, inputs: n, rowBytes: aBytes }, add] = [layer, Number(adds)];
-    call(args, 'gemm_sparse', { transposed: 0, add, m, n, k, aBytes, A, panels, cBytes, C, work });
+    callKernel(args, 'gemm_sparse', {
+      transposed: 0,
+      add,
+      m,
+      n,
+      k,
+      aBytes,
+      A,
+      panels,
+      cBytes,
+      C,
+      work,
+    });
   },
   gradient(args, { first, last, panels }, C, adds) {
     const { layer, count: k, x, xBytes: aBytes, work } = args;
     const { units: n, rowBytes: cBytes } = layer;
     const [add, m, A] = [Number(adds), last - first, x + 4 * first];
-    call(args, 'gemm_sparse', { transposed: 1, add, m, n, k, aBytes, A, panels, cBytes, C, work });
+    callKernel(args, 'gemm_sparse', {
+      transposed: 1,
+      add,
+      m,
+      n,
+      k,
+      aBytes,
+      A,
+      panels,
+      cBytes,
+      C,
+      work,
+    });
   },
 };
 

@@ -3,6 +3,7 @@
 // (src/engine/parameter-server/reduce.ts).
 //
 //   rate of step t of T:   rises as η · t / w in the first w steps, then falls from η to 0 by the schedule, or stays at η
+import { net_adam, net_momentum } from '../../engine/memory/bindings/nets/steps.ts';
 import type { Kernels } from '../../engine/memory/signatures.ts';
 import type { TableSpec } from '../../engine/program/program.ts';
 import type { DutyCycle } from './duty-cycle.ts';
@@ -89,7 +90,7 @@ type UpdateArgs = RowSelection & {
  * skips steps lets its moving averages decay for the skipped ones, too.
  */
 export function createOptimizerStep(
-  { net_adam, net_momentum }: Kernels,
+  kernels: Kernels,
   options: OptimizerOptions,
   position: StepSchedule & {
     readonly t: number;
@@ -115,13 +116,36 @@ export function createOptimizerStep(
       weights + row * rowBytes,
       state + row * rowBytes * countOptimizerSlots(options),
     ];
-    const rows = [count, list, rowBytes] as const;
     const apply = inPlace ? 1 : 0;
     if (optimizer === 'adam') {
-      return net_adam(...rows, adamRate, ...decays, 1e-8 * second, decay, apply, w, s, changes);
+      return net_adam(kernels, {
+        count,
+        list,
+        rowBytes,
+        rate: adamRate,
+        first: decays[0],
+        second: decays[1],
+        epsilon: 1e-8 * second,
+        decay,
+        apply,
+        w,
+        v: s,
+        G: changes,
+      });
     }
     const [stepRate, stepMomentum] =
       optimizer === 'momentum' ? [momentumRate, effectiveMomentum] : [1, 0];
-    return net_momentum(...rows, stepRate, stepMomentum, decay, apply, w, s, changes);
+    return net_momentum(kernels, {
+      count,
+      list,
+      rowBytes,
+      rate: stepRate,
+      momentum: stepMomentum,
+      decay,
+      apply,
+      w,
+      v: s,
+      G: changes,
+    });
   };
 }

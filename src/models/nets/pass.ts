@@ -18,7 +18,6 @@ import {
 import type { Weights } from './weights.ts';
 import { windowRecord, windowWorkBytes } from './windows.ts';
 import { winogradWorkBytes } from './winograd.ts';
-import { call } from '../core/parallel/call.ts';
 import { callKernel } from '../core/solver/buffers.ts';
 
 /** Sparse rows, whose zeros the first layer skips, in the form that kernels take. */
@@ -188,7 +187,7 @@ export function forward(
     a = l === net.layers.length - 1 ? z : activationAddress(net, part, 'a', l);
     const bias = biasAddress(net, weights, source);
     const [kind, seed, row] = [activations[activation], part.seed + l, part.first * pixels];
-    call(workspace, 'net_activate', {
+    callKernel(workspace, 'net_activate', {
       kind,
       count: pixelCount,
       rowBytes,
@@ -232,7 +231,7 @@ export function backward(
         gradient: gradients[l]!,
         z,
       };
-      call(workspace, 'net_activate_back', operands);
+      callKernel(workspace, 'net_activate_back', operands);
     }
     if (plus !== undefined) {
       if (!hasGradient.has(plus)) kernels.bytes_zero(pixelCount * rowBytes, gradients[plus]!);

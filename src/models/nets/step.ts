@@ -21,7 +21,7 @@ import {
 } from './state.ts';
 import { packRows, type Weights } from './weights.ts';
 import { winogradChannels } from './winograd.ts';
-import { bindKernel } from '../core/parallel/call.ts';
+import { bindKernel } from '../core/solver/buffers.ts';
 
 type UpdateRows = (l: number, rows: RowSelection, gradient: (to: number) => void) => void;
 

@@ -17,9 +17,8 @@ import { run, runLocal } from '../core/train/run.ts';
 import { writeRowIndex } from '../../engine/dataset/rows/row-index.ts';
 import { BINS_WORK_BYTES } from '../../engine/memory/bindings/trees/bins.ts';
 import { getResamplingWeights, resampleShards } from '../resample.ts';
-import { call } from '../core/parallel/call.ts';
 import { countLocalRows, localSamples, storageCode } from '../core/parallel/rows.ts';
-import { f32, toAddresses, u32, u8 } from '../core/solver/buffers.ts';
+import { callKernel, f32, toAddresses, u32, u8 } from '../core/solver/buffers.ts';
 import { Solver, type SolverSetup } from '../core/solver/solver.ts';
 import { countSampledRows, cutBuffers, cutPhases, getRowReader } from './cuts.ts';
 import type { CutOptions, Resampled } from './cuts.ts';
@@ -126,7 +125,7 @@ function fillBins(ctx: Context): void {
         );
         return;
       }
-      call(ctx, 'trees_bins', {
+      callKernel(ctx, 'trees_bins', {
         storage: storageCode[data.storage],
         count: end - row,
         directory,

@@ -6,8 +6,7 @@ import { quantizedTreesBytes, TILE_ROWS } from '../../engine/memory/bindings/tre
 import { compiledWorkBytes } from '../../engine/memory/bindings/trees/walk-compiled.ts';
 import { arenaEnd } from '../../engine/memory/layout.ts';
 import type { Context, Setup } from '../../engine/program/program.ts';
-import { call } from '../core/parallel/call.ts';
-import { u32 } from '../core/solver/buffers.ts';
+import { callKernel, u32 } from '../core/solver/buffers.ts';
 import type { WithBuffers } from '../core/solver/typed-program.ts';
 
 /** The number of stored trees and nodes, and the addresses of their tensors. */
@@ -89,7 +88,7 @@ function quantizeTrees(
   if (!pays || (ctx.data as Samples).rows < minQuantizedRows || !hasRoom(ctx, 2 * bytes)) return 0;
   const quantized = ctx.arena.allocate(bytes);
   const args = { ...compiled, treeCount, starts, nodes, quantized };
-  return call(ctx, 'trees_quantize', args) === 0 ? 0 : quantized;
+  return callKernel(ctx, 'trees_quantize', args) === 0 ? 0 : quantized;
 }
 
 /** Compiles the trees for rows like `data`, unless they have too many inputs, or take over half of the free memory. */
@@ -107,7 +106,7 @@ export function compileTrees(ctx: CompileContext, data: Samples): void {
   for (let first = 0; first < options.trees; first += batchTrees) {
     ctx.poll();
     const last = Math.min(options.trees, first + batchTrees);
-    call(ctx, 'trees_compile', {
+    callKernel(ctx, 'trees_compile', {
       first,
       last,
       starts,

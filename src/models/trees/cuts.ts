@@ -13,9 +13,8 @@ import { createRowReader } from '../../engine/dataset/rows/blocks.ts';
 import { leasedRows } from '../../engine/dataset/rows/file-blocks.ts';
 import { cutsWorkBytes } from '../../engine/memory/bindings/trees/bins.ts';
 import type { PushContext } from '../../engine/program/program.ts';
-import { call } from '../core/parallel/call.ts';
 import { countLocalRows, localSamples, storageCode } from '../core/parallel/rows.ts';
-import { f32, i32, u32, viewRecord } from '../core/solver/buffers.ts';
+import { callKernel, f32, i32, u32, viewRecord } from '../core/solver/buffers.ts';
 import { defineState, type SolverSetup } from '../core/solver/solver.ts';
 import type { WithBuffers } from '../core/solver/typed-program.ts';
 import { listColumnShards, locateWorker, splitOnHost, workerColumns } from './shards.ts';
@@ -138,7 +137,7 @@ function scanSample(ctx: Context, ends: number, values: number): void {
   if (first === last) return;
   const sample = countSample(ctx);
   const visit: SampleVisitor = (range, directory) =>
-    void call(ctx, 'trees_values', {
+    void callKernel(ctx, 'trees_values', {
       storage: storageCode[data.storage],
       n: resampled ? sample : trainingRows,
       sample,
@@ -172,7 +171,7 @@ function copySample(ctx: Context, values: number): void {
   const rows = splitOnHost(ctx, countLocalTrainingRows(ctx));
   forEachSampled(ctx, rows, ({ first: from, last: to }, directory) => {
     const at = values + 4 * (from - toSampleIndex(ctx, 0));
-    call(ctx, 'trees_sample', { ...sizes, from, to, directory, values: at });
+    callKernel(ctx, 'trees_sample', { ...sizes, from, to, directory, values: at });
   });
 }
 

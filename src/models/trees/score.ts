@@ -16,7 +16,6 @@ import { storeFloats } from '../core/prepare/row-columns.ts';
 import { countEntries, runLocal } from '../core/train/run.ts';
 import { countLocalRows, storageCode } from '../core/parallel/rows.ts';
 import { partitionGroups, rankBytes, alignPartitionRows, type Groups } from './groups.ts';
-import { call } from '../core/parallel/call.ts';
 import {
   compiledBuffers,
   compileTrees,
@@ -28,7 +27,7 @@ import { type TreesMetadata } from './stored.ts';
 import { createRowExtender, extendShape, type RowEncodings } from './target-encoding/rows.ts';
 import { locateEncodings } from './target-encoding/tensor.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
-import { f32, u8, viewSums } from '../core/solver/buffers.ts';
+import { callKernel, f32, u8, viewSums } from '../core/solver/buffers.ts';
 import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
 
 type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
@@ -121,7 +120,7 @@ function addTreeScores(
   const { outputs: K, trees, starts, nodes, words, bags, bagBytes } = options;
   const common = { ...chunk, storage: storageCode[storage], scale, K, starts, nodes, words };
   if (compiled !== false) {
-    call(ctx, 'trees_score_compiled', { ...common, ...compiled, treeCount: trees });
+    callKernel(ctx, 'trees_score_compiled', { ...common, ...compiled, treeCount: trees });
     return;
   }
   const stored = {
@@ -134,8 +133,8 @@ function addTreeScores(
   };
   if (storage === 'csr') {
     const capacity = countTileEntries(state.shape);
-    call(ctx, 'trees_score_sparse', { capacity, columns: state.columns, ...stored });
-  } else call(ctx, 'trees_score', { d, ...stored });
+    callKernel(ctx, 'trees_score_sparse', { capacity, columns: state.columns, ...stored });
+  } else callKernel(ctx, 'trees_score', { d, ...stored });
 }
 
 /** Adds the NDCG of the groups in `range` to the sums at the address `sums`. */

@@ -2,8 +2,7 @@
 import type { Context } from '../../../engine/program/program.ts';
 import type { Metrics } from '../options/options.ts';
 import type { ClassPredictions } from '../predict/predictions.ts';
-import { call } from '../parallel/call.ts';
-import { f32, f64, i32, partitionSums } from '../solver/buffers.ts';
+import { callKernel, f32, f64, i32, partitionSums } from '../solver/buffers.ts';
 import type { WithBuffers } from '../solver/typed-program.ts';
 
 /** Buffers for the predictions, and for the sums of each partition. `K`: number of classes, 0 for regression. */
@@ -31,7 +30,7 @@ export function predictFromScores(
   const { K, width, link, base, factors, scores, sums, votesMin = 0 } = options;
   if (K === 0) {
     const numbers = buffers.numbers.byteOffset + row * 8;
-    call({ kernels }, 'trees_numbers', {
+    callKernel({ kernels }, 'trees_numbers', {
       count,
       directory,
       link,
@@ -43,7 +42,7 @@ export function predictFromScores(
     });
     return;
   }
-  call({ kernels }, 'trees_classes', {
+  callKernel({ kernels }, 'trees_classes', {
     count,
     directory,
     K,

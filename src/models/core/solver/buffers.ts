@@ -6,6 +6,7 @@ import {
   type ArrayType,
 } from '../../../engine/memory/arrays.ts';
 import { modelArguments } from '../../../engine/memory/model-arguments.ts';
+import { createKernelBinder } from '../../../engine/memory/named.ts';
 import type { Context } from '../../../engine/program/program.ts';
 
 export type TypedArray = Float64Array | Float32Array | Int32Array | Uint32Array | Uint8Array;
@@ -63,6 +64,8 @@ export function callKernel<K extends KernelName, Common extends object = object>
   const kernel: (...args: readonly number[]) => number = kernels[name];
   return kernel(...values);
 }
+
+export const bindKernel = createKernelBinder(modelArguments);
 
 /** Cells of a partition's sums: a cache line, which no other thread writes. */
 const sumCells = 8;

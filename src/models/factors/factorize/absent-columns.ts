@@ -1,6 +1,6 @@
 // Updates of H in a warm start whose batch lacks some columns. The batch says nothing about them, so they keep their
 // saved values. The other columns of a vector are bounded, because growing them would dilute the fixed ones.
-import { call } from '../../core/parallel/call.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import type { Driver } from './solver.ts';
 
 /** A vector without fixed entries may grow by this factor, which is no bound in practice. */
@@ -59,7 +59,7 @@ export function holdAbsentColumns(ctx: Driver, absentAt: number) {
       });
       const operands = { S: gram.byteOffset, A: A.byteOffset, V: H.byteOffset };
       const nonnegative = Number(!options.signed);
-      call(ctx, 'atoms_descend', { d, k, width, nonnegative, sweeps: 3, ...operands });
+      callKernel(ctx, 'atoms_descend', { d, k, width, nonnegative, sweeps: 3, ...operands });
       rescale(maxNorms);
     },
   };

@@ -1,7 +1,6 @@
 // The scheduler's work on H: initialises it, computes the arrays that a pass over the rows needs, and updates it.
 import { align } from '../../../engine/memory/address.ts';
 import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
-import { call } from '../../core/parallel/call.ts';
 import { packFactor } from '../products.ts';
 import { holdAbsentColumns } from './absent-columns.ts';
 import { chooseSweeps, locateSums } from './layout.ts';
@@ -91,10 +90,10 @@ export function createColumnUpdater(ctx: Driver) {
       if (held) return held.descend(l1, l2);
       const nonnegative = signed ? 0 : 1;
       if (atoms) {
-        call(ctx, 'atoms_descend', { d, k, width, S: gram, nonnegative, sweeps: 3, A, V });
+        callKernel(ctx, 'atoms_descend', { d, k, width, S: gram, nonnegative, sweeps: 3, A, V });
         return;
       }
-      call(ctx, solver === 'multiplicative' ? 'codes_scale' : 'codes_descend', {
+      callKernel(ctx, solver === 'multiplicative' ? 'codes_scale' : 'codes_descend', {
         count: d,
         k,
         width,

@@ -11,7 +11,7 @@ import {
   covarianceWorkBytes,
 } from '../../../engine/memory/bindings/linalg/covariance.ts';
 import type { Setup } from '../../../engine/program/program.ts';
-import { f32, f64, i32 } from '../../core/solver/buffers.ts';
+import { callKernel, f32, f64, i32 } from '../../core/solver/buffers.ts';
 import { Solver } from '../../core/solver/solver.ts';
 
 export type CovarianceOptions = {
@@ -114,12 +114,8 @@ const sumProducts = solver.task(
   { sums: 'sums', sparse: true },
   (ctx, { scan, term }) => {
     const { origin, factors } = ctx.options;
-    const add = hasFloatProducts(ctx.data)
-      ? ctx.kernels.covariance_add_floats
-      : ctx.kernels.covariance_add;
-    scan(({ storage, count, directory, d, weights, work }) =>
-      add(storage, count, directory, d, origin, factors, weights, term.byteOffset, work),
-    );
+    const kernel = hasFloatProducts(ctx.data) ? 'covariance_add_floats' : 'covariance_add';
+    scan((rows) => callKernel(ctx, kernel, { origin, factors, sums: term }, rows));
   },
 );
 

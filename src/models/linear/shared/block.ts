@@ -12,7 +12,7 @@
 // The caller owns the memory: g and u are read and written, and `work` must have `blockBytes` bytes.
 import type { Context } from '../../../engine/program/program.ts';
 import { align } from '../../../engine/memory/address.ts';
-import { call, bindKernel } from '../../core/parallel/call.ts';
+import { callKernel, bindKernel } from '../../core/solver/buffers.ts';
 
 type KernelContext = Pick<Context<unknown>, 'kernels' | 'poll'>;
 
@@ -100,7 +100,7 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
     kernels.f64_scatter(active, workspace.list, workspace.u, u);
     kernels.f64_subtract(active, workspace.before, workspace.u);
     const { list, u: d } = workspace;
-    call(ctx, 'block_apply', { n: count, count: active, list, stride, G, l2, d, g });
+    callKernel(ctx, 'block_apply', { n: count, count: active, list, stride, G, l2, d, g });
   }
   return { violation: kernels.block_violation(count, g, u, l1, units), updates };
 }
@@ -126,9 +126,10 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
     if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;
     const matrix = { G, l1, l2, g, u, d: direction, work: vectors };
     updates +=
-      count * call(ctx, 'block_newton', { ...matrix, count, stride, steps: limit, share: 1e-3 });
+      count *
+      callKernel(ctx, 'block_newton', { ...matrix, count, stride, steps: limit, share: 1e-3 });
     // If many signs change, the set of nonzero variables has not settled yet, so a few steps are enough.
-    const moved = call(ctx, 'block_line', { ...matrix, count, stride });
+    const moved = callKernel(ctx, 'block_line', { ...matrix, count, stride });
     limit = moved === 1 ? Math.min(2 * limit, cgSteps.max) : cgSteps.first;
     if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;
   }

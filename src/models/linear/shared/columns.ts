@@ -11,7 +11,7 @@ import { buildRowIndex, storageCode } from '../../core/parallel/rows.ts';
 import { align, readInteger } from '../../../engine/memory/address.ts';
 import type { ColumnList, Columns, DiskColumns } from './column-file.ts';
 import { readListedColumns, readColumnRange } from '#node/models/linear/shared/column-file';
-import { call } from '../../core/parallel/call.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import type { RowReader } from '../../../engine/dataset/rows/blocks.ts';
 import { roundPartitions } from '../../core/parallel/partition-count.ts';
 import { minPartitions } from '../../../base/world.ts';
@@ -125,7 +125,7 @@ export function buildColumns(ctx: ColumnContext, data: Samples, source: RowSourc
     for (let j = 0; j < columns; j++) f32[x / 4 + j * length + i] = 0;
   }
   for (const [count, first, at] of chunks) {
-    call(ctx, 'columns_transpose', {
+    callKernel(ctx, 'columns_transpose', {
       storage: storageCode[data.storage],
       count,
       first,
@@ -305,7 +305,7 @@ export function computeColumnMoments(
   for (const { first, count, place, starts, entries, x } of iterateChunks(ctx, columns, 'all')) {
     if (dense) {
       const skip = (at: number) => (at === 0 ? 0 : at + first * 8);
-      call(ctx, 'columns_moments_dense', {
+      callKernel(ctx, 'columns_moments_dense', {
         columns: count,
         rows,
         stride: length,
@@ -316,7 +316,7 @@ export function computeColumnMoments(
         squares: skip(squares),
       });
     } else {
-      call(ctx, 'columns_moments_sparse', {
+      callKernel(ctx, 'columns_moments_sparse', {
         count,
         total,
         order: place,

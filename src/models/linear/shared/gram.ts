@@ -15,7 +15,7 @@ import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { call } from '../../core/parallel/call.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import type { Columns, DiskColumns } from './column-file.ts';
 import { readListedColumns } from '#node/models/linear/shared/column-file';
 import {
@@ -200,8 +200,8 @@ export function computeGramRows(ctx: GramContext, args: GramRowsArgs): void {
       sums: sums === 0 ? scratch : sums + k * gramSumsBytes(1, count),
       stage: stageFlags,
     };
-    if (dense) call(ctx, 'gram_dense', { ...callArgs, work: scratch + scratchSums });
-    else call(ctx, 'gram_sparse', { ...callArgs, total: args.total });
+    if (dense) callKernel(ctx, 'gram_dense', { ...callArgs, work: scratch + scratchSums });
+    else callKernel(ctx, 'gram_sparse', { ...callArgs, total: args.total });
   }
 }
 

@@ -7,7 +7,7 @@
 import type { SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Context, Setup } from '../../../engine/program/program.ts';
-import { call } from '../../core/parallel/call.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
 import type { Session } from '../../core/model.ts';
 import { countEntries, runLocal } from '../../core/train/run.ts';
 import { storageCode } from '../../core/parallel/rows.ts';
@@ -81,7 +81,7 @@ const copyBlock: BlockOperation = (ctx, data, { shifts, factors, addresses }, b)
     }
     const x = block.x + (first / outStride) * stride * (storage === 'u8' ? 1 : 4);
     const source = { storage: storageCode[storage], rows: count / outStride, d, stride, scale, x };
-    call(ctx, 'rows_standardize', { ...source, shifts, factors, outStride, out });
+    callKernel(ctx, 'rows_standardize', { ...source, shifts, factors, outStride, out });
   }
 };
 

@@ -13,7 +13,7 @@ import type { Prng } from '../../../base/prng.ts';
 import { leftToRightWorkBytes } from '../../../engine/memory/bindings/topics/sampling.ts';
 import { allocateZeros, type KernelMemory } from './arena-topics.ts';
 import type { Sweeps } from './inference-settings.ts';
-import { bindKernel } from '../../core/parallel/call.ts';
+import { bindKernel } from '../../core/solver/buffers.ts';
 
 export type SamplerSizes = {
   readonly topics: number;

@@ -8,11 +8,10 @@ import { partitionGroups, rankBytes } from '../groups.ts';
 import { maxHessianCell, type LeafRows } from './leaf-rows.ts';
 import { lossCode } from './loss.ts';
 import { rank_pairs } from '../../../engine/memory/bindings/trees/rank.ts';
-import { call } from '../../core/parallel/call.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { Phase, RoundParams } from './phases.ts';
 import { encodeHoldout } from '../../core/holdout/inner-splits.ts';
-import { viewRecord } from '../../core/solver/buffers.ts';
+import { callKernel, viewRecord } from '../../core/solver/buffers.ts';
 import { sumCells, type BoostWorker, type GroupContext } from './buffers.ts';
 
 export type WorkerState = ReturnType<typeof startWorker>;
@@ -59,7 +58,7 @@ function sumPriors(ctx: Ctx, partitions: Range): void {
   const { directory, weights } = ctx.options;
   const K = (ctx.data as Samples).classes.length;
   sumByPartition(ctx, partitions, ({ first, last }, sums) => {
-    call(ctx, 'boost_prior', {
+    callKernel(ctx, 'boost_prior', {
       first,
       last,
       K,
@@ -120,7 +119,7 @@ function computeGradients(
   const rows = rowRange(ctx, partitions);
   const hScale = scales[1] / 2 ** (options.leafRows?.bits ?? 0);
   if (loss.kind === 'rank') {
-    call(ctx, 'boost_cells', {
+    callKernel(ctx, 'boost_cells', {
       first: rows.first,
       last: rows.last,
       seed,
@@ -135,7 +134,7 @@ function computeGradients(
   if (round === 0) initScores(ctx, rows);
   const scores = ctx.buffers.scores.byteOffset;
   sumByPartition(ctx, partitions, ({ first, last }, sums) => {
-    call(ctx, 'boost_gradients', {
+    callKernel(ctx, 'boost_gradients', {
       first,
       last,
       n: state.rows,

@@ -6,7 +6,7 @@ import {
 import { candidateBytes } from '../../../engine/memory/bindings/models/near-candidates.ts';
 import { descentWorkBytes } from '../../../engine/memory/bindings/models/codes-lanes.ts';
 import { nearWorkBytes } from '../../../engine/memory/bindings/models/neighbours.ts';
-import { call } from '../../../models/core/parallel/call.ts';
+import { callKernel } from '../../../models/core/solver/buffers.ts';
 import type { TimingCases } from '../case.ts';
 
 /** Number of clusters, and of atoms in a dictionary. */
@@ -52,7 +52,7 @@ export const distances: TimingCases = {
         lab.allocate(packedCentreBytes(K, d)),
         lab.allocate(assignWorkBytes(d)),
       ];
-      call(lab, 'kmeans_pack', {
+      callKernel(lab, 'kmeans_pack', {
         K,
         d,
         groups: 1,
@@ -64,7 +64,7 @@ export const distances: TimingCases = {
         work,
       });
       const norms = lab.allocate(8 * rows);
-      call(lab, 'rows_distances', {
+      callKernel(lab, 'rows_distances', {
         storage: data.storage,
         count: rows,
         directory: data.directory,

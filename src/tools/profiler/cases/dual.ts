@@ -1,5 +1,5 @@
 // Timing cases for the kernels of dual coordinate ascent: see ../cases.ts.
-import { call } from '../../../models/core/parallel/call.ts';
+import { callKernel } from '../../../models/core/solver/buffers.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
 
@@ -10,7 +10,7 @@ const firstPass = (width: number) => (lab: KernelLab, entries: number) => {
   const [dualBytes, weightBytes] = [4 * count * width, 4 * (d + 1) * width];
   const [duals, w] = [lab.allocate(dualBytes), lab.allocate(weightBytes)];
   const [skips, batch] = [lab.allocate(count + 16), lab.allocate(16 * count)];
-  call(lab, 'dual_select', {
+  callKernel(lab, 'dual_select', {
     first: 0,
     last: 1,
     group: count,

@@ -7,7 +7,7 @@ import {
 import { MedldaPlan, weightsWorkBytes } from '../../../engine/memory/bindings/medlda/plan.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
-import { call } from '../../../models/core/parallel/call.ts';
+import { callKernel } from '../../../models/core/solver/buffers.ts';
 
 /** Number of topics, tokens per document (all different words), and mean tokens per word. */
 const [K, perDocument, perWord] = [128, 64, 32];
@@ -72,7 +72,7 @@ function exact(lab: KernelLab, tokens: number) {
   const [rowStart, index, count] = bags;
   const bytes = kernels.lda_document_bytes(0, documents, K, 2 ** 20, rowStart, count);
   const [at, places, z] = [lab.allocate(bytes), lab.allocate(4 * size), lab.allocate(4 * size)];
-  call(lab, 'lda_place', {
+  callKernel(lab, 'lda_place', {
     first: 0,
     last: documents,
     k: K,
@@ -103,7 +103,7 @@ function proposals(lab: KernelLab, tokens: number) {
   const [rowStart, index, count] = bags;
   const bytes = kernels.lda_mh_bytes(0, documents, K, 2 ** 20, rowStart, count);
   const [at, places] = [lab.allocate(bytes), lab.allocate(4 * size)];
-  call(lab, 'lda_mh_place', {
+  callKernel(lab, 'lda_mh_place', {
     first: 0,
     last: documents,
     k: K,

@@ -4,7 +4,7 @@ import { FILL_WORK_BYTES } from '../../../engine/memory/bindings/trees/histogram
 import { ForestJob, histogramBytes } from '../../../engine/memory/bindings/trees/job.ts';
 import type { TimingCases } from '../case.ts';
 import type { KernelLab } from '../kernel-lab.ts';
-import { call } from '../../../models/core/parallel/call.ts';
+import { callKernel } from '../../../models/core/solver/buffers.ts';
 
 /** Columns, and bins of each. */
 const [d, bins] = [16, 64];
@@ -85,7 +85,7 @@ export const trees: TimingCases = {
     most: 4 * 2 ** 20,
     args(lab, count) {
       const { size, cells: padded, ...rows } = histogram(lab, 512, count);
-      call(lab, 'boost_fill', {
+      callKernel(lab, 'boost_fill', {
         count: rows.count,
         rows: rows.rows,
         gradients: rows.gradients,

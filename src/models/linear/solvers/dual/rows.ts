@@ -1,6 +1,7 @@
 // A worker's visits to the rows of a partition: steps in a random order, and measurements (assembly/dual).
 //
 // A pass takes groups of adjacent rows in a new order, from several blocks in turn, and shuffles them in batches.
+import { dual_select } from '../../../../engine/memory/bindings/dual/batch.ts';
 import { maxBy, upTo } from '../../../../base/lists.ts';
 import { createPrng, type Prng } from '../../../../base/prng.ts';
 import { splitRange } from '../../../../base/ranges.ts';
@@ -87,7 +88,6 @@ function orderBlock(
     share: { round, rounds },
   }: { readonly block: RowBlock; readonly prng: Prng; readonly share: Omit<Round, 'pass'> },
 ) {
-  const { dual_select } = ctx.kernels;
   const { n, width, replicas } = ctx.shape;
   const [count, directory] = [block.last - block.first, block.directory];
   const group = Math.min(maxGroupRows, Math.ceil(n / replicas / batchRows));
@@ -98,7 +98,20 @@ function orderBlock(
   const select = (done: number, steps: number, batch: number) => {
     const [from, to] = [first + done, Math.min(last, first + done + steps)];
     if (from >= to) return 0;
-    return dual_select(from, to, group, a, c, count, directory, costs, width, duals, skips, batch);
+    return dual_select(ctx.kernels, {
+      first: from,
+      last: to,
+      group,
+      hop: a,
+      offset: c,
+      count,
+      directory,
+      costs,
+      width,
+      duals,
+      skips,
+      batch,
+    });
   };
   return { steps: last - first, select };
 }

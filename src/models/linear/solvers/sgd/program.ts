@@ -22,7 +22,7 @@ import type { Execution } from '../../../core/model.ts';
 import { partitionRows, storageCode, unpackBytes } from '../../../core/parallel/rows.ts';
 import { mlrShape, type MlrShape } from '../../mlr/shape.ts';
 import { createUniformSteps } from './step-sizes.ts';
-import { call } from '../../../core/parallel/call.ts';
+import { callKernel } from '../../../core/solver/buffers.ts';
 import { softmaxWorkBytes } from '../../../../engine/memory/bindings/models/softmax.ts';
 
 export type MlrSgdOptions = {
@@ -154,7 +154,7 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     const intercept = shape.intercept ? 1 : 0;
     // G += Σ x_i (p_i − e_{y_i})ᵀ
     const { rowBytes } = shape;
-    const loss = call(ctx, 'mlr_gradient', {
+    const loss = callKernel(ctx, 'mlr_gradient', {
       storage: storageCode[data.storage],
       count: batch.count,
       directory: batch.at,
@@ -172,7 +172,7 @@ export const mlrSgd = defineProgram<MlrSgdOptions, PartitionWork, State>({
     const clocks = options.passes * state.clocksPerPass;
     const rate = options.learningRate * (1 - clock / clocks);
     // Δ ← −η (G / B + λ W), the decay shared out over the partitions of the batch
-    call(ctx, 'mlr_sgd_step', {
+    callKernel(ctx, 'mlr_sgd_step', {
       rows,
       rowBytes,
       intercept,

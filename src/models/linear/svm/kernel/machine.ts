@@ -22,9 +22,8 @@ import { getResamplingWeights, resampleSamples } from '../../../resample.ts';
 import { takeSamples } from '../../../core/holdout/subset.ts';
 import type { svmOptions } from '../options.ts';
 import { rbfRows, rbfStride, whitenPoints, type Points } from './program.ts';
-import { call } from '../../../core/parallel/call.ts';
 import { createInnerSplits } from '../../../core/holdout/inner-splits.ts';
-import { toAddresses } from '../../../core/solver/buffers.ts';
+import { callKernel, toAddresses } from '../../../core/solver/buffers.ts';
 import type { SvmFacts, KernelFacts } from '../../shared/facts.ts';
 
 type Values = OptionValues<typeof svmOptions>;
@@ -216,7 +215,7 @@ function unwhitenWeights(
   ];
   kernels.gemm_pack(0, count, width, width * 4, weights, panels);
   const work = arena.allocate(GEMM_WORK_BYTES);
-  call({ kernels }, 'gemm', {
+  callKernel({ kernels }, 'gemm', {
     transposed: 1,
     add: 0,
     m: count,
