@@ -20,6 +20,7 @@ export const fakeModels: readonly ModelInfo[] = [
   },
   {
     name: 'mlr',
+    otherNames: ['softmax'],
     summary: 'multinomial logistic regression',
     defaultPasses: 10,
     options: [

@@ -131,7 +131,7 @@ export const dnnOptions = {
     },
   }),
   alpha: number(
-    "scikit-learn's L2 penalty: sets --weight-decay to alpha over the weight of a batch, of 200 rows unless --batch-size is given",
+    'L2 regularization as in scikit-learn: sets --weight-decay to alpha over the weight of a batch, of 200 rows unless --batch-size is given',
     { min: 0 },
   ),
   ...weightsOption,

@@ -149,7 +149,9 @@ test('small: a command loads only the code of its model', () => {
   const all = readdirSync(source, { recursive: true, encoding: 'utf8' });
   const share = countBytes(files) / countBytes(all.filter((name) => name.endsWith('.ts')));
   assert.ok(share <= 0.3, `${share} of the source of all models`);
-  assert.ok(listLoadedModelFiles('train', '--help').length <= 15, 'help trains nothing');
+  const isParser = (name: string) => /^(core\/options|traits)\//.test(name);
+  const forHelp = listLoadedModelFiles('train', '--help').filter((name) => !isParser(name));
+  assert.ok(forHelp.length <= 7, 'help trains nothing');
 });
 
 test('small: the V8 code cache is saved, and reused only for identical source', () => {

@@ -145,7 +145,6 @@ export const options = {
   minSamplesLeaf: integer('minimum number of rows in a leaf, whatever their weights', {
     min: 1,
     max: 1e9,
-    defaultText: '1',
   }),
   regLambda: withAliases(
     number('L2 regularization of leaf values', {
