@@ -1,4 +1,5 @@
 // Costs of kernels of matrix factorization: see ../costs.ts. A rating has 2 bytes for its item, 1 or 4 for its value.
+import { PartRatings, RowsPlan } from '../bindings/models/mf-plan.ts';
 import type { Costs, MemoryReader } from '../cost.ts';
 
 const maxSamples = 1024;
@@ -24,7 +25,8 @@ function estimatePartRatings(
   { first, last, part }: Readonly<Record<'first' | 'last' | 'part', number>>,
   data: MemoryReader,
 ): number {
-  const [starts, ends] = [data.address(part + 4), data.address(part + 8)];
+  const starts = data.address(part + PartRatings.fields.starts.offset);
+  const ends = data.address(part + PartRatings.fields.ends.offset);
   const samples = Math.min(last - first, maxSamples);
   let ratings = 0;
   for (let i = 0; i < samples; i++) {
@@ -66,7 +68,8 @@ export const factorCosts: Costs = {
     };
   },
   mf_rows({ first, last, from, to, plan, part }, data) {
-    const [b, other] = [data.i32(plan), data.i32(plan + 12)];
+    const b = data.i32(plan + RowsPlan.fields.b.offset);
+    const other = data.i32(plan + RowsPlan.fields.otherRows.offset);
     const ratings = estimatePartRatings({ first, last, part }, data);
     const blocks = to - from;
     return {
@@ -79,7 +82,7 @@ export const factorCosts: Costs = {
   },
   mf_rows_cg({ first, last, lanes, plan, part }, data) {
     const ratings = estimatePartRatings({ first, last, part }, data);
-    const other = data.i32(plan + 12);
+    const other = data.i32(plan + RowsPlan.fields.otherRows.offset);
     return {
       bytes: 8 * ratings + 4 * lanes * (2 * (last - first) + Math.min(ratings, other)),
       // The residuals and two steps: five products with the rated rows.
