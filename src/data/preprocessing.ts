@@ -72,15 +72,18 @@ function extractIds({ facts, tensors }: SavedModelParts['ratings']): Variants['r
   };
 }
 
+type WeightFacts = Pick<Samples, 'schema' | 'weightColumn'> & {
+  readonly exposure?: number;
+  readonly targets?: readonly { readonly facts: WeightFacts }[];
+};
+
 /** The index of the weight column. Earlier releases marked it only in the schema, as a number that files may lack. */
-export function findWeightColumn(facts: WithFacts['facts']) {
-  const { schema, exposure } = facts as Pick<Samples, 'schema'> & { readonly exposure?: number };
-  const [target] = (facts['targets'] ?? []) as readonly WithFacts[];
-  const exposed = exposure ?? target?.facts['exposure'];
+export function findWeightColumn({ schema, exposure, targets, weightColumn }: WeightFacts) {
+  const exposed = exposure ?? targets?.[0]?.facts.exposure;
   const column = schema?.features.find(
     ({ kind, aside, to }) => kind === 'number' && aside === true && to !== exposed,
   );
-  return (facts['weightColumn'] as number | undefined) ?? column?.to;
+  return weightColumn ?? column?.to;
 }
 
 const extractors: {
