@@ -214,7 +214,8 @@ function layOutJson(predictions: Predictions, names: LeadingColumns | undefined)
   if (predictions.kind === 'targets')
     return addIds(listTargetMembers(predictions), ['intervals', 'probabilities']);
   const { predicted, beside, vector } = tabulate(predictions);
-  if (predictions.kind === 'codes') return addIds([['code', toArray(vector)]], []);
+  if (predictions.kind === 'codes')
+    return addIds(predictions.areFields ? vector.map(toMember) : [['code', toArray(vector)]], []);
   return addIds(
     [...[...predicted, ...beside].map(toMember), ...nest('probabilities', vector.map(toMember))],
     ['probabilities'],

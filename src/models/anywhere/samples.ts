@@ -73,11 +73,11 @@ export function createEncoder(
 
 /** Models whose output is the prediction: one number, or several. */
 export const vectorModelOpener =
-  <Facts>(open: ScorerFactory<Facts>) =>
+  <Facts>(open: ScorerFactory<Facts>, { allowsNaN = false } = {}) =>
   (saved: SavedModel): BaseRowModel => {
     const facts = saved.facts as SampleFacts & Facts;
     const score = open(facts, createTensorLookup(saved.tensors));
-    const encode = createEncoder(facts);
+    const encode = createEncoder(facts, allowsNaN);
     return { classes: [], predict: (row) => score(encode(row)), predictProba: throwNoClasses };
   };
 

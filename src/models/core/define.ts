@@ -332,9 +332,9 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
     everyday: everyday.map((name) => kebabCase(String(name))),
     rules: state,
     takesManyCategories: (options) =>
-      model.takesManyCategories?.(options) === true ||
-      model.coded === true ||
-      (perColumn !== undefined && perColumn.keepsAll?.(resolveOptions(table, options)) !== true),
+      model.takesManyCategories?.(options) ??
+      (model.coded === true ||
+        (perColumn !== undefined && perColumn.keepsAll?.(resolveOptions(table, options)) !== true)),
     ...(table['sampleWeight'] === weightsOption.sampleWeight && { weightRules: sampleWeights }),
     // The cast is needed because TypeScript cannot infer the data type from `Kind`.
     input: input as DataOf<Kind>['kind'],

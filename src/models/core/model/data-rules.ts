@@ -23,7 +23,7 @@ export type DataRules<Data extends Dataset> = {
   readonly coded?: SamplesOptions['coded'];
   /**
    * True if columns with thousands of categories cost the model little: trees encode them by the label, and linear models
-   * read them as sparse rows. Other models leave them out.
+   * read them as sparse rows. Other models leave them out. Default: true with `coded` or `perColumn`.
    */
   takesManyCategories?(options: ModelOptions): boolean;
   /** Set if the model takes sample weights. */

@@ -67,6 +67,8 @@ export type CodePredictions = {
   readonly columns: number;
   /** Names of all columns, in place of `name`. */
   readonly names?: readonly string[];
+  /** The columns are different quantities, not a vector: JSON has a member for each. */
+  readonly areFields?: true;
   /** Float64 only for reconstructed rows of a model with column offsets. */
   readonly values: Float32Array | Float64Array;
 };
