@@ -75,9 +75,11 @@ function listClasses({ model, facts }: Fitted) {
   return forTask.length > 0 ? forTask : select(model);
 }
 
-/** The class of a model that is loaded without one. The caller may use either released or standard option names. */
-const findEstimator = (fitted: Fitted) =>
-  listClasses(fitted).find(({ spec }) => spec.status !== undefined);
+/** The class of a model that is loaded without one. A class from before version 1.0 takes the option names of both kinds. */
+function findEstimator(fitted: Fitted) {
+  const candidates = listClasses(fitted);
+  return candidates.find(({ spec }) => spec.status !== undefined) ?? candidates[0];
+}
 
 /** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` */
 function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsModel {
