@@ -150,7 +150,7 @@ function formatExamples(examples: readonly string[], width: number): string {
 
 const purposes = {
   column: 'Classification and regression',
-  patterns: 'Clustering and dimensionality reduction',
+  patterns: 'Clustering, dimensionality reduction and anomalies',
   media: 'Recommendation, text and images',
 } as const;
 

@@ -328,7 +328,7 @@ export const train: Command = {
   name: 'train',
   summary: 'trains a model',
   usage: ['train MODEL FILE… [options]'],
-  everyday: ['label', 'drop', 'out', 'test'],
+  everyday: ['label', 'out', 'test'],
   options: [],
   groups,
   read: (args, { models }) => parseTrain(args, models),
