@@ -128,6 +128,9 @@ export { boost_find } from './trees/find';
 export { grower_begin, grower_run } from './trees/grower/run';
 export { sparse_bins, sparse_column, sparse_fill, sparse_open, sparse_rest, sparse_turn } from './trees/sparse';
 export { rank_pairs, rank_score } from './trees/rank';
+export {
+  isolation_find, isolation_gather, isolation_grow, isolation_label, isolation_list, isolation_mark, isolation_scores,
+} from './trees/isolation';
 export * from './models/fm';
 export * from './models/fm-layout';
 export * from './models/fm-update';

@@ -16,6 +16,7 @@ const topics = [
   ],
   ['Fitted models', /api\/(fitted\/(?!recommend)|hosts|estimators\/history)|explain/],
   ['Clustering and dimensionality reduction', /api\/estimators\/(kmeans|factors|autoencoder)\.ts/],
+  ['Anomaly detection', /api\/estimators\/isolation-forest/],
   ['Recommendations', /api\/\w+\/(mf|recommend|rating)|factors\/mf/],
   ['Topic models', /api\/estimators\/lda/],
   ['Cross-validation and hyperparameter search', /api\/selection|models\/search/],

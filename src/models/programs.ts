@@ -10,6 +10,8 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
     (await import('./core/prepare/non-empty-columns.ts')).nonEmptyColumnsProgram,
   'boost-grow': async () => (await import('./trees/boosting/program.ts')).boostGrow,
   'forest-grow': async () => (await import('./trees/forest/program.ts')).forestGrow,
+  'isolation-grow': async () => (await import('./isolation/grow.ts')).isolationGrow,
+  'isolation-score': async () => (await import('./isolation/score.ts')).isolationScore,
   'lasso-solve': async () =>
     (await import('./linear/solvers/working-set/program.ts')).workingSetProgram,
   'lda-rotation': async () => (await import('./topics/lda/program.ts')).ldaRotation,

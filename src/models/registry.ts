@@ -31,6 +31,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   medlda: async () => (await import('./topics/medlda/model.ts')).medlda,
   cnn: async () => (await import('./nets/cnn.ts')).cnn,
   fm: async () => (await import('./factors/fm/model.ts')).fm,
+  'isolation-forest': async () => (await import('./isolation/model.ts')).isolationForest,
 };
 
 export async function findModel(name: string): Promise<AnyModel | undefined> {

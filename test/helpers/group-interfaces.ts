@@ -113,6 +113,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/factors/mf/packed.ts',
       'src/models/factors/nmf/model.ts',
       'src/models/factors/pca/model.ts',
+      'src/models/isolation/model.ts',
       'src/models/linear/lasso/model.ts',
       'src/models/linear/logistic/model.ts',
       'src/models/linear/mlr/model.ts',

@@ -9,6 +9,7 @@ const options: Readonly<Record<string, string>> = {
   boosting: '--trees 2',
   'random-forest': '--trees 2',
   neighbours: '',
+  'isolation-forest': '--n-estimators 2',
   lasso: '--lambda 0.01 --passes 1',
   'elastic-net': '--lambda 0.01 --passes 1',
   dnn: '--layers 8 --passes 1',

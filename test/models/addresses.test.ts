@@ -60,6 +60,7 @@ const runs: readonly Run[] = [
   ['dml', 'classes', { 'n-components': 1, pairs: 200 }],
   ['dnn', 'classes', { 'hidden-layer-sizes': '4', 'batch-size': 30 }],
   ['elastic-net', 'numbers'],
+  ['isolation-forest', 'classes', { 'n-estimators': 6, contamination: 0.1 }],
   ['kmeans', 'classes', { 'n-clusters': 3 }],
   ['lasso', 'numbers', { cv: 3, path: 5 }],
   ['lda', 'corpus', { 'n-components': 2 }],
@@ -114,7 +115,7 @@ function questions(model: string, paths: readonly string[]): readonly Job[] {
     const documents = kind === 'corpus' ? paths : [];
     asked.push({ ...common, command: 'topics', data: documents, ask, page: undefined });
   }
-  if (/boosting|forest/.test(model)) {
+  if (/boosting|random-forest/.test(model)) {
     const ask = { row: undefined, label: undefined, show: 5, page: undefined };
     asked.push({ ...common, command: 'explain', ask });
   }

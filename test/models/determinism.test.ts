@@ -14,6 +14,7 @@ const onAnyHosts = [
   `random-forest ${numbers} --trees 3`,
   `boosting ${numbers} --trees 3`,
   `neighbours ${classes}`,
+  `isolation-forest ${wide} --n-estimators 5 --max-samples 9 --contamination 0.1`,
   `kmeans ${wide} --clusters 3 --batch-size 20 --passes 2`,
   `pca ${wide} --components 2 --passes 2`,
   `nmf ${numbers} --rank 2 --passes 2`,

@@ -7,6 +7,7 @@ export type { CommonOptions } from './estimators/estimator.ts';
 export * from './estimators/factors.ts';
 export type { EstimatorOf, Hyperparameters } from './fitted/fitted-params.ts';
 export type { TrainingHistory } from './estimators/history.ts';
+export * from './estimators/isolation-forest.ts';
 export * from './estimators/kmeans.ts';
 export * from './estimators/linear-models.ts';
 export {

@@ -178,6 +178,8 @@ export const modelArguments = {
   sparse_fill: ['count', 'rows', 'gradients', 'starts', 'entries', 'first', 'last', 'offsets', 'cells', 'total'],
   rank_pairs: ['first', 'last', 'starts', 'top', 'ties', 'directory', 'weights', 'scores', 'seed', 'held', 'pairs', 'sums', 'work'],
   rank_score: ['first', 'last', 'starts', 'top', 'ties', 'directory', 'scores', 'stride', 'sums', 'work'],
+  isolation_gather: ['storage', 'count', 'directory', 'd', 'scale', 'row', 'drawnCount', 'drawn', 'end', 'ends', 'entries', 'work'],
+  isolation_grow: ['seed', 'tree', 'rows', 'samples', 'bootstrap', 'd', 'features', 'isCategory', 'drawnCount', 'drawn', 'ends', 'entries', 'sizes', 'nodes', 'notes', 'words', 'work'],
   fm_count: ['storage', 'count', 'd', 'scale', 'directory', 'counts', 'peaks', 'squares', 'work'],
   fm_scores: ['storage', 'count', 'd', 'rank', 'outputs', 'scale', 'deviation', 'directory', 'centres', 'scales', 'centred', 'peaks', 'marks', 'before', 'table', 'intercept', 'scores', 'address', 'value', 'clipped', 'work'],
   fm_classify: ['first', 'last', 'minCount', 'rank', 'outputs', 'savedBytes', 'counts', 'saved', 'map', 'histogram'],

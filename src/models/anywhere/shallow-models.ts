@@ -7,6 +7,7 @@ import { createFmScorer, isSparseRow } from '../factors/fm/one-row.ts';
 import { readIdMaps } from '../factors/mf/ids.ts';
 import { createRatingPredictor, type UserItemPair } from '../factors/mf/one-row.ts';
 import { createPcaProjector, createDmlProjector } from '../factors/one-row.ts';
+import { createAnomalyScorer } from '../isolation/one-row.ts';
 import { createNeighboursPredictor } from '../neighbours/one-row.ts';
 import {
   throwNoClasses,
@@ -57,6 +58,7 @@ export const shallowModels: ModelOpeners = {
   neighbours: scoreModelOpener(createNeighboursPredictor),
   fm: openFmModel,
   kmeans: scoreModelOpener(createClusterPredictor),
+  'isolation-forest': vectorModelOpener(createAnomalyScorer, { allowsNaN: true }),
   pca: vectorModelOpener(createPcaProjector),
   dml: vectorModelOpener(createDmlProjector),
   nmf: vectorModelOpener(createNmfEncoder),

@@ -190,7 +190,7 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   name: 'neighbours',
   summary: 'k-nearest neighbours',
   traits: { containsRows: true, isBlackBox: true },
-  otherNames: ['knn', 'isolation-forest'],
+  otherNames: ['knn'],
   classPrefix: 'KNeighbors',
   purpose: 'column',
   everyday: ['nNeighbors', 'task', 'sampleWeight'],

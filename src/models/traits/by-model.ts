@@ -20,4 +20,5 @@ export const traits: Readonly<Record<string, Traits>> = {
   medlda: { duration: 'long' },
   cnn: { stepUnit: 'epoch', duration: 'long', reusesParameters: true },
   fm: { stepUnit: 'epoch', isBlackBox: true },
+  'isolation-forest': { stepUnit: 'tree', duration: 'short' },
 };

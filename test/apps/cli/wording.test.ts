@@ -114,6 +114,7 @@ const trainings: Readonly<Record<string, readonly [string, RegExp]>> = {
   dnn: [`${churn} --passes 3`, accuracy],
   cnn: ['digits.csv --passes 2', accuracy],
   kmeans: ['digits.csv', /far from the overall mean/],
+  'isolation-forest': ['customers.csv', /anomaly rate/],
   pca: ['diamonds.csv', /explained/],
   nmf: ['digits.csv --passes 5', /error/],
   'sparse-coding': ['digits.csv --passes 2', /^ +\D+ [\d.]+$/],

@@ -173,6 +173,7 @@ const numbers = [
   'lasso --label joined --cross-validate 2',
   'boosting --label joined --trees 9',
   'kmeans --clusters 4',
+  'isolation-forest --n-estimators 9 --contamination 0.2',
   'pca --components 3',
   'pca --components 90% --whiten',
   'dml --rank 2 --pairs 100 --passes 3',

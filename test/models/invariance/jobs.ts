@@ -117,12 +117,14 @@ type Line = {
   readonly low?: number;
   readonly high?: number;
   readonly label?: string;
+  readonly score?: number;
   readonly code?: readonly number[];
   readonly probabilities?: Readonly<Record<string, unknown>>;
   readonly intervals?: Readonly<Record<string, readonly number[]>>;
 };
 
-function fromLine({ prediction, low, high, label, code, probabilities }: Line): Prediction {
+function fromLine({ prediction, low, high, label, score, code, probabilities }: Line): Prediction {
+  if (score !== undefined) return { score };
   if (code !== undefined) return Object.fromEntries(code.entries());
   if (probabilities !== undefined) return probabilities as Prediction;
   if (prediction === undefined) return { [String(label)]: 1 };
@@ -192,4 +194,4 @@ export const canSpill = (variant: Variant): boolean =>
 
 /** The options that update a model. A forest counts the model's trees in --n-estimators. */
 export const formatWarmStart = ({ variant, directory }: Fit): string =>
-  `--warm-start ${directory}${variant.model.name === 'random-forest' ? ' --n-estimators 40' : ''}`;
+  `--warm-start ${directory}${variant.model.name.endsWith('-forest') ? ' --n-estimators 40' : ''}`;

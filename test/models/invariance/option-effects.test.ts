@@ -41,7 +41,7 @@ async function hasEffect(variant, spec): Promise<boolean> {
 }
 
 // Other models run with the long cases.
-const quick = ['boosting', 'kmeans', 'pca', 'neighbours'];
+const quick = ['boosting', 'kmeans', 'pca', 'neighbours', 'isolation-forest'];
 
 for (const model of models) {
   (quick.includes(model.name) ? test : longTest)(

@@ -45,6 +45,8 @@ function toInput({ variant, directory }: Fit, row: Row): object | string {
 /** Names the numbers of an answer like those of `like`, a prediction of the command line. */
 function toPrediction(answer: unknown, like: Prediction): Prediction {
   const names = Object.keys(like);
+  // An anomaly score follows its label, or is negated as in scikit-learn.
+  if ('score' in like) return { score: Array.isArray(answer) ? answer[1] : -Number(answer) };
   if (Array.isArray(answer))
     return Object.fromEntries(names.map((name, i) => [name, Number(answer[i])]));
   if (typeof answer === 'object') return answer as Prediction;
@@ -79,6 +81,7 @@ async function predictInLibrary(
   if (type === undefined && !isPredictor) return undefined;
   const loaded: object = await (isPredictor ? load(directory) : load(directory, type as never));
   const model = loaded as Partial<Record<'transform' | 'predict' | 'predictProbabilities', Method>>;
+  if ('score' in like) return (loaded as Record<'scoreSamples', Method>).scoreSamples(inputs);
   if (!isPredictor) return model.predict ? model.predict(inputs) : model.transform!(inputs);
   if (hasProbabilities(like)) return model.predictProbabilities!(inputs);
   return model.predict!(inputs, 'low' in like ? { interval: true } : {});

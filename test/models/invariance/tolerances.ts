@@ -116,6 +116,7 @@ const losses: Readonly<Record<string, (value: number) => number>> = {
   rmse: (value) => value ** 2,
   perplexity: Math.log,
   inertia: (value) => value,
+  meanScore: (value) => value,
   explained: (value) => 1 - value,
   error: (value) => value,
   divergence: (value) => value,

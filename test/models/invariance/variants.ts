@@ -22,6 +22,7 @@ export type Variant = {
 /** Sizes that suit tiny data. */
 const sizes: Readonly<Record<string, string>> = {
   'random-forest': '--n-estimators 20',
+  'isolation-forest': '--n-estimators 20',
   boosting: '--n-estimators 20 --learning-rate 0.3',
   dnn: '--hidden-layer-sizes 12 --max-iter 20 --batch-size 30 --learning-rate 0.04',
   cnn: '--layers "conv 4, pool, 8" --max-iter 10 --batch-size 30 --learning-rate 0.03',
@@ -68,6 +69,7 @@ const numericOptions: Readonly<Record<string, readonly string[]>> = {
   fm: ['--validation-fraction 0.2', '--n-components 17'],
   cnn: ['--dropout 0.2', '--shift 1'],
   kmeans: ['--batch-size 30', '--n-init 3', '--n-clusters auto'],
+  'isolation-forest': ['--contamination 0.1', '--max-samples 4', '--max-features 50%'],
   pca: ['--n-components 90%'],
   nmf: ['--lambda 0.1 --l1-ratio 0.5'],
   'sparse-coding': ['--batch-size 30'],

@@ -6,6 +6,7 @@ import { models } from '../../helpers/registry.ts';
 const families = {
   linear: ['logistic', 'mlr', 'lasso', 'elastic-net', 'svm', 'svr'],
   trees: ['boosting', 'random-forest'],
+  isolation: ['isolation-forest'],
   distances: ['neighbours', 'kmeans', 'dml'],
   factors: ['pca', 'nmf', 'sparse-coding', 'mf', 'fm'],
   nets: ['dnn', 'cnn'],

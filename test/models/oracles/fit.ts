@@ -59,11 +59,12 @@ type Line = {
   prediction?: number;
   label?: string;
   cluster?: number;
+  score?: number;
   code?: number[];
   probabilities?: Record<string, number>;
 };
 
-/** For each row its code, its class probabilities, or else its number or class. They have six digits. */
+/** For each row its code, its label and anomaly score, its class probabilities, or else its number or class. They have six digits. */
 async function predict(directory: string, path: string): Promise<number[][]> {
   let text = '';
   await runJob(parseJob(`predict ${directory} ${path} --as jsonl --threads 1`), {
@@ -74,7 +75,8 @@ async function predict(directory: string, path: string): Promise<number[][]> {
     .trim()
     .split('\n')
     .map((line) => {
-      const { code, probabilities, prediction, label, cluster } = JSON.parse(line) as Line;
+      const { code, probabilities, prediction, label, cluster, score } = JSON.parse(line) as Line;
+      if (score !== undefined) return [Number(label), score];
       return (
         code ??
         (probabilities ? Object.values(probabilities) : [Number(prediction ?? label ?? cluster)])

@@ -1,0 +1,161 @@
+// Anomaly detection, with the signs of scikit-learn: the lower a score, the more abnormal the row.
+//
+//     const model = await new IsolationForest({ contamination: 0.01 }).fit(rows);
+//     const labels = await model.predict(rows); // 1, or −1 for an anomaly
+import { assert } from '../../../base/assert.ts';
+import type { Predictions } from '../../../models/core/predict/predictions.ts';
+import { isolationForest, type IsolationFacts } from '../../../models/isolation/model.ts';
+import { listFeatureNames } from '../fitted/attributes.ts';
+import {
+  copyParams,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from '../fitted/fitted-params.ts';
+import type { Fitted, FitSummary } from '../fitted/fitted.ts';
+import { Predictor } from '../fitted/predictor.ts';
+import type { RowChecks } from '../fitted/strict.ts';
+import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
+import type { NaturalSettings } from '../options/option-values.ts';
+import type { PredictOptions } from '../options/predict-options.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
+import type { BuiltInEstimator } from './estimator-class.ts';
+import { defineUnsupervised } from './estimator-factories.ts';
+import type { CommonOptions, FitOptions } from './estimator.ts';
+
+/** Options of `IsolationForest`. */
+export type IsolationForestOptions = CommonOptions & NaturalSettings<typeof isolationForest>;
+
+/** The result of `IsolationForestModel.score`. */
+export type AnomalyScores = {
+  /** The mean anomaly score, from 0 to 1: the negative of the mean of `scoreSamples`. */
+  readonly meanScore: number;
+  /** The fraction of the rows that are labelled as anomalies. */
+  readonly anomalyRate: number;
+};
+
+/** An estimator that finds anomalies. */
+export interface OutlierDetector<Params, Model> extends BuiltInEstimator<Params> {
+  /**
+   * Fits a model to the rows and returns it as a new object. `y` is ignored, as in scikit-learn.
+   * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
+   */
+  fit(X: AnyData, y?: unknown): Promise<Model>;
+  /** Fits a model, and returns −1 for each anomaly and 1 for each other row. To keep the model, call `fit`. */
+  fitPredict(X: AnyData, y?: unknown): Promise<number[]>;
+}
+
+/** Copies a number for each row out of the host. */
+const createReader = (select: (label: number, score: number) => number) => (found: Predictions) => {
+  assert(found.kind === 'codes', 'the model predicts a label and a score');
+  const { values } = found;
+  return Array.from({ length: values.length / 2 }, (_, row) =>
+    select(values[2 * row]!, values[2 * row + 1]!),
+  );
+};
+
+/** A fitted isolation forest. */
+export class IsolationForestModel {
+  /** Results of the training: objective, metrics and notes. */
+  readonly summary: FitSummary;
+  readonly #predictor: Predictor<number>;
+  readonly #facts: IsolationFacts;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    this.summary = fitted.summary;
+    this.#facts = fitted.facts as IsolationFacts;
+    const read = createReader((label) => label);
+    this.#predictor = new Predictor(this, fitted, options, { labels: 'none', read });
+  }
+
+  /** −1 for each anomaly, and 1 for each other row. @throws ERR_CONFIG when X lacks columns */
+  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+    return this.#predictor.predict(X, checks);
+  }
+
+  /** The negative anomaly score of every row, from −1 to 0. The lower, the more abnormal. */
+  scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+    return this.#subtractScores(X, checks, 0);
+  }
+
+  /** `scoreSamples` minus `offset`: negative for anomalies. */
+  decisionFunction<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+    return this.#subtractScores(X, checks, -this.offset);
+  }
+
+  #subtractScores(X: AnyData, checks: PredictOptions, from: number): Promise<number[]> {
+    const read = createReader((_, score) => from - score);
+    return this.#predictor.predictWith(X, { probabilities: false, checks }, read);
+  }
+
+  /** `predict` for one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
+    return this.#scoreRow(row, checks)[0];
+  }
+
+  /** `scoreSamples` for one row, computed synchronously in the caller's thread. */
+  scoreSampleOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
+    return -this.#scoreRow(row, checks)[1];
+  }
+
+  #scoreRow(row: object, checks: RowChecks) {
+    const model = this.#predictor.prepareRowModel(row, checks);
+    return model.predict(row) as readonly [label: number, score: number];
+  }
+
+  /** The mean anomaly score of the rows, and the fraction of anomalies among them. */
+  async score<R extends AnyRow>(X: Data<R>): Promise<AnomalyScores> {
+    return (await this.#predictor.evaluate(X)).metrics as AnomalyScores;
+  }
+
+  /** Rows whose `scoreSamples` is below this are anomalies: −0.5, or the `contamination` quantile of the training rows. */
+  get offset(): number {
+    return -this.#facts.scoreThreshold;
+  }
+
+  /** Number of rows that each tree has drawn. */
+  get maxSamples(): number {
+    return this.#facts.treeRows;
+  }
+
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Number of input columns that the model uses. */
+  get nFeaturesIn(): number {
+    return this.featureNamesIn.length;
+  }
+
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  get params(): Hyperparameters {
+    return getEstimator(this).params;
+  }
+
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
+  getParams(): Hyperparameters {
+    return copyParams(this);
+  }
+
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<IsolationForestModel> {
+    return getEstimator<IsolationForestModel>(this).clone(changes);
+  }
+
+  /** Saves the model in a directory, from which `load` and the command line read it. */
+  save(directory: string): Promise<void> {
+    return this.#predictor.save(directory);
+  }
+}
+
+declareNoOptions(IsolationForestModel, ['score', 'save']);
+
+/**
+ * An isolation forest, which finds anomalies without labels.
+ * @example const model = await new IsolationForest({ contamination: 0.01 }).fit(rows);
+ */
+export const IsolationForest = defineUnsupervised<
+  OutlierDetector<IsolationForestOptions, IsolationForestModel>
+>(isolationForest, IsolationForestModel, { name: 'IsolationForest' });
+export type IsolationForest = InstanceType<typeof IsolationForest>;
