@@ -34,10 +34,10 @@ async function sumScores(session: Session, sums: Float64Array, count: number): P
 /** Quality of a ranking: the mean NDCG of its groups. */
 async function evaluateRanking(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   rows: Samples,
 ): Promise<Metrics> {
-  const [partitions, top] = [defaultPartitionCount(session.world), Number(trained.facts['top'])];
+  const [partitions, top] = [defaultPartitionCount(session.world), Number(trained.facts.top)];
   const { data, groups } = await arrangeRows(session, rows, { partitions, top });
   const run = await scoreRows(session, trained, { data, groups });
   const [sum = 0, count = 0] = (await sumScores(session, run.buffers.sums, rankCell + 2)).slice(
@@ -58,11 +58,11 @@ const roundMetrics = (metrics: Metrics): Metrics =>
  */
 export async function evaluateTrees(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   rows: Pick<ScoreInput, 'data' | 'bags' | 'trainingBins'>,
 ): Promise<Metrics> {
-  if (trained.facts['task'] === 'ranking') return evaluateRanking(session, trained, rows.data);
-  const { exposure, classes } = trained.facts as TreesMetadata;
+  if (trained.facts.task === 'ranking') return evaluateRanking(session, trained, rows.data);
+  const { exposure, classes } = trained.facts;
   const exposures =
     exposure !== undefined && readExposures(session.host.arena, rows.data, exposure);
   const run = await scoreRows(session, trained, { ...rows, ...(exposures && { exposures }) });
@@ -76,11 +76,11 @@ const sliceRows = 8192;
 /** Passes the sums of all trees for each of this host's rows to `onRow`. */
 export async function forEachTreeSum(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   { data, trainingBins }: Pick<ScoreInput, 'data' | 'trainingBins'>,
   onRow: (row: number, sums: Float32Array) => void,
 ): Promise<void> {
-  const { outputs } = trained.facts as TreesMetadata;
+  const { outputs } = trained.facts;
   for (const [first, rows] of iterateParts(session.host, localSamples(data), sliceRows)) {
     const bins = trainingBins && {
       ...trainingBins,
@@ -94,19 +94,26 @@ export async function forEachTreeSum(
   }
 }
 
-function extractBoundModel(trained: TrainedModel, side: Side): TrainedModel {
+function extractBoundModel(
+  trained: TrainedModel<TreesMetadata>,
+  side: Side,
+): TrainedModel<TreesMetadata> {
   const tensors = trained.tensors.flatMap((tensor) => {
     const name = tensor.name.split(`${side}.`)[1];
     return name === undefined ? [] : [{ ...tensor, name }];
   });
   return {
     ...trained,
-    facts: boundMetadata(trained.facts as TreesMetadata, side),
+    facts: boundMetadata(trained.facts, side),
     tensors,
   };
 }
 
-export function replaceNodes(arena: Arena, trained: TrainedModel, nodes: Int32Array): TrainedModel {
+export function replaceNodes(
+  arena: Arena,
+  trained: TrainedModel<TreesMetadata>,
+  nodes: Int32Array,
+): TrainedModel<TreesMetadata> {
   const at = storeFloats(arena, new Float32Array(nodes.buffer));
   const tensors = trained.tensors.map((tensor) =>
     tensor.name === 'nodes' ? { ...tensor, at } : tensor,
@@ -115,7 +122,10 @@ export function replaceNodes(arena: Arena, trained: TrainedModel, nodes: Int32Ar
 }
 
 /** A forest whose leaves return their samples instead of their means. */
-function createSampleModel({ host: { arena } }: Session, trained: TrainedModel): TrainedModel {
+function createSampleModel(
+  { host: { arena } }: Session,
+  trained: TrainedModel<TreesMetadata>,
+): TrainedModel<TreesMetadata> {
   const [count = 0] = trained.tensors.find(({ name }) => name === 'samples')!.shape;
   const [nodes, samples] = [
     tensorAddress(trained, 'nodes') / 4,
@@ -125,20 +135,16 @@ function createSampleModel({ host: { arena } }: Session, trained: TrainedModel):
     arena.i32.slice(nodes, nodes + 4 * count),
     arena.f32.subarray(samples, samples + count),
   );
-  return replaceNodes(
-    arena,
-    { ...trained, facts: sampleMetadata(trained.facts as TreesMetadata) },
-    cells,
-  );
+  return replaceNodes(arena, { ...trained, facts: sampleMetadata(trained.facts) }, cells);
 }
 
 /** Lower and upper bounds of the intervals around predicted numbers. */
 async function predictIntervals(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   { data, values }: { readonly data: Samples; readonly values: Float64Array },
 ): Promise<PredictionIntervals> {
-  const interval = (trained.facts as TreesMetadata).interval!;
+  const interval = trained.facts.interval!;
   const { percent } = interval;
   const [low, high] = [new Float64Array(values.length), new Float64Array(values.length)];
   const put = (row: number, ends: readonly [number, number]) => {
@@ -158,10 +164,10 @@ async function predictIntervals(
 
 export async function predictTrees(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   data: Samples,
 ): Promise<Predictions> {
-  const { classes, loss, exposure, interval } = trained.facts as TreesMetadata;
+  const { classes, loss, exposure, interval } = trained.facts;
   const exposures =
     exposure === undefined ? undefined : readExposures(session.host.arena, data, exposure);
   const exposureOptions = exposures && { exposures };

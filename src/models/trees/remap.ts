@@ -34,11 +34,11 @@ function extendBins({ bins }: Encoding, count = bins.length - 1): Uint8Array {
 
 export function remapTrees(
   arena: Arena,
-  from: TrainedModel,
+  from: TrainedModel<TreesMetadata>,
   { data, columns }: Remapping,
 ): readonly Tensor[] {
-  const grown = findGrownColumns(from.facts['schema'] as Schema, data.schema!);
-  const { features } = from.facts as TreesMetadata;
+  const grown = findGrownColumns(from.facts.schema!, data.schema!);
+  const { features } = from.facts;
   const encodings = viewEncodings(arena, from).map((encoding) => ({
     column: columns[encoding.column]!,
     bins: extendBins(encoding, grown.get(encoding.column)?.[1]),

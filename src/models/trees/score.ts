@@ -207,10 +207,10 @@ export type ScoreInput = {
 
 export async function scoreRows(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   { data, bags = 0, trainingBins, groups, exposures, sums = false }: ScoreInput,
 ) {
-  const { link, offset, trees, outputs, classes } = trained.facts as TreesMetadata;
+  const { link, offset, trees, outputs, classes } = trained.facts;
   const at = (name: string) => tensorAddress(trained, name);
   const encodings = locateEncodings(trained, trainingBins);
   const shape = extendShape(session.host.arena, data, encodings);
@@ -240,7 +240,7 @@ export async function scoreRows(
 /** The predicted numbers of this host's rows, without a copy. */
 export async function predictNumbers(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   data: Samples,
 ): Promise<Float64Array> {
   return (await scoreRows(session, trained, { data })).buffers.numbers;
@@ -249,7 +249,7 @@ export async function predictNumbers(
 /** Returns the address of the scores. Each row has `outputs` scores, then the number of trees that scored it. */
 export async function computeRawScores(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   data: Samples,
 ): Promise<number> {
   return (await scoreRows(session, trained, { data })).buffers.scores.byteOffset;

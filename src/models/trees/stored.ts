@@ -28,6 +28,9 @@ export type TreesMetadata = {
   readonly exposure?: number;
   /** Set if the model has the tensor `encodings`, without which it would predict wrongly. */
   readonly targetEncoded?: true;
+  /** For rankings: the column with the groups, and the number of top rows that NDCG counts. */
+  readonly group?: string;
+  readonly top?: number;
 };
 
 export const nodeFlags = {

@@ -56,13 +56,15 @@ function listSplittableColumns(
   return splittable;
 }
 
-export function locateWarmStartTrees(from: TrainedModel | undefined): WarmStartTrees | undefined {
+export function locateWarmStartTrees(
+  from: TrainedModel<TreesMetadata> | undefined,
+): WarmStartTrees | undefined {
   if (from === undefined) return undefined;
   const tensorLength = (name: string) =>
     from.tensors.find((tensor) => tensor.name === name)?.shape[0] ?? 0;
   const addresses = treeTensorNames.map((name) => [name, tensorAddress(from, name)]);
   const at = Object.fromEntries(addresses) as WarmStartTrees['at'];
-  const trees = (from.facts as TreesMetadata).trees;
+  const trees = from.facts.trees;
   return { trees, nodes: tensorLength('nodes'), words: tensorLength('words'), at };
 }
 

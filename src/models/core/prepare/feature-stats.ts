@@ -7,7 +7,7 @@ import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Train } from '../train/fit-result.ts';
-import type { Session, FeatureStats } from '../model.ts';
+import type { Session, AnyFacts, FeatureStats } from '../model.ts';
 import { visitSampleInMemory, visitSample, type SampledRow } from '../holdout/visit-sample.ts';
 import { countWeights } from './sample-weights.ts';
 
@@ -148,10 +148,10 @@ async function computeFeatureStats(
 }
 
 /** Wraps `train`: adds the statistics of the data's columns to the model. `eachClass`: also for each class. */
-export function withFeatureStats<Values, Facts>(
-  train: Train<Values, Facts>,
+export function withFeatureStats<Values, Facts, Saved extends AnyFacts>(
+  train: Train<Values, Facts, Saved>,
   { eachClass = false }: { readonly eachClass?: boolean } = {},
-): Train<Values, Facts> {
+): Train<Values, Facts, Saved> {
   return async (session, request) => {
     const { data } = request;
     const seen = await computeFeatureStats(session, data, eachClass ? data.classes : []);

@@ -37,8 +37,8 @@ type DeferredMetrics = { evaluate(): FitMetrics | Promise<FitMetrics> };
 
 export type FitResult<Facts = AnyFacts> = FitOutput<Facts> & (EagerMetrics | DeferredMetrics);
 
-/** A training function for samples. Wrappers such as `weighing` take one and add an option to it. */
-export type Train<Values, Facts = AnyFacts> = (
+/** A training function for samples. Wrappers such as `weighing` take one and add an option to it. `Saved`: the facts of a warm start. */
+export type Train<Values, Facts = AnyFacts, Saved extends AnyFacts = AnyFacts> = (
   session: Session,
-  request: TrainRequest<Samples, Values>,
+  request: TrainRequest<Samples, Values, Saved>,
 ) => Promise<FitResult<Facts>>;

@@ -5,6 +5,7 @@ import { scanHosts } from '../../core/parallel/host-scan.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import { countWeights } from '../../core/prepare/sample-weights.ts';
 import { computeRawScores } from '../score.ts';
+import type { TreesMetadata } from '../stored.ts';
 
 /** Address of the rows' initial scores, from exposures and from a warm start's model; 0 if there is neither. */
 export async function computeInitialScores(
@@ -13,7 +14,10 @@ export async function computeInitialScores(
   {
     from,
     exposures,
-  }: { readonly from: TrainedModel | undefined; readonly exposures: Float32Array | undefined },
+  }: {
+    readonly from: TrainedModel<TreesMetadata> | undefined;
+    readonly exposures: Float32Array | undefined;
+  },
 ): Promise<number> {
   const { arena } = session.host;
   if (exposures === undefined)

@@ -17,6 +17,7 @@ import {
   type HoldoutRule,
   isHeldOut,
 } from '../../core/holdout/inner-splits.ts';
+import type { TreesMetadata } from '../stored.ts';
 
 /** Held-out share of the rows, unless --validation-fraction or --validation is given. */
 const defaultHoldout = 0.2;
@@ -32,7 +33,7 @@ type BoundsRequest = {
   /** `loss`: name of the objective in reports. */
   grow(options: BoostOptions, loss: string): Promise<BoundModel>;
   /** Wraps the trees of one bound as a separate model. */
-  toModel(end: BoundModel): TrainedModel;
+  toModel(end: BoundModel): TrainedModel<TreesMetadata>;
 };
 
 /** Distance by which both bounds must move outwards to reach the requested coverage. */

@@ -13,12 +13,12 @@ import { defineModel } from '../../core/define.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
-import type { Session } from '../../core/model.ts';
+import type { Session, ColumnFacts } from '../../core/model.ts';
 import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { remapTrees } from '../remap.ts';
-import { validateStoredTrees } from '../stored.ts';
+import { validateStoredTrees, type TreesMetadata } from '../stored.ts';
 import { treeWeights } from '../table.ts';
 import { trainIntervalBounds } from './interval-bounds.ts';
 import { resolveLossName } from './loss.ts';
@@ -31,7 +31,7 @@ import { resolveEarlyStopping, tunesRounds, tuneTrees } from './trials.ts';
 import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
-export const boosting = defineModel({
+export const boosting = defineModel<'samples', typeof options, ColumnFacts & TreesMetadata>({
   name: 'boosting',
   summary: 'gradient-boosted trees',
   traits: { stepUnit: 'round' },

@@ -78,7 +78,7 @@ function checkOptions({
 /** Checks the request and bins its rows. Returns the model's metadata, and the options for growing its trees. */
 export async function prepareBoosting(
   session: Session,
-  request: TrainRequest<Samples, OptionValues<typeof options>>,
+  request: TrainRequest<Samples, OptionValues<typeof options>, TreesMetadata>,
 ) {
   const { from, passes = Infinity, partitions = defaultPartitionCount(session.world) } = request;
   const given = checkOptions(request);
@@ -108,7 +108,7 @@ export async function prepareBoosting(
   const { arena } = session.host;
   const exposures =
     data.offsets === undefined ? undefined : readExposures(arena, data, data.exposureColumn!);
-  const before = from && { from: from.facts as TreesMetadata };
+  const before = from && { from: from.facts };
   const loss = await resolveLoss(session, data, { given, weights: binned.weights, ...before });
   const facts = createFacts(data, given, loss);
   const isRobust = loss.kind === 'huber' || loss.kind === 'quantile';
@@ -135,7 +135,7 @@ export async function prepareBoosting(
     signs: resolveMonotone(data, given),
     together: resolveInteractions(data, given),
     from: await computeInitialScores(session, data, { from, exposures }),
-    offset: (from?.facts as TreesMetadata | undefined)?.offset ?? 0,
+    offset: from?.facts.offset ?? 0,
     exposure: exposures === undefined ? 1 : await computeMeanExposure(session, data, exposures),
     first: locateWarmStartTrees(from),
   };

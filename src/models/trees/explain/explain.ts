@@ -90,11 +90,11 @@ function scoreUnit({ link, classes }: Metadata): ScoreUnit {
 
 export function explainTrees(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<Metadata>,
   { one: classIndex }: { readonly one: number },
 ): Explainer {
   const { host } = session;
-  const facts = trained.facts as unknown as Metadata;
+  const { facts } = trained;
   const { link, classes } = facts;
   const summary = summarizeTrees(host, trained, classIndex);
   const score = { link, classes, classIndex };

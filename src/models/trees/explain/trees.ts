@@ -25,16 +25,13 @@ export type ScoreTrees = {
  * Runs `shap_prepare` on all trees. If they vote, `classIndex` is the class to explain. `means` has the mean of each
  * score. `inputs` are the columns that splits read; the `feature` of an encoding is the column that it encodes.
  */
-export function summarizeTrees(host: KernelContext, trained: TrainedModel, classIndex: number) {
+export function summarizeTrees(
+  host: KernelContext,
+  trained: TrainedModel<TreesMetadata>,
+  classIndex: number,
+) {
   const { arena, kernels } = host;
-  const {
-    trees: length,
-    features,
-    outputs,
-    link,
-    classes,
-    ...facts
-  } = trained.facts as TreesMetadata;
+  const { trees: length, features, outputs, link, classes, ...facts } = trained.facts;
   const at = (name: string) => tensorAddress(trained, name);
   const starts = arena.i32.subarray(at('starts') / 4);
   const counts = Array.from({ length }, (_, t) => starts[2 * t + 2]! - starts[2 * t]!);
@@ -94,14 +91,14 @@ function createWeightedTree(tree: TreeView, numbers: Float64Array) {
 /** Groups a model's trees by the score that they add to. */
 export function readScoreTrees(
   arena: Arena,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   { trees, means, offset }: TreeSummary,
 ): readonly ScoreTrees[] {
   const from = (name: string) => arena.i32.subarray(tensorAddress(trained, name) / 4);
   const values = { nodes: from('nodes'), starts: from('starts'), words: from('words') };
   const encodings = viewEncodings(arena, trained);
-  const all = listDecodedTrees({ ...values, encodings }, trained.facts as TreesMetadata).map(
-    (tree, t) => createWeightedTree(tree, arena.f64.subarray(trees[t]!.numbers / 8)),
+  const all = listDecodedTrees({ ...values, encodings }, trained.facts).map((tree, t) =>
+    createWeightedTree(tree, arena.f64.subarray(trees[t]!.numbers / 8)),
   );
   return means.map((_, k) => ({ trees: all.filter((_tree, t) => t % means.length === k), offset }));
 }

@@ -17,7 +17,13 @@ import { averageMetrics } from '../../metrics/compare.ts';
 import { labellingForTask, requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
-import type { Session, TrainedModel, TrainRequest } from '../../core/model.ts';
+import type {
+  Session,
+  TrainedModel,
+  TrainRequest,
+  ColumnFacts,
+  TargetsFacts,
+} from '../../core/model.ts';
 import {
   orShare,
   withWords,
@@ -34,7 +40,7 @@ import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { countWeights, weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
 import { binnedBytes } from '../bins.ts';
 import { remapTrees } from '../remap.ts';
-import { validateStoredTrees, treeTensors } from '../stored.ts';
+import { validateStoredTrees, treeTensors, type TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable, treeWeights } from '../table.ts';
 import { createTargetEncoder, type EncodedColumns } from '../target-encoding/encoder.ts';
 import { forestGrow, largestForest, type GrowOptions } from './program.ts';
@@ -47,6 +53,7 @@ import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts'
 import { mergeTargets } from '../../core/save/targets.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { planGroupBags } from './group-bags.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
 
 const options = {
   nEstimators: integer('number of trees: more are slower, but do not overfit', {
@@ -103,8 +110,12 @@ function countSplitFeatures(
   return maxFeatures === 'all' ? columns : Math.floor(Math[maxFeatures ?? 'sqrt'](columns));
 }
 
+type OutOfBag = { readonly error: number; readonly metrics: Metrics };
+
+type ForestFacts = ColumnFacts & TreesMetadata & { readonly outOfBag?: OutOfBag };
+
 /** The trees for a target, and the data with this target as its label. */
-type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedModel };
+type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedModel<TreesMetadata> };
 
 /** Metadata of the trees that predict the label of `data`. */
 const targetMetadata = (data: Samples) => ({
@@ -114,7 +125,7 @@ const targetMetadata = (data: Samples) => ({
 
 /** Returns a function that grows a forest with the given options. */
 const createTrainer =
-  <Facts extends object>(
+  <Facts extends Omit<TreesMetadata, 'classes' | 'outputs' | 'trees'>>(
     session: Session,
     {
       data,
@@ -242,8 +253,8 @@ async function buildTargetModels(
     bags,
     seed,
   }: Readonly<Record<'nodes' | 'bags' | 'seed', number>> & { readonly percent: number | undefined },
-): Promise<TrainedModel[]> {
-  const models: TrainedModel[] = [];
+): Promise<TrainedModel<TreesMetadata>[]> {
+  const models: TrainedModel<TreesMetadata>[] = [];
   for (const { trained, ...rows } of grown) {
     const grownOn = { ...rows, bags, seed };
     models.push(
@@ -262,7 +273,12 @@ async function buildTargetModels(
 /** Bins this host's rows, and gathers those of all hosts. `draws`: how rows with weights or groups are drawn. */
 async function buildForestTable(
   session: Session,
-  { data, options: { classWeight }, seed, from }: TrainRequest<Samples, ForestOptions>,
+  {
+    data,
+    options: { classWeight },
+    seed,
+    from,
+  }: TrainRequest<Samples, ForestOptions, TreesMetadata>,
 ) {
   const { arena } = session.host;
   const counts = countWeights(arena, data);
@@ -280,7 +296,7 @@ async function buildForestTable(
   return { binned: await replicateBins(session, data, binned), columns, draws, encoded };
 }
 
-export const randomForest = defineModel({
+export const randomForest = defineModel<'samples', typeof options, ForestFacts>({
   name: 'random-forest',
   summary: 'random forest',
   traits: { stepUnit: 'tree' },
@@ -321,69 +337,74 @@ export const randomForest = defineModel({
   state: validateStoredTrees,
   axes: () => ({ remap: remapTrees }),
   sampleWeights: treeWeights,
-  train: withFeatureStats(async (session, request) => {
-    const { data, options: userOptions, seed, from, passes = Infinity } = request;
-    const { targets } = data;
-    const several = targets && (await writeTargets(session, data, targets));
-    const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
-    for (const target of targets ?? [undefined]) {
-      const targetData = target === undefined ? data : withTarget(data, target);
-      if (task === 'classification') requireClasses('random-forest', targetData);
-    }
-    if (targets) checkSingleTarget(userOptions);
-    checkInterval({ ...userOptions, task });
-    const isNumber = task === 'regression';
-    const { binned, columns, draws, encoded } = await buildForestTable(session, request);
-    const first = locateWarmStartTrees(from);
-    const before = first?.trees ?? 0;
-    const treeCount = countTrees(session, { before, trees: userOptions.nEstimators, passes });
-    const facts = {
-      task,
-      features: data.columns,
-      link: 'votes',
-      offset: 0,
-      ...encoded?.facts,
-    } as const;
-    const unsized: Omit<GrowOptions, 'room'> = {
-      ...binned,
-      columns,
-      depth: userOptions.maxDepth,
-      ...draws,
-      first,
-      hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
-      ...(session.checkpointer?.hasLegacyTrees === true && { ranksByTopClass: true }),
-      minLeaf: chooseMinLeaf(data, userOptions.minSamplesLeaf, isNumber),
-      ...(userOptions.minSamplesSplit !== undefined && { minSplit: userOptions.minSamplesSplit }),
-      several,
-      trees: treeCount,
-      tries: Math.max(1, countSplitFeatures(userOptions, columns.length, isNumber)),
-    };
-    const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
-    const options = { ...unsized, room };
-    const trainerFor = (trialSession: Session) =>
-      createTrainer(trialSession, request, { facts, encoded });
-    const shouldTune = isNumber && treeCount > tuningMinTrees && from === undefined;
-    const { rows } = data;
-    const shape = shouldTune
-      ? await tuneShape(session, trainerFor, { requested: userOptions, options, rows })
-      : {};
-    const { run, grown, trees, nodes, bags } = await trainerFor(session)({ ...options, ...shape });
-    const { interval: percent } = userOptions;
-    const models = await buildTargetModels(session, grown, { percent, nodes, bags, seed });
-    const saved = from?.facts['outOfBag'] as OutOfBag | undefined;
-    const isUnchanged = trees === before && saved !== undefined;
-    const combined =
-      targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
-    return {
-      run,
-      ...(combined ?? models[0]!),
-      passes: trees - before,
-      async evaluate() {
-        const outOfBag = isUnchanged ? saved : await evaluateAllOutOfBag(session, grown, bags);
-        return { facts: { outOfBag }, objective: outOfBag.error, metrics: outOfBag.metrics };
-      },
-    };
-  }),
+  train: withFeatureStats(
+    async (session, request): Promise<FitResult<TreesMetadata | TargetsFacts>> => {
+      const { data, options: userOptions, seed, from, passes = Infinity } = request;
+      const { targets } = data;
+      const several = targets && (await writeTargets(session, data, targets));
+      const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
+      for (const target of targets ?? [undefined]) {
+        const targetData = target === undefined ? data : withTarget(data, target);
+        if (task === 'classification') requireClasses('random-forest', targetData);
+      }
+      if (targets) checkSingleTarget(userOptions);
+      checkInterval({ ...userOptions, task });
+      const isNumber = task === 'regression';
+      const { binned, columns, draws, encoded } = await buildForestTable(session, request);
+      const first = locateWarmStartTrees(from);
+      const before = first?.trees ?? 0;
+      const treeCount = countTrees(session, { before, trees: userOptions.nEstimators, passes });
+      const facts = {
+        task,
+        features: data.columns,
+        link: 'votes',
+        offset: 0,
+        ...encoded?.facts,
+      } as const;
+      const unsized: Omit<GrowOptions, 'room'> = {
+        ...binned,
+        columns,
+        depth: userOptions.maxDepth,
+        ...draws,
+        first,
+        hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
+        ...(session.checkpointer?.hasLegacyTrees === true && { ranksByTopClass: true }),
+        minLeaf: chooseMinLeaf(data, userOptions.minSamplesLeaf, isNumber),
+        ...(userOptions.minSamplesSplit !== undefined && { minSplit: userOptions.minSamplesSplit }),
+        several,
+        trees: treeCount,
+        tries: Math.max(1, countSplitFeatures(userOptions, columns.length, isNumber)),
+      };
+      const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
+      const options = { ...unsized, room };
+      const trainerFor = (trialSession: Session) =>
+        createTrainer(trialSession, request, { facts, encoded });
+      const shouldTune = isNumber && treeCount > tuningMinTrees && from === undefined;
+      const { rows } = data;
+      const shape = shouldTune
+        ? await tuneShape(session, trainerFor, { requested: userOptions, options, rows })
+        : {};
+      const { run, grown, trees, nodes, bags } = await trainerFor(session)({
+        ...options,
+        ...shape,
+      });
+      const { interval: percent } = userOptions;
+      const models = await buildTargetModels(session, grown, { percent, nodes, bags, seed });
+      const saved = from?.facts.outOfBag;
+      const isUnchanged = trees === before && saved !== undefined;
+      const combined =
+        targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
+      return {
+        run,
+        ...(combined ?? models[0]!),
+        passes: trees - before,
+        async evaluate() {
+          const outOfBag = isUnchanged ? saved : await evaluateAllOutOfBag(session, grown, bags);
+          return { facts: { outOfBag }, objective: outOfBag.error, metrics: outOfBag.metrics };
+        },
+      };
+    },
+  ),
   predict: predictTrees,
   async explain(...args) {
     return (await import('../explain/explain.ts')).explainTrees(...args);
@@ -399,9 +420,9 @@ function checkSingleTarget({ classWeight }: Pick<ForestOptions, 'classWeight'>):
 
 /** Adds prediction intervals to a forest: the tensor `samples`, with a slot for a sampled label per node. */
 const addIntervalSamples = (
-  { facts, tensors, ...trained }: TrainedModel,
+  { facts, tensors, ...trained }: TrainedModel<TreesMetadata>,
   { percent, nodes, at }: { readonly percent: number; readonly nodes: number; readonly at: number },
-): TrainedModel => ({
+): TrainedModel<TreesMetadata> => ({
   ...trained,
   facts: { ...facts, interval: { percent } },
   tensors: [...tensors, { name: 'samples', shape: [nodes], at }],
@@ -409,8 +430,6 @@ const addIntervalSamples = (
 
 /** Maximum number of rows that are resampled by their weights for out-of-bag scores. */
 const scoredRowsMax = 100_000;
-
-type OutOfBag = { readonly error: number; readonly metrics: Metrics };
 
 /** Out-of-bag evaluation of all targets: their errors are summed, and their metrics averaged. */
 async function evaluateAllOutOfBag(
@@ -421,7 +440,7 @@ async function evaluateAllOutOfBag(
   const all: OutOfBag[] = [];
   for (const { trained, ...target } of grown) {
     const { arena } = session.host;
-    const [mark, trees] = [arena.mark(), trained.facts['trees'] as number];
+    const [mark, trees] = [arena.mark(), trained.facts.trees];
     const rows = await resampleBags(
       session,
       { ...target, bags },
@@ -439,7 +458,7 @@ async function evaluateAllOutOfBag(
 /** Predicts each row by the trees that were grown without it. If no row is out of bag, uses all trees. */
 async function evaluateOutOfBag(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   rows: Bagged,
 ): Promise<OutOfBag> {
   const outOfBag = await evaluateTrees(session, trained, rows);

@@ -50,11 +50,11 @@ function mergeDraws(world: World, { hashes, samples }: Draws): Promise<void> {
 /** Draws the samples; returns their address. All hosts must call this. */
 export async function drawSamples(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   { seed, ...bagged }: Bagged & { readonly seed: number },
 ): Promise<number> {
   const { arena } = session.host;
-  const { trees } = trained.facts as TreesMetadata;
+  const { trees } = trained.facts;
   const view = (name: string) => {
     const { at, shape } = trained.tensors.find((tensor) => tensor.name === name)!;
     return arena.i32.subarray(at / 4, at / 4 + shape.reduce((a, b) => a * b, 1));
@@ -70,7 +70,7 @@ export async function drawSamples(
   const bytes = bagBytes(data.rows);
   const leaves = replaceNodes(
     arena,
-    { ...trained, facts: sampleMetadata(trained.facts as TreesMetadata) },
+    { ...trained, facts: sampleMetadata(trained.facts) },
     sampleNodes(nodes, indexNodes(starts, samples.length)),
   );
   await forEachTreeSum(session, leaves, resampled, (localRow, leafIndices) => {

@@ -35,6 +35,7 @@ import {
   isHeldOut,
   type Holdout,
 } from '../../core/holdout/inner-splits.ts';
+import type { TreesMetadata } from '../stored.ts';
 
 type EncoderOptions = BinnedTable &
   ResponseOptions & {
@@ -42,7 +43,7 @@ type EncoderOptions = BinnedTable &
     /** True to keep the categories' identity too: blocks.ts. */
     readonly hasBlocks?: boolean;
     /** The model of a warm start. Its trees keep their encodings. */
-    readonly from: TrainedModel | undefined;
+    readonly from: TrainedModel<TreesMetadata> | undefined;
     /** The rows of a group stay in one fold. */
     readonly groups?: Groups | undefined;
   };
