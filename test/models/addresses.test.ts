@@ -10,7 +10,7 @@ import { createHostPool, type HostPool } from '../../src/apps/api/hosts/shared-h
 import { createPrng } from '../../src/base/prng.ts';
 import type { Job, JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
-import type { ModelOptions } from '../../src/models/core/options/options.ts';
+import type { ScalarOptions } from '../../src/models/core/options/options.ts';
 import { findModel, models, specsFor } from '../helpers/registry.ts';
 import { longTest } from '../helpers/long.ts';
 
@@ -50,7 +50,7 @@ const data = {
   ratings: put('ratings', 'user,item,rating\n'),
   corpus: put('corpus', 'label\ttext\n'),
 };
-type Run = readonly [model: string, data: keyof typeof data, options?: ModelOptions];
+type Run = readonly [model: string, data: keyof typeof data, options?: ScalarOptions];
 
 /** Each model once, and those again that have another solver or keep their data in another way. */
 const runs: readonly Run[] = [

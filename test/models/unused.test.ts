@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import type { ModelOptions, OptionSpec } from '../../src/models/core/options/options.ts';
+import type { ScalarOptions, OptionSpec } from '../../src/models/core/options/options.ts';
 import { largeRows } from '../../src/models/trees/boosting/options.ts';
 import { noData } from '../helpers/hosts.ts';
 import { models } from '../helpers/registry.ts';
@@ -41,7 +41,7 @@ const files = Object.fromEntries(
 );
 
 /** Small models, each with options beside which others change nothing. */
-const variants: Readonly<Record<string, readonly ModelOptions[]>> = {
+const variants: Readonly<Record<string, readonly ScalarOptions[]>> = {
   logistic: [{}, { updates: 'independent' }],
   mlr: [{}, { solver: 'sgd' }],
   lasso: [{}, { alpha: 0.01, updates: 'independent' }, { path: 4 }],
@@ -87,7 +87,7 @@ for (const model of models) {
         model.options.flatMap((spec) =>
           spec.default === undefined ? [] : [[spec.name, spec.default]],
         ),
-      ) as ModelOptions;
+      ) as ScalarOptions;
       const unused = model.unused!({ ...defaults, ...options }, { ...noData, rows: 60 } as never);
       const ignored = Object.keys(unused).filter((name) => unused[name]);
       const own = model.options.filter(({ name }) => ignored.includes(name) && !(name in options));

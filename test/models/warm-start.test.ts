@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { toOptionText } from '../../src/base/option-text.ts';
 import { createPrng } from '../../src/base/prng.ts';
 import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import { lastEvent, start } from '../helpers/command.ts';
@@ -56,7 +57,7 @@ const cases: readonly Case[] = [
 ];
 
 for (const [model, data, options, passes, slack] of some(cases, 4)) {
-  const named = Object.entries(options).map(([name, value]) => `${name} ${value}`);
+  const named = Object.entries(options).map(([name, value]) => `${name} ${toOptionText(value)}`);
   const title = `warm start: ${[model, ...named].join(', ')}`;
   test(`${title}: a warm start continues from the model, and matches one long run`, async () => {
     const [cut, solved] = [join(folder, 'cut-off'), join(folder, 'solved')];

@@ -114,7 +114,9 @@ export async function withDivergenceHint<T>(
   try {
     return await run();
   } catch (error) {
-    const numbers = Object.entries(options).filter(([, value]) => typeof value === 'number');
+    const numbers = Object.entries(options).flatMap(([name, value]) =>
+      typeof value === 'number' ? [[name, value] as const] : [],
+    );
     const settings = numbers.map(([name, value]) => `--set ${name}=${String(value)}`).join(' ');
     const diverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
     if (!diverged || settings === '') throw error;

@@ -26,7 +26,8 @@ export async function resolveNeighbourWeights(
   }: { readonly job: TrainJob; readonly hooks: JobHooks; readonly world: World },
 ): Promise<TrainJob> {
   const { 'sample-weight': name = '', ...others } = job.options;
-  if (!isWeighting(job.model, name) || job.typed?.includes('weights')) return job;
+  if (typeof name !== 'string' || !isWeighting(job.model, name) || job.typed?.includes('weights'))
+    return job;
   if (!(await canReadAgain(job.data, { remote: hooks.remote, allowsFolders: true }, world)))
     return job;
   const standard = { ...job, options: { ...others, weights: name } };

@@ -166,6 +166,8 @@ function toCommandLineKeys(
 
 const hasTargets = (data: Dataset) => data.kind === 'samples' && data.targets !== undefined;
 
+const importEachTarget = () => import('./train/fit-each-target.ts');
+
 const isList = (tensors: FitResult['tensors']): tensors is readonly Tensor[] =>
   Array.isArray(tensors);
 
@@ -347,13 +349,11 @@ function assembleDefinition<Kind extends Dataset['kind'], const O extends Option
       );
       if (warm?.unchanged) return warm.unchanged;
       const request = { ...rawRequest, ...warm?.request } as typeof rawRequest;
-      const each = hasTargets(request.data)
-        ? await import('./train/fit-each-target.ts')
-        : undefined;
       // TypeScript cannot relate a kind to its data: only samples have targets.
-      const fitEach = multiTarget
-        ? undefined
-        : each?.fitEachTarget(fit as never, { model: model.name, state });
+      const fitEach =
+        hasTargets(request.data) && !multiTarget
+          ? (await importEachTarget()).fitEachTarget(fit as never, { model: model.name, state })
+          : undefined;
       const fitRequest = { ...request, options };
       const fitResult = await ((fitEach as typeof train | undefined) ?? fit)(session, fitRequest);
       const score = test ?? model.evaluate;

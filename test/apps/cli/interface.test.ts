@@ -12,6 +12,7 @@ import { standardizeFlags, type AliasScope } from '../../../src/apps/cli/argumen
 import { commandNames, listCommandOptions } from '../../../src/apps/cli/arguments/commands.ts';
 import { commonOptions } from '../../../src/apps/cli/arguments/option.ts';
 import type { CommandOption } from '../../../src/apps/cli/arguments/option.ts';
+import type { ScalarOptions } from '../../../src/models/core/options/options.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { packageFolder, perpetuum } from '../../helpers/command.ts';
 import { declaredLines } from '../../helpers/declared.ts';
@@ -79,7 +80,8 @@ const restated = new Map([
 
 /** Early stopping's defaults now depend on other options, so they are read from the stored job. */
 function describeEarlyStopping(): readonly string[] {
-  const store = (flags: string) => downgradeJob(parseTrainJob(`boosting a ${flags}`)).options;
+  const store = (flags: string) =>
+    downgradeJob(parseTrainJob(`boosting a ${flags}`)).options as ScalarOptions;
   return [
     ...['early-stopping', 'patience'].map((name) => `--${name} is ${store('--trees 9')[name]}`),
     ...['auto', 'no'].map(

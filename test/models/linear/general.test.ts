@@ -8,7 +8,7 @@ import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import { prepareLocalRows } from '../../../src/data/load/row-columns.ts';
 import { selectRowColumns } from '../../../src/models/core/prepare/row-columns.ts';
 import { elasticNet } from '../../../src/models/linear/lasso/model.ts';
-import type { ModelOptions } from '../../../src/models/core/options/options.ts';
+import type { ScalarOptions } from '../../../src/models/core/options/options.ts';
 import { withHost } from '../../helpers/hosts.ts';
 import {
   placeSamples,
@@ -37,7 +37,7 @@ const labels = {
 
 type Case = {
   readonly y: keyof typeof labels;
-  readonly options: ModelOptions;
+  readonly options: ScalarOptions;
   readonly objective: number;
   readonly coefficients: readonly number[];
 };

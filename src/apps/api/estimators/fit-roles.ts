@@ -49,7 +49,7 @@ export function resolveRoles(
         : (own as string | undefined);
   const query = model.groupBy?.(options);
   const group = pickColumn(call.groups, query ?? options['group'], dependence.groups ?? !query);
-  if (options['group'] !== undefined && (group ?? dependence.groups) === undefined) {
+  if (typeof options['group'] === 'string' && (group ?? dependence.groups) === undefined) {
     warnOnce(`${model.name} ignores the option group: the rows have no column ${options['group']}`);
   }
   return {

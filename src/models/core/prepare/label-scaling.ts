@@ -1,6 +1,7 @@
 // Makes a regression model independent of its labels' offset, and gives it their scale (data/label-scaling.ts).
 // `defineModel` wraps every model in this, so a model only sees labels near 0, and takes its defaults from
 // `labelScale` of its data. Predictions and explanations get the offset back, in float64.
+import { toOptionText } from '../../../base/option-text.ts';
 import { collective } from '../../../base/collective.ts';
 import type { LabelScaling, Samples, Target } from '../../../engine/dataset/dataset.ts';
 import { readExactLabels } from '../../../data/exact-labels.ts';
@@ -61,7 +62,7 @@ function applyScalings(arena: Arena, data: Samples, { label, targets }: Scalings
 function findFixedOffset({ checkpointer }: Session, { options, from }: TrainRequest<Samples>) {
   const { loss, task } = options;
   // These models depend on where 0 is.
-  if (hasLogLink(loss)) return { offset: 0, cause: `--loss ${String(loss)}` };
+  if (hasLogLink(loss)) return { offset: 0, cause: `--loss ${toOptionText(loss)}` };
   if (options['fit-intercept'] === false) return { offset: 0, cause: '--no-fit-intercept' };
   if (options['intercept-scaling'] !== undefined)
     return { offset: 0, cause: '--intercept-scaling' };

@@ -1,6 +1,6 @@
 // Reports trainings that diverged: the message lists the options that the user changed, as likely causes.
 import { SystemError } from '../../../base/errors.ts';
-import type { ModelOptions, OptionSpec } from '../options/options.ts';
+import { formatOptionFlags, type ModelOptions, type OptionSpec } from '../options/options.ts';
 import type { TrainOutcome } from '../model.ts';
 
 /** The numeric options that differ from their defaults, such as `--lambda 1e+20 --learning-rate 5`. */
@@ -8,7 +8,7 @@ function formatChangedOptions(specs: readonly OptionSpec[], options: ModelOption
   const changed = specs.filter(({ name, default: defaultValue }) => {
     return typeof options[name] === 'number' && options[name] !== defaultValue;
   });
-  return changed.map(({ name }) => `--${name} ${String(options[name])}`).join(' ');
+  return formatOptionFlags(Object.fromEntries(changed.map(({ name }) => [name, options[name]!])));
 }
 
 /** @throws ERR_NOT_FINITE if the training diverges, or ends with an objective that is NaN or infinite */
