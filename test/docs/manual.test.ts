@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { listAliasSpecs } from '../../src/models/core/options/aliases.ts';
 import { isProgramPath } from '../../src/base/program-path.ts';
 import { releasedFlags } from '../../src/apps/cli/arguments/aliases.ts';
 import { commandNames, listCommandOptions } from '../../src/apps/cli/arguments/commands.ts';
@@ -243,7 +244,7 @@ test('docs: every documented option exists', () => {
   const own = [
     ...commonOptions,
     ...commandNames.flatMap(listCommandOptions),
-    ...models.flatMap((m) => m.options),
+    ...models.flatMap((m) => [...m.options, ...listAliasSpecs(m.options)]),
   ];
   const known = new Set(own.flatMap(({ name }) => [`--${name}`, `--no-${name}`]));
   const wrong = pages.flatMap(({ path, text }) => {

@@ -80,7 +80,11 @@ function resolveCount(value: number | 'all', total: number, min: number): number
   return Math.min(total, value < 1 ? Math.max(min, Math.floor(value * total)) : value);
 }
 
-function planForest(data: Samples, values: ForestOptions, from?: TrainedModel): ForestPlan {
+function planForest(
+  data: Samples,
+  values: ForestOptions,
+  from?: TrainedModel<IsolationFacts>,
+): ForestPlan {
   const saved = locateWarmStartTrees(from);
   const { features = [] } = data.schema ?? {};
   return {

@@ -7,6 +7,7 @@ import { f32, f64 } from '../core/solver/buffers.ts';
 import { Solver, type SolverSetup, type Steps } from '../core/solver/solver.ts';
 import { run } from '../core/train/run.ts';
 import { predictNumbers } from '../trees/score.ts';
+import type { TreesMetadata } from '../trees/stored.ts';
 
 /** Rows with a score above `threshold` are anomalies, or else this fraction of the rows. */
 export type AnomalyRule = { readonly threshold: number } | { readonly contamination: number };
@@ -70,7 +71,7 @@ export const isolationScore = solver.program(['results'], function* (ctx) {
 /** `outputs`: the label and the score of each row of this host. The other results are those of all hosts. */
 export async function scoreAnomalies(
   session: Session,
-  trained: TrainedModel,
+  trained: TrainedModel<TreesMetadata>,
   {
     data,
     partitions = defaultPartitionCount(session.world),
