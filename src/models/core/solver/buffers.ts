@@ -65,7 +65,7 @@ export function callKernel<K extends KernelName, Common extends object = object>
   return kernel(...values);
 }
 
-export const bindKernel = createKernelBinder(modelArguments);
+export const bindKernel = /* @__PURE__ */ createKernelBinder(modelArguments);
 
 /** Cells of a partition's sums: a cache line, which no other thread writes. */
 const sumCells = 8;
