@@ -123,6 +123,7 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
     gradientUnit: unit,
     hessianUnit: unit,
     refinements: 0,
+    sureHessian: 0,
     choiceCount: d,
     priors,
   });
