@@ -230,4 +230,10 @@ test('maxShare is never a count, and minDocuments never a fraction', async () =>
   }
 });
 
+test('`factors` is undefined for classifiers and regressors that have none', async () => {
+  const labels = small.map((value) => value % 2);
+  for (const estimator of [lasso, new Logistic(one)])
+    assert.is((await estimator.fit(asMatrix(small), labels)).factors, undefined);
+});
+
 test.run();

@@ -81,9 +81,9 @@ export const readCoefficients = cachePerModel((fitted): number[][] => {
 });
 
 /** Columns × (outputs · rank), in the units of the input and of the label. */
-export const readFactors = cachePerModel((fitted): Float32Array[] => {
-  if (fitted.model !== 'fm')
-    throwMissingMember(fitted, 'factors', 'they belong to factorization machines');
+export const readFactors = cachePerModel((fitted): Float32Array[] | undefined => {
+  // Not an error as for `coef`: released programs read this property of any model.
+  if (fitted.model !== 'fm') return undefined;
   const { features, rank, scale, deviation } = fitted.facts as FmFacts;
   const [embeddings, scales] = ['embeddings', 'scales'].map((name) =>
     readFloatTensor(fitted, name),

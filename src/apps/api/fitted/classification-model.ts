@@ -95,9 +95,9 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /**
    * The factors of a factorization machine: `nComponents` numbers for each of `columns`, or with more than two classes that many
    * for each class in turn. The dot product of two columns' factors is the coefficient of their product in the score.
-   * @throws ERR_CONFIG for other models
+   * Undefined for other models.
    */
-  get factors(): Float32Array[] {
+  get factors(): Float32Array[] | undefined {
     return readFactors(this.#predictor.fitted);
   }
 

@@ -72,9 +72,9 @@ export class RegressionModel {
 
   /**
    * The factors of a factorization machine: `nComponents` numbers for each of `columns`. The dot product of two columns'
-   * factors is the coefficient of their product. @throws ERR_CONFIG for other models
+   * factors is the coefficient of their product. Undefined for other models.
    */
-  get factors(): Float32Array[] {
+  get factors(): Float32Array[] | undefined {
     return readFactors(this.#predictor.fitted);
   }
 
