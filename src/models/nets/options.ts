@@ -132,7 +132,7 @@ export const dnnOptions = {
   }),
   alpha: number(
     'L2 regularization as in scikit-learn: sets --weight-decay to alpha over the weight of a batch, of 200 rows unless --batch-size is given',
-    { min: 0, max: 1e6 },
+    { min: 0, max: 1e38 },
   ),
   ...weightsOption,
   batchNorm: flag('batch normalization', false),
