@@ -4,7 +4,7 @@
 //   θ_dk = (n_dk + α_k) / (N_d + A),  N_d = Σ_k n_dk,  A = Σα
 //
 // The plan (plan.ts) has K, α and A.
-import { statsOf, TopicsPlan } from './plan';
+import { getTopicStats, TopicsPlan } from './plan';
 
 // @ts-ignore: decorator
 @inline
@@ -62,7 +62,7 @@ export function topics_typical(
     if (tokens < least || tokens == 0) continue;
     for (let i = first; i < last; i++) {
       const k = <usize>load<i32>(topic + (<usize>i << 2));
-      const n = <f64>load<i32>(count + (<usize>i << 2)) + statsOf(stats, k).alpha;
+      const n = <f64>load<i32>(count + (<usize>i << 2)) + getTopicStats(stats, k).alpha;
       insertRanked(top, d, n / (tokens + alpha), listAddress(lists, top, k));
     }
   }

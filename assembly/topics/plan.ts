@@ -31,6 +31,6 @@ export class TopicStats {
 
 // @ts-ignore: decorator
 @inline
-export function statsOf(stats: usize, k: usize): TopicStats {
+export function getTopicStats(stats: usize, k: usize): TopicStats {
   return changetype<TopicStats>(stats + k * offsetof<TopicStats>());
 }

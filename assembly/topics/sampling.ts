@@ -15,7 +15,7 @@
 //   random  u64 state of the generator
 import { log64 } from '../math';
 import { uniform } from '../random';
-import { statsOf, TopicsPlan, TopicStats } from './plan';
+import { getTopicStats, TopicsPlan, TopicStats } from './plan';
 
 /** Fills `stats` and the sums in `plan`. The other fields of `plan` must be set before. alpha: K f64, totals: K i32. */
 export function topics_facts(plan: usize, alpha: usize, totals: usize): void {
@@ -30,7 +30,7 @@ export function topics_facts(plan: usize, alpha: usize, totals: usize): void {
     sum += a;
     maxAlpha = max(maxAlpha, a);
     tail += a * beta * inverse;
-    const topicStats = statsOf(stats, <usize>k);
+    const topicStats = getTopicStats(stats, <usize>k);
     topicStats.alpha = a;
     topicStats.inverse = inverse;
     topicStats.tail = tail;
@@ -54,7 +54,7 @@ export function topics_shuffle(n: i32, words: usize, random: usize): void {
 // @ts-ignore: decorator
 @inline
 function background(stats: usize, beta: f64, k: i32): f64 {
-  return beta * statsOf(stats, <usize>k).inverse;
+  return beta * getTopicStats(stats, <usize>k).inverse;
 }
 
 /** Index of the first value above x among `count` ascending f64, `step` bytes apart; count − 1 if no value is. */
@@ -80,7 +80,7 @@ function accumulateWordMass(plan: TopicsPlan, w: i32, counts: usize, masses: usi
   const end = plan.topic + (<usize>load<i32>(starts, 4) << 2);
   let sum: f64 = 0;
   while (topic < end) {
-    const k = <usize>load<i32>(topic), topicStats = statsOf(stats, k);
+    const k = <usize>load<i32>(topic), topicStats = getTopicStats(stats, k);
     const n = <f64>load<i32>(counts + (k << 2)) + topicStats.alpha;
     sum += n * <f64>load<i32>(count) * topicStats.inverse;
     store<f64>(masses, sum);
@@ -215,7 +215,7 @@ export function topics_score(
     const last = load<i32>(starts, 4);
     let p = base;
     for (let i = load<i32>(starts); i < last; i++) {
-      const k = <usize>load<i32>(fields.topic + (<usize>i << 2)), topicStats = statsOf(stats, k);
+      const k = <usize>load<i32>(fields.topic + (<usize>i << 2)), topicStats = getTopicStats(stats, k);
       const m = share * <f64>load<i32>(sums + (k << 2)) + topicStats.alpha;
       p += m * <f64>load<i32>(fields.count + (<usize>i << 2)) * topicStats.inverse;
     }
@@ -241,7 +241,7 @@ export function topics_mixture(
   let topicCount = 0;
   for (let i = 0; i < candidates; i++) {
     const k = includesAll ? i : load<i32>(touched + (<usize>i << 2));
-    const m = share * <f64>load<i32>(sums + (<usize>k << 2)) + statsOf(stats, <usize>k).alpha;
+    const m = share * <f64>load<i32>(sums + (<usize>k << 2)) + getTopicStats(stats, <usize>k).alpha;
     if (m * norm < threshold) continue;
     const at = out + (<usize>topicCount << 3);
     store<i32>(at, k);

@@ -3,7 +3,7 @@
 // (plan.ts) holds their addresses.
 import { log64 } from '../math';
 import { insertRanked, listAddress } from './documents';
-import { statsOf, TopicsPlan } from './plan';
+import { getTopicStats, TopicsPlan } from './plan';
 
 /** Writes the sum of each word's counts to `out`, f64. */
 export function topics_word_totals(words: i32, starts: usize, count: usize, out: usize): void {
@@ -42,7 +42,7 @@ export function topics_top(
       const list = load<i32>(slot + (k << 2));
       if (list < 0) continue;
       const n = <f64>load<i32>(count + entry);
-      const r = log64((n + beta) * statsOf(stats, k).inverse) + common;
+      const r = log64((n + beta) * getTopicStats(stats, k).inverse) + common;
       insertRanked(top, w, r, listAddress(lists, top, list));
     }
   }
@@ -69,7 +69,7 @@ export function topics_overlap(
       const entry = <usize>i << 2, k = <usize>load<i32>(topic + entry);
       const s = load<i32>(slot + (k << 2));
       if (s < 0) continue;
-      const share = statsOf(stats, k).inverse, n = <f64>load<i32>(count + entry);
+      const share = getTopicStats(stats, k).inverse, n = <f64>load<i32>(count + entry);
       const d = sqrt((n + beta) * share) - sqrt(beta * share);
       const sum = sums + (<usize>s << 3);
       store<f64>(sum, load<f64>(sum) + d);
