@@ -24,8 +24,8 @@ export type ProcessResult = {
 export type RunningProcess = {
   readonly child: ChildProcess;
   readonly ended: Promise<ProcessResult>;
-  /** Resolves when standard output contains `text`, or the process has ended. */
-  waitForText(text: string): Promise<void>;
+  /** Resolves when a stream, by default standard output, contains `text`, or the process has ended. */
+  waitForText(text: string | RegExp, stream?: 'out' | 'err'): Promise<void>;
 };
 
 /**
@@ -50,7 +50,10 @@ export function startScript(
     out += text.toString();
     notify();
   });
-  child.stderr?.on('data', (text: Buffer) => (err += text.toString()));
+  child.stderr?.on('data', (text: Buffer) => {
+    err += text.toString();
+    notify();
+  });
   const timer = setTimeout(() => child.kill('SIGKILL'), limitMs);
   const ended = new Promise<ProcessResult>((resolve) => {
     child.on('close', (code) => {
@@ -60,10 +63,11 @@ export function startScript(
       resolve({ code, out, err });
     });
   });
-  const waitForText = (text: string) =>
+  const waitForText: RunningProcess['waitForText'] = (text, stream = 'out') =>
     new Promise<void>((resolve) => {
       const one = () => {
-        if (!over && !out.includes(text)) return;
+        const seen = { out, err }[stream];
+        if (!over && !(typeof text === 'string' ? seen.includes(text) : text.test(seen))) return;
         waiting.delete(one);
         resolve();
       };

@@ -123,6 +123,15 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       assert.is(garbage.out, 'turned away\n');
       assert.is(silence.out, 'turned away\n');
 
+      // Warnings are shown after a delay, and dropped if the run stops before that.
+      const warnings = [
+        /refused a connection from 10\.77\.0\.3:\d+: .*it has a different secret or run id, or none/,
+        /refused a connection from 10\.77\.0\.3:\d+: version 0\.0\.7 joins a run of version/,
+        // Timing decides which limit a silent peer meets first. listener.test.ts has each of them.
+        /refused a connection from 10\.77\.0\.3:\d+: (too many connections|it did not identify itself)/,
+      ];
+      for (const warning of warnings) await ranks[0]!.waitForText(warning, 'err');
+
       // Nothing of this stopped it: Ctrl-C at one host does.
       let clocks = 0;
       ranks[0]!.child.stdout?.on('data', () => (clocks += 1));
@@ -134,13 +143,7 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       assert.is(one?.code, 130, one?.err);
       assert.is(zero?.code, 130, zero?.err);
       assert.match(zero!.err, /ERR_ABORTED rank 1: the run was stopped before it finished/);
-      for (const why of [
-        /refused a connection from 10\.77\.0\.3:\d+: .*it has a different secret or run id, or none/,
-        /refused a connection from 10\.77\.0\.3:\d+: version 0\.0\.7 joins a run of version/,
-        // Timing decides which limit a silent peer meets first. listener.test.ts has each of them.
-        /refused a connection from 10\.77\.0\.3:\d+: (too many connections|it did not identify itself)/,
-      ])
-        assert.match(zero!.err, why);
+      for (const warning of warnings) assert.match(zero!.err, warning, zero!.err);
       await assertNoProcesses(hosts);
     }),
   );
