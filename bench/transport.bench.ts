@@ -7,6 +7,7 @@ import { fileURLToPath } from 'node:url';
 import { joinMesh, type Mesh } from '../src/engine/transport/tcp/mesh.ts';
 import { acceptLink, deriveKey, openLink } from '../src/engine/transport/tcp/security.ts';
 import { digits, parameter, smoke, table } from './bench.ts';
+import { formatMessage } from '../src/base/message.ts';
 
 const packetBytes = 1 << 20;
 const packets = parameter('packets', 4, 256);
@@ -60,7 +61,7 @@ async function receive(ports: Record<Series, number>): Promise<void> {
         if (header === 'end') void mesh.close();
       },
       onDrain: () => undefined,
-      lost: (_, fault) => process.stderr.write(`${fault.message}\n`),
+      lost: (_, fault) => process.stderr.write(`${formatMessage(fault.message)}\n`),
     });
   }
 }
@@ -95,7 +96,7 @@ function meshLink(mesh: Mesh, payload: Buffer): Link {
   mesh.attach({
     packet: () => answered(),
     onDrain: () => room(),
-    lost: (_, fault) => process.stderr.write(`${fault.message}\n`),
+    lost: (_, fault) => process.stderr.write(`${formatMessage(fault.message)}\n`),
   });
   return {
     async send(order) {

@@ -1,5 +1,13 @@
 // Errors that users can meet, their codes, and the exit codes of the command line. Bugs are assertions, and failure
 // to converge is a result: neither belongs here.
+import {
+  formatMessage,
+  joinMessages,
+  msg,
+  splitLines,
+  type Message,
+  type Wording,
+} from './message.ts';
 
 /** The code of a `SystemError`. Codes never change between releases. */
 export type ErrorCode =
@@ -48,6 +56,9 @@ type ErrorDetails = {
   readonly threads?: number | undefined;
 };
 
+/** The messages that errors were created with. They hold the keys of the options that `message` spells out. */
+const sourceMessages = new WeakMap<Error, Message>();
+
 /** The class of all errors of the library. Match on `code`, not on the message. */
 export class SystemError extends Error {
   /** The stable error code, such as `'ERR_CONFIG'`. */
@@ -59,8 +70,9 @@ export class SystemError extends Error {
   /** After running out of memory: a lower number of threads that may fit. */
   readonly threads: number | undefined;
 
-  constructor(code: ErrorCode, message: string, options?: ErrorOptions & ErrorDetails) {
-    super(message, options);
+  constructor(code: ErrorCode, message: Message, options?: ErrorOptions & ErrorDetails) {
+    super(formatMessage(message), options);
+    sourceMessages.set(this, message);
     this.name = 'SystemError';
     this.code = code;
     this.hosts = options?.hosts;
@@ -69,10 +81,34 @@ export class SystemError extends Error {
   }
 }
 
+/** The message of any thrown value, for use in another message. */
+export function getMessage(thrown: unknown): Message {
+  if (thrown instanceof Error) return sourceMessages.get(thrown) ?? thrown.message;
+  if (typeof thrown !== 'object' || thrown === null) return String(thrown);
+  const { message } = thrown as { message?: unknown };
+  return typeof message === 'string' ? message : formatExcerpt(thrown);
+}
+
+/** A SystemError with an edited message, such as one that adds its place. Other values are returned unchanged. */
+export function editMessage(thrown: unknown, edit: (message: Message) => Message): unknown {
+  if (!(thrown instanceof SystemError)) return thrown;
+  sourceMessages.set(thrown, edit(getMessage(thrown)));
+  return applyWording(thrown);
+}
+
+/** Makes the `message` and `stack` of a SystemError spell its options by `wording`. Returns `thrown`. */
+export function applyWording(thrown: unknown, wording?: Wording): unknown {
+  if (!(thrown instanceof SystemError)) return thrown;
+  const { message, stack } = thrown;
+  thrown.message = formatMessage(getMessage(thrown), wording);
+  if (stack !== undefined) thrown.stack = stack.replace(message, () => thrown.message);
+  return thrown;
+}
+
 /** An error as data: structured clone between threads drops an error's class, name and code. */
-export type Fault = ErrorDetails & {
+export type Fault<Text = Message> = ErrorDetails & {
   readonly code: ErrorCode;
-  readonly message: string;
+  readonly message: Text;
   readonly stack?: string;
 };
 
@@ -111,34 +147,27 @@ export function formatExcerpt(value: unknown, isNested = false): string {
 }
 
 /** @throws ERR_CONFIG */
-export function throwConfigError(rule: string): never {
+export function throwConfigError(rule: Message): never {
   throw new SystemError('ERR_CONFIG', rule);
 }
 
 /** `value`: any value from a caller or a request. A string is shown without quotes, since it may be a description. */
-export function configError(rule: string, value: unknown): SystemError {
+export function configError(rule: Message, value: unknown): SystemError {
   return new SystemError(
     'ERR_CONFIG',
-    `${rule}, got ${typeof value === 'string' ? shortenText(value, 3 * TEXT_SHOWN) : formatExcerpt(value)}`,
+    msg`${rule}, got ${typeof value === 'string' ? shortenText(value, 3 * TEXT_SHOWN) : formatExcerpt(value)}`,
   );
 }
 
-/** Describes a thrown value that is not an Error. An object is shown with its fields. */
-function describeThrown(thrown: unknown): string {
-  if (typeof thrown !== 'object' || thrown === null) return String(thrown);
-  const { message } = thrown as { message?: unknown };
-  return typeof message === 'string' ? message : formatExcerpt(thrown);
-}
-
 /** Adds the location of the error to the first line of a message; advice is in the lines below. */
-export function withLocation(message: string, location: string): string {
-  const [first = '', ...more] = message.split('\n');
-  return [`${first} (${location})`, ...more].join('\n');
+export function withLocation(message: Message, location: string): Message {
+  const [first, ...more] = splitLines(message);
+  return joinMessages([msg`${first} (${location})`, ...more], '\n');
 }
 
 /** Turns any thrown value into a Fault. `fallback` is the code of values without one. */
 export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): Fault {
-  if (!(thrown instanceof Error)) return { code: fallback, message: describeThrown(thrown) };
+  if (!(thrown instanceof Error)) return { code: fallback, message: getMessage(thrown) };
   const code = 'code' in thrown && isErrorCode(thrown.code) ? thrown.code : fallback;
   const { hosts, wantedBytes, threads }: ErrorDetails = thrown instanceof SystemError ? thrown : {};
   const details = {
@@ -146,8 +175,13 @@ export function toFault(thrown: unknown, fallback: ErrorCode = 'ERR_INTERNAL'): 
     ...(wantedBytes !== undefined && { wantedBytes }),
     ...(threads !== undefined && { threads }),
   };
-  const fault = { code, message: thrown.message, ...details };
+  const fault = { code, message: getMessage(thrown), ...details };
   return thrown.stack === undefined ? fault : { ...fault, stack: thrown.stack };
+}
+
+/** A fault as the command line shows it, and as logs store it. */
+export function formatFault(fault: Fault): Fault<string> {
+  return { ...fault, message: formatMessage(fault.message) };
 }
 
 /** Restores the error on the other side of a thread or process. */

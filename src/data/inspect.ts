@@ -1,5 +1,6 @@
 // Reports how a file is read, before a training: format, separators, names, and the use of each column.
 import { SystemError } from '../base/errors.ts';
+import { formatMessage } from '../base/message.ts';
 import { formatDay } from '../base/format-day.ts';
 import { probeFiles, parseFiles } from './load/files.ts';
 import { withSession, type LoadHost, type Session } from './load/session.ts';
@@ -241,7 +242,7 @@ async function inspectTable(session: Session, probes: Probes, options: SamplesOp
       ...listTidyNotes(probes, { repeatedHeader: examined.profiled.noRows.size }),
       ...warnOfUnreadCells(cells, {}),
       ...(similarWarning === undefined ? [] : [similarWarning]),
-    ],
+    ].map((text) => formatMessage(text)),
     delimiter: String.fromCharCode(shape.delimiter),
     columns: columns.map((column) => {
       const inferred = types.get(column.at) ?? { kind: 'out', why: 'asked' };
@@ -267,9 +268,9 @@ async function inspectSamples(session: Session, path: string, options: SamplesOp
   const metadata = [
     ...(image ? [] : sizes),
     `${classes.length} labels: ${classList}`,
-    ...(samples.notes ?? []),
+    ...(samples.notes ?? []).map((text) => formatMessage(text)),
   ];
-  return { rows, metadata, warnings: samples.warnings };
+  return { rows, metadata, warnings: samples.warnings.map((text) => formatMessage(text)) };
 }
 
 /** Reports how `loadSamples` would read a file. @throws ERR_DATA, ERR_CONFIG as loading does. */

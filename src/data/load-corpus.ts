@@ -1,6 +1,7 @@
 // Loads corpora from files: word counts, or texts that are tokenised.
 import { statSync } from 'node:fs';
 import { SystemError } from '../base/errors.ts';
+import { msg } from '../base/message.ts';
 import { loadBags } from '#readers/data/corpus/bags';
 import { findDocumentColumns, hasCounts } from './corpus/columns.ts';
 import { readExcerpts } from './corpus/excerpts.ts';
@@ -194,8 +195,8 @@ async function readCorpus(
   const options = { ...baseOptions, like: known?.sets ? withoutClasses : known };
   const input = await probeCorpus(session, paths, options);
   if (input.areCounts && options.phrases === true) {
-    const rule = '--phrases needs raw text: word counts have no word order';
-    throw new SystemError('ERR_CONFIG', `${paths[0]}: ${rule}`);
+    const rule = msg`--phrases needs raw text: word counts have no word order`;
+    throw new SystemError('ERR_CONFIG', msg`${paths[0]}: ${rule}`);
   }
   session.setTotalBytes(sumBy(input.probes, ({ bytes }) => bytes));
   const load = input.areCounts ? loadBags : loadTexts;

@@ -30,6 +30,7 @@ import { MIN_TIMESTAMP } from './probe/roles.ts';
 import type { Format, RatingsShape, Probes } from './probe/shapes.ts';
 import { resetSpillFile } from '../engine/dataset/spill/locations.ts';
 import { skipRows, type RowCounts } from '../base/row-counts.ts';
+import { dedupeMessages, msg, type Message } from '../base/message.ts';
 import { listTidyNotes } from './tidy/findings.ts';
 
 export { readUserList } from './load/user-list.ts';
@@ -40,7 +41,7 @@ export type LoadedRatings = Ratings & {
   readonly rowCounts: RowCounts;
   /** Notes on changes to the ratings. */
   readonly notes: readonly string[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
 };
 
 /** The names of the columns of users, items and ratings; their numbers if they have none. */
@@ -74,14 +75,13 @@ async function readAll(
   const { pieces, rows: count } = parsed;
   const [{ format, shape, path }] = probes;
   const minimum = minBy(pieces, (piece) => piece.minimum);
-  const warnings = new Set([
+  const warnings = dedupeMessages([
     ...listTidyNotes(probes),
     ...probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])),
   ]);
   if (minimum + labelOffset >= MIN_TIMESTAMP && shape?.kind === 'ratings') {
-    warnings.add(
-      `${path}: ratings of ${minimum + labelOffset} and above look like timestamps; choose the column ` +
-        'with --rating',
+    warnings.push(
+      msg`${path}: ratings of ${minimum + labelOffset} and above look like timestamps; choose the column with --rating`,
     );
   }
   return {

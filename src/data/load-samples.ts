@@ -4,6 +4,7 @@
 //   pool:        head      parse kernels                                      renumber, widen
 import { attempt } from '../base/attempt.ts';
 import { SystemError } from '../base/errors.ts';
+import { msg, type Message } from '../base/message.ts';
 import { readFirstBytes } from '../base/files/bytes.ts';
 import { readImageList, type ListedImage } from '#node/data/images/table';
 import { probeFiles, requireFormat } from './load/files.ts';
@@ -72,8 +73,11 @@ function checkGroup(
     warnOfNoEffect(session, path, { group }, `this is ${format}, and groups are ${sources}`);
     return { ...options, group: undefined };
   }
-  const rule = format === 'libsvm' ? `its qid: entries; remove --group ${group}` : sources;
-  throw new SystemError('ERR_CONFIG', `${path} is ${format}: the groups of a ranking are ${rule}`);
+  const rule = format === 'libsvm' ? msg`its qid: entries; remove --group ${group}` : sources;
+  throw new SystemError(
+    'ERR_CONFIG',
+    msg`${path} is ${format}: the groups of a ranking are ${rule}`,
+  );
 }
 
 const HEAD_BYTES = 256;
@@ -113,7 +117,7 @@ export async function findListedImages(
   const isRanking = group !== undefined && groupRole === undefined;
   const isTable = like !== undefined && like.image === undefined;
   if (format !== 'images' || isRanking || isTable || given.size > 0) return undefined;
-  const warn = (text: string) => notify({ text, doubt: true });
+  const warn = (text: Message) => notify({ text, doubt: true });
   const listed = world.rank === 0 ? await readImageList(paths, options, warn) : undefined;
   const [isImageList = false] = await comm.allGather(listed !== undefined);
   return isImageList ? (listed ?? []) : undefined;
@@ -134,8 +138,8 @@ function checkSpillSupported(
   { spillPolicy }: SamplesOptions,
 ) {
   if (spillPolicy?.option === undefined || format === 'libsvm' || format === 'csv') return;
-  const rule = `${spillPolicy.option} is for tables and libsvm`;
-  throw new SystemError('ERR_CONFIG', `${rule}, ${path} is ${format}: remove it`);
+  const rule = msg`${spillPolicy.option} is for tables and libsvm`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, ${path} is ${format}: remove it`);
 }
 
 /** Warns about column or image options that have no effect on this format. */
@@ -189,15 +193,15 @@ export async function loadSamplesInSession(
   const samples = columnOffsets.length > 0 ? { ...read, columnOffsets } : read;
   const [option] = Object.keys(rowColumns);
   if (samples.format === 'images' && option !== undefined) {
-    const rule = `--${option === 'weights' ? 'sample-weight' : option} must name a column of the data, and ${paths[0]} has images`;
-    throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
+    const rule = msg`--${option === 'weights' ? 'sample-weight' : option} must name a column of the data, and ${paths[0]} has images`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}: remove it`);
   }
   if (extend === true && labels !== 'none' && samples.unlabelled === true) {
     const name = like?.schema?.label?.name ?? '';
     const rule = `a warm start needs labels${name === '' ? '' : `, as in the column "${name}"`}`;
     throw new SystemError(
       'ERR_DATA',
-      `${paths[0]}: ${rule}; found none; choose a column with --label`,
+      msg`${paths[0]}: ${rule}; found none; choose a column with --label`,
     );
   }
   // Tables and images both store a pixel as a byte, but only images scale it to 0…1. Use the training data's scale.

@@ -30,6 +30,7 @@ import type { HostFile } from '../base/world.ts';
 import type { ParseRules } from './parse/rules.ts';
 import type { CsvShape, FileFormatOptions, Probe, MtxShape } from './probe/shapes.ts';
 import type { ErrorCode } from '../base/errors.ts';
+import type { Message } from '../base/message.ts';
 import type {
   ImageShape,
   RatingBlock,
@@ -100,7 +101,7 @@ type Results = {
 export type TaskFailure = {
   readonly kind: 'failure';
   readonly code: ErrorCode;
-  readonly message: string;
+  readonly message: Message;
   readonly stack?: string;
 };
 
@@ -260,7 +261,7 @@ export type OpenTask = Wrapped &
   };
 
 /** A guess that is reported to the user. `doubt` is true if another guess would have been plausible. */
-export type LoadNote = { readonly text: string; readonly doubt: boolean };
+export type LoadNote = { readonly text: Message; readonly doubt: boolean };
 
 /** The likeliest encoding of one part of a table. The other parts may overrule it: see encoding/settle-parts.ts. */
 export type PartEncoding = {
@@ -271,7 +272,7 @@ export type PartEncoding = {
     Record<string, { readonly note: LoadNote; readonly isSame: boolean }>
   >;
   /** The error message, if the part alone is ambiguous. */
-  readonly ambiguity?: string;
+  readonly ambiguity?: Message;
 };
 
 /** The result of an `open` task: the bytes of another file, plain text, or a table as comma-separated values. */

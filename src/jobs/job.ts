@@ -42,6 +42,7 @@ import type { SearchSpec } from './search/spec.ts';
 import type { HoldoutSpec, HoldoutEvaluation } from './evaluate/holdout-types.ts';
 import type { JsonVersion } from '../base/compat/results.ts';
 import type { RowCounts } from '../base/row-counts.ts';
+import { formatMessage, type Message, type Wording } from '../base/message.ts';
 
 export type InputOptions = FileFormatOptions & {
   /** CSV: name or number of the label column, or `last`. */
@@ -286,7 +287,7 @@ export type Job =
   | RecommendJob;
 
 /** A report of a running job: progress, a note or a warning. */
-export type JobEvent =
+export type JobEvent<Text = Message> =
   /** Loading progress, in bytes over all files. */
   | {
       /** The type of the event. */
@@ -295,8 +296,8 @@ export type JobEvent =
       readonly bytesTotal: number;
     }
   /** A note, such as the shape of the data. A `transient` one is progress, and the next replaces it. */
-  | { readonly kind: 'facts'; readonly text: string; readonly transient?: true }
-  | { readonly kind: 'warning'; readonly text: string }
+  | { readonly kind: 'facts'; readonly text: Text; readonly transient?: true }
+  | { readonly kind: 'warning'; readonly text: Text }
   /** A host was lost, and all hosts restart from the last checkpoint. */
   | {
       readonly kind: 'restart';
@@ -305,7 +306,7 @@ export type JobEvent =
       readonly restartsMax: number;
       /** Hosts that are left. */
       readonly hosts: number;
-      readonly text: string;
+      readonly text: Text;
     }
   /** Rows move between the hosts, because their speeds differ. Lists are indexed by rank. */
   | {
@@ -342,6 +343,12 @@ export type JobEvent =
   | { readonly kind: 'listening'; readonly host: string; readonly port: number }
   /** Predictions for standard output. */
   | { readonly kind: 'output'; readonly text: string };
+
+/** An event with its message as text, by default as the command line shows it. */
+export function formatEvent(event: JobEvent, wording?: Wording): JobEvent<string> {
+  const hasMessage = event.kind === 'facts' || event.kind === 'warning' || event.kind === 'restart';
+  return hasMessage ? { ...event, text: formatMessage(event.text, wording) } : event;
+}
 
 /** Shares of a run's time that add up to 1. */
 export type TimeShares = Readonly<

@@ -13,12 +13,16 @@ import {
   withVariables,
   type Fault,
 } from '../helpers/file-server.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 type Files = Readonly<Record<string, string>>;
 
 async function list(named: readonly string[], sources: PartSources = {}) {
   let notes = '';
-  const parts = await expandParts(named, { ...sources, notify: ({ text }) => (notes += text) });
+  const parts = await expandParts(named, {
+    ...sources,
+    notify: ({ text }) => (notes += formatMessage(text)),
+  });
   return { names: parts.map(({ path }) => basename(path)), notes };
 }
 

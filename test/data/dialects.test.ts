@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { probeFile } from '../../src/data/probe/probe.ts';
 import type { CsvShape, Probe } from '../../src/data/probe/shapes.ts';
 import type { ProbeTask } from '../../src/data/tasks.ts';
+import { toTexts } from '../helpers/messages.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-dialects-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -20,7 +21,7 @@ function detectDialect(lines: readonly string[] | string | Buffer, said: ProbeOp
   assert.is(result.kind, 'probe', JSON.stringify(result));
   const found = (result as { readonly probe: Probe }).probe;
   const { fields, names, doubts, delimiter } = found.shape as CsvShape;
-  const warnings = [...found.tidying!.notes, ...doubts];
+  const warnings = [...toTexts(found.tidying!.notes), ...toTexts(doubts)];
   return {
     fields,
     names,

@@ -3,6 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
 import { put, loadPlainSamples, startHost } from '../helpers/loading.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const host = startHost(1);
 test.after(() => host.close());
@@ -40,7 +41,7 @@ const cases: readonly (readonly [name: string, text: string, SamplesOptions, idl
 for (const [name, text, options, idle] of cases) {
   test(`only options that have no effect are reported: ${name}`, async () => {
     const told: string[] = [];
-    const onNote = (note: { readonly text: string }) => void told.push(note.text);
+    const onNote = ({ text }) => void told.push(formatMessage(text));
     const { warnings } = await loadPlainSamples(host, [put(host, text)], { ...options, onNote });
     const found = [...told, ...warnings].flatMap((own) => /(--.*) no effect/.exec(own)?.[1] ?? []);
     assert.is(found.join(), idle);

@@ -8,6 +8,7 @@ import { captureLoadError, put, loadPlainSamples } from '../helpers/loading.ts';
 import { closeShares, getTestHost } from '../helpers/shares.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import { createFolder, dot, dots, grey, load } from '../helpers/image-folders.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 test.after(closeShares);
 
@@ -126,7 +127,7 @@ test('images: inspect recognizes a manifest, and warns if its images are unused'
   });
   const inspect = async (name: string, label?: string) => {
     const told: string[] = [];
-    const onNote = ({ text }: { readonly text: string }) => void told.push(text);
+    const onNote = ({ text }) => void told.push(formatMessage(text));
     const found = await inspectFile(join(folder, name), { label, onNote }, getTestHost());
     return [found.format, found.rows, told.some((text) => text.includes('listed in "file"'))];
   };

@@ -6,6 +6,7 @@ import { parquetWriteBuffer } from 'hyparquet-writer';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import { listPartFiles } from '../../src/data/convert/part-files.ts';
 import { inspectFile } from '../../src/data/inspect.ts';
 import type { SamplesOptions } from '../../src/data/load/sample-options.ts';
@@ -38,7 +39,7 @@ function writeFolder(files: Readonly<Record<string, string | Uint8Array>>) {
 
 async function load(paths: readonly string[], options: SamplesOptions = {}) {
   const notes: string[] = [];
-  const onNote = ({ text }: { text: string }) => void notes.push(text);
+  const onNote = ({ text }) => void notes.push(formatMessage(text));
   const samples = await loadPlainSamples(getTestHost(), paths, { ...options, onNote });
   const rows = toDenseRows(samples).map((row, i) => `${row.join()} ${samples.data[i]!.label}`);
   return { samples, rows, notes: notes.join('\n') };

@@ -13,6 +13,7 @@ import { loadPlainCorpus, loadSpilledCorpus } from '../helpers/corpus.ts';
 import { captureLoadError, put, startHost, withChunks, type TestHost } from '../helpers/loading.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
 import { longTest } from '../helpers/long.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const MiB = 2 ** 20;
 const host = startHost(2);
@@ -136,7 +137,7 @@ test('spill: a job spills its training corpus but not its test corpus', async ()
     spill: { directory: freshFolder() },
     hooks: {
       signal: new AbortController().signal,
-      onEvent: (event) => void (event.kind === 'facts' && said.push(event.text)),
+      onEvent: (event) => void (event.kind === 'facts' && said.push(formatMessage(event.text))),
     },
     input: { format: undefined, label: 'last', delimiter: undefined, header: undefined },
   };

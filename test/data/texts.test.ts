@@ -5,6 +5,7 @@ import { gzipSync } from 'node:zlib';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import { loadPlainCorpus } from '../helpers/corpus.ts';
 import { captureLoadError, put, withChunks } from '../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../helpers/ways.ts';
@@ -187,7 +188,7 @@ test('texts: the encoding is detected per file in a folder', async () => {
   ];
   texts.forEach(([text, encoding], i) => writeFileSync(join(folder, `${i}`), text, encoding));
   const notes: string[] = [];
-  const onNote = ({ text }: { readonly text: string }) => void notes.push(text);
+  const onNote = ({ text }) => void notes.push(formatMessage(text));
   const got = await loadPlainCorpus(host(), [folder], { ...all, onNote });
   assert.is(new Set(readable(got)).size, 1);
   assert.ok(got.vocabulary.includes('brûlée'));
@@ -252,7 +253,7 @@ test('texts: each file of a folder, or of several files, is a document', async (
   });
   for (const chunkBytes of [7, 1 << 20]) {
     const said: string[] = [];
-    const onNote = ({ text }: { readonly text: string }) => void said.push(text);
+    const onNote = ({ text }) => void said.push(formatMessage(text));
     const options = { minDf: 1, onNote };
     const got = await loadPlainCorpus(withChunks(host(), chunkBytes), [root], options);
     assert.equal(said, ['skipped files that are not text: b/photo.JPG']);

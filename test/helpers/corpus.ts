@@ -9,11 +9,13 @@ import { toFileOffset } from '../../src/engine/dataset/spill/locations.ts';
 import type { Arena } from '../../src/engine/memory/arena.ts';
 import type { TestHost } from './loading.ts';
 import type { CorpusOptions } from '../../src/data/corpus/options.ts';
+import { toTexts } from './messages.ts';
 
 /** `word, count, word, count, …`, words ascending. */
 type Document = readonly number[];
 
-export type PlainCorpus = Omit<LoadedCorpus, 'blocks' | 'dates' | 'spill'> & {
+export type PlainCorpus = Omit<LoadedCorpus, 'blocks' | 'dates' | 'spill' | 'warnings'> & {
+  readonly warnings: readonly string[];
   /** Years; null where a document has none. */
   readonly dates?: readonly (number | null)[];
   readonly blockRows: readonly number[];
@@ -98,7 +100,7 @@ export async function loadPlainCorpus(
     const years = dates && { dates: [...dates].map((date) => (isNaN(date) ? null : date)) };
     const data = readDocuments(arena, loaded);
     if (spill !== undefined) await closeSpill(spill);
-    return { ...facts, ...years, blockRows, data };
+    return { ...facts, ...years, warnings: toTexts(facts.warnings), blockRows, data };
   } finally {
     arena.release(mark);
   }

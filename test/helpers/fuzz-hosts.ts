@@ -1,6 +1,7 @@
 // A seed's hosts over the simulated network, while faults happen, until all of them are over: the common part of
 // the fuzz of data-parallel programs and of scheduled ones.
 import type { Fault } from '../../src/base/errors.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import type { NetworkListener } from '../../src/engine/transport/network.ts';
 import type { SimulatedHost } from '../../src/engine/simulator/simulated-host.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
@@ -149,7 +150,7 @@ export function checkLoss(
   },
 ): string | undefined {
   const { rank, fault, dead, waited } = end;
-  const words = `host ${rank} ends with ${fault.code}: ${fault.message}`;
+  const words = `host ${rank} ends with ${fault.code}: ${formatMessage(fault.message)}`;
   if (fault.code !== 'ERR_PEER_LOST') return `${words} ${fault.stack ?? ''}`;
   // It may have come from another host, which is named before it.
   const pattern = new RegExp(`(?:^|: )rank (\\d+) is lost: .*; waited for ${waited.source}`);

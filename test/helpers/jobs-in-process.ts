@@ -6,6 +6,7 @@ import { runJob } from '../../src/jobs/run-job.ts';
 import { withCluster } from './joined-hosts.ts';
 import { trainable } from './registry.ts';
 import { makeHost } from './threadless.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 /** A view of a joined host that a job neither joins again nor closes. */
 const borrowHost = (host: Host) =>
@@ -27,7 +28,8 @@ export async function runInProcess(
   const request = parseCommandLine([...words, ...threads], trainable);
   if (request.kind !== 'job') throw new Error(`not a job: ${words.join(' ')}`);
   const warnings: string[] = [];
-  const onEvent = (event: JobEvent) => void (event.kind === 'warning' && warnings.push(event.text));
+  const onEvent = (event: JobEvent) =>
+    void (event.kind === 'warning' && warnings.push(formatMessage(event.text)));
   const hooks = { onEvent, signal: new AbortController().signal };
   if (hosts === 1)
     return {

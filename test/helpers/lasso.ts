@@ -15,6 +15,7 @@ import {
   readTensor,
 } from './models.ts';
 import type { RegressionFacts } from '../../src/models/linear/shared/facts.ts';
+import { formatMessage, type Message } from '../../src/base/message.ts';
 
 export type Regression = {
   readonly storage: Storage;
@@ -82,7 +83,10 @@ export async function fit(
   const found = findModel(model) as Model<Samples>;
   const asked = createTrainRequest(model, placed, options, { tolerance: 1e-9, ...request });
   const warnings: string[] = [];
-  const session = { ...createTestSession(host), warn: (text: string) => warnings.push(text) };
+  const session = {
+    ...createTestSession(host),
+    warn: (text: Message) => warnings.push(formatMessage(text)),
+  };
   const outcome = await found.train(session, { ...asked, audit: false });
   const facts = outcome.trained.facts as RegressionFacts;
   const beta = [...readTensor(host, outcome, 'weights')];

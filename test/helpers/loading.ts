@@ -14,6 +14,7 @@ import { planLayout } from '../../src/engine/memory/layout.ts';
 import type { LoadedSamples, SamplesOptions } from '../../src/data/load/sample-options.ts';
 import type { RatingsOptions } from '../../src/data/load/rating-options.ts';
 import { listOffsets } from '../../src/data/offsets/saved.ts';
+import { toTexts } from './messages.ts';
 
 export type TestHost = {
   readonly arena: Arena;
@@ -64,10 +65,11 @@ export function gzipMembers(content: string | Uint8Array, members: number): Buff
 
 export type Row = { readonly label: string | number | null; readonly values: readonly number[] };
 /** All results of a load as plain values: equal loads are deeply equal. */
-export type PlainLoad = Omit<LoadedSamples, 'blocks'> & {
-  readonly blockRows: readonly number[];
-  readonly data: readonly Row[];
-};
+export type PlainLoad = Omit<LoadedSamples, 'blocks' | 'notes' | 'warnings'> &
+  PlainMessages & {
+    readonly blockRows: readonly number[];
+    readonly data: readonly Row[];
+  };
 
 type Sample = { readonly target: number; readonly values: readonly number[] };
 
@@ -91,6 +93,15 @@ function sparseRow(
   const index = arena.i32.subarray(block.index / 4 + from, block.index / 4 + to);
   const value = arena.f32.subarray(block.value / 4 + from, block.value / 4 + to);
   return [...index].flatMap((column, i) => [column, value[i] ?? NaN]);
+}
+
+type PlainMessages = { readonly notes?: readonly string[]; readonly warnings: readonly string[] };
+
+function toPlainMessages({
+  notes,
+  warnings,
+}: Pick<LoadedSamples, 'notes' | 'warnings'>): PlainMessages {
+  return { ...(notes && { notes: toTexts(notes) }), warnings: toTexts(warnings) };
 }
 
 /** Dense rows are their values, sparse ones `column, value, column, value, …`. */
@@ -117,7 +128,7 @@ export function plainSamples(host: TestHost, loaded: LoadedSamples): PlainLoad {
       return { label, values: sample.values };
     }),
   );
-  return { ...facts, blockRows: blocks.map(({ rows }) => rows), data };
+  return { ...facts, ...toPlainMessages(facts), blockRows: blocks.map(({ rows }) => rows), data };
 }
 
 /** All numbers of each row, also of sparse ones. */
@@ -143,13 +154,17 @@ export async function loadPlainSamples(
   }
 }
 
-export type PlainRatings = Omit<LoadedRatings, 'blocks' | 'userIds' | 'itemIds' | 'spill'> & {
-  /** Texts of ids in order; empty where they are integers. */
-  readonly userNames: readonly string[];
-  readonly itemNames: readonly string[];
-  readonly blockCounts: readonly number[];
-  readonly data: readonly (readonly [user: number, item: number, value: number])[];
-};
+export type PlainRatings = Omit<
+  LoadedRatings,
+  'blocks' | 'userIds' | 'itemIds' | 'spill' | 'notes' | 'warnings'
+> &
+  PlainMessages & {
+    /** Texts of ids in order; empty where they are integers. */
+    readonly userNames: readonly string[];
+    readonly itemNames: readonly string[];
+    readonly blockCounts: readonly number[];
+    readonly data: readonly (readonly [user: number, item: number, value: number])[];
+  };
 
 /** Loads ratings, reads them back and frees them. */
 export async function loadPlainRatings(
@@ -174,7 +189,7 @@ export async function loadPlainRatings(
     const names = (ids: LoadedRatings['userIds']) => (ids ? readNames(host, ids) : []);
     const [userNames, itemNames] = [names(userIds), names(itemIds)];
     const blockCounts = blocks.map(({ count }) => count);
-    return { ...facts, userNames, itemNames, blockCounts, data };
+    return { ...facts, ...toPlainMessages(facts), userNames, itemNames, blockCounts, data };
   } finally {
     arena.release(mark);
   }

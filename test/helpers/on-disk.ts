@@ -17,6 +17,7 @@ import type { JobEvent } from '../../src/jobs/job.ts';
 import { listLeftovers } from './command.ts';
 import { createTestPrng } from './lab.ts';
 import { trainOn } from './models.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 /** Several chunks of text. */
 export const rows = 10_000;
@@ -121,7 +122,7 @@ export function createDiskFixture() {
     const told: string[] = [];
     let files = 0;
     const onEvent = (event: JobEvent) => {
-      if (event.kind === 'facts') told.push(event.text);
+      if (event.kind === 'facts') told.push(formatMessage(event.text));
       if (event.kind === 'progress') files = Math.max(files, filesLeft().length);
     };
     const where = isLarge ? { spill: disk } : { memory };

@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { runConversion } from '../../src/data/convert/convert.ts';
 import { CONTROL_BYTES, type OpenTask } from '../../src/data/tasks.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 type OpenedText = {
   readonly lines: readonly string[];
@@ -24,7 +25,10 @@ export async function openAsText(
     const task = { kind: 'open', path: 'FILE', gzip: false, place, to, control } as const;
     const { notes } = await runConversion({ ...task, ...how });
     const text = readFileSync(to, 'utf8');
-    return { lines: text.replace(/\n$/, '').split('\n'), notes: notes.map((note) => note.text) };
+    return {
+      lines: text.replace(/\n$/, '').split('\n'),
+      notes: notes.map((note) => formatMessage(note.text)),
+    };
   } finally {
     rmSync(folder, { recursive: true });
   }

@@ -2,6 +2,7 @@
 // a simulated host that trains a real program. States go through bytes to a disk that a killed process leaves as it was.
 import { limits } from '../../src/base/limits.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import { decodeSnapshot, encodeSnapshot } from '../../src/jobs/checkpoint/snapshot-codec.ts';
 import { defaultSendOptions } from '../../src/engine/runtime/plan.ts';
 import type { TrainDone } from '../../src/jobs/job.ts';
@@ -363,7 +364,7 @@ class World {
     const [first] = hosts;
     if (this.#result !== undefined || this.#network === undefined || !first) return;
     const fault = hosts.find((host) => host?.fault)?.fault;
-    if (fault !== undefined) this.findings.push(`a host fails: ${fault.message}`);
+    if (fault !== undefined) this.findings.push(`a host fails: ${formatMessage(fault.message)}`);
     if (!hosts.every((host) => host?.finished === true)) return;
     this.#result = first.arena.i32[(first.plan.buffers['result'] ?? 0) / 4];
     const done = { command: 'train', result: {} as TrainDone } as const;

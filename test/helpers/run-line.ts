@@ -4,6 +4,7 @@ import type { JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { trainable } from './registry.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 /** `@name` stands for a file in the folder. `said`: the notes and warnings of the job, a line each. */
 export async function runLine(
@@ -16,7 +17,7 @@ export async function runLine(
   let said = '';
   const done = await runJob(request.job, {
     signal: new AbortController().signal,
-    onEvent: (event) => 'text' in event && (said += `${event.text}\n`),
+    onEvent: (event) => 'text' in event && (said += `${formatMessage(event.text)}\n`),
     makeHost: createInlineHost,
   });
   return { done, said };

@@ -1,6 +1,7 @@
 // Two sessions over a channel that loses, duplicates, reorders and cuts, in virtual time, and a checker that
 // compares the received packets with the sent ones, independent of the sessions' state.
 import { createPrng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import type { Frame } from '../../src/engine/transport/frame.ts';
 import type {
   SessionConfig,
@@ -122,7 +123,7 @@ export function runChannel(seed: number, packets: number, canary: Canary = 'none
       case 'drop':
         return disconnect(output.reason);
       case 'lost':
-        return fail(`rank ${rank}: ${output.fault.message}`);
+        return fail(`rank ${rank}: ${formatMessage(output.fault.message)}`);
       case 'closed':
         closed[rank] = true;
         return;

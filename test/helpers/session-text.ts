@@ -3,6 +3,7 @@ import { encodeHeader, type Frame, type FrameKind } from '../../src/engine/trans
 import type { SessionInput, SessionOutput } from '../../src/engine/transport/session-types.ts';
 import { sessionDefaults } from '../../src/engine/transport/session-types.ts';
 import { Session } from '../../src/engine/transport/session.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const none = new Uint8Array(0);
 const sizes = { softBytes: 400, hardLimitBytes: 1000, windowBytes: 1000 };
@@ -70,7 +71,7 @@ function formatOutput(output: SessionOutput): string {
     case 'drop':
       return `drop: ${output.reason}`;
     case 'lost':
-      return `lost ${output.fault.code}: ${output.fault.message}`;
+      return `lost ${output.fault.code}: ${formatMessage(output.fault.message)}`;
     case 'left':
       return `left, ${output.dropped} packets dropped`;
     case 'closed':

@@ -9,6 +9,7 @@ import { createVirtualNetwork } from '../../src/engine/simulator/virtual-network
 import { VirtualTime } from '../../src/engine/simulator/virtual-time.ts';
 import { request } from './hosts.ts';
 import { memoryBytesFor } from './simulated-memory.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const module = compileKernels('release');
 const pages = memoryBytesFor(3, 64 * 2 ** 20) / 65_536;
@@ -56,7 +57,7 @@ export function createProgramSimulator<Options>(name: string, program: AnyProgra
   function succeed(options: Options, cluster: Cluster): number {
     const { fault, isFinished, sent } = simulate(options, cluster);
     const plan = JSON.stringify({ options, cluster });
-    assert.is(fault?.message, undefined, `${fault?.message} ${plan}`);
+    assert.is(fault?.message, undefined, `${formatMessage(fault?.message ?? '')} ${plan}`);
     assert.ok(isFinished, plan);
     return Math.max(...sent);
   }

@@ -12,6 +12,7 @@ import { formatHeadline } from '../../src/models/metrics/format.ts';
 import { trainable } from '../helpers/registry.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { createTestPrng } from '../helpers/lab.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-held-back-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -299,7 +300,8 @@ test('holdout: auto evaluates a fast final model even after a long search', asyn
   performance.now = () => now() + searched;
   try {
     const { test: holdout } = await train('auto table.csv --folds 2', { asked: false }, (event) => {
-      if (event.kind === 'facts' && event.text.startsWith('selected: ')) searched = 60_000;
+      if (event.kind === 'facts' && formatMessage(event.text).startsWith('selected: '))
+        searched = 60_000;
     });
     assert.is(searched, 60_000);
     assert.is(holdout?.report?.rows, 90);
@@ -311,7 +313,7 @@ test('holdout: auto evaluates a fast final model even after a long search', asyn
 test('holdout: --time warns if sharding prevents a temporal split', () => {
   const job = { apart: { time: 'day' } };
   assert.match(
-    formatUnusedTimeWarning(job, { size: 2 }) ?? '',
+    formatMessage(formatUnusedTimeWarning(job, { size: 2 }) ?? ''),
     /^--time gives no test set, because the rows are sharded across several hosts/,
   );
   assert.equal(

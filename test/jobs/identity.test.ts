@@ -10,6 +10,9 @@ import { diffIdentities, prepareIdentity } from '../../src/jobs/checkpoint/ident
 import { withFolder } from '../helpers/command.ts';
 import { parseTrainJob } from '../helpers/resumed.ts';
 import { fakeWorlds } from '../helpers/worlds.ts';
+import { toTexts } from '../helpers/messages.ts';
+
+const listDifferences = (before, now) => toTexts(diffIdentities(before, now));
 
 const { signal } = new AbortController();
 const prepare = (line: string, world = singleHostWorld(1), remote: RemoteFiles = new Map()) =>
@@ -41,7 +44,7 @@ test('identity: hosts hash their own shards, and the hash is independent of host
     const rotated = Buffer.concat([bytes.subarray(MiB), bytes.subarray(0, MiB)]);
     for (const changed of [rotated, Buffer.from(bytes).fill('7', bytes.length - 1)]) {
       writeFileSync(path, changed);
-      assert.equal(diffIdentities(single, await identifyOn([1, 1, 1])), ['the data has changed']);
+      assert.equal(listDifferences(single, await identifyOn([1, 1, 1])), ['the data has changed']);
     }
   }));
 
@@ -52,7 +55,7 @@ test('identity: a checkpoint with whole-file SHA-256 hashes still detects change
     const data = [{ bytes: 4, sha256: createHash('sha256').update('1,2\n').digest('hex') }];
     const saved = { ...(await identify(`kmeans ${path}`)), data };
     const compare = async () =>
-      diffIdentities(saved, await (await prepare(`kmeans ${path}`))(saved));
+      listDifferences(saved, await (await prepare(`kmeans ${path}`))(saved));
     assert.equal(await compare(), []);
     writeFileSync(path, '1,3\n');
     assert.equal(await compare(), ['the data has changed']);
@@ -70,16 +73,16 @@ test('identity: files given in options are compared by content, not path', () =>
     writeFileSync(data, 'x,y\n1,2\n');
     const beginWith = (path: string) => identify(`kmeans ${data} --centers ${join(folder, path)}`);
     const first = await beginWith('a/start.csv');
-    assert.equal(diffIdentities(first, await beginWith('copy.csv')), []);
+    assert.equal(listDifferences(first, await beginWith('copy.csv')), []);
     const changed = ['the file of --centers has changed'];
-    assert.equal(diffIdentities(first, await beginWith('b/start.csv')), changed);
+    assert.equal(listDifferences(first, await beginWith('b/start.csv')), changed);
     cpSync(join(folder, 'b', 'start.csv'), join(folder, 'a', 'start.csv'));
-    assert.equal(diffIdentities(first, await beginWith('a/start.csv')), changed);
-    assert.match(diffIdentities(first, await identify(`kmeans ${data}`)).join(), /--centers was/);
+    assert.equal(listDifferences(first, await beginWith('a/start.csv')), changed);
+    assert.match(listDifferences(first, await identify(`kmeans ${data}`)).join(), /--centers was/);
 
     const without = (path: string) =>
       identify(`lda ${data} --stop-words ${join(folder, path, 'stop.txt')}`);
-    const found = diffIdentities(await without('a'), await without('b'));
+    const found = listDifferences(await without('a'), await without('b'));
     assert.equal(found, ['the file of --stop-words has changed']);
   }));
 
@@ -92,9 +95,9 @@ test('identity: validation data is compared by content, not path', () =>
     const stopBy = (name: string) =>
       identify(`boosting ${inFolder('data.csv')} --validation ${inFolder(name)}`);
     const first = await stopBy('same.csv');
-    assert.equal(diffIdentities(first, await stopBy('copy.csv')), []);
+    assert.equal(listDifferences(first, await stopBy('copy.csv')), []);
     writeFileSync(inFolder('same.csv'), 'x,y\n1,b\n2,b\n');
-    assert.equal(diffIdentities(first, await stopBy('same.csv')), ['the data has changed']);
+    assert.equal(listDifferences(first, await stopBy('same.csv')), ['the data has changed']);
   }));
 
 test('identity: older checkpoints compare option files by name only', () =>
@@ -105,8 +108,8 @@ test('identity: older checkpoints compare option files by name only', () =>
     writeFileSync(join(folder, 'other.csv'), 'x,y\n1,2\n');
     const beginWith = (name: string) => identify(`kmeans ${data} --centers ${join(folder, name)}`);
     const { named: _, ...old } = await beginWith('start.csv');
-    assert.equal(diffIdentities(old, await beginWith('start.csv')), []);
-    const [difference] = diffIdentities(old, await beginWith('other.csv'));
+    assert.equal(listDifferences(old, await beginWith('start.csv')), []);
+    const [difference] = listDifferences(old, await beginWith('other.csv'));
     assert.is(difference, '--centers was "start.csv" and is now "other.csv"');
   }));
 

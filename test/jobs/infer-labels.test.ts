@@ -5,6 +5,7 @@ import { loadInferringLabels } from '../../src/jobs/read/infer-labels.ts';
 import { put } from '../helpers/loading.ts';
 import { closeShares, getTestHost, values } from '../helpers/shares.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 test.after(closeShares);
 
@@ -23,7 +24,7 @@ test('reloading a file does not repeat notes or the completion event', async () 
   const notes: string[] = [];
   let ends = 0;
   const watch = {
-    onNote: ({ text }: { readonly text: string }) => void notes.push(text),
+    onNote: ({ text }) => void notes.push(formatMessage(text)),
     onProgress: (done: number, total: number) => void (ends += done === total ? 1 : 0),
   };
   const found = await loadInferringLabels([path], watch, getTestHost());

@@ -7,6 +7,7 @@ import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import type { JobEvent, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
@@ -140,7 +141,7 @@ test('inner splits: training succeeds with few groups or missing group values', 
     const warnings: string[] = [];
     const { metrics } = await runCommand(
       `train lasso ${file} --folds 5 --path 10 --group site --test ${file}`,
-      (event) => void (event.kind === 'warning' && warnings.push(event.text)),
+      (event) => void (event.kind === 'warning' && warnings.push(formatMessage(event.text))),
     );
     assert.ok(metrics['r2']! > 0.99);
     assert.is(

@@ -11,6 +11,7 @@ import { trainCopying, trainWithCheckpoints, withLargeStates } from '../helpers/
 import { some } from '../helpers/long.ts';
 import { parseTrainJob, trainOnSite, type TrainingSite } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const { broad, broadClasses, classes, ratings, texts } = smallData('large-states');
 
@@ -39,7 +40,8 @@ for (const [asked, isSame] of some(lines, 3)) {
         const from = join(folder, `from-${turn}`);
         cpSync(copies[turn % copies.length]!, from, { recursive: true });
         const said: string[] = [];
-        const hear = (event: JobEvent) => void ('text' in event && said.push(event.text));
+        const hear = (event: JobEvent) =>
+          void ('text' in event && said.push(formatMessage(event.text)));
         const done = await trainWithCheckpoints(from, line, threads, hear);
         assert.match(said.join('\n'), /resuming after pass \d+/);
         if (isSame) assert.is(done.modelHash, whole.modelHash, `on ${threads.join('+')} threads`);

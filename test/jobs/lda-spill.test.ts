@@ -7,6 +7,7 @@ import { test } from 'uvu';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { trainOn } from '../helpers/models.ts';
 import { plantedDocuments } from '../helpers/topics.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-spill-job-'));
 test.after(() => rmSync(folder, { recursive: true, force: true }));
@@ -40,7 +41,7 @@ test('train lda --spill matches in-memory training and uses an unlinked file', a
   const said: string[] = [];
   const onEvent = (event: JobEvent) => {
     if (event.kind === 'progress') seen.push(readdirSync(spill));
-    if (event.kind === 'facts') said.push(event.text);
+    if (event.kind === 'facts') said.push(formatMessage(event.text));
   };
   const out = join(folder, 'model');
   const filed = await trainOn('lda', { data, passes: 5, options, spill, onEvent, out });

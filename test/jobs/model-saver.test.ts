@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import type { SystemError } from '../../src/base/errors.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import type { JobEvent, JobHooks, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import type { ModelCard } from '../../src/models/store/card.ts';
@@ -63,7 +64,7 @@ test('--cost sets the threshold even if training stops before tuning it', () =>
       const said: string[] = [];
       const done = await trained([...words, ...test], (event, ask) => {
         if (event.kind === 'progress') ask?.('SIGTERM');
-        if (event.kind === 'warning') said.push(event.text);
+        if (event.kind === 'warning') said.push(formatMessage(event.text));
       });
       assert.is(done.stoppedEarly, 'SIGTERM');
       assert.equal(readCard(out).facts['operatingPoint'], { label: 'yes', threshold: 0.1 });
@@ -80,8 +81,8 @@ test('saving is retried until the output path becomes writable', () =>
         rmSync(out, { recursive: true });
         writeFileSync(out, 'in its way');
       }
-      if (event.kind !== 'warning' || !event.text.includes('kept in memory')) return;
-      said.push(event.text);
+      if (event.kind !== 'warning' || !formatMessage(event.text).includes('kept in memory')) return;
+      said.push(formatMessage(event.text));
       assert.match(ask?.('deadline') ?? '', /cannot be written/, 'an end would lose it');
       rmSync(out);
     });

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import { svm } from '../../src/models/linear/svm/model.ts';
 import { svr } from '../../src/models/linear/svm/svr.ts';
@@ -18,7 +19,7 @@ const singleHostNote = /rank 0 trains alone/;
 /** Trains on real hosts, and returns the result with rank 0's notes. */
 async function train(folder: string, line: string, threads: readonly number[]) {
   const notes: string[] = [];
-  const hear = (event: JobEvent) => void ('text' in event && notes.push(event.text));
+  const hear = (event: JobEvent) => void ('text' in event && notes.push(formatMessage(event.text)));
   const done = await trainWithCheckpoints(
     join(folder, 'state'),
     `${line} --consistency bsp`,

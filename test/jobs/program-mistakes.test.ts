@@ -8,6 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError, type ErrorCode } from '../../src/base/errors.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import type { JobEvent, TrainDone, TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train/train.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
@@ -361,7 +362,9 @@ test('mistakes: a missing program file is reported', async () => {
 });
 
 const warned = ({ events }: Ran) =>
-  events.flatMap((event) => (event.kind === 'warning' ? [event.text] : [])).join('\n');
+  events
+    .flatMap((event) => (event.kind === 'warning' ? [formatMessage(event.text)] : []))
+    .join('\n');
 
 for (const [what, text, ...words] of [
   ['mutating the result of get', push("ctx.table('w').get(0)[1] += 1"), 'table "w"', 'inc', 'copy'],
@@ -431,7 +434,7 @@ for (const [kind, text, lacks] of [
     const { events } = await run(text, {}, undefined, data, { checkpoint });
     const told = events.flatMap((event) => (event.kind === 'log' ? [event.line] : []));
     assert.is(told.length, lacks === undefined ? 0 : 1, told.join('\n'));
-    if (lacks !== undefined) assert.match(told[0]!, `is not supported by this program: ${lacks}`);
+    if (lacks !== undefined) assert.match(told[0]!, `are not supported by this program: ${lacks}`);
   });
 }
 

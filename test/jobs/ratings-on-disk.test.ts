@@ -13,6 +13,7 @@ import { withSpillCleanup } from '../../src/jobs/read/spill.ts';
 import { withHost } from '../helpers/hosts.ts';
 import { createTestSession, trainOn } from '../helpers/models.ts';
 import { createDiskFixture, rows, writeRatings } from '../helpers/on-disk.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const { folder, disk, filesLeft, trainFromFile } = createDiskFixture();
 const numbers = writeRatings(join(folder, 'numbers.csv'), 'numbers');
@@ -36,7 +37,8 @@ for (const [data, options] of [
 
 test('ratings on disk: a memory limit triggers spilling, but per-user data must fit', async () => {
   const told: string[] = [];
-  const onEvent = (event: JobEvent) => event.kind === 'facts' && told.push(event.text);
+  const onEvent = (event: JobEvent) =>
+    event.kind === 'facts' && told.push(formatMessage(event.text));
   const job = { data: numbers, passes: 2, onEvent, options: { 'n-components': 1 } };
   const { modelHash } = await trainOn('mf', { ...job, memory: 1e9 });
   assert.not.match(told.join(), /are kept in/);

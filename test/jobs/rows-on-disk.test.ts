@@ -21,6 +21,7 @@ import { createTestPrng } from '../helpers/lab.ts';
 import { createTestSession, trainOn } from '../helpers/models.ts';
 import { memory, createDiskFixture, rows, writeSparse, writeTable } from '../helpers/on-disk.ts';
 import { longTest } from '../helpers/long.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const { folder, disk, filesLeft, trainFromFile } = createDiskFixture();
 const two = writeSparse(join(folder, 'two.libsvm'), { classes: 2, base: 1 });
@@ -257,7 +258,8 @@ test('rows on disk: evaluate skips AUC if memory is short, and fails if labels d
   await trainOn('mlr', { data: three, passes: 2, out });
   const input = { format: undefined, label: 'last', delimiter: undefined, header: undefined };
   const texts: string[] = [];
-  const onEvent = (event: JobEvent) => void (event.kind === 'facts' && texts.push(event.text));
+  const onEvent = (event: JobEvent) =>
+    void (event.kind === 'facts' && texts.push(formatMessage(event.text)));
   const hooks = { signal: new AbortController().signal, onEvent };
   const evaluate = (memory?: number) => {
     const limit = memory === undefined ? {} : { memory };

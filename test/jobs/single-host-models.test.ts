@@ -15,6 +15,7 @@ import { lda } from '../../src/models/topics/lda/model.ts';
 import { withFolder } from '../helpers/command.ts';
 import { trainWithCheckpoints } from '../helpers/large-states.ts';
 import { smallData } from '../helpers/small-data.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const { classes, texts } = smallData('single-host-models');
 
@@ -25,7 +26,8 @@ for (const line of [
   test(`single host: ${line.split(' ')[0]} with small steps trains on rank 0 and matches one host`, () =>
     withFolder(async (folder) => {
       const notes: string[] = [];
-      const hear = (event: JobEvent) => void ('text' in event && notes.push(event.text));
+      const hear = (event: JobEvent) =>
+        void ('text' in event && notes.push(formatMessage(event.text)));
       const train = (threads: readonly number[]) =>
         trainWithCheckpoints(join(folder, 'state'), line, threads, hear);
       const [one, two] = [await train([1]), await train([1, 1])];

@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import { parseCommandLine } from '../../src/apps/cli/arguments/parse.ts';
 import type { JobDone, TrainDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
@@ -49,7 +50,7 @@ async function run(...words: readonly string[]): Promise<{ done: JobDone; said: 
   const said: string[] = [];
   const done = await runJob(request.job, {
     signal: new AbortController().signal,
-    onEvent: (event) => void ('text' in event && said.push(event.text)),
+    onEvent: (event) => void ('text' in event && said.push(formatMessage(event.text))),
     makeHost: createInlineHost,
   });
   return { done, said: said.join('\n') };

@@ -10,6 +10,7 @@ import { runJob } from '../../src/jobs/run-job.ts';
 import { trainable } from '../helpers/registry.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { createTestPrng } from '../helpers/lab.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-alike-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -30,7 +31,7 @@ async function train(line: string, warnings: string[] = []): Promise<TrainDone> 
   if (request.kind !== 'job') throw new Error('not a job');
   const hooks = {
     onEvent(event: JobEvent) {
-      if (event.kind === 'warning') warnings.push(event.text);
+      if (event.kind === 'warning') warnings.push(formatMessage(event.text));
     },
     signal: new AbortController().signal,
   };

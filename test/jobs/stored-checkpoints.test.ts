@@ -20,6 +20,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import {
   isState,
   readStates,
@@ -142,7 +143,7 @@ for (const release of readdirSync(releases)) {
       const onEvent = (event: JobEvent) => void events.push(event);
       const done = await trainOnSite(createJob(line, 3_600_000), { threads }, () => ({ onEvent }));
       const resumed = events.filter(
-        (event) => event.kind === 'facts' && event.text.startsWith('resuming '),
+        (event) => event.kind === 'facts' && formatMessage(event.text).startsWith('resuming '),
       );
       assert.is(
         resumed.length,
@@ -215,7 +216,8 @@ test('a two-program solver resumes from a checkpoint of either program', async (
     mkdirSync(directory, { recursive: true });
     await writeState(directory, { ...header, ...stage }, decodeSnapshot(bytes));
     let said = '';
-    const onEvent = (event: JobEvent) => void (said += 'text' in event ? event.text : '');
+    const onEvent = (event: JobEvent) =>
+      void (said += 'text' in event ? formatMessage(event.text) : '');
     const resumed = await trainOnSite(createJob(line, 3_600_000), site, () => ({ onEvent }));
     assert.match(said, 'resuming ');
     assert.is(resumed.modelHash, done.modelHash, program);

@@ -10,6 +10,7 @@ import type { JobEvent, TrainJob } from '../../src/jobs/job.ts';
 import { packageFolder, withFolder } from '../helpers/command.ts';
 import { checkMigration, findLegacyState } from '../helpers/migrated.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const stored = join(packageFolder, 'test/testdata/states');
 
@@ -172,7 +173,7 @@ const goOn = (name: string, { threads = [2], job, change = (text) => text }: Res
     const onEvent = (event: JobEvent) => void events.push(event);
     const own = { ...(job ?? parseTrainJob(trainings[name]!.line)), checkpoint };
     const done = await trainOnSite(own, { threads }, () => ({ onEvent }));
-    const said = events.flatMap((event) => ('text' in event ? [event.text] : []));
+    const said = events.flatMap((event) => ('text' in event ? [formatMessage(event.text)] : []));
     return { done, events, said: said.join('\n') };
   });
 

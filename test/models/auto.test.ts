@@ -18,6 +18,7 @@ import { createTestPrng } from '../helpers/lab.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { placeSamples, trainOn, type PlainSamples } from '../helpers/models.ts';
 import { all, longTest } from '../helpers/long.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-auto-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -71,7 +72,7 @@ longTest('auto: selects and saves the best model for XOR data', async () => {
     data,
     out,
     options: { cv: 3 },
-    onEvent: (event) => event.kind === 'facts' && told.push(event.text),
+    onEvent: (event) => event.kind === 'facts' && told.push(formatMessage(event.text)),
   });
   assert.ok((done.metrics['heldOutAccuracy'] ?? 0) > 0.9, JSON.stringify(done.metrics));
   const card = JSON.parse(readFileSync(join(out, 'model.json'), 'utf8')) as { model: string };
@@ -235,7 +236,8 @@ test('auto: ranks by predicted probabilities on imbalanced data, unless --scorin
   assert.ok(heldOutLogLoss < 0.95 * guess, `${heldOutLogLoss}, a plain guess has ${guess}`);
   assert.ok(heldOutAuc > 0.7, String(heldOutAuc));
   const said: string[] = [];
-  const onEvent = (event: JobEvent) => void (event.kind === 'facts' && said.push(event.text));
+  const onEvent = (event: JobEvent) =>
+    void (event.kind === 'facts' && said.push(formatMessage(event.text)));
   const job = parseTrainJob(`auto ${data} --folds 2 --by balanced-accuracy`);
   await trainOnSite(job, { threads: [1] }, () => ({ onEvent }));
   assert.match(said.join('\n'), /^balanced accuracy \S+%? ?\(1 fold, /m);

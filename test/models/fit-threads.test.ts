@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../src/base/errors.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import { limits } from '../../src/base/limits.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { Host } from '../../src/engine/supervisor/host.ts';
@@ -19,7 +20,8 @@ const jobs = writeSmallJobs(folder);
 
 async function train(line: string, site: TrainingSite) {
   const notes: string[] = [];
-  const onEvent = (event: JobEvent) => void ('text' in event && notes.push(event.text));
+  const onEvent = (event: JobEvent) =>
+    void ('text' in event && notes.push(formatMessage(event.text)));
   const job = { ...parseTrainJob(line), byWork: undefined };
   return { ...(await trainOnSite(job, site, () => ({ onEvent }))), notes: notes.join('\n') };
 }

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import {
   close,
   Dml,
@@ -109,7 +110,8 @@ for (const model of ['pca', 'sparse-coding']) {
       const data = join(folder, `${unit}.csv`);
       writeFileSync(data, ['age,money', ...rows, ''].join('\n'));
       const found: string[] = [];
-      const onEvent = (event: JobEvent) => event.kind === 'warning' && found.push(event.text);
+      const onEvent = (event: JobEvent) =>
+        event.kind === 'warning' && found.push(formatMessage(event.text));
       await trainOn(model, { data, passes: 2, options, onEvent });
       return found.filter((text) => text.includes('times the scale of'));
     };

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
 import type { ScalarOptions, OptionSpec } from '../../src/models/core/options/options.ts';
 import { largeRows } from '../../src/models/trees/boosting/options.ts';
@@ -93,7 +94,8 @@ for (const model of models) {
       const own = model.options.filter(({ name }) => ignored.includes(name) && !(name in options));
       const others = Object.fromEntries(own.map((spec) => [spec.name, otherValue(spec)]));
       const told: string[] = [];
-      const onEvent = (event: JobEvent) => event.kind === 'warning' && told.push(event.text);
+      const onEvent = (event: JobEvent) =>
+        event.kind === 'warning' && told.push(formatMessage(event.text));
       const job = {
         data: files[kind]!,
         threads: 1,
@@ -126,7 +128,8 @@ for (const model of models) {
 
 test('boosting: warns once per reason, and only about options that were passed', async () => {
   const told: string[] = [];
-  const onEvent = (event: JobEvent) => event.kind === 'warning' && told.push(event.text);
+  const onEvent = (event: JobEvent) =>
+    event.kind === 'warning' && told.push(formatMessage(event.text));
   const typed = ['consistency', 'staleness', 'tol', 'n-estimators', 'drop', 'user', 'vocabulary'];
   const policy = { consistency: 'ssp', staleness: 3, tolerance: 0.1 } as const;
   const options = { 'n-estimators': 2 };
@@ -150,7 +153,8 @@ test('data-dependent options are reported when they have no effect', async () =>
     const data = join(folder, `${model}-${lines.length}`);
     writeFileSync(data, [...lines, ''].join('\n'));
     const told: string[] = [];
-    const onEvent = (event: JobEvent) => event.kind === 'warning' && told.push(event.text);
+    const onEvent = (event: JobEvent) =>
+      event.kind === 'warning' && told.push(formatMessage(event.text));
     await trainOn(model, { data, passes: 2, options: {}, typed, onEvent });
     return told.filter((text) => / ignores /.test(text));
   };

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { trainOn } from '../helpers/models.ts';
+import { formatMessage } from '../../src/base/message.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-labels-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -46,7 +47,7 @@ async function decided(data: string): Promise<string> {
   await trainOn('random-forest', {
     data,
     options: { 'n-estimators': 2 },
-    onEvent: (event) => event.kind === 'facts' && said.push(event.text),
+    onEvent: (event) => event.kind === 'facts' && said.push(formatMessage(event.text)),
   });
   return (
     said
@@ -75,7 +76,7 @@ test('a target that is unique in every row is flagged', async () => {
   await trainOn('random-forest', {
     data: writeCsv('size,customer', (i) => `${i % 4},C${100 + i}`),
     options: { 'n-estimators': 2 },
-    onEvent: (event) => event.kind === 'warning' && warnings.push(event.text),
+    onEvent: (event) => event.kind === 'warning' && warnings.push(formatMessage(event.text)),
   });
   assert.match(warnings.join('\n'), '"customer" is unique in every row');
 });

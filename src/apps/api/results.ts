@@ -313,7 +313,7 @@ type KernelTimes = ThreadProfile['kernels'][number] & {
 
 /** A report of a running job: progress, a note or a warning. */
 export type JobEvent =
-  | Exclude<jobs.JobEvent, { kind: 'schedule' | 'status' | 'profile' }>
+  | Exclude<jobs.JobEvent<string>, { kind: 'schedule' | 'status' | 'profile' }>
   | ScheduleEvent
   | Retype<events.HostStatus, { workers: readonly WorkerStatus[]; scheduler: WorkerStatus }>
   | Retype<ThreadProfile, { waits: readonly Wait[]; kernels: readonly KernelTimes[] }>;

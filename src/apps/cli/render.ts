@@ -2,8 +2,9 @@
 //
 //   terminal   a line at the bottom, or the block of a training, rewritten in place (status-lines.ts)
 //   pipe       at most one plain line a second, and the last one
-import type { Fault } from '../../base/errors.ts';
-import type { Job, JobDone, JobEvent } from '../../jobs/job.ts';
+import { formatFault, type Fault } from '../../base/errors.ts';
+import { formatMessage } from '../../base/message.ts';
+import { formatEvent, type Job, type JobDone, type JobEvent } from '../../jobs/job.ts';
 import type { OutputFlags } from './arguments/request.ts';
 import { formatBytes, formatSeconds } from '../../base/format.ts';
 import type { BlockView } from '../../tools/dashboard/terminal-block.ts';
@@ -52,7 +53,7 @@ export function formatFailure(
   fault: Fault,
   { verbose, color, width = Infinity }: FailureStyle,
 ): string {
-  const [first = '', ...hints] = fault.message.split('\n').map(printable);
+  const [first = '', ...hints] = formatMessage(fault.message).split('\n').map(printable);
   const headline = wrapHanging('perpetuum: ', `${fault.code} ${first}`, width);
   const lines = [
     color ? headline.replace(fault.code, `${colorCodes.red}${fault.code}\x1b[0m`) : headline,
@@ -77,7 +78,7 @@ const escapeForTerminal = (text: string) => text.replace(/[^\n\t]+/g, printable)
 
 /** The error event of `--json`. */
 export function formatFailureJson(fault: Fault, exitCode: number): string {
-  const { code, message } = fault;
+  const { code, message } = formatFault(fault);
   return formatJsonLine({ event: 'error', code, message, exitCode });
 }
 
@@ -91,7 +92,7 @@ function createRestartFields({
   restartsMax,
   hosts,
   text,
-}: Extract<JobEvent, { kind: 'restart' }>) {
+}: Extract<JobEvent<string>, { kind: 'restart' }>) {
   return { restart, restartsMax, hosts, reason: text.split('\n')[0] };
 }
 
@@ -119,7 +120,8 @@ export class Renderer {
   }
 
   /** `from`: name of the reporting host, which precedes every line. */
-  show(event: JobEvent, from = ''): void {
+  show(reported: JobEvent, from = ''): void {
+    const event = formatEvent(reported);
     const { json, quiet, verbose, details } = this.#view;
     switch (event.kind) {
       case 'load': {

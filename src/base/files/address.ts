@@ -2,6 +2,7 @@
 // removed from everything that is shown or written.
 import { resolve } from 'node:path';
 import { SystemError } from '../errors.ts';
+import { editText, msg, type Message } from '../message.ts';
 
 /** A file of a table. `inner`: its path below the folder that was named, if it was found in one. */
 export type PartFile = { readonly path: string; readonly inner?: string };
@@ -65,8 +66,8 @@ export const redactSecrets = (text: string): string =>
   text.replace(/\b[a-z][a-z\d+.-]+:\/\/\S+/gi, redactAddress);
 
 /** `what`: the path as it was given, such as `--log DIR`. @throws ERR_CONFIG if it is an address */
-export function requireLocalPath(path: string, what: string, remedy: string): void {
+export function requireLocalPath(path: string, what: Message, remedy: string): void {
   if (!isAddress(path)) return;
-  const rule = `${redactSecrets(what)} must be on this machine`;
-  throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
+  const rule = msg`${editText(what, redactSecrets)} must be on this machine`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\n${remedy}`);
 }

@@ -18,6 +18,7 @@ import { promisify } from 'node:util';
 import { requireLocalPath } from './address.ts';
 import { toWriteError } from './failure.ts';
 import { makeTempName } from './temp-name.ts';
+import type { Message } from '../message.ts';
 
 type Chunk = string | Uint8Array;
 
@@ -200,7 +201,7 @@ async function openTarget(path: string): Promise<AtomicFile> {
 }
 
 /** Opens a file for an atomic write. `what` names it in error messages. @throws ERR_CONFIG, ERR_LIMIT */
-export async function openAtomicFile(path: string, what: string): Promise<AtomicFile> {
+export async function openAtomicFile(path: string, what: Message): Promise<AtomicFile> {
   requireLocalPath(path, what, 'write a file, and copy it: aws s3 cp FILE ADDRESS');
   const mapErrors = <T>(work: Promise<T>) =>
     work.catch((cause: unknown) => {
@@ -216,7 +217,7 @@ export async function openAtomicFile(path: string, what: string): Promise<Atomic
 
 /** Replaces files that belong together, once all are written. @throws as `writeFileAtomic` */
 export async function writeFilesAtomic(
-  what: string,
+  what: Message,
   contents: readonly (readonly [path: string, chunks: Iterable<Chunk>])[],
 ): Promise<void> {
   const files: AtomicFile[] = [];
@@ -234,7 +235,7 @@ export async function writeFilesAtomic(
 /** Writes all of `chunks` or nothing. @throws ERR_CONFIG, ERR_LIMIT, and whatever the iterator throws */
 export const writeFileAtomic = (
   path: string,
-  what: string,
+  what: Message,
   chunks: Iterable<Chunk>,
 ): Promise<void> => writeFilesAtomic(what, [[path, chunks]]);
 

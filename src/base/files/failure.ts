@@ -1,5 +1,6 @@
 // Explains why a file cannot be written, with accurate advice.
 import { SystemError, type ErrorCode } from '../errors.ts';
+import { msg, type Message } from '../message.ts';
 
 /** `next` is advice that comes before "name another place". */
 type Reason = readonly [code: ErrorCode, why: string, next?: string];
@@ -25,7 +26,7 @@ const reasons: Readonly<Record<string, Reason>> = {
  * `elsewhere`: advice on how to choose another location. A `SystemError` is returned unchanged.
  */
 export function toWriteError(
-  what: string,
+  what: Message,
   cause: unknown,
   elsewhere = 'choose another location',
 ): SystemError {
@@ -33,7 +34,7 @@ export function toWriteError(
   const error: NodeJS.ErrnoException = cause instanceof Error ? cause : new Error(String(cause));
   const [code, why, next] = reasons[error.code ?? ''] ?? ['ERR_CONFIG', error.message];
   const remedy = next === undefined ? elsewhere : `${next} ${elsewhere}`;
-  return new SystemError(code, `${what} cannot be written: ${why}\n${remedy}`, { cause });
+  return new SystemError(code, msg`${what} cannot be written: ${why}\n${remedy}`, { cause });
 }
 
 /** The error for a temporary file that cannot be written in `folder`, the system's temporary folder. */

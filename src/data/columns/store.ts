@@ -1,6 +1,7 @@
 // Keeps the batches of a program's table for the passes of a load: in shared memory up to a limit, and the rest in a
 // temporary file.
 import { readExactly, withBytes } from '../../base/files/bytes.ts';
+import type { Message } from '../../base/message.ts';
 import { createScratchFiles, writeScratchBytes } from '../convert/scratch.ts';
 import type { ColumnBatch } from './batch.ts';
 import { packBatch, unpackBatch } from './pack.ts';
@@ -17,7 +18,7 @@ export type TableOrigin = {
   /** Fields of the file's `CsvShape`. */
   readonly shape: {
     readonly delimiter: number;
-    readonly doubts: readonly string[];
+    readonly doubts: readonly Message[];
     readonly unclear?: true;
   };
   readonly isTexts: boolean;

@@ -2,6 +2,7 @@
 // is first rewritten to a local temporary file, one layer at a time. The calling thread only waits.
 import { statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
+import { joinMessages, msg } from '../../base/message.ts';
 import type { TypedSource } from '../columns/source.ts';
 import type { ColumnTable } from '../columns/store.ts';
 import type { Session } from '../load/session.ts';
@@ -152,10 +153,10 @@ export function warnOfNoEffect(
   reason: string,
 ): void {
   const names = Object.entries(options).flatMap(([name, value]) =>
-    value === undefined ? [] : [`--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`],
+    value === undefined ? [] : [msg`--${name.replace(/[A-Z]/g, '-$&').toLowerCase()}`],
   );
-  const rule = `${names.join(' and ')} ${names.length > 1 ? 'have' : 'has'} no effect`;
-  if (names.length > 0) notify({ text: `${path}: ${rule}: ${reason}`, doubt: true });
+  const rule = msg`${joinMessages(names, ' and ')} ${names.length > 1 ? 'have' : 'has'} no effect`;
+  if (names.length > 0) notify({ text: msg`${path}: ${rule}: ${reason}`, doubt: true });
 }
 
 /** Warns of --sheet, --delimiter and --header if they do not apply to this file. */

@@ -2,6 +2,7 @@
 // file, or passed to a callback line by line.
 import { attempt } from '../../base/attempt.ts';
 import { limits } from '../../base/limits.ts';
+import { msg } from '../../base/message.ts';
 import { readFileChunks } from '../parse/stream.ts';
 import { resolveEncoding } from './encoding/encoding.ts';
 import { createLineNormalizer } from './normalize-lines.ts';
@@ -23,8 +24,7 @@ async function streamText(
   const decode = (chunk?: Uint8Array) => {
     const decoded = attempt(() => (chunk === undefined ? decoder.end() : decoder.decode(chunk)));
     if (decoded === undefined) {
-      const rule =
-        'the text is not valid in the given or detected encoding: override it with --encoding';
+      const rule = msg`the text is not valid in the given or detected encoding: override it with --encoding`;
       throw positionedError(path, lines + 1, 1, rule, 'invalid bytes');
     }
     const text = normalizer.push(decoded);

@@ -4,6 +4,7 @@
 //     shapes/train/bar/0.png    shapes/val/bar/0.png    shapes/test/7.png
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { listFolder } from './paths.ts';
 
 /** Name of the text column in a table built from a folder of texts. */
@@ -117,8 +118,8 @@ export function splitsError({ folder, parts, others }: SplitFolders): SystemErro
   const mixed = others.length === 0 ? '' : `, and ${list(others.slice(0, 5))} like classes`;
   const remedy = `pass the folder to read: ${join(folder, trainSplit)}`;
   const trial =
-    testSplit === undefined ? '' : ` (to evaluate, add --test ${join(folder, testSplit)})`;
-  return new SystemError('ERR_DATA', `${rule}${mixed}; ${remedy}${trial}`);
+    testSplit === undefined ? '' : msg` (to evaluate, add --test ${join(folder, testSplit)})`;
+  return new SystemError('ERR_DATA', msg`${rule}${mixed}; ${remedy}${trial}`);
 }
 
 /** The class of a file: the first folder of its relative path, after the path of its split if it has one. */

@@ -16,6 +16,7 @@ import type { Cell } from './tables/cells.ts';
 import { positionedError } from '../parse/codes.ts';
 import type { LoadNote, OpenTask } from '../tasks.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
+import { msg } from '../../base/message.ts';
 
 /** Files that are not texts, but data or a program. */
 const nonTextExtensions =
@@ -105,9 +106,9 @@ export async function writeTexts(
       }
     }
   });
-  const each = 'the encoding of each was detected; override with --encoding';
+  const each = msg`the encoding of each was detected; override with --encoding`;
   return [
-    ...(guessed > 0 ? [`${guessed} documents are not UTF-8; ${each}`] : []),
+    ...(guessed > 0 ? [msg`${guessed} documents are not UTF-8; ${each}`] : []),
     ...(skipped.length > 0
       ? [`skipped files that are not text: ${formatTruncatedList(skipped)}`]
       : []),

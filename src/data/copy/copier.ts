@@ -2,6 +2,7 @@
 // files while the predictions are written, so they take no memory in between.
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { fillBatch } from '../../base/files/batch-bytes.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
@@ -41,10 +42,10 @@ export type KeepOptions = {
 };
 
 function unmatchedRowsError(path: string, rows: number, predictions: number): SystemError {
-  const rule = `${path}: --keep needs one prediction per row; found ${predictions} for ${rows} rows`;
+  const rule = msg`${path}: --keep needs one prediction per row; found ${predictions} for ${rows} rows`;
   return new SystemError(
     'ERR_DATA',
-    `${rule}\nremove lines that are not rows of the table, or remove --keep`,
+    msg`${rule}\nremove lines that are not rows of the table, or remove --keep`,
   );
 }
 
@@ -173,7 +174,7 @@ export function createColumnCopier(
     if (total !== rows) throw unmatchedRowsError(path, total, rows);
     for (const { name, isFound, conflict } of fields) {
       if (!isFound) throw missingColumnError(sources[0]!, name);
-      const text = `${path}: "${name}" is ${conflict} in different files; --keep writes it as a string`;
+      const text = msg`${path}: "${name}" is ${conflict} in different files; --keep writes it as a string`;
       if (conflict !== undefined) session.notify({ text, doubt: true });
     }
     const { read, close } = openCursor(sources, fields);

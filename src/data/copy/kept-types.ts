@@ -1,6 +1,7 @@
 // Finds the columns of `predict --keep` in each file, and gives each column one type for all files and hosts.
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { RemoteFiles } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
 import { awaitAllSettled, formatTruncatedList } from '../../base/lists.ts';
@@ -42,10 +43,10 @@ export const describeKept = (file: FileFields, names: readonly string[]): readon
     const found = locateColumn(file, name);
     const check = (leaf: ExactType) => {
       if (leaf.kind !== 'other' && leaf.kind !== 'interval') return leaf;
-      const rule = '--keep cannot copy maps, unions, variants, geometries or calendar intervals';
+      const rule = msg`--keep cannot copy maps, unions, variants, geometries or calendar intervals`;
       throw new SystemError(
         'ERR_CONFIG',
-        `${file.path}: ${rule}, got "${name}"\nkeep an ID instead, and join on it`,
+        msg`${file.path}: ${rule}, got "${name}"\nkeep an ID instead, and join on it`,
       );
     };
     return {
@@ -108,6 +109,6 @@ export const surveyKeptFields = (
 
 export function missingColumnError({ path, fields }: FileFields, name: string): SystemError {
   const names = [...fields.map((field) => field.name), ...parsePartitions(path).keys()];
-  const rule = `${path}: --keep must name columns of the data, got "${name}"${didYouMean(name, names)}`;
-  return new SystemError('ERR_DATA', `${rule}\nit has ${formatTruncatedList(names, 12)}`);
+  const rule = msg`${path}: --keep must name columns of the data, got "${name}"${didYouMean(name, names)}`;
+  return new SystemError('ERR_DATA', msg`${rule}\nit has ${formatTruncatedList(names, 12)}`);
 }

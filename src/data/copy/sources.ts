@@ -1,6 +1,7 @@
 // The files of a finished load as sources of exact values. They are read again in the chunks of the load's parse tasks,
 // whose row counts say where any row is.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { ExactField } from '../cells/exact-values.ts';
 import { readColumnCell } from '../columns/cells.ts';
@@ -109,7 +110,7 @@ export async function fetchLeadFields({
 export const notTableError = (path: string): SystemError =>
   new SystemError(
     'ERR_CONFIG',
-    `--keep copies columns of a table, and ${path} is not read as one\nremove --keep`,
+    msg`--keep copies columns of a table, and ${path} is not read as one\nremove --keep`,
   );
 
 /** `file` has at least one task. @throws ERR_CONFIG if it is not a table */

@@ -1,6 +1,7 @@
 // Corpora from files that have counts: lines of `word:count` (libsvm, lda-c), and entries
 // `document word count` (UCI bag of words, Matrix Market).
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { BagRules } from '../parse/rules.ts';
 import type { BagShape, MtxShape, Probe, Probes } from '../probe/shapes.ts';
@@ -28,7 +29,7 @@ const countCorpusDefaults = {
   chosen: false,
   remedies: {
     noWords: 'a document needs a word with a count above 0',
-    noneLeft: "the model's vocabulary and --stop-words exclude all words",
+    noneLeft: msg`the model's vocabulary and --stop-words exclude all words`,
   },
 };
 
@@ -64,7 +65,7 @@ async function removeStopWords(
   shift: number,
 ) {
   if (vocabulary.length === 0) {
-    const rule = 'with word counts, --stop-words needs --vocabulary';
+    const rule = msg`with word counts, --stop-words needs --vocabulary`;
     throw new SystemError('ERR_CONFIG', rule);
   }
   const stop = new Set(await resolveStopWords(session, stopWords, []));
@@ -190,8 +191,8 @@ async function loadTriples(context: LoadContext): Promise<RawCorpus> {
   const [firstProbe, second] = probes;
   const { path } = firstProbe;
   if (second !== undefined) {
-    const rule = `a corpus of this format is one file, and --vocabulary names its words`;
-    throw new SystemError('ERR_CONFIG', `${path}: ${rule}; got ${second.path} too`);
+    const rule = msg`a corpus of this format is one file, and --vocabulary names its words`;
+    throw new SystemError('ERR_CONFIG', msg`${path}: ${rule}; got ${second.path} too`);
   }
   const probe = await resolveDimensions(context, firstProbe);
   const { rows: documents, columns, mirror, shift } = probe.shape as MtxShape;

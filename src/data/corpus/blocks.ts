@@ -1,6 +1,7 @@
 // Turns parsed blocks of documents into a corpus: the last steps of every corpus reader. Words and counts may be in a
 // spill file (spill/locations.ts). Threads then load them into memory for each step.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { Corpus, CorpusBlock } from '../../engine/dataset/dataset.ts';
 import { limits } from '../../base/limits.ts';
 import { distinctLabels, type ParsedFiles } from '../load/files.ts';
@@ -163,9 +164,9 @@ export type RawCorpus = Omit<Corpus, DerivedKeys> & {
   readonly unknown: number;
   readonly dated: boolean;
   readonly named: boolean;
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
   /** For the error about a corpus without words: the options that decide which words are left. */
-  readonly remedies: { readonly noWords: string; readonly noneLeft: string };
+  readonly remedies: { readonly noWords: Message; readonly noneLeft: Message };
 };
 
 export type LoadedCorpus = Corpus & {
@@ -173,7 +174,7 @@ export type LoadedCorpus = Corpus & {
   /** Number of empty documents in the whole corpus. */
   readonly empty: number;
   /** Warnings about documents or words that were left out or not understood. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
 };
 
 function readDates({ arena }: Session, blocks: readonly RawBlock[]): Float64Array {
@@ -224,7 +225,7 @@ export async function finishCorpus(
         : 'all words of the corpus were filtered out';
     const remedy = originalTokens === 0 ? remedies.noWords : remedies.noneLeft;
     const actual = `${documents} ${documents === 1 ? 'document' : 'documents'}, ${originalTokens} tokens`;
-    throw new SystemError('ERR_DATA', `${path}: ${rule}; found ${actual}; ${remedy}`);
+    throw new SystemError('ERR_DATA', msg`${path}: ${rule}; found ${actual}; ${remedy}`);
   }
   const extras = [...(named ? ['names'] : []), ...(dated ? ['dates'] : [])].join(' and ');
   const lost = `dropped ${originalTokens - tokens} out-of-vocabulary tokens`;

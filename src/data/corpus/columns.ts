@@ -1,5 +1,6 @@
 // Finds the text, name, date and label columns of a table: from options, the training data, or their usual names.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { CsvShape, Probe } from '../probe/shapes.ts';
 import { textColumnNames } from '../probe/documents.ts';
 import { findColumn, listNamedColumns } from '../table/find-columns.ts';
@@ -52,8 +53,11 @@ export function findDocumentColumns(probe: Probe, options: CorpusOptions): Docum
   const byName = named < 0 ? find(undefined, '', textColumnNames) : named;
   const text = byName < 0 ? (shape.longest ?? -1) : byName;
   if (text < 0 || shape.delimiter === 32) {
-    const rule = 'a CSV corpus needs a column named `text`, or --text-column';
-    throw new SystemError('ERR_CONFIG', `${probe.path}: ${rule}; found ${shape.names.join(', ')}`);
+    const rule = msg`a CSV corpus needs a column named \`text\`, or --text-column`;
+    throw new SystemError(
+      'ERR_CONFIG',
+      msg`${probe.path}: ${rule}; found ${shape.names.join(', ')}`,
+    );
   }
   const name = find(options.nameColumn, 'name-column', ['name', 'title']);
   const date = find(options.dateColumn, 'date-column', ['date', 'year']);

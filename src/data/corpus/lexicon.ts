@@ -2,6 +2,7 @@
 // number words in order of arrival (assembly/parse/words.ts), which depends on timing. The final vocabulary is sorted,
 // so it is deterministic.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { readAddress, readInteger } from '../../engine/memory/address.ts';
 import { countTextBytes, type Probe } from '../probe/shapes.ts';
@@ -143,8 +144,8 @@ export async function assignWordIds(
   );
   if (full.some((flag) => flag !== 0)) {
     const rule = `a corpus can have at most ${limits.wordsMax} distinct words`;
-    const remedy = 'restrict them with a vocabulary file, or increase --min-length';
-    throw new SystemError('ERR_LIMIT', `${counted.path}: ${rule}; ${remedy}`);
+    const remedy = msg`restrict them with a vocabulary file, or increase --min-length`;
+    throw new SystemError('ERR_LIMIT', msg`${counted.path}: ${rule}; ${remedy}`);
   }
   await countDocuments(session, counted.blocks, table);
   const { minDf = MIN_DF, maxDf = MAX_DF, documents } = counted;

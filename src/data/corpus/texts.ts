@@ -1,5 +1,6 @@
 // Loads a corpus from texts. A document is a line, or one field of a delimited line.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { DATES, IGNORED, LABELS } from '../../engine/memory/bindings/parse/text.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
@@ -31,7 +32,7 @@ async function readKnownWords(session: Session, { like, vocabulary }: CorpusOpti
   if (like === undefined) return readVocabulary(session, vocabulary);
   if (like.vocabulary.length > 0) return like.vocabulary;
   const rule = 'raw text needs the training vocabulary, but the model only has word indices';
-  throw new SystemError('ERR_CONFIG', `${rule}; train with --vocabulary`);
+  throw new SystemError('ERR_CONFIG', msg`${rule}; train with --vocabulary`);
 }
 
 /**
@@ -41,14 +42,14 @@ async function readKnownWords(session: Session, { like, vocabulary }: CorpusOpti
 const lenientFlags = { dates: DATES, labels: LABELS };
 
 /** Warns if the text column was guessed from the length of its cells. */
-function warnOfGuessedText(probe: Probe, options: CorpusOptions): readonly string[] {
+function warnOfGuessedText(probe: Probe, options: CorpusOptions): readonly Message[] {
   const { names, fields, doubts } = probe.shape as CsvShape;
   const { textField: text } = findDocumentColumns(probe, options);
   const name = names[text] ?? '';
   if (options.textColumn !== undefined || textColumnNames.includes(name.toLowerCase())) return [];
   if (fields === 1) return doubts;
   const which = name === '' ? `${text} (counted from 0)` : name;
-  return [`using column ${which}, which has the longest text; override with --text-column`];
+  return [msg`using column ${which}, which has the longest text; override with --text-column`];
 }
 
 /** Warns of invalid dates and labels, which count as missing. `isLeftOut`: the whole label column is dropped. */
@@ -56,25 +57,25 @@ function warnOfInvalidCells(
   probe: Probe,
   options: CorpusOptions,
   { notes, isLeftOut }: { readonly notes: number; readonly isLeftOut: boolean },
-): string[] {
+): Message[] {
   if (probe.format !== 'csv') return [];
   const { names } = probe.shape as CsvShape;
   const { dateField: date, labelField: label } = findDocumentColumns(probe, options);
-  const warnIfIgnored = (bit: number, at: number, what: string, option: string) => {
+  const warnIfIgnored = (bit: number, at: number, what: string, option: Message) => {
     const name = names[at] ?? String(at);
     const rule = `column "${name}": some values are ${what}, and are treated as missing`;
     return (notes & (IGNORED * bit)) === 0
       ? []
-      : [`${rule}; ${option} ${name} reports the first as an error`];
+      : [msg`${rule}; ${option} ${name} reports the first as an error`];
   };
   const tooMany =
     `column "${names[label] ?? label}": dropped, because more than ${limits.classesMax} ` +
     'distinct values are too many for classes';
   return [
-    ...warnIfIgnored(lenientFlags.dates, date, 'not dates', '--date-column'),
+    ...warnIfIgnored(lenientFlags.dates, date, 'not dates', msg`--date-column`),
     ...(isLeftOut
       ? [tooMany]
-      : warnIfIgnored(lenientFlags.labels, label, 'empty or not labels', '--label')),
+      : warnIfIgnored(lenientFlags.labels, label, 'empty or not labels', msg`--label`)),
   ];
 }
 
@@ -131,14 +132,13 @@ async function readLines(
 
 function formatRemedies(options: CorpusOptions, documents: number, known: boolean) {
   const { minDf = MIN_DF, maxDf = MAX_DF, minLength = MIN_WORD_LENGTH } = options;
-  const single =
-    '; the input is a single document: use --documents to treat each line or each file as one';
-  const few = `--min-df (${minDf}) and --max-df (${maxDf}) limit the document frequency`;
+  const single = msg`; the input is a single document: use --documents to treat each line or each file as one`;
+  const few = msg`--min-df (${minDf}) and --max-df (${maxDf}) limit the document frequency`;
   return {
-    noWords: `--min-length (${minLength}) and --stop-words filter words, and numbers are ignored`,
+    noWords: msg`--min-length (${minLength}) and --stop-words filter words, and numbers are ignored`,
     noneLeft: known
       ? 'the vocabulary has none of them'
-      : `${few} of a word${documents === 1 ? single : ''}`,
+      : msg`${few} of a word${documents === 1 ? single : ''}`,
   };
 }
 

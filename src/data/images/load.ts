@@ -4,6 +4,7 @@
 import { existsSync } from 'node:fs';
 import { extname, join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { printable } from '../../base/printable.ts';
 import { readFirstBytes, type ByteSource } from '../../base/files/bytes.ts';
@@ -64,7 +65,7 @@ function chooseShape(
   const bytes = width * height * image.channels;
   if (bytes <= limits.chunkBytes) return image;
   const rule = `an image has at most ${limits.chunkBytes} values (width × height × colours)`;
-  throw new SystemError('ERR_CONFIG', `--image-size ${width}x${height}: ${rule}, got ${bytes}`);
+  throw new SystemError('ERR_CONFIG', msg`--image-size ${width}x${height}: ${rule}, got ${bytes}`);
 }
 
 function requireTrainedShape(
@@ -77,7 +78,7 @@ function requireTrainedShape(
   }
   if (requested === undefined || isSameSize(requested, image)) return image;
   const rule = `the model was trained on images of ${image.width} × ${image.height} pixels`;
-  throw new SystemError('ERR_CONFIG', `${rule}; remove --image-size`);
+  throw new SystemError('ERR_CONFIG', msg`${rule}; remove --image-size`);
 }
 
 /** Describes the conversion of the images. */
@@ -85,24 +86,24 @@ function describeShapes(
   images: readonly ImageShape[],
   image: ImageShape,
   { imageSize, like }: ShapeOptions,
-): string {
+): Message {
   const { width, height, channels, depth } = image;
   const scaled = images.filter((one) => !isSameSize(one, image)).length;
   const option =
-    like === undefined && imageSize === undefined ? '; override with --image-size' : '';
+    like === undefined && imageSize === undefined ? msg`; override with --image-size` : '';
   const bits = depth === undefined ? '' : ` of ${depth} bits`;
   const colours = channels === 1 ? 'grey' : 'colour';
   const what = `images of ${width} × ${height} pixels in ${colours}${bits}`;
   return scaled === 0
     ? what
-    : `${what}: ${scaled} ${scaled === 1 ? 'was' : 'were'} scaled${option}`;
+    : msg`${what}: ${scaled} ${scaled === 1 ? 'was' : 'were'} scaled${option}`;
 }
 
 type ImageScan = {
   readonly rowCounts: RowCounts;
   readonly images: readonly ListedImage[];
   readonly image: ImageShape;
-  readonly notes: readonly string[];
+  readonly notes: readonly Message[];
   readonly warnings: readonly string[];
 };
 
@@ -343,9 +344,9 @@ function requireLabels(images: readonly ListedImage[], options: SamplesOptions):
     ? 'for regression, the folder or file names of the images must be numbers: ages/34/1.jpg'
     : 'for classification, images must be in one subfolder per class: photos/cat/1.jpg';
   const remedy = isNumeric
-    ? '--task classification treats the folders as classes'
+    ? msg`--task classification treats the folders as classes`
     : 'pass the parent folder of these subfolders, or a table of image names and classes';
-  throw new SystemError('ERR_DATA', `${unlabelled.path}: ${rule}; ${remedy}`);
+  throw new SystemError('ERR_DATA', msg`${unlabelled.path}: ${rule}; ${remedy}`);
 }
 
 function reportFailures(

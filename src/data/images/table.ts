@@ -8,6 +8,7 @@ import { dirname, isAbsolute, join } from 'node:path';
 import { lastItem } from '../../base/assert.ts';
 import { attempt } from '../../base/attempt.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { readFirstBytes } from '../../base/files/bytes.ts';
 import { readDocument } from '../convert/document.ts';
 import { isFolder, expandPaths, type NamedFile } from '../convert/paths.ts';
@@ -95,7 +96,7 @@ async function readTableRows(
   path: string,
   options: SamplesOptions,
   find: ImageFinder,
-): Promise<{ readonly rows: readonly TableRow[]; readonly note?: string }> {
+): Promise<{ readonly rows: readonly TableRow[]; readonly note?: Message }> {
   const { text } = await readDocument(path, path, options.encoding);
   const plain = (delimiter?: string) => {
     const { push, end } = createLineNormalizer(path, delimiter);
@@ -141,8 +142,8 @@ function createLabelReader(
   if (label !== 'last') {
     const at = names.includes(label) || !/^\d+$/.test(label) ? names.indexOf(label) : Number(label);
     if (others.includes(at)) return cellReader(at);
-    const rule = `--label must be one of the non-image columns, got "${label}"`;
-    throwConfigError(`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);
+    const rule = msg`--label must be one of the non-image columns, got "${label}"`;
+    throwConfigError(msg`${rule}; they are ${others.map((i) => names[i] ?? i).join(', ')}`);
   }
   if (others.length < 2) return others.length === 0 ? null : cellReader(others[0]!);
   // Classes may be one-hot encoded: image,healthy,rust
@@ -163,7 +164,7 @@ function createLabelReader(
 export async function readImageList(
   paths: readonly string[],
   options: SamplesOptions,
-  warn: (text: string) => void,
+  warn: (text: Message) => void,
 ): Promise<readonly ListedImage[] | undefined> {
   const areFolders = await Promise.all(paths.map(isFolder));
   const folder = paths.find((_, i) => areFolders[i]);
@@ -197,13 +198,13 @@ export async function readImageList(
     // If no image folder is given, a table with several other columns is read as an ordinary table.
     if (folder === undefined && options.like?.image === undefined) {
       const problem = `${path}: ignoring the images listed in "${names[file] ?? file}"`;
-      const remedy = 'pass one of them to --label to predict it from the images';
-      return void warn(`${problem}: the table has several other columns; ${remedy}`);
+      const remedy = msg`pass one of them to --label to predict it from the images`;
+      return void warn(msg`${problem}: the table has several other columns; ${remedy}`);
     }
     const rule = `${path}: an image model has one target, but the table has several candidates`;
-    throw new SystemError('ERR_DATA', `${rule} (${names.join(', ')}); choose one with --label`);
+    throw new SystemError('ERR_DATA', msg`${rule} (${names.join(', ')}); choose one with --label`);
   }
-  if (note !== undefined) warn(`${path}: ${note}`);
+  if (note !== undefined) warn(msg`${path}: ${note}`);
   return listed.map((row): ListedImage => {
     const name = row.cells[file] ?? '';
     const [image, other] = find(name);

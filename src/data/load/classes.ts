@@ -1,6 +1,7 @@
 // Turns label texts into class numbers. Each block numbers its labels in order of appearance. Classes have a fixed
 // order, so each block's numbers are remapped.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { findCategory, indexCategories, joinTags, parseBoolean } from '../cells/categories.ts';
 import { isMissingLabel } from '../missing.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
@@ -135,8 +136,8 @@ function groupSimilarLabels(labels: readonly string[]): readonly (readonly strin
 /** A warning about labels that differ only in spelling, with the option that merges them; undefined if none do. */
 export function describeSimilarLabels(
   labels: readonly string[],
-  remedy = '--ignore-case makes',
-): string | undefined {
+  remedy = msg`--ignore-case makes`,
+): Message | undefined {
   const groups = groupSimilarLabels(labels);
   const variants = groups.filter((group) => group.length > 1);
   if (variants.length === 0) return undefined;
@@ -147,7 +148,7 @@ export function describeSimilarLabels(
   });
   const difference = isShort ? 'case and abbreviation' : 'capitals';
   const rule = `labels differ only in ${difference} (${list}) and count as ${labels.length} classes`;
-  return `${rule}; ${remedy} them ${groups.length}`;
+  return msg`${rule}; ${remedy} them ${groups.length}`;
 }
 
 /**

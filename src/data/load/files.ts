@@ -2,6 +2,7 @@
 // skipping data would give a wrong model.
 import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import {
   tooManyClassesRule,
@@ -164,7 +165,7 @@ export function violationError(plan: FilePlan, lines: number, violation: Violati
     line,
     violation.column,
     rule,
-    actual + describeDetection(probe),
+    msg`${actual}${describeDetection(probe)}`,
   );
 }
 

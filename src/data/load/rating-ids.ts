@@ -1,6 +1,7 @@
 // Parses files of ratings, and turns the ids of users and items into indices from 0. Integer ids in a narrow range are
 // shifted; other ids are numbered by a hash table (ids.ts).
 import { toFault } from '../../base/errors.ts';
+import type { Message } from '../../base/message.ts';
 import { minBy, maxBy, sumBy } from '../../base/lists.ts';
 import { maxIdSpan } from '../probe/id-span.ts';
 import type { Probes } from '../probe/shapes.ts';
@@ -44,7 +45,7 @@ export function computeIdRange(pieces: readonly ParsedBlock[], side: Side): IdMa
 /** Parsed ratings, whose ids are numbered. `skipped`: warnings about lines that were left out. */
 type IndexedRatings = Readonly<Record<Side, IdMapping>> & {
   readonly parsed: ParsedFiles;
-  readonly skipped: readonly string[];
+  readonly skipped: readonly Message[];
 };
 
 /** Reads ids as integers; undefined if some ids are not integers, or if they are too sparse in their range. */

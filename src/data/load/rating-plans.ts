@@ -1,5 +1,7 @@
 // Builds the parse rules for rating files, and reports the lines that parsing skipped.
+import { getMessage } from '../../base/errors.ts';
 import { assert } from '../../base/assert.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { quoteExcerpt, positionedError, parseErrorCode } from '../parse/codes.ts';
 import type { Probe, RatingsShape } from '../probe/shapes.ts';
 import { violationError, type FilePlan, type ParsedFiles } from './files.ts';
@@ -34,9 +36,8 @@ function findRatingField(probe: Probe, { values = 'needed', like }: RatingsOptio
   if (rating >= 0 || values === 'optional') return rating;
   const rule =
     like === undefined
-      ? 'user-item pairs without ratings are implicit feedback: add --implicit, or choose the ' +
-        'rating column with --rating'
-      : 'evaluation needs ratings: choose their column with --rating';
+      ? msg`user-item pairs without ratings are implicit feedback: add --implicit, or choose the rating column with --rating`
+      : msg`evaluation needs ratings: choose their column with --rating`;
   const { names, fields } = asRatingsShape(probe);
   const actual = names.length > 0 ? quoteExcerpt(names.join(', ')) : `${fields} columns`;
   throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
@@ -161,7 +162,7 @@ function firstSkippedError(plans: readonly FilePlan[], results: ParsedFiles['res
 export function reportSkippedLines(
   plans: readonly FilePlan[],
   { results, rows, rowCounts }: Pick<ParsedFiles, 'results' | 'rows' | 'rowCounts'>,
-): readonly string[] {
+): readonly Message[] {
   const { missingValue: incompleteRows = 0, unreadable: invalid = 0 } = rowCounts.skipped;
   if (incompleteRows + invalid === 0) return [];
   const error = firstSkippedError(plans, results);
@@ -170,7 +171,7 @@ export function reportSkippedLines(
   if (invalid > maxInvalid || incompleteRows >= MAX_MISSING_SHARE * all) throw error;
   const count = (n: number) => (n === 1 ? 'dropped 1 line' : `dropped ${n} lines`);
   const missingWarning = `${plans[0]?.probe.path}: ${count(incompleteRows)}: a user, an item or a rating is missing`;
-  const invalidWarning = `${count(invalid)}${invalid === 1 ? '' : ', the first'}: ${error.message}`;
+  const invalidWarning = msg`${count(invalid)}${invalid === 1 ? '' : ', the first'}: ${getMessage(error)}`;
   return [
     ...(incompleteRows > 0 ? [missingWarning] : []),
     ...(invalid > 0 ? [invalidWarning] : []),

@@ -4,6 +4,7 @@
 //                         whose columns go by position keeps it, zeroed: Samples.weightColumn.
 //   --exposure COLUMN   → Samples.offsets, its logarithm. The column stays, zeroed: predictions read it in later data.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { allocateRowValues, isWeight } from '../../engine/dataset/rows/row-values.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -40,13 +41,13 @@ function describeInvalid(
   { first, rowNumbers }: Samples,
   values: Float32Array,
   { option, name }: { readonly option: 'sample-weight' | 'exposure'; readonly name: string },
-): string | undefined {
+): Message | undefined {
   const isValid = option === 'sample-weight' ? isWeight : isPositive;
   const row = values.findIndex((value) => !isValid(value));
   if (row < 0) return undefined;
   const actual = Number.isNaN(values[row]) ? 'has none' : `has ${values[row]}`;
   const rule = `each row needs a ${option === 'sample-weight' ? 'non-negative' : 'positive'} number`;
-  return `--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${actual}; ${rule}`;
+  return msg`--${option} ${name}: row ${(rowNumbers?.[row] ?? first + row) + 1} ${actual}; ${rule}`;
 }
 
 /** The weights of this host's rows; invalid ones are 0. */
@@ -79,9 +80,9 @@ export async function checkWeights(
   }
   const positive = sumBy(hosts, (host) => host.rows);
   if (positive === 0) {
-    throw new SystemError('ERR_DATA', `--sample-weight ${name}: ${allZeroRule}`);
+    throw new SystemError('ERR_DATA', msg`--sample-weight ${name}: ${allZeroRule}`);
   }
-  const warnings = message === undefined ? [] : [`${message}, and such rows are dropped`];
+  const warnings = message === undefined ? [] : [msg`${message}, and such rows are dropped`];
   return { rows, dropped: data.rows - positive, warnings };
 }
 
@@ -153,7 +154,7 @@ export async function takeTestWeights(
   if (listOffsets(like!).some((shifted) => shifted.column === column)) {
     throw new SystemError(
       'ERR_CONFIG',
-      `--sample-weight ${name} is a feature that the model shifts: copy it to a column of its own`,
+      msg`--sample-weight ${name} is a feature that the model shifts: copy it to a column of its own`,
     );
   }
   await checkWeights(context, data, { rowColumns });

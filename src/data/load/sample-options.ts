@@ -5,6 +5,7 @@ import type { SpillPolicy } from './spill-policy.ts';
 import type { LoadOptions } from './session.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import type { RowCounts } from '../../base/row-counts.ts';
+import type { Message } from '../../base/message.ts';
 
 export type SamplesOptions = LoadOptions &
   FileFormatOptions & {
@@ -85,9 +86,9 @@ export type LoadedSamples = Samples & {
   readonly rowCounts: RowCounts;
   readonly labels: Labelling;
   /** Notes on changes to the data. */
-  readonly notes?: readonly string[];
+  readonly notes?: readonly Message[];
   /** Warnings about data that was left out or not understood. */
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
 };
 
 /** Options about the columns of a table: names, or positions from 0. */

@@ -2,6 +2,7 @@
 // dispatches tasks and combines their small results.
 import { assert } from '../../base/assert.ts';
 import { fromFault, toFault } from '../../base/errors.ts';
+import { formatMessage } from '../../base/message.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
 import {
   defaultPartitionCount,
@@ -300,7 +301,7 @@ async function retryOnAnomalies<R>(
 function createNotifier({ onNote }: LoadOptions): Session['notify'] {
   const reported = new Set<string>();
   return (note) => {
-    if (reported.size < reported.add(note.text).size) onNote?.(note);
+    if (reported.size < reported.add(formatMessage(note.text)).size) onNote?.(note);
   };
 }
 

@@ -8,6 +8,7 @@ import type { Session } from './session.ts';
 import { selectOwnTasks } from '#node/data/load/shared-tasks';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
+import type { Message } from '../../base/message.ts';
 
 /** A data set without its blocks: the sizes estimated before parsing. */
 export type SampleSizeEstimate = Omit<Samples, 'blocks'>;
@@ -22,7 +23,7 @@ export type SpillLocation = Pick<SpillFile, 'budgetBytes' | 'arrayBytes'> & {
 
 export type SpillPolicy = {
   /** Name of the option that requests a spill file, for messages. */
-  readonly option?: string;
+  readonly option?: Message;
   /** Files smaller than this are always read into memory. */
   readonly minBytes: number;
   /** Chooses where to spill; undefined if the rows stay in memory. @throws ERR_LIMIT */

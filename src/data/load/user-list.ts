@@ -1,5 +1,6 @@
 // Reads the file of `recommend --users`: one id a line, or a table whose header names a user column.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { receivePipe } from '../convert/detect-format.ts';
 import { readDocument } from '#node/data/convert/document';
 import { splitCells } from '../probe/cells.ts';
@@ -46,6 +47,6 @@ export async function readUserList(
   if (ids.length > 0) return ids;
   throw new SystemError(
     'ERR_DATA',
-    `${path}: --users needs a file with one user ID per line, but it has none`,
+    msg`${path}: --users needs a file with one user ID per line, but it has none`,
   );
 }

@@ -1,6 +1,7 @@
 // Loads data with sample weights or exposures from files. If training rows weigh 0, the files are read again
 // without them, so that column types, categories, words, classes and the shares of the hosts are those of the others.
 import { toFault, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import type { Probes } from '../probe/shapes.ts';
 import { asCsvShape } from '../table/profile.ts';
@@ -123,7 +124,7 @@ async function loadTestWeights(session: Session, { load, probes, options }: Weig
     const { code, message } = toFault(error);
     if (code !== 'ERR_DATA' && code !== 'ERR_CONFIG') throw error;
     session.notify({
-      text: `${probes[0].path}: its metrics are not weighted: ${message}`,
+      text: msg`${probes[0].path}: its metrics are not weighted: ${message}`,
       doubt: true,
     });
     session.arena.release(mark);
@@ -135,7 +136,7 @@ const refuseSpill = (policy: SpillPolicy): SpillPolicy => ({
   ...policy,
   async choose(estimate) {
     if ((await policy.choose(estimate)) === undefined) return undefined;
-    throw new SystemError('ERR_CONFIG', '--sample-weight needs the rows in memory');
+    throw new SystemError('ERR_CONFIG', msg`--sample-weight needs the rows in memory`);
   },
 });
 

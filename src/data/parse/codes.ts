@@ -1,5 +1,6 @@
 // Descriptions of the errors that parse kernels find.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import * as kernelCodes from '../../engine/memory/bindings/parse/codes.ts';
 
@@ -52,9 +53,7 @@ function describeBadNumber(found: string): string {
   return 'a value must be a decimal number';
 }
 
-export const tooManyClassesRule =
-  `at most ${limits.classesMax} classes are supported; for regression, train lasso, or ` +
-  'boosting with --task regression';
+export const tooManyClassesRule = msg`at most ${limits.classesMax} classes are supported; for regression, train lasso, or boosting with --task regression`;
 
 function describeBadLabel(found: string): string {
   if (!found.includes(',')) return 'a label must be a number, followed by a space';
@@ -98,7 +97,7 @@ function describeBadDate(context: ErrorContext, field: number): string {
   return `column ${formatFieldName(context, field)}: ${rule}; leave the field empty for a missing date`;
 }
 
-type Describer = (violation: Violation, context: ErrorContext) => string;
+type Describer = (violation: Violation, context: ErrorContext) => Message;
 
 const isMatrix = ({ format }: ErrorContext) => format === 'mtx' || format === 'bow';
 
@@ -160,7 +159,7 @@ const describers: Readonly<Record<number, Describer>> = {
 };
 
 /** The violated rule and advice. */
-export function describeViolation(violation: Violation, context: ErrorContext): string {
+export function describeViolation(violation: Violation, context: ErrorContext): Message {
   return describers[violation.code]?.(violation, context) ?? 'unreadable';
 }
 
@@ -175,8 +174,8 @@ export function positionedError(
   path: string,
   line: number,
   column: number,
-  rule: string,
-  found: string,
+  rule: Message,
+  found: Message,
 ) {
-  return new SystemError('ERR_DATA', `${path}:${line}:${column}: ${rule}; found ${found}`);
+  return new SystemError('ERR_DATA', msg`${path}:${line}:${column}: ${rule}; found ${found}`);
 }

@@ -9,6 +9,7 @@ import type { ProbeTask } from '../tasks.ts';
 import { positionedError } from '../parse/codes.ts';
 import { openBytes, readChunks, type ByteSource, type SparseFile } from '../../base/files/bytes.ts';
 import { limits } from '../../base/limits.ts';
+import { msg, type Message } from '../../base/message.ts';
 
 export type DetectedFormat = Required<Pick<Probe, 'format' | 'evidence'>>;
 
@@ -16,9 +17,9 @@ export type DetectedFormat = Required<Pick<Probe, 'format' | 'evidence'>>;
 export function describeDetection({
   format,
   evidence,
-}: Pick<Probe, 'format' | 'evidence'>): string {
+}: Pick<Probe, 'format' | 'evidence'>): Message {
   if (evidence === undefined) return '';
-  return ` (read as ${format} because ${evidence}; override with --format)`;
+  return msg` (read as ${format} because ${evidence}; override with --format)`;
 }
 
 /** The first bytes of the file, without a byte order mark. */
@@ -49,7 +50,7 @@ export const headError = (
   head: FileHead,
   line: Pick<HeadLine, 'number'> | undefined,
   column: number,
-  rule: string,
+  rule: Message,
   found: string,
 ) => positionedError(head.path, line?.number ?? 1, column, rule, found);
 

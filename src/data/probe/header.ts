@@ -13,6 +13,7 @@ import {
 import type { TableHints } from './delimiter.ts';
 import type { SplitLine } from './table-lines.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
+import { msg, type Message } from '../../base/message.ts';
 
 /** True for 0 1 2 … or 1 2 3 …, optionally after an empty cell: the default column names of a data frame. */
 function isCountingSequence(cells: readonly string[]): boolean {
@@ -22,7 +23,7 @@ function isCountingSequence(cells: readonly string[]): boolean {
   return numbers.every((cell, i) => cell === String(first + i));
 }
 
-type HeaderGuess = { readonly header: boolean; readonly warning?: string };
+type HeaderGuess = { readonly header: boolean; readonly warning?: Message };
 
 const isDate = (cell: string) => classifyCell(cell) === 'date';
 /** True for a text cell that is a date or time, such as 4. März 2021 or 14:30. */
@@ -57,7 +58,7 @@ function findPeriodColumns([first = [], ...body]: CellRows): ReadonlySet<number>
 }
 
 function guessHeader(sample: string, what = 'names'): HeaderGuess {
-  const warning = `the first line (${sample}) is read as ${what}; use --no-header to read it as data`;
+  const warning = msg`the first line (${sample}) is read as ${what}; use --no-header to read it as data`;
   return { header: true, warning };
 }
 
@@ -69,7 +70,7 @@ function inferSingleHeader(name: string, below: readonly string[]): HeaderGuess 
   const looksLikeRow = /\s/.test(name) || below.includes(name) || 2 * similar >= below.length;
   if (looksLikeRow && !isQuestion(name, below)) {
     const warning = `the first line (${name.slice(0, 40)}) is read as data`;
-    return { header: false, warning: `${warning}; use --header to read it as the column name` };
+    return { header: false, warning: msg`${warning}; use --header to read it as the column name` };
   }
   return guessHeader(name, 'a name');
 }
@@ -118,7 +119,7 @@ export function inferHeader(
     const warning = 'the first line has strings where the others have numbers';
     return {
       header: false,
-      warning: `${warning}: it is read as data; use --header to read it as column names`,
+      warning: msg`${warning}: it is read as data; use --header to read it as column names`,
     };
   }
   // Lines may end with a delimiter.

@@ -1,6 +1,7 @@
 // Examines the beginning of a file: compression, format, and start of the data. The content decides, not the name.
 import { statSync } from 'node:fs';
-import { SystemError } from '../../base/errors.ts';
+import { getMessage, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { ProbeTask, TaskResult, Wrapped } from '../tasks.ts';
 import type { Format, Probe } from './shapes.ts';
@@ -144,7 +145,9 @@ function probeShape(head: FileHead, guess: FormatGuess, task: ProbeTask) {
     return shapeProbes[guess.format](head, task);
   } catch (error) {
     if (!(error instanceof SystemError) || error.code !== 'ERR_DATA') throw error;
-    throw new SystemError('ERR_DATA', error.message + describeDetection(guess), { cause: error });
+    throw new SystemError('ERR_DATA', msg`${getMessage(error)}${describeDetection(guess)}`, {
+      cause: error,
+    });
   }
 }
 

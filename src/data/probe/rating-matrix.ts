@@ -3,7 +3,8 @@
 //
 //   user,Dune,Emma,Ulysses          item,user,rating…
 //   ann,5,,1
-import { SystemError } from '../../base/errors.ts';
+import { getMessage, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import {
   isDateOrTime,
   classifyCell,
@@ -82,10 +83,8 @@ function requireUnambiguousZeros({ path }: FileHead, cells: readonly string[]): 
   const share = Math.round((100 * zeros) / cells.length);
   const what = `${path}: this user-item matrix has no empty cells`;
   const rule = `${what}, and ${share || 'under 1'}% of its cells are 0`;
-  const next =
-    'use --missing-values 0 if 0 means unrated, or --missing-values none if it is a rating; ' +
-    'if each row is one rating, choose its columns with --user, --item and --rating';
-  throw new SystemError('ERR_DATA', `${rule}; ${next}`);
+  const next = msg`use --missing-values 0 if 0 means unrated, or --missing-values none if it is a rating; if each row is one rating, choose its columns with --user, --item and --rating`;
+  throw new SystemError('ERR_DATA', msg`${rule}; ${next}`);
 }
 
 /** Drops a first column of timestamps, which exports of online forms have. */
@@ -145,8 +144,10 @@ function unpivot(
     },
     end() {
       if (first !== undefined && invalid > MAX_INVALID_SHARE * (ratings + invalid)) throw first;
-      const notes = (margins?.listNotes() ?? []).map((note) => `${path}: ${note}`);
-      return first ? [...notes, `dropped ${invalid} cells, the first: ${first.message}`] : notes;
+      const notes = (margins?.listNotes() ?? []).map((note) => msg`${path}: ${note}`);
+      return first
+        ? [...notes, msg`dropped ${invalid} cells, the first: ${getMessage(first)}`]
+        : notes;
     },
   };
 }
@@ -192,11 +193,11 @@ export function detectRatingMatrix(
   );
   const other = side === 'user' ? 'item' : 'user';
   const layout = `read as a matrix with one row per ${side} and one column per ${other}`;
-  const codeNote = `${code} is treated as unrated; override with --missing-values`;
+  const codeNote = msg`${code} is treated as unrated; override with --missing-values`;
   return {
     was: 'a table of ratings',
     names: ['user', 'item', 'rating'],
-    notes: [code === undefined ? layout : `${layout}; ${codeNote}`],
+    notes: [code === undefined ? layout : msg`${layout}; ${codeNote}`],
     doubt: code !== undefined,
     firstLine: first.number,
     ...unpivot(head.path, { side, id, from: from + left, names: items, unknown, margins }),

@@ -4,6 +4,7 @@ import { listCodeSpellings } from '../table/codes.ts';
 import { classifyCell, isFilled } from './cells.ts';
 import type { RatingText } from './shapes.ts';
 import { upTo } from '../../base/lists.ts';
+import { msg, type Message } from '../../base/message.ts';
 
 const words = {
   '2':
@@ -124,7 +125,7 @@ export function mapRatingTexts(
 const MIN_UNRATED_SHARE = 0.1;
 
 /** Warns if 0 or -1 is common although the scale seems to start at 1: 8, 0, 7, 10. */
-export function warnOfUnratedCode(cells: readonly string[]): readonly string[] {
+export function warnOfUnratedCode(cells: readonly string[]): readonly Message[] {
   const ratings = cells.filter((cell) => classifyCell(cell) === 'number').map(Number);
   for (const code of [0, -1]) {
     const others = ratings.filter((rating) => rating !== code);
@@ -133,7 +134,7 @@ export function warnOfUnratedCode(cells: readonly string[]): readonly string[] {
     const share = 1 - others.length / ratings.length;
     if (!isScale || share < MIN_UNRATED_SHARE) continue;
     const what = `${Math.round(100 * share)}% of the first ratings are ${code}, the others ${min} to ${max}`;
-    return [`${what}: use --missing-values ${code} if these are unrated`];
+    return [msg`${what}: use --missing-values ${code} if these are unrated`];
   }
   return [];
 }

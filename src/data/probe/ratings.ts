@@ -22,6 +22,7 @@ import { splitCells, selectColumn } from './cells.ts';
 import { mapRatingTexts, warnOfUnratedCode } from './rating-words.ts';
 import { isMatrixHeader, detectRatingMatrix } from './rating-matrix.ts';
 import { findRoles, hasUserAndItem, isCountName, findTimeColumn } from './roles.ts';
+import { msg } from '../../base/message.ts';
 
 const LINES = 200;
 /** Maximum number of title lines above the header. */
@@ -187,7 +188,7 @@ function buildRatingsShape(
   const unratedWarnings = unknown !== undefined || task.counts ? [] : warnOfUnratedCode(ratings);
   const rating = names[columns.rating] ?? '';
   const areCounts = !task.counts && trainedNames.length === 0 && isCountName(rating);
-  const implicitHint = `${quoteExcerpt(rating)} looks like counts of purchases or visits, not ratings: add --implicit`;
+  const implicitHint = msg`${quoteExcerpt(rating)} looks like counts of purchases or visits, not ratings: add --implicit`;
   const warnings = [...doubts, ...unratedWarnings, ...(areCounts ? [implicitHint] : [])];
   return {
     kind: 'ratings',
@@ -197,7 +198,7 @@ function buildRatingsShape(
     columns,
     time: findTimeColumn(table, columns),
     marks,
-    notes: [...warnings.map((text) => `${head.path}: ${text}`), ...notes],
+    notes: [...warnings.map((text) => msg`${head.path}: ${text}`), ...notes],
     plain:
       marks.length === 0 &&
       (task.typedRows !== undefined || arePlainLines(dialect, lines, columns)) &&

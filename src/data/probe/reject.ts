@@ -11,6 +11,7 @@ import {
   type DetectedFormat,
   type FileHead,
 } from './head.ts';
+import { msg } from '../../base/message.ts';
 
 /** Sample for detecting other programs' formats: number of lines, and characters per line. */
 const FOREIGN_LINES = 20;
@@ -200,6 +201,6 @@ export function detectTable(head: FileHead, task: ProbeTask): DetectedFormat {
   if (texts.length < FEW_LINES) return csv('no other format matches');
   const rule =
     'unknown format: its lines have neither index:value pairs nor a constant number of fields';
-  const remedy = 'set it with --format, and the CSV delimiter with --delimiter';
-  throw headError(head, lines[0], 1, `${rule}; ${remedy}`, quoteExcerpt(lines[0]?.text ?? ''));
+  const remedy = msg`set it with --format, and the CSV delimiter with --delimiter`;
+  throw headError(head, lines[0], 1, msg`${rule}; ${remedy}`, quoteExcerpt(lines[0]?.text ?? ''));
 }

@@ -1,6 +1,7 @@
 // Decides which columns of a rating file are the user, the item and the rating: from the options, else from common
 // column names in many languages.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { RatingNames } from '../../engine/dataset/dataset.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { RatingColumns } from './shapes.ts';
@@ -136,12 +137,12 @@ export function hasUserAndItem(cells: readonly string[]): boolean {
   );
 }
 
-const remedy = 'choose them with --user COLUMN --item COLUMN --rating COLUMN, by name or number';
+const remedy = msg`choose them with --user COLUMN --item COLUMN --rating COLUMN, by name or number`;
 
 function ambiguityError({ path, line, names, columns }: TableHead, rule: string): SystemError {
   const list = formatTruncatedList(names, 12);
   const actual = names.length > 0 ? quoteExcerpt(list) : `${columns} columns without names`;
-  return positionedError(path, line, 1, `${rule}; ${remedy}`, actual);
+  return positionedError(path, line, 1, msg`${rule}; ${remedy}`, actual);
 }
 
 function formatColumnList(head: TableHead, columns: readonly number[]): string {
@@ -161,8 +162,11 @@ function resolveRequestedColumn(head: TableHead, role: Role, requested: string):
   if (loose >= 0) return loose;
   if (/^\d+$/.test(requested) && Number(requested) < columns) return Number(requested);
   const known = names.length > 0 ? `its columns are ${names.join(', ')}` : 'it has no header';
-  const rule = `--${role} must be the name of a column, or a number from 0 to ${columns - 1}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got ${quoteExcerpt(requested)}\n${path}: ${known}`);
+  const rule = msg`--${role} must be the name of a column, or a number from 0 to ${columns - 1}`;
+  throw new SystemError(
+    'ERR_CONFIG',
+    msg`${rule}, got ${quoteExcerpt(requested)}\n${path}: ${known}`,
+  );
 }
 
 function isNumeric({ rows }: TableHead, column: number): boolean {
@@ -193,7 +197,7 @@ function narrowRatingColumns(head: TableHead, open: readonly number[]): readonly
 }
 
 /** Assigns roles by column name, then guesses the remaining ones by elimination or by position. */
-function assignByName(head: TableHead, assigned: Map<Role, number>, notes: string[]): void {
+function assignByName(head: TableHead, assigned: Map<Role, number>, notes: Message[]): void {
   const { names, path } = head;
   const taken = () => new Set(assigned.values());
   for (const role of roles) {
@@ -215,7 +219,7 @@ function assignByName(head: TableHead, assigned: Map<Role, number>, notes: strin
     const ignored = others.filter((other) => !taken().has(other) && isNumeric(head, other));
     if (role === 'rating' && ignored.length > 0) {
       const chosen = `${formatColumnList(head, [column])} is the rating, not ${formatColumnList(head, ignored)}`;
-      notes.push(`${path}: ${chosen}; override with --rating`);
+      notes.push(msg`${path}: ${chosen}; override with --rating`);
     }
   }
   const unassigned = findIndices(
@@ -244,7 +248,9 @@ function assignByName(head: TableHead, assigned: Map<Role, number>, notes: strin
     }
   }
   if (guessed.length > 0) {
-    notes.push(`${path}: guessed ${guessed.join(', ')}; override with --user, --item and --rating`);
+    notes.push(
+      msg`${path}: guessed ${guessed.join(', ')}; override with --user, --item and --rating`,
+    );
   }
 }
 
@@ -318,8 +324,8 @@ export function findRoles(
     throw ambiguityError(head, `cannot tell which column is the ${missing}`);
   }
   if (new Set([user, item, rating]).size < 3) {
-    const rule = '--user, --item and --rating must name different columns';
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${user}, ${item}, ${rating}`);
+    const rule = msg`--user, --item and --rating must name different columns`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${user}, ${item}, ${rating}`);
   }
   return { columns: { user, item, rating }, notes };
 }

@@ -1,6 +1,7 @@
 // Results of a probe: the format of a file, and the structure of its lines.
 import type { SavedValues, TypedTable } from '../columns/source.ts';
 import type { SkippedRows } from '../../base/row-counts.ts';
+import type { Message } from '../../base/message.ts';
 import type { Tidying } from '../tidy/findings.ts';
 
 export const formats = [
@@ -65,7 +66,7 @@ export type CsvShape = {
   /** Some of the first cells are lists of strings. */
   readonly hasTags?: true;
   /** Warnings about guesses, each with the option that overrides it. */
-  readonly doubts: readonly string[];
+  readonly doubts: readonly Message[];
   /** Documents: index of the column with the longest texts; −1 if the lines differ in their number of fields. */
   readonly longest?: number;
   /** Documents as word counts: indices of the name column and the label column; −1 if absent. */
@@ -113,7 +114,7 @@ export type RatingsShape = {
   /** Maps special texts of the rating field to values: words such as "like", and codes for "not rated". */
   readonly marks: readonly RatingText[];
   /** Warnings about guesses that could be wrong. */
-  readonly notes: readonly string[];
+  readonly notes: readonly Message[];
   /** The fast parser applies: the order is user, item, rating, and all sampled ids are small integers. */
   readonly plain: boolean;
 };

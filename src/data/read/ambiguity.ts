@@ -13,6 +13,7 @@ import type { TableLocale } from '../table/column-type.ts';
 import { formatColumnName } from '../table/names.ts';
 import { countWithComma, countWithPoint, inferLocale } from '../table/numbers.ts';
 import type { Convention, ReadOptions } from './contents.ts';
+import type { Message } from '../../base/message.ts';
 
 /** `isDecimalKnown`: from an option, or from the cells of some column. */
 export type FileLocale = TableLocale & {
@@ -34,7 +35,7 @@ export function inferFileLocale(
 export type Verdict = {
   readonly convention?: Convention;
   readonly staysText?: true;
-  readonly warnings?: readonly string[];
+  readonly warnings?: readonly Message[];
 };
 
 const keepText = (column: ColumnStats, reason: string): Verdict => ({

@@ -1,6 +1,7 @@
 // A file's table in memory, as `readTable` returns it. Each column has two readings: values for the caller, and the
 // cells as the file has them. Training reads the latter, and so infers the same schema as from the file.
 import { SystemError } from '../../base/errors.ts';
+import type { Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { formatBytes } from '../../base/format.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
@@ -36,7 +37,7 @@ export type TableContents = {
   readonly types: readonly DataType[];
   readonly conventions?: readonly (Convention | undefined)[];
   readonly batches: readonly TableBatch[];
-  readonly warnings: readonly string[];
+  readonly warnings: readonly Message[];
   readonly origin?: TableOrigin;
   /** The first `columns` fields are sparse features, which the file numbers from `base`. */
   readonly sparse?: { readonly columns: number; readonly base: number };

@@ -1,6 +1,7 @@
 // Reads a table of text into memory in two passes: the profile of training decides the types, and parse/copy.ts keeps the cells.
 import { sumBy, upTo } from '../../base/lists.ts';
 import { runCooperatively } from '../../base/run-cooperatively.ts';
+import { listOptions } from '../../base/message.ts';
 import type { NumberColumn } from '../columns/batch.ts';
 import { readColumnCell } from '../columns/cells.ts';
 import { unpackBatch } from '../columns/pack.ts';
@@ -196,7 +197,7 @@ export async function readDenseTable(
       ...listTidyNotes(probes, { repeatedHeader: noRows.size, ...rowCounts.skipped }),
       ...prefixWithPath(first, [
         ...shape.doubts,
-        ...guesses.filter((text) => !text.includes('--drop')),
+        ...guesses.filter((text) => !listOptions(text).includes('drop')),
       ]),
     ],
     origin: describeOrigin(first, options),

@@ -1,5 +1,6 @@
 // Reads files into memory as a table, for `readTable`. They are probed as for training.
-import { SystemError } from '../../base/errors.ts';
+import { getMessage, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { upTo } from '../../base/lists.ts';
 import { chooseIdxArrays } from '../load-samples.ts';
 import { probeFiles } from '../load/files.ts';
@@ -53,7 +54,7 @@ async function explainDocuments(
   if (probe === undefined || probe.format === 'csv') throw error;
   const remedy =
     "for documents, use train({ model: 'lda', data: path }), or pass a list of strings to fit";
-  throw new SystemError('ERR_DATA', `${error.message}\n${remedy}`, { cause: error });
+  throw new SystemError('ERR_DATA', msg`${getMessage(error)}\n${remedy}`, { cause: error });
 }
 
 /** The result may have more columns than `options.columns`. @throws ERR_DATA, ERR_CONFIG, ERR_LIMIT, ERR_ABORTED */

@@ -1,5 +1,6 @@
 // Reads a LibSVM file as a table that stays sparse: a column for each index, and then `label`.
 import { toFault } from '../../base/errors.ts';
+import { formatMessage } from '../../base/message.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { SampleBlock } from '../../engine/dataset/dataset.ts';
 import { viewLabels } from '../exact-labels.ts';
@@ -96,7 +97,7 @@ export async function readSparseTable(
     names,
     types: names.map((name) => (name === 'label' && labels === 'class' ? 'string' : 'number')),
     batches,
-    warnings: warnings.filter((text) => hasQueries || !text.startsWith('qid')),
+    warnings: warnings.filter((text) => hasQueries || !formatMessage(text).startsWith('qid')),
     sparse: { columns, base },
   };
 }

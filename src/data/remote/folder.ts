@@ -5,6 +5,7 @@ import { rm, stat, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { makeTempFolder } from '../../base/temp-folders.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import { openConnection, type Connection, type HttpRequest } from './connection.ts';
@@ -106,10 +107,10 @@ export function requirePlainAddress(address: string, what: string): void {
 /** @throws ERR_CONFIG unless results can be uploaded to the address in --out */
 export function requireBucket(address: string): void {
   if (isS3(address) && redactAddress(address) === address && /:\/\/[^/]+\//.test(address)) return;
-  const rule = `--out ${redactAddress(address)} must be on this machine or in a bucket`;
+  const rule = msg`--out ${redactAddress(address)} must be on this machine or in a bucket`;
   throw new SystemError(
     'ERR_CONFIG',
-    `${rule}\nwrite s3://bucket/file or s3://bucket/folder/, without credentials`,
+    msg`${rule}\nwrite s3://bucket/file or s3://bucket/folder/, without credentials`,
   );
 }
 

@@ -1,6 +1,7 @@
 // Builds the table in which kernels look up cell texts. It includes the codes that mean "missing" in any column: 99,
 // -999, "refused". The training options name these codes, and the schema stores them.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { MISSING } from '../../engine/memory/bindings/parse/plan.ts';
 import type { KnownTask } from '../tasks.ts';
 
@@ -8,10 +9,10 @@ import type { KnownTask } from '../tasks.ts';
 export function parseMissingCodes(option: readonly (string | number)[] = []): readonly string[] {
   const codes = option.flatMap((code) => String(code).split(',')).map((code) => code.trim());
   if (codes.includes('')) {
-    const rule = '--missing-values must list the codes for missing values, as in 99,-999';
+    const rule = msg`--missing-values must list the codes for missing values, as in 99,-999`;
     throw new SystemError(
       'ERR_CONFIG',
-      `${rule}; got an empty one, which always counts as missing`,
+      msg`${rule}; got an empty one, which always counts as missing`,
     );
   }
   return [...new Set(codes)];

@@ -1,5 +1,6 @@
 // Resolves the options that name columns of a table (--label, --drop, --text, …) to column indices.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { chooseDefaultLabel, type DefaultLabel } from './default-label.ts';
@@ -12,7 +13,7 @@ import { findTargetFields } from './targets.ts';
 export type ColumnUses = {
   /** The column to predict, if it is a single one. `doubt`: a warning if it was guessed. */
   readonly target: ColumnStats | undefined;
-  readonly doubt: string | undefined;
+  readonly doubt: Message | undefined;
   /** The columns to predict, if there are several. */
   readonly targets: readonly number[];
   /** Index of the column with each row's group, or −1. */
@@ -48,8 +49,8 @@ export function findGroupColumn(
   if (group === undefined) return -1;
   const at = findColumn(columns, group, 'group');
   if (at !== label) return at;
-  const rule = `--group ${group} is the target column`;
-  throw new SystemError('ERR_CONFIG', `${rule}: choose another target with --label`);
+  const rule = msg`--group ${group} is the target column`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}: choose another target with --label`);
 }
 
 /** @throws ERR_CONFIG for a column that the table does not have */

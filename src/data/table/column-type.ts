@@ -1,5 +1,6 @@
 // The result of type inference for a column: its type, or the reason to leave it out.
 import type { CellFormat, IgnoreReason } from '../../engine/dataset/schema.ts';
+import type { Message } from '../../base/message.ts';
 
 /** A file's conventions for numbers and dates. Unambiguous columns decide them for the ambiguous ones. */
 export type TableLocale = { readonly decimal: ',' | '.'; readonly dayFirst: boolean };
@@ -26,6 +27,6 @@ export type ColumnType =
 export type TypeInference = {
   readonly type: ColumnType;
   /** Warnings about guesses that could be wrong. Each names the option that overrides it. */
-  readonly doubts: readonly string[];
+  readonly doubts: readonly Message[];
   readonly notes?: readonly string[];
 };

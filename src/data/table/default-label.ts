@@ -24,11 +24,12 @@ import type { CsvShape, Probe } from '../probe/shapes.ts';
 import type { LabelChoice } from '../../engine/dataset/dataset.ts';
 import { findColumn, listNamedColumns } from './find-columns.ts';
 import type { TableLocale, ColumnType } from './column-type.ts';
+import { msg, type Message } from '../../base/message.ts';
 
 export type DefaultLabel = {
   readonly column: ColumnStats | undefined;
   /** Set if the chosen column is not the last. */
-  readonly doubt?: string;
+  readonly doubt?: Message;
 };
 
 const reasons = {
@@ -82,9 +83,9 @@ const inferType = (column: ColumnStats, { locale, table }: LabelContext): Column
   inferColumnType(column, locale, { ...table, named: true }).type;
 
 /** Why a column cannot be the label; undefined if it can. */
-function explainUnusable(column: ColumnStats, table: LabelContext): string | undefined {
+function explainUnusable(column: ColumnStats, table: LabelContext): Message | undefined {
   const role = table.roles.get(column.at);
-  if (role !== undefined) return `is used by --${role}`;
+  if (role !== undefined) return msg`is used by --${role}`;
   if (isConstant(column)) return reasons.constant;
   const inferred = inferType(column, table);
   if (inferred.kind === 'date') return 'has dates';
@@ -133,11 +134,11 @@ export function chooseDefaultLabel(
     return inferred.kind !== 'out' || isProse(other, inferred);
   });
   if (column === undefined || !hasFeature) return { column: last };
-  const remedy = `override with --label ${formatColumnArgument(last)}`;
+  const remedy = msg`override with --label ${formatColumnArgument(last)}`;
   const [lastName, chosenName] = [last, column].map(({ name, at }) =>
     name === '' ? `${at}` : `"${name}"`,
   );
-  const warning = `the last column, ${lastName}, ${reason}, so the target is ${chosenName}; ${remedy}`;
+  const warning = msg`the last column, ${lastName}, ${reason}, so the target is ${chosenName}; ${remedy}`;
   return { column, doubt: warning };
 }
 
@@ -145,14 +146,14 @@ export function chooseDefaultLabel(
 export function warnOfGuessedLabel(
   { path, shape }: Probe,
   label: Pick<LabelChoice, 'name' | 'isGuessed' | 'notLast'> | undefined,
-): string[] {
+): Message[] {
   const { names, hasHeader } = shape as CsvShape;
   if (label?.isGuessed !== true || label.notLast === true || !hasHeader) return [];
   const typicalNames = names.filter(isTargetName);
   const [typical] = typicalNames;
   if (typical === undefined || typicalNames.includes(label.name)) return [];
   return [
-    `${path}: predicting the last column, "${label.name}"; to predict "${typical}" instead, add --label ${typical}`,
+    msg`${path}: predicting the last column, "${label.name}"; to predict "${typical}" instead, add --label ${typical}`,
   ];
 }
 

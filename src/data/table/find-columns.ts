@@ -1,5 +1,6 @@
 // Finds columns of a table that options name: by name, or by position from 0.
 import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { joinMessages, msg } from '../../base/message.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
@@ -19,12 +20,12 @@ function unknownColumnError(
   const known = formatTruncatedList(names, 12);
   const several = text.split(',').map((name) => name.trim());
   if (option === 'label' && several.length > 1 && several.every((name) => names.includes(name))) {
-    const single = '--label must name a single column for this model';
-    return new SystemError('ERR_CONFIG', `${single}, got "${text}": train one model per target`);
+    const single = msg`--label must name a single column for this model`;
+    return new SystemError('ERR_CONFIG', msg`${single}, got "${text}": train one model per target`);
   }
-  const rule = `--${option} must name columns of the data, or their numbers from 0`;
+  const rule = msg`--${option} must name columns of the data, or their numbers from 0`;
   const suggestion = didYouMean(text, names);
-  return new SystemError('ERR_CONFIG', `${rule}, got "${text}"${suggestion}\nit has ${known}`);
+  return new SystemError('ERR_CONFIG', msg`${rule}, got "${text}"${suggestion}\nit has ${known}`);
 }
 
 /** The columns that `text` names: by heading, unique name, case-insensitive name if unambiguous, or index. */
@@ -72,9 +73,9 @@ export function findColumn(columns: readonly NamedColumn[], text: string, option
   const [first] = named;
   if (first === undefined) throw unknownColumnError(columns, text, option);
   if (named.length === 1) return first.at;
-  const numbers = named.map(({ at }) => `--${option} ${at}`);
-  const rule = `--${option}: ${named.length} columns are named ${quoteExcerpt(text)}`;
-  throwConfigError(`${rule}\nuse a column number instead: ${numbers.join(', ')}`);
+  const numbers = named.map(({ at }) => msg`--${option} ${at}`);
+  const rule = msg`--${option}: ${named.length} columns are named ${quoteExcerpt(text)}`;
+  throwConfigError(msg`${rule}\nuse a column number instead: ${joinMessages(numbers, ', ')}`);
 }
 
 export function listNamedColumns({ names, headings, fields }: CsvShape): readonly NamedColumn[] {

@@ -28,13 +28,14 @@ import { inferTags } from './tags.ts';
 import { addTimeZone } from './time-zones.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import { groupBy } from '../../base/lists.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { normalizeLabel } from '../load/classes.ts';
 import type { TableLocale, ColumnType, TypeInference } from './column-type.ts';
 
-const toInference = (type: ColumnType, warnings: readonly string[] = []): TypeInference => {
+const toInference = (type: ColumnType, warnings: readonly Message[] = []): TypeInference => {
   return { type, doubts: warnings };
 };
-const dropColumn = (why: IgnoreReason, warnings: readonly string[] = []) =>
+const dropColumn = (why: IgnoreReason, warnings: readonly Message[] = []) =>
   toInference({ kind: 'out', why }, warnings);
 /** A categorical column with numeric values, which a second profiling pass must list. */
 const unlistedCategories = { kind: 'category', categories: undefined } as const;
@@ -160,9 +161,9 @@ function inferIdentifier(column: ColumnStats): TypeInference | undefined {
     if (couldBeRowIndex(column)) return dropColumn('identifier');
   }
   if (isRowIndexWithGaps(column) && !isMeasureName(name)) {
-    const remedy = `keep it with --numeric ${formatColumnArgument(column)}`;
+    const remedy = msg`keep it with --numeric ${formatColumnArgument(column)}`;
     return dropColumn('index', [
-      `${formatColumnName(column)} is a row index and is dropped; ${remedy}`,
+      msg`${formatColumnName(column)} is a row index and is dropped; ${remedy}`,
     ]);
   }
   const all = countPresent(column);
@@ -250,16 +251,16 @@ function inferDate(
     return { type: { kind: 'date', form }, doubts: [], notes };
   }
   const dayFirst = day === month ? locale.dayFirst : day > month;
-  const warnings: string[] = [];
+  const warnings: Message[] = [];
   if (day === month && day > 0 && requested === undefined) {
     const order = dayFirst ? 'day, month, year' : 'month, day, year';
-    const remedy = `override with --${dayFirst ? 'no-' : ''}day-first`;
-    warnings.push(`${formatColumnName(column)}: dates are read as ${order}; ${remedy}`);
+    const remedy = msg`override with --${dayFirst ? 'no-day-first' : 'day-first'}`;
+    warnings.push(msg`${formatColumnName(column)}: dates are read as ${order}; ${remedy}`);
   }
   if (column.daysFirst.largest === FOREVER) {
     const rule = 'has 9999-12-31, a common placeholder for a missing date';
     warnings.push(
-      `${formatColumnName(column)} ${rule}; use --missing-values 9999-12-31 to treat it as missing`,
+      msg`${formatColumnName(column)} ${rule}; use --missing-values 9999-12-31 to treat it as missing`,
     );
   }
   const sample = column.odd?.text ?? '';
@@ -307,12 +308,12 @@ export function inferColumnType(
   if (number !== undefined && column.codes > 0 && hasIntegers(column)) {
     const warning = `${formatColumnName(column)} has numbers with leading zeros, like postal codes`;
     return toInference(unlistedCategories, [
-      `${warning}, and is read as strings; override with --numeric`,
+      msg`${warning}, and is read as strings; override with --numeric`,
     ]);
   }
   if (number !== undefined) {
     if (named || !isRowIndex(column)) return number;
-    const warning = `${formatColumnName(column)} is a row index; exclude it with --drop ${column.at}`;
+    const warning = msg`${formatColumnName(column)} is a row index; exclude it with --drop ${column.at}`;
     return { ...number, doubts: [...number.doubts, warning] };
   }
   const date = inferDate(column, locale, options);

@@ -1,5 +1,6 @@
 // Determines how a table is read: a training set by its own cells, a later file by the schema of a trained model.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { Labelling } from '../../engine/dataset/dataset.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
@@ -35,8 +36,8 @@ export type TableSchemaPlan = {
   readonly mapping: FieldMapping;
   /** Kind of the labels, inferred from the cells. */
   readonly labels?: Labelling;
-  readonly notes: readonly string[];
-  readonly doubts: readonly string[];
+  readonly notes: readonly Message[];
+  readonly doubts: readonly Message[];
   /**
    * Set if the first lines show only plain numbers outside the `label` column (−1 without a label). A faster kernel
    * then reads the file, and rejects any other cell.
@@ -83,9 +84,9 @@ function planLabel(column: ColumnStats, kind: Labelling, hints: LabelHints): Lab
   const problem =
     numbers > all / 2 ? `${all - numbers} of its ${all} values are not numbers` : 'it has none';
   const rule = `the target ${formatColumnName(column)} must be numeric, ${problem}`;
-  const remedy = 'choose another target with --label, or use a classifier such as logistic or mlr';
+  const remedy = msg`choose another target with --label, or use a classifier such as logistic or mlr`;
   const value = text === undefined ? 'empty cells' : quoteExcerpt(text);
-  throw positionedError(path, line, 1, rule, `${value}; ${remedy}`);
+  throw positionedError(path, line, 1, rule, msg`${value}; ${remedy}`);
 }
 
 /** Infers the types of multiple target columns, which are placed after the features. */
@@ -99,8 +100,8 @@ async function inferTargets(
   if (targets.length === 0) return schema;
   const { labels = 'class', table = {}, inferTargetKind } = options;
   if (table.ignoreCase === true) {
-    const rule = '--ignore-case supports only one target';
-    throw new SystemError('ERR_CONFIG', `${rule}, and --label names ${targets.length}`);
+    const rule = msg`--ignore-case supports only one target`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, and --label names ${targets.length}`);
   }
   const profileOptions = { asTexts: targets, distinctMax: CATEGORIES_MAX, codes };
   const listed = await profileTable(session, probes, profileOptions);
@@ -180,7 +181,10 @@ export async function inferSchema(
     labels,
     schema: { ...schema, label: schema.label && { ...schema.label, ...form }, ...missing },
     mapping,
-    notes: [...describeDroppedColumns(first.path, schema.leftOut, columns), ...inferred.notes],
+    notes: [
+      ...prefixWithPath(first, describeDroppedColumns(schema.leftOut, columns)),
+      ...inferred.notes,
+    ],
     doubts: [...inferenceWarnings, ...prefixWithPath(first, offsetWarnings)],
   };
 }

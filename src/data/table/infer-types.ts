@@ -1,6 +1,7 @@
 // Examines all cells of a table, and infers the type of each column. Training (infer-schema.ts) and `inspect` use the
 // result.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { warnOfNoEffect } from '../convert/detect-format.ts';
@@ -33,8 +34,8 @@ type InferredTypes = {
   /** The type of each column, by index. */
   readonly judged: Map<number, ColumnType>;
   readonly locale: TableLocale;
-  readonly notes: readonly string[];
-  readonly doubts: readonly string[];
+  readonly notes: readonly Message[];
+  readonly doubts: readonly Message[];
 };
 
 export type InferredTable = InferredTypes & {
@@ -50,8 +51,8 @@ export type InferredTable = InferredTypes & {
 };
 
 /** Prefixes messages with the file's path. */
-export const prefixWithPath = ({ path }: Probe, texts: readonly string[]) =>
-  texts.map((text) => `${path}: ${text}`);
+export const prefixWithPath = ({ path }: Probe, texts: readonly Message[]) =>
+  texts.map((text) => msg`${path}: ${text}`);
 
 /** Infers the types of all columns. `allowsRowIndex`: a column that looks like a row index may be a feature. */
 function inferColumnTypes(
@@ -64,7 +65,7 @@ function inferColumnTypes(
   const shape = asCsvShape(probe);
   const locale = inferLocale(columns, table, shape);
   const warnings = prefixWithPath(probe, shape.doubts);
-  const notes: string[] = [];
+  const notes: Message[] = [];
   const types = new Map<number, ColumnType>();
   for (const column of columns) {
     const { at } = column;
@@ -104,7 +105,7 @@ function finalizeCategories(
   if (why !== undefined) return { kind: 'out', why };
   if (!column.many) return { kind: 'category', categories: [...column.texts.keys()].sort() };
   const rule = `${formatColumnName(column)} has more than ${maxCategories} categories`;
-  throw new SystemError('ERR_DATA', `${path}: ${rule}; exclude it with --drop`);
+  throw new SystemError('ERR_DATA', msg`${path}: ${rule}; exclude it with --drop`);
 }
 
 /** Indices of the numeric features that may hold codes too long for float64. */

@@ -17,6 +17,7 @@ import type { CellFormat } from '../../engine/dataset/schema.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { sumBy } from '../../base/lists.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { TableLocale, TypeInference, ColumnType } from './column-type.ts';
 
 /** Maximum share of non-numeric cells in a numeric column: typos, markers for missing values. */
@@ -62,30 +63,29 @@ function findClearDecimal(column: ColumnStats): ',' | '.' | undefined {
 export function warnOfThousands(
   columns: readonly ColumnStats[],
   types: ReadonlyMap<number, ColumnType>,
-): string[] {
+): Message[] {
   if (columns.some((column) => findClearDecimal(column) !== undefined)) return [];
   return columns.flatMap((column) => {
     const type = types.get(column.at);
     const isRead = type?.kind === 'number' && type.form.decimal === ',';
     if (!isRead || column.grouped.largest === -Infinity) return [];
     const sample = (column.grouped.largest % 1000).toFixed(3);
-    const remedy = 'override with --decimal "."';
+    const remedy = msg`override with --decimal "."`;
     return [
-      `${formatColumnName(column)}: in ${quoteExcerpt(sample)}, the point is read as a ` +
-        `thousands separator; ${remedy}`,
+      msg`${formatColumnName(column)}: in ${quoteExcerpt(sample)}, the point is read as a thousands separator; ${remedy}`,
     ];
   });
 }
 
 /** Warns if a column is dropped as an identifier or text although most of its cells are numbers. */
-export function warnOfDroppedNumbers(column: ColumnStats, type: ColumnType | undefined): string[] {
+export function warnOfDroppedNumbers(column: ColumnStats, type: ColumnType | undefined): Message[] {
   if (type?.kind !== 'out' || type.why === 'asked') return [];
   const [all, cells] = [countPresent(column), column.numbers + column.eithers];
   if (cells === all || 2 * cells < all) return [];
   const example = column.odd === undefined ? '' : `, such as ${quoteExcerpt(column.odd.text)}`;
   const rule = `${cells} of ${all} cells are numbers, others are not${example}`;
-  const remedy = `it is dropped; keep its numbers with --numeric ${formatColumnArgument(column)}`;
-  return [`${formatColumnName(column)}: ${rule}: ${remedy}`];
+  const remedy = msg`it is dropped; keep its numbers with --numeric ${formatColumnArgument(column)}`;
+  return [msg`${formatColumnName(column)}: ${rule}: ${remedy}`];
 }
 
 /** Infers number and date conventions by a vote of the unambiguous columns. `before`, from the model, breaks ties. */
@@ -243,16 +243,13 @@ function isAmbiguous(column: ColumnStats, all: number): boolean {
   return bothWays && hasSign && points + commas > 0;
 }
 
-function warnOfAmbiguousDecimal(column: ColumnStats, { decimal }: CellFormat): string {
+function warnOfAmbiguousDecimal(column: ColumnStats, { decimal }: CellFormat): Message {
   const sample = column.odd?.text.split(/["\t;|]/).find((text) => /\d/.test(text)) ?? '';
   const other = decimal === '.' ? ',' : '.';
   const sign = /[.,]/.exec(sample)?.[0] ?? ',';
   const role = sign === decimal ? 'the decimal separator' : 'a thousands separator';
-  const remedy = `override with --decimal "${other}"`;
-  return (
-    `${formatColumnName(column)}: in ${quoteExcerpt(sample)}, the ` +
-    `${sign === ',' ? 'comma' : 'point'} is read as ${role}; ${remedy}`
-  );
+  const remedy = msg`override with --decimal "${other}"`;
+  return msg`${formatColumnName(column)}: in ${quoteExcerpt(sample)}, the ${sign === ',' ? 'comma' : 'point'} is read as ${role}; ${remedy}`;
 }
 
 /** True if < and > mark categories (<=50K, >50K), not detection limits (<0.1), which occur among ordinary numbers. */
@@ -301,7 +298,7 @@ export function inferNumberType(
   const { form, cells } = inferNumberFormat(column, all, locale);
   if (isForced && cells === 0) {
     const { path = '', line = 1, text = '' } = column.odd ?? {};
-    const rule = `--numeric: ${formatColumnName(column)} has no numeric values`;
+    const rule = msg`--numeric: ${formatColumnName(column)} has no numeric values`;
     throw positionedError(path, line, 1, rule, quoteExcerpt(text));
   }
   const areNumbers = coversColumn(cells, all) || isMostlyNumeric(column, cells, all);

@@ -28,6 +28,7 @@ import { booleanWords } from '../../base/booleans.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { upTo } from '../../base/lists.ts';
+import { msg } from '../../base/message.ts';
 import {
   DAY_FIRST,
   MONTH_FIRST,
@@ -198,9 +199,9 @@ export function buildSchema(
   if (features.length === 0) {
     const rule = 'there must be at least one feature column besides the label';
     const why =
-      describeDroppedColumns(probe.path, leftOut, columns)[0]?.replace(`${probe.path}: `, '') ??
+      describeDroppedColumns(leftOut, columns)[0] ??
       `it has ${shape.fields} column${shape.fields === 1 ? '' : 's'}`;
-    const actual = `${why}; is the delimiter right?`;
+    const actual = msg`${why}; is the delimiter right?`;
     throw positionedError(probe.path, probe.dataLine, 1, rule, actual);
   }
   return {

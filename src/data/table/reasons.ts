@@ -5,6 +5,7 @@ import type { ColumnStats } from './column-stats.ts';
 import type { IgnoredColumn, IgnoreReason } from '../../engine/dataset/schema.ts';
 import { DEFAULT_MAX_CATEGORIES, MIN_ROWS_PER_VALUE } from './infer-column.ts';
 import type { ColumnType } from './column-type.ts';
+import { msg, type Message } from '../../base/message.ts';
 
 const SAMPLE = 24;
 
@@ -91,10 +92,9 @@ export function describeDropReason(column: ColumnStats, why: IgnoreReason): stri
 
 /** Lists the dropped columns, if any: `dropped id: ID-like (C17); notes: free text (…)`. */
 export function describeDroppedColumns(
-  path: string,
   leftOut: readonly IgnoredColumn[],
   columns: readonly ColumnStats[],
-): readonly string[] {
+): readonly Message[] {
   const reported = leftOut.filter(
     ({ why, name }) => why !== 'asked' && !(why === 'empty' && name === ''),
   );
@@ -105,6 +105,6 @@ export function describeDroppedColumns(
   });
   const more = reported.length > 8 ? `; and ${reported.length - 8} more` : '';
   const texts = reported.some(({ why }) => why !== 'empty' && why !== 'constant');
-  const hint = texts ? '; override with --numeric, --categorical or --text' : '';
-  return [`${path}: dropped ${lines.join('; ')}${more}${hint}`];
+  const hint = texts ? msg`; override with --numeric, --categorical or --text` : '';
+  return [msg`dropped ${lines.join('; ')}${more}${hint}`];
 }

@@ -17,6 +17,7 @@ import type { Probe } from '../probe/shapes.ts';
 import { positionedError, quoteExcerpt } from '../parse/codes.ts';
 import type { TableLocale } from './column-type.ts';
 import type { FieldMapping } from './field-mapping.ts';
+import { msg, type Message } from '../../base/message.ts';
 
 type PredictionFile = {
   readonly schema: Schema;
@@ -84,7 +85,7 @@ const hasAmbiguousCells = ({ grouped, points, commas, eithers, ...column }: Colu
 function warnOfDecimalChange(
   { column, form }: ColumnReading,
   { trained, current }: Conventions,
-): string[] {
+): Message[] {
   const { decimal } = form;
   if (decimal === undefined || !hasAmbiguousCells(column)) return [];
   const { numbers, eithers, unitPoints, unitCommas, unitEithers } = column;
@@ -99,9 +100,9 @@ function warnOfDecimalChange(
   const sample = decimal === '.' && hasPoints ? '1.234 counts as 1.234, not as 1234' : thousand;
   const has = columnDiffers ? `${formatColumnName(column)} has` : 'other columns have';
   const evidence = `${has} decimal ${decimal === ',' ? 'points' : 'commas'}`;
-  const remedy = `use --decimal "${other}" to match them`;
+  const remedy = msg`use --decimal "${other}" to match them`;
   return [
-    `${formatColumnName(column)} is read with decimal ${used}, as in the training data: ${sample}; but ${evidence}; ${remedy}`,
+    msg`${formatColumnName(column)} is read with decimal ${used}, as in the training data: ${sample}; but ${evidence}; ${remedy}`,
   ];
 }
 
@@ -109,17 +110,17 @@ function warnOfDecimalChange(
 function warnOfDateOrderChange(
   { column, form }: ColumnReading,
   { current }: Conventions,
-): string[] {
+): Message[] {
   const { dayFirst } = form;
   const { dayFirsts: day, monthFirsts: month } = column;
   if (dayFirst === undefined || dayFirst === current.dayFirst || day === 0 || month === 0)
     return [];
   const [first, other, option] = dayFirst
-    ? ['day', 'month', '--no-day-first']
-    : ['month', 'day', '--day-first'];
+    ? ['day', 'month', msg`--no-day-first`]
+    : ['month', 'day', msg`--day-first`];
   const sample = dayFirst ? '4 March' : '3 April';
   return [
-    `${formatColumnName(column)} is read with the ${first} first: 04/03/2001 counts as ${sample}; but other dates have the ${other} first; ${option} reads it as these`,
+    msg`${formatColumnName(column)} is read with the ${first} first: 04/03/2001 counts as ${sample}; but other dates have the ${other} first; ${option} reads it as these`,
   ];
 }
 
@@ -128,7 +129,7 @@ export function warnOfFormatChanges(
   { features, label }: FieldMapping,
   columns: readonly ColumnStats[],
   conventions: Conventions,
-): string[] {
+): Message[] {
   const forms = features.map(({ feature, field }) => ({
     at: field,
     form: 'form' in feature ? feature.form : undefined,

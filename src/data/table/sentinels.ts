@@ -6,6 +6,7 @@ import { formatColumnName } from './names.ts';
 import { hasIntegers } from './numbers.ts';
 import { profileTable } from './profile.ts';
 import type { Probes } from '../probe/shapes.ts';
+import { msg, type Message } from '../../base/message.ts';
 
 const CODE = /^-?(9{2,}|8{2,}|7{2,})(\.0+)?$|^-[19](\.0+)?$/;
 /** Codes that are suspicious enough to justify another pass over the table before training. */
@@ -59,7 +60,7 @@ export async function warnOfSentinels(
   probes: Probes,
   columns: readonly ColumnStats[],
   codes: readonly string[],
-): Promise<readonly string[]> {
+): Promise<readonly Message[]> {
   const numbers = columns.filter((column) => hasCodeAtExtreme(column, CODE)).map(({ at }) => at);
   // Values are only counted in suspect columns, as counting takes long in wide tables.
   if (numbers.length === 0) return [];
@@ -80,7 +81,7 @@ export async function warnOfSentinels(
     const [column, rest] = [counted[columnIndex], others[columnIndex]];
     if (column === undefined || rest === undefined) return [];
     if (!isFar(Number(text), rest, column.many ? Infinity : column.texts.size)) return [];
-    const remedy = `use --missing-values=${text} to treat them as missing`;
-    return [`${formatColumnName(column)}: ${cells} cells have the outlier ${text}; ${remedy}`];
+    const remedy = msg`use --missing-values=${text} to treat them as missing`;
+    return [msg`${formatColumnName(column)}: ${cells} cells have the outlier ${text}; ${remedy}`];
   });
 }

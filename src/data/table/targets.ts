@@ -5,6 +5,7 @@
 //
 // Files that are read later may lack some of the targets.
 import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
@@ -42,7 +43,7 @@ export function findTargetFields(
   const fields = names.map((name) => findColumn(columns, name, 'label'));
   const twice = names.find((_, i) => fields.indexOf(fields[i]!) < i);
   if (twice === undefined) return fields;
-  throw new SystemError('ERR_CONFIG', `--label names a column twice: ${twice}`);
+  throw new SystemError('ERR_CONFIG', msg`--label names a column twice: ${twice}`);
 }
 
 /** @throws ERR_CONFIG if `label` names columns that the model does not predict */
@@ -57,8 +58,10 @@ export function checkTargets(
     (at) => columns[at]!.name || String(at),
   );
   if (named.length > 0 && named.every((name) => known.includes(name))) return;
-  const rule = `--label must name targets of the model, ${known.join(',')}`;
-  throwConfigError(`${rule}; got "${label}"\nthe targets are found automatically: remove --label`);
+  const rule = msg`--label must name targets of the model, ${known.join(',')}`;
+  throwConfigError(
+    msg`${rule}; got "${label}"\nthe targets are found automatically: remove --label`,
+  );
 }
 
 export type TargetProfiles = {
@@ -93,7 +96,7 @@ export function inferTarget(
   const isClass = decision.kind === 'class';
   if (isClass && listed.many) {
     const rule = `${formatColumnName(column)} has more than ${CATEGORIES_MAX} classes`;
-    throw new SystemError('ERR_DATA', `${rule}; for a numeric target, use --task regression`);
+    throw new SystemError('ERR_DATA', msg`${rule}; for a numeric target, use --task regression`);
   }
   if (isClass && !areNumbers(classes))
     return { kind: 'code', ...position, categories: classes, ...why };
@@ -103,7 +106,10 @@ export function inferTarget(
     return { kind: 'number', ...position, form, ...(isClass && { categories: classes }), ...why };
   }
   const rule = `the regression target ${formatColumnName(column)} has strings`;
-  throw new SystemError('ERR_DATA', `${rule}; for a categorical target, use --task classification`);
+  throw new SystemError(
+    'ERR_DATA',
+    msg`${rule}; for a categorical target, use --task classification`,
+  );
 }
 
 export const listSchemaColumns = ({ features, targets = [] }: Schema): readonly FeatureColumn[] => [

@@ -2,6 +2,7 @@
 // cells/zones.ts has the rules by which the zone is applied.
 import { attempt } from '../../base/attempt.ts';
 import { configError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { upTo } from '../../base/lists.ts';
 import type { CellFormat } from '../../engine/dataset/schema.ts';
 import { findZoneMinutes, parseDate } from '../cells/dates.ts';
@@ -64,7 +65,7 @@ function findZone(column: ColumnStats, { dayFirst = true }: CellFormat): string 
 export function checkTimeZone(zone: string | undefined): void {
   if (zone === undefined || zone === AS_WRITTEN) return;
   if (zone !== '' && attempt(() => createOffsetLookup(zone)) !== undefined) return;
-  const rule = `--time-zone must be a name such as Europe/Berlin, an offset such as +05:30, UTC or ${AS_WRITTEN}`;
+  const rule = msg`--time-zone must be a name such as Europe/Berlin, an offset such as +05:30, UTC or ${AS_WRITTEN}`;
   throw configError(rule, `"${zone}"`);
 }
 
@@ -82,9 +83,7 @@ export function addTimeZone(
   const zone = isCalendar ? 'UTC' : (requested ?? found ?? 'UTC');
   const form = { ...type.form, zone, ...(isCalendar && { calendar: true as const }) };
   const problem = `${formatColumnName(column)} has times of several zones, and its weekday and hour are taken in UTC`;
-  const warning =
-    `${problem}; choose another zone with --time-zone, or keep each local time with ` +
-    `--time-zone ${AS_WRITTEN}`;
+  const warning = msg`${problem}; choose another zone with --time-zone, or keep each local time with --time-zone ${AS_WRITTEN}`;
   const isMixed = found === undefined && requested === undefined;
   return { ...inferred, type: { ...type, form }, doubts: isMixed ? [...doubts, warning] : doubts };
 }

@@ -1,5 +1,6 @@
 // Vocabularies of a table's text columns, and the word tables that their cells are encoded with.
 import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { assignWordIds, createLexicon } from '../corpus/lexicon.ts';
 import { findIndices } from '../../base/lists.ts';
 import { parseFiles } from '../load/files.ts';
@@ -84,10 +85,10 @@ export async function fitVocabularies(
   { tfIdf, phrases: pairs = false }: TableOptions,
 ) {
   const fields = findIndices(columns, ({ at }) => judged.get(at)?.kind === 'words');
-  const wordOption = tfIdf === true ? '--tf-idf' : pairs ? '--phrases' : undefined;
+  const wordOption = tfIdf === true ? msg`--tf-idf` : pairs ? msg`--phrases` : undefined;
   if (fields.length === 0 && wordOption !== undefined) {
     throwConfigError(
-      `${wordOption} applies to text columns, but there are none: select them with --text`,
+      msg`${wordOption} applies to text columns, but there are none: select them with --text`,
     );
   }
   const words = new Map<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>();
@@ -101,7 +102,7 @@ export async function fitVocabularies(
     const { words: vocabulary, rarity, isCut: isSegmented, numbering } = counted;
     if (vocabulary.length === 0) {
       const rule = `column ${formatFieldName(asCsvShape(first), field)} has no word that occurs in two rows`;
-      throw new SystemError('ERR_DATA', `${first.path}: ${rule}; exclude it with --drop`);
+      throw new SystemError('ERR_DATA', msg`${first.path}: ${rule}; exclude it with --drop`);
     }
     const cut = isSegmented && { cut: true as const };
     words.set(field, { words: vocabulary, ...(tfIdf && { rarity }), ...cut });

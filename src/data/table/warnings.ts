@@ -1,5 +1,6 @@
 // Notes and warnings about how a table was read, shared by training and `inspect`.
 import { formatDay } from '../../base/format-day.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { ParsedFiles } from '../load/files.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import type { UnreadCells } from '../tasks.ts';
@@ -69,8 +70,8 @@ export function describeDateDrift(
 export function warnOfUnreadCells(
   cells: readonly FeatureTally[],
   { like, coded }: SamplesOptions,
-): string[] {
-  return cells.flatMap(({ feature, unread: unreadCells }): string[] => {
+): Message[] {
+  return cells.flatMap(({ feature, unread: unreadCells }): Message[] => {
     if (unreadCells === undefined || (feature.part?.of === 'number' && feature.part.nth > 0))
       return [];
     const { cells: count, path, line, text } = unreadCells;
@@ -84,8 +85,8 @@ export function warnOfUnreadCells(
         `is not a ${kind} and is treated as missing`,
         `are not ${kind}s and are treated as missing`,
       );
-      const remedy = `; use --categorical ${formatColumnArgument(feature)} to read the column as categories`;
-      return [like === undefined ? missing + remedy : missing];
+      const remedy = msg`; use --categorical ${formatColumnArgument(feature)} to read the column as categories`;
+      return [like === undefined ? msg`${missing}${remedy}` : missing];
     }
     // With `coded`, training omits rare categories on purpose, so do not warn about them.
     if (!('categories' in feature) || feature.aside || (like === undefined && coded === true))

@@ -1,4 +1,5 @@
 // What the tidy stage (stage.ts) has found in a file, as plain data for threads and hosts.
+import { msg, type Message } from '../../base/message.ts';
 
 /** What tells a comment from a row. `numeric`: the columns of numbers. */
 export type CommentRule = {
@@ -9,7 +10,7 @@ export type CommentRule = {
 };
 
 export type Tidying = {
-  readonly notes: readonly string[];
+  readonly notes: readonly Message[];
   readonly comments?: CommentRule | undefined;
   /** Byte offsets of the totals between the rows, ascending. */
   readonly totalsAt?: readonly number[] | undefined;
@@ -18,11 +19,11 @@ export type Tidying = {
 };
 
 /** Every note of the stage names the option that turns it off. */
-export const formatTidyNote = (text: string): string => `${text}; disable with --no-tidy`;
+export const formatTidyNote = (text: string): Message => msg`${text}; disable with --no-tidy`;
 
 export const quoteLine = (text: string): string => `"${text.trim().slice(0, 40)}"`;
 
-export function describeTitles(count: number, first: string): string {
+export function describeTitles(count: number, first: string): Message {
   const what = count === 1 ? 'line 1 is' : `${count} lines are`;
   return formatTidyNote(`${what} above the table and skipped (${quoteLine(first)})`);
 }
@@ -38,12 +39,12 @@ const FILES_SHOWN = 5;
 export function listTidyNotes(
   files: readonly { readonly path: string; readonly tidying?: Tidying | undefined }[],
   { repeatedHeader = 0 } = {},
-): string[] {
+): Message[] {
   const noted = files.filter(({ tidying }) => tidying !== undefined && tidying.notes.length > 0);
   const notes = noted
     .slice(0, FILES_SHOWN)
-    .flatMap(({ path, tidying }) => tidying!.notes.map((note) => `${path}: ${note}`));
-  if (repeatedHeader > 0) notes.push(`${files[0]!.path}: ${repeatedHeadersNote}`);
+    .flatMap(({ path, tidying }) => tidying!.notes.map((note) => msg`${path}: ${note}`));
+  if (repeatedHeader > 0) notes.push(msg`${files[0]!.path}: ${repeatedHeadersNote}`);
   if (noted.length <= FILES_SHOWN) return notes;
   return [...notes, formatTidyNote(`${noted.length} files in all have such lines`)];
 }

@@ -1,6 +1,7 @@
 // Finds the totals and the footer of a text file. Its first and last lines decide whether all rows are added up, so an
 // ordinary table costs no further pass.
 import { limits } from '../../base/limits.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { isText, splitCells, type CellRows } from '../probe/cells.ts';
 import { FIRST_LINES, readFirstAndLastLines, readLineRange, type FileHead } from '../probe/head.ts';
 import type { Dialect } from '../probe/table-lines.ts';
@@ -91,7 +92,7 @@ function findFileTotals(body: Body): readonly Row[] {
 }
 
 /** Warns of a last row that is named like a total, but is kept. */
-function warnOfUnprovenTotal({ head, closing }: Body, dropped: readonly Row[]): string[] {
+function warnOfUnprovenTotal({ head, closing }: Body, dropped: readonly Row[]): Message[] {
   const row = closing.find(({ cells, line }) => {
     const label = findTotalLabel(cells);
     return (
@@ -108,20 +109,20 @@ function warnOfUnprovenTotal({ head, closing }: Body, dropped: readonly Row[]): 
       ? 'the file is too large to check its totals'
       : 'it is not evidently the sum of the rows above';
   return [
-    `${quoteLine(row.line.text)} is read as a row, because ${reason}; delete it if it is a total, or silence this with --no-tidy`,
+    msg`${quoteLine(row.line.text)} is read as a row, because ${reason}; delete it if it is a total, or silence this with --no-tidy`,
   ];
 }
 
-function describeFooter([first, ...others]: readonly Row[], everyLine: boolean): string[] {
+function describeFooter([first, ...others]: readonly Row[], everyLine: boolean): Message[] {
   if (first === undefined) return [];
   const isOne = others.length === 0;
   const what = isOne ? '1 line is' : `${others.length + 1} lines are`;
   const becomes = everyLine ? `${isOne ? 'counts as a row' : 'count as rows'}, too` : 'dropped';
   const text = `${what} below the table and ${becomes} (${quoteLine(first.line.text)})`;
-  return [everyLine ? `${text}; silence this with --no-tidy` : formatTidyNote(text)];
+  return [everyLine ? msg`${text}; silence this with --no-tidy` : formatTidyNote(text)];
 }
 
-function describeSubtotals([first, ...others]: readonly Row[]): string[] {
+function describeSubtotals([first, ...others]: readonly Row[]): Message[] {
   if (first === undefined) return [];
   const which =
     others.length === 0

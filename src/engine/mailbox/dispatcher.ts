@@ -2,6 +2,7 @@
 // `gather`. Another host may be a run or a gather ahead. Its packets are buffered until they are needed here.
 import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { type HostFile, selectMessage, type GatherOptions } from '../../base/world.ts';
 import type { LinkStatistics, Network, NetworkListener, Packet } from '../transport/network.ts';
@@ -192,7 +193,9 @@ export class PacketDispatcher implements NetworkListener {
     this.#listener?.lost(rank, fault);
     for (const [name, { settle, from = rank }] of this.#gathers) {
       if (settle === undefined || from !== rank) continue;
-      settle.reject(fromFault({ ...fault, message: `${fault.message}, while gathering ${name}` }));
+      settle.reject(
+        fromFault({ ...fault, message: msg`${fault.message}, while gathering ${name}` }),
+      );
       this.#gathers.delete(name);
     }
     for (const to of this.#waiting.keys()) this.#wake(to);

@@ -1,6 +1,7 @@
 // A host's participant in a run: the server node of a data-parallel run, or the router of a scheduled one, behind one
 // interface for threads and sockets (run.ts) or virtual time (src/engine/simulator).
 import type { Fault } from '../../base/errors.ts';
+import { formatMessage, msg } from '../../base/message.ts';
 import type { Steps } from '../../base/steps.ts';
 import { ringAddress, type Ring } from '../memory/layout.ts';
 import {
@@ -237,6 +238,6 @@ export function parsePeerFault(from: number, { header }: Packet): Fault | undefi
   if (message.kind !== 'fault') return undefined;
   const text = message.fault.message;
   // The message may name its host already.
-  const named = text.startsWith(`rank ${from} `) ? text : `rank ${from}: ${text}`;
+  const named = formatMessage(text).startsWith(`rank ${from} `) ? text : msg`rank ${from}: ${text}`;
   return { ...message.fault, message: named };
 }

@@ -7,6 +7,7 @@
 import { performance } from 'node:perf_hooks';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { fromFault, toFault, type Fault } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { Network } from '../transport/network.ts';
 import type { ActorContext } from '../runtime/context.ts';
@@ -74,7 +75,7 @@ function connect(
       onDrain: (to) => guarded(() => participant.onDrain(to)),
       lost(_, lost) {
         if (participant.finished) return;
-        const message = `${lost.message}; waited for ${participant.waitingFor}`;
+        const message = msg`${lost.message}; waited for ${participant.waitingFor}`;
         guarded(() => (failure = { fault: { code: lost.code, message }, origin: 'link' }));
       },
     });

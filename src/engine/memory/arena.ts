@@ -3,6 +3,7 @@
 import { addressSpaceRemedy } from '../../base/address-space.ts';
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { align } from './address.ts';
 import { arenaEnd, controlIndex, controlLine, type Layout } from './layout.ts';
 import type { Kernels } from './signatures.ts';
@@ -153,8 +154,7 @@ export function openArena(memory: WebAssembly.Memory, layout: Layout, initialize
     const available = `${Math.max(0, Math.floor(freeBytes / 2 ** 20))} MiB left of ${layout.bytes / 2 ** 20}`;
     return new SystemError(
       'ERR_LIMIT',
-      `the host's memory is full: ${neededMiB} MiB wanted, ${available}; use less data, fewer features or a smaller rank\n` +
-        'if the rows fill it, --spill DIR keeps them on disk (many models support it)',
+      msg`the host's memory is full: ${neededMiB} MiB wanted, ${available}; use less data, fewer features or a smaller rank\nif the rows fill it, --spill DIR keeps them on disk (many models support it)`,
       { wantedBytes: layout.bytes - freeBytes + bytes },
     );
   };

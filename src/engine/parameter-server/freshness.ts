@@ -8,6 +8,7 @@
 //   bulk-synchronous.
 
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 
 export type Consistency = 'bsp' | 'ssp' | 'essp' | 'async' | 'auto';
 
@@ -25,9 +26,9 @@ function defaultStaleness(consistency: Consistency): number {
 export function createPolicy(consistency: Consistency = 'essp', staleness?: number): Policy {
   const clocks = staleness ?? defaultStaleness(consistency);
   if (consistency === 'bsp' && clocks !== 0) {
-    const rule = '--staleness must be 0 with --consistency bsp';
-    const remedy = 'remove it, or use --consistency ssp or essp';
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${clocks}\n${remedy}`);
+    const rule = msg`--staleness must be 0 with --consistency bsp`;
+    const remedy = msg`remove it, or use --consistency ssp or essp`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${clocks}\n${remedy}`);
   }
   if (Number.isInteger(clocks) && clocks >= 0) return { consistency, staleness: clocks };
   throw new SystemError('ERR_CONFIG', `staleness must be an integer >= 0, got ${clocks}`);

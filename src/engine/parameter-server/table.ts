@@ -5,6 +5,7 @@
 //           columns (i32, ascending) and then, `capacity` words on, their values, all nonzero
 //   sorted  stored like sparse; only the copy that a push reads is ordered by value
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { align } from '../memory/address.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
@@ -128,8 +129,8 @@ export function checkReplaced(tables: readonly TablePlan[], isBulkSynchronous: b
   const table = tables.find(({ replaces }) => replaces);
   if (table === undefined || isBulkSynchronous) return;
   const rule = `table "${table.name}": reducer replace needs a bulk-synchronous run without schedule`;
-  const remedy = 'give every table staleness 0, and omit --consistency async and --audit';
-  throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
+  const remedy = msg`give every table staleness 0, and omit --consistency async and --audit`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\n${remedy}`);
 }
 
 /** True if every table of a run is bulk-synchronous: then all workers fold at a common barrier. */

@@ -2,6 +2,7 @@
 import { numberWorkers } from '../../base/assignment.ts';
 import { limits } from '../../base/limits.ts';
 import { SystemError, toFault, withLocation } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { align } from '../memory/address.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
 import { planPieces } from '../memory/pieces.ts';
@@ -81,12 +82,12 @@ function checkPartitions(
   const needed = Math.ceil(workers / hosts[0]!.last);
   if (partitions < needed && program.schedule === undefined && 'url' in source) {
     const rule = `these hosts need at least ${needed} partitions, so that rank 0 has one`;
-    const remedy = 'use fewer hosts, or start a new run with more --partitions';
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${partitions}\n${remedy}`);
+    const remedy = msg`use fewer hosts, or start a new run with more --partitions`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${partitions}\n${remedy}`);
   }
   if (partitions > limits.partitionsMax) {
-    const rule = `--partitions must be at most ${limits.partitionsMax}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${partitions}`);
+    const rule = msg`--partitions must be at most ${limits.partitionsMax}`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${partitions}`);
   }
 }
 

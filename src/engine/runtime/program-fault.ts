@@ -2,6 +2,7 @@
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { fromFault, toFault, withLocation, type Fault } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { ProgramSource } from './plan.ts';
 
 /** `push (file:///p.mjs:3:7)` or `file:///p.mjs:3:7`: the URL, line and column of a frame. */
@@ -40,10 +41,10 @@ export function toProgramFault(thrown: unknown, source: ProgramSource, where: st
   const fault = toFault(thrown, isCustom ? 'ERR_PROGRAM' : 'ERR_INTERNAL');
   const kernel = findTrappedKernel(thrown);
   const trap = fault.message === 'unreachable' ? 'an assertion failed' : fault.message;
-  const what = kernel === undefined ? fault.message : `${trap} in the kernel ${kernel}`;
+  const what = kernel === undefined ? fault.message : msg`${trap} in the kernel ${kernel}`;
   return {
     ...fault,
-    message: withLocation(what, where) + formatProgramLocation(fault.stack ?? '', source),
+    message: msg`${withLocation(what, where)}${formatProgramLocation(fault.stack ?? '', source)}`,
   };
 }
 

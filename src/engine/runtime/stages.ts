@@ -2,6 +2,7 @@
 //
 //   copy the tables ─ stage 0 │ stage 1 │ … │ last stage ─ fold ─ clock + 1
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { PartitionWork } from '../program/program.ts';
 import { createSetup, type ProgramActorContext } from './context.ts';
 import type { Step } from './loop.ts';
@@ -14,7 +15,10 @@ function checkStageCount(count: number, { workers, partitions }: ReturnType<type
   }
   if (count === 1 || partitions === workers) return;
   const rule = `a clock with stages needs one partition for each of the ${workers} workers`;
-  throw new SystemError('ERR_PROGRAM', `${rule}, got ${partitions}: use --partitions ${workers}`);
+  throw new SystemError(
+    'ERR_PROGRAM',
+    msg`${rule}, got ${partitions}: use --partitions ${workers}`,
+  );
 }
 
 /** Returns a function that runs all stages of a prepared push; undefined for a program without stages. */

@@ -9,6 +9,7 @@
 //
 // With `rootValue`, the variables with the largest weights are taken deterministically, as a working set.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Prng } from '../../base/prng.ts';
 import type { Range } from '../../base/ranges.ts';
 import { createOrderPicker, type Picker } from './picker.ts';
@@ -30,8 +31,8 @@ function fineUniform(prng: Prng): number {
 
 function divergedError(variable: number, change: number): SystemError {
   const what = `variable ${variable} changed by ${change}: training diverged`;
-  const remedy = 'use a smaller --phase-size or a smaller --dependency-threshold';
-  return new SystemError('ERR_NOT_FINITE', `${what}; ${remedy}`);
+  const remedy = msg`use a smaller --phase-size or a smaller --dependency-threshold`;
+  return new SystemError('ERR_NOT_FINITE', msg`${what}; ${remedy}`);
 }
 
 type Excluded = { has(index: number): boolean; readonly size: number };

@@ -3,6 +3,7 @@
 //
 //   packets, finished pushes ──▶ pump: steps the server node or router, then every ready actor, until all wait
 import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { runToCompletion } from '../../base/steps.ts';
 import { PacketDispatcher } from '../mailbox/dispatcher.ts';
 import type { NodeTuning } from '../mailbox/create-node.ts';
@@ -156,7 +157,7 @@ export class SimulatedHost implements NetworkListener {
         onDrain: (to) => this.#guarded(() => participant.onDrain(to)),
         lost: (rank, lost) => {
           if (participant.finished) return;
-          const message = `rank ${rank} is lost: ${lost.message}; waited for ${participant.waitingFor}`;
+          const message = msg`rank ${rank} is lost: ${lost.message}; waited for ${participant.waitingFor}`;
           this.#guarded(() => {
             throw new SystemError(lost.code, message);
           });

@@ -1,6 +1,7 @@
 // One incarnation of a simulated host, from its start to its end or crash. It has a session for each peer, driven by
 // frames, by the host's clock, and by the host's code. No state survives a crash.
 import { assert } from '../../base/assert.ts';
+import { formatMessage } from '../../base/message.ts';
 import { frameBytes, type Frame } from '../transport/frame.ts';
 import type { LinkStatistics, Network, NetworkListener } from '../transport/network.ts';
 import { Session } from '../transport/session.ts';
@@ -239,7 +240,7 @@ export class VirtualHost implements Network {
         trace.add(`drop ${rank}-${peer.rank} ${output.reason}`);
         return this.#detach(peer);
       case 'lost':
-        trace.add(`lost ${rank}-${peer.rank} ${output.fault.message}`);
+        trace.add(`lost ${rank}-${peer.rank} ${formatMessage(output.fault.message)}`);
         this.#detach(peer);
         return this.#listener.lost(peer.rank, output.fault);
       case 'left':

@@ -1,11 +1,12 @@
 // Explains why a thread has ended by itself.
 import { SystemError, toFault, type Fault } from '../../base/errors.ts';
+import { formatMessage, msg, type Message } from '../../base/message.ts';
 import { findLimitRemedy } from '../../base/system-limits.ts';
 
 /** The fault for a thread that the operating system refused to start. */
-function toStartFault(message: string, name: string): Fault {
-  const remedy = findLimitRemedy(message) ?? 'use fewer threads';
-  return { code: 'ERR_LIMIT', message: `${name} cannot start (${message})\n${remedy}` };
+function toStartFault(message: Message, name: string): Fault {
+  const remedy = findLimitRemedy(formatMessage(message)) ?? 'use fewer threads';
+  return { code: 'ERR_LIMIT', message: msg`${name} cannot start (${message})\n${remedy}` };
 }
 
 const isStartFailure = (error: unknown) =>
@@ -30,5 +31,8 @@ export function toThreadFault(error: unknown, name: string, clock: number): Faul
   if (isStartFailure(error)) return toStartFault(message, name);
   const memory = code === 'ERR_WORKER_OUT_OF_MEMORY';
   const remedy = memory ? ': use fewer threads or less data in JavaScript objects' : '';
-  return { code: 'ERR_PROGRAM', message: `${name} failed at clock ${clock}: ${message}${remedy}` };
+  return {
+    code: 'ERR_PROGRAM',
+    message: msg`${name} failed at clock ${clock}: ${message}${remedy}`,
+  };
 }

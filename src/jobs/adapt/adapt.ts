@@ -9,6 +9,7 @@ import type { Trainable } from '../read/training-data.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { resolveDataDefaults } from './data-defaults.ts';
 import { findLeakageWarnings } from './leakage.ts';
+import type { Message } from '../../base/message.ts';
 
 type WithData = { readonly data: Dataset };
 
@@ -20,7 +21,7 @@ export type AdaptContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'>
   readCoded?(model: Model<Samples>): Promise<Read>;
   /** The options to warn about if they have no effect, by their command-line names. */
   readonly given: readonly string[];
-  warnOfUnused(text: string): void;
+  warnOfUnused(text: Message): void;
 };
 
 /** `chosen`: set if `auto` has selected the model. */

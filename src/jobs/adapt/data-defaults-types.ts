@@ -2,6 +2,7 @@
 import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { LooseModel, Session, TrainRequest } from '../../models/core/model.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
+import type { Message } from '../../base/message.ts';
 
 /** The settings that the defaults may change, and the data that was read with them. */
 export type TrainingSetup<Read> = {
@@ -9,7 +10,7 @@ export type TrainingSetup<Read> = {
   readonly table: TableOptions | undefined;
   readonly read: Read;
   /** Tells the user what was chosen, and why. */
-  readonly note?: string;
+  readonly note?: Message;
 };
 
 export type DefaultsContext<Read> = {

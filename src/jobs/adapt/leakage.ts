@@ -5,6 +5,7 @@
 //   status         the label in other words: "left" where churned is "yes", "active" where it is "no"
 import { quoteForShell } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { countCells, type Dataset, type Samples } from '../../engine/dataset/dataset.ts';
 import { quoteExcerpt } from '../../data/parse/codes.ts';
 import type { FeatureColumn } from '../../engine/dataset/schema.ts';
@@ -143,16 +144,16 @@ function formatWarning(
   names: readonly string[],
   rule: string,
   condition: string,
-): readonly string[] {
+): readonly Message[] {
   if (names.length === 0) return [];
   const reason = `If they are ${condition}, they leak the label and the score is optimistic`;
   return [
-    `columns that ${rule}. ${reason}: exclude them with --drop ${quoteForShell(names.join())}`,
+    msg`columns that ${rule}. ${reason}: exclude them with --drop ${quoteForShell(names.join())}`,
   ];
 }
 
 /** Warnings about columns that leak the label. Only for a training set in this host's memory. */
-export function findLeakageWarnings(arena: Arena, data: Dataset): readonly string[] {
+export function findLeakageWarnings(arena: Arena, data: Dataset): readonly Message[] {
   if (data.kind !== 'samples' || data.schema?.named !== true || data.spill !== undefined) return [];
   if (data.classes.length < 2 || countCells(data) > limits.holdoutCellsMax) return [];
   const late = findFilledLate(arena, data);

@@ -1,6 +1,7 @@
 // Finds the class of interest (the positive class) and records it in the training data, for the model to use.
 // For fits in memory it also finds the threshold of that class.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
 import { choosePositiveClass, type OperatingPoint } from '../../models/metrics/positive-class.ts';
@@ -24,7 +25,7 @@ function checkRequested(requested: string, all: readonly Labelled[]): void {
   if (classes.includes(requested)) return;
   const known = classes.slice(0, classesShown).join(' or ');
   const rule = known === '' ? 'is for classification' : `must be ${known}`;
-  throw new SystemError('ERR_CONFIG', `--positive ${rule}, got "${requested}"`);
+  throw new SystemError('ERR_CONFIG', msg`--positive ${rule}, got "${requested}"`);
 }
 
 async function resolvePositiveClass(

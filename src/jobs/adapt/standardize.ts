@@ -12,6 +12,7 @@ import {
 } from '../../models/core/parallel/moments.ts';
 import { arePixels } from '../../models/core/prepare/pixels.ts';
 import type { DefaultsContext } from './data-defaults-types.ts';
+import { msg } from '../../base/message.ts';
 
 /** Minimum rows per column for weights to be learnt well without a penalty. */
 const rowsMin = 10;
@@ -36,7 +37,7 @@ async function warnOfUnscaledPenalty(
   data: Samples,
   option: string,
 ): Promise<void> {
-  const remedy = `--${option} depends on feature scales, which --standardize equalizes`;
+  const remedy = msg`--${option} depends on feature scales, which --standardize equalizes`;
   warnIfScalesDiffer(session, data, { ...(await computeMeanAndStdDev(session, data)), remedy });
 }
 

@@ -1,5 +1,6 @@
 // Switches the words of text columns to tf-idf weights if that predicts held-out rows better than plain counts.
 import { limits } from '../../base/limits.ts';
+import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { formatCount } from '../../models/metrics/format.ts';
 import { choosePrimaryMetric, signedScore } from '../../models/metrics/compare.ts';
@@ -103,6 +104,6 @@ export async function chooseWordWeighting<Read extends WithData>(
     (metrics[metric] ?? 0).toFixed(3),
   );
   const rule = `using TF-IDF weighting: ${metric} ${now} instead of ${before}`;
-  const note = `${rule} in a trial on ${formatCount(count)} rows; --no-tf-idf disables it`;
+  const note = msg`${rule} in a trial on ${formatCount(count)} rows; --no-tf-idf disables it`;
   return { ...tfIdf, note };
 }

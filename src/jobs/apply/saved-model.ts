@@ -3,6 +3,7 @@ import { stat } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
 import { readCardOptions } from '../../models/store/card.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
 import { isAddress } from '../../base/files/address.ts';
@@ -139,7 +140,7 @@ export function openWarmStartModel(
     return { ...trained, tensors };
   }).catch((cause: unknown) => {
     if (!(cause instanceof SystemError) || cause.code !== 'ERR_LIMIT') throw cause;
-    const rule = `--warm-start ${directory}: each host needs the whole model, which does not fit in memory`;
-    throw new SystemError('ERR_LIMIT', `${rule}\nremove --warm-start`, { cause });
+    const rule = msg`--warm-start ${directory}: each host needs the whole model, which does not fit in memory`;
+    throw new SystemError('ERR_LIMIT', msg`${rule}\nremove --warm-start`, { cause });
   });
 }

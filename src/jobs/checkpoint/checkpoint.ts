@@ -9,6 +9,7 @@
 import { existsSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
+import { joinMessages, msg } from '../../base/message.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
 import { defaultPartitionCount, type World } from '../../base/world.ts';
 import { isS3 } from '../../base/files/address.ts';
@@ -164,7 +165,7 @@ export function loadResumeInfo(
     const model = join(resolve(directory), modelCopyName);
     const [from = null] = await comm.allGather(existsSync(model) ? model : null);
     if (from !== null && localStates.length === 0) {
-      const text = `resuming from the model in ${job.out}, as with --warm-start`;
+      const text = msg`resuming from the model in ${job.out}, as with --warm-start`;
       hooks.onEvent({ kind: 'facts', text });
     }
     const states = await broadcastStates(comm, localStates);
@@ -198,9 +199,9 @@ export function loadResumeInfo(
 function checkIdentity(directory: string, before: Identity, now: Identity): void {
   const differences = diffIdentities(before, now);
   if (differences.length === 0) return;
-  const rule = `--checkpoint ${directory} is from a different training run`;
-  const next = 'use the original options to resume it, or start over with --fresh';
-  throw new SystemError('ERR_CONFIG', `${rule}: ${differences.join(', ')}\n${next}`);
+  const rule = msg`--checkpoint ${directory} is from a different training run`;
+  const next = msg`use the original options to resume it, or start over with --fresh`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}: ${joinMessages(differences, ', ')}\n${next}`);
 }
 
 function formatResumeNote({ kept: { pass }, written }: SharedState, directory: string): string {
@@ -295,7 +296,7 @@ function warnIfNeverSaved(
   everyMs: number,
   hooks: JobHooks,
 ): () => void {
-  const text = `--checkpoint: nothing is saved yet; ${model} only checkpoints at the end of a pass, if at all`;
+  const text = msg`--checkpoint: nothing is saved yet; ${model} only checkpoints at the end of a pass, if at all`;
   const warn = () => hooks.onEvent({ kind: 'warning', text });
   const timer = setTimeout(warn, Math.min(Math.max(3 * everyMs, 60_000), 2 ** 31 - 1)).unref();
   return () => clearTimeout(timer);
@@ -426,7 +427,7 @@ export async function openCheckpoint(
       resumed.release();
       if (!isComplete) return;
       await withStates(directory, { needsContent: false }, removeStates).catch((thrown) => {
-        const text = `could not remove the checkpoints in ${directory}: ${toFault(thrown).message}`;
+        const text = msg`could not remove the checkpoints in ${directory}: ${toFault(thrown).message}`;
         hooks.onEvent({ kind: 'warning', text });
       });
     },

@@ -9,6 +9,7 @@ import { createHash } from 'node:crypto';
 import { cp, readdir, readFile, rm, rmdir, stat } from 'node:fs/promises';
 import { basename, join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { writeFileAtomic } from '../../base/files/atomic-file.ts';
 import { parseCard } from '../../models/store/card.ts';
 import { findModel } from '../../models/registry.ts';
@@ -204,8 +205,8 @@ export async function readStates(
   const foreign = unusable.find(({ isForeign }) => isForeign === true);
   const isReplaced = states.length === 0 && foreign !== undefined && (await replace(foreign.path));
   if (states.length === 0 && reasons.length > 0 && !isReplaced) {
-    const next = '--fresh starts over and replaces it';
-    throw new SystemError('ERR_CHECKPOINT', `${reasons.join('\n')}\n${next}`);
+    const next = msg`--fresh starts over and replaces it`;
+    throw new SystemError('ERR_CHECKPOINT', msg`${reasons.join('\n')}\n${next}`);
   }
   reasons.forEach(onSkip);
   return states;
@@ -235,7 +236,7 @@ export async function writeState(
   info: StateHeader,
   state: Snapshot,
 ): Promise<void> {
-  const what = `--checkpoint ${directory}`;
+  const what = msg`--checkpoint ${directory}`;
   const chunks = encodeSnapshotChunks(state);
   const header: FileHeader = {
     format: info.files === undefined ? formatVersion : partFilesVersion,

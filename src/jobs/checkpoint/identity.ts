@@ -12,6 +12,7 @@ import type { World } from '../../base/world.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { fingerprintFiles, type DataFile } from '../../data/data-files.ts';
 import { toLocalPath } from '../../base/files/address.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import { listDefaults, kebabCase, type ModelOptions } from '../../models/core/options/options.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
@@ -184,7 +185,7 @@ export async function prepareIdentity(
 const formatValue = (value: unknown) => (value === undefined ? 'not given' : JSON.stringify(value));
 
 /** The differences between two records of named values, in words. */
-function listChanges(before: object, now: object): readonly string[] {
+function listChanges(before: object, now: object): readonly Message[] {
   const values = [before, now] as readonly Readonly<Record<string, unknown>>[];
   const names = new Set(values.flatMap((side) => Object.keys(side)));
   return [...names].flatMap((name) => {
@@ -192,7 +193,7 @@ function listChanges(before: object, now: object): readonly string[] {
     if (isDeepStrictEqual(was, is)) return [];
     const nested = [was, is].every((side) => typeof side === 'object' && !Array.isArray(side));
     if (nested) return listChanges(was ?? {}, is ?? {});
-    return [`--${kebabCase(name)} was ${formatValue(was)} and is now ${formatValue(is)}`];
+    return [msg`--${kebabCase(name)} was ${formatValue(was)} and is now ${formatValue(is)}`];
   });
 }
 
@@ -243,13 +244,13 @@ export function extractDefaults({ job, given }: Identity): Readonly<Record<strin
 }
 
 /** Describes the differences; empty if `now` can resume from a state of `before`. */
-export function diffIdentities(before: Identity, now: Identity): readonly string[] {
+export function diffIdentities(before: Identity, now: Identity): readonly Message[] {
   const [old = {}, fresh = {}] = [before.named, now.named];
   const isHashed = (option: string) => option in old && option in fresh;
   const changed = Object.keys(old).filter((name) => isHashed(name) && old[name] !== fresh[name]);
   return [
     ...listChanges(normalizeJob(before, isHashed), normalizeJob(now, isHashed)),
-    ...changed.map((name) => `the file of --${kebabCase(name)} has changed`),
+    ...changed.map((name) => msg`the file of --${kebabCase(name)} has changed`),
     ...(isDeepStrictEqual(before.data, now.data) ? [] : ['the data has changed']),
     ...(isDeepStrictEqual(before.program, now.program) ? [] : ['the program has changed']),
   ];

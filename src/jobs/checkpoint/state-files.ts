@@ -11,6 +11,7 @@ import { join } from 'node:path';
 import { assert } from '../../base/assert.ts';
 import type { Communicator } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
 import { isS3 } from '../../base/files/address.ts';
@@ -158,8 +159,8 @@ export async function readStateFiles(
     } catch (cause) {
       if (!isBadFile(cause)) throw cause;
       const rule = `${await describeBadFile(folder, file)}: it holds part of the checkpoint`;
-      const next = 'the next run resumes from the previous checkpoint, or starts over with --fresh';
-      throw new SystemError('ERR_CHECKPOINT', `${rule}\n${next}`, { cause });
+      const next = msg`the next run resumes from the previous checkpoint, or starts over with --fresh`;
+      throw new SystemError('ERR_CHECKPOINT', msg`${rule}\n${next}`, { cause });
     }
   }
   assert(remaining === 0, 'the files of a state have all of its parts');

@@ -9,6 +9,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
+import { editText, msg } from '../../base/message.ts';
 import { isAddress, isS3, redactAddress } from '../../base/files/address.ts';
 import {
   requirePlainAddress,
@@ -93,8 +94,8 @@ async function fetchState(address: string, name: string, folder: string): Promis
 function toBucketAddress(directory: string): string | undefined {
   if (!isAddress(directory)) return undefined;
   if (!isS3(directory)) {
-    const rule = `--checkpoint ${redactAddress(directory)} must be on this machine or in a bucket`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nfor example --checkpoint s3://bucket/state`);
+    const rule = msg`--checkpoint ${redactAddress(directory)} must be on this machine or in a bucket`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nfor example --checkpoint s3://bucket/state`);
   }
   requirePlainAddress(directory, 'states');
   return directory.replace(/\/+$/, '');
@@ -141,7 +142,8 @@ export async function withStates<T>(
       return result;
     } catch (thrown) {
       const { code, message } = toFault(thrown);
-      throw new SystemError(code, message.replaceAll(folder, address), { cause: thrown });
+      const named = editText(message, (text) => text.replaceAll(folder, address));
+      throw new SystemError(code, named, { cause: thrown });
     }
   });
 }
@@ -167,10 +169,13 @@ export async function claimStates(directory: string): Promise<Lock> {
     }
     const { pid, machine } = lock;
     const who = pid === undefined ? 'another training run' : `process ${pid} on ${machine}`;
-    const rule = `--checkpoint ${folder}: in use by ${who}`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nwait for it to finish, or choose another folder`);
+    const rule = msg`--checkpoint ${folder}: in use by ${who}`;
+    throw new SystemError(
+      'ERR_CONFIG',
+      msg`${rule}\nwait for it to finish, or choose another folder`,
+    );
   } catch (cause) {
-    throw toWriteError(`--checkpoint ${folder}`, cause);
+    throw toWriteError(msg`--checkpoint ${folder}`, cause);
   }
 }
 
@@ -193,7 +198,7 @@ export async function createPartsFolder(directory: string, run: number): Promise
     await makeFolder(join(resolve(directory), name));
     return name;
   } catch (cause) {
-    throw toWriteError(`--checkpoint ${directory}`, cause);
+    throw toWriteError(msg`--checkpoint ${directory}`, cause);
   }
 }
 
@@ -206,7 +211,7 @@ export async function withPartsDestination<T>(
   { folder, group }: { readonly folder: string; readonly group: HostGroup },
   write: (destination: WeightsDestination | undefined) => Promise<T>,
 ): Promise<T> {
-  const description = `--checkpoint ${directory}`;
+  const description = msg`--checkpoint ${directory}`;
   if (!isS3(directory)) {
     const isShared = await canSeeLock(group, join(resolve(directory), lockName));
     return write(

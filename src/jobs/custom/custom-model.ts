@@ -2,6 +2,7 @@
 // The metrics of a short-form program come from its sums; for other programs, from the last progress report.
 import { basename } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import { checkStableIndices } from '../../models/core/warm-start/extend-model.ts';
@@ -147,10 +148,10 @@ async function runProgram(
 function findUnscoredReason(
   { program }: ProgramWithOrigin,
   isSharded: boolean,
-): string | undefined {
-  if (program.scorer === undefined) return '--test is not scored: the program has no predict';
+): Message | undefined {
+  if (program.scorer === undefined) return msg`--test is not scored: the program has no predict`;
   return isSharded
-    ? '--test is not scored: with cacheRows no host has all rows; use evaluate'
+    ? msg`--test is not scored: with cacheRows no host has all rows; use evaluate`
     : undefined;
 }
 
@@ -183,7 +184,7 @@ async function train(
   };
   // Checks again: a table's cacheRows may depend on rows that the program read during the run.
   const unscored = findUnscoredReason(custom, isShardedModel(trained));
-  if (test !== undefined && unscored !== undefined && unscored !== earlyReason)
+  if (test !== undefined && unscored !== undefined && earlyReason === undefined)
     session.warn(unscored);
   const isTested = test !== undefined && unscored === undefined;
   const tested = isTested ? await evaluateProgram(session, custom, { trained, data: test }) : {};

@@ -1,5 +1,6 @@
 // Reads the tables of a user's program after its run: converts them to tensors, and warns if nothing was learnt.
-import { SystemError } from '../../base/errors.ts';
+import { getMessage, SystemError } from '../../base/errors.ts';
+import { joinMessages, msg } from '../../base/message.ts';
 import type { Dataset, Labelling } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import { hasNumericClasses } from '../../models/core/prepare/labels.ts';
@@ -117,10 +118,13 @@ export async function withDivergenceHint<T>(
     const numbers = Object.entries(options).flatMap(([name, value]) =>
       typeof value === 'number' ? [[name, value] as const] : [],
     );
-    const settings = numbers.map(([name, value]) => `--set ${name}=${String(value)}`).join(' ');
+    const settings = joinMessages(
+      numbers.map(([name, value]) => msg`--set ${name}=${String(value)}`),
+      ' ',
+    );
     const diverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
     if (!diverged || settings === '') throw error;
-    const message = `${error.message}\nthe cause may be ${settings}`;
+    const message = msg`${getMessage(error)}\nthe cause may be ${settings}`;
     throw new SystemError(error.code, message, { cause: error });
   }
 }

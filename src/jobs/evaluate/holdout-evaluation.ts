@@ -1,5 +1,6 @@
 // Evaluates a training on unseen rows: test files, or a held-out part of the training rows.
-import { SystemError } from '../../base/errors.ts';
+import { getMessage, SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { collective } from '../../base/collective.ts';
 import type { World } from '../../base/world.ts';
@@ -55,20 +56,20 @@ function findHoldoutBlocker(
 function findDataBlocker(
   { world }: Session,
   { request }: Pick<HoldoutInput, 'request'>,
-): string | undefined {
+): Message | undefined {
   const data = request.data as Dataset;
   const reason = findHoldoutBlocker(world, request.from);
   if (reason !== undefined) return reason;
   if (data.spill !== undefined) {
     if (data.kind !== 'samples') return 'the data is on disk';
-    if (data.groups ?? data.times) return '--group and --time need the rows in memory';
+    if (data.groups ?? data.times) return msg`--group and --time need the rows in memory`;
   }
   const count = countRecords(data);
   return count < limits.holdoutRowsMin ? `there are only ${count}` : undefined;
 }
 
 /** The reason why an operating point cannot be computed. */
-function findThresholdBlocker({ model, request }: HoldoutCheckInput): string | undefined {
+function findThresholdBlocker({ model, request }: HoldoutCheckInput): Message | undefined {
   const { classes = [] } = request.data as Partial<Samples>;
   if (classes.length !== 2) return 'they are for binary classification';
   const reason = model.noProbabilities;
@@ -76,10 +77,10 @@ function findThresholdBlocker({ model, request }: HoldoutCheckInput): string | u
 }
 
 /** @throws ERR_CONFIG if there is a reason why no rows can be held out */
-function throwIfBlocked(reason: string | undefined): void {
+function throwIfBlocked(reason: Message | undefined): void {
   if (reason === undefined) return;
   const cannot = 'cannot hold out rows for a test set';
-  throw new SystemError('ERR_CONFIG', `${cannot}: ${reason}\npass a test set with --test FILE`);
+  throw new SystemError('ERR_CONFIG', msg`${cannot}: ${reason}\npass a test set with --test FILE`);
 }
 
 /** If the user asked to hold out rows, checks that this is possible before the data is read. @throws ERR_CONFIG */
@@ -96,9 +97,11 @@ export function formatUnusedTimeWarning(
   { apart }: Pick<TrainJob, 'apart'>,
   world: Pick<World, 'size'>,
   from?: TrainedModel,
-): string | undefined {
+): Message | undefined {
   const reason = apart?.time && findHoldoutBlocker(world, from);
-  return reason && `--time gives no test set, because ${reason}; pass later rows with --test FILE`;
+  return (
+    reason && msg`--time gives no test set, because ${reason}; pass later rows with --test FILE`
+  );
 }
 
 /** Checks before a long training that its evaluation will be possible. @throws ERR_CONFIG */
@@ -109,7 +112,7 @@ export function checkEvaluationPossible(
 ): void {
   const rule = thresholdSpec && findThresholdBlocker(input);
   if (rule !== undefined) {
-    throw new SystemError('ERR_CONFIG', `--threshold and --cost need probabilities: ${rule}`);
+    throw new SystemError('ERR_CONFIG', msg`--threshold and --cost need probabilities: ${rule}`);
   }
   if (input.heldBack?.asked === true) throwIfBlocked(findDataBlocker(session, input));
 }
@@ -200,7 +203,8 @@ async function evaluateOnHoldout(
   } catch (error) {
     session.signal.throwIfAborted();
     if (!(error instanceof SystemError)) throw error;
-    if (how.asked) session.warn(`could not evaluate the model on held-out rows: ${error.message}`);
+    if (how.asked)
+      session.warn(msg`could not evaluate the model on held-out rows: ${getMessage(error)}`);
     return undefined;
   }
 }

@@ -2,6 +2,7 @@
 // on all rows.
 import { runToCompletion } from '../../base/steps.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { type Dataset, type Samples } from '../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
@@ -280,11 +281,11 @@ function chooseOperatingPoint(
   const predictions = joinPredictions(folds.flatMap((part) => part.predictions));
   const truth = joinTruth(folds.map((part) => part.truth));
   if (predictions?.kind !== 'classes' || !(truth instanceof Int32Array)) {
-    throw new SystemError('ERR_CONFIG', '--threshold and --cost are for binary classification');
+    throw new SystemError('ERR_CONFIG', msg`--threshold and --cost are for binary classification`);
   }
   if (predictions.probabilities === undefined) {
-    const rule = '--threshold and --cost need probabilities, which the model does not provide';
-    throw new SystemError('ERR_CONFIG', `${rule}; for svm, add --calibration-folds 5`);
+    const rule = msg`--threshold and --cost need probabilities, which the model does not provide`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}; for svm, add --calibration-folds 5`);
   }
   return chooseThreshold({ ...predictions, truth, weights: joinWeights(folds) }, thresholdSpec);
 }

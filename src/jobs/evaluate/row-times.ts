@@ -1,5 +1,6 @@
 // Reads the time of each row from one of its features, for splits into past and future.
-import { SystemError } from '../../base/errors.ts';
+import { getMessage, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { readColumn } from '../../engine/dataset/rows/columns.ts';
 import { iterateParts } from '../../engine/dataset/rows/parts.ts';
@@ -16,9 +17,9 @@ function findTimeColumn(data: Dataset, name: string): number | SystemError {
   const column = dated.find((feature) => feature.name === name);
   if (column !== undefined) return column.to;
   const names = dated.slice(0, 12).map((feature) => feature.name);
-  const rule = '--time must name a date or numeric feature';
+  const rule = msg`--time must name a date or numeric feature`;
   const hint = names.length === 0 ? 'the data has none' : `candidates: ${names.join(', ')}`;
-  return new SystemError('ERR_CONFIG', `${rule}, got "${name}"\n${hint}`);
+  return new SystemError('ERR_CONFIG', msg`${rule}, got "${name}"\n${hint}`);
 }
 
 /** Adds the times of the rows of all hosts, which must all call this. @throws ERR_CONFIG on a single host; several warn */
@@ -31,7 +32,7 @@ export async function addTimes<Data extends Dataset>(
   const column = findTimeColumn(data, name);
   if (typeof column !== 'number') {
     if (world.size === 1) throw column;
-    warn(column.message);
+    warn(getMessage(column));
     return data;
   }
   const local = localSamples(data as Samples);

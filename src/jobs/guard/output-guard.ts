@@ -6,6 +6,7 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join, posix, resolve, sep } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { isAddress, isS3, redactAddress, type RemoteFiles } from '../../base/files/address.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { hasModelName, identifyModelFile } from '../../models/store/model-signatures.ts';
@@ -28,10 +29,10 @@ const hasPath = <T extends FileUse>(use: T): use is WithPath<T> => typeof use.pa
 
 function refuse(
   { option, path }: WithPath<Output>,
-  problem: string,
+  problem: Message,
   remedy = 'choose another name',
 ): never {
-  throw new SystemError('ERR_CONFIG', `${option} ${redactAddress(path)} ${problem}\n${remedy}`);
+  throw new SystemError('ERR_CONFIG', msg`${option} ${redactAddress(path)} ${problem}\n${remedy}`);
 }
 
 const refuseModel = (output: WithPath<Output>) =>
@@ -159,7 +160,7 @@ async function checkNames(output: WithPath<Output>, uses: FileUses): Promise<voi
   if (output.folder !== undefined || (await statPath(output.path))?.isFile() === false) return;
   for (const other of uses.outputs.filter(hasPath)) {
     if (other !== output && (await covers(other, location)))
-      refuse(output, `would overwrite the result of ${other.option}`);
+      refuse(output, msg`would overwrite the result of ${other.option}`);
   }
   if (!isS3(output.path) || !hasModelName(output.path)) return;
   const { hasFile } = await import('../../data/remote/folder.ts');

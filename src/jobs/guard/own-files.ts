@@ -5,6 +5,7 @@ import { relative, resolve, sep } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { isFolderPath } from '../../base/files/folder-path.ts';
 import { isProgramPath } from '../../base/program-path.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { Job, TrainJob } from '../job.ts';
 
 /** The entries that each kind of folder gets, including the temporary files of unfinished writes. */
@@ -26,18 +27,18 @@ export type FileUse = {
 };
 
 /** `option` names it in messages. `isExport`: a model for another program, which may replace an earlier export. */
-export type Output = FileUse & { readonly option: string; readonly isExport?: boolean };
+export type Output = FileUse & { readonly option: Message; readonly isExport?: boolean };
 
 function listTrainingOutputs(job: TrainJob): readonly Output[] {
   const { page } = job.options;
   const hasPage = typeof page === 'string' && !isProgramPath(job.model);
   return [
-    { option: '--out', path: job.out, folder: 'model' },
-    { option: '--fallback-out', path: job.fallbackOut, folder: 'model' },
-    { option: '--checkpoint', path: job.checkpoint?.directory, folder: 'checkpoint' },
-    { option: '--record', path: job.record, folder: 'record' },
-    { option: '--spill', path: job.spill, folder: 'spill' },
-    { option: '--page', path: hasPage ? page : undefined },
+    { option: msg`--out`, path: job.out, folder: 'model' },
+    { option: msg`--fallback-out`, path: job.fallbackOut, folder: 'model' },
+    { option: msg`--checkpoint`, path: job.checkpoint?.directory, folder: 'checkpoint' },
+    { option: msg`--record`, path: job.record, folder: 'record' },
+    { option: msg`--spill`, path: job.spill, folder: 'spill' },
+    { option: msg`--page`, path: hasPage ? page : undefined },
   ];
 }
 
@@ -51,15 +52,15 @@ export function listJobOutputs(job: Job): readonly Output[] {
     case 'recommend':
       if (job.out === undefined) return [{ option: 'the output', path: '/dev/stdout' }];
       return [
-        { option: '--out', path: job.out, folder: isFolderPath(job.out) ? 'parts' : undefined },
+        { option: msg`--out`, path: job.out, folder: isFolderPath(job.out) ? 'parts' : undefined },
       ];
     case 'evaluate':
     case 'topics':
-      return [{ option: '--page', path: job.page?.file }];
+      return [{ option: msg`--page`, path: job.page?.file }];
     case 'explain':
       return [
-        { option: '--rows', path: job.ask.rows },
-        { option: '--page', path: job.ask.page?.file },
+        { option: msg`--rows`, path: job.ask.rows },
+        { option: msg`--page`, path: job.ask.page?.file },
       ];
     case 'convert': {
       const isImport = attempt(() => !statSync(job.from).isDirectory());

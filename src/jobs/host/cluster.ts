@@ -1,6 +1,6 @@
 // Connects the hosts of a job: turns this host's `ClusterConfig` into mesh settings, and checks that all jobs match.
 import { basename } from 'node:path';
-import { SystemError } from '../../base/errors.ts';
+import { getMessage, SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import type { ClusterConfig } from '../../base/cluster-config.ts';
 import { collective } from '../../base/collective.ts';
@@ -105,7 +105,7 @@ export async function joinHosts(
     const isMissed = cause instanceof SystemError && cause.code === 'ERR_PEER_LOST';
     if (!isMissed || job.launch?.isKubernetesJob !== true) throw cause;
     // The Job replaces a pod that lost a peer without counting it, so pods that never meet would restart for ever.
-    throw new SystemError('ERR_TIMEOUT', cause.message, { cause });
+    throw new SystemError('ERR_TIMEOUT', getMessage(cause), { cause });
   });
   await checkSharedSettings(world, job);
   return world;

@@ -9,6 +9,7 @@
 // Launchers can be nested: mpirun starts its helpers with srun, and torchrun may run under either. The variables of
 // both are then set, and the innermost launcher counts. A launch of one process is treated as an ordinary run.
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { expandNodes } from './node-list.ts';
 
@@ -44,8 +45,8 @@ export const jobUidVariable = 'PERPETUUM_JOB_UID';
 /** Largest id of an ordinary Slurm step. The batch script and other special steps have larger ids. */
 const stepIdMax = 4_294_967_000;
 
-function configError(source: string, what: string, next: string): SystemError {
-  return new SystemError('ERR_CONFIG', `${source}: ${what}\n${next}`);
+function configError(source: string, what: string, next: Message): SystemError {
+  return new SystemError('ERR_CONFIG', msg`${source}: ${what}\n${next}`);
 }
 
 /** A reader of one launcher's variables. */
@@ -57,12 +58,12 @@ function createReader(variables: Variables, source: string) {
     const number = /^\d{1,10}$/.test(value) ? Number(value) : -1;
     if (number >= min && number <= max) return number;
     const rule = `${name} must be an integer from ${min} to ${max}, got "${value}"`;
-    throw configError(source, rule, 'unset it, or pass --host-rank, --world-size and --master');
+    throw configError(source, rule, msg`unset it, or pass --host-rank, --world-size and --master`);
   };
   const requireInteger = (name: string, min: number, max: number): number => {
     const value = integer(name, min, max);
     if (value !== undefined) return value;
-    const next = 'unset the others, or pass --host-rank, --world-size and --master';
+    const next = msg`unset the others, or pass --host-rank, --world-size and --master`;
     throw configError(source, `${name} is missing`, next);
   };
   /** Rank and size; undefined if the size is 1. */

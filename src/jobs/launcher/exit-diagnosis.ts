@@ -1,6 +1,7 @@
 // Keeps the last output of a process, to explain why it died.
 import { addressSpaceRemedy } from '../../base/address-space.ts';
 import type { ErrorCode } from '../../base/errors.ts';
+import type { Message } from '../../base/message.ts';
 import { findLimitRemedy } from '../../base/system-limits.ts';
 
 const tailCharacters = 4096;
@@ -72,7 +73,7 @@ export function describeExit({ code, signal }: Pick<SilentEnd, 'code' | 'signal'
 }
 
 /** Advice for the user. */
-export function suggestRemedy(end: SilentEnd, isCustomProgram: boolean): string {
+export function suggestRemedy(end: SilentEnd, isCustomProgram: boolean): Message {
   const { signal, outputTail } = end;
   if (end.outOfMemory === true) {
     const more = 'give the machine, or this container, more memory';

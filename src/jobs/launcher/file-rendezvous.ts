@@ -5,6 +5,7 @@ import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { createLockHolder, isLockHeld, startHeartbeat } from '../../base/files/lock.ts';
 import type { LockHolder } from '../../base/files/lock.ts';
 import { makeTempName } from '../../base/files/temp-name.ts';
@@ -70,8 +71,8 @@ export function createFileRendezvous({
         await new Promise((resolve) => setTimeout(resolve, pollMs));
       }
       const what = `rank 0 of ${launch} did not join within ${timeoutMs / 1000} s`;
-      const next = 'check its output, or increase --join-timeout';
-      throw new SystemError('ERR_PEER_LOST', `${what}\n${next}`);
+      const next = msg`check its output, or increase --join-timeout`;
+      throw new SystemError('ERR_PEER_LOST', msg`${what}\n${next}`);
     },
     close() {
       closed = true;

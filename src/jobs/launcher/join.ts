@@ -2,6 +2,7 @@
 // a launcher's environment. If neither gives the address of rank 0, the ranks find it through rendezvous.ts.
 import { createHmac } from 'node:crypto';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { readPidNamespace } from '../../base/running.ts';
 import { bindAddress, isLoopback, type ClusterConfig } from '../../base/cluster-config.ts';
@@ -38,7 +39,7 @@ export type JoinedRun = {
   readonly rankInfo: RankInfo;
   /** This host's name, for messages. */
   readonly host: string;
-  readonly warning: string | undefined;
+  readonly warning: Message | undefined;
   /** The process that started the ranks on this machine. Undefined if unknown, or if the ranks were set up by hand. */
   readonly launcher: LauncherProcess | undefined;
   /** The cluster configuration of this rank, as soon as it is known. @throws ERR_PEER_LOST, ERR_CONFIG */
@@ -49,8 +50,8 @@ export type JoinedRun = {
   close(): void;
 };
 
-function usageError(problem: string, next: string): SystemError {
-  return new SystemError('ERR_CONFIG', `${problem}\n${next}`);
+function usageError(problem: Message, next: Message): SystemError {
+  return new SystemError('ERR_CONFIG', msg`${problem}\n${next}`);
 }
 
 function parseMaster(text: string): { host: string; port: number } {
@@ -58,8 +59,8 @@ function parseMaster(text: string): { host: string; port: number } {
   const host = bracketed ?? plain;
   const port = Number(digits);
   if (host !== undefined && port >= 1 && port <= 65535) return { host, port };
-  const next = 'for example --master 10.0.0.1:29511; put an IPv6 address in brackets';
-  throw usageError(`--master must be HOST:PORT of rank 0, got "${text}"`, next);
+  const next = msg`for example --master 10.0.0.1:29511; put an IPv6 address in brackets`;
+  throw usageError(msg`--master must be HOST:PORT of rank 0, got "${text}"`, next);
 }
 
 /** How ranks find each other: by given addresses, by a file, or by their launcher. */
@@ -77,11 +78,11 @@ function readExplicitDiscovery({
   if (count === 0) return undefined;
   if (rank === undefined || size === undefined || master === undefined) {
     const next = 'every host needs its rank (0 to N - 1), N, and the address of rank 0';
-    throw usageError('--host-rank, --world-size and --master must be given together', next);
+    throw usageError(msg`--host-rank, --world-size and --master must be given together`, next);
   }
   if (rank >= size) {
     throw usageError(
-      `--host-rank must be below --world-size ${size}, got ${rank}`,
+      msg`--host-rank must be below --world-size ${size}, got ${rank}`,
       'ranks start at 0',
     );
   }
@@ -138,14 +139,14 @@ export function chooseDiscovery(
     const what = 'MASTER_ADDR is missing, and the ranks are on several machines';
     throw usageError(`${source}: ${what}`, next);
   }
-  const rule = `a run of ${size} hosts (${source}) needs --secret FILE, the same on all of them`;
+  const rule = msg`a run of ${size} hosts (${source}) needs --secret FILE, the same on all of them`;
   throw usageError(rule, formatSecretRemedy(source));
 }
 
-function formatSecretRemedy(source: string): string {
+function formatSecretRemedy(source: string): Message {
   const make = 'head -c 32 /dev/urandom > secret; chmod 600 secret';
-  const other = source === 'Slurm' ? 'srun --mpi=pmi2' : '--insecure on a private network';
-  return `${make}; or ${other}`;
+  const other = source === 'Slurm' ? msg`srun --mpi=pmi2` : msg`--insecure on a private network`;
+  return msg`${make}; or ${other}`;
 }
 
 /** Combines the user's secret with the secret of the rendezvous. */
@@ -190,7 +191,7 @@ export function joinRun(
   if (discovery.kind === 'known') {
     const { rankZero, runId } = discovery;
     if (!secured && !isLoopback(rankZero.host)) {
-      const rule = `a run of ${size} hosts (${rankInfo.source}) needs --secret FILE, the same on all of them`;
+      const rule = msg`a run of ${size} hosts (${rankInfo.source}) needs --secret FILE, the same on all of them`;
       throw usageError(rule, formatSecretRemedy(rankInfo.source));
     }
     const bind = bindAddress(rankZero.host, rank === 0 ? rankZero.host : host);

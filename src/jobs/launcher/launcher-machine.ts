@@ -17,6 +17,7 @@
 // a symptom: the machine then waits up to limits.causeGraceMs for the cause.
 import { assert } from '../../base/assert.ts';
 import type { Fault } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { brokenPipeCode, stopSignals } from '../../base/signals.ts';
 import type { EarlyEnd, StopSignal, WarningSignal } from '../../base/signals.ts';
@@ -290,7 +291,10 @@ export class LauncherMachine {
     // The host was asked to end early and aborted without a result, so the verdict of that request applies.
     if (this.#endRequest && reported.code === 'ERR_ABORTED')
       return this.#stopFor(this.#endRequest.verdict);
-    const fault = { ...reported, message: `${reported.message}\nreported by ${this.#name(host)}` };
+    const fault = {
+      ...reported,
+      message: msg`${reported.message}\nreported by ${this.#name(host)}`,
+    };
     if (fault.code !== 'ERR_PEER_LOST') return this.#stopFor(createVerdict(fault));
     if (this.#symptom !== undefined) return [];
     this.#symptom = fault;
@@ -447,11 +451,11 @@ export class LauncherMachine {
 
   #deadlineVerdict(): Verdict {
     const seconds = (this.#config.deadlineMs ?? 0) / 1000;
-    const what = `--deadline ${seconds} s passed ${this.#describeRun()}`;
-    const remedy = this.#config.activity === undefined ? 'decrease --max-iter' : 'add hosts';
+    const what = msg`--deadline ${seconds} s passed ${this.#describeRun()}`;
+    const remedy = this.#config.activity === undefined ? msg`decrease --max-iter` : 'add hosts';
     return createVerdict({
       code: 'ERR_DEADLINE',
-      message: `${what}\nincrease --deadline, or ${remedy}`,
+      message: msg`${what}\nincrease --deadline, or ${remedy}`,
     });
   }
 
@@ -474,7 +478,7 @@ export class LauncherMachine {
     const what = `${this.#name(host)} is lost: ${how} ${this.#describeProgress(host)}${output}`;
     const advice =
       end.how === undefined ? suggestRemedy(end, isCustomProgram) : 'is its network up?';
-    const message = `${what}\n${advice}`;
+    const message = msg`${what}\n${advice}`;
     const byProgram = isCustomProgram && signal === null && end.how === undefined;
     return createVerdict({ code: byProgram ? 'ERR_PROGRAM' : 'ERR_PEER_LOST', message });
   }

@@ -15,6 +15,7 @@
 // the whole grace period (a process stuck in the OS kernel).
 import { assert } from '../../base/assert.ts';
 import type { Fault } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { brokenPipeCode, stopSignals } from '../../base/signals.ts';
 import type { EarlyEnd, StopSignal, WarningSignal } from '../../base/signals.ts';
 import { limits } from '../../base/limits.ts';
@@ -225,8 +226,8 @@ export class MonitorMachine {
     if (this.#phase === 'closing' || this.#silentTicks < this.#config.silentTicksMax) return [];
     const what = `the host process has not responded for ${this.#silentTicks} s ${this.#describeProgress()}`;
     // Node.js hangs at startup if the system refuses to create its internal threads.
-    const remedy = this.#phase === 'starting' ? `\n${threadsRemedy}` : '';
-    const message = `${what}; it was killed${remedy}`;
+    const remedy = this.#phase === 'starting' ? msg`\n${threadsRemedy}` : '';
+    const message = msg`${what}; it was killed${remedy}`;
     this.#verdict = createVerdict({ code: 'ERR_TIMEOUT', message });
     return this.#kill();
   }
@@ -269,11 +270,11 @@ export class MonitorMachine {
 
   #deadlineVerdict(): Verdict {
     const seconds = (this.#config.deadlineMs ?? 0) / 1000;
-    const what = `--deadline ${seconds} s passed ${this.#describeProgress()}${this.#modelStatus()}`;
+    const what = msg`--deadline ${seconds} s passed ${this.#describeProgress()}${this.#modelStatus()}`;
     const next = this.#progress
-      ? 'increase --deadline, or decrease --max-iter'
-      : 'increase --deadline or --threads';
-    return createVerdict({ code: 'ERR_DEADLINE', message: `${what}\n${next}` });
+      ? msg`increase --deadline, or decrease --max-iter`
+      : msg`increase --deadline or --threads`;
+    return createVerdict({ code: 'ERR_DEADLINE', message: msg`${what}\n${next}` });
   }
 
   /** Describes the progress of the job. */
@@ -305,7 +306,7 @@ export class MonitorMachine {
     const { isCustomProgram } = this.#config;
     const output = outputTail.length > 0 ? `; last output: ${outputTail.join(' | ')}` : '';
     const next = suggestRemedy(exit, isCustomProgram);
-    const message = `the host process ${describeExit(exit)} ${this.#describeProgress()}${output}\n${next}`;
+    const message = msg`the host process ${describeExit(exit)} ${this.#describeProgress()}${output}\n${next}`;
     const silent = isCustomProgram && signal !== 'SIGKILL' ? 'ERR_PROGRAM' : 'ERR_INTERNAL';
     return createVerdict({ code: detectLimit(exit) ?? silent, message });
   }

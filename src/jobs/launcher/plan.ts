@@ -1,5 +1,6 @@
 // Plans a launch before anything is started: ranks, their hosts and threads, and the address of rank 0.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { isLoopback } from '../../base/cluster-config.ts';
 import { hostAddress, type HostSpec } from './hosts.ts';
@@ -58,8 +59,8 @@ export function planHosts(
   { threads, port, spares = 0 }: PlanOptions,
 ): LaunchPlan {
   if (spares >= hosts.length) {
-    const rule = `--spares ${spares} leaves no active host: only ${hosts.length} are listed`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nlist more hosts, or use fewer spares`);
+    const rule = msg`--spares ${spares} leaves no active host: only ${hosts.length} are listed`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nlist more hosts, or use fewer spares`);
   }
   const localNames = ['localhost', local, '::1', hostname];
   const ranks = hosts.map((spec, rank): RankPlan => {

@@ -8,6 +8,7 @@
 import { createCipheriv, createDecipheriv, createHmac, diffieHellman } from 'node:crypto';
 import { createPublicKey, generateKeyPairSync, randomBytes, type KeyObject } from 'node:crypto';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { RendezvousResult, Rendezvous } from './rendezvous.ts';
 import type { Pmi } from './pmi.ts';
 import { generateSecret } from './secret.ts';
@@ -75,8 +76,8 @@ export function createPmiRendezvous({
     new Promise<T>((resolve, reject) => {
       const fail = () => {
         const what = `not all ${size} ranks joined within ${timeoutMs / 1000} s`;
-        const next = 'check their output, or increase --join-timeout';
-        reject(new SystemError('ERR_PEER_LOST', `${what}\n${next}`));
+        const next = msg`check their output, or increase --join-timeout`;
+        reject(new SystemError('ERR_PEER_LOST', msg`${what}\n${next}`));
       };
       const timer = setTimeout(fail, timeoutMs);
       void action()

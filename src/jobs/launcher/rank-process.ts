@@ -2,6 +2,7 @@
 import type { ChildProcess } from 'node:child_process';
 import type { Readable } from 'node:stream';
 import type { Fault } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { findLimitRemedy } from '../../base/system-limits.ts';
 import { defaultThreads } from '../../base/threads.ts';
 import type { FromHost, ToHost } from './channel.ts';
@@ -116,7 +117,7 @@ export function forkRank(host: HostProcess, listener: RankListener, name: string
     const fault: Fault =
       remedy === undefined
         ? { code: 'ERR_INTERNAL', message: what }
-        : { code: 'ERR_LIMIT', message: `${what}\n${remedy}` };
+        : { code: 'ERR_LIMIT', message: msg`${what}\n${remedy}` };
     end({ code: null, signal: null, fault });
   });
   return {

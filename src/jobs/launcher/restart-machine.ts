@@ -10,6 +10,7 @@
 // threads, which does not count as a restart.
 import { assert } from '../../base/assert.ts';
 import type { Fault } from '../../base/errors.ts';
+import { msg, splitLines } from '../../base/message.ts';
 import type { JobEvent } from '../job.ts';
 import {
   LauncherMachine,
@@ -45,14 +46,15 @@ export function restartEvent({
   hosts,
   ...numbers
 }: Omit<Restart, 'members'> & { readonly hosts: number }): Extract<JobEvent, { kind: 'restart' }> {
-  const [what = ''] = fault.message.split('\n');
+  const [what] = splitLines(fault.message);
   // Before the first restart, a new attempt only puts a spare host in place of one that never began.
   const isFirst = numbers.restart === 0;
   const number = isFirst
     ? 'a spare replaces it'
     : `restart ${numbers.restart} of ${numbers.restartsMax}`;
-  const step = fault.threads === undefined ? number : `restarting with --threads ${fault.threads}`;
-  const text = `${what}\n${step}, on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
+  const step =
+    fault.threads === undefined ? number : msg`restarting with --threads ${fault.threads}`;
+  const text = msg`${what}\n${step}, on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
   return { kind: 'restart', ...numbers, hosts, text };
 }
 
@@ -85,7 +87,7 @@ export class RestartMachine {
     const earlier = outputs.slice(0, -2);
     const next = this.#next(fault);
     if (typeof next !== 'string') return [...earlier, ...next];
-    const annotated = { ...fault, message: `${fault.message}${next}` };
+    const annotated = { ...fault, message: msg`${fault.message}${next}` };
     return [...earlier, { ...failure, fault: annotated }, { kind: 'exit', code: exitCode }];
   }
 

@@ -2,6 +2,7 @@
 import { createHash, randomBytes } from 'node:crypto';
 import { readFileSync, statSync, type Stats } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 
 const secretBytesMin = 16;
 const secretBytesMax = 1024 * 1024;
@@ -15,7 +16,7 @@ export function generateSecret(): Uint8Array {
  * Derives the secret from a file, as the SHA-256 of its bytes. Also returns a warning if others can read the file.
  * @throws ERR_CONFIG if the file cannot be read, or is too short
  */
-export function readSecret(path: string): { secret: Uint8Array; warning: string | undefined } {
+export function readSecret(path: string): { secret: Uint8Array; warning: Message | undefined } {
   let bytes: Buffer;
   let stats: Stats;
   try {
@@ -25,19 +26,19 @@ export function readSecret(path: string): { secret: Uint8Array; warning: string 
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : String(cause);
     const next = 'create one: head -c 32 /dev/urandom > secret; chmod 600 secret';
-    throw new SystemError('ERR_CONFIG', `--secret ${path} cannot be read: ${reason}\n${next}`);
+    throw new SystemError('ERR_CONFIG', msg`--secret ${path} cannot be read: ${reason}\n${next}`);
   }
   if (bytes.length < secretBytesMin) {
-    const rule = `--secret must be a file of at least ${secretBytesMin} bytes`;
+    const rule = msg`--secret must be a file of at least ${secretBytesMin} bytes`;
     const next = 'create one: head -c 32 /dev/urandom > secret; chmod 600 secret';
-    throw new SystemError('ERR_CONFIG', `${rule}, ${path} has ${bytes.length}\n${next}`);
+    throw new SystemError('ERR_CONFIG', msg`${rule}, ${path} has ${bytes.length}\n${next}`);
   }
   // Group access is fine if root owns the file: it was granted on purpose, as Kubernetes does.
   const isRootOwned = stats.uid === 0 && process.getuid?.() !== 0;
   const isExposed =
     process.platform !== 'win32' && (stats.mode & (isRootOwned ? 0o007 : 0o077)) !== 0;
   const warning = isExposed
-    ? `--secret ${path} is readable by other users: chmod 600 ${path}`
+    ? msg`--secret ${path} is readable by other users: chmod 600 ${path}`
     : undefined;
   return { secret: new Uint8Array(createHash('sha256').update(bytes).digest()), warning };
 }

@@ -1,5 +1,6 @@
 // Messages about a run that ends early, shared by the monitor of one host process and the launcher of several.
 import { exitCodeOf, type Fault } from '../../base/errors.ts';
+import { editText, msg, splitLines } from '../../base/message.ts';
 import { earlyEndCodes, stopSignals } from '../../base/signals.ts';
 import type { EarlyEnd, StopSignal, WarningSignal } from '../../base/signals.ts';
 import type { Job, JobDone } from '../job.ts';
@@ -71,7 +72,7 @@ export const formatModelStatus = (saved: string | undefined) =>
 
 /** Turns the fault of a stop request into a remark, for a run that still finished its pass and has a result. */
 export function createRemark({ code, message }: Fault) {
-  const [first = ''] = message.split('\n');
-  const text = `${first.replace(notSaved, '')}; the result is from the end of the last pass`;
+  const reason = editText(splitLines(message)[0], (part) => part.replace(notSaved, ''));
+  const text = msg`${reason}; the result is from the end of the last pass`;
   return { kind: 'remark', fault: { code, message: text } } as const;
 }

@@ -2,6 +2,7 @@
 import { totalmem } from 'node:os';
 import { getResourceLimits } from '../../base/resource-limits.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { estimateOverheadBytes } from '../../base/threads.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
@@ -87,6 +88,6 @@ export const computeEmptyCapacity = ({
   estimatedShare * (arenaEnd(layout, loaders) - layout.arenaAt);
 
 /** The error for --memory or --spill where the data cannot go to disk. */
-export function uselessOptionError(option: string, reason: string): SystemError {
-  return new SystemError('ERR_CONFIG', `${option} has no effect here: ${reason}\nremove it`);
+export function uselessOptionError(option: Message, reason: Message): SystemError {
+  return new SystemError('ERR_CONFIG', msg`${option} has no effect here: ${reason}\nremove it`);
 }

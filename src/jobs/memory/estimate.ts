@@ -1,6 +1,7 @@
 // The memory that a training takes, computed from the sizes of its data.
 import { sumBy } from '../../base/lists.ts';
 import type { World } from '../../base/world.ts';
+import type { Message } from '../../base/message.ts';
 import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
 import { estimateMergeBytes } from '../../data/merge-pairs.ts';
@@ -113,7 +114,7 @@ export const rowsNoun = ({ input }: Pick<LooseModel, 'input'>) =>
   input === 'ratings' ? input : 'rows';
 
 /** The reason why the rows cannot be on disk; undefined if they can. Callers append the words "in memory". */
-export function findNoSpillReason({ model, job }: PlannedTraining): string | undefined {
+export function findNoSpillReason({ model, job }: PlannedTraining): Message | undefined {
   const { name, mustNotSpill } = model;
   return mustNotSpill ? mustNotSpill(job.options) : `${name} keeps its ${rowsNoun(model)}`;
 }

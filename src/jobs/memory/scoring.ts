@@ -1,5 +1,6 @@
 // Decides whether rows to be scored go to memory or disk, and how much memory their rankings may take.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { formatBytes } from '../../base/format.ts';
 import { sumBy } from '../../base/lists.ts';
 import type { SpillPolicy, SizeEstimate } from '../../data/load/spill-policy.ts';
@@ -32,9 +33,9 @@ function checkEvaluationFits(sizes: SizeEstimate, capacity: number, hasCharts: b
   const rule = `evaluate would need at least ${formatBytes(need)} of memory, and has ${formatBytes(capacity)}`;
   const reason = 'it compares the predictions and labels of all rows in memory';
   const remedy = hasCharts
-    ? 'remove --page, or evaluate a subset of the rows'
+    ? msg`remove --page, or evaluate a subset of the rows`
     : 'evaluate a subset of the rows';
-  throw new SystemError('ERR_LIMIT', `${rule}: ${reason}\n${remedy}`);
+  throw new SystemError('ERR_LIMIT', msg`${rule}: ${reason}\n${remedy}`);
 }
 
 /** Bytes left for rankings after the rows have been read. */
@@ -97,7 +98,7 @@ export function createScoringSpillPolicy({
   }
   if (memory !== undefined)
     throw uselessOptionError(
-      '--memory',
+      msg`--memory`,
       `to ${command} with this ${model.name} model, all data has to be in memory`,
     );
   return undefined;

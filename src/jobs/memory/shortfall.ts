@@ -1,6 +1,7 @@
 // Out-of-memory errors of trainings. They suggest what would fit: more processes, or other models.
 import { statSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { formatBytes } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
@@ -116,7 +117,7 @@ function chooseNextProcessCount(
 type Shortfall = {
   readonly neededBytes: number;
   readonly availableBytes: number;
-  readonly reason: string;
+  readonly reason: Message;
 };
 
 const nameData = ({ data: [path = 'the data'] }: PlannedTraining['job']) => path;
@@ -125,7 +126,7 @@ const formatShortfall = (
   { model, job }: PlannedTraining,
   { neededBytes, availableBytes: capacity, reason }: Shortfall,
 ) =>
-  `${nameData(job)}: ${model.name} would need at least ${formatBytes(neededBytes)} of memory, and has ${formatBytes(capacity)}: ${reason} in memory`;
+  msg`${nameData(job)}: ${model.name} would need at least ${formatBytes(neededBytes)} of memory, and has ${formatBytes(capacity)}: ${reason} in memory`;
 
 /** The error for a training that would fit into several processes; undefined if it would not. */
 function createShardingError(
@@ -136,7 +137,7 @@ function createShardingError(
   const hosts = countRequiredProcesses(training, estimate);
   if (hosts === undefined) return undefined;
   const remedy = `it fits in ${hosts} processes: perpetuum launch --local ${hosts}`;
-  return new SystemError('ERR_LIMIT', `${formatShortfall(training, shortfall)}\n${remedy}`, {
+  return new SystemError('ERR_LIMIT', msg`${formatShortfall(training, shortfall)}\n${remedy}`, {
     hosts,
   });
 }
@@ -150,7 +151,7 @@ export async function throwOutOfMemory(
   const shardingError = createShardingError(training, estimate, shortfall);
   if (shardingError !== undefined) throw shardingError;
   const remedy = await suggestRemedy(training, estimate, shortfall.availableBytes);
-  throw new SystemError('ERR_LIMIT', `${formatShortfall(training, shortfall)}\n${remedy}`);
+  throw new SystemError('ERR_LIMIT', msg`${formatShortfall(training, shortfall)}\n${remedy}`);
 }
 
 /** The error for a training whose estimate exceeds the memory of one process, but would fit into several. */

@@ -10,6 +10,7 @@ import { closeSync, openSync, readSync, statSync } from 'node:fs';
 import { formatBytes, formatSeconds } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
 import { countFittingThreads } from '../../base/threads.ts';
+import { msg } from '../../base/message.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { SpillLocation, SpillPolicy, SizeEstimate } from '../../data/load/spill-policy.ts';
 import {
@@ -206,9 +207,9 @@ export function createSpillPolicy(training: Training): SpillPolicy | undefined {
   const canChoose = model.input === 'samples' || canReadFromDisk(model, job.options);
   if (!canChoose) {
     if (memory === undefined) return undefined;
-    throw uselessOptionError('--memory', `${model.name} keeps all of its data in memory`);
+    throw uselessOptionError(msg`--memory`, `${model.name} keeps all of its data in memory`);
   }
-  const option = memory !== undefined ? '--memory' : spill ? '--spill' : undefined;
+  const option = memory !== undefined ? msg`--memory` : spill ? msg`--spill` : undefined;
   const requestedBy = option && { option };
   if (spill !== undefined) return { ...requestedBy, ...spillAlways(spill) };
   const minBytes = computePrescanThreshold(host, job) * world.size;

@@ -10,6 +10,7 @@ import { randomBytes } from 'node:crypto';
 import { readdir, readFile, rm } from 'node:fs/promises';
 import { broadcast, collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { isAddress } from '../../base/files/address.ts';
 import { makeFolder } from '../../base/files/atomic-file.ts';
 import { toWriteError } from '../../base/files/failure.ts';
@@ -39,16 +40,16 @@ const isOwn = (name: string) => namesByFolder.parts.test(name);
 async function listNames(out: string): Promise<readonly string[]> {
   if (!isAddress(out)) {
     return readdir(out).catch((cause: unknown) =>
-      Promise.reject(toWriteError(`--out ${out}`, cause)),
+      Promise.reject(toWriteError(msg`--out ${out}`, cause)),
     );
   }
   const names = await listFiles(out);
   // Some tools create an empty object for a folder.
   if (names !== undefined) return names.filter((name) => name !== '');
-  const rule = `--out ${out} cannot be listed, so parts of an earlier run cannot be ruled out`;
+  const rule = msg`--out ${out} cannot be listed, so parts of an earlier run cannot be ruled out`;
   throw new SystemError(
     'ERR_CONFIG',
-    `${rule}\ncheck the bucket's name, and the permission s3:ListBucket`,
+    msg`${rule}\ncheck the bucket's name, and the permission s3:ListBucket`,
   );
 }
 
@@ -59,7 +60,7 @@ async function removeNames(out: string, names: readonly string[]): Promise<void>
     for (let at = 0; at < names.length; at += limits.remoteConnections)
       await awaitAllSettled(names.slice(at, at + limits.remoteConnections).map(remove));
   } catch (cause) {
-    throw toWriteError(`--out ${out}`, cause);
+    throw toWriteError(msg`--out ${out}`, cause);
   }
 }
 
@@ -68,15 +69,15 @@ async function prepareFolder(out: string): Promise<void> {
   if (isAddress(out)) requireBucket(out);
   else
     await makeFolder(out).catch((cause: unknown) =>
-      Promise.reject(toWriteError(`--out ${out}`, cause)),
+      Promise.reject(toWriteError(msg`--out ${out}`, cause)),
     );
   const names = await listNames(out);
   const isForeign = (name: string) =>
     name === SUCCESS ? !names.some(isOwn) : !isOwn(name) && !/^[._]/.test(name);
   const foreign = names.filter(isForeign);
   if (foreign.length === 0) return;
-  const rule = `--out ${out} has files that are not from predict or recommend: ${formatTruncatedList(foreign)}`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nchoose an empty folder, or remove them`);
+  const rule = msg`--out ${out} has files that are not from predict or recommend: ${formatTruncatedList(foreign)}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\nchoose an empty folder, or remove them`);
 }
 
 /** Removes the files of all runs, except `kept`. @throws ERR_CONFIG if one of these is missing */
@@ -84,10 +85,10 @@ async function keepOnly(out: string, kept: readonly string[]): Promise<void> {
   const others = new Set(await listNames(out));
   const missing = kept.filter((name) => !others.delete(name));
   if (missing.length > 0) {
-    const rule = `--out ${out} has lost files of this run: ${formatTruncatedList(missing)}`;
+    const rule = msg`--out ${out} has lost files of this run: ${formatTruncatedList(missing)}`;
     throw new SystemError(
       'ERR_CONFIG',
-      `${rule}\nmake sure that no other run writes there, and start again`,
+      msg`${rule}\nmake sure that no other run writes there, and start again`,
     );
   }
   if (others.has(SUCCESS)) await removeNames(out, [SUCCESS]);
@@ -98,10 +99,10 @@ async function keepOnly(out: string, kept: readonly string[]): Promise<void> {
 async function checkShared(out: string, marker: string, rank: number): Promise<void> {
   // Opening the file bypasses the cached listing of a network file system.
   if (isAddress(out) || (await readFile(out + marker).then(Boolean, () => false))) return;
-  const rule = `--out ${out} must be the same folder on all hosts, but differs on ranks 0 and ${rank}`;
+  const rule = msg`--out ${out} must be the same folder on all hosts, but differs on ranks 0 and ${rank}`;
   throw new SystemError(
     'ERR_CONFIG',
-    `${rule}\nuse a shared file system, or --out s3://bucket/folder/`,
+    msg`${rule}\nuse a shared file system, or --out s3://bucket/folder/`,
   );
 }
 

@@ -1,6 +1,7 @@
 // Predicts into a part folder, on one host or several. Each batch of input files (batches.ts) gives one part.
 import { broadcast, collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
+import { formatMessage, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { listTableFiles, type LoadOptions } from '../../data/load-samples.ts';
@@ -111,8 +112,8 @@ async function findCompleteFiles(context: Context, files: readonly SizedFile[]) 
 /** Drops the notes about each batch, and warnings that differ from an earlier one only in their file and counts. */
 function filterBatchEvents(hooks: JobHooks): JobHooks {
   const seen = new Set<string>();
-  const isNew = (text: string) =>
-    seen.size < seen.add(text.replace(/^\S+: |(?<!\S)\d[\d,.]*/g, '')).size;
+  const isNew = (text: Message) =>
+    seen.size < seen.add(formatMessage(text).replace(/^\S+: |(?<!\S)\d[\d,.]*/g, '')).size;
   const onEvent = (event: JobEvent) => {
     if (event.kind === 'warning' ? isNew(event.text) : event.kind !== 'facts') hooks.onEvent(event);
   };
@@ -175,7 +176,7 @@ export async function predictParts(
   { applied, hooks, read }: Pick<Context, 'applied' | 'hooks' | 'read'>,
 ): Promise<RowCounts> {
   const { world } = applied.session;
-  const warnings: string[] = [];
+  const warnings: Message[] = [];
   // The topics of a document depend on its position in the corpus, which seeds the sampler.
   const files = await broadcast(world, async () =>
     applied.model.input === 'corpus' || applied.lacksFiles === true

@@ -1,6 +1,7 @@
 // Tells the user that a CSV output has cells that were escaped for spreadsheets: a join on them would lose rows.
 import { isFormula, type WatchEscapes } from '../../base/files/csv.ts';
 import { printable } from '../../base/printable.ts';
+import { msg } from '../../base/message.ts';
 import type { JobHooks, PredictJob } from '../job.ts';
 
 /** Warns of the first text that gets an apostrophe, on any rank. Undefined for an output without escapes. */
@@ -14,7 +15,7 @@ export function createEscapeWatcher(
     if (hasWarned || !isFormula(cell)) return;
     hasWarned = true;
     const what = `cells that a spreadsheet would run as formulas, such as "${printable(cell.slice(0, 40))}"`;
-    const text = `${what}, are escaped with an apostrophe; use --raw to write them unchanged`;
+    const text = msg`${what}, are escaped with an apostrophe; use --raw to write them unchanged`;
     hooks.onEvent({ kind: 'warning', text });
   };
 }

@@ -5,6 +5,7 @@ import type { WatchEscapes } from '../../base/files/csv.ts';
 import { isFolderPath } from '../../base/files/folder-path.ts';
 import { sumBy } from '../../base/lists.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import {
   countRecords,
   type Dataset,
@@ -104,8 +105,8 @@ function checkProbabilities(
 ): void {
   const reason = typeof why === 'function' ? why(facts) : why;
   if (!probabilities || reason === undefined) return;
-  const rule = `${name} has no probabilities: ${reason}`;
-  throw new SystemError('ERR_CONFIG', `${rule}; remove --probabilities`);
+  const rule = msg`${name} has no probabilities: ${reason}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}; remove --probabilities`);
 }
 
 /** True for implicit-feedback models, whose data needs only a user and an item, no rating. */
@@ -121,11 +122,11 @@ async function readTrainingRatings(
   const { ranking, modelDirectory, input } = job;
   if (model.ranking === undefined) {
     if (ranking === undefined) return undefined;
-    const rule = `--exclude-known is for recommendation models, but ${modelDirectory} is a ${trained.model} model`;
-    throw new SystemError('ERR_CONFIG', `${rule}; remove it`);
+    const rule = msg`--exclude-known is for recommendation models, but ${modelDirectory} is a ${trained.model} model`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}; remove it`);
   }
   if (ranking === undefined) {
-    const text = 'for ranking metrics, pass the training ratings with --exclude-known DATA';
+    const text = msg`for ranking metrics, pass the training ratings with --exclude-known DATA`;
     hooks.onEvent({ kind: 'facts', text });
     return undefined;
   }
@@ -164,8 +165,8 @@ function requireLabels({ data: [path] }: EvaluateJob, data: Dataset): void {
   }
   const label = data.schema?.label?.name ?? '';
   const column = label === '' ? 'label column' : `column "${label}"`;
-  const remedy = 'name it with --label, or use perpetuum predict';
-  throw new SystemError('ERR_DATA', `${path} has no ${column} to evaluate against: ${remedy}`);
+  const remedy = msg`name it with --label, or use perpetuum predict`;
+  throw new SystemError('ERR_DATA', msg`${path} has no ${column} to evaluate against: ${remedy}`);
 }
 
 /** @throws ERR_CONFIG if --sample-weight cannot be applied */
@@ -178,12 +179,12 @@ function requireWeights(
   if (isRanking || data.kind !== 'samples') {
     throw new SystemError(
       'ERR_CONFIG',
-      '--sample-weight is not for rankings, ratings or documents: remove it',
+      msg`--sample-weight is not for rankings, ratings or documents: remove it`,
     );
   }
   if (data.weights !== undefined) return;
-  const rule = `--sample-weight must name a column of ${path} with non-negative numbers`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got "${weights}"`);
+  const rule = msg`--sample-weight must name a column of ${path} with non-negative numbers`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, got "${weights}"`);
 }
 
 /** Warns if the model is evaluated on files that it was trained on. Files are compared by path. */
@@ -198,13 +199,16 @@ function warnIfTrainingData({ data }: EvaluateJob, { card, session }: AppliedMod
 }
 
 /** The reason why an evaluation needs all rows on one host, if it does. */
-function explainSingleHost(job: EvaluateJob, { model, trained }: AppliedModel): string | undefined {
-  if (job.page) return '--page draws its curves from all rows';
+function explainSingleHost(
+  job: EvaluateJob,
+  { model, trained }: AppliedModel,
+): Message | undefined {
+  if (job.page) return msg`--page draws its curves from all rows`;
   if (model.input !== 'samples') return undefined;
   if (model.purpose !== 'patterns' && hasReport(model, trained.facts, { kind: 'samples' }))
     return undefined;
   if (model.whole === true) return `${model.name} compares the rows with each other`;
-  return job.weights && `${model.name} applies --sample-weight by resampling all rows`;
+  return job.weights && msg`${model.name} applies --sample-weight by resampling all rows`;
 }
 
 export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDone> {
@@ -212,7 +216,7 @@ export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDo
     const { host, session, trained } = applied;
     const reason = session.world.size > 1 ? explainSingleHost(job, applied) : undefined;
     if (reason !== undefined) {
-      session.say?.(`${reason}: rank 0 evaluates alone`);
+      session.say?.(msg`${reason}: rank 0 evaluates alone`);
       return broadcast(session.world, () => applyAlone(applied, evaluate));
     }
     const hooks = filterHooks(session.world, allHooks);
@@ -228,7 +232,7 @@ export function evaluateJob(job: EvaluateJob, allHooks: JobHooks): Promise<JobDo
       return withSpillCleanup(seen, session.warn, async () => {
         if (isLabelled) requireLabels(job, data);
         requireWeights(job, data, tableOptions.group !== undefined);
-        if (job.page) requireSingleTarget(trained.facts, '--page');
+        if (job.page) requireSingleTarget(trained.facts, msg`--page`);
         const rows = countRecords(data);
         const loaded = await preloadTables(session, { trained, data, memory: job.memory });
         let report: ReportWithCurves | undefined;
@@ -264,10 +268,10 @@ async function writePage(
   { file, command }: NonNullable<EvaluateJob['page']>,
   { model, report }: { readonly model: string; readonly report: ReportWithCurves | undefined },
 ): Promise<void> {
-  const what = `--page ${file}`;
+  const what = msg`--page ${file}`;
   if (report === undefined) {
-    const rule = `${what} needs a classifier or a regressor, and ${model} is neither here`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nremove --page`);
+    const rule = msg`${what} needs a classifier or a regressor, and ${model} is neither here`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nremove --page`);
   }
   const description = `${basename(modelDirectory)} (${model}) on ${data.map((path) => basename(path)).join(', ')}`;
   // Imported lazily, because the module includes the page's script.
@@ -323,8 +327,8 @@ async function requireCodes({ model, trained }: CodedModel): Promise<Codes<Sampl
   if (codes !== undefined) return codes;
   const supported = (await loadModels()).filter((candidate) => candidate.codes !== undefined);
   const names = supported.map(({ name }) => name).join(', ');
-  const rule = `--inverse is for models that encode rows: ${names}`;
-  throw new SystemError('ERR_CONFIG', `${rule}; got ${trained.model}`);
+  const rule = msg`--inverse is for models that encode rows: ${names}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}; got ${trained.model}`);
 }
 
 /** The schema of a file of codes, with the column names that `predict --as csv` writes. */
@@ -356,11 +360,11 @@ function warnAboutSpreadsheets({ out, as }: PredictJob, data: Dataset, { warn }:
   if (out === undefined) return;
   if (/\.(xlsx?|ods)$/i.test(out)) {
     warn(
-      `${out} will be plain text, not a workbook: for spreadsheets, use --as csv --out FILE.csv`,
+      msg`${out} will be plain text, not a workbook: for spreadsheets, use --as csv --out FILE.csv`,
     );
   } else if (as === 'csv' && data.kind === 'samples' && data.schema?.decimal === ',') {
-    const remedy = 'the page of predict --page FILE.html saves them with semicolons';
-    warn(`${out} will use decimal points and comma delimiters: ${remedy}`);
+    const remedy = msg`the page of predict --page FILE.html saves them with semicolons`;
+    warn(msg`${out} will use decimal points and comma delimiters: ${remedy}`);
   }
 }
 

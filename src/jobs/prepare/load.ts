@@ -2,6 +2,7 @@
 // data in the form that the model needs.
 import { resolveNeighbourWeights } from './neighbour-weights.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { collective } from '../../base/collective.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
@@ -53,11 +54,11 @@ async function checkSpill({ spill, options }: TrainJob, model: LooseModel): Prom
   if (model.mustNotSpill === undefined) {
     const models = await loadModels();
     const supported = models.filter(({ mustNotSpill }) => mustNotSpill).map(({ name }) => name);
-    const rule = `--spill is for ${supported.join(', ')}`;
-    throw new SystemError('ERR_CONFIG', `${rule}; ${model.name} keeps its data in memory`);
+    const rule = msg`--spill is for ${supported.join(', ')}`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}; ${model.name} keeps its data in memory`);
   }
   const reason = model.mustNotSpill(options);
-  if (reason !== undefined) throw new SystemError('ERR_CONFIG', `--spill: ${reason} in memory`);
+  if (reason !== undefined) throw new SystemError('ERR_CONFIG', msg`--spill: ${reason} in memory`);
 }
 
 /** The checkpoints to resume from, if the job has a folder for them. @throws ERR_CONFIG, ERR_LIMIT, ERR_CHECKPOINT */
@@ -280,7 +281,7 @@ async function switchToSingleHost(
   prepared: PreparedJob,
 ): Promise<PreparedJob> {
   const reason = `${prepared.model.name} is faster on one host with data of this size`;
-  const text = `${reason}: rank 0 trains alone; --partitions N would use all hosts`;
+  const text = msg`${reason}: rank 0 trains alone; --partitions N would use all hosts`;
   hooks.onEvent({ kind: 'facts', text });
   const world = singleHostWorld(host.threads);
   prepared.resumed?.release();

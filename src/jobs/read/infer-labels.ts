@@ -2,6 +2,7 @@
 // a table has fractions, or many integers whose range rules classes out. If they then look like numbers
 // (core/prepare/label-shape.ts), the files are read again.
 import { SystemError } from '../../base/errors.ts';
+import { formatMessage } from '../../base/message.ts';
 import { loadSamples } from '../../data/load-samples.ts';
 import {
   inferLabelKind,
@@ -51,8 +52,9 @@ function dedupeCallbacks(options: Omit<SamplesOptions, 'labels'>) {
     once: {
       ...options,
       onNote: (note: LoadNote) => {
-        if (!reported.has(note.text)) onNote?.(note);
-        reported.add(note.text);
+        const text = formatMessage(note.text);
+        if (!reported.has(text)) onNote?.(note);
+        reported.add(text);
       },
       onProgress: (done: number, total: number) => {
         end = done === total ? total : undefined;

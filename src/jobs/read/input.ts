@@ -16,6 +16,7 @@ import { limits } from '../../base/limits.ts';
 import { estimateInputBytes } from '../../base/small-files.ts';
 import { countFittingLoaders } from '../../engine/memory/layout.ts';
 import type { World } from '../../base/world.ts';
+import { joinMessages, type Message } from '../../base/message.ts';
 import type { Session, TrainedModel } from '../../models/core/model.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { withSpillCleanupOnError } from './spill.ts';
@@ -135,7 +136,7 @@ const toLoaderContext = ({ host, pool, world }: ReadContext) => ({
   world,
 });
 
-function emitNotes({ hooks }: ReadContext, notes: string, warnings: readonly string[]): void {
+function emitNotes({ hooks }: ReadContext, notes: Message, warnings: readonly Message[]): void {
   hooks.onEvent({ kind: 'facts', text: notes });
   for (const text of warnings) hooks.onEvent({ kind: 'warning', text });
 }
@@ -183,7 +184,7 @@ export async function readSamples(
   const predicted = targets.map((target) => formatLabelNote(path, target, target.classes));
   const unique = label && like === undefined ? uniqueLabelsWarning(path, label, samples) : [];
   const notes = [text, ...predicted, ...(samples.notes ?? [])];
-  emitNotes(context, notes.join('\n'), [...samples.warnings, ...unique]);
+  emitNotes(context, joinMessages(notes, '\n'), [...samples.warnings, ...unique]);
   return samples;
 }
 

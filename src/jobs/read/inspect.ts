@@ -1,5 +1,6 @@
 // The inspect job: reports how files would be read.
 import { SystemError } from '../../base/errors.ts';
+import { formatMessage, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { inspectFile, type Inspection } from '../../data/inspect.ts';
 import { isRereadable } from './read-again.ts';
@@ -15,7 +16,7 @@ const trainingErrorCodes = ['ERR_CONFIG', 'ERR_DATA', 'ERR_LIMIT'];
 async function checkLeakage(
   reading: ReadContext,
   { path, rows, columns = [] }: Inspection,
-): Promise<readonly string[]> {
+): Promise<readonly Message[]> {
   const { input, hooks, host } = reading;
   if (!columns.some(({ role }) => role === 'label')) return [];
   if (rows * columns.length > limits.holdoutCellsMax) return [];
@@ -62,7 +63,10 @@ export function inspectJob(job: InspectJob, hooks: JobHooks): Promise<JobDone> {
         for (const path of job.data) {
           const inspection = await inspectFile(path, options, { arena: host.arena, pool });
           const leakage = await checkLeakage(reading, inspection);
-          files.push({ ...inspection, warnings: [...inspection.warnings, ...leakage] });
+          files.push({
+            ...inspection,
+            warnings: [...inspection.warnings, ...leakage.map((text) => formatMessage(text))],
+          });
         }
         return { command: 'inspect', files } as const;
       },

@@ -12,6 +12,7 @@ import {
 import type { ModelOptions } from '../../models/core/options/options.ts';
 import type { InputOptions, Job, JobHooks, TrainJob } from '../job.ts';
 import { parsePoints } from '../../base/option-text.ts';
+import { msg } from '../../base/message.ts';
 
 /** `option`: the option that holds the path; undefined for data and ratings. */
 type Rename = (path: string, option?: string) => string;
@@ -172,7 +173,7 @@ export async function withRemoteFiles<J extends Job, T>(
   if ('record' in job && job.record !== undefined) {
     requireLocalPath(
       address,
-      `--record: ${address}`,
+      msg`--record: ${address}`,
       'replay has to read it again: download it first',
     );
   }

@@ -1,5 +1,6 @@
 // A one-line note on the label column: whether it holds classes or numbers, and which options change that.
 import type { LabelChoice } from '../../engine/dataset/dataset.ts';
+import { joinMessages, msg, type Message } from '../../base/message.ts';
 
 const SHOWN = 4;
 const SHOWN_CHARACTERS = 20;
@@ -23,12 +24,11 @@ export function uniqueLabelsWarning(
   path: string,
   label: LabelChoice,
   { classes, rows }: { readonly classes: readonly string[]; readonly rows: number },
-): readonly string[] {
+): readonly Message[] {
   if (label.labels !== 'class' || rows < 3 || classes.length < rows) return [];
   const column = formatColumn(label);
   return [
-    `${path}: ${column} is unique in every row, so each class has one row; choose the ` +
-      'target with --label',
+    msg`${path}: ${column} is unique in every row, so each class has one row; choose the target with --label`,
   ];
 }
 
@@ -37,7 +37,7 @@ export function formatLabelNote(
   path: string,
   choice: LabelChoice,
   classes: readonly string[],
-): string {
+): Message {
   const { isGuessed, notLast, labels, unit, why } = choice;
   const position = isGuessed && notLast !== true ? ', the last column,' : '';
   const numbers = unit === undefined ? 'for regression' : `for regression, in ${unit}`;
@@ -46,9 +46,9 @@ export function formatLabelNote(
   const reason = why === undefined || unit !== undefined ? '' : `, because ${why}`;
   const task = labels === 'class' ? 'regression' : 'classification';
   const remedies = [
-    ...(isGuessed ? ['override with --label'] : []),
-    ...(why === undefined ? [] : [`switch with --task ${task}`]),
+    ...(isGuessed ? [msg`override with --label`] : []),
+    ...(why === undefined ? [] : [msg`switch with --task ${task}`]),
   ];
-  const remedy = remedies.length === 0 ? '' : `; ${remedies.join(', ')}`;
-  return `${path}: predicts ${formatColumn(choice)}${position} ${kind}${reason}${remedy}`;
+  const remedy = remedies.length === 0 ? '' : msg`; ${joinMessages(remedies, ', ')}`;
+  return msg`${path}: predicts ${formatColumn(choice)}${position} ${kind}${reason}${remedy}`;
 }

@@ -7,6 +7,7 @@
 import { canReloadJob } from '../read/load-partitions.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError, toFault } from '../../base/errors.ts';
+import { formatMessage, msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import type { World } from '../../base/world.ts';
@@ -79,8 +80,9 @@ export class Balancer {
       const earlier = new Set(printed);
       const onEvent: JobHooks['onEvent'] = (event) => {
         if (event.kind === 'warning' || (event.kind === 'facts' && !event.transient)) {
-          if (earlier.has(event.text)) return;
-          printed.add(event.text);
+          const text = formatMessage(event.text);
+          if (earlier.has(text)) return;
+          printed.add(text);
         }
         hooks.onEvent(event);
       };
@@ -128,7 +130,7 @@ export class Balancer {
       const path = await files.findChanged();
       if (path === undefined) return;
       const rule = `${path}: the file changed while rows were moving between hosts`;
-      throw new SystemError('ERR_DATA', `${rule}\ntrain on a copy, or pass --no-rebalance`);
+      throw new SystemError('ERR_DATA', msg`${rule}\ntrain on a copy, or pass --no-rebalance`);
     });
     return data;
   }
@@ -275,12 +277,12 @@ export async function openBalancer(training: Job): Promise<Balancer | undefined>
     ? model.name
     : !isRereadable
       ? 'piped input'
-      : conflict && `--${conflict}`;
+      : conflict && msg`--${conflict}`;
   if (obstacle === undefined) {
     const comparesLoads = all.every(({ loaders }) => loaders > 0 && loaders === own.loaders);
     return new Balancer({ ...training, host, files, comparesLoads });
   }
   if (job.rebalance && world.rank === 0)
-    hooks.onEvent({ kind: 'warning', text: `--rebalance has no effect with ${obstacle}` });
+    hooks.onEvent({ kind: 'warning', text: msg`--rebalance has no effect with ${obstacle}` });
   return undefined;
 }

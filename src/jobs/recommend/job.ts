@@ -2,6 +2,7 @@
 // users are computed and written in batches, so memory does not grow with the output.
 import { countOffsetDigits } from '../../models/core/prepare/label-offset.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { isFolderPath } from '../../base/files/folder-path.ts';
 import { hostPartitionRange } from '../../base/world.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
@@ -56,8 +57,8 @@ async function findSimilarItems(
   );
   const missing = ids[items.indexOf(-1)];
   if (missing !== undefined) {
-    const rule = '--item must be an item in the training set';
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${JSON.stringify(missing)}`);
+    const rule = msg`--item must be an item in the training set`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${JSON.stringify(missing)}`);
   }
   const neighbours = await model.itemsAlike!(session, trained, { items, top, leastRatings });
   return createBatch(
@@ -139,7 +140,7 @@ async function prepareFile(job: RecommendJob, applied: AppliedModel, hooks: JobH
   }
   const { as = 'lines', items = [] } = job;
   if (as === 'lines' && !job.json && /\.(tsv|xlsx?|json)$/i.test(job.out ?? '')) {
-    applied.session.warn(`${job.out} will be plain text: add --as csv or --as jsonl`);
+    applied.session.warn(msg`${job.out} will be plain text: add --as csv or --as jsonl`);
   }
   const { writeLists, counted } = await prepareLists(job, applied, hooks);
   const layout = layOutLists(job, createEscapeWatcher(job, hooks));

@@ -3,7 +3,8 @@
 //
 //   onTrained the model is trained but not scored yet; it is saved at once if the run is asked to end
 //   finish    saves the model with its scores, at the end
-import { SystemError } from '../../base/errors.ts';
+import { getMessage, SystemError } from '../../base/errors.ts';
+import { formatMessage, msg, splitLines, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { EarlyEnd } from '../../base/signals.ts';
 import type { World } from '../../base/world.ts';
@@ -76,7 +77,7 @@ type SaveContext = { readonly host: JobHost; readonly world: World };
 function createWriter(
   job: TrainJob,
   { host: { arena }, world }: SaveContext,
-  warn: (text: string) => void,
+  warn: (text: Message) => void,
 ) {
   const { options, fallbackOut } = job;
   const write = (directory: string, trained: TrainedModel, training: object) =>
@@ -96,7 +97,7 @@ function createWriter(
       const modelHash = await write(fallbackOut, scored.trained, training).catch(() => {
         throw thrown;
       });
-      warn(`${(thrown as Error).message.split('\n')[0]}; the model is in ${fallbackOut}`);
+      warn(msg`${splitLines(getMessage(thrown))[0]}; the model is in ${fallbackOut}`);
       return { modelHash, out: fallbackOut };
     }
   };
@@ -108,7 +109,7 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
   const { out } = job;
   const { onEvent, signal } = hooks;
   const isMain = world.rank === 0;
-  const warn = (text: string) => void (isMain && onEvent({ kind: 'warning', text }));
+  const warn = (text: Message) => void (isMain && onEvent({ kind: 'warning', text }));
   let unscored: TrainedModel | undefined;
   let by: EarlyEnd | undefined;
   let earlySave: Promise<void> | undefined;
@@ -124,7 +125,7 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
       onEvent({ kind: 'saved', out });
       onEvent({ kind: 'facts', text: `model saved to ${out}; evaluating it now` });
     } catch (thrown) {
-      warn(`${(thrown as Error).message}\nthe model stays in memory until it has been evaluated`);
+      warn(msg`${getMessage(thrown)}\nthe model stays in memory until it has been evaluated`);
     }
   };
   return {
@@ -159,9 +160,9 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
           // Library callers get the error instead of retries.
           if (hooks.onCanEndEarly === undefined || !(thrown instanceof SystemError)) throw thrown;
           if (isPeerLost(thrown)) throw thrown;
-          const [reason = ''] = thrown.message.split('\n');
-          const isNew = saveProblem !== reason;
-          saveProblem = reason;
+          const [reason] = splitLines(getMessage(thrown));
+          const isNew = saveProblem !== formatMessage(reason);
+          saveProblem = formatMessage(reason);
           if (isNew) warn(formatRetryNote(reason));
         }
         await pause(limits.saveRetryMs, signal);
@@ -171,9 +172,9 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
   };
 }
 
-function formatRetryNote(reason: string): string {
-  const every = `retrying every ${limits.saveRetryMs / 1000} s, until you or --deadline stop the run`;
-  return `${reason}\nthe model is kept in memory, and will be saved once space is free; ${every}`;
+function formatRetryNote(reason: Message): Message {
+  const every = msg`retrying every ${limits.saveRetryMs / 1000} s, until you or --deadline stop the run`;
+  return msg`${reason}\nthe model is kept in memory, and will be saved once space is free; ${every}`;
 }
 
 /** Adds the scores on test files to the training's metrics, and the operating point to the model's metadata. */

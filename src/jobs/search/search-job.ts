@@ -6,6 +6,7 @@ import { downgradeName } from '../../base/compat/options.ts';
 import { upgradeRunName } from '../../base/compat/options.ts';
 import { collective } from '../../base/collective.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { World } from '../../base/world.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
@@ -73,7 +74,7 @@ function checkSearchJob({ job, model }: SearchContext, candidates: readonly Scal
     const remedy = 'search first, then train with the best values';
     throw new SystemError(
       'ERR_CONFIG',
-      `--search cannot be combined with --${conflict}\n${remedy}`,
+      msg`--search cannot be combined with --${conflict}\n${remedy}`,
     );
   }
   const readings = candidates.map((candidate) => {
@@ -83,8 +84,8 @@ function checkSearchJob({ job, model }: SearchContext, candidates: readonly Scal
   const other = readings.findIndex((reading) => reading !== readings[0]);
   if (other < 0) return;
   const [one, two] = [0, other].map((index) => formatOptionFlags(candidates[index]!));
-  const rule = `--search reads the data once, but ${one} and ${two} read it differently`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nset --task, or search them separately`);
+  const rule = msg`--search reads the data once, but ${one} and ${two} read it differently`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\nset --task, or search them separately`);
 }
 
 /** Stratifies samples by their labels. */
@@ -104,13 +105,13 @@ function createFolds({ host, data, job }: LoadedTraining, folds: number): readon
   });
 }
 
-function formatProgress(result: CandidateResult<ScalarOptions>, by: string | undefined): string {
+function formatProgress(result: CandidateResult<ScalarOptions>, by: string | undefined): Message {
   const { params, metrics, folds, error } = result;
-  if (error !== undefined) return `diverged  ${formatOptionFlags(params)}`;
+  if (error !== undefined) return msg`diverged  ${formatOptionFlags(params)}`;
   const metric = by ?? (choosePrimaryMetric(metrics) || Object.keys(metrics)[0]!);
   const score = `${metricName(metric)} ${formatMetric(metric, metrics[metric] ?? NaN)}`;
   const count = `${folds.length} ${folds.length === 1 ? 'fold' : 'folds'}`;
-  return `${score} (${count})  ${formatOptionFlags(params)}`;
+  return msg`${score} (${count})  ${formatOptionFlags(params)}`;
 }
 
 type Trial = { readonly candidate: ScalarOptions; readonly fold: number };
@@ -150,7 +151,7 @@ async function searchLoaded(
     tune(candidates, {
       ...search,
       by,
-      byOption: '--scoring',
+      byOption: msg`--scoring`,
       lanes: pool.count,
       resume: checkpoint?.resume,
       onState: checkpoint?.save,

@@ -1,6 +1,7 @@
 // The hyperparameter search of a train job, as plain data, and its checks.
 import { upgradeRunName } from '../../base/compat/options.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { checkOptions } from '../../models/core/options/check-option.ts';
 import type { ScalarOptions, OptionSpec } from '../../models/core/options/options.ts';
@@ -42,8 +43,8 @@ type SearchedModel = { readonly name: string; readonly options: readonly OptionS
 /** The option that a search may vary under this name. @throws ERR_CONFIG if there is none */
 export function findSearchableOption(model: SearchedModel, name: string): OptionSpec {
   if (model.name === 'auto') {
-    const rule = '--search cannot be combined with auto, which chooses its own candidates';
-    throw new SystemError('ERR_CONFIG', `${rule}\nname a model, such as boosting`);
+    const rule = msg`--search cannot be combined with auto, which chooses its own candidates`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nname a model, such as boosting`);
   }
   const searchable = [
     ...model.options.filter((option) => !fixedOptions.includes(option.name)),
@@ -56,8 +57,8 @@ export function findSearchableOption(model: SearchedModel, name: string): Option
     searchable.findLast((option) => option.name === standard);
   if (found !== undefined) return { ...found, name };
   const names = searchable.map((option) => option.name);
-  const rule = `--search cannot vary "${name}" of ${model.name}${didYouMean(name, names)}`;
-  throw new SystemError('ERR_CONFIG', `${rule}\nit can vary ${names.join(', ')}`);
+  const rule = msg`--search cannot vary "${name}" of ${model.name}${didYouMean(name, names)}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\nit can vary ${names.join(', ')}`);
 }
 
 type SearchSettings = Omit<SearchSpec, 'method' | 'folds'> & {
@@ -77,8 +78,8 @@ export function createSearchSpec(model: SearchedModel, settings: SearchSettings)
   }
   const { method = chooseMethod(space, trials) } = settings;
   if (method === 'grid' && trials !== undefined) {
-    const rule = '--search-trials is for a random search or halving: a grid tries all combinations';
-    throw new SystemError('ERR_CONFIG', `${rule}\nleave it out`);
+    const rule = msg`--search-trials is for a random search or halving: a grid tries all combinations`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nleave it out`);
   }
   return { ...settings, space, method, folds };
 }

@@ -5,6 +5,7 @@ import { constants } from 'node:fs';
 import { access, readdir, readFile, stat } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { requireLocalPath } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
 import { makeFolder, writeFilesAtomic } from '#node/base/files/atomic-file';
@@ -59,12 +60,12 @@ export function readFileSizes(paths: readonly string[]): Promise<RecordingHeader
 
 /** Creates the folder for recordings and checks that it is writable. @throws ERR_CONFIG, ERR_LIMIT */
 export async function prepareRecordingFolder(directory: string): Promise<void> {
-  requireLocalPath(directory, `--record ${directory}`, 'name a folder');
+  requireLocalPath(directory, msg`--record ${directory}`, 'name a folder');
   try {
     await makeFolder(resolve(directory));
     await access(directory, constants.W_OK);
   } catch (cause) {
-    throw toWriteError(`--record ${directory}`, cause);
+    throw toWriteError(msg`--record ${directory}`, cause);
   }
 }
 
@@ -100,7 +101,7 @@ export async function saveRecording<Job>(
     sha256: sha256(bytes),
   };
   const folder = join(resolve(directory), `host-${header.rank}`);
-  const what = `--record ${directory}`;
+  const what = msg`--record ${directory}`;
   await makeFolder(folder).catch((cause: unknown) => {
     throw toWriteError(what, cause);
   });

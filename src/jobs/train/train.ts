@@ -5,6 +5,7 @@ import { isInputSmall } from '../../base/small-files.ts';
 import type { World } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { toLocalPath } from '../../base/files/address.ts';
+import { msg } from '../../base/message.ts';
 import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import { chooseVariant } from '../../engine/memory/kernels.ts';
 import { hasReport } from '../../models/core/evaluate/evaluate.ts';
@@ -67,9 +68,9 @@ function warnOfUntunedCosts(
   { operatingPoint: point }: ReturnType<typeof createThresholdMetadata>,
 ): void {
   if (thresholdSpec?.costs === undefined || point === undefined) return;
-  const reason = 'no held-out rows were used to tune --cost';
+  const reason = msg`no held-out rows were used to tune --cost`;
   const caveat = 'which is optimal if the probabilities are calibrated';
-  warn(`${reason}: the threshold is ${point.threshold}, ${caveat}`);
+  warn(msg`${reason}: the threshold is ${point.threshold}, ${caveat}`);
 }
 
 /** The session of the training. `getPasses` returns the last pass that was reported through it. */

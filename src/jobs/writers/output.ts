@@ -1,5 +1,6 @@
 // Writes the bytes of a job's result to standard output, a file or a bucket.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { isAddress } from '../../base/files/address.ts';
 import { openAtomicFile, type AtomicFile } from '../../base/files/atomic-file.ts';
 import type { JobHooks } from '../job.ts';
@@ -22,7 +23,7 @@ const createStdoutSink = (hooks: JobHooks): Sink => ({
 
 async function openFile(out: string, stagingPath: string | undefined): Promise<Sink> {
   if (isAddress(out)) return (await import('../../data/remote/upload.ts')).openUpload(out);
-  const file = await openAtomicFile(stagingPath ?? out, `--out ${out}`);
+  const file = await openAtomicFile(stagingPath ?? out, msg`--out ${out}`);
   return stagingPath === undefined ? file : { ...file, finish: () => file.finish(out) };
 }
 

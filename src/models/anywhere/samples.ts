@@ -1,5 +1,6 @@
 // Builds the RowModel of a model whose input is a table row or a list of numbers.
 import { configError, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { formatDay } from '../../base/format-day.ts';
 import { softmax } from '../../base/softmax.ts';
 import { findWeightColumn } from '../../data/preprocessing.ts';
@@ -119,7 +120,7 @@ export const scoreModelOpener =
     const map = tensors.floats('calibration');
     const why = saved.model === 'svm' ? explainUncalibrated(saved.facts) : undefined;
     const predictProba = (row: RowInput) => {
-      if (why !== undefined) throw new SystemError('ERR_CONFIG', `svm predicts labels: ${why}`);
+      if (why !== undefined) throw new SystemError('ERR_CONFIG', msg`svm predicts labels: ${why}`);
       const scores = score(encode(row));
       return softmax(map.length > 0 ? calibrateScores(scores, map) : scores);
     };

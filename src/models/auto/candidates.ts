@@ -17,6 +17,7 @@ import { dnn } from '../nets/dnn.ts';
 import { neighbours } from '../neighbours/model.ts';
 import { boosting } from '../trees/boosting/model.ts';
 import { randomForest } from '../trees/forest/model.ts';
+import { formatMessage } from '../../base/message.ts';
 
 export type Candidate = {
   readonly model: Defined<Samples, OptionTable>;
@@ -102,5 +103,5 @@ export function formatCandidate({ model, options }: Candidate): string {
   const rounded = Object.entries(options).map(([name, value]) => {
     return [name, typeof value === 'number' ? Number(value.toPrecision(3)) : value] as const;
   });
-  return `${model.name} ${formatOptionFlags(Object.fromEntries(rounded))}`.trimEnd();
+  return `${model.name} ${formatMessage(formatOptionFlags(Object.fromEntries(rounded)))}`.trimEnd();
 }

@@ -10,6 +10,7 @@
 // rows of the final training. If the budget suffices for everything, the same seed gives the same model.
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { formatMetric } from '../../base/format.ts';
 import { parseSeconds } from '../../base/seconds.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
@@ -96,7 +97,7 @@ type Search = {
   readonly by: string;
   readonly metricLabel: string;
   secondsLeft(): number;
-  log(text: string): void;
+  log(text: Message): void;
 };
 
 /** Trains on some rows and evaluates on others. */
@@ -229,8 +230,7 @@ function limitRowsToBudget(
   );
   const rows = pickSampleRows(session.host.arena, data, count);
   log(
-    `the time budget allowed training the best model on only ${count} of ${data.rows} rows: ` +
-      'increase --budget',
+    msg`the time budget allowed training the best model on only ${count} of ${data.rows} rows: increase --budget`,
   );
   return takeSamples(session.host.arena, data, rows);
 }

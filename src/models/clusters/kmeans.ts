@@ -9,6 +9,7 @@
 // --centers with centres from a file. Neither needs seeds or restarts.
 import { roundToDigits } from '../../base/decimal.ts';
 import { configError, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../core/warm-start/warm-start-checks.ts';
@@ -137,7 +138,7 @@ async function findNearestCentres(
 /** Centres from a file, dense and in the units of the data. */
 async function readCentres(session: Session, { columns }: Samples, path: string) {
   if (session.readRows === undefined) {
-    throw new SystemError('ERR_CONFIG', '--centers names a file, which cannot be read here');
+    throw new SystemError('ERR_CONFIG', msg`--centers names a file, which cannot be read here`);
   }
   const { arena } = session.host;
   const rows = await session.readRows(path);
@@ -201,8 +202,8 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
   const { clusters, centres } = await loadInitialCentres(session, request);
   if (clusters === 'auto') return trainAuto(session, request);
   if (clusters > data.rows && request.from === undefined) {
-    const rule = `--n-clusters must be at most the number of rows, ${data.rows}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${clusters}`);
+    const rule = msg`--n-clusters must be at most the number of rows, ${data.rows}`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${clusters}`);
   }
   const [scales, means, density] = await computeScales(
     session,
@@ -256,16 +257,16 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
   defaultPasses: defaultLimits.passes,
   tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ centers }) => {
-    const reason = centers !== undefined && 'with --centers';
+    const reason = centers !== undefined && msg`with --centers`;
     return { ...lockStepUnusedOptions, nClusters: reason, init: reason, nInit: reason };
   },
   refuseWarmStart({ nClusters: clusters, centers }) {
-    if (centers !== undefined) return '--centers sets the initial centers';
+    if (centers !== undefined) return msg`--centers sets the initial centers`;
     return clusters === 'auto' ? 'the number of clusters depends on the data' : undefined;
   },
   mustNotSpill({ batchSize, sampleWeight }) {
     if (sampleWeight !== undefined) return weightsInMemory;
-    return batchSize > 0 ? '--batch-size keeps rows' : undefined;
+    return batchSize > 0 ? msg`--batch-size keeps rows` : undefined;
   },
   countPartitions: countRowPartitions,
   choosePartitions: chooseRowPartitions,

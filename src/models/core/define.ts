@@ -40,6 +40,7 @@ import type { FitMetrics, FitResult, RunField } from './train/fit-result.ts';
 import { withFittingScorers, withFittingThreads } from './train/fit-threads.ts';
 import { withLabelScaling } from './prepare/label-scaling.ts';
 import type { DataSize } from '../../base/world.ts';
+import type { Message } from '../../base/message.ts';
 import { withDataPartitions } from './parallel/partition-count.ts';
 
 type DataOf<Kind> = Extract<Dataset, { readonly kind: Kind }>;
@@ -112,10 +113,10 @@ type ModelDefinition<
   readonly test?: StrictMethod<Model<Data, Facts>['evaluate']> | false;
   countPartitions?(size: DataSize, options: OptionValues<O>): number | undefined;
   readonly choosePartitions?: PartitionCountRule<Data, OptionValues<O>>;
-  mustNotSpill?(options: OptionValues<O>): string | undefined;
+  mustNotSpill?(options: OptionValues<O>): Message | undefined;
   needs?(sizes: SizeEstimate<Data>, options: OptionValues<O>): number;
   writes?(data: Data, options: OptionValues<O>): number;
-  refuseWarmStart?(options: OptionValues<O>): string | undefined;
+  refuseWarmStart?(options: OptionValues<O>): Message | undefined;
   unused?(options: OptionValues<O>, data: Data): Unused<keyof O>;
   takesPairs?(options: OptionValues<O>): boolean | undefined;
   /** Required of models of samples, for warm starts: declares how the tensors of a saved model are indexed. @throws ERR_CONFIG */
@@ -158,7 +159,7 @@ function summarizeRun({
 
 /** Renames the keys of `unused` to the options' command-line names. */
 function toCommandLineKeys(
-  unused: Readonly<Record<string, string | false | undefined>>,
+  unused: Readonly<Record<string, Message | false | undefined>>,
 ): Unused<string> {
   const all = Object.entries(unused);
   return Object.fromEntries(all.map(([name, why]) => [kebabCase(name), why as string | false]));
@@ -182,7 +183,7 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
     countPartitions,
     perColumn,
   }: {
-    readonly mustNotSpill: ((options: OptionValues<O>) => string | undefined) | undefined;
+    readonly mustNotSpill: ((options: OptionValues<O>) => Message | undefined) | undefined;
     readonly needs: ((sizes: SizeEstimate<Data>, options: OptionValues<O>) => number) | undefined;
     readonly writes: ((data: Data, options: OptionValues<O>) => number) | undefined;
     readonly choosePartitions: PartitionCountRule<Data, OptionValues<O>> | undefined;

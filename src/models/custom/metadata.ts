@@ -1,6 +1,7 @@
 // Passes the metadata from a program's `prepare` to the supervisor, as JSON in shared memory. It is saved as JSON too, so the
 // training and a loaded model see the same values.
 import { SystemError, toFault } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 
 /** Buffer with the address and the length of the text: 2 × f64. */
@@ -21,7 +22,7 @@ function encodeMetadata(metadata: unknown): Uint8Array {
     return new TextEncoder().encode(JSON.stringify(metadata, requireJson) ?? '');
   } catch (cause) {
     const rule = "prepare's metadata must be JSON data: strings, finite numbers, arrays, objects";
-    throw new SystemError('ERR_PROGRAM', `${rule}; ${toFault(cause).message}`, { cause });
+    throw new SystemError('ERR_PROGRAM', msg`${rule}; ${toFault(cause).message}`, { cause });
   }
 }
 

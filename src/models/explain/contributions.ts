@@ -2,6 +2,7 @@
 // row, mean, score, and one for each column of the data file.
 import { dirname, resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { escapes, formatRows } from '../../base/files/format-rows.ts';
 import { makeFolder, openAtomicFile } from '#node/base/files/atomic-file';
@@ -61,16 +62,16 @@ export async function writeContributions(
   },
 ): Promise<void> {
   if (explainer.isSampled === true) {
-    const rule = '--rows supports only tree and linear models';
+    const rule = msg`--rows supports only tree and linear models`;
     throw new SystemError(
       'ERR_CONFIG',
-      `${rule}: for other models, explain one row at a time with --row`,
+      msg`${rule}: for other models, explain one row at a time with --row`,
     );
   }
   const names = listShapFeatures(explainer);
   const fixedColumns = ['row', 'mean', 'score'].map((name) => uniqueName(name, names));
   await makeFolder(dirname(resolve(path)));
-  const file = await openAtomicFile(path, `--rows ${path}`);
+  const file = await openAtomicFile(path, msg`--rows ${path}`);
   try {
     await file.write(`${formatHeader([...fixedColumns, ...names]).join(',')}\n`);
     let start = 0;

@@ -2,6 +2,7 @@
 // row. Linear models and trees have their own explainers. Other models are explained by predicting perturbed rows.
 import { dirname, resolve } from 'node:path';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { readPositiveClass } from '../metrics/positive-class.ts';
@@ -41,8 +42,8 @@ async function predictRequestedRow(
   number: number,
 ) {
   if (number > data.rows) {
-    const rule = `--row must be a row of the data, 1 to ${data.rows}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${number}`);
+    const rule = msg`--row must be a row of the data, 1 to ${data.rows}`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${number}`);
   }
   const { arena } = session.host;
   const single = takeSamples(arena, data, [number - 1]);
@@ -77,8 +78,8 @@ function chooseExplainedClass(
   const fallback = positiveClass >= 0 ? positiveClass : (row?.best ?? classes.length - 1);
   const index = label === undefined ? fallback : classes.indexOf(label);
   if (index >= 0) return index;
-  const rule = `--class must be one of ${classes.slice(0, 20).join(', ')}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got "${label}"`);
+  const rule = msg`--class must be one of ${classes.slice(0, 20).join(', ')}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, got "${label}"`);
 }
 
 async function explainRow(
@@ -141,7 +142,7 @@ async function prepareExplainer(target: ExplainTarget, { data, row: number, labe
     data && number !== undefined ? await predictRequestedRow(target, data, number) : undefined;
   const classIndex = chooseExplainedClass(trained, label, row);
   if (label !== undefined && trained.facts.classes.length === 0)
-    session.warn('--class has no effect on a regression model');
+    session.warn(msg`--class has no effect on a regression model`);
   const context = {
     ...target,
     classIndex,
@@ -305,7 +306,7 @@ export async function explainModel(
     toImageUrl(vector, image),
   );
   await makeFolder(dirname(resolve(page.file)));
-  await writeFileAtomic(page.file, `--page ${page.file}`, [
+  await writeFileAtomic(page.file, msg`--page ${page.file}`, [
     renderExplanationPage(explanation, page, pictures),
   ]);
   return { ...explanation, page: page.file };

@@ -7,6 +7,7 @@
 //   Flatten      before a dense layer that takes an image
 //   a residual block is a single module, which the user defines, with conv1, conv2 and, where sizes differ, shortcut
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { NamedTensor } from '../store/tensors.ts';
 import type { Layer, Net } from '../nets/network.ts';
 import { transposeWeights, type NetTensor } from './onnx/nets.ts';
@@ -73,7 +74,7 @@ function unscale(
   if ((window !== undefined || isAfterPooling) && !isUniform) {
     const what = isAfterPooling ? 'a layer after pooling' : 'a convolution';
     const rule = `this model standardizes each column separately, which cannot be folded into ${what}`;
-    throw new SystemError('ERR_CONFIG', `${rule}\ntrain it with --no-standardize`);
+    throw new SystemError('ERR_CONFIG', msg`${rule}\ntrain it with --no-standardize`);
   }
   for (let j = 0; j < inputs; j++) {
     const [scale, mean] = isUniform ? [scales[0]!, 0] : [scales[j]!, means[j]!];

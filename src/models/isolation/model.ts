@@ -8,6 +8,7 @@
 // A leaf holds its path length over c(ψ), so the trees are scored like a regression forest. A warm start keeps the model's
 // trees and adds others until there are --n-estimators. Their ψ may differ, and the batch sets the threshold.
 import { throwConfigError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
@@ -110,15 +111,15 @@ async function trainForest(
   const { partitions = defaultPartitionCount(session.world) } = request;
   const { contamination, maxFeatures } = values;
   if (maxFeatures !== 'all' && maxFeatures > data.columns) {
-    const rule = `--max-features must be at most the number of features, ${data.columns}`;
-    throwConfigError(`${rule}, got ${maxFeatures}`);
+    const rule = msg`--max-features must be at most the number of features, ${data.columns}`;
+    throwConfigError(msg`${rule}, got ${maxFeatures}`);
   }
   const plan = planForest(data, values, from);
   const { trees } = plan;
   const added = trees - (plan.saved?.trees ?? 0);
   if (added === 0) {
     const what = `the model already has ${trees} trees, so none are added for these rows`;
-    session.warn(`${what}: use --n-estimators ${2 * trees} to add as many`);
+    session.warn(msg`${what}: use --n-estimators ${2 * trees} to add as many`);
   }
   const { run, tensors } = await growIsolationForest(session, { data, seed, partitions }, plan);
   const treeRows = added === 0 ? from!.facts.treeRows : plan.samples;
@@ -170,7 +171,7 @@ export const isolationForest = defineModel<'samples', typeof options, IsolationF
   options,
   defaultPasses: 'same as --n-estimators',
   unused() {
-    const reason = 'because it grows --n-estimators trees';
+    const reason = msg`because it grows --n-estimators trees`;
     return { ...lockStepUnusedOptions, tol: reason, maxIter: reason };
   },
   mustNotSpill: () => undefined,

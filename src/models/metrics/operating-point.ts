@@ -1,6 +1,7 @@
 // The decision threshold for two classes: the minimum probability at which a row is assigned to the positive class.
 // It is 0.5 unless one kind of mistake costs more than the other.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { splitScoresByClass, type PredictedRows } from './classes.ts';
 import { sweepThresholds } from './ranking.ts';
 import { choosePositiveClass, type OperatingPoint } from './positive-class.ts';
@@ -86,8 +87,8 @@ export function toOperatingPoint(
 export function chooseThreshold(predicted: PredictedRows, spec: ThresholdSpec): OperatingPoint {
   const { classes } = predicted;
   if (classes.length !== 2) {
-    const rule = '--threshold and --cost are for binary classification';
-    throw new SystemError('ERR_CONFIG', `${rule}, the model has ${classes.length}`);
+    const rule = msg`--threshold and --cost are for binary classification`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, the model has ${classes.length}`);
   }
   const point = toOperatingPoint(classes, spec);
   if (spec.costs === undefined) return point;

@@ -25,6 +25,7 @@ import {
 } from './options.ts';
 import { evaluateNet, predictNet } from './predict.ts';
 import { netState, type NetFacts } from './stored.ts';
+import { msg } from '../../base/message.ts';
 
 /**
  * Default layers: each stage halves the sides and doubles the channels, until few pixels are left. While the image is
@@ -75,7 +76,7 @@ export const cnn = defineModel<'samples', typeof cnnOptions, NetFacts>({
   traits: { stepUnit: 'epoch', duration: 'long', reusesParameters: true },
   classPrefix: 'CNN',
   nextSteps: [['predict', 'FOLDER', 'classify new images']],
-  noWeights: 'images have no weight column; --class-weight balanced weights all classes equally',
+  noWeights: msg`images have no weight column; --class-weight balanced weights all classes equally`,
   formula,
   purpose: 'media',
   everyday: ['layers', 'task', 'maxIter', 'flip', 'dropout'],

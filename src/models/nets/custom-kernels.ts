@@ -2,12 +2,13 @@
 // moved and evaluated.
 import { readFileSync } from 'node:fs';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { embeddedModulePrefix } from '../../engine/supervisor/user-kernels.ts';
 import type { Net } from './network.ts';
 import type { NetFacts } from './stored.ts';
 
-function refuse(rule: string, cause?: unknown): never {
+function refuse(rule: Message, cause?: unknown): never {
   throw new SystemError('ERR_CONFIG', rule, { cause });
 }
 
@@ -15,7 +16,7 @@ function readModule(path: string): Buffer {
   try {
     return readFileSync(path);
   } catch (cause) {
-    return refuse(`--kernels ${path} cannot be read: ${(cause as Error).message}`, cause);
+    return refuse(msg`--kernels ${path} cannot be read: ${(cause as Error).message}`, cause);
   }
 }
 
@@ -25,7 +26,7 @@ function listExports(path: string, bytes: Buffer): readonly string[] {
     return WebAssembly.Module.exports(module).map(({ name }) => name);
   } catch (cause) {
     return refuse(
-      `--kernels ${path} is not a WebAssembly module: use perpetuum kernel build`,
+      msg`--kernels ${path} is not a WebAssembly module: use perpetuum kernel build`,
       cause,
     );
   }
@@ -44,12 +45,12 @@ export function loadCustomKernels(
   if (names.length === 0) return undefined;
   if (path === undefined && from?.kernels !== undefined) return from.kernels;
   if (path === undefined) {
-    return refuse(`the network has "own ${names[0]}": name its module, --kernels FILE.wasm`);
+    return refuse(msg`the network has "own ${names[0]}": name its module, --kernels FILE.wasm`);
   }
   const bytes = readModule(path);
   if (bytes.length > limits.customKernelsBytes) {
     refuse(
-      `--kernels ${path} has ${bytes.length} bytes; the limit is ${limits.customKernelsBytes}`,
+      msg`--kernels ${path} has ${bytes.length} bytes; the limit is ${limits.customKernelsBytes}`,
     );
   }
   const exported = listExports(path, bytes);
@@ -57,5 +58,5 @@ export function loadCustomKernels(
     .flatMap((name) => [name, `${name}_back`])
     .find((n) => !exported.includes(n));
   if (missing === undefined) return embeddedModulePrefix + bytes.toString('base64');
-  return refuse(`--kernels ${path} must export ${missing}, it exports ${exported.join(', ')}`);
+  return refuse(msg`--kernels ${path} must export ${missing}, it exports ${exported.join(', ')}`);
 }

@@ -3,6 +3,7 @@
 // options.ts has the objective, train.ts the training.
 import { netAxes } from './axes.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { defineModel } from '../core/define.ts';
 import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
@@ -30,13 +31,12 @@ function parseHiddenLayers({ hiddenLayerSizes, task }: DnnValues): NetDesign['sh
   const items = parseLayers(line);
   if (/^[\d, ]+$/.test(line)) return { hidden: line.split(',').map(Number) };
   if (task === 'autoencoder') {
-    const rule = '--hidden-layer-sizes of an autoencoder must be layer sizes, as in 64,8,64';
-    throw new SystemError('ERR_CONFIG', `${rule}; got "${line}"`);
+    const rule = msg`--hidden-layer-sizes of an autoencoder must be layer sizes, as in 64,8,64`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}; got "${line}"`);
   }
   if (items.every(({ kind }) => dnnLayerKinds.has(kind))) return { hidden: [], layers: line };
-  const rule =
-    '--hidden-layer-sizes of dnn must be layer sizes, dropout or own layers, as in 512,256; use cnn for images';
-  throw new SystemError('ERR_CONFIG', `${rule}; got "${line}"`);
+  const rule = msg`--hidden-layer-sizes of dnn must be layer sizes, dropout or own layers, as in 512,256; use cnn for images`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}; got "${line}"`);
 }
 
 const minPasses = { codes: 100, others: 40 };
@@ -67,7 +67,7 @@ export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   options: dnnOptions,
   unused: (options) => ({
     ...listUnusedOptions(options),
-    weightDecay: options.alpha !== undefined && 'with --alpha',
+    weightDecay: options.alpha !== undefined && msg`with --alpha`,
   }),
   mustNotSpill,
   shuffles: (_, execution) => hasSeveralWorkerGroups(execution),

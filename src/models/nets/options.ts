@@ -1,6 +1,7 @@
 // The options of networks, and their defaults that depend on the data.
 import { classWeightOption } from '../core/prepare/class-weights.ts';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { ImageShape, Samples } from '../../engine/dataset/dataset.ts';
 import {
   withAliases,
@@ -186,8 +187,8 @@ export function resolveImageShape(
     if (columns > 0 && width * height * channels === columns) {
       return { ...image, width, height, channels };
     }
-    const rule = `--image must have as many values as the data has columns, ${columns}, as in 28x28x1`;
-    throw new SystemError('ERR_CONFIG', `${rule}; got "${requested}"`);
+    const rule = msg`--image must have as many values as the data has columns, ${columns}, as in 28x28x1`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}; got "${requested}"`);
   }
   if (image !== undefined) return image;
   const side = Math.round(Math.sqrt(columns));
@@ -224,7 +225,7 @@ export function choosePassCount(
   const defaultPasses = Math.max(minPasses, Math.ceil(minSteps / stepsPerPass));
   const passes = requested ?? defaultPasses;
   if (passes <= maxPasses) return passes;
-  throw new SystemError('ERR_CONFIG', `--max-iter must be at most ${maxPasses}, got ${passes}`);
+  throw new SystemError('ERR_CONFIG', msg`--max-iter must be at most ${maxPasses}, got ${passes}`);
 }
 
 export const minHoldoutRows = 1000;
@@ -260,10 +261,10 @@ export function listUnusedOptions(
   const { optimizer, nIterNoChange, hiddenLayerSizes, layers = hiddenLayerSizes ?? '' } = options;
   return {
     kernels: !/\bown\b|\.txt$/.test(layers) && 'without an own layer',
-    tol: 'because it stops after its epochs, or by --n-iter-no-change',
-    momentum: optimizer !== 'momentum' && 'without --optimizer momentum',
-    validationFraction: nIterNoChange === 0 && 'with --n-iter-no-change 0',
-    evalMetric: nIterNoChange === 0 && 'with --n-iter-no-change 0',
+    tol: msg`because it stops after its epochs, or by --n-iter-no-change`,
+    momentum: optimizer !== 'momentum' && msg`without --optimizer momentum`,
+    validationFraction: nIterNoChange === 0 && msg`with --n-iter-no-change 0`,
+    evalMetric: nIterNoChange === 0 && msg`with --n-iter-no-change 0`,
   } satisfies Unused<keyof DnnOptionValues>;
 }
 
@@ -278,9 +279,9 @@ export function mustNotSpill({
   validation,
   evalMetric = 'loss',
 }: Partial<Pick<DnnOptionValues, 'sampleWeight' | 'validation' | 'evalMetric'>>):
-  | string
+  | Message
   | undefined {
-  if (evalMetric !== 'loss') return '--eval-metric keeps rows';
-  if (validation !== undefined) return '--validation keeps rows';
+  if (evalMetric !== 'loss') return msg`--eval-metric keeps rows`;
+  if (validation !== undefined) return msg`--validation keeps rows`;
   return sampleWeight === undefined ? undefined : weightsInMemory;
 }

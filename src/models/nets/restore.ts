@@ -1,6 +1,7 @@
 // Decodes rows from their codes by running an autoencoder's decoder as a separate network. The decoder outputs
 // scaled columns, so its last layer is changed to return them in the units of the data.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { Session, Tensor, TrainedModel } from '../core/model.ts';
@@ -73,7 +74,7 @@ export function describeCodes(facts: NetFacts) {
   if (task === 'autoencoder') return { columns: hidden[codeLayer({ hidden })]! };
   throw new SystemError(
     'ERR_CONFIG',
-    'only a network trained with --task autoencoder can reconstruct rows',
+    msg`only a network trained with --task autoencoder can reconstruct rows`,
   );
 }
 

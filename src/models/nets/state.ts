@@ -1,5 +1,6 @@
 // State that the clocks of a training share: options, private memory of a thread, and addresses in its host's memory.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { createPrng } from '../../base/prng.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { createRowReader } from '../../engine/dataset/rows/blocks.ts';
@@ -308,7 +309,10 @@ export function clearBuffers({ ctx, workerGroup, activations }: WorkerContext): 
 
 export function notFiniteError({ clock }: WorkerContext['ctx'], layer: number): SystemError {
   const what = `table "${layerTableName(layer)}", clock ${clock}: the step is not finite`;
-  return new SystemError('ERR_NOT_FINITE', `${what}; training diverged: decrease --learning-rate`);
+  return new SystemError(
+    'ERR_NOT_FINITE',
+    msg`${what}; training diverged: decrease --learning-rate`,
+  );
 }
 
 /** Address of the weights that the steps of this host read: the layer's table, or with local steps its replica. */

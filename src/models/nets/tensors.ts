@@ -4,6 +4,7 @@
 //
 // The moments of W' x are saved too, so a warm start can rebuild a normalized layer with the same outputs.
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { InitialRows } from '../store/initial-rows.ts';
@@ -94,8 +95,8 @@ export function createWarmStartRows(
       return f32.subarray(at, at + units);
     };
     if (normed && tensorAddress(from, `moments${number}`) === 0) {
-      const rule = 'warm start: this run has --batch-norm, but the model does not';
-      throw new SystemError('ERR_CONFIG', `${rule}\nuse --no-batch-norm`);
+      const rule = msg`warm start: this run has --batch-norm, but the model does not`;
+      throw new SystemError('ERR_CONFIG', msg`${rule}\nuse --no-batch-norm`);
     }
     const initial = (row: number): ArrayLike<number> => {
       if (row < inputs || own !== undefined) return find('weights', row);

@@ -8,6 +8,7 @@
 // continues with the model's weights and scales, and never returns a worse model.
 import { sumBy } from '../../base/lists.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { withTarget } from '../../engine/dataset/targets.ts';
 import { averageMetrics } from '../metrics/compare.ts';
@@ -88,22 +89,22 @@ function checkData(
   const isClassLoss = loss === 'softmax' || loss === 'logistic';
   if (loss !== 'auto' && isClassLoss !== (task === 'classification')) {
     throwConfigError(
-      `--loss ${loss} is for ${isClassLoss ? 'classes' : 'numbers'}, got --task ${task}`,
+      msg`--loss ${loss} is for ${isClassLoss ? 'classes' : 'numbers'}, got --task ${task}`,
     );
   }
   if (loss === 'logistic' && K > 2) {
     throwConfigError(
-      `--loss logistic is for binary classification, but the data has ${K} classes: use softmax`,
+      msg`--loss logistic is for binary classification, but the data has ${K} classes: use softmax`,
     );
   }
   if (batchNorm && optimizer === 'adarevision') {
-    throwConfigError('--batch-norm needs --optimizer adam or momentum, got adarevision');
+    throwConfigError(msg`--batch-norm needs --optimizer adam or momentum, got adarevision`);
   }
 }
 
 function checkTargets(name: string, data: Samples, options: Omit<CheckedOptions, 'task'>): void {
   if (options.loss === 'logistic') {
-    throwConfigError('--loss logistic supports only one target: use softmax');
+    throwConfigError(msg`--loss logistic supports only one target: use softmax`);
   }
   for (const target of data.targets ?? []) {
     checkData(name, withTarget(data, target), { ...options, task: targetTask(target) });
@@ -362,17 +363,17 @@ function estimateWork(options: NetOptions, rows: number) {
 function selectHoldout({ host, world }: Session, request: Request) {
   const { data, validation, partitions, options } = request;
   if (data.targets !== undefined && (validation !== undefined || options.evalMetric !== 'loss')) {
-    const rule = '--validation and --eval-metric support only one target';
-    throw new SystemError('ERR_CONFIG', `${rule}: remove them, or choose one with --label`);
+    const rule = msg`--validation and --eval-metric support only one target`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}: remove them, or choose one with --label`);
   }
   if (validation === undefined || options.nIterNoChange === 0) {
     return { data, held: chooseHoldoutShare(data, options), heldFrom: undefined };
   }
   if (world.size > 1 || partitions !== undefined) {
-    const rule = '--validation is for one host without --partitions';
+    const rule = msg`--validation is for one host without --partitions`;
     throw new SystemError(
       'ERR_CONFIG',
-      `${rule}: use --validation-fraction, a validation fraction`,
+      msg`${rule}: use --validation-fraction, a validation fraction`,
     );
   }
   return joinValidation(host.arena, data, { validation, heldOut: options.validationFraction });
@@ -388,7 +389,7 @@ async function addHoldout(
   if (heldMask === undefined) return options;
   if (data.spill === undefined) return { ...options, heldMask };
   session.warn(
-    'early stopping ignores --group and --time, because the rows are on disk: it may stop too late',
+    msg`early stopping ignores --group and --time, because the rows are on disk: it may stop too late`,
   );
   return options;
 }
@@ -442,8 +443,8 @@ export async function trainNet(
   const scaling = await prepareScaling(session, request, design, facts.sparse);
   const isPartitioned = session.world.size > 1 || request.partitions !== undefined;
   if (isPartitioned && modelOptions.evalMetric !== 'loss') {
-    const rule = '--eval-metric is for one host without --partitions';
-    throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
+    const rule = msg`--eval-metric is for one host without --partitions`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}: remove it`);
   }
   const split = selectHoldout(session, request);
   const multiTargets = data.targets && (await writeTargets(session, data, request.options.loss));

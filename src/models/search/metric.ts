@@ -1,6 +1,7 @@
 // Chooses the one metric by which a search compares all its candidates. A metric whose formula or unit an option
 // sets, such as Huber's loss with its δ, cannot compare candidates that differ in this option.
 import { configError, SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import type { Metrics } from '../core/options/options.ts';
 import { choosePrimaryMetric } from '../metrics/compare.ts';
 import { isRange, type Space } from './space.ts';
@@ -46,7 +47,7 @@ const chooseDefaultMetric = (metrics: Metrics): string | undefined =>
  */
 export function chooseSearchMetric(
   [first = {}, ...others]: readonly Metrics[],
-  { space, by, byOption }: { space: Space; by?: string | undefined; byOption: string },
+  { space, by, byOption }: { space: Space; by?: string | undefined; byOption: Message },
 ): string {
   const common = Object.entries(first).filter(
     ([name]) => others.every((metrics) => name in metrics) && !findVariedOption(space, name),
@@ -57,9 +58,9 @@ export function chooseSearchMetric(
   if (names.includes(metric)) return metric;
   const option = findVariedOption(space, metric);
   if (option === undefined) {
-    throw configError(`${byOption} must be one of ${names.join(', ')}`, metric);
+    throw configError(msg`${byOption} must be one of ${names.join(', ')}`, metric);
   }
   const rule = `a search needs one metric for all candidates, and ${metric} changes with ${option}`;
-  const other = names.length > 0 ? `set ${byOption} to one of ${names.join(', ')}, or ` : '';
-  throw new SystemError('ERR_CONFIG', `${rule}\n${other}remove ${option} from the search`);
+  const other = names.length > 0 ? msg`set ${byOption} to one of ${names.join(', ')}, or ` : '';
+  throw new SystemError('ERR_CONFIG', msg`${rule}\n${other}remove ${option} from the search`);
 }

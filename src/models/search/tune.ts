@@ -1,6 +1,7 @@
 // Hyperparameter search: cross-validates the candidates of a space within a time budget, and finds the best. The caller
 // runs the trials: src/jobs/search on loaded files, src/apps/api/selection/search.ts with estimators.
 import { SystemError } from '../../base/errors.ts';
+import type { Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { Metrics } from '../core/options/options.ts';
 import { pickBestEntry } from '../metrics/compare.ts';
@@ -48,7 +49,7 @@ export type Tuning<Params> = Pick<Sampling, 'method' | 'budgetSeconds'> &
     readonly space: Space;
     readonly by?: string | undefined;
     /** The name of `by` in messages. */
-    readonly byOption: string;
+    readonly byOption: Message;
     /** Trains a candidate on a fold. */
     runTrial(params: Params, fold: number, lane: number): Promise<TrialResult>;
     readonly resume?: SearchState | undefined;

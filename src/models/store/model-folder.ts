@@ -4,6 +4,7 @@ import { rmdirSync } from 'node:fs';
 import { readdir, readFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { isAddress } from '../../base/files/address.ts';
 import { toWriteError } from '../../base/files/failure.ts';
@@ -34,7 +35,7 @@ export type ModelDestination = WeightsDestination & {
 };
 
 /** A local folder as destination. `what`: the folder as the user named it, for error messages. */
-export const folderDestination = (directory: string, what: string): WeightsDestination => ({
+export const folderDestination = (directory: string, what: Message): WeightsDestination => ({
   async open() {
     const file = await openAtomicFile(join(directory, 'weights'), what);
     return { ...file, finish: (name) => file.finish(join(directory, name)) };
@@ -79,14 +80,14 @@ export async function checkUsable(
   { isOwn, readCard }: Reservation & { readonly readCard: () => Promise<string> },
 ): Promise<void> {
   const names = entries.filter((name) => !isOurs(name) && !isOwn?.(name));
-  const rule = `--out ${directory} must be a new directory or one with a saved model`;
+  const rule = msg`--out ${directory} must be a new directory or one with a saved model`;
   if (names.includes(cardName)) {
     const text = await readCard();
     if (!isForeignCard(text)) return;
-    throw new SystemError('ERR_CONFIG', `${rule}; its ${cardName} belongs to another program`);
+    throw new SystemError('ERR_CONFIG', msg`${rule}; its ${cardName} belongs to another program`);
   }
   if (names.length === 0) return;
-  throw new SystemError('ERR_CONFIG', `${rule}; it has other files`);
+  throw new SystemError('ERR_CONFIG', msg`${rule}; it has other files`);
 }
 
 /** Removes `directory` and its parents while they are empty, up to and including the ancestor `first`. */
@@ -131,7 +132,7 @@ export async function prepareFolder(
     await checkUsable(directory, await readdir(directory), { isOwn, readCard });
   } catch (cause) {
     removeCreatedFolders(directory, first);
-    throw toWriteError(`--out ${path}`, cause);
+    throw toWriteError(msg`--out ${path}`, cause);
   }
   return { directory, release: () => removeCreatedFolders(directory, first) };
 }
@@ -139,7 +140,10 @@ export async function prepareFolder(
 function folderBusyError(path: string, { pid, machine }: Partial<LockHolder>): SystemError {
   const who = pid === undefined ? 'another run' : `another run (process ${pid} on ${machine})`;
   const next = 'wait for it to finish, or choose another folder';
-  return new SystemError('ERR_CONFIG', `--out ${path}: ${who} is saving its model there\n${next}`);
+  return new SystemError(
+    'ERR_CONFIG',
+    msg`--out ${path}: ${who} is saving its model there\n${next}`,
+  );
 }
 
 /** Opens the folder and locks it until `release` is called. */
@@ -173,7 +177,7 @@ export async function reserveFolder(
     };
   } catch (cause) {
     folder.release();
-    throw toWriteError(`--out ${path}`, cause);
+    throw toWriteError(msg`--out ${path}`, cause);
   }
 }
 

@@ -3,6 +3,7 @@
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SystemError, toFault } from '../../base/errors.ts';
+import { editText, msg, type Message } from '../../base/message.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import {
   requirePlainAddress,
@@ -88,7 +89,7 @@ export async function withRemoteModel<T>(
     });
   } catch (thrown) {
     const { code, message } = toFault(thrown);
-    const text = message.replaceAll(tempFolder ?? address, address);
+    const text = editText(message, (part) => part.replaceAll(tempFolder ?? address, address));
     throw new SystemError(code === 'ERR_DATA' ? 'ERR_CHECKPOINT' : code, text, { cause: thrown });
   }
 }
@@ -104,10 +105,10 @@ async function listEntries(address: string): Promise<readonly string[]> {
 
 /** @throws ERR_CONFIG unless the address is a folder in a bucket that is empty or has a saved model */
 export async function checkAddress(address: string, { isOwn }: Reservation = {}): Promise<void> {
-  const what = `--out ${redactAddress(address)}`;
+  const what = msg`--out ${redactAddress(address)}`;
   if (!isS3(address)) {
-    const rule = `${what} must be a folder on this machine or in a bucket`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nfor example --out s3://bucket/model`);
+    const rule = msg`${what} must be a folder on this machine or in a bucket`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nfor example --out s3://bucket/model`);
   }
   requirePlainAddress(address, 'a model');
   const readCard = async () => (await fetchText(address, cardName).catch(ignoreRefusal)) ?? '';
@@ -161,7 +162,7 @@ async function listCardFiles(address: string): Promise<readonly string[]> {
  */
 export const bucketDestination = (
   address: string,
-  { path, description }: { readonly path: string; readonly description: string },
+  { path, description }: { readonly path: string; readonly description: Message },
   sent: string[] = [],
 ): WeightsDestination => ({
   async open() {
@@ -195,7 +196,7 @@ export async function withBucket<T>(
     // Each part in turn is staged in the file `weights` before its upload.
     const [weights, card] = [join(folder, weightsName), join(folder, cardName)];
     const destination: ModelDestination = {
-      ...bucketDestination(address, { path: weights, description: `--out ${address}` }, sent),
+      ...bucketDestination(address, { path: weights, description: msg`--out ${address}` }, sent),
       async complete(text, { modelHash, parts }) {
         const before = await listCardFiles(address).catch(() => []);
         await writeFile(card, text);

@@ -8,6 +8,7 @@
 import { readdir, readFile, rm, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { SystemError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import type { World } from '../../base/world.ts';
 import { closeFile, hashFile, type OpenFile } from './safetensors.ts';
@@ -54,7 +55,7 @@ async function withFolder<T>(
   group: HostGroup,
   save: (destination: ModelDestination | undefined) => Promise<T>,
 ): Promise<T> {
-  const what = `--out ${path}`;
+  const what = msg`--out ${path}`;
   const { directory, release } =
     group.rank === 0 ? await prepareFolder(path) : toFolderHandle(path);
   const at = (name: string) => join(directory, name);

@@ -1,6 +1,7 @@
 // The table on which trees are grown: binned, weighted, with the columns that splits may use.
 import { readPositiveClass } from '../metrics/positive-class.ts';
 import { throwConfigError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
 import { listClassWeights, type ClassWeight } from '../core/prepare/class-weights.ts';
 import { collective } from '../../base/collective.ts';
 import { isDateName } from '../../data/table/names.ts';
@@ -97,7 +98,7 @@ async function writeClassWeights(
   if (classes.length === 0 || (classWeight === 'none' && scalePosWeight === 1)) return 0;
   if (scalePosWeight !== 1 && classes.length !== 2)
     throwConfigError(
-      `--scale-pos-weight needs 2 classes, got ${classes.length}: use --class-weight`,
+      msg`--scale-pos-weight needs 2 classes, got ${classes.length}: use --class-weight`,
     );
   const weights =
     classWeight === 'balanced'

@@ -39,14 +39,14 @@ export type RunStartLine = Timestamp & {
 
 /** Events of hosts that are logged. Profiles, and events meant only for the parent process, are excluded. */
 type WatchedEvent = Exclude<
-  JobEvent,
+  JobEvent<string>,
   { readonly kind: 'listening' | 'output' | 'profile' | 'saved' | 'finished' }
 >;
 
 export type EventLine = Timestamp & { readonly rank: number } & (
     | WatchedEvent
     /** Why this host failed. The `end` line has the reason for the whole run. */
-    | { readonly kind: 'fault'; readonly fault: Fault }
+    | { readonly kind: 'fault'; readonly fault: Fault<string> }
   );
 
 export type RunEndLine = Timestamp & {
@@ -54,7 +54,7 @@ export type RunEndLine = Timestamp & {
   readonly exitCode: number;
   readonly done?: TrainDone;
   /** The reason why the exit code is not 0. */
-  readonly fault?: Fault;
+  readonly fault?: Fault<string>;
 };
 
 /** One line of a run's log. */

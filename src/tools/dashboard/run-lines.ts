@@ -1,6 +1,8 @@
 // Converts the events of a run to lines, and passes them to all listeners: the log, the dashboard.
 //
 //   hosts ── events ──▶ launcher ── Watcher ──▶ watchRun ── LogLine ──▶ listeners
+import { formatFault } from '../../base/errors.ts';
+import { formatEvent } from '../../jobs/job.ts';
 import type { Watcher } from '../../jobs/launcher/watcher.ts';
 import type { RunEndLine, EventLine, LogLine } from './log-line.ts';
 import { createRunStartLine, type RunInfo } from './run-card.ts';
@@ -25,14 +27,15 @@ export function watchRun({ runInfo, listeners, nowMs }: WatchOptions): Watcher {
   const emit = (line: LogLine) => listeners.forEach((listener) => listener.line(line));
   emit(createRunStartLine(runInfo));
   return {
-    event(rank, event) {
+    event(rank, reported) {
+      const event = formatEvent(reported);
       const { kind } = event;
       if (kind === 'listening' || kind === 'output') return;
       if (kind === 'profile' || kind === 'saved' || kind === 'finished') return;
       const line: EventLine = { at: at(), rank, ...event };
       emit(line);
     },
-    fault: (rank, fault) => emit({ at: at(), rank, kind: 'fault', fault }),
+    fault: (rank, fault) => emit({ at: at(), rank, kind: 'fault', fault: formatFault(fault) }),
     async end({ exitCode, done, fault }) {
       const result = done?.command === 'train' ? { done: done.result } : {};
       const line: RunEndLine = {
@@ -40,7 +43,7 @@ export function watchRun({ runInfo, listeners, nowMs }: WatchOptions): Watcher {
         kind: 'end',
         exitCode,
         ...result,
-        ...(fault && { fault }),
+        ...(fault && { fault: formatFault(fault) }),
       };
       emit(line);
       await Promise.all(listeners.map(async (listener) => listener.end?.()));

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import { fitOffset } from '../../../src/data/offsets/fit.ts';
 import {
   Boosting,
@@ -214,7 +215,7 @@ test('ONNX takes such a column as float64, and XGBoost gets thresholds in its un
         { command: 'convert', from, to },
         {
           signal: new AbortController().signal,
-          onEvent: (event) => event.kind === 'warning' && warnings.push(event.text),
+          onEvent: (event) => event.kind === 'warning' && warnings.push(formatMessage(event.text)),
         },
       );
       return readFileSync(to);

@@ -11,9 +11,10 @@ import {
   Svm,
   train,
 } from '../../../src/index.ts';
-import { toLibraryWording } from '../../../src/apps/api/options/option-names.ts';
+import { formatForLibrary } from '../../../src/apps/api/options/option-names.ts';
 import { trainable } from '../../helpers/registry.ts';
 import { captureWarnings } from '../../helpers/warnings.ts';
+import { msg } from '../../../src/base/message.ts';
 
 const X = Array.from({ length: 30 }, (_, i) => [i % 7, i % 4]);
 const y = X.map(([a = 0]) => (a > 3 ? 'high' : 'low'));
@@ -64,24 +65,26 @@ test('known options raise no warning', async () => {
 });
 
 test('messages use the API spelling of option names', () => {
-  const pairs = {
-    'which --calibration-folds 5 does in training': 'which calibrationFolds: 5 does in training',
-    'use --solver als, or a --depth or a larger --min-leaf':
-      "use solver: 'als', or a depth or a larger minLeaf",
-    'train it with --no-standardize': 'train it with standardize: false',
-    '--solver batch needs --lambda > 0': "solver: 'batch' needs lambda > 0",
-    '; override with --numeric, --categorical or --text':
-      '; override with table.numeric, table.categorical or table.text',
-    '--out model cannot be written': 'model cannot be written',
-    'perpetuum launch --local 2 -- train …': 'perpetuum launch --local 2 -- train …',
-    '--class-weight names "--no-sale", which is no class':
-      'classWeight names "--no-sale", which is no class',
-    'a -- b and x--y': 'a -- b and x--y',
-  };
-  for (const [said, told] of Object.entries(pairs)) assert.is(toLibraryWording(said), told);
+  const pairs = [
+    [msg`which --calibration-folds 5 does`, 'which calibrationFolds: 5 does'],
+    [msg`use --solver ${'als'}, or a larger --min-leaf`, "use solver: 'als', or a larger minLeaf"],
+    [msg`train it with --no-standardize`, 'train it with standardize: false'],
+    [msg`--solver batch needs --lambda > 0`, "solver: 'batch' needs lambda > 0"],
+    [msg`override with --numeric or --tf-idf`, 'override with table.numeric or table.tfIdf'],
+    [msg`--out ${'model'} cannot be written`, 'model cannot be written'],
+    [msg`--class-weight names ${'--no-sale'}`, 'classWeight names --no-sale'],
+  ];
+  for (const [message, text] of pairs) assert.is(formatForLibrary(message), text);
   for (const { options } of trainable) {
-    for (const { name } of options) assert.not.match(toLibraryWording(`use --${name}`), '--');
+    for (const { name } of options) assert.not.match(formatForLibrary(msg`use --${name}`), '--');
   }
+});
+
+test('a column whose name looks like a flag keeps its name in errors', async () => {
+  const rows = X.map(([x], i) => ({ x, '--max-iter': i }));
+  const fit = new Svm({ threads: 1, table: { drop: ['--max-itre'] } }).fit(rows, y);
+  const text = await fit.then(() => 'nothing', String);
+  assert.match(text, /table\.drop must name columns.*--max-itre[^]*--max-iter/, text);
 });
 
 test('errors and notes reach the caller with API option names', async () => {

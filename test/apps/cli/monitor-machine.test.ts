@@ -11,6 +11,7 @@ import type {
   MonitorOutput,
 } from '../../../src/jobs/launcher/monitor-machine.ts';
 import type { EarlyEnd } from '../../../src/base/signals.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import type { JobDone, JobEvent, TrainDone } from '../../../src/jobs/job.ts';
 
 const config: MonitorConfig = {
@@ -64,9 +65,9 @@ const tick: MonitorInput = { kind: 'tick' };
 function word(output: MonitorOutput): string {
   switch (output.kind) {
     case 'failure':
-      return `failure ${output.exitCode} ${output.fault.code} ${output.fault.message}`;
+      return `failure ${output.exitCode} ${output.fault.code} ${formatMessage(output.fault.message)}`;
     case 'remark':
-      return `remark ${output.fault.code} ${output.fault.message}`;
+      return `remark ${output.fault.code} ${formatMessage(output.fault.message)}`;
     case 'exit':
       return `exit ${output.code}`;
     case 'show':
@@ -532,7 +533,7 @@ const paths: readonly Path[] = [
       'kill',
       'startGrace',
       'failure 1 ERR_TIMEOUT the host process has not responded for 3 s while starting; it ' +
-        `was killed\n${threadsRemedy}`,
+        `was killed\n${formatMessage(threadsRemedy)}`,
       'exit 1',
     ],
   ],

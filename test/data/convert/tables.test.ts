@@ -8,6 +8,7 @@ import { loadPlainCorpus } from '../../helpers/corpus.ts';
 import { put, loadPlainSamples, type PlainLoad } from '../../helpers/loading.ts';
 import { closeHosts, everyWay, host } from '../../helpers/ways.ts';
 import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 test.after(closeHosts);
 
@@ -78,7 +79,7 @@ test('a sole text column is tokenized by default, and unused text options warn',
   );
   assert.equal((await read(`note,days,team\n${createNotes('days')}`)).columnNames, ['days']);
   const notes: string[] = [];
-  const onNote = (note: { readonly text: string }) => void notes.push(note.text);
+  const onNote = ({ text }) => void notes.push(formatMessage(text));
   await read('u 1:2 2:1\nv 1:1\n', { table: { tfIdf: true }, onNote });
   assert.match(notes.join(), /--tf-idf has no effect: .* this is libsvm/);
 });

@@ -14,6 +14,7 @@ import {
 import { closeHosts, host } from '../../helpers/ways.ts';
 import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
 import type { LoadNote } from '../../../src/data/tasks.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 test.after(async () => {
   await closeHosts();
@@ -60,7 +61,10 @@ const loadWithNotes = async (
   const here = withChunks(host(), chunk);
   const onNote = (note: LoadNote) => void notes.push(note);
   const data = await loadPlainSamples(here, [put(here, content)], { ...options, onNote });
-  return { data, notes: notes.map(({ text }) => text.replace(/^.*\/[^:]*/, 'FILE')) };
+  return {
+    data,
+    notes: notes.map(({ text }) => formatMessage(text).replace(/^.*\/[^:]*/, 'FILE')),
+  };
 };
 
 for (const [name, bytes] of Object.entries(forms)) {

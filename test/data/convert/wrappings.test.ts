@@ -14,6 +14,7 @@ import {
 import { closeHosts, host } from '../../helpers/ways.ts';
 import type { SamplesOptions } from '../../../src/data/load/sample-options.ts';
 import type { LoadNote } from '../../../src/data/tasks.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 test.after(async () => {
   await closeHosts();
@@ -100,7 +101,8 @@ const wrapped: Readonly<Record<string, string | Uint8Array>> = {
 
 const loadWithNotes = async (content: string | Uint8Array, options: SamplesOptions = {}) => {
   const notes: string[] = [];
-  const onNote = ({ text }: LoadNote) => void notes.push(text.replace(/^.*\/file\d+/, 'FILE'));
+  const onNote = ({ text }: LoadNote) =>
+    void notes.push(formatMessage(text).replace(/^.*\/file\d+/, 'FILE'));
   const data = await loadPlainSamples(host(), [put(host(), content)], { ...options, onNote });
   return { data, notes };
 };

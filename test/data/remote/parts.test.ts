@@ -5,6 +5,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import type { RemoteFile, RemoteFiles } from '../../../src/base/files/address.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import { openRemoteFiles } from '../../../src/data/remote/files.ts';
 import {
   createBucketVariables,
@@ -41,7 +42,7 @@ async function withOpened<T>(address: string, body: (remote: RemoteFiles) => Pro
 const load = (key: string) =>
   withOpened(`s3://lake/${key}`, async (remote) => {
     const notes: string[] = [];
-    const onNote = ({ text }: { text: string }) => void notes.push(text);
+    const onNote = ({ text }) => void notes.push(formatMessage(text));
     const samples = await loadPlainSamples(getTestHost(), [`s3://lake/${key}`], { remote, onNote });
     return { samples, rows: toDenseRows(samples).join(' '), notes: notes.join('\n') };
   });

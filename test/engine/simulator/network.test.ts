@@ -8,6 +8,7 @@ import { VirtualTime } from '../../../src/engine/simulator/virtual-time.ts';
 import * as planted from '../../helpers/planted.ts';
 import { storm, type StormOptions } from '../../helpers/storm.ts';
 import { fuzz } from '../../helpers/fuzz.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 test('simulated network: delivery is exactly once and in order, or the peer is lost', () => {
   const total = { packets: 0, losses: 0, reconnects: 0 };
@@ -83,7 +84,7 @@ test('simulated network: a graceful close delivers all packets and is not a peer
           if (arrived.push(header) === 50) network.host(1)?.close();
         },
         onDrain: () => undefined,
-        lost: (_, { message }) => assert.unreachable(`SEED=${seed}: ${message}`),
+        lost: (_, { message }) => assert.unreachable(`SEED=${seed}: ${formatMessage(message)}`),
       }),
     );
     const [sender] = hosts;

@@ -1,10 +1,11 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { toThreadFault } from '../../../src/engine/supervisor/thread-fault.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 const fault = (code: string, message: string) => {
   const found = toThreadFault(Object.assign(new Error(message), { code }), 'worker 1', 3);
-  return `${found.code} ${found.message}`;
+  return `${found.code} ${formatMessage(found.message)}`;
 };
 
 test('a thread that cannot start fails with ERR_LIMIT, not ERR_PROGRAM', () => {

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { SystemError } from '../../../src/base/errors.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import { readRankEnvironment } from '../../../src/jobs/launcher/environment.ts';
 import { joinRun, chooseDiscovery, type JoinOptions } from '../../../src/jobs/launcher/join.ts';
 import { withFolder } from '../../helpers/command.ts';
@@ -224,7 +225,7 @@ test('join: a secret file that others can read raises a warning', () =>
     writeFileSync(secret, 'sixteen bytes ok', { mode: 0o600 });
     assert.is(joinRun({ ...far, secret }, {}, 'me')?.warning, undefined);
     chmodSync(secret, 0o640);
-    const warning = joinRun({ ...far, secret }, {}, 'me')?.warning;
+    const warning = formatMessage(joinRun({ ...far, secret }, {}, 'me')?.warning ?? '');
     assert.is(warning, `--secret ${secret} is readable by other users: chmod 600 ${secret}`);
   }));
 

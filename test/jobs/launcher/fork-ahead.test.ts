@@ -4,6 +4,7 @@ import { EventEmitter, once } from 'node:events';
 import { pathToFileURL } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { formatFault } from '../../../src/base/errors.ts';
 import { serveMonitor } from '../../../src/jobs/launcher/host-process.ts';
 import { preforkHosts, forkHost, hostFlags } from '../../../src/jobs/launcher/fork-host.ts';
 import { forkRank } from '../../../src/jobs/launcher/rank-process.ts';
@@ -139,7 +140,7 @@ test('a spawn failure is reported once, with advice', () => {
   for (let i = 0; i < 2; i++) child.emit('error', new Error('spawn node EAGAIN'));
   rank.release();
   assert.equal(
-    ends.map(({ fault }) => fault),
+    ends.map(({ fault }) => formatFault(fault)),
     [
       {
         code: 'ERR_LIMIT',

@@ -10,6 +10,7 @@ import {
 } from '../../../src/jobs/launcher/launcher-machine.ts';
 import type { LauncherInput, LauncherOutput } from '../../../src/jobs/launcher/launcher-machine.ts';
 import type { RankEnd } from '../../../src/jobs/launcher/monitor-machine.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 const config: LauncherConfig = {
   hosts: ['a', 'b', 'c'],
@@ -79,7 +80,7 @@ function input(word: string): LauncherInput {
 function word(output: LauncherOutput): string {
   switch (output.kind) {
     case 'failure':
-      return `failure ${output.exitCode} ${output.fault.code} ${output.fault.message}`;
+      return `failure ${output.exitCode} ${output.fault.code} ${formatMessage(output.fault.message)}`;
     case 'remark':
       return `remark ${output.fault.code}`;
     case 'exit':

@@ -16,6 +16,7 @@ import {
   splitShellWords,
 } from '../../../src/jobs/launcher/remote/ssh.ts';
 import { withFolder } from '../../helpers/command.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 const messages: readonly unknown[] = [
   { kind: 'ready' },
@@ -143,7 +144,7 @@ for (const [text, code, what, next] of failures) {
   test(`ssh: maps "${text || 'nothing'}" to ${code}`, () => {
     const fault = sshFault('h', 255, text === '' ? [] : [text]);
     assert.is(fault.code, code);
-    const [first = '', second = ''] = fault.message.split('\n');
+    const [first = '', second = ''] = formatMessage(fault.message).split('\n');
     assert.ok(first.startsWith('h: ') && first.includes(what), first);
     assert.ok(second.includes(next), second);
   });

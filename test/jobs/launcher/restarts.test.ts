@@ -5,6 +5,7 @@ import type { JobDone, TrainDone } from '../../../src/jobs/job.ts';
 import type { FromHost } from '../../../src/jobs/launcher/channel.ts';
 import { RestartMachine, type RestartOutput } from '../../../src/jobs/launcher/restart-machine.ts';
 import type { RankEnd } from '../../../src/jobs/launcher/monitor-machine.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 const end: RankEnd = { code: null, signal: 'SIGKILL', outputTail: [] };
 const away: RankEnd = {
@@ -57,7 +58,7 @@ function open(restartsMax = 3, spares = 0) {
 const kinds = (outputs: readonly RestartOutput[]) => outputs.map(({ kind }) => kind).join(' ');
 const findFailure = (outputs: readonly RestartOutput[]) => {
   const found = outputs.find((output) => output.kind === 'failure');
-  return found?.kind === 'failure' ? found.fault.message : '';
+  return found?.kind === 'failure' ? formatMessage(found.fault.message) : '';
 };
 
 test('restarts: losing a host restarts all hosts, and the result records it', () => {

@@ -7,6 +7,7 @@ import { sumBy } from '../../../src/base/lists.ts';
 import type { JobEvent, JobHooks } from '../../../src/jobs/job.ts';
 import type { Move, Situation } from '../../../src/jobs/rebalance/policy.ts';
 import { SystemError } from '../../../src/base/errors.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { openBalancer } from '../../../src/jobs/rebalance/balancer.ts';
 import type { LooseModel } from '../../../src/models/core/model.ts';
@@ -151,7 +152,8 @@ test('--rebalance warns if it has no effect', async () => {
   assert.equal(moves, []);
   assert.ok(
     events.some(
-      (event) => event.kind === 'warning' && event.text.includes('no effect with --audit'),
+      (event) =>
+        event.kind === 'warning' && formatMessage(event.text).includes('no effect with --audit'),
     ),
   );
 });

@@ -9,6 +9,7 @@ import { lastEvent, perpetuum } from '../../helpers/command.ts';
 import { exampleData, trainOn } from '../../helpers/models.ts';
 import { a9aJob, fewRows, policies, shortSgd, simulate } from '../../helpers/simulate.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 /** An eighth of the rows, for the tests that count clocks but need no convergence. */
 const fewerRows = `${fewRows}-1024`;
@@ -119,7 +120,11 @@ test('simulate: staleness bounds hold under every policy, with audited reads', a
     assert.ok(meanStaleness <= staleness || consistency === 'async', consistency);
     assert.is(passes.length, 1, consistency);
   }
-  assert.ok(said.some((event) => event.kind === 'facts' && event.text.startsWith('essp:4: ')));
+  assert.ok(
+    said.some(
+      (event) => event.kind === 'facts' && formatMessage(event.text).startsWith('essp:4: '),
+    ),
+  );
 });
 
 longTest(

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../../src/base/prng.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import { close, Kmeans, load } from '../../../src/index.ts';
 import type { JobEvent } from '../../../src/jobs/job.ts';
 import { runJob } from '../../../src/jobs/run-job.ts';
@@ -113,7 +114,7 @@ async function takeOver(bytes: Uint8Array, isClusters = false): Promise<Predicts
   const [from, to] = [join(folder, `${++files}.onnx`), join(folder, String(files))];
   writeFileSync(from, bytes);
   const onEvent = (event: JobEvent) => {
-    if (event.kind === 'warning') warnings.push(event.text);
+    if (event.kind === 'warning') warnings.push(formatMessage(event.text));
   };
   await runJob({ command: 'convert', from, to }, { signal: new AbortController().signal, onEvent });
   return (await (isClusters ? load(to, Kmeans) : load(to))) as unknown as Predicts;

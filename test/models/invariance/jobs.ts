@@ -15,6 +15,7 @@ import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
 import { makeHost } from '../../helpers/threadless.ts';
 import { drawTrainingRows, formatRows, type Row } from './datasets.ts';
 import { hasOption, isClassifier, isImplicit, mergeOptions, type Variant } from './variants.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-invariance-'));
 test.after(() => rmSync(folder, { recursive: true }));
@@ -100,7 +101,7 @@ export function fit(variant: Variant, training: Training): Promise<Fit> {
       ? (parseJob(`train ${whole}`) as TrainJob)
       : parseTrainJob(whole);
     const onEvent = (event: JobEvent) =>
-      void (event.kind === 'warning' && warnings.push(event.text));
+      void (event.kind === 'warning' && warnings.push(formatMessage(event.text)));
     const result = await trainOnSite(job, { threads: [1], makeHost }, () => ({ onEvent }));
     return { variant, directory, result, warnings };
   };

@@ -27,6 +27,7 @@ import {
 } from '../../helpers/models.ts';
 import { objective, optimum, type MlrProblem } from '../../oracle/mlr.ts';
 import { all, longTest, some } from '../../helpers/long.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 
 type Shape = { storage: Storage; classes: number; columns: number; rows: number; seed: number };
 
@@ -471,7 +472,7 @@ test('mlr warns of a continuous target and logistic rejects it; both suggest oth
       await trainOn('mlr', {
         data,
         passes: 1,
-        onEvent: (event) => event.kind === 'warning' && warnings.push(event.text),
+        onEvent: (event) => event.kind === 'warning' && warnings.push(formatMessage(event.text)),
       });
       assert.match(
         warnings.join(),
@@ -491,7 +492,7 @@ test('unseen labels count as errors, with probability 0 in the log loss', async 
         data,
         test,
         options: { lambda: 1e-3 },
-        onEvent: (event) => event.kind === 'warning' && warnings.push(event.text),
+        onEvent: (event) => event.kind === 'warning' && warnings.push(formatMessage(event.text)),
       });
       assert.is(metrics['accuracy'], 0.75);
       assert.match(warnings.join(), /zebra/);

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { limits } from '../../../src/base/limits.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import { evaluateJob } from '../../../src/jobs/predict/predict.ts';
 import type { JobDone, JobEvent, TopicsJob } from '../../../src/jobs/job.ts';
 import { createResultEvents, formatResult } from '../../../src/apps/cli/result.ts';
@@ -335,7 +336,9 @@ test('train lda: an unwritable page causes a warning, and the model is still sav
   });
   assert.is(done.topics?.page, undefined);
   assert.ok(existsSync(join(out, 'model.json')));
-  const warnings = events.filter((event) => event.kind === 'warning').map(({ text }) => text);
+  const warnings = events
+    .filter((event) => event.kind === 'warning')
+    .map(({ text }) => formatMessage(text));
   assert.ok(warnings.some((text) => text.startsWith(`--page ${folder} cannot be written`)));
 });
 

@@ -7,6 +7,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import type { AnyProgram, Context } from '../../../src/engine/program/program.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
@@ -151,7 +152,7 @@ longTest('boosting: each host writes its scores to the files of a large checkpoi
     const { done, copies } = await trainCopying(join(folder, 'large'), line, [1, 1]);
     const said: string[] = [];
     const resumed = await trainWithCheckpoints(copies[0]!, line, [1, 1, 1], (event) => {
-      if (event.kind === 'facts') said.push(event.text);
+      if (event.kind === 'facts') said.push(formatMessage(event.text));
     });
     assert.match(said.join('\n'), 'resuming after pass');
     assert.is(resumed.modelHash, done.modelHash);
@@ -250,7 +251,7 @@ test('boosting: rank 0 trains a small table alone', async () => {
   const line = boost(onTable('kind'));
   const said: string[] = [];
   const done = await trainWithCheckpoints(join(folder, 'states'), line, [1, 1], (event) => {
-    if (event.kind === 'facts') said.push(event.text);
+    if (event.kind === 'facts') said.push(formatMessage(event.text));
   });
   assert.match(said.join('\n'), 'rank 0 trains alone');
   assert.is(done.modelHash, (await train(line, [1])).modelHash);

@@ -17,7 +17,7 @@ import type { JobHost } from '../../../engine/supervisor/host.ts';
 import { withCallbacks } from '../hosts/callbacks.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts';
-import { toLibraryWording } from '../options/option-names.ts';
+import { formatForLibrary } from '../options/option-names.ts';
 import type { TableOptions } from '../../../data/load/sample-options.ts';
 import type { OptionKeys } from '../options/resolve-options.ts';
 import type { ReleasedRunOptions } from '../../../base/compat/option-types.ts';
@@ -165,8 +165,8 @@ export function runOnSharedHost<D, T>(
         signal,
         onProgress: (_, values) => reportProgress(values),
         onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
-        warn: (text) => void warnings.add(text),
-        say: (text) => call(() => options.onMessage?.(toLibraryWording(text))),
+        warn: (text) => void warnings.add(formatForLibrary(text)),
+        say: (text) => call(() => options.onMessage?.(formatForLibrary(text))),
       };
       warningsBySession.set(session.warn, warnings);
       return body(host, session, snapshot);

@@ -17,7 +17,7 @@ import type { AnyModel } from '../../../models/registry.ts';
 import { createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
 import type { LoadedInput } from '../inputs/input-types.ts';
 import { resolveCheckpoint } from '../options/checkpoint.ts';
-import { toLibraryWording } from '../options/option-names.ts';
+import { formatForLibrary } from '../options/option-names.ts';
 import { warnOnce } from '../options/resolve-options.ts';
 import type { FitOptions } from './estimator.ts';
 
@@ -62,7 +62,7 @@ function createAdaptContext<Read>(session: Session, source: Source<Read>): Adapt
     given: (params.givenKeys ?? [])
       .map(kebabCase)
       .filter((name) => !(name in defaults && defaults[name] === options[name])),
-    warnOfUnused: (text) => warnOnce(toLibraryWording(text), 'UNUSED_OPTION'),
+    warnOfUnused: (text) => warnOnce(formatForLibrary(text), 'UNUSED_OPTION'),
   };
 }
 

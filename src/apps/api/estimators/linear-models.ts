@@ -1,6 +1,7 @@
 // scikit-learn's linear estimators and SVMs, as special cases of the models logistic, mlr, elastic-net, svm and svr.
 // test/apps/api/scikit-learn.test.ts compares their coefficients with scikit-learn's.
 import { throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import {
   choice,
   flag,
@@ -97,7 +98,7 @@ const logisticRegression: Learner = {
     if (!hasMany && findForeign(logistic) === undefined) return logistic;
     const name = findForeign(mlr);
     if (name === undefined) return mlr;
-    return throwConfigError(`--${name} needs two classes and the default solver: remove it`);
+    return throwConfigError(msg`--${name} needs two classes and the default solver: remove it`);
   },
 };
 

@@ -1,11 +1,11 @@
 // The validation set of a fit: rows that are passed to `fit`, like XGBoost's `eval_set`, or a file.
-import { configError } from '../../../base/errors.ts';
+import { editMessage, configError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import type { Model, Session } from '../../../models/core/model.ts';
 import type { ModelOptions, OptionTable } from '../../../models/core/options/options.ts';
 import type { FitOptions } from './estimator.ts';
 import { loadInput, type InputData } from '../inputs/input-data.ts';
-import { rewordError } from '../options/option-names.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { resolveCallOptions, warnOnce } from '../options/resolve-options.ts';
 import { findRowValues, type DependenceOptions, type WeightOptions } from '../inputs/row-values.ts';
@@ -152,7 +152,7 @@ export async function loadValidationSet(
       if (loaded.data.unlabelled !== true) return loaded.data;
       throw configError('the rows must have the label column', 'none');
     } catch (error) {
-      throw rewordError(error, (text) => `validation: ${text}`);
+      throw editMessage(error, (text) => msg`validation: ${text}`);
     }
   }
   if (options['validation'] === undefined) return undefined;

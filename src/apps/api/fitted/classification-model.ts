@@ -21,7 +21,7 @@ import type { Answer, OneRow } from './single-image.ts';
 import { Predictor } from './predictor.ts';
 import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import { forEachCooperatively } from '../hosts/slices.ts';
-import { toLibraryWording } from '../options/option-names.ts';
+import { formatForLibrary } from '../options/option-names.ts';
 import type { RowChecks } from './strict.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
@@ -62,7 +62,7 @@ async function copyRows<T>(
 function checkCalibrated({ model, facts }: Fitted): void {
   const reason = model === 'svm' ? explainUncalibrated(facts) : undefined;
   if (reason === undefined) return;
-  throw new SystemError('ERR_CONFIG', `svm predicts labels: ${toLibraryWording(reason)}`);
+  throw new SystemError('ERR_CONFIG', `svm predicts labels: ${formatForLibrary(reason)}`);
 }
 
 /** A fitted classifier. It holds no threads or files, and need not be closed. */

@@ -34,7 +34,7 @@ import { createPolicy } from '../../../engine/parameter-server/freshness.ts';
 import { withCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost, type FitOptions, listWarnings } from '../estimators/estimator.ts';
 import type { TrainingHistory } from '../estimators/history.ts';
-import { toLibraryWording } from '../options/option-names.ts';
+import { formatForLibrary } from '../options/option-names.ts';
 import type { LoadedSamples } from '../../../data/load/sample-options.ts';
 import { toPublicResult, type FitSummary } from '../results.ts';
 import { resultShapes, translateResult } from '../../../base/compat/results.ts';
@@ -110,7 +110,7 @@ export function extractFitted(
 ): Fitted {
   const { host } = session;
   const texts = [...(read?.notes ?? []), ...(read?.warnings ?? []), ...listWarnings(session)];
-  const notes = [...new Set(texts)].map(toLibraryWording);
+  const notes = [...new Set(texts.map(formatForLibrary))];
   const { facts, ...copy } = copyModelFromHost(host, outcome.trained);
   const schema = facts.schema ?? read?.schema;
   return {

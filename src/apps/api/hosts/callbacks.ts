@@ -1,7 +1,7 @@
 // Runs the user's callbacks during a job. They are called from timers and message handlers, where an exception would
 // end the process. This wrapper catches the exception, and fails the job with it instead.
-
-import { toLibraryWording, rewordError } from '../options/option-names.ts';
+import { applyWording } from '../../../base/errors.ts';
+import { libraryWording } from '../options/option-names.ts';
 
 /** Calls a user callback, and catches its errors. */
 type SafeCall = (callback: () => unknown) => void;
@@ -41,7 +41,7 @@ export async function withCallbacks<T>(
     const result = await body(combined, call);
     if (errors.length === 0) return result;
   } catch (error) {
-    if (errors.length === 0) throw rewordError(error, toLibraryWording);
+    if (errors.length === 0) throw applyWording(error, libraryWording);
   } finally {
     finished = true;
   }

@@ -5,7 +5,8 @@ import type { LoadedSamples, SamplesOptions } from '../../../data/load/sample-op
 import { loadColumns, type ColumnTable, type LoadHost } from '../../../data/load-samples.ts';
 import { createWorkerLoaderPool } from '../../../data/worker-loader-pool.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
-import { rewordError } from '../options/option-names.ts';
+import { editMessage } from '../../../base/errors.ts';
+import { editText, type Message } from '../../../base/message.ts';
 
 /** File name of a program's table in the readers' messages. */
 export const tableName = 'rows';
@@ -29,7 +30,7 @@ export async function readOnHost<T>(
   try {
     return await read({ arena: host.arena, pool });
   } catch (error) {
-    throw rewordError(error, toRowWording);
+    throw editMessage(error, (message) => editText(message, toRowWording));
   } finally {
     await pool.close();
   }
@@ -42,7 +43,8 @@ export async function loadTable(
   options: SamplesOptions,
 ): Promise<LoadedSamples> {
   const loaded = await readOnHost(host, (reader) => loadColumns(tableName, table, options, reader));
-  const translate = (text: string) => toRowWording(text).replace(`${tableName}: `, '');
+  const translate = (message: Message) =>
+    editText(message, (text) => toRowWording(text).replace(`${tableName}: `, ''));
   return {
     ...loaded,
     notes: (loaded.notes ?? []).map(translate),

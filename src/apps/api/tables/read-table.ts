@@ -1,6 +1,7 @@
 // `readTable`: reads files into a `DataTable`, on the library's threads.
 import { fileURLToPath } from 'node:url';
-import { configError, SystemError } from '../../../base/errors.ts';
+import { applyWording, configError, SystemError } from '../../../base/errors.ts';
+import { formatMessage, type Message } from '../../../base/message.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import type { LoadNote } from '../../../data/tasks.ts';
 import { withLoaders } from '../../../jobs/read/input.ts';
@@ -9,7 +10,7 @@ import type { JobHooks } from '../../../jobs/job.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { camelCase } from '../../../models/core/options/options.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
-import { rewordError, toLibraryWording } from '../options/option-names.ts';
+import { createLibraryWording } from '../options/option-names.ts';
 import type { DataTable } from './data-table.ts';
 
 /** Options of `readTable`. By default, the format and its dialect are detected from the contents. */
@@ -112,9 +113,7 @@ function toPath(source: unknown): string {
   throw configError('readTable takes a path, a URL or a list of them', source);
 }
 
-/** The options that `fit` nests in `table` are at the top level here. */
-const reword = (text: string) =>
-  toLibraryWording(text).replace(/\btable\.(decimal|dayFirst|missingValues|columns)\b/g, '$1');
+const wording = createLibraryWording(['decimal', 'dayFirst', 'columns']);
 
 /**
  * Reads a table into memory: CSV, Parquet, Arrow, Excel, JSON, NumPy, ARFF or LibSVM, compressed or not. `source` is a
@@ -132,7 +131,7 @@ export async function readTable<R extends object = Row>(
   const { expandWildcard, readTableFiles } = await import('../../../data/read/read-files.ts');
   const { createDataTable } = await import('./table-view.ts');
   const paths = (await Promise.all(patterns.map(expandWildcard))).flat();
-  const notes: string[] = [];
+  const notes: Message[] = [];
   const onNote = ({ text, doubt }: LoadNote) => void (doubt && notes.push(text));
   const contents = await runOnSharedHost('fit', options, undefined, (host, { signal }) =>
     withRemote(paths, { signal }, (rename, hooks: Pick<JobHooks, 'signal' | 'remote'>) => {
@@ -145,11 +144,11 @@ export async function readTable<R extends object = Row>(
       );
     }),
   ).catch((error: unknown) => {
-    throw rewordError(error, reword);
+    throw applyWording(error, wording);
   });
   const table = createDataTable({
     ...contents,
-    warnings: [...notes, ...contents.warnings].map(reword),
+    warnings: [...notes, ...contents.warnings].map((text) => formatMessage(text, wording)),
   });
   return (options.columns ? table.select(options.columns) : table) as unknown as DataTable<R>;
 }

@@ -1,5 +1,6 @@
 // Implements `DataTable` as a selection of rows and columns of a file's contents.
 import { configError, throwConfigError } from '../../../base/errors.ts';
+import { formatMessage } from '../../../base/message.ts';
 import { formatTruncatedList, sumBy, upTo } from '../../../base/lists.ts';
 import {
   findFields,
@@ -55,7 +56,7 @@ class TableView implements DataTable {
   }
 
   get warnings(): readonly string[] {
-    return this.#contents.warnings;
+    return this.#contents.warnings.map((text) => formatMessage(text));
   }
 
   #toChunk({ batch: { openValues, takeCells }, rows }: Segment): ColumnChunk {

@@ -1,7 +1,13 @@
 // Jobs over files: the commands of the command line, as functions.
 import { withCallerStack } from '../caller-stack.ts';
 import { hostname } from 'node:os';
-import type { JobEvent, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
+import {
+  formatEvent,
+  type JobEvent,
+  type JobHooks,
+  type TrainDone,
+  type TrainJob,
+} from '../../../jobs/job.ts';
 import type { Watcher } from '../../../jobs/launcher/watcher.ts';
 import { guardJob, guardMonitoredJob } from '../../../jobs/guard/output-guard.ts';
 import { trainJob } from '../../../jobs/train/train.ts';
@@ -11,19 +17,13 @@ import { isProgramPath } from '../../../base/program-path.ts';
 import { withCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
-import { toLibraryWording } from '../options/option-names.ts';
+import { libraryWording } from '../options/option-names.ts';
 import { createTrainJob } from './train-job.ts';
 import type { TrainCallOptions } from './train-options.ts';
 import { checkExtraArguments } from '../options/resolve-options.ts';
 import { resolveTrainOptions } from './train-option-keys.ts';
 import { toPublicResult, type TrainResult } from '../results.ts';
 import { getTrainedModel } from '../../../base/compat/results.ts';
-
-/** Converts messages of a job from names of the command line to names of the library. */
-function translateEvent(event: JobEvent): JobEvent {
-  const hasText = event.kind === 'warning' || event.kind === 'facts';
-  return hasText ? { ...event, text: toLibraryWording(event.text) } : event;
-}
 
 type Run = { readonly job: TrainJob; readonly hooks: JobHooks };
 
@@ -99,7 +99,9 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
     withCallbacks(request.signal, async (signal, call) => {
       const onEvent = (event: JobEvent) =>
         call(() =>
-          options.onEvent?.(toPublicResult('event', translateEvent(event), request.model)),
+          options.onEvent?.(
+            toPublicResult('event', formatEvent(event, libraryWording), request.model),
+          ),
         );
       const run = { job: await createTrainJob(request), hooks: { signal, onEvent } };
       await guardMonitoredJob(run.job, {

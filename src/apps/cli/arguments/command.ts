@@ -1,5 +1,6 @@
 // A command as a value, from which parsing, help, docs/reference and execution are derived. commands.ts lists them.
 import { quoteForShell } from '../../../base/format.ts';
+import { formatMessage } from '../../../base/message.ts';
 import type { Job } from '../../../jobs/job.ts';
 import { formatFlagList } from '../../../models/core/options/unused.ts';
 import type { Environment } from '../environment.ts';
@@ -169,7 +170,9 @@ export function listNoEffectWarnings(
   const ignored = names.filter((name) => flags[name] !== undefined);
   return ignored.length === 0
     ? []
-    : [`${formatFlagList(ignored)} ${ignored.length > 1 ? 'have' : 'has'} no effect ${reason}`];
+    : [
+        `${formatMessage(formatFlagList(ignored))} ${ignored.length > 1 ? 'have' : 'has'} no effect ${reason}`,
+      ];
 }
 
 export const createJobRequest = (

@@ -1,5 +1,6 @@
 // perpetuum predict and perpetuum evaluate: apply a saved model to rows.
 import { parseOutputName, tableFormats } from '../../../base/files/output-formats.ts';
+import { formatMessage } from '../../../base/message.ts';
 import { dataDependent, choice, text } from '../../../models/core/options/options.ts';
 import { formatFlagList } from '../../../models/core/options/unused.ts';
 import {
@@ -71,7 +72,7 @@ function createPageRequest(
     ...commonOptions.map(({ name }) => name),
   ]);
   const ignored = Object.keys(given).filter((name) => !used.has(name));
-  const warning = `--page ignores ${formatFlagList(ignored)}: predictions are made in the browser`;
+  const warning = `--page ignores ${formatMessage(formatFlagList(ignored))}: predictions are made in the browser`;
   return createWriteRequest(
     { given, ...(ignored.length > 0 && { warning }) },
     { modelDirectory, ...pageOptions },

@@ -5,6 +5,7 @@ import { cpus, freemem, totalmem } from 'node:os';
 import { readSystemFile } from '../../../base/resource-limits.ts';
 import { addressSpaceRemedy } from '../../../base/address-space.ts';
 import { SystemError, toFault, type Fault } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { formatBytes } from '../../../base/format.ts';
 import { limits } from '../../../base/limits.ts';
 import { usableCores } from '../../../base/cores.ts';
@@ -201,7 +202,7 @@ async function runTrialTraining({ models, startHost, streams }: Environment): Pr
     await monitorJob({ job: request.job, deadlineMs: trialMs, renderer, startHost, streams });
   }
   if (summary !== undefined) return summary;
-  throw new SystemError(fault.code, `${fault.code} ${fault.message}`);
+  throw new SystemError(fault.code, msg`${fault.code} ${fault.message}`);
 }
 
 export function runChecks(): readonly Check[] {

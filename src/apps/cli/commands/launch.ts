@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { SystemError, type Fault } from '../../../base/errors.ts';
+import { msg, splitLines } from '../../../base/message.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { limits } from '../../../base/limits.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
@@ -214,8 +215,8 @@ export async function relaunchSharded(
 ): Promise<number> {
   const { job, threads, deadlineMs, ...request } = original;
   const { hosts: size = 1, message } = fault;
-  const [reason] = message.split('\n');
-  renderer.show({ kind: 'facts', text: `${reason}; training with ${size} processes` });
+  const [reason] = splitLines(message);
+  renderer.show({ kind: 'facts', text: msg`${reason}; training with ${size} processes` });
   const divide = (total: number | undefined) => total && Math.max(1, Math.floor(total / size));
   const train = {
     ...request,

@@ -1,5 +1,6 @@
 // The result of a hyperparameter search: the best candidates, and the options that train the winner again.
 import { formatMetric, formatTable } from '../../../base/format.ts';
+import { formatMessage } from '../../../base/message.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import { formatOptionFlags } from '../../../models/core/options/options.ts';
 import { signedScore } from '../../../models/metrics/compare.ts';
@@ -11,7 +12,7 @@ const rowsShown = 10;
 export function formatSearch(search: TrainDone['search'], details: boolean): string {
   if (search === undefined) return '';
   const { bestParams, scoring, cvResults } = search;
-  const best = formatOptionFlags(bestParams);
+  const best = formatMessage(formatOptionFlags(bestParams));
   const scored = cvResults.filter(({ error }) => error === undefined);
   const ranked = scored.sort(
     (a, b) =>
@@ -22,7 +23,7 @@ export function formatSearch(search: TrainDone['search'], details: boolean): str
   const rows = ranked
     .slice(0, details ? Infinity : rowsShown)
     .map((result) => [
-      formatOptionFlags(result.params) === best ? '*' : '',
+      formatMessage(formatOptionFlags(result.params)) === best ? '*' : '',
       ...names.map((name) => String(result.params[name])),
       formatMetric(scoring, result.metrics[scoring] ?? NaN),
       String(result.folds.length),

@@ -3,6 +3,7 @@ import { checkRowLimit } from '../../api/inputs/table-input.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { assert } from '../../../base/assert.ts';
 import { limits } from '../../../base/limits.ts';
+import { formatMessage } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
   listScoreWarnings,
@@ -175,8 +176,8 @@ export async function trainOnTable(task: Task, post: PostMessage): Promise<Outco
       makeHost: () => host,
       onEvent(event) {
         if (event.kind === 'warning')
-          post({ kind: 'warning', text: stripOptionAdvice(event.text) });
-        if (event.kind === 'facts') post({ kind: 'step', text: event.text });
+          post({ kind: 'warning', text: stripOptionAdvice(formatMessage(event.text)) });
+        if (event.kind === 'facts') post({ kind: 'step', text: formatMessage(event.text) });
       },
     };
     const inspection = await inspect(host, table, hooks);

@@ -1,6 +1,7 @@
 // Determines the encoding of a file: from its byte order mark, else from --encoding, else by detection on the whole
 // text.
-import { SystemError } from '../../../base/errors.ts';
+import { getMessage, SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { printable } from '../../../base/printable.ts';
 import { readFileChunks } from '../../parse/stream.ts';
 import { createWordSampler, UTF8_SEQUENCE, type EncodingEvidence } from './evidence.ts';
@@ -54,7 +55,7 @@ function describeGuess(path: string, { words, line, column }: EncodingEvidence):
   const { plausible, possible } = guessEncoding(words);
   const [best] = plausible;
   const readings = [best, ...possible].map((one) => {
-    const text = `${path}: read as ${one.encoding} (${quoteWord(one, possible)}); override with --encoding`;
+    const text = msg`${path}: read as ${one.encoding} (${quoteWord(one, possible)}); override with --encoding`;
     return [
       one.encoding,
       { note: { text, doubt: true }, isSame: isSameReading(one, best) },
@@ -62,13 +63,13 @@ function describeGuess(path: string, { words, line, column }: EncodingEvidence):
   });
   const guess = { encoding: best.encoding, words, readings: Object.fromEntries(readings) };
   if (plausible.length === 1) return guess;
-  const rule = 'the text is not UTF-8, and its encoding is ambiguous: set it with --encoding';
+  const rule = msg`the text is not UTF-8, and its encoding is ambiguous: set it with --encoding`;
   const found = plausible
     .slice(0, READINGS_MAX)
     .map((one) => `${quoteWord(one, plausible)} in ${one.encoding}`);
   return {
     ...guess,
-    ambiguity: positionedError(path, line, column, rule, found.join(', ')).message,
+    ambiguity: getMessage(positionedError(path, line, column, rule, found.join(', '))),
   };
 }
 

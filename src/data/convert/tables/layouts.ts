@@ -1,5 +1,6 @@
 // Rewrites a table with an unusual layout (probe/layout.ts), so that it has one line per sample or rating.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { assert } from '../../../base/assert.ts';
 import { splitCells } from '../../probe/cells.ts';
 import type { CsvShape } from '../../probe/shapes.ts';
@@ -58,9 +59,9 @@ export async function convertLayout(task: OpenTask): Promise<ConversionResult> {
     ? await createLabelJoin(task, task.beside)
     : rebuildLayout(task);
   const { was, names, doubt = false, firstLine, take, end } = layer;
-  const notes = layer.notes.map((text): LoadNote => ({ text: `${task.path}: ${text}`, doubt }));
+  const notes = layer.notes.map((text): LoadNote => ({ text: msg`${task.path}: ${text}`, doubt }));
   for (const text of tidying?.notes ?? [])
-    notes.push({ text: `${task.path}: ${text}`, doubt: true });
+    notes.push({ text: msg`${task.path}: ${text}`, doubt: true });
   await withOutput(task, async ({ row }) => {
     if (names !== 'first' && names.length > 0) row(names);
     const encoding = await forEachLine(task, delimiter, (line, number) => {

@@ -9,6 +9,7 @@ import { forEachLine } from '../rewrite.ts';
 import { isHeaderLine } from '../../tidy/clear-lines.ts';
 import { isCommentLine } from '../../tidy/comments.ts';
 import { repeatedHeadersNote } from '../../tidy/findings.ts';
+import { dedupeMessages, msg } from '../../../base/message.ts';
 
 function formatLine(cells: readonly string[], delimiter: string): string {
   const needsQuotes = (cell: string) =>
@@ -42,6 +43,9 @@ export async function rearrangeColumns(task: OpenTask): Promise<ConversionResult
     };
     return forEachLine(task, delimiter, writeRow);
   });
-  const warnings = [...tidied].map((text) => ({ text: `${task.path}: ${text}`, doubt: true }));
+  const warnings = dedupeMessages([...tidied]).map((text) => ({
+    text: msg`${task.path}: ${text}`,
+    doubt: true,
+  }));
   return { content: 'text', was: 'a part of a table', notes: [...notes, ...warnings] };
 }

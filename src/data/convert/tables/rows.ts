@@ -6,6 +6,7 @@ import type { LoadNote, OpenTask } from '../../tasks.ts';
 import type { Fields } from '../../cells/extended-json.ts';
 import { nameTagColumn, selectListCells, TagDetector } from '../../cells/integer-tags.ts';
 import { classifyNested, formatList, formatListCell } from '../../cells/values.ts';
+import { msg } from '../../../base/message.ts';
 
 export type FlatteningRules = {
   /** Joins the items of a list of strings; by default they are tags (cells/lists.ts). */
@@ -106,5 +107,5 @@ export function warnOfAmbiguousLabel(
   if (rival === undefined) return [];
   const [last, other] = [names.at(-1) ?? '', rival].map((name) => `"${name}"`);
   const text = `${path}: the records order their keys differently: using ${last} as the last column, not ${other}`;
-  return [{ text: `${text}; choose the target with --label`, doubt: true }];
+  return [{ text: msg`${text}; choose the target with --label`, doubt: true }];
 }

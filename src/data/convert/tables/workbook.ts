@@ -1,5 +1,6 @@
 // Converts one sheet of an xlsx workbook to a table.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { withOutput } from '../output.ts';
 import { readEntry, type Zip } from '../compression/zip.ts';
 import { openBook, openSheet, type Archive, type Sheet } from './book.ts';
@@ -16,8 +17,8 @@ function selectSheet(path: string, sheets: readonly Sheet[], requested: string |
       : (sheets.find(({ name }) => name === requested) ?? sheets[Number(requested) - 1]);
   if (sheet !== undefined) return sheet;
   const names = sheets.map(({ name }) => `"${name}"`).join(', ');
-  const rule = `--sheet must be a sheet name or a number from 1, got "${requested}"`;
-  throw new SystemError('ERR_CONFIG', `${path}: ${rule}; it has ${names}`);
+  const rule = msg`--sheet must be a sheet name or a number from 1, got "${requested}"`;
+  throw new SystemError('ERR_CONFIG', msg`${path}: ${rule}; it has ${names}`);
 }
 
 export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<ConversionResult> {
@@ -30,8 +31,11 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
   const ignoresMerges = selectTidyRules(task) === undefined;
   const rows = await openSheet(archive, sheet, { ...book, ignoresMerges });
   if (rows === undefined) {
-    const next = 'choose another with --sheet';
-    throw new SystemError('ERR_DATA', `${path}: the sheet "${sheet.name}" has no cells; ${next}`);
+    const next = msg`choose another with --sheet`;
+    throw new SystemError(
+      'ERR_DATA',
+      msg`${path}: the sheet "${sheet.name}" has no cells; ${next}`,
+    );
   }
   await withOutput(task, async (output) => {
     let line = 1;
@@ -45,8 +49,8 @@ export async function convertWorkbook(task: OpenTask, zip: Zip): Promise<Convers
   const others = sheets.filter(({ name, hidden }) => !hidden && name !== sheet.name);
   const isAmbiguous = others.length > 0 && task.sheet === undefined;
   const names = others.map(({ name }) => `"${name}"`).join(', ');
-  const more = isAmbiguous ? `; other sheets, for --sheet: ${names}` : '';
-  const text = `${path}: read from the sheet "${sheet.name}"${more}`;
+  const more = isAmbiguous ? msg`; other sheets, for --sheet: ${names}` : '';
+  const text = msg`${path}: read from the sheet "${sheet.name}"${more}`;
   const merged = { text: formatTidyNote(`${path}: merged cells repeat their value`), doubt: false };
   return {
     content: 'table',

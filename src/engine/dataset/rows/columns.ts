@@ -1,5 +1,6 @@
 // Finds, reads and removes single columns of samples. Only loaders remove columns: the blocks change in place.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples } from '../dataset.ts';
 import type { Schema } from '../schema.ts';
@@ -16,8 +17,8 @@ export function findColumn(
   const number = /^\d+$/.test(name) ? Number(name) - base : -1;
   if (columnNames.length === 0 && number >= 0 && number < columns) return number;
   const known = columnNames.slice(0, 12).join(', ');
-  const rule = `--${option} must name a column of the data${known === '' ? '' : `: ${known}`}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got "${name}"`);
+  const rule = msg`--${option} must name a column of the data${known === '' ? '' : `: ${known}`}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, got "${name}"`);
 }
 
 /** The values of a column in this host's rows. */

@@ -5,6 +5,7 @@
 //   batch   f64 address of the next one, 0 at the end │ f64 bytes │ a list of rows, serialized by V8
 import { deserialize, serialize } from 'node:v8';
 import { SystemError, toFault } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { Arena } from '../../memory/arena.ts';
 
@@ -23,7 +24,9 @@ function serializeRows(rows: readonly unknown[]): Uint8Array {
     return serialize(rows);
   } catch (thrown) {
     const rule = 'load must return plain data: strings, numbers, arrays, objects';
-    throw new SystemError('ERR_PROGRAM', `${rule}; ${toFault(thrown).message}`, { cause: thrown });
+    throw new SystemError('ERR_PROGRAM', msg`${rule}; ${toFault(thrown).message}`, {
+      cause: thrown,
+    });
   }
 }
 

@@ -5,6 +5,7 @@ import { rm } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { makeTempFolder } from '../../../base/temp-folders.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Arena } from '../../memory/arena.ts';
 import { toWriteError } from '../../../base/files/failure.ts';
 import { makeFolder } from '../../../base/files/atomic-file.ts';
@@ -39,7 +40,7 @@ export async function openSpill(directory: string, rank: number): Promise<SpillF
     await removeFolder({ path }).catch(() => undefined);
     return { path, descriptor, end: new SharedArrayBuffer(8) };
   } catch (error) {
-    throw toWriteError(`--spill ${directory}`, error);
+    throw toWriteError(msg`--spill ${directory}`, error);
   }
 }
 

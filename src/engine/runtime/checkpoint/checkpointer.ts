@@ -12,10 +12,10 @@ import { copyParts, listStateRegions, repeatValues, listRestoreTargets } from '.
 import { copyPieces, restorePieces } from './sharded.ts';
 import type { PieceSizes, PieceSizer, Parts } from '../../program/pass-state.ts';
 
-/** Warns that --checkpoint cannot save a user's program, and says what the program lacks. */
+/** Warns that checkpoints cannot save a user's program, and says what the program lacks. */
 export function warnNotSaved({ plan, events }: ProgramActorContext, remedy: string): void {
   if ('builtIn' in plan.program || (plan.cluster?.rank ?? 0) > 0) return;
-  const line = `--checkpoint is not supported by this program: ${remedy}`;
+  const line = `checkpoints are not supported by this program: ${remedy}`;
   events.offer({ kind: 'log', line });
 }
 

@@ -1,5 +1,6 @@
 // Memory of a run that can be part of its saved state: buffers, dense tables, and the state of table reducers.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { LocalSlice, Snapshot } from '../../program/passes.ts';
 import type { Parts } from '../../program/pass-state.ts';
@@ -132,9 +133,9 @@ export function snapshotMismatchError(
   const rule = `the checkpoint is from a run on ${hosts} ${hosts === 1 ? 'host' : 'hosts'}`;
   const detail =
     size === hosts
-      ? 'and does not match this run: start over with --fresh'
+      ? msg`and does not match this run: start over with --fresh`
       : `and ${size} would train differently: resume with the same number of hosts`;
-  return new SystemError('ERR_CONFIG', `${rule}, ${detail}`);
+  return new SystemError('ERR_CONFIG', msg`${rule}, ${detail}`);
 }
 
 /** Name under which a per-host part is saved. The rank is appended, except for rank 0. */

@@ -1,10 +1,14 @@
 // Writes and reads the numbers of a recording as varints: one byte for a number below 128.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { limits } from '../../../base/limits.ts';
 
 export function recordingFullError(what: string): SystemError {
   const rule = `a record has room for ${limits.recordBytes} ${what} of a host`;
-  return new SystemError('ERR_LIMIT', `${rule}: record fewer --max-iter, or a larger --batch-size`);
+  return new SystemError(
+    'ERR_LIMIT',
+    msg`${rule}: record fewer --max-iter, or a larger --batch-size`,
+  );
 }
 
 export function divergedError(where: string, what: string): SystemError {

@@ -1,5 +1,6 @@
 // A host's recording of a run. It holds only what can differ between runs of the same job.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { AnyProgram } from '../../program/program.ts';
 import type { RunPlan } from '../plan.ts';
@@ -24,14 +25,14 @@ export function planLockOrder(arena: Arena, program: AnyProgram, plan: RunPlan):
   const cached = plan.tables.find(({ cache }) => cache !== undefined);
   if (cached !== undefined || (plan.cluster && program.prefetch)) {
     const what = cached ? `a row cache (table "${cached.name}")` : 'prefetch';
-    const rule = `--record does not support row caches or prefetch, and ${program.name} has ${what}`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nremove --record, or train with bsp`);
+    const rule = msg`--record does not support row caches or prefetch, and ${program.name} has ${what}`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}\nremove --record, or train with bsp`);
   }
   const replicated = plan.tables.find(({ access }) => access === 'replicated');
   if (replicated && (plan.cluster ?? program.stages)) {
-    const rule = '--record supports replicated tables only on one host, and without stages';
+    const rule = msg`--record supports replicated tables only on one host, and without stages`;
     const found = `${program.name} has "${replicated.name}"`;
-    throw new SystemError('ERR_CONFIG', `${rule}; ${found}\nremove --record, or train with bsp`);
+    throw new SystemError('ERR_CONFIG', msg`${rule}; ${found}\nremove --record, or train with bsp`);
   }
   const bytes = limits.recordBytes;
   return { ...plan, tickets: { at: arena.allocate(bytes), bytes } };
@@ -40,6 +41,6 @@ export function planLockOrder(arena: Arena, program: AnyProgram, plan: RunPlan):
 /** @throws ERR_CONFIG for a run with features that a recording does not support */
 export function checkRecorded(plan: RunPlan): void {
   if (plan.tickets === undefined || plan.tables.length === plan.planned) return;
-  const rule = '--record does not support tables created at run time';
-  throw new SystemError('ERR_CONFIG', `${rule}\nremove --record, or declare them in advance`);
+  const rule = msg`--record does not support tables created at run time`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}\nremove --record, or declare them in advance`);
 }

@@ -12,6 +12,7 @@ import {
 } from 'node:net';
 import { connect as connectSecure, createSecureContext, TLSSocket } from 'node:tls';
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { isLoopback } from '../../../base/cluster-config.ts';
 
 /**
@@ -54,7 +55,7 @@ export function deriveKey({ secret, insecure, runId, addresses }: SecurityOption
   if (psk !== undefined) return { kind: 'tls', psk, checksums: false };
   if (remote === undefined) return { kind: 'plain', checksums: false };
   const rule = `without a secret, hosts can only use the loopback address, got ${remote}`;
-  throw new SystemError('ERR_CONFIG', `${rule}: give all hosts a secret, or --insecure`);
+  throw new SystemError('ERR_CONFIG', msg`${rule}: give all hosts a secret, or --insecure`);
 }
 
 const tls13 = { ciphers: 'TLS_AES_128_GCM_SHA256:PSK', minVersion: 'TLSv1.3' } as const;

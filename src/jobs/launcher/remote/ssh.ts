@@ -1,5 +1,6 @@
 // The ssh command, and explanations of its failures.
 import type { Fault } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { remoteCommand } from './bootstrap.ts';
 
 /** ssh options: no prompts, no endless waits, and no forwardings or commands from the user's config. */
@@ -98,5 +99,5 @@ export function sshFault(host: string, code: number | null, outputTail: readonly
 /** The fault for an ssh command that cannot be started at all. */
 export function noSshFault(command: string, reason: string): Fault {
   const message = `the command "${command}" cannot be started: ${reason}`;
-  return { code: 'ERR_CONFIG', message: `${message}\ninstall the OpenSSH client, or set --ssh` };
+  return { code: 'ERR_CONFIG', message: msg`${message}\ninstall the OpenSSH client, or set --ssh` };
 }

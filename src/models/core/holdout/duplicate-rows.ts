@@ -4,6 +4,7 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../model.ts';
 import { countLocalRows } from '../parallel/rows.ts';
 import { readTrueLabels } from '../prepare/read-labels.ts';
+import { msg } from '../../../base/message.ts';
 
 /** A 53-bit hash of `count` words from `first` on, and of as many from `second` on unless that is 0. */
 function hashWords(words: Int32Array, count: number, first: number, second: number): number {
@@ -85,8 +86,7 @@ export function warnOfCopiesInFolds({ host, world, warn }: Session, data: Sample
   const { groups, copies } = groupDuplicates(host.arena, data);
   if (copies.same === 0 || !areSignificant(copies, groups.length)) return;
   warn(
-    `${copies.same} of ${groups.length} rows are duplicates, so cross-validation tests on training rows and may ` +
-      'choose too small a λ: merge them and pass their counts as --sample-weight, or set --alpha',
+    msg`${copies.same} of ${groups.length} rows are duplicates, so cross-validation tests on training rows and may choose too small a λ: merge them and pass their counts as --sample-weight, or set --alpha`,
   );
 }
 

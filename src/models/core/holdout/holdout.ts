@@ -1,6 +1,7 @@
 // Early stopping: its options, its metric, and the rows of a validation set, which are appended to the training set.
 // Without one, inner-splits.ts holds out some of the training rows.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { softmax } from '../../../base/softmax.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -112,12 +113,15 @@ export function joinValidation(
 ): { readonly data: Samples } & Holdout {
   if (validation === undefined) return { data, held: heldOut, heldFrom: undefined };
   if (heldOut > 0) {
-    const rule = '--validation and --validation-fraction are mutually exclusive';
-    throw new SystemError('ERR_CONFIG', `${rule}: remove one of them`);
+    const rule = msg`--validation and --validation-fraction are mutually exclusive`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}: remove one of them`);
   }
   const labelled = keepKnownLabels(arena, validation);
   if (labelled.rows === 0) {
-    throw new SystemError('ERR_DATA', '--validation: none of its labels occur in the training set');
+    throw new SystemError(
+      'ERR_DATA',
+      msg`--validation: none of its labels occur in the training set`,
+    );
   }
   const groups = joinGroups(data, labelled);
   const rows = data.rows + labelled.rows;

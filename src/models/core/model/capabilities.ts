@@ -5,6 +5,7 @@ import type { Cluster, ListingRequest, TopicsListing } from '../predict/listings
 import type { CodePredictions } from '../predict/predictions.ts';
 import type { Session, TrainedModel } from './training.ts';
 import type { SharedFacts, AnyFacts } from './facts.ts';
+import type { Message } from '../../../base/message.ts';
 
 /** An item's index and its predicted rating. */
 export type ScoredItem = { readonly item: number; readonly score: number };
@@ -54,9 +55,9 @@ export type Codes<Data, Facts extends AnyFacts = AnyFacts> = {
 
 export type Capabilities<Data, Facts extends AnyFacts> = {
   /** The reason why training with these options cannot continue from a trained model. */
-  refuseWarmStart?(options: ModelOptions): string | undefined;
+  refuseWarmStart?(options: ModelOptions): Message | undefined;
   /** The reason why a classifier has no probabilities; a function of a model's facts or training options. */
-  readonly noProbabilities?: string | ((facts: SharedFacts & Facts) => string | undefined);
+  readonly noProbabilities?: string | ((facts: SharedFacts & Facts) => Message | undefined);
   /** The reason why a saved model with these facts cannot predict, and advice; undefined: it can. */
   noPredictions?(facts: SharedFacts & Facts): string | undefined;
   /** For topic models: lists the topics. */

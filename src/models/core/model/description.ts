@@ -1,6 +1,7 @@
 // What help, messages and the manual say about a model. It is plain data, which the catalogue has without the model's code.
 import type { Option } from '../options/options.ts';
 import type { Traits } from '../../traits/traits.ts';
+import type { Message } from '../../../base/message.ts';
 
 /** Purpose of a model: to predict a column, to find patterns, or to learn from non-tabular data. */
 export type Purpose = 'column' | 'patterns' | 'media';
@@ -29,5 +30,5 @@ export type Description = {
   /** Default: `explain` and `predict`. */
   readonly nextSteps?: readonly NextStep[];
   /** Why it has no --sample-weight, and what to do instead. */
-  readonly noWeights?: string;
+  readonly noWeights?: Message;
 };

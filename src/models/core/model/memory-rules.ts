@@ -2,10 +2,11 @@
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { ModelOptions } from '../options/options.ts';
 import type { SizeEstimate } from '../train/size-estimate.ts';
+import type { Message } from '../../../base/message.ts';
 
 export type MemoryRules<Data extends Dataset> = {
   /** For models that can train on data spilled to disk (`spill`): the reason why these options forbid it, if any. */
-  mustNotSpill?(options: ModelOptions): string | undefined;
+  mustNotSpill?(options: ModelOptions): Message | undefined;
   /** Bytes that a training allocates besides its data, computed from the data's sizes. */
   needs?(sizeEstimate: SizeEstimate<Data>, options: ModelOptions): number;
   /** Bytes that a training adds to the file that holds its rows. */

@@ -1,6 +1,7 @@
 // What a model's training is given, and what it returns.
 import type { Range } from '../../../base/ranges.ts';
 import type { World } from '../../../base/world.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Event, JobHost, Policy, RunResult } from '../../../engine/supervisor/host.ts';
 import type { OpenFile } from '../../store/safetensors.ts';
@@ -74,9 +75,9 @@ export type Session = {
   readonly signal: AbortSignal;
   onProgress(clock: number, values: Metrics): void;
   onEvent(event: Event, thread: number): void;
-  warn(text: string): void;
+  warn(text: Message): void;
   /** Prints a note during the training. */
-  say?(text: string, how?: { readonly transient: true }): void;
+  say?(text: Message, how?: { readonly transient: true }): void;
   /** First characters of training documents, by document number; documents without texts are left out. */
   excerpts?(documents: readonly number[]): Promise<ReadonlyMap<number, string>>;
   /** Bytes that this host may still allocate within the job's memory limit. */
@@ -144,5 +145,4 @@ export function auditMetrics({ auditedPairs }: RunResult): Metrics {
 }
 
 /** The reply to --audit for scheduled programs without conflicts, whose reads cannot be stale. */
-export const nothingToAudit =
-  '--audit has nothing to check: this solver is synchronous, so reads are never stale';
+export const nothingToAudit = msg`--audit has nothing to check: this solver is synchronous, so reads are never stale`;

@@ -1,6 +1,7 @@
 // The forms of options that take lists or objects. A program's value and the text of the command line or of a stored
 // file both become the same structured value, which is what a model reads.
 import { configError, throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { kebabCase } from '../../../base/name-case.ts';
 import {
   parseClassWeights,
@@ -64,7 +65,7 @@ export function readForm(form: Form, name: string, value: object): unknown {
 /** Converts the text of an option. A word, such as `balanced` or the name of a file, stays. @throws ERR_CONFIG */
 export function parseForm(form: Form, name: string, text: string): StructuredValue | string {
   const reject = (rule: string) => (item: string) =>
-    throwConfigError(`--${kebabCase(name)} ${rule}; got "${item}"`);
+    throwConfigError(msg`--${kebabCase(name)} ${rule}; got "${item}"`);
   switch (form) {
     case 'weights':
       return text.includes('=')

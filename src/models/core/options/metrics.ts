@@ -1,6 +1,7 @@
 // The metric names that options and searches accept, and their keys in evaluations.
 import { camelCase } from '../../../base/name-case.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { MergeableName } from '../../metrics/mergeable.ts';
 
 const metrics = {
@@ -71,6 +72,6 @@ export function resolveMetricKey(
   const known: Readonly<Record<string, MergeableName>> = kind === undefined ? {} : metrics[kind];
   const key = known[name];
   if (key !== undefined) return key;
-  const rule = `--${option} must be one of ${[...more, ...Object.keys(known)].join(', ')} here`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got ${name}`);
+  const rule = msg`--${option} must be one of ${[...more, ...Object.keys(known)].join(', ')} here`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, got ${name}`);
 }

@@ -1,6 +1,7 @@
 // Options, metrics and λ paths of models as data, for the command line, the library and jobs.
 import { camelCase, kebabCase } from '../../../base/name-case.ts';
 import { toOptionText, type StructuredValue } from '../../../base/option-text.ts';
+import { joinMessages, msg, type Message } from '../../../base/message.ts';
 import { parseForm, type Form, type FormValues } from './forms.ts';
 
 export { camelCase, kebabCase };
@@ -242,13 +243,13 @@ export const dualityGapTolerance = (defaultValue: number) =>
   });
 
 /** Options as a command line, such as `--lambda 0.01 --no-fit-intercept`. */
-export function formatOptionFlags(options: ModelOptions): string {
+export function formatOptionFlags(options: ModelOptions): Message {
   const flags = Object.entries(options).map(([name, value]) =>
     typeof value === 'boolean'
-      ? `--${value ? '' : 'no-'}${name}`
-      : `--${name} ${toOptionText(value)}`,
+      ? msg`--${value ? name : `no-${name}`}`
+      : msg`--${name} ${toOptionText(value)}`,
   );
-  return flags.join(' ');
+  return joinMessages(flags, ' ');
 }
 
 export function toOptionSpecs(table: OptionTable): readonly OptionSpec[] {

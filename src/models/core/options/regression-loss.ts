@@ -1,5 +1,6 @@
 // Regression losses: the options and checks that all regression models share.
 import { SystemError } from '../../../base/errors.ts';
+import { joinMessages, msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -52,11 +53,11 @@ export function checkInterval({
 }): void {
   if (interval === undefined) return;
   if (task !== 'regression') {
-    const rule = '--interval is for regression: add --task regression';
+    const rule = msg`--interval is for regression: add --task regression`;
     throw new SystemError('ERR_CONFIG', rule);
   }
   if (exposure === undefined) return;
-  const rule = '--interval and --exposure are mutually exclusive: remove one of them';
+  const rule = msg`--interval and --exposure are mutually exclusive: remove one of them`;
   throw new SystemError('ERR_CONFIG', rule);
 }
 
@@ -74,8 +75,11 @@ export const hasLogLink = (loss: unknown): boolean => logLinkLosses.includes(los
 /** @throws ERR_CONFIG for an exposure that the loss cannot take into account */
 export function checkExposure({ loss, exposure }: LossOptions): void {
   if (exposure === undefined || logLinkLosses.includes(loss)) return;
-  const rule = `--exposure needs ${logLinkLosses.map((name) => `--loss ${name}`).join(' or ')}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got --loss ${loss}`);
+  const rule = msg`--exposure needs ${joinMessages(
+    logLinkLosses.map((name) => msg`--loss ${name}`),
+    ' or ',
+  )}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, got --loss ${loss}`);
 }
 
 /** @throws ERR_DATA for the first label outside the domain of the loss */
@@ -85,8 +89,8 @@ export function checkTargets(arena: Arena, data: Samples, loss: LossOptions['los
   const row = readLabels(arena, data).findIndex((y: number) => !(allowsZero ? y >= 0 : y > 0));
   if (row < 0) return;
   const actual = `row ${data.first + row + 1} has ${readLabels(arena, data)[row]}`;
-  const rule = `--loss ${loss} needs ${allowsZero ? 'non-negative' : 'positive'} targets`;
-  throw new SystemError('ERR_DATA', `${rule}; ${actual}`);
+  const rule = msg`--loss ${loss} needs ${allowsZero ? 'non-negative' : 'positive'} targets`;
+  throw new SystemError('ERR_DATA', msg`${rule}; ${actual}`);
 }
 
 /** Sample size, in rows, for computing defaults. A larger sample would hardly change them. */

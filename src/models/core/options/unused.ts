@@ -1,6 +1,13 @@
 // Warns users about options that they gave but that have no effect.
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { ModelOptions } from './options.ts';
+import {
+  dedupeMessages,
+  formatMessage,
+  joinMessages,
+  msg,
+  type Message,
+} from '../../../base/message.ts';
 
 /** Options that every training accepts, and some models ignore. */
 export const runSettings = ['consistency', 'staleness', 'tol', 'maxIter', 'audit'] as const;
@@ -10,7 +17,7 @@ export const runSettings = ['consistency', 'staleness', 'tol', 'maxIter', 'audit
  * option has an effect.
  */
 export type Unused<Names extends PropertyKey> = {
-  readonly [Name in Names | (typeof runSettings)[number]]?: string | false;
+  readonly [Name in Names | (typeof runSettings)[number]]?: Message | false;
 };
 
 const lockStepReason = 'because it is synchronous';
@@ -90,21 +97,22 @@ type Model<Data> = {
   unused?(options: ModelOptions, data: Data): Unused<string>;
 };
 
-/** Formats option names as `--a, --b and --c`. */
-export const formatFlagList = (names: readonly string[]) =>
-  names
-    .map((name) => `--${name}`)
-    .join(', ')
-    .replace(/, ([^,]*)$/, ' and $1');
+/** Lists options by their flags, as in `--a, --b and --c`. */
+export function formatFlagList(names: readonly string[]): Message {
+  const flags = names.map((name) => msg`--${name}`);
+  const last = flags.pop() ?? '';
+  return flags.length === 0 ? last : msg`${joinMessages(flags, ', ')} and ${last}`;
+}
 
 /** A line for each reason, with the options that it applies to. */
 function formatWarnings(
   model: string,
-  ignored: Iterable<readonly [name: string, why: string]>,
-): string[] {
-  const reasons = new Map<string, string[]>();
-  for (const [name, why] of ignored) reasons.set(why, [...(reasons.get(why) ?? []), name]);
-  return Array.from(reasons, ([why, names]) => `${model} ignores ${formatFlagList(names)} ${why}`);
+  ignored: readonly (readonly [name: string, why: Message])[],
+): Message[] {
+  return dedupeMessages(ignored.map(([, why]) => why)).map((reason) => {
+    const alike = ignored.filter(([, why]) => formatMessage(why) === formatMessage(reason));
+    return msg`${model} ignores ${formatFlagList(alike.map(([name]) => name))} ${reason}`;
+  });
 }
 
 /** Warnings about reading options that have no effect with a saved model. `typed`: names of the given options. */
@@ -128,7 +136,7 @@ export function listUnusedForSavedModel(
 export function listUnusedWarnings<Data extends Dataset>(
   model: Model<Data>,
   { data, typed, options, consistency }: UnusedCheck<Data>,
-): string[] {
+): Message[] {
   const unused = {
     ...(model.readsFiles !== true && unusedForOtherData(model.input)),
     ...model.unused?.(options, data),

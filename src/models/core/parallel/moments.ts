@@ -3,6 +3,7 @@
 // partition adds up the sums of all partitions for a share of the columns. Then the hosts' sums are added up.
 import { collective } from '../../../base/collective.ts';
 import { splitRange } from '../../../base/ranges.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../model.ts';
@@ -196,7 +197,7 @@ export function hasUniformUnit(data: Samples, deviations: Float64Array): boolean
 export function warnIfScalesDiffer(
   { warn, world }: Session,
   data: Samples,
-  { deviations, remedy }: { readonly deviations: Float64Array; readonly remedy: string },
+  { deviations, remedy }: { readonly deviations: Float64Array; readonly remedy: Message },
 ): void {
   if (world.rank > 0 || data.storage === 'u8' || hasUniformScale(data)) return;
   const varying = listMeasuredColumns(data).filter((column) => deviations[column]! > 0);
@@ -207,7 +208,6 @@ export function warnIfScalesDiffer(
   const columnName = (column: number) => data.columnNames[column] ?? `column ${column + data.base}`;
   const size = Number(ratio.toPrecision(1));
   warn(
-    `${columnName(largest)} has ${size} times the scale of ${columnName(smallest)}, and ` +
-      `dominates it: ${remedy}`,
+    msg`${columnName(largest)} has ${size} times the scale of ${columnName(smallest)}, and dominates it: ${remedy}`,
   );
 }

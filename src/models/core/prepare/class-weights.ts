@@ -1,5 +1,6 @@
 // The option --class-weight: none, balanced, or a weight for each listed class.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { choice, withForm } from '../options/options.ts';
 
 export const classWeightOption = {
@@ -29,7 +30,7 @@ export function listClassWeights(
 ): readonly number[] {
   const weights = classes.map((): number | undefined => undefined);
   const fail = (rule: string): never => {
-    throw new SystemError('ERR_CONFIG', `--class-weight ${rule}`);
+    throw new SystemError('ERR_CONFIG', msg`--class-weight ${rule}`);
   };
   let unknown: string | undefined;
   for (const [label, weight] of option === 'none' ? [] : option.weights) {

@@ -3,6 +3,7 @@
 // `labelScale` of its data. Predictions and explanations get the offset back, in float64.
 import { toOptionText } from '../../../base/option-text.ts';
 import { collective } from '../../../base/collective.ts';
+import { msg } from '../../../base/message.ts';
 import type { LabelScaling, Samples, Target } from '../../../engine/dataset/dataset.ts';
 import { readExactLabels } from '../../../data/exact-labels.ts';
 import {
@@ -62,14 +63,14 @@ function applyScalings(arena: Arena, data: Samples, { label, targets }: Scalings
 function findFixedOffset({ checkpointer }: Session, { options, from }: TrainRequest<Samples>) {
   const { loss, task } = options;
   // These models depend on where 0 is.
-  if (hasLogLink(loss)) return { offset: 0, cause: `--loss ${toOptionText(loss)}` };
-  if (options['fit-intercept'] === false) return { offset: 0, cause: '--no-fit-intercept' };
+  if (hasLogLink(loss)) return { offset: 0, cause: msg`--loss ${toOptionText(loss)}` };
+  if (options['fit-intercept'] === false) return { offset: 0, cause: msg`--no-fit-intercept` };
   if (options['intercept-scaling'] !== undefined)
-    return { offset: 0, cause: '--intercept-scaling' };
-  if (task === 'ranking') return { offset: 0, cause: '--task ranking' };
-  if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: '--warm-start' };
+    return { offset: 0, cause: msg`--intercept-scaling` };
+  if (task === 'ranking') return { offset: 0, cause: msg`--task ranking` };
+  if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: msg`--warm-start` };
   return checkpointer?.hasRawLabels === true
-    ? { offset: 0, cause: 'this --checkpoint' }
+    ? { offset: 0, cause: msg`this --checkpoint` }
     : undefined;
 }
 
@@ -92,7 +93,7 @@ async function fitScaling(
   const median = findRoundedMedian(sample, fixed.offset);
   if (median !== undefined) {
     const what = `labels near ${Number(median.toPrecision(6))} lose precision as 32-bit floats`;
-    session.warn(`${what}, because ${fixed.cause} rules out a fitted offset: train without it`);
+    session.warn(msg`${what}, because ${fixed.cause} rules out a fitted offset: train without it`);
   }
   return hasLogLink(options['loss'])
     ? fitLogLinkScaling(sample)

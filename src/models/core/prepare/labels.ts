@@ -1,5 +1,6 @@
 // Messages about labels that a model cannot use, or that are probably of another kind.
 import { SystemError } from '../../../base/errors.ts';
+import { joinMessages, msg, type Message } from '../../../base/message.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import type { FeatureColumn } from '../../../engine/dataset/schema.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -97,26 +98,26 @@ export function requireTwoClasses(
 ): void {
   const { classes, label } = data;
   if (classes.length === 2) return;
-  const refuse = (text: string) => {
-    throw new SystemError('ERR_DATA', `${model} needs 2 classes, ${text}`);
+  const refuse = (text: Message) => {
+    throw new SystemError('ERR_DATA', msg`${model} needs 2 classes, ${text}`);
   };
   if (classes.length < 2) refuse(`the labels have ${describeTooFewClasses(classes)}`);
   const similar = describeSimilarLabels(classes);
-  if (similar !== undefined) refuse(`the labels have ${classes.length}: ${similar}`);
+  if (similar !== undefined) refuse(msg`the labels have ${classes.length}: ${similar}`);
   const other = hasNumericClasses(data) ? regressionHint : 'use mlr';
   if (label?.isGuessed !== true) refuse(`the labels have ${classes.length}: ${other}`);
-  const others = findBinaryColumns(arena, data).map((name) => `--label ${name}`);
+  const others = findBinaryColumns(arena, data).map((name) => msg`--label ${name}`);
   const remedy =
     others.length === 0
-      ? 'choose another target with --label'
-      : `columns with two values: ${others.join(', ')}`;
-  const reason = label?.notLast === true ? 'no --label was given' : 'it is the last column';
+      ? msg`choose another target with --label`
+      : msg`columns with two values: ${joinMessages(others, ', ')}`;
+  const reason = label?.notLast === true ? msg`no --label was given` : 'it is the last column';
   const lines = [
     `${model} is a binary classifier, but ${labelName(data)} has ${classes.length} distinct values`,
-    `it was chosen because ${reason}; ${remedy}`,
+    msg`it was chosen because ${reason}; ${remedy}`,
     `to predict ${labelName(data)}: ${other}`,
   ];
-  throw new SystemError('ERR_DATA', lines.join('\n'));
+  throw new SystemError('ERR_DATA', joinMessages(lines, '\n'));
 }
 
 export function labellingForTask(task: string): Labelling | 'either' {
@@ -125,10 +126,10 @@ export function labellingForTask(task: string): Labelling | 'either' {
 }
 
 /** `remedy`: the option or model that predicts numbers. @throws ERR_CONFIG if numbers were read as classes */
-export function rejectNumericLabels(data: Samples, remedy: string): void {
+export function rejectNumericLabels(data: Samples, remedy: Message): void {
   if (!hasNumericClasses(data)) return;
   const what = `the labels are ${data.classes.length} distinct numbers, each treated as a class`;
-  throw new SystemError('ERR_CONFIG', `${what}: for regression, use ${remedy}`);
+  throw new SystemError('ERR_CONFIG', msg`${what}: for regression, use ${remedy}`);
 }
 
 /** The requested task, or the task that fits the labels. @throws ERR_CONFIG if numbers were read as classes */
@@ -138,6 +139,6 @@ export function resolveTask<T extends string>(data: Samples, requested: T | 'aut
   // If `why` is set, the data reader has already chosen between classes and numbers. Its choice stands, because
   // numeric labels can be classes, such as 1 to 26 in a small table.
   const isKnown = requested !== 'auto' || data.label?.why !== undefined;
-  if (task === 'classification' && !isKnown) rejectNumericLabels(data, '--task regression');
+  if (task === 'classification' && !isKnown) rejectNumericLabels(data, msg`--task regression`);
   return task;
 }

@@ -6,6 +6,7 @@
 import { toOptionText } from '../../../base/option-text.ts';
 import { listClassWeights, type ClassWeight } from './class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateRowValues } from '../../../engine/dataset/rows/row-values.ts';
@@ -25,7 +26,7 @@ export const weightsOption = {
 };
 
 /** The reason that `mustNotSpill` gives with --sample-weight. */
-export const weightsInMemory = '--sample-weight keeps rows';
+export const weightsInMemory = msg`--sample-weight keeps rows`;
 
 /** Sums each number over all hosts. */
 async function sumOverHosts(
@@ -94,10 +95,8 @@ export function withSampleWeights<Options extends { readonly classWeight?: Class
     const isByClass = classWeight !== 'none';
     if (isByClass && data.classes.length === 0) {
       const why = data.targets ? 'supports only one target' : 'is for classification';
-      const rule =
-        `--class-weight ${toOptionText(classWeight)} ${why}, but ${data.targets ? 'several' : 'numbers'} are ` +
-        'predicted here';
-      throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
+      const rule = msg`--class-weight ${toOptionText(classWeight)} ${why}, but ${data.targets ? 'several' : 'numbers'} are predicted here`;
+      throw new SystemError('ERR_CONFIG', msg`${rule}: remove it`);
     }
     if (!isByClass && (data.weights === undefined || scale === 'counts')) return data;
     const { arena } = session.host;

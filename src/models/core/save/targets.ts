@@ -3,6 +3,7 @@
 //   facts     { …facts that are equal for all targets, targets: [{ name, facts }, …] }
 //   tensors   0.nodes, 1.nodes … with a prefix: one target's own; means … without a prefix: shared by all targets
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import { schemaForTarget } from '../../../engine/dataset/targets.ts';
 import type { AnyFacts, TargetsFacts } from '../model/facts.ts';
 
@@ -20,11 +21,11 @@ export type TargetModel<T, Facts = AnyFacts> = {
 };
 
 /** @throws ERR_CONFIG for a model of several targets; `what`: the command or option that needs a single target */
-export function requireSingleTarget(facts: AnyFacts, what: string): void {
+export function requireSingleTarget(facts: AnyFacts, what: Message): void {
   const names = listTargetNames(facts);
   if (names === undefined) return;
-  const rule = `${what} supports only single-target models, and this one predicts ${names.join(', ')}`;
-  throw new SystemError('ERR_CONFIG', `${rule}: train a separate model for that target`);
+  const rule = msg`${what} supports only single-target models, and this one predicts ${names.join(', ')}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}: train a separate model for that target`);
 }
 
 /** Names of the targets of a model; undefined for a model of a single target. */
@@ -64,7 +65,7 @@ export function selectTarget<T extends Named>(trained: ModelWith<T>, name: strin
   if (match !== undefined) return match;
   const names = all.map((target) => target.name).join(', ');
   const got = name === 'last' ? '' : `, got "${name}"`;
-  throwConfigError(`the model predicts ${names}: choose one with --label${got}`);
+  throwConfigError(msg`the model predicts ${names}: choose one with --label${got}`);
 }
 
 /** Merges per-target models into one set of facts and tensors. A tensor that all of them share is stored once. */

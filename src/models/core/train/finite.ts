@@ -1,10 +1,11 @@
 // Reports trainings that diverged: the message lists the options that the user changed, as likely causes.
-import { SystemError } from '../../../base/errors.ts';
+import { getMessage, SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import { formatOptionFlags, type ModelOptions, type OptionSpec } from '../options/options.ts';
 import type { TrainOutcome } from '../model.ts';
 
 /** The numeric options that differ from their defaults, such as `--lambda 1e+20 --learning-rate 5`. */
-function formatChangedOptions(specs: readonly OptionSpec[], options: ModelOptions): string {
+function formatChangedOptions(specs: readonly OptionSpec[], options: ModelOptions): Message {
   const changed = specs.filter(({ name, default: defaultValue }) => {
     return typeof options[name] === 'number' && options[name] !== defaultValue;
   });
@@ -18,11 +19,11 @@ export async function trainFinite(
   train: () => Promise<TrainOutcome>,
 ): Promise<TrainOutcome> {
   const changed = formatChangedOptions(specs, options);
-  const cause = changed === '' ? 'scale the data' : `the cause may be ${changed}`;
+  const cause = changed === '' ? 'scale the data' : msg`the cause may be ${changed}`;
   const outcome = await train().catch((error: unknown) => {
     const hasDiverged = error instanceof SystemError && error.code === 'ERR_NOT_FINITE';
     if (!hasDiverged || changed === '') throw error;
-    throw new SystemError(error.code, `${error.message}; ${cause}`, { cause: error });
+    throw new SystemError(error.code, msg`${getMessage(error)}; ${cause}`, { cause: error });
   });
   // A user's program may lack an objective.
   const isCustom = 'program' in outcome.trained.facts;
@@ -30,5 +31,5 @@ export async function trainFinite(
   const isUnchanged = outcome.clocks === 0 && outcome.passes === 0;
   if (Number.isFinite(outcome.objective) || isCustom || isUnchanged) return outcome;
   const rule = `the objective must be a finite number, got ${outcome.objective}`;
-  throw new SystemError('ERR_NOT_FINITE', `${rule}: ${cause}`);
+  throw new SystemError('ERR_NOT_FINITE', msg`${rule}: ${cause}`);
 }

@@ -6,7 +6,8 @@
 // A failed attempt must leave its input unchanged. Several hosts cannot start over on their own: their error carries the
 // next thread count, with which the launcher restarts them.
 import { attempt } from '../../../base/attempt.ts';
-import { SystemError } from '../../../base/errors.ts';
+import { getMessage, SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { limits } from '../../../base/limits.ts';
 import { countFittingThreads } from '../../../base/threads.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
@@ -81,9 +82,9 @@ export function withFittingThreads<Args extends unknown[], T>(
           throw cause;
         const isEarly = performance.now() - startMs < limits.fewerThreadsMs;
         if (!isEarly || consumesInput || world.size > 1) {
-          const remedy = `each thread takes memory of its own: --threads ${threads} may fit`;
+          const remedy = msg`each thread takes memory of its own: --threads ${threads} may fit`;
           const details = { cause, wantedBytes: cause.wantedBytes, ...(isEarly && { threads }) };
-          throw new SystemError(cause.code, `${cause.message}\n${remedy}`, details);
+          throw new SystemError(cause.code, msg`${getMessage(cause)}\n${remedy}`, details);
         }
         host.arena.release(mark);
         rewind?.();

@@ -1,15 +1,17 @@
 // Checks for a warm start. The initial model must be of the same kind. The batch is read with its preprocessing, and may
 // add columns, classes, words, users and items to it. Each model's header describes its warm start.
 import { SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
+import { formatOptionFlags } from '../options/options.ts';
 import type { Ratings, Samples } from '../../../engine/dataset/dataset.ts';
 import type { Model, TrainedModel, ColumnFacts } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 
 export function throwWarmStartError(
-  difference: string,
-  remedy = 'use data that matches the model, or remove --warm-start',
+  difference: Message,
+  remedy = msg`use data that matches the model, or remove --warm-start`,
 ): never {
-  throw new SystemError('ERR_CONFIG', `warm start: ${difference}\n${remedy}`);
+  throw new SystemError('ERR_CONFIG', msg`warm start: ${difference}\n${remedy}`);
 }
 
 /** The checks that can run before the data is read. @throws ERR_CONFIG */
@@ -20,10 +22,11 @@ export function checkWarmStart(
 ): void {
   if ('targets' in from.facts) {
     const rule = 'multi-target models do not support warm start';
-    throwWarmStartError(rule, 'remove --warm-start, or use one model per target');
+    throwWarmStartError(rule, msg`remove --warm-start, or use one model per target`);
   }
   const why = refuseWarmStart?.(options);
-  if (why !== undefined) throwWarmStartError(why, 'use the same setting, or remove --warm-start');
+  if (why !== undefined)
+    throwWarmStartError(why, msg`use the same setting, or remove --warm-start`);
   if (from.model !== name) {
     const rule = `${name} can only continue from a ${name} model, got ${from.model}`;
     throwWarmStartError(rule, `train ${from.model}, or pass a ${name} model`);
@@ -39,11 +42,10 @@ export function checkShape(
 ): void {
   const saved = facts[name];
   if (saved === requested) return;
-  const option =
-    typeof saved === 'boolean' ? (saved ? '' : 'no-') + flag : `${flag} ${String(saved)}`;
+  const option = formatOptionFlags({ [flag]: typeof saved === 'boolean' ? saved : String(saved) });
   throwWarmStartError(
-    `the model has --${option}, but this run has ${requested}`,
-    `use --${option}`,
+    msg`the model has ${option}, but this run has ${requested}`,
+    msg`use ${option}`,
   );
 }
 
@@ -52,7 +54,7 @@ export function checkSamples({ facts }: TrainedModel<ColumnFacts>, data: Samples
   if (data.targets !== undefined) {
     throwWarmStartError(
       'the model has one target, but this run has several',
-      'choose one with --label',
+      msg`choose one with --label`,
     );
   }
   const { scale, classes } = facts;
@@ -67,7 +69,7 @@ export function checkSamples({ facts }: TrainedModel<ColumnFacts>, data: Samples
   if (before === now) return;
   throwWarmStartError(
     `the model has ${before}, but this run has ${now}`,
-    'use the --task of the model',
+    msg`use the --task of the model`,
   );
 }
 

@@ -3,6 +3,7 @@
 //   saved model ──▶ extended to the batch ──▶ training ──▶ absent columns and classes restored
 import { findLostDigits } from '../../../data/load/rounded-formats.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findAbsentCategories } from './absent-categories.ts';
 import { hasSharedLayers, type Axes } from './axes.ts';
@@ -106,8 +107,7 @@ function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest
     if (typeof value !== 'string' && typeof value !== 'number') continue;
     if (options[name] !== undefined) continue;
     warn(
-      `warm start: the model was trained with --${name} ${value}, but this run is not; pass ` +
-        'it again to keep it',
+      msg`warm start: the model was trained with --${name} ${value}, but this run is not; pass it again to keep it`,
     );
   }
 }

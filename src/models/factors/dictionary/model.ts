@@ -38,6 +38,7 @@ import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/mo
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../../core/parallel/partition-count.ts';
+import { msg } from '../../../base/message.ts';
 
 const defaultLimits = { passes: 50, tolerance: 1e-3 };
 
@@ -184,7 +185,7 @@ export const sparseCoding = defineModel<'samples', typeof options, SparseCodingF
   tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ transformAlgorithm }) => ({
     ...lockStepUnusedOptions,
-    transformNNonzeroCoefs: transformAlgorithm !== 'omp' && 'without --transform-algorithm omp',
+    transformNNonzeroCoefs: transformAlgorithm !== 'omp' && msg`without --transform-algorithm omp`,
   }),
   mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
   // A mini-batch is a contiguous slice of each partition.

@@ -4,6 +4,7 @@
 //
 // L has `--n-components` rows. A warm start begins with the model's L.
 import { throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { singleHostWorld } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
@@ -239,7 +240,7 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
     ['explain', '', 'learned projection'],
     ['predict', 'FILE', 'predict new rows'],
   ],
-  noWeights: 'the model trains on pairs of rows; choose them with --similar and --dissimilar',
+  noWeights: msg`the model trains on pairs of rows; choose them with --similar and --dissimilar`,
   rebalancing: 'exact',
   formula: [
     '(1/|S|) Σ_S ‖L s (x − y)‖² + λ (1/|D|) Σ_D max(0, c − ‖L s (x − y)‖²)',
@@ -273,7 +274,7 @@ export const dml = defineModel<'samples', typeof options, DmlFacts>({
     if (from !== undefined) checkShape(from, 'rank', rank, 'n-components');
     const { similar, dissimilar, lambda, margin, pairs: count } = modelOptions;
     if ((similar === undefined) !== (dissimilar === undefined)) {
-      throwConfigError('--similar and --dissimilar must be used together');
+      throwConfigError(msg`--similar and --dissimilar must be used together`);
     }
     const pairs =
       similar === undefined

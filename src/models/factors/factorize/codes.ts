@@ -1,5 +1,6 @@
 // Shared by models that express rows as sums of a few vectors: runs the factorization, encodes rows, and decodes them.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
@@ -28,9 +29,8 @@ function checkObjective(session: Pick<Session, 'host'>, data: Samples, objective
   if (Number.isFinite(objective) || Number.isNaN(objective)) return;
   const text =
     objective < 0
-      ? `all values must be non-negative, but some${formatNegativeColumns(session, data)} are ` +
-        'negative: exclude their columns with --drop'
-      : 'sparse data cannot have missing values: impute them with --missing mean';
+      ? msg`all values must be non-negative, but some${formatNegativeColumns(session, data)} are negative: exclude their columns with --drop`
+      : msg`sparse data cannot have missing values: impute them with --missing mean`;
   throw new SystemError('ERR_DATA', text);
 }
 

@@ -29,13 +29,14 @@ import { predictFm } from './predict.ts';
 import { hasRandomOrder } from './row-order.ts';
 import { checkFmState, countOutputs, type FmFacts } from './stored.ts';
 import { trainFm } from './train.ts';
+import { msg } from '../../../base/message.ts';
 
 function declareAxes({ facts }: TrainedModel<FmFacts>, options: FmOptions): Axes {
   const { classes, rank } = facts;
   if (rank !== options.nComponents)
     throwWarmStartError(
       `the model has rank ${rank}, not ${options.nComponents}`,
-      `pass --n-components ${rank}`,
+      msg`pass --n-components ${rank}`,
     );
   const scaling = {
     centres: { column: 0 },
@@ -111,7 +112,7 @@ export const fm = defineModel<'samples', typeof fmOptions, FmFacts>({
   spreads: ({ storage }) => storage === 'csr',
   mustNotSpill({ sampleWeight, validation }) {
     if (sampleWeight !== undefined) return weightsInMemory;
-    return validation === undefined ? undefined : '--validation keeps rows';
+    return validation === undefined ? undefined : msg`--validation keeps rows`;
   },
   needs: estimateBytes,
   state: checkFmState,

@@ -1,6 +1,7 @@
 // Trains a factorization machine on replicated tables. A push turns its rows' features into addresses, a thousand at a time, and
 // takes an AdaGrad step in place after every row. The arithmetic is in assembly/models/fm-update.ts.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { createReusableBuffer, type BufferAllocator } from '../../../engine/memory/arena.ts';
 import type { Context, Reads } from '../../../engine/program/program.ts';
@@ -88,8 +89,11 @@ function push(ctx: FmContext): void {
   }
   const [loss = 0, rows = 0, heldOutLoss = 0, heldOutRows = 0] = totals;
   if (!Number.isFinite(loss)) {
-    const remedy = 'training diverged: reduce --learning-rate, or use --standardize';
-    throw new SystemError('ERR_NOT_FINITE', `clock ${ctx.clock}: the loss is ${loss}; ${remedy}`);
+    const remedy = msg`training diverged: reduce --learning-rate, or use --standardize`;
+    throw new SystemError(
+      'ERR_NOT_FINITE',
+      msg`clock ${ctx.clock}: the loss is ${loss}; ${remedy}`,
+    );
   }
   ctx.sum({ loss, rows, heldOutLoss, heldOutRows });
 }

@@ -8,6 +8,7 @@
 //   solvers     sgd on a rotation schedule: src/models/factors/mf/sgd.ts
 //               als and ccd, row by row: src/models/factors/mf/rows/program.ts
 import { sumBy } from '../../../base/lists.ts';
+import { msg } from '../../../base/message.ts';
 import { addPartitionSums } from '../../core/solver/buffers.ts';
 import { fitRatingOffset } from '../../../data/preprocessing.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
@@ -64,7 +65,7 @@ function warnIfRatingsEqual(
 ): void {
   if (implicit || minimum !== maximum || count < 2) return;
   const problem = `all ratings are ${Number((minimum + labelOffset).toPrecision(6))}: this is implicit feedback`;
-  session.warn(`${problem}, which needs --implicit; without it all predictions are equal`);
+  session.warn(msg`${problem}, which needs --implicit; without it all predictions are equal`);
 }
 
 /** Warns if the ratings have lost their differences, because they could not get an offset. */

@@ -1,5 +1,6 @@
 // The options of mf, and how its programs' options are derived from them.
 import { SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import { limits } from '../../../base/limits.ts';
 import type { Ratings } from '../../../engine/dataset/dataset.ts';
 import {
@@ -153,18 +154,19 @@ function createCommonOptions(request: MfRequest, values: ResolvedOptions): MfOpt
 
 function checkOptions(values: ResolvedOptions, data: Ratings): void {
   const { solver, implicit } = values;
-  const fail = (rule: string, actual: string): never => {
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${actual}`);
+  const fail = (rule: Message, actual: Message): never => {
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${actual}`);
   };
   if (values.nonNegative && solver === 'sgd') {
-    fail('--non-negative needs --solver als or ccd', '--solver sgd');
+    fail(msg`--non-negative needs --solver als or ccd`, msg`--solver sgd`);
   }
-  if (implicit && solver !== 'als') fail('--implicit needs --solver als', `--solver ${solver}`);
+  if (implicit && solver !== 'als')
+    fail(msg`--implicit needs --solver als`, msg`--solver ${solver}`);
   if (implicit && data.minimum < 0) {
-    fail('with --implicit, every rating must be a non-negative count', `${data.minimum}`);
+    fail(msg`with --implicit, every rating must be a non-negative count`, `${data.minimum}`);
   }
   if (values.subspace % 4 !== 0) {
-    fail('--subspace must be 0 or a multiple of 4', `${values.subspace}`);
+    fail(msg`--subspace must be 0 or a multiple of 4`, `${values.subspace}`);
   }
 }
 
@@ -195,27 +197,27 @@ export function listUnusedOptions(
   data: Ratings,
 ): Unused<keyof MfOptionValues> {
   const { implicit, solver } = resolveOptions({ options, data });
-  const confidence = !implicit && 'without --implicit';
+  const confidence = !implicit && msg`without --implicit`;
   if (solver === 'sgd') {
-    const reason = 'without --solver als or ccd';
+    const reason = msg`without --solver als or ccd`;
     return {
       ...lockStepOnly,
       subspace: reason,
       continuation: reason,
       tol: reason,
       confidence,
-      schedule: 'without --solver ccd',
+      schedule: msg`without --solver ccd`,
     };
   }
-  const reason = 'without --solver sgd';
+  const reason = msg`without --solver sgd`;
   return {
     ...lockStepOnly,
     learningRate: reason,
     shrinkage: reason,
     blocks: reason,
     confidence,
-    schedule: solver === 'als' && 'without --solver ccd',
-    bias: implicit && 'with --implicit',
-    continuation: implicit && 'with --implicit',
+    schedule: solver === 'als' && msg`without --solver ccd`,
+    bias: implicit && msg`with --implicit`,
+    continuation: implicit && msg`with --implicit`,
   };
 }

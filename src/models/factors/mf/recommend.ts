@@ -1,6 +1,7 @@
 // Finds the items that users are most likely to choose and to like, and predicts their ratings. Also finds similar
 // items. top-items.ts has the search, and popular.ts the lists of unknown users.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { upTo } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange, runToCompletion, type Steps } from '../../../base/steps.ts';
@@ -40,7 +41,7 @@ async function markRareItems(session: Session, trained: TrainedModel<MfFacts>, m
   const marks = arena.allocate(items);
   if (itemRatings === undefined && minRatings > 1) {
     const rule = 'the model was saved without item rating counts';
-    throw new SystemError('ERR_CONFIG', `--min-ratings: ${rule}; train and save it again`);
+    throw new SystemError('ERR_CONFIG', msg`--min-ratings: ${rule}; train and save it again`);
   }
   const counts = itemRatings === undefined ? 0 : await loadItemCounts(session, trained, items);
   if (counts !== 0) kernels.mf_rare(items, Math.max(minRatings, 1), counts, marks);

@@ -20,6 +20,7 @@
 //
 // Four ratings of one user are one mini-batch.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { limits } from '../../../base/limits.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import { createCosts, type Costs } from '../../../engine/scheduler/costs.ts';
@@ -236,8 +237,8 @@ function* runStrata(ctx: SgdScheduler, costs: Costs, state?: State): PhaseSteps<
 function* restartWithLowerRate(ctx: SgdScheduler, state: State): PhaseSteps<void> {
   if (state.tried === ctx.options.maxHalvings) {
     const where = `tables "users" and "items": the error is not finite`;
-    const remedy = `training diverged: use a --learning-rate below ${currentLearningRate(ctx.options, state)}`;
-    throw new SystemError('ERR_NOT_FINITE', `${where}; ${remedy}`);
+    const remedy = msg`training diverged: use a --learning-rate below ${currentLearningRate(ctx.options, state)}`;
+    throw new SystemError('ERR_NOT_FINITE', msg`${where}; ${remedy}`);
   }
   yield* initializeRows(ctx);
   Object.assign(state, { tried: state.tried + 1, pass: 0, weight: 1 });

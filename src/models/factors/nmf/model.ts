@@ -8,6 +8,7 @@
 // and Gallopoulos 2008). Both sections of each vector are used, so half as many vectors suffice (Atif et al. 2019). A
 // warm start begins with the model's parts.
 import { createPrng } from '../../../base/prng.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { defineModel } from '../../core/define.ts';
@@ -221,8 +222,8 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   tolerance: improvementTolerance(defaultLimits.tolerance),
   unused: ({ lambda, betaLoss }) => ({
     ...lockStepUnusedOptions,
-    l1Ratio: lambda === 0 && 'without --lambda',
-    solver: betaLoss === 'kullback-leibler' && 'with --beta-loss kullback-leibler',
+    l1Ratio: lambda === 0 && msg`without --lambda`,
+    solver: betaLoss === 'kullback-leibler' && msg`with --beta-loss kullback-leibler`,
   }),
   mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
   countPartitions: countRowPartitions,
@@ -257,7 +258,8 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
   },
   topics: (session, trained, request) => {
     const { by = 'weight' } = request.ask;
-    if (by !== 'weight') session.warn('nmf ignores --by because its features are ranked by weight');
+    if (by !== 'weight')
+      session.warn(msg`nmf ignores --by because its features are ranked by weight`);
     return Promise.resolve(listParts(session.host.arena, trained, request));
   },
 });

@@ -6,6 +6,7 @@ import type {
   TopicsListing,
 } from '../../core/predict/listings.ts';
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
@@ -98,7 +99,7 @@ export function listParts(
   }
   const { topic, show, words } = ask;
   if (topic !== undefined && topic >= rank) {
-    throw new SystemError('ERR_CONFIG', `--topic must be from 0 to ${rank - 1}, got ${topic}`);
+    throw new SystemError('ERR_CONFIG', msg`--topic must be from 0 to ${rank - 1}, got ${topic}`);
   }
   const shown = topic === undefined ? sortBySize(parts).slice(0, show) : [topic];
   const totals = facts.shares.map((_, part) => sumValues(viewPart(arena, parts, part)));

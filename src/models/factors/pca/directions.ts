@@ -1,6 +1,7 @@
 // Finds the principal directions: from the covariance matrix if the data is tall and dense (covariance.ts), otherwise by
 // Lanczos iterations (lanczos/), which also refine a result of the covariance matrix that misses the tolerance.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
@@ -148,6 +149,6 @@ export function resolveDirectionCount(
 ): number {
   if (requested === undefined) return Math.min(usual, columns);
   if (requested <= columns) return requested;
-  const rule = `--${option} must be at most the number of columns, ${columns}`;
-  throw new SystemError('ERR_CONFIG', `${rule}, got ${requested} (${rows} rows)`);
+  const rule = msg`--${option} must be at most the number of columns, ${columns}`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}, got ${requested} (${rows} rows)`);
 }

@@ -49,6 +49,7 @@ import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { msg } from '../../../base/message.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
 
@@ -73,7 +74,7 @@ async function prepareColumns(session: Session, { data, from, options: { standar
   const mark = arena.mark();
   const { means, deviations } = await computeMeanAndStdDev(session, data);
   arena.release(mark);
-  const remedy = '--standardize puts all features on the same scale';
+  const remedy = msg`--standardize puts all features on the same scale`;
   if (!standardize && from === undefined) warnIfScalesDiffer(session, data, { deviations, remedy });
   const scales = from
     ? Float64Array.from(viewFloats(arena, findTensor(from, 'scales')!))

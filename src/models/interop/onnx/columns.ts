@@ -10,6 +10,7 @@
 //
 // Files may write numbers and dates in many forms, which src/data parses; ONNX cannot.
 import { throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import {
   sourceColumnName,
   uniqueBySourceColumn,
@@ -133,7 +134,7 @@ function encodeDerived(
   }
   if (part.of === 'number' || part.of === 'choice') {
     const rule = `cells of the column "${column}" hold several values, which ONNX cannot split`;
-    throwConfigError(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
+    throwConfigError(msg`${rule}: train without it (--drop), or use perpetuum/anywhere`);
   }
   const name = writeDatePart(graph, days(column), part.of);
   if (feature.kind !== 'category') return [{ at, name }];
@@ -155,7 +156,7 @@ function encodeFeature(
   if (feature.kind === 'code') return [encodeCode(graph, feature)];
   if (feature.kind !== 'words') return encodeNumber(graph, feature, inputs);
   const rule = `the column "${feature.name}" is free text, which ONNX cannot tokenize`;
-  throwConfigError(`${rule}: train without it (--drop), or use perpetuum/anywhere`);
+  throwConfigError(msg`${rule}: train without it (--drop), or use perpetuum/anywhere`);
 }
 
 /** A column that is optional at prediction time gets no input: the graph treats it as missing in every row. */

@@ -10,6 +10,7 @@ import type { elasticNetOptions } from '../lasso/options.ts';
 import { checkCanSplit, fitSplit, type SplitResult } from '../shared/fit-split.ts';
 import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
 import type { RegressionFacts } from '../shared/facts.ts';
+import { msg } from '../../../base/message.ts';
 
 type Values = OptionValues<typeof elasticNetOptions>;
 type Request = TrainRequest<Samples, Values>;
@@ -64,7 +65,7 @@ export async function trainWithCrossValidation(
 ): Promise<FitResult<RegressionFacts>> {
   const { data, options, seed } = request;
   const { cv: folds, oneStandardError } = options;
-  checkCanSplit(session, data, `--cv with --loss ${options.loss}`);
+  checkCanSplit(session, data, msg`--cv with --loss ${options.loss}`);
   const splits = createInnerSplits(session.host.arena, data, { folds, seed });
   const weights = countWeights(session.host.arena, data);
   const scores: CvScore[] = [];

@@ -5,6 +5,7 @@ import type { RegressionLoss } from '../../metrics/losses.ts';
 import { lossOptions } from '../../core/options/regression-loss.ts';
 import { choice, type OptionValues } from '../../core/options/options.ts';
 import type { Loss } from '../solvers/problem.ts';
+import { msg } from '../../../base/message.ts';
 
 export const generalLossOptions = {
   ...lossOptions,
@@ -18,8 +19,8 @@ export const generalLossOptions = {
 type Values = OptionValues<typeof generalLossOptions>;
 
 export const listUnusedLossOptions = ({ loss }: Pick<Values, 'loss'>) => ({
-  power: loss !== 'tweedie' && 'without --loss tweedie',
-  delta: loss !== 'huber' && 'without --loss huber',
+  power: loss !== 'tweedie' && msg`without --loss tweedie`,
+  delta: loss !== 'huber' && msg`without --loss huber`,
 });
 
 export function resolveLoss({

@@ -9,6 +9,7 @@
 // Newton's method minimizes these losses (assembly/primal/losses.ts). The duality gap is relative
 // to the objective.
 import { throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
@@ -35,13 +36,13 @@ const defaultPasses = 10_000;
 /** @throws ERR_CONFIG for options that only the squared loss has */
 function checkOptions({ loss, cv, updates, alpha, l1Ratio, path }: Values): void {
   if (updates === 'independent')
-    throwConfigError(`--updates independent is for --loss squared_error, got ${loss}`);
+    throwConfigError(msg`--updates independent is for --loss squared_error, got ${loss}`);
   if ((path > 0 || cv > 0) && alpha !== undefined) {
-    throwConfigError('--alpha sets a single value, but --path and --cv choose their own');
+    throwConfigError(msg`--alpha sets a single value, but --path and --cv choose their own`);
   }
   if (l1Ratio === 0 && alpha === undefined) {
     throwConfigError(
-      '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --alpha',
+      msg`--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --alpha`,
     );
   }
 }

@@ -1,6 +1,7 @@
 // lasso and elastic-net with --updates independent: reads the results of the program linear-phases.
 import { assert } from '../../../base/assert.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Metrics, PathPoint, StallReason } from '../../core/options/options.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
@@ -33,10 +34,8 @@ export async function solveScheduled(
 ): Promise<LassoSolution> {
   const { alpha, lambda, lambdaRatio, path: values, pathRatio, folds, tolerance } = options;
   if (folds > 0) {
-    const rule =
-      '--updates independent does not support cross-validation, because all folds would share ' +
-      'one schedule';
-    throw new SystemError('ERR_CONFIG', `${rule}: remove --cv, or use --updates joint`);
+    const rule = msg`--updates independent does not support cross-validation, because all folds would share one schedule`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}: remove --cv, or use --updates joint`);
   }
   const problem = { loss: 'square', alpha, lambda, lambdaRatio, tolerance } as const;
   const solved = await solveIndependent(session, request, {

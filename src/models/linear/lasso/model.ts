@@ -8,6 +8,7 @@
 //   solver      ../solvers/working-set/program.ts; lasso is α = 1. Other losses of elastic-net: ../general/train.ts
 //   warm start  the coefficients, for one λ; a path begins at its first λ, where all are 0
 import { throwConfigError, SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import { defaultPartitionCount, type World } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { number, type PathPoint, type OptionValues } from '../../core/options/options.ts';
@@ -87,20 +88,20 @@ function checkOptions(
   if (data.rows === 0) throw new SystemError('ERR_DATA', `${kind} needs at least 1 row, got 0`);
   const { folds, path, alpha, lambda } = options;
   if (folds === 1 || folds > data.rows) {
-    throwConfigError(`--cv must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
+    throwConfigError(msg`--cv must be 0, or 2 to the number of rows, ${data.rows}; got ${folds}`);
   }
   if (path > 0 && lambda !== undefined) {
     throwConfigError(
-      '--alpha sets a single value, but --path and --cv choose their own: remove one of them',
+      msg`--alpha sets a single value, but --path and --cv choose their own: remove one of them`,
     );
   }
   if (alpha === 0 && lambda === undefined) {
     throwConfigError(
-      '--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --alpha',
+      msg`--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --alpha`,
     );
   }
   if (lambda === 0 && updates === 'independent')
-    throwConfigError('--updates independent needs --alpha > 0: use --updates joint');
+    throwConfigError(msg`--updates independent needs --alpha > 0: use --updates joint`);
 }
 
 /** Folds, scaled columns and other schedules of an L1 penalty exist only in the working-set solver. */
@@ -142,7 +143,7 @@ function warnIfBestIsLast(
   if (errors.indexOf(Math.min(...errors)) < errors.length - 1) return;
   // The extended path ended at pathRatio². Suggest a tenth of that.
   const next = Number((pathRatio ** 2 / 10).toPrecision(1));
-  session.warn(`the best λ is the smallest on the path: extend it with --path-ratio ${next}`);
+  session.warn(msg`the best λ is the smallest on the path: extend it with --path-ratio ${next}`);
 }
 
 /** Columns probably have different units if their standard deviations differ by more than this factor. */
@@ -161,7 +162,7 @@ function warnAboutUnits(
   if ((varying.at(-1) ?? 0) <= maxScaleRatio * minInverse) return;
   const dropped = `${varying.length - nonzeros} of ${varying.length} coefficients are zero`;
   const reason = 'small-scale features are dropped first';
-  session.warn(`${dropped}, and ${reason}: --standardize puts all on the same scale`);
+  session.warn(msg`${dropped}, and ${reason}: --standardize puts all on the same scale`);
 }
 
 async function solveJointly(
@@ -196,7 +197,7 @@ async function solveJointly(
   // Without --cv the user has not asked for a path, so the warning would not help.
   if (request.options.cv > 0) warnIfBestIsLast(session, values, options);
   const hasUnconvergedFold = options.folds > 0 && readCell(result.foldGap) > 1;
-  if (hasUnconvergedFold) session.warn('not all folds converged: increase --max-iter or --tol');
+  if (hasUnconvergedFold) session.warn(msg`not all folds converged: increase --max-iter or --tol`);
   return {
     run: runResult,
     values,
@@ -351,12 +352,12 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
   );
 }
 
-function mustNotSpill(values: LassoValues & { readonly loss?: string }): string | undefined {
+function mustNotSpill(values: LassoValues & { readonly loss?: string }): Message | undefined {
   const { sampleWeight, interval, updates, loss = 'squared_error' } = values;
   if (sampleWeight !== undefined) return weightsInMemory;
-  if (interval !== undefined) return '--interval keeps rows';
-  if (updates === 'independent') return '--updates independent keeps rows';
-  return loss === 'squared_error' ? undefined : `--loss ${loss} keeps rows`;
+  if (interval !== undefined) return msg`--interval keeps rows`;
+  if (updates === 'independent') return msg`--updates independent keeps rows`;
+  return loss === 'squared_error' ? undefined : msg`--loss ${loss} keeps rows`;
 }
 
 /** For `choosePartitions`. A step sums the gradient of all columns, then takes many short iterations on the working set. */

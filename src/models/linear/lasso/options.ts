@@ -9,6 +9,7 @@ import { standardizeOption } from '../shared/standardize.ts';
 import { independentOptions, unusedIfJoint, scheduleOption } from '../shared/independent.ts';
 import type { LassoOptions } from '../solvers/working-set/layout.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { msg } from '../../../base/message.ts';
 
 /** λ as a fraction of λmax, if no option sets λ. */
 export const defaultLambdaRatio = 0.01;
@@ -126,13 +127,13 @@ export function listUnusedLassoOptions({
   updates,
 }: LassoValues): Unused<keyof LassoValues> {
   const hasPath = path > 0 || cv > 0;
-  const reason = alpha === undefined ? 'with --path or --cv' : 'with --alpha';
+  const reason = alpha === undefined ? msg`with --path or --cv` : msg`with --alpha`;
   return {
     ...lockStepOnly,
-    ...(updates === 'joint' ? unusedIfJoint : { workingSet: 'with --updates independent' }),
+    ...(updates === 'joint' ? unusedIfJoint : { workingSet: msg`with --updates independent` }),
     alphaRatio: (hasPath || alpha !== undefined) && reason,
-    pathRatio: !hasPath && 'without --path or --cv',
-    oneStandardError: cv === 0 && 'without --cv',
+    pathRatio: !hasPath && msg`without --path or --cv`,
+    oneStandardError: cv === 0 && msg`without --cv`,
   };
 }
 
@@ -142,7 +143,7 @@ export function listUnusedElasticNetOptions(
   const { loss } = options;
   return {
     ...listUnusedLassoOptions(options),
-    ...(loss !== 'squared_error' && { workingSet: `with --loss ${loss}` }),
+    ...(loss !== 'squared_error' && { workingSet: msg`with --loss ${loss}` }),
     ...listUnusedLossOptions(options),
   };
 }

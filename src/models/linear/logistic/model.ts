@@ -6,6 +6,7 @@
 //   warm start  weights and intercept, for one λ; a path begins at its first λ, where weights are 0
 import { linearAxes } from '../axes.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
 import { resolveClassWeights, applyClassWeights } from '../shared/class-weights.ts';
@@ -55,17 +56,17 @@ function resolveLambdas(options: Values, data: Samples): LambdaOptions {
 }
 
 function checkLambdas(options: Values, data: Samples): void {
-  const fail = (rule: string): never => {
-    throw new SystemError('ERR_CONFIG', `logistic: ${rule}`);
+  const fail = (rule: Message): never => {
+    throw new SystemError('ERR_CONFIG', msg`logistic: ${rule}`);
   };
   const { lambda } = resolveLambdas(options, data);
   if (options.lambda !== undefined && lambda === undefined) {
     fail(
-      '--lambda sets a single value, but --path and --lambda-ratio choose their own: remove one of them',
+      msg`--lambda sets a single value, but --path and --lambda-ratio choose their own: remove one of them`,
     );
   }
   if (lambda === undefined && options.l1Ratio === 0) {
-    fail('--l1-ratio 0 has no λmax, because L2 never zeroes all weights: set --lambda');
+    fail(msg`--l1-ratio 0 has no λmax, because L2 never zeroes all weights: set --lambda`);
   }
 }
 
@@ -202,11 +203,11 @@ export const logistic = defineModel<
   unused: ({ updates, path }) => ({
     ...lockStepOnly,
     ...(updates === 'joint' && unusedIfJoint),
-    pathRatio: path === 0 && 'without --path',
+    pathRatio: path === 0 && msg`without --path`,
   }),
   mustNotSpill({ updates, sampleWeight }) {
     if (sampleWeight !== undefined) return weightsInMemory;
-    return updates === 'independent' ? '--updates independent keeps rows' : undefined;
+    return updates === 'independent' ? msg`--updates independent keeps rows` : undefined;
   },
   needs: (estimate, options) =>
     estimateLinearBytes(estimate, { loss, alpha: options.l1Ratio }, options),

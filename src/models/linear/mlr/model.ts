@@ -6,6 +6,7 @@
 //   solvers     batch: ../solvers/choose.ts, for two classes by binary.ts      sgd: ../solvers/sgd/program.ts
 import { linearAxes } from '../axes.ts';
 import { SystemError, throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { batchBytes } from '../../../engine/dataset/rows/windows.ts';
@@ -76,10 +77,10 @@ async function trainBatch(session: Session, request: Request): Promise<FitResult
   const { data, from, tolerance = defaultTolerance, passes = batchPasses } = request;
   const { lambda, fitIntercept: intercept, method } = request.options;
   if (!(lambda > 0)) {
-    const rule = '--solver batch needs --lambda > 0';
+    const rule = msg`--solver batch needs --lambda > 0`;
     throw new SystemError(
       'ERR_CONFIG',
-      `${rule}, got ${lambda}: use --solver sgd for no regularization`,
+      msg`${rule}, got ${lambda}: use --solver sgd for no regularization`,
     );
   }
   const { loss, alpha } = describeObjective(data, request.options);
@@ -218,7 +219,7 @@ async function train(
   const request: Request = { ...rawRequest, options };
   if (options.l1Ratio && (options.solver === 'sgd' || options.method === 'ascent'))
     throwConfigError(
-      "L1 regularization needs Newton's method: remove --solver sgd and --method ascent",
+      msg`L1 regularization needs Newton's method: remove --solver sgd and --method ascent`,
     );
   requireClasses('mlr', data);
   await warnIfNumericLabels(session, 'mlr', data);
@@ -265,8 +266,8 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
   tolerance: dualityGapTolerance(defaultTolerance),
   options: mlrOptions,
   unused: ({ solver }) => {
-    if (solver === 'sgd') return { method: 'with --solver sgd', tol: 'with --solver sgd' };
-    const reason = 'without --solver sgd';
+    if (solver === 'sgd') return { method: msg`with --solver sgd`, tol: msg`with --solver sgd` };
+    const reason = msg`without --solver sgd`;
     return { learningRate: reason, batchSize: reason, consistency: reason, staleness: reason };
   },
   countPartitions: (size, { solver }) => (solver === 'sgd' ? undefined : countRowPartitions(size)),

@@ -2,6 +2,7 @@
 import { toOptionText } from '../../../base/option-text.ts';
 import { listClassWeights, classWeightOption } from '../../core/prepare/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import { number, type OptionValues } from '../../core/options/options.ts';
 import { balanceClassWeights, weightOf } from '../../core/prepare/sample-weights.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -26,14 +27,14 @@ export function resolveClassWeights(
   { classWeight, positiveWeight: positive }: OptionValues<typeof classWeightOptions>,
   { classes }: Pick<Samples, 'classes'>,
 ): ClassWeights {
-  const fail = (rule: string) => {
-    throw new SystemError('ERR_CONFIG', `${rule}: leave --positive-weight ${positive} out`);
+  const fail = (rule: Message) => {
+    throw new SystemError('ERR_CONFIG', msg`${rule}: leave --positive-weight ${positive} out`);
   };
   if (positive !== 1 && classWeight !== 'none') {
-    fail(`--class-weight ${toOptionText(classWeight)} sets the weights of all classes`);
+    fail(msg`--class-weight ${toOptionText(classWeight)} sets the weights of all classes`);
   }
   if (positive !== 1 && classes.length !== 2)
-    fail(`--positive-weight needs 2 classes, got ${classes.length}`);
+    fail(msg`--positive-weight needs 2 classes, got ${classes.length}`);
   if (classWeight === 'balanced') return 'balanced';
   const [first = 1, second = 1, ...others] = listClassWeights(classWeight, classes);
   return [first, second * positive, ...others];

@@ -1,6 +1,7 @@
 // Trains a linear regression model on the training rows of a split and predicts its holdout. Used for intervals and to
 // choose λ.
 import { SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
@@ -12,10 +13,10 @@ import type { Split } from '../../splits/attributes.ts';
 import type { RegressionFacts } from './facts.ts';
 
 /** @throws ERR_CONFIG unless all rows are in the memory of this host */
-export function checkCanSplit({ world }: Session, { spill }: Samples, option: string): void {
+export function checkCanSplit({ world }: Session, { spill }: Samples, option: Message): void {
   if (world.size === 1 && spill === undefined) return;
-  const rule = `${option} holds out rows, so all rows must be in the memory of one host`;
-  throw new SystemError('ERR_CONFIG', `${rule}: remove it`);
+  const rule = msg`${option} holds out rows, so all rows must be in the memory of one host`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}: remove it`);
 }
 
 const silenceSession = (session: Session): Session => ({

@@ -1,6 +1,7 @@
 // --updates independent of lasso, elastic-net and logistic: its options, and a run of the program linear-phases in
 // place of the model's own solver. No other model uses that program.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import {
@@ -63,7 +64,7 @@ export const independentOptions = {
   damping: flag('independent: shorten the steps if the objective increases', true),
 };
 
-const reason = 'without --updates independent';
+const reason = msg`without --updates independent`;
 /** Options that have no effect with `--updates joint`, each with the reason that the user is given. */
 export const unusedIfJoint = {
   phaseSize: reason,
@@ -136,8 +137,8 @@ export type IndependentSolution = {
 /** @throws ERR_CONFIG for rows with weights */
 export function rejectSampleWeights({ weights }: Samples): void {
   if (weights === undefined) return;
-  const rule = '--updates independent does not support sample weights';
-  throw new SystemError('ERR_CONFIG', `${rule}: remove --sample-weight, or use --updates joint`);
+  const rule = msg`--updates independent does not support sample weights`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}: remove --sample-weight, or use --updates joint`);
 }
 
 /** Trains the model by phases of independent updates. */
@@ -148,8 +149,8 @@ export async function solveIndependent(
 ): Promise<IndependentSolution> {
   const { data, seed, audit, options, passes = defaultPasses } = request;
   if (options.schedulers > data.columns) {
-    const rule = `--schedulers must be at most the number of columns, ${data.columns}`;
-    throw new SystemError('ERR_CONFIG', `${rule}; got ${options.schedulers}`);
+    const rule = msg`--schedulers must be at most the number of columns, ${data.columns}`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}; got ${options.schedulers}`);
   }
   const { world } = session;
   const preferred = world.size > 1 ? defaultPartitionCount(world) : defaultPartitions;
@@ -163,8 +164,8 @@ export async function solveIndependent(
   const summary = results.read(runResult);
   const { updates, phases, certificates, diverged } = summary;
   if (diverged === 1) {
-    const remedy = 'use --damping, a smaller --dependency-threshold or a smaller --phase-size';
-    session.warn(`updates diverged; keeping the best model so far: ${remedy}`);
+    const remedy = msg`use --damping, a smaller --dependency-threshold or a smaller --phase-size`;
+    session.warn(msg`updates diverged; keeping the best model so far: ${remedy}`);
   }
   const values = Array.from({ length: summary.values }, (_, row) => path.read(runResult, row));
   const isSolved = ({ gap, objective }: PathPoint) =>

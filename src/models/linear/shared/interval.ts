@@ -1,6 +1,7 @@
 // Prediction intervals for linear regression models, from the errors on held-out rows (split conformal prediction,
 // Lei et al. 2018). For counts and amounts, each error is divided by its expected spread, which grows with the mean.
 import { sortWeighted, type OrderStatistics } from '../../../base/weighted-quantile.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { checkInterval } from '../../core/options/regression-loss.ts';
 import type { FitResult, Train } from '../../core/train/fit-result.ts';
@@ -30,7 +31,7 @@ export async function trainWithInterval<Options extends { readonly exposure?: st
 ): Promise<FitResult<RegressionFacts>> {
   const { data, options, seed } = request;
   checkInterval({ ...options, interval: percent, task: 'regression' });
-  checkCanSplit(session, data, '--interval');
+  checkCanSplit(session, data, msg`--interval`);
   const size = data.rows >= minHoldoutRows ? { share: 0.2 } : { folds: Math.min(5, data.rows) };
   const splits = createInnerSplits(session.host.arena, data, { ...size, seed });
   const errors: number[] = [];

@@ -1,6 +1,7 @@
 // scikit-learn's C, for logistic, mlr, svm and svr. It minimizes C Σ_i w_i loss_i + penalty, where the solvers minimize
 // the weighted mean of the losses + λ · penalty. So λ = 1 / (C Σ_i w_i), over the rows of one fit on all hosts.
 import { throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Train } from '../../core/train/fit-result.ts';
 import { number } from '../../core/options/options.ts';
@@ -35,7 +36,7 @@ export function addInversePenalty<Values extends Options, Facts>(
       options.lambda !== undefined ? 'lambda' : lambdaRatio ? 'lambda-ratio' : path && 'path';
     if (other)
       throwConfigError(
-        `--C and --${other} both set the regularization strength: remove one of them`,
+        msg`--C and --${other} both set the regularization strength: remove one of them`,
       );
     const lambda = Math.min(maxAllowedLambda, getFactor(data) / (C * sumGivenWeights(data)));
     return train(session, { ...request, options: { ...options, lambda } });

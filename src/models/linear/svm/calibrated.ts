@@ -1,11 +1,12 @@
 // Probabilities of a support vector machine: the parts that need no WebAssembly. calibrate.ts fits the map from scores
 // to probabilities.
 import type { TrainedModel } from '../../core/model.ts';
+import { msg, type Message } from '../../../base/message.ts';
 
 /** Says why a machine has no probabilities, given its metadata or its training options. Undefined if it has them. */
-export function explainUncalibrated(facts: TrainedModel['facts']): string | undefined {
+export function explainUncalibrated(facts: TrainedModel['facts']): Message | undefined {
   if (facts['calibrated'] === true || Number(facts['calibration-folds']) > 0) return undefined;
-  return 'its scores are not calibrated; train it with --calibration-folds 5';
+  return msg`its scores are not calibrated; train it with --calibration-folds 5`;
 }
 
 /** Maps a row's scores to logits, whose softmax gives the probabilities. */

@@ -1,6 +1,7 @@
 // --intercept-scaling s: liblinear's regularized intercept. The rows get a last column of value s, and the intercept is
 // s times its weight.
 import { upTo } from '../../../base/lists.ts';
+import { msg } from '../../../base/message.ts';
 import type { SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -81,7 +82,7 @@ export const hasInterceptColumn = ({ fitIntercept, interceptScaling }: Options):
   fitIntercept && interceptScaling !== undefined;
 
 /** The reason that `mustNotSpill` gives. */
-export const interceptColumnInMemory = '--intercept-scaling keeps rows';
+export const interceptColumnInMemory = msg`--intercept-scaling keeps rows`;
 
 export function estimateInterceptColumnBytes(
   { storage, rows, columns, nonzeros }: Samples,

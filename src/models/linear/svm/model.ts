@@ -8,6 +8,7 @@
 //   solver      ../solvers/choose.ts
 //   warm start  weights and intercepts
 import { SystemError, throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { linearAxes } from '../axes.ts';
 import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
@@ -51,8 +52,8 @@ async function checkData(session: Session, { data, options }: Request): Promise<
   await warnIfNumericLabels(session, 'svm', data);
   const { calibrationFolds: folds } = options;
   if (folds === 1 || folds > rows) {
-    const rule = `--calibration-folds must be 0, or 2 to the number of rows, ${rows}`;
-    throw new SystemError('ERR_CONFIG', `${rule}; got ${folds}`);
+    const rule = msg`--calibration-folds must be 0, or 2 to the number of rows, ${rows}`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}; got ${folds}`);
   }
 }
 
@@ -87,11 +88,11 @@ async function train(session: Session, request: Request): Promise<FitResult<SvmF
   const loss = resolveLoss(options);
   const isCrammerSinger = multiClass === 'crammer-singer';
   if (isCrammerSinger && loss === 'squared_hinge') {
-    const rule = '--multi-class crammer-singer has no squared loss';
-    throw new SystemError('ERR_CONFIG', `${rule}: remove --loss squared_hinge`);
+    const rule = msg`--multi-class crammer-singer has no squared loss`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}: remove --loss squared_hinge`);
   }
   if (options.l1Ratio && loss === 'hinge')
-    throwConfigError('L1 regularization needs --loss squared_hinge');
+    throwConfigError(msg`L1 regularization needs --loss squared_hinge`);
   const problem = {
     ...describeObjective(options),
     lambda,
@@ -167,7 +168,7 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
   },
   options: svmOptions,
   unused: ({ kernel }) => {
-    const reason = kernel === 'linear' && 'without --kernel rbf';
+    const reason = kernel === 'linear' && msg`without --kernel rbf`;
     return { ...lockStepOnly, landmarks: reason, gamma: reason };
   },
   countPartitions: countRowPartitions,
@@ -178,7 +179,7 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
   mustNotSpill({ kernel, sampleWeight, ...options }) {
     if (hasInterceptColumn(options)) return interceptColumnInMemory;
     if (sampleWeight !== undefined) return weightsInMemory;
-    return kernel === 'linear' ? undefined : '--kernel rbf keeps rows';
+    return kernel === 'linear' ? undefined : msg`--kernel rbf keeps rows`;
   },
   needs: (estimate, options) =>
     estimateInterceptColumnBytes(estimate.data, options) +
@@ -189,7 +190,7 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
     (options.multiClass === 'coupled' ? estimateCouplingBytes(estimate.data) : 0),
   state: checkSvmState,
   refuseWarmStart: ({ kernel }) =>
-    kernel === 'linear' ? undefined : '--kernel rbf always trains from scratch',
+    kernel === 'linear' ? undefined : msg`--kernel rbf always trains from scratch`,
   axes(from, { multiClass }) {
     const { kernel = 'linear', together, classes } = from.facts;
     checkShape({ facts: { kernel } }, 'kernel', 'linear');

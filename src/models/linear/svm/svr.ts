@@ -5,6 +5,7 @@
 //   solver      ../solvers/choose.ts
 //   warm start  weights and intercepts
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
@@ -125,7 +126,7 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   mustNotSpill({ sampleWeight, interval, ...options }) {
     if (hasInterceptColumn(options)) return interceptColumnInMemory;
     if (sampleWeight !== undefined) return weightsInMemory;
-    return interval === undefined ? undefined : '--interval keeps rows';
+    return interval === undefined ? undefined : msg`--interval keeps rows`;
   },
   needs: (estimate, options) =>
     estimateInterceptColumnBytes(estimate.data, options) +

@@ -8,6 +8,7 @@
 //
 // The program is in program.ts, its two samplers in sampler.ts.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
@@ -297,14 +298,14 @@ export const lda = defineModel<'corpus', typeof options, LdaFacts>({
   countPartitions: countGridPartitions,
   spreads: () => true,
   mustNotSpill: ({ nComponents }) =>
-    nComponents === 'auto' ? '--n-components auto keeps documents' : undefined,
+    nComponents === 'auto' ? msg`--n-components auto keeps documents` : undefined,
   defaultPasses,
   refuseWarmStart: ({ nComponents }) =>
     nComponents === 'auto' ? 'the number of topics depends on the data' : undefined,
   options,
   unused: ({ page }) => ({
     ...lockStepOnly,
-    title: page === undefined && 'without --page',
+    title: page === undefined && msg`without --page`,
     tol: 'because it runs a fixed number of iterations',
     parallel: 'because words are always rotated between hosts',
   }),
@@ -317,7 +318,7 @@ export const lda = defineModel<'corpus', typeof options, LdaFacts>({
   async test(session, trained, data): Promise<Metrics> {
     if (!(await fitsOnAllHosts(session, trained, isWordTensor))) {
       const reason = 'the topic-word table does not fit on each host';
-      session.warn(`--test is not scored: ${reason}; use perpetuum evaluate`);
+      session.warn(msg`--test is not scored: ${reason}; use perpetuum evaluate`);
       return {};
     }
     const { perplexity } = await scorePerplexity(

@@ -1,5 +1,6 @@
 // Loads saved topics of lda and medlda, whose tensors are counts.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { ListingRequest, TopicsListing } from '../../core/predict/listings.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -150,7 +151,7 @@ async function addCoherence(
   { data, ...context }: Pick<InferenceInput, 'session' | 'placed'> & Pick<ListingRequest, 'data'>,
 ): Promise<TopicsListing> {
   if (data === undefined) {
-    const rule = '--coherence needs DATA, the documents that the model was trained on';
+    const rule = msg`--coherence needs DATA, the documents that the model was trained on`;
     throw new SystemError('ERR_CONFIG', rule);
   }
   const { npmi, meanNpmi } = await computeCoherence({ ...context, data, seed: inferenceSeed });

@@ -13,6 +13,7 @@
 //
 //   file   │ documents │ images of the windows of part 0 │ images of part 1 │ …
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Corpus, CorpusBlock } from '../../../engine/dataset/dataset.ts';
 import { withSpill, type Extent } from '#node/engine/dataset/spill/file';
@@ -139,7 +140,7 @@ const maxWindowBytes = 2 ** 31 - 2 ** 20;
 
 function windowTooLargeError(bytes: number): SystemError {
   const rule = `a part's window of documents has at most ${maxWindowBytes} bytes, got ${bytes}`;
-  return new SystemError('ERR_LIMIT', `${rule}: use a smaller --window or more --partitions`);
+  return new SystemError('ERR_LIMIT', msg`${rule}: use a smaller --window or more --partitions`);
 }
 
 /** Computes the sizes of a part's windows, and adds its word frequencies to this worker's. */

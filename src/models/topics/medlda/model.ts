@@ -19,6 +19,7 @@ import { callKernel } from '../../core/solver/buffers.ts';
 import type { WithBuffers } from '../../core/solver/typed-program.ts';
 import { countLocalSizes } from '../lda/layout.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { msg, type Message } from '../../../base/message.ts';
 import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
@@ -64,14 +65,14 @@ import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 /** `samples`: number of averaged passes. */
 
 function checkCorpus({ data }: MedldaRequest): void {
-  const refuse = (text: string): never => {
-    throw new SystemError('ERR_DATA', `medlda ${text}`);
+  const refuse = (text: Message): never => {
+    throw new SystemError('ERR_DATA', msg`medlda ${text}`);
   };
   if (data.tokens === 0) refuse('needs documents with words; found none');
   if (data.classes.length > 1) return;
   const actual = `found ${data.classes.length === 0 ? 'no labels' : 'one class'}`;
   refuse(
-    `needs documents of at least two classes; ${actual}: choose the target with --label, or use lda for unlabeled documents`,
+    msg`needs documents of at least two classes; ${actual}: choose the target with --label, or use lda for unlabeled documents`,
   );
 }
 
@@ -325,7 +326,7 @@ export const medlda = defineModel<'corpus', typeof options, MedldaFacts>({
   unused: ({ page }) => ({
     ...lockStepOnly,
     tol: 'because it runs a fixed number of iterations',
-    title: page === undefined && 'without --page',
+    title: page === undefined && msg`without --page`,
   }),
   train,
   evaluate,

@@ -6,6 +6,7 @@
 // with the batch's counts: absent words keep theirs. But if the batch has each word at least as often as the model, it
 // is assumed to include the earlier documents, as when an interrupted training resumes. Its counts replace the saved ones.
 import { collective } from '../../../base/collective.ts';
+import { msg } from '../../../base/message.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -108,7 +109,7 @@ export function addSavedCounts(
     for (const [topic, count] of [...sums].sort(([a], [b]) => a - b)) {
       if (totals[topic]! + count >= 2 ** 31) {
         const rule = `a topic must have fewer than ${2 ** 31} tokens, and topic ${topic} would exceed that`;
-        throwWarmStartError(rule, 'remove --warm-start');
+        throwWarmStartError(rule, msg`remove --warm-start`);
       }
       topics[end] = topic;
       counts[end++] = count;

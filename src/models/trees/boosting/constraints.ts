@@ -1,5 +1,6 @@
 // Finds the columns of boosting's monotone and interaction constraints.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findColumn } from '../../../engine/dataset/rows/columns.ts';
 import type { Options } from './options.ts';
@@ -12,8 +13,8 @@ export function resolveMonotone(
 ): BoostOptions['signs'] {
   if (!monotoneConstraints?.signs.length) return [];
   if (task === 'classification' && data.classes.length > 2) {
-    const rule = '--monotone-constraints supports regression and binary classification';
-    throw new SystemError('ERR_CONFIG', `${rule}, the data has ${data.classes.length} classes`);
+    const rule = msg`--monotone-constraints supports regression and binary classification`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, the data has ${data.classes.length} classes`);
   }
   return monotoneConstraints.signs.map(
     ([name, sign]) => [findColumn(data, name, 'monotone-constraints'), sign] as const,

@@ -1,6 +1,7 @@
 // Losses of boosting, chosen by options and labels, and the conversion of scores to predictions.
 import { collective } from '../../../base/collective.ts';
 import { throwConfigError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import * as losses from '../../../engine/memory/bindings/trees/gradients.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
@@ -83,16 +84,17 @@ export function checkLoss(options: LossOptions): void {
   const loss = resolveLossName(options);
   checkExposure({ ...options, loss });
   if (loss === 'squared_error') return;
-  const option = quantile === undefined ? `--loss ${loss}` : '--quantile';
-  if (task !== 'regression') throwConfigError(`${option} is for regression: add --task regression`);
+  const option = quantile === undefined ? msg`--loss ${loss}` : msg`--quantile`;
+  if (task !== 'regression')
+    throwConfigError(msg`${option} is for regression: add --task regression`);
   if (loss !== 'quantile') {
     if (quantile !== undefined)
-      throwConfigError(`--quantile and --loss ${loss} are mutually exclusive`);
+      throwConfigError(msg`--quantile and --loss ${loss} are mutually exclusive`);
     return;
   }
   if (monotoneConstraints === undefined) return;
   throwConfigError(
-    `${option} and --monotone-constraints are mutually exclusive: remove one of them`,
+    msg`${option} and --monotone-constraints are mutually exclusive: remove one of them`,
   );
 }
 

@@ -30,6 +30,7 @@ import { createTrainer } from './trainer.ts';
 import { resolveEarlyStopping, tunesRounds, tuneTrees } from './trials.ts';
 import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { msg } from '../../../base/message.ts';
 
 export const boosting = defineModel<'samples', typeof options, ColumnFacts & TreesMetadata>({
   name: 'boosting',
@@ -65,12 +66,12 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   unused: (userOptions, data) => {
     const { task, validationFraction, validation, loss, interval } = userOptions;
     const hasHoldout = validationFraction > 0 || validation !== undefined;
-    const notRanking = task !== 'ranking' && 'without --task ranking';
+    const notRanking = task !== 'ranking' && msg`without --task ranking`;
     const hasClasses = task === 'auto' || task === 'classification';
-    const notClasses = !hasClasses && `with --task ${task}`;
+    const notClasses = !hasClasses && msg`with --task ${task}`;
     return {
       ...lockStepUnusedOptions,
-      tol: 'because it stops after its rounds, or by --validation-fraction',
+      tol: msg`because it stops after its rounds, or by --validation-fraction`,
       top: notRanking,
       classWeight: notClasses,
       scalePosWeight: notClasses,
@@ -79,21 +80,21 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
         !hasHoldout &&
         interval === undefined &&
         !tunesRounds(userOptions, data) &&
-        'without --validation-fraction',
+        msg`without --validation-fraction`,
 
       evalMetric:
         resolveEarlyStopping(userOptions) === false && !hasHoldout && 'without a validation set',
-      power: loss !== 'tweedie' && 'without --loss tweedie',
-      delta: loss !== 'huber' && 'without --loss huber',
+      power: loss !== 'tweedie' && msg`without --loss tweedie`,
+      delta: loss !== 'huber' && msg`without --loss huber`,
     };
   },
   refuseWarmStart: ({ interval }) =>
-    interval === undefined ? undefined : '--interval does not support warm start',
+    interval === undefined ? undefined : msg`--interval does not support warm start`,
   mustNotSpill({ sampleWeight, exposure, interval, validation, task }) {
     if (sampleWeight !== undefined || exposure !== undefined) return weightsInMemory;
-    if (interval !== undefined) return '--interval keeps rows';
-    if (validation !== undefined) return '--validation keeps rows';
-    return task === 'ranking' ? '--task ranking keeps rows' : undefined;
+    if (interval !== undefined) return msg`--interval keeps rows`;
+    if (validation !== undefined) return msg`--validation keeps rows`;
+    return task === 'ranking' ? msg`--task ranking keeps rows` : undefined;
   },
   countPartitions: countRowPartitions,
   choosePartitions: (data, given, hosts) =>

@@ -10,6 +10,7 @@
 import { toOptionText } from '../../../base/option-text.ts';
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
@@ -229,7 +230,7 @@ function countTrees(
 ): number {
   if (before < trees) return Math.min(trees, before + passes);
   const what = `the model already has ${before} trees, so none are added for these rows`;
-  session.warn(`${what}: use --n-estimators ${2 * before} to add as many`);
+  session.warn(msg`${what}: use --n-estimators ${2 * before} to add as many`);
   return before;
 }
 
@@ -309,7 +310,7 @@ export const randomForest = defineModel<'samples', typeof options, ForestFacts>(
   defaultPasses: 'same as --n-estimators',
   unused({ task, minSamplesLeaf = 1, classWeight }, { rows, weights }) {
     const countsRows = weights === undefined && classWeight === 'none';
-    const notClasses = task === 'regression' && 'with --task regression';
+    const notClasses = task === 'regression' && msg`with --task regression`;
     return {
       ...lockStepUnusedOptions,
       tol: 'because it grows a fixed number of trees',
@@ -321,10 +322,10 @@ export const randomForest = defineModel<'samples', typeof options, ForestFacts>(
     };
   },
   refuseWarmStart: ({ interval }) =>
-    interval === undefined ? undefined : '--interval does not support warm start',
+    interval === undefined ? undefined : msg`--interval does not support warm start`,
   mustNotSpill({ sampleWeight, interval }) {
     if (sampleWeight !== undefined) return weightsInMemory;
-    return interval === undefined ? undefined : '--interval keeps rows';
+    return interval === undefined ? undefined : msg`--interval keeps rows`;
   },
   // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
   needs(estimate) {
@@ -414,8 +415,8 @@ export const randomForest = defineModel<'samples', typeof options, ForestFacts>(
 /** @throws ERR_CONFIG for options that need a single target */
 function checkSingleTarget({ classWeight }: Pick<ForestOptions, 'classWeight'>): void {
   if (classWeight === 'none') return;
-  const rule = `--class-weight ${toOptionText(classWeight)} supports only one target`;
-  throw new SystemError('ERR_CONFIG', `${rule}: remove it, or choose one with --label`);
+  const rule = msg`--class-weight ${toOptionText(classWeight)} supports only one target`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}: remove it, or choose one with --label`);
 }
 
 /** Adds prediction intervals to a forest: the tensor `samples`, with a slot for a sampled label per node. */

@@ -1,6 +1,7 @@
 // Multi-target forests. Each tree is grown for all targets together (assembly/trees/multi-target.ts), and is then converted
 // to one tree per target.
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { nodeFlags, treeTensors } from '../stored.ts';
@@ -22,8 +23,8 @@ export function inferCommonTask(targets: readonly Target[]): 'classification' | 
   if (classes.length === 0) return 'regression';
   const rule = 'the targets must be all categorical or all numeric';
   const detail = `categorical: ${classes.map(quoteName).join(', ')}; numeric: ${numbers.map(quoteName).join(', ')}`;
-  const remedy = 'train one model per type, or set --task';
-  throw new SystemError('ERR_CONFIG', `${rule}: ${detail}\n${remedy}`);
+  const remedy = msg`train one model per type, or set --task`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}: ${detail}\n${remedy}`);
 }
 
 /** The mean of each target. Targets are centred, so that f32 has enough precision to compare splits. */

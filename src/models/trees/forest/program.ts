@@ -5,6 +5,7 @@
 //   schedule  assigns each tree its offset in the forest, in tree order
 //   worker    copies them there, and the hosts all-gather them
 import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -338,7 +339,7 @@ function throwTooLarge({ nodes }: TreeSize): never {
   const rule = `the trees are too large: there is room for ${nodes} nodes`;
   throw new SystemError(
     'ERR_LIMIT',
-    `${rule}; use fewer --n-estimators, a --max-depth or a larger --min-samples-leaf`,
+    msg`${rule}; use fewer --n-estimators, a --max-depth or a larger --min-samples-leaf`,
   );
 }
 

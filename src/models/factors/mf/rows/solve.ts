@@ -1,6 +1,7 @@
 // The workers' side of a pass: each worker solves the rows of its parts.
 import type { Range } from '../../../../base/ranges.ts';
 import { SystemError } from '../../../../base/errors.ts';
+import { msg } from '../../../../base/message.ts';
 import { align } from '../../../../engine/memory/address.ts';
 import { sumPartitions } from '../../../../engine/program/partition-sums.ts';
 import { viewStruct } from '../../../../engine/memory/struct.ts';
@@ -35,8 +36,8 @@ export function findLongestRow(ctx: Parameters<typeof viewCounts>[0]): number {
   const longest = sides.map((side) => {
     const maxCount = viewCounts(ctx, side).reduce((max, count) => Math.max(max, count), 0);
     if (maxCount <= maxRowRatings) return maxCount;
-    const rule = `a ${side} can have at most ${maxRowRatings} ratings with --solver als or ccd`;
-    throw new SystemError('ERR_LIMIT', `${rule}, got ${maxCount}: use --solver sgd`);
+    const rule = msg`a ${side} can have at most ${maxRowRatings} ratings with --solver als or ccd`;
+    throw new SystemError('ERR_LIMIT', msg`${rule}, got ${maxCount}: use --solver sgd`);
   });
   return Math.max(...longest);
 }

@@ -4,7 +4,8 @@
 //
 // If an operator or an output has no equivalent in this library, the model is refused with the operator's name:
 // nothing is guessed.
-import { throwConfigError, SystemError } from '../../../../base/errors.ts';
+import { getMessage, throwConfigError, SystemError } from '../../../../base/errors.ts';
+import { msg } from '../../../../base/message.ts';
 import type { Schema } from '../../../../engine/dataset/schema.ts';
 import type { TrainedModel } from '../../../core/model.ts';
 import type { TreesMetadata } from '../../../trees/stored.ts';
@@ -322,7 +323,7 @@ export function readOnnx(path: string, bytes: Uint8Array): ImportedModel {
     return isStrict ? { ...model, notes: [...(model.notes ?? []), unknownCategoryNote] } : model;
   } catch (cause) {
     if (cause instanceof SystemError)
-      throw new SystemError(cause.code, `${path}: ${cause.message}`);
+      throw new SystemError(cause.code, msg`${path}: ${getMessage(cause)}`);
     if (!(cause instanceof RangeError)) throw cause;
     const rule = `${path} must be an ONNX model: ${cause.message}`;
     throw new SystemError('ERR_DATA', rule, { cause });

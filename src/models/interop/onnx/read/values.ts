@@ -1,5 +1,6 @@
 // The symbolic values that flow through the graph of a supported model.
 import { SystemError } from '../../../../base/errors.ts';
+import { msg, type Message } from '../../../../base/message.ts';
 import type { Column } from './columns.ts';
 import type { Constant, Operation } from './file.ts';
 
@@ -44,11 +45,11 @@ export type Value =
   | { readonly kind: 'shape' };
 
 /** Advice for unsupported operators that are common. */
-const remedies: Readonly<Record<string, string>> = {
+const remedies: Readonly<Record<string, Message>> = {
   SVMClassifier: 'fit LinearSVC or LogisticRegression, or train svm here',
   SVMRegressor: 'fit LinearSVR, or train svr here',
-  TfIdfVectorizer: 'train with perpetuum, which reads text columns directly: --text COLUMN',
-  StringNormalizer: 'train with perpetuum, which reads text columns directly: --text COLUMN',
+  TfIdfVectorizer: msg`train with perpetuum, which reads text columns directly: --text COLUMN`,
+  StringNormalizer: msg`train with perpetuum, which reads text columns directly: --text COLUMN`,
   TopK: 'train neighbours here',
 };
 
@@ -61,7 +62,7 @@ export function throwUnsupported(
   const defaultRemedy =
     'supported: linear models, trees and k-means of scikit-learn, after scalers and encoders';
   const remedy = remedies[operator] ?? defaultRemedy;
-  throw new SystemError('ERR_CONFIG', `its operator ${operator}${location} ${why}\n${remedy}`);
+  throw new SystemError('ERR_CONFIG', msg`its operator ${operator}${location} ${why}\n${remedy}`);
 }
 
 export function expectColumns(value: Value | undefined, operation: Operation): readonly Column[] {

@@ -1,6 +1,7 @@
 // Runs the primal solver (program.ts), and reads its results.
 import { collective } from '../../../../base/collective.ts';
 import { SystemError } from '../../../../base/errors.ts';
+import { msg } from '../../../../base/message.ts';
 import { sumBy, upTo } from '../../../../base/lists.ts';
 import { defaultPartitionCount } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
@@ -92,11 +93,10 @@ function chooseLayout({ world, checkpointer }: Session, request: SolverRequest, 
     ? saved.parts.some((part) => part.split(' ')[0] === 'shards')
     : shouldShard(data, { partitions, hosts: checkpointer?.hosts ?? world.size, alpha });
   if (isSharded && data.spill !== undefined) {
-    const rule =
-      '--checkpoint: the checkpoint is from an in-memory run, but this run is out of core';
+    const rule = msg`--checkpoint: the checkpoint is from an in-memory run, but this run is out of core`;
     throw new SystemError(
       'ERR_CONFIG',
-      `${rule}\nallow as much memory as before, or start over with --fresh`,
+      msg`${rule}\nallow as much memory as before, or start over with --fresh`,
     );
   }
   return { partitions, isSharded };

@@ -1,6 +1,7 @@
 // The whole job: the λ values, cross-validation, the path, and its results. The cross-validation is one pass, and
 // each λ is another. `listCheckpointParts` has the state that a pass leaves to the next one.
 import { SystemError } from '../../../../base/errors.ts';
+import { msg } from '../../../../base/message.ts';
 import type { Parts } from '../../../../engine/program/pass-state.ts';
 import { walkPasses } from '../../../../engine/program/passes.ts';
 import { callKernel } from '../../../core/solver/buffers.ts';
@@ -200,5 +201,8 @@ function checkFinite(solver: SolverState): void {
 
 function divergenceError(value: number): SystemError {
   const rule = `the solution must be finite, got ${value}`;
-  return new SystemError('ERR_NOT_FINITE', `${rule}: scale the columns, or use a larger --alpha`);
+  return new SystemError(
+    'ERR_NOT_FINITE',
+    msg`${rule}: scale the columns, or use a larger --alpha`,
+  );
 }

@@ -5,6 +5,7 @@
 //
 // γ and λ are tuned on held-out rows, unless they are given.
 import { throwConfigError } from '../../../../base/errors.ts';
+import { msg } from '../../../../base/message.ts';
 import { createPrng } from '../../../../base/prng.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import { sliceSamples } from '../../../../engine/dataset/rows/slice.ts';
@@ -239,7 +240,7 @@ export async function trainKernel(
 ): Promise<FitResult<SvmFacts>> {
   const { data, options, seed } = request;
   if (session.world.size > 1)
-    throwConfigError('--kernel rbf does not support distributed training: use one host');
+    throwConfigError(msg`--kernel rbf does not support distributed training: use one host`);
   const [scales, centres] = await computeScales(session, data, options.standardize);
   const scaling = { centres, scales };
   const { gamma, lambda } = await tuneHyperparameters(session, request, { ...linear, scaling });

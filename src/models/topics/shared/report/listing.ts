@@ -1,5 +1,6 @@
 // Lists the topics of a saved model for `perpetuum topics`: the table, details of topics, and the page.
 import { SystemError } from '../../../../base/errors.ts';
+import { msg } from '../../../../base/message.ts';
 import type { Corpus } from '../../../../engine/dataset/dataset.ts';
 import type {
   ListingRequest,
@@ -87,12 +88,12 @@ export async function listTopics(
   const { placed, documents } = trained;
   const { topics } = placed.model;
   if (query.topic !== undefined && query.topic >= topics) {
-    const rule = `--topic must be from 0 to ${topics - 1}`;
-    throw new SystemError('ERR_CONFIG', `${rule}, got ${query.topic}`);
+    const rule = msg`--topic must be from 0 to ${topics - 1}`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}, got ${query.topic}`);
   }
   if (data !== undefined && documents.documents === 0) {
-    const rule = 'the model has no documents (it was trained with --spill)';
-    throw new SystemError('ERR_CONFIG', `${rule}: omit DATA`);
+    const rule = msg`the model has no documents (it was trained with --spill)`;
+    throw new SystemError('ERR_CONFIG', msg`${rule}: omit DATA`);
   }
   if (data !== undefined && data.documents !== documents.documents) {
     const rule = `DATA must be the ${documents.documents} documents that the model was trained on`;

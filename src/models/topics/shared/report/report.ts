@@ -2,7 +2,8 @@
 // Words, names and dates come from the training corpus.
 import type { PageRequest, TopicRow, TopicsSummary } from '../../../core/predict/listings.ts';
 import { dirname, resolve } from 'node:path';
-import { toFault } from '../../../../base/errors.ts';
+import { getMessage, toFault } from '../../../../base/errors.ts';
+import { joinMessages, msg, splitLines } from '../../../../base/message.ts';
 import { collective } from '../../../../base/collective.ts';
 import { toWriteError } from '#node/base/files/failure';
 import { makeFolder, writeFileAtomic } from '#node/base/files/atomic-file';
@@ -96,7 +97,7 @@ async function addExcerpts(
   { page, documentIndices }: PageContent,
 ): Promise<PageData> {
   const excerpts = await session.excerpts?.(documentIndices).catch((error: unknown) => {
-    session.warn(`the page has no document excerpts: ${toFault(error).message}`);
+    session.warn(msg`the page has no document excerpts: ${toFault(error).message}`);
   });
   if (excerpts === undefined) return page;
   const documents = page.documents.map(([name, year], i) => {
@@ -123,7 +124,7 @@ export async function writePage(
     vocabulary: Array.from({ length: placed.model.words }, (_, word) => formatWord(trained, word)),
     names: Array.from({ length: documents.documents }, (_, d) => formatDocumentName(trained, d)),
   };
-  const what = `--page ${file}`;
+  const what = msg`--page ${file}`;
   try {
     await makeFolder(dirname(resolve(file)));
     const data = await addExcerpts(session, await buildPageData(session.host, source));
@@ -131,7 +132,7 @@ export async function writePage(
     const quoted = data.documents.filter(([, , excerpt]) => excerpt !== undefined).length;
     return { page: file, ...(quoted > 0 && { quoted }) };
   } catch (cause) {
-    session.warn(toWriteError(what, cause).message.replace('\n', ': '));
+    session.warn(joinMessages(splitLines(getMessage(toWriteError(what, cause))), ': '));
     return {};
   }
 }
