@@ -59,7 +59,8 @@ codec.register({
     return tagged(type, new Uint8Array(value.buffer, value.byteOffset, value.byteLength));
   },
   decode(data) {
-    const bytes = data.slice(1).buffer;
+    // The `slice` of a Buffer would not copy.
+    const bytes = new Uint8Array(data.subarray(1)).buffer;
     const type = arrays[data[0] ?? buffer];
     return type === undefined ? bytes : new type(bytes);
   },

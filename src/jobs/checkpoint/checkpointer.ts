@@ -1,6 +1,8 @@
 // Gives each run of a job the state that it resumes from, and takes its new ones. Runs are told apart by their numbers.
+import { createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 import type { Snapshot } from '../../engine/program/passes.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
+import type { Trial } from '../../models/core/model/checkpointer.ts';
 import type { SavedState, StateHeader, TrialResults } from './files.ts';
 
 /** The description of a saved state that is sent to every host. `parts`: the names of its parts. */
@@ -23,36 +25,48 @@ type Ports = {
   hasEndedEarly(): boolean;
   openFiles(run: number, saved: SharedState | undefined): StateFiles;
   onResume(saved: SharedState): void;
-  saveSnapshot(snapshot: Snapshot, of: Pick<StateHeader, 'run' | 'program' | 'trials'>): void;
+  saveSnapshot(
+    snapshot: Snapshot,
+    of: Pick<StateHeader, 'run' | 'program' | 'trial' | 'trials'>,
+  ): void;
 };
 
-export function createCheckpointer(states: readonly SharedState[], ports: Ports): Checkpointer {
-  const { everyMs, nowMs, openFiles, onResume } = ports;
-  const findState = (run: number) => states.find((state) => state.run === run);
-  let trials: TrialResults = Object.fromEntries(
-    states.flatMap((state) => Object.entries(state.trials ?? {})),
-  );
-  let [runs, savedMs] = [0, nowMs()];
+/** The runs of a trial are numbered from this far above those of the training that it belongs to. */
+const trialRunOffset = 1_000_000;
+
+/** What a job's training and all its trials share. */
+type Progress = {
+  trials: TrialResults;
+  savedMs: number;
   /** What follows a trial that was cut short rests on a wrong result, and must not be saved. */
-  let isTrialOpen = false;
-  const begin: Checkpointer['begin'] = (program, takesOver) => {
-    const run = takesOver ? runs - 1 : runs++;
-    const saved = findState(run)?.program === program ? findState(run) : undefined;
-    if (saved !== undefined) onResume(saved);
-    return {
-      resume: saved?.kept,
-      files: openFiles(run, saved),
-      keptAgoMs: nowMs() - savedMs,
-      keep(snapshot) {
-        if (isTrialOpen) return;
-        savedMs = nowMs();
-        ports.saveSnapshot(snapshot, { run, program, trials });
-      },
-    };
-  };
+  isTrialOpen: boolean;
+};
+
+/** A series of runs: the job's training, or a trial. Trials that follow each other reuse their run numbers. */
+type Series = { readonly trial?: string; readonly firstRun: number };
+
+const encodeResult = (result: unknown) =>
+  Buffer.from(createValueEncoder().encode({ result })).toString('base64');
+const decodeResult = (text: string) =>
+  (createValueDecoder().decode(Buffer.from(text, 'base64')) as { result?: unknown }).result;
+
+function openSeries(
+  { trial, firstRun }: Series,
+  job: {
+    readonly states: readonly SharedState[];
+    readonly ports: Ports;
+    readonly progress: Progress;
+  },
+): Checkpointer {
+  const { ports, progress } = job;
+  const { everyMs, nowMs, openFiles, onResume } = ports;
+  const states = job.states.filter((state) => state.trial === trial);
+  const findState = (run: number) => states.find((state) => state.run === run);
+  let runs = firstRun;
   const checkpointer: Checkpointer = {
     everyMs,
-    ...describeResumedState(states),
+    // Earlier versions saved no trials, so their behaviour concerns only the training.
+    ...(trial === undefined ? describeResumedState(states) : { hosts: states[0]?.kept.hosts }),
     get next() {
       return findState(runs);
     },
@@ -66,20 +80,43 @@ export function createCheckpointer(states: readonly SharedState[], ports: Ports)
         saved && { ...saved, files: openFiles(saved.run, saved), announce: () => onResume(saved) }
       );
     },
-    begin,
-    async runTrial<Result>(index: number, run: (own: Checkpointer) => Promise<Result>) {
-      const key = `${runs} ${index}`;
-      const known = trials[key];
+    begin(program, takesOver) {
+      const run = takesOver ? runs - 1 : runs++;
+      const saved = findState(run)?.program === program ? findState(run) : undefined;
+      if (saved !== undefined) onResume(saved);
+      return {
+        resume: saved?.kept,
+        files: openFiles(run, saved),
+        keptAgoMs: nowMs() - progress.savedMs,
+        keep(snapshot) {
+          if (progress.isTrialOpen) return;
+          progress.savedMs = nowMs();
+          ports.saveSnapshot(snapshot, { run, program, trial, trials: progress.trials });
+        },
+      };
+    },
+    async runTrial<Result>(
+      { name, isInSeries }: Trial,
+      run: (own: Checkpointer) => Promise<Result>,
+    ) {
+      const key = `${trial ?? ''}/${runs} ${name}`;
+      const known = progress.trials[key];
       if (known !== undefined) {
         runs = known.runs;
-        return known.result as Result;
+        return decodeResult(known.result) as Result;
       }
-      const takeOver = (program: string) => begin(`${program}, trial ${index}`, true);
-      const result = await run(index === 0 ? checkpointer : { ...checkpointer, begin: takeOver });
-      if (ports.hasEndedEarly()) isTrialOpen = true;
-      else trials = { ...trials, [key]: { runs, result } };
+      const own = { trial: key, firstRun: firstRun + trialRunOffset };
+      const result = await run(isInSeries === true ? checkpointer : openSeries(own, job));
+      if (ports.hasEndedEarly()) progress.isTrialOpen = true;
+      else progress.trials = { ...progress.trials, [key]: { runs, result: encodeResult(result) } };
       return result;
     },
   };
   return checkpointer;
+}
+
+export function createCheckpointer(states: readonly SharedState[], ports: Ports): Checkpointer {
+  const trials = Object.fromEntries(states.flatMap((state) => Object.entries(state.trials ?? {})));
+  const progress = { trials, savedMs: ports.nowMs(), isTrialOpen: false };
+  return openSeries({ firstRun: 0 }, { states, ports, progress });
 }

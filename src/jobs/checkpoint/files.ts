@@ -22,9 +22,9 @@ import type { StateFile } from './state-files.ts';
 /** A state with part files has format 2, so that versions which cannot read part files reject it. */
 const [formatVersion, partFilesVersion] = [1, 2];
 
-/** The results of finished trials, each with the number of runs that the job had begun by its end. */
+/** The results of finished trials, as MessagePack in base64, each with the number of the run that follows it. */
 export type TrialResults = Readonly<
-  Record<string, { readonly runs: number; readonly result: unknown }>
+  Record<string, { readonly runs: number; readonly result: string }>
 >;
 
 /** The header of a state file. */
@@ -44,6 +44,8 @@ export type StateHeader = {
   readonly longWindows?: boolean | undefined;
   /** True if trees have category blocks, and defaults that change gradually with size. Those of earlier versions do not. */
   readonly gradualTrees?: boolean | undefined;
+  /** The trial that the run belongs to; undefined for the training itself. */
+  readonly trial?: string | undefined;
   readonly trials?: TrialResults;
   readonly identity: Identity;
   readonly written: string;

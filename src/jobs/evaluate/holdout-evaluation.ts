@@ -149,19 +149,23 @@ async function predictsLabels(
 type TimedHoldoutInput = HoldoutInput & {
   readonly thresholdSpec: ThresholdSpec | undefined;
   readonly trainingMs: number;
+  readonly checkpointer: Session['checkpointer'];
 };
 
 /** Evaluates a classifier or regressor on held-out rows, if the user asked for it or it is quick. */
 async function evaluateLabelled(
   session: Session,
-  { trainingMs, thresholdSpec, ...input }: TimedHoldoutInput,
+  { trainingMs, thresholdSpec, checkpointer, ...input }: TimedHoldoutInput,
   how: HoldoutSpec,
 ): Promise<HoldoutEvaluation | undefined> {
   const request = input.request as unknown as TrainRequest<Samples>;
   const isLong = trainingMs > limits.holdoutMs || countCells(request.data) > limits.holdoutCellsMax;
   if (!how.asked && isLong) return undefined;
   const trial = { model: input.model as unknown as Model<Samples>, request };
-  const result = await evaluateHoldout(session, { ...trial, how, wish: thresholdSpec });
+  const result = await evaluateHoldout(
+    { ...session, checkpointer },
+    { ...trial, how, wish: thresholdSpec },
+  );
   if (result === undefined) return undefined;
   const { report } = result;
   // Up to three more trials may follow, each about as long as the training.
@@ -188,7 +192,7 @@ async function evaluateOnHoldout(
   outcome: TrainOutcome,
   input: TimedHoldoutInput,
 ): Promise<HoldoutEvaluation | undefined> {
-  const { heldBack: how, request } = input;
+  const { heldBack: how, request, checkpointer } = input;
   if (how === undefined || findDataBlocker(session, input) !== undefined) return undefined;
   // A user's program is evaluated only on request: a rerun would repeat its output, and it may be unable to predict.
   if (!how.asked && 'program' in outcome.trained.facts) return undefined;
@@ -199,7 +203,7 @@ async function evaluateOnHoldout(
     if (!how.asked && !isQuickToEvaluate(input)) return undefined;
     const model = input.model as unknown as Model<Samples>;
     const trial = { model, request: request as unknown as TrainRequest<Samples>, how };
-    return { from: 'held back', ...(await measureHoldout(session, trial)) };
+    return { from: 'held back', ...(await measureHoldout({ ...session, checkpointer }, trial)) };
   } catch (error) {
     session.signal.throwIfAborted();
     if (!(error instanceof SystemError)) throw error;

@@ -29,6 +29,7 @@ import { createSplitUnits } from '../../models/core/holdout/subset.ts';
 import {
   createDivision,
   muteSession,
+  runMutedTrial,
   withFoldModel,
   type TrainingInput,
 } from '../../models/core/holdout/fold-model.ts';
@@ -107,6 +108,9 @@ function computeBaselineRmse(arena: Arena, trainSet: Dataset, test: Dataset): Me
   return { plainGuessRmse: Math.sqrt(squares / test.count) };
 }
 
+/** The name has the kind of split, because --test may change when a job resumes. */
+const nameFold = (how: HoldoutSpec, fold: number) => `holdout ${JSON.stringify(how)} ${fold}`;
+
 /**
  * The model's own metrics on held-out rows, ratings or documents, averaged over the folds. A single split also yields a
  * report.
@@ -122,25 +126,25 @@ export async function measureHoldout<Data extends Dataset>(
   const { model, request, how } = trial;
   const { facts, take } = createDivision(arena, request.data);
   const splits = createSplits(facts, { share: defaultShare, ...how }, request.seed);
+  const scoring = { ...session, checkpointer: undefined };
   const scores: Metrics[] = [];
-  const reports: Report[] = [];
-  for (const split of splits) {
-    await withFoldModel(muteSession(session), trial, { ...split, take }, async (trained, test) => {
-      const { metrics, report } = await evaluateModel(session, model, trained, test);
-      if (report !== undefined) reports.push(report);
-      // Takes the rows again, because mf reorders its ratings.
-      const trainSet = take(split.train);
-      const ranked = await model.ranking?.(session, trained, {
-        data: test,
-        seen: trainSet,
-        top: 10,
-      });
-      scores.push({ ...metrics, ...computeBaselineRmse(arena, trainSet, test), ...ranked });
-    });
+  let report: Report | undefined;
+  for (const [fold, split] of splits.entries()) {
+    const scored = await runMutedTrial(session, nameFold(how, fold), (own) =>
+      withFoldModel(own, trial, { ...split, take }, async (trained, test) => {
+        const evaluation = await evaluateModel(scoring, model, trained, test);
+        // Takes the rows again, because mf reorders its ratings.
+        const seen = take(split.train);
+        const ranked = await model.ranking?.(scoring, trained, { data: test, seen, top: 10 });
+        const baseline = computeBaselineRmse(arena, seen, test);
+        return { ...evaluation, metrics: { ...evaluation.metrics, ...baseline, ...ranked } };
+      }),
+    );
+    scores.push(scored.metrics);
+    report = scored.report;
   }
-  const [report] = reports;
-  const hasReport = splits.length === 1 && report !== undefined;
-  return { metrics: averageMetrics(scores), folds: splits.length, ...(hasReport && { report }) };
+  const single = splits.length === 1 && report && { report };
+  return { metrics: averageMetrics(scores), folds: splits.length, ...single };
 }
 
 /**
@@ -182,12 +186,9 @@ export async function evaluateHoldout(
   const splitSpec = isSpilled ? { share: defaultShare, ...how } : how;
   const splits = createSplits({ ...division.facts, ...trial.attributes }, splitSpec, request.seed);
   const folds: (readonly FoldPredictions[])[] = [];
-  for (const split of splits) {
-    const parts = await withFoldModel(
-      quiet,
-      trial,
-      { ...division, ...split },
-      async (trained, test) => {
+  for (const [fold, split] of splits.entries()) {
+    const parts = await runMutedTrial(session, nameFold(how, fold), (own) =>
+      withFoldModel(own, trial, { ...division, ...split }, async (trained, test) => {
         const rows = grouping === undefined ? test : maskCategories(arena, test, grouping);
         const perTarget = await predictAll(quiet, model, trained, rows);
         return perTarget?.map((predictions, t): FoldPredictions => {
@@ -198,7 +199,7 @@ export async function evaluateHoldout(
           );
           return { predictions, truth, weights: countWeights(arena, rows) };
         });
-      },
+      }),
     );
     if (parts === undefined) return undefined;
     folds.push(parts);

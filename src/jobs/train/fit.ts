@@ -20,7 +20,8 @@ export type Fit<Evaluated, Result> = Pick<PlannedTraining, 'job' | 'world'> & {
   openCheckpoint(): Promise<Checkpoint | undefined>;
   /** Runs the training, to report on it meanwhile. */
   watch?(train: () => Promise<TrainOutcome>): Promise<TrainOutcome>;
-  evaluate(outcome: TrainOutcome): Promise<Evaluated>;
+  /** `checkpointer` is for the trainings of a held-out evaluation. */
+  evaluate(outcome: TrainOutcome, checkpointer: Session['checkpointer']): Promise<Evaluated>;
   save(evaluated: Evaluated): Promise<Result>;
 };
 
@@ -44,7 +45,7 @@ export async function fit<Evaluated, Result>(source: Fit<Evaluated, Result>): Pr
   try {
     const outcome = await watch(() => train(source, checkpoint));
     const isComplete = host.endedBy === undefined;
-    const evaluated = await source.evaluate(outcome);
+    const evaluated = await source.evaluate(outcome, checkpoint?.checkpointer);
     const result = await source.save(evaluated);
     // Only now does every reachable host know that the model is finished. A run that loses a host earlier restarts from
     // the checkpoint.

@@ -151,7 +151,7 @@ function describeFit(loaded: LoadedTraining, requestedJob: TrainJob) {
       watched = { ...(await watchTraining(loaded, train)), leakedRows };
       return watched.outcome;
     },
-    async evaluate(raw: TrainOutcome): Promise<FitResult> {
+    async evaluate(raw: TrainOutcome, checkpointer: Session['checkpointer']): Promise<FitResult> {
       const { trainedMs, trainingMs, lagMs, leakedRows } = watched;
       const trained = { ...raw, trained: addThreshold(raw.trained) };
       await saver.onTrained(trained.trained);
@@ -166,6 +166,7 @@ function describeFit(loaded: LoadedTraining, requestedJob: TrainJob) {
         ...(job.test.join() !== requestedJob.test.join() && { names: job.test }),
         thresholdSpec,
         trainingMs,
+        checkpointer,
       });
       const { operatingPoint = point.operatingPoint } = evaluation ?? {};
       if (operatingPoint === point.operatingPoint)

@@ -107,10 +107,10 @@ test('the checkpoint interval runs on over short runs, and nothing is saved afte
     nowMs: () => nowMs,
     hasEndedEarly: () => isEnded,
     openFiles: () => undefined,
-    saveSnapshot: (_, { program, trials }) => saved.push([program, Object.keys(trials).length]),
+    saveSnapshot: (_, { trial, trials }) => saved.push([trial, Object.keys(trials).length]),
   });
   const runTrial = (index) =>
-    checkpointer.runTrial(index, (own) => {
+    checkpointer.runTrial({ name: `fold ${index}` }, (own) => {
       const { keptAgoMs, keep } = own.begin('grow');
       nowMs += 60;
       if (keptAgoMs + 60 >= own.everyMs || isEnded) keep({});
@@ -120,8 +120,8 @@ test('the checkpoint interval runs on over short runs, and nothing is saved afte
   isEnded = true;
   for (const index of [3, 4]) await runTrial(index);
   assert.equal(saved, [
-    ['grow, trial 1', 1],
-    ['grow, trial 3', 3],
+    ['/0 fold 1', 1],
+    ['/0 fold 3', 3],
   ]);
 });
 

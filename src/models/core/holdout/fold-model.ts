@@ -2,6 +2,7 @@
 import { countRecords, type Dataset } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { attachSchema } from '../save/attach-schema.ts';
+import { runCheckpointedTrial } from '../train/checkpoint-hooks.ts';
 import type { Model, Session, TrainedModel, TrainRequest } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { createSplitUnits, takeSubset, type SplitUnits } from './subset.ts';
@@ -17,6 +18,16 @@ export const muteSession = (session: Session): Session => ({
   say: () => undefined,
   onEvent: (event, thread) => event.kind !== 'progress' && session.onEvent(event, thread),
 });
+
+/** Runs a trial in a muted session that keeps checkpoints, if `session` does. */
+export const runMutedTrial = <Result>(
+  session: Session,
+  name: string,
+  run: (muted: Session) => Promise<Result>,
+): Promise<Result> =>
+  runCheckpointedTrial(session, { name }, ({ checkpointer }) =>
+    run({ ...muteSession(session), checkpointer }),
+  );
 
 /** Drops the `page` option: the page shows only the model trained on all rows. */
 const trialOptions = ({ options }: Pick<TrainRequest<Dataset>, 'options'>): ModelOptions => {

@@ -19,6 +19,14 @@ export type SavedRun = {
   announce(): void;
 };
 
+/** An auxiliary training, such as a cross-validation fold, of which the job needs only a result. */
+export type Trial = {
+  /** Tells it from the other trials between the same two runs. */
+  readonly name: string;
+  /** Its runs count among those of the training, because stored checkpoints number them so. */
+  readonly isInSeries?: boolean;
+};
+
 /** Checkpointing: saves the state of each run of a job, and supplies it when the job resumes. */
 export type Checkpointer = {
   /** Minimum time between two checkpoints. */
@@ -51,11 +59,8 @@ export type Checkpointer = {
   mark?(): () => void;
   /** For migrations: the state of the next run (0) or a later one, whatever its program is. */
   peek?(ahead: number): SavedRun | undefined;
-  /**
-   * Runs a trial that chooses a hyperparameter, unless a state has its result, which must be plain data. The trials of a
-   * series count from 0, and share the run number of the first.
-   */
-  runTrial?<Result>(index: number, run: (own: Checkpointer) => Promise<Result>): Promise<Result>;
+  /** Runs a trial, unless a state has its result, which must be plain data or typed arrays. */
+  runTrial?<Result>(trial: Trial, run: (own: Checkpointer) => Promise<Result>): Promise<Result>;
   /**
    * Called when a run of the job begins. `resume`: state from which it continues. A run that `takesOver` has the number
    * of the previous run, whose states it replaces.

@@ -5,6 +5,7 @@ import type { AnyProgram } from '../../../engine/program/program.ts';
 import type { RunHooks } from '../../../engine/supervisor/host.ts';
 import { selectRankParts, mergeFileParts } from '#node/engine/supervisor/checkpoint-barrier';
 import type { Session, StateFiles } from '../model.ts';
+import type { Trial } from '../model/checkpointer.ts';
 
 /** Loads all parts of the state into memory, for a host that cannot read files during a run. */
 export async function loadSnapshotFiles(snapshot: Snapshot, files: StateFiles): Promise<Snapshot> {
@@ -27,13 +28,13 @@ export function shareCheckpoint(session: Session): Session {
   return { ...session, checkpointer: { ...checkpointer, begin } };
 }
 
-/** Runs one of a series of trials, so that a resumed job continues it, or skips it if it had finished. */
+/** Runs a trial, so that a resumed job continues it, or skips it if it had finished. */
 export const runCheckpointedTrial = <Result>(
   session: Session,
-  index: number,
+  trial: Trial,
   run: (session: Session) => Promise<Result>,
 ): Promise<Result> =>
-  session.checkpointer?.runTrial?.(index, (checkpointer) => run({ ...session, checkpointer })) ??
+  session.checkpointer?.runTrial?.(trial, (checkpointer) => run({ ...session, checkpointer })) ??
   run({ ...session, checkpointer: undefined });
 
 /** The request fields and hooks for a checkpointed run. Both are empty if the session keeps no state. */

@@ -7,6 +7,7 @@ import type { Session, TrainRequest } from '../../core/model.ts';
 import type { OptionValues } from '../../core/options/options.ts';
 import { countWeights } from '../../core/prepare/sample-weights.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
+import { runMutedTrial } from '../../core/holdout/fold-model.ts';
 import { checkCanSplit, fitSplit, type SplitResult } from '../shared/fit-split.ts';
 import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
 import type { RegressionFacts } from '../shared/facts.ts';
@@ -75,10 +76,11 @@ export async function trainWithCrossValidation(
       train,
     };
     const losses: number[] = [];
-    for (const split of splits) {
+    for (const [fold, split] of splits.entries()) {
       const use = (result: SplitResult) =>
         averageLoss(loss, result, (i) => weights?.[split.holdout[i]!] ?? 1);
-      losses.push(await fitSplit(session, foldInput, { split, use }));
+      const fitFold = (own: Session) => fitSplit(own, foldInput, { split, use });
+      losses.push(await runMutedTrial(session, `λ ${ratio}, fold ${fold}`, fitFold));
     }
     scores.push(summarizeLosses(ratio, losses));
   }

@@ -19,18 +19,10 @@ export function checkCanSplit({ world }: Session, { spill }: Samples, option: Me
   throw new SystemError('ERR_CONFIG', msg`${rule}: remove it`);
 }
 
-const silenceSession = (session: Session): Session => ({
-  ...session,
-  checkpointer: undefined,
-  onProgress: () => undefined,
-  warn: () => undefined,
-  say: () => undefined,
-});
-
 /** The labels of the held-out rows, and the predictions for them. */
 export type SplitResult = { readonly truth: Float32Array; readonly predictions: NumberPredictions };
 
-/** Trains on the split's training rows; `use` gets the result before its memory is released. */
+/** Trains on the split's training rows, in the session of a trial; `use` gets the result before its memory is released. */
 export async function fitSplit<Options, T>(
   session: Session,
   {
@@ -44,7 +36,7 @@ export async function fitSplit<Options, T>(
   try {
     const { from: _, ...coldRequest } = request;
     const data = takeSamples(arena, request.data, split.train);
-    const fitResult = await train(silenceSession(session), {
+    const fitResult = await train(session, {
       ...coldRequest,
       data,
       test: undefined,

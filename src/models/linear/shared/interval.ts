@@ -8,7 +8,8 @@ import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
 import { countWeights } from '../../core/prepare/sample-weights.ts';
 import { computeErrorScale, type LinearInterval } from '../one-row.ts';
-import { checkCanSplit, fitSplit } from './fit-split.ts';
+import { runMutedTrial } from '../../core/holdout/fold-model.ts';
+import { checkCanSplit, fitSplit, type SplitResult } from './fit-split.ts';
 import { createInnerSplits } from '../../core/holdout/inner-splits.ts';
 import type { RegressionFacts } from './facts.ts';
 
@@ -36,19 +37,15 @@ export async function trainWithInterval<Options extends { readonly exposure?: st
   const splits = createInnerSplits(session.host.arena, data, { ...size, seed });
   const errors: number[] = [];
   const counts = countWeights(session.host.arena, data);
-  for (const split of splits) {
-    await fitSplit(
-      session,
-      { request, train },
-      {
-        split,
-        use({ truth, predictions: { values, loss } }) {
-          values.forEach((value, row) => {
-            errors.push((truth[row]! - value) / computeErrorScale(loss, value));
-          });
-        },
-      },
+  const use = ({ truth, predictions: { values, loss } }: SplitResult) =>
+    Float64Array.from(
+      values,
+      (value, row) => (truth[row]! - value) / computeErrorScale(loss, value),
     );
+  for (const [fold, split] of splits.entries()) {
+    const fitFold = (own: Session) => fitSplit(own, { request, train }, { split, use });
+    for (const error of await runMutedTrial(session, `interval ${fold}`, fitFold))
+      errors.push(error);
   }
   const fitResult = await train(session, request);
   const weights =

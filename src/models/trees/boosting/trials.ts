@@ -144,7 +144,8 @@ export async function tuneTrees(
       rate: rate * speedup,
       held: 0.2,
     };
-    const { passes, objective } = await runCheckpointedTrial(session, index++, async (own) => {
+    const trial = { name: `shape ${index}`, isInSeries: index++ === 0 };
+    const { passes, objective } = await runCheckpointedTrial(session, trial, async (own) => {
       const result = await trainerFor(own)(tried, 'heldOutLoss');
       return { passes: result.passes, objective: result.objective };
     });

@@ -36,6 +36,7 @@ import {
 } from '../../core/options/options.ts';
 import { run } from '../../core/train/run.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
+import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
 import { checkInterval, intervalOption } from '../../core/options/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { countWeights, weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
@@ -187,16 +188,14 @@ async function tuneShape(
   },
 ): Promise<Shape> {
   const { arena } = session.host;
-  // Checkpoints are looked up by run number. Trials on a large table save no checkpoints, so the final
-  // training is run 0.
-  const grow = trainerFor(rows > maxTrialRows ? { ...session, checkpointer: undefined } : session);
   const sampled = (): BootstrapPlan => {
     const all = options.bootstrap ?? planBootstrap(arena, new Float32Array(rows).fill(1));
     return { ...all, count: Math.min(all.count, maxTrialRows) };
   };
-  const trialError = async (shape: Shape) => {
+  const measure = async (own: Session, shape: Shape) => {
     const mark = arena.mark();
     const bootstrap = rows > maxTrialRows ? sampled() : options.bootstrap;
+    const grow = trainerFor(own);
     const { grown, bags } = await grow({ ...options, ...shape, bootstrap, trees: trialTrees });
     let error = 0;
     for (const [t, target] of grown.entries()) {
@@ -205,6 +204,10 @@ async function tuneShape(
     }
     arena.release(mark);
     return error;
+  };
+  const trialError = (shape: Shape) => {
+    const trial = { name: `${shape.tries} ${shape.minLeaf}`, isInSeries: rows <= maxTrialRows };
+    return runCheckpointedTrial(session, trial, (own) => measure(own, shape));
   };
   const shape = { tries: options.tries, minLeaf: options.minLeaf };
   const all = Math.max(1, options.columns.length);
