@@ -28,6 +28,7 @@ import { lockStepUnusedOptions } from '../core/options/unused.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
+import { formatOmittedOption } from '../core/warm-start/warm-start-checks.ts';
 import { remapTrees } from '../trees/remap.ts';
 import { validateStoredTrees } from '../trees/stored.ts';
 import { locateWarmStartTrees } from '../trees/table.ts';
@@ -121,6 +122,9 @@ async function trainForest(
     const what = `the model already has ${trees} trees, so none are added for these rows`;
     session.warn(msg`${what}: use --n-estimators ${2 * trees} to add as many`);
   }
+  const earlier = from?.options?.['contamination'];
+  if (contamination === 'auto' && typeof earlier === 'number')
+    session.warn(formatOmittedOption('contamination', earlier));
   const { run, tensors } = await growIsolationForest(session, { data, seed, partitions }, plan);
   const treeRows = added === 0 ? from!.facts.treeRows : plan.samples;
   const facts = { trees, treeRows, outputs: 1, link: 'votes', offset: 0 } as const;

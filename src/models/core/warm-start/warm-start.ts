@@ -3,7 +3,6 @@
 //   saved model ──▶ extended to the batch ──▶ training ──▶ absent columns and classes restored
 import { findLostDigits } from '../../../data/load/rounded-formats.ts';
 import { formatTruncatedList } from '../../../base/lists.ts';
-import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findAbsentCategories } from './absent-categories.ts';
 import { hasSharedLayers, type Axes } from './axes.ts';
@@ -21,6 +20,7 @@ import type {
 } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { averageWithSaved, calibrateAbsentClasses } from './shared-layers.ts';
+import { formatOmittedOption } from './warm-start-checks.ts';
 
 export type WarmStart = {
   /** The fields of the training request that change. */
@@ -106,9 +106,7 @@ function warnOfOmittedOptions({ warn }: Session, { from, options }: TrainRequest
     const value = from?.options?.[name];
     if (typeof value !== 'string' && typeof value !== 'number') continue;
     if (options[name] !== undefined) continue;
-    warn(
-      msg`warm start: the model was trained with --${name} ${value}, but this run is not; pass it again to keep it`,
-    );
+    warn(formatOmittedOption(name, value));
   }
 }
 
