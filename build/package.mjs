@@ -3,6 +3,7 @@ import { writeTraits } from './bundles/catalogue.mjs';
 import { writeDeclarations } from './bundles/declarations.mjs';
 import { bundlePackage } from './bundles/dist.mjs';
 import { bundleInputs } from './bundles/node.mjs';
+import { writePrograms } from './bundles/programs.mjs';
 import { hashInputs, listFiles, runStep } from './incremental.mjs';
 import { buildKernels } from './kernels/modules.mjs';
 
@@ -18,9 +19,9 @@ const writeManual = () =>
 
 export async function buildPackage() {
   await buildKernels();
-  await runStep('traits', hashInputs(bundleInputs), async () => {
-    await writeTraits();
-    return ['src/models/traits/by-model.ts'];
+  await runStep('model-tables', hashInputs(bundleInputs), async () => {
+    await Promise.all([writeTraits(), writePrograms()]);
+    return ['src/models/traits/by-model.ts', 'src/models/programs.ts'];
   });
   await bundlePackage();
   await writeDeclarations();

@@ -1,6 +1,8 @@
-// node build/kernels/generate.mjs: writes the TypeScript that derives from assembly/, without compiling the kernels.
+// node build/kernels/generate.mjs: writes the files that derive from assembly/, without compiling the kernels.
 import { writeKernelArguments } from './arguments.mjs';
 import { writeBindings } from './bindings.mjs';
+import { writeKernelEntry } from './entry.mjs';
 
+writeKernelEntry();
 writeKernelArguments();
 await writeBindings();

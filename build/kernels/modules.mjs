@@ -10,6 +10,7 @@ import { writeKernelArguments } from './arguments.mjs';
 import { writeBindings } from './bindings.mjs';
 import { readCached, writeCached } from './cache.mjs';
 import { unoptimized, userVariants, variants } from './compile.mjs';
+import { writeKernelEntry } from './entry.mjs';
 
 const out = join(root, 'build/wasm');
 const mainSource = 'assembly/index.ts';
@@ -79,6 +80,7 @@ const writeModule = (module) =>
  * variant, stands in for the variants that are not in the cache. The next full build replaces it.
  */
 export async function buildKernels({ optimize = true } = {}) {
+  writeKernelEntry();
   writeKernelArguments();
   await writeBindings();
   mkdirSync(out, { recursive: true });

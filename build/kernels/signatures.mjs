@@ -1,7 +1,7 @@
 // Reads the signatures of kernels from their sources: a compiled module has no parameter names.
 
 /** The exported functions of a source file. */
-function parseFunctions(source, text) {
+export function parseFunctions(source, text) {
   const functions = text.matchAll(/^export function (\w+)\(([^)]*)\): (\w+)/gm);
   return Array.from(functions, ([, name, list, result]) => {
     const typed = [...list.matchAll(/(\w+):\s*(\w+)/g)];

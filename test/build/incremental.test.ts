@@ -58,12 +58,11 @@ test('build: kernels follow the files that they import, and a full build replace
   withFolder((folder) => {
     const write = createProject(folder);
     mkdirSync(join(folder, 'src/engine/memory'), { recursive: true });
-    write('assembly/index.ts', "export * from './math';\n");
     for (const path of ['assembly/profile/limits.ts', 'assembly/pages/index.ts']) write(path, '');
     const build = (value: number, optimize: boolean) => {
       write(
         'assembly/math.ts',
-        `export function f(): i32 { const a = ${value}; let b = a; return b; }`,
+        `export function f_value(): i32 { const a = ${value}; let b = a; return b; }`,
       );
       const code = `await (await import('./build/kernels/modules.mjs')).buildKernels({ optimize: ${optimize} })`;
       const printed = evaluate(folder, code);
@@ -72,7 +71,7 @@ test('build: kernels follow the files that they import, and a full build replace
       const { exports } = new WebAssembly.Instance(new WebAssembly.Module(bytes), {
         env: { memory },
       });
-      assert.is((exports['f'] as () => number)(), value, printed);
+      assert.is((exports['f_value'] as () => number)(), value, printed);
       return { printed, size: bytes.length };
     };
     const optimized = build(1, true);
