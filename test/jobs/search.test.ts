@@ -6,6 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { formatSearch } from '../../src/apps/cli/results/search.ts';
 import { createPrng } from '../../src/base/prng.ts';
+import { formatMessage } from '../../src/base/message.ts';
 import { close, train, type JobEvent, type SystemError } from '../../src/index.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
@@ -28,7 +29,7 @@ test('search: a grid finds the best maxDepth, loads once and returns the best mo
   const notes: string[] = [];
   const { search, modelHash } = await run(
     `${boosting} --search depth=1,3 --search learning-rate=0.001,0.5 --search-folds 3 --scoring log-loss`,
-    (event) => event.kind === 'facts' && notes.push(event.text),
+    (event) => event.kind === 'facts' && notes.push(formatMessage(event.text)),
   );
   assert.equal(search!.bestParams, { 'max-depth': 3, 'learning-rate': 0.5 });
   assert.equal(
@@ -51,7 +52,7 @@ test('search: a column with many categories is left out if any candidate cannot 
   const notes: string[] = [];
   await run(
     `svm ${path} --search kernel=linear,rbf --search-folds 2 --search-budget 0.001s`,
-    (event) => 'text' in event && notes.push(event.text),
+    (event) => 'text' in event && notes.push(formatMessage(event.text)),
   );
   assert.match(notes.join('\n'), /dropped shop/);
 });
