@@ -126,6 +126,17 @@ function stepSixteenFactors(
   }
 }
 
+/** The larger of `least` and the entries' largest x². */
+// @ts-ignore: decorator
+@inline
+function findLargestSquare(first: usize, end: usize, value: usize, least: f32): f32 {
+  for (let j = first; j < end; j += 4) {
+    const square = load<f32>(value + j) * load<f32>(value + j);
+    if (square > least) least = square;
+  }
+  return least;
+}
+
 @binding
 function updateWorkBytes(outputs: i32, rank: i32): usize {
   return 4 * <usize>(outputs + (outputs + 1) * (rank + 3));
@@ -134,13 +145,14 @@ function updateWorkBytes(outputs: i32, rank: i32): usize {
 /**
  * Trains on the rows of `fm_split`, whose table rows have been replaced by addresses. `classes` is 0 for regression, where labels
  * count as (y − mean) / deviation. Each occurrence of a feature adds its L2 penalties (`fm_penalties`) to its gradients,
- * times the root mean square of the residuals so far.
+ * times the root mean square of the residuals so far. A row whose largest x² exceeds `outlierSquare`, unless that is 0, steps as if
+ * its weight were less by their ratio.
  *
  * `totals`, 6 × f64, adds up the loss and weight of the training rows; those of the held-out rows (`isHeldOut`), which take no
  * step; and the residuals' squares and weight. `work`: `updateWorkBytes`.
  */
 export function fm_update(
-  rows: i32, rank: i32, classes: i32, mean: f64, deviation: f64, seed: u32, held: f64, rate: f32, interceptRate: f32,
+  rows: i32, rank: i32, classes: i32, mean: f64, deviation: f64, seed: u32, held: f64, rate: f32, interceptRate: f32, outlierSquare: f32,
   frequent: usize, frequentValues: usize, rare: usize, rareValues: usize, ends: usize,
   target: usize, weight: usize, intercept: usize, totals: usize, work: usize,
 ): void {
@@ -149,7 +161,8 @@ export function fm_update(
   const sums = work + rankBytes, scores = sums + weights;
   let first: usize = 0, firstRare: usize = 0;
   for (let i = 0; i < rows; i++, target += 4, first = load<usize>(ends), firstRare = load<usize>(ends, 4), ends += 8) {
-    const end = load<usize>(ends), endRare = load<usize>(ends, 4), c: f32 = weight ? load<f32>(weight + (<usize>i << 2)) : 1;
+    const end = load<usize>(ends), endRare = load<usize>(ends, 4);
+    let c: f32 = weight ? load<f32>(weight + (<usize>i << 2)) : 1;
     for (let k: usize = 0, offset: usize = 0; k < outputBytes; k += 4, offset += rankBytes) {
       const linearPart = sumWeights(first, end, frequent, frequentValues, weights + k) + sumWeights(firstRare, endRare, rare, rareValues, k);
       store<f32>(scores + k, load<f32>(intercept + k) + linearPart + sumPairs(first, end, frequent, frequentValues, offset, rankBytes, sums + offset));
@@ -164,6 +177,7 @@ export function fm_update(
     store<f64>(total, load<f64>(total) + <f64>c * loss);
     store<f64>(total, load<f64>(total, 8) + <f64>c, 8);
     if (isHeld || c == 0) continue;
+    if (outlierSquare > 0) c *= outlierSquare / findLargestSquare(firstRare, endRare, rareValues, findLargestSquare(first, end, frequentValues, outlierSquare));
     let squares: f32 = 0;
     for (let k: usize = 0; k < outputBytes; k += 4) squares += load<f32>(scores + k) * load<f32>(scores + k);
     store<f64>(totals, load<f64>(totals, 32) + <f64>(c * squares), 32);

@@ -4,6 +4,7 @@ import { sumBy, upTo } from '../../src/base/lists.ts';
 import { allClose, createTestPrng, floats, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 import {
   createAdaGrad,
+  discountOutlier,
   measureLoss,
   scoreByPairs,
   toBfloat16,
@@ -15,6 +16,8 @@ const rows: readonly Entries[] = [[0, 2, 3], [], [1, 2, 3, 4], [4], [0, 4]].map(
   columns.map((j) => [j, (1 + ((i + j) % 4)) / (j % 2 ? -4 : 4)]),
 );
 const weights = [1, 2, 0.5, 1, 3];
+/** Some rows exceed it with a frequent feature, and one with a rare feature. */
+const outlierSquare = 0.5;
 const ranks = [1, 3, 4, 7, 16, 21, 36];
 /** A result sums fewer than 4 (rank + 4) rounded terms, and its partial sums stay below 4. */
 const bound = (rank: number) => 16 * (rank + 4) * 2 ** -24;
@@ -155,7 +158,7 @@ for (const classes of [0, 2, 3]) {
         const totals = lab.output(new Float64Array(6));
         lab.kernels.fm_update(
           ...([rows.length, rank, classes, 5, 2, 0, 2 ** 32 + rows.length - 1] as const),
-          ...([0.25, 0.5] as const),
+          ...([0.25, 0.5, outlierSquare] as const),
           ...lists,
           lab.input(target),
           lab.input(Float32Array.from(weights)),
@@ -169,10 +172,11 @@ for (const classes of [0, 2, 3]) {
         const sums = [0, 0, 0, 0, 0, 0];
         rows.forEach((entries, i) => {
           const { loss, residuals } = measureLoss(classes, scoreByPairs(want, entries), labels[i]!);
-          const [c, total] = [weights[i]!, i === rows.length - 1 ? 2 : 0];
-          sums[total]! += c * loss;
-          sums[total + 1]! += c;
+          const total = i === rows.length - 1 ? 2 : 0;
+          sums[total]! += weights[i]! * loss;
+          sums[total + 1]! += weights[i]!;
           if (total > 0) return;
+          const c = weights[i]! * discountOutlier(entries, outlierSquare);
           sums[4]! += c * Math.hypot(...residuals) ** 2;
           sums[5]! += c * outputs;
           const noise = Math.sqrt(sums[4]! / sums[5]!);
@@ -181,7 +185,7 @@ for (const classes of [0, 2, 3]) {
             weight: noise * toBfloat16(1 / counts[j]!),
           });
           const slopes = residuals.map((residual) => c * residual);
-          optimizer.step(entries, slopes, penalize, (j) => counts[j]! >= minCount);
+          optimizer.step(entries, slopes, penalize, { hasFactors: (j) => counts[j]! >= minCount });
         });
         // Each row adds its rounding errors to those of the rows before.
         const tolerance = rows.length * bound(rank);

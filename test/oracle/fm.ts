@@ -50,6 +50,10 @@ export function toBfloat16(x: number): number {
   return Math.round(x / unit) * unit;
 }
 
+/** The factor on the weight of a row whose largest x² may exceed `limit`. */
+export const discountOutlier = (entries: Entries, limit: number): number =>
+  limit / Math.max(limit, ...entries.map(([, x]) => x ** 2));
+
 type Rates = { readonly rate: number; readonly interceptRate: number; readonly peaks?: number[] };
 type Penalty = (feature: number) => Readonly<Record<'factors' | 'weight', number>>;
 
@@ -68,8 +72,16 @@ export function createAdaGrad(machine: Machine, { rate, interceptRate, peaks = [
   const [squares, interceptSquares] = [table.map((_, at) => start(at)), intercept.map(() => 1)];
   table.forEach((_, at) => (at % width) % (rank + 1) < rank && (table[at]! /= start(at) ** 0.25));
   return {
-    /** `slopes`: the weighted derivatives of the loss by the scores. `hasFactors`: the features whose factors are trained. */
-    step(entries: Entries, slopes: number[], penalty: Penalty, hasFactors = (_: number) => true) {
+    /**
+     * `slopes`: the weighted derivatives of the loss by the scores. `hasFactors`: the features whose factors are trained.
+     * `cooldown`: a factor on both rates.
+     */
+    step(
+      entries: Entries,
+      slopes: number[],
+      penalty: Penalty,
+      { hasFactors = (_: number): boolean => true, cooldown = 1 } = {},
+    ) {
       const before = { ...machine, table: table.slice() };
       slopes.forEach((slope, k) => {
         for (const [j, x] of entries) {
@@ -79,19 +91,20 @@ export function createAdaGrad(machine: Machine, { rate, interceptRate, peaks = [
             strength * before.table[first + f]!;
           const g = differentiate(rank, penalty(j).weight);
           squares[first + rank]! += g ** 2 / Math.max(1, x ** 2);
-          table[first + rank]! -= (rate * g) / Math.sqrt(squares[first + rank]!);
+          table[first + rank]! -= (cooldown * rate * g) / Math.sqrt(squares[first + rank]!);
           if (!hasFactors(j)) continue;
           const gradient = Array.from({ length: rank }, (_, f) =>
             differentiate(f, penalty(j).factors),
           );
           squares[first]! += Math.hypot(...gradient) ** 2 / rank;
           gradient.forEach(
-            (d, f) => (table[first + f]! -= (rate * d) / Math.sqrt(squares[first]!)),
+            (d, f) => (table[first + f]! -= (cooldown * rate * d) / Math.sqrt(squares[first]!)),
           );
         }
       });
       slopes.forEach((slope, k) => {
-        intercept[k]! -= (interceptRate * slope) / Math.sqrt((interceptSquares[k]! += slope ** 2));
+        intercept[k]! -=
+          (cooldown * interceptRate * slope) / Math.sqrt((interceptSquares[k]! += slope ** 2));
       });
     },
   };

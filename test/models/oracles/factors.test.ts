@@ -16,7 +16,13 @@ import {
   predicted,
   type Triple,
 } from '../../oracle/factorization.ts';
-import { createAdaGrad, measureLoss, scoreByPairs, toBfloat16 } from '../../oracle/fm.ts';
+import {
+  createAdaGrad,
+  discountOutlier,
+  measureLoss,
+  scoreByPairs,
+  toBfloat16,
+} from '../../oracle/fm.ts';
 import { implicitMinimum, implicitObjective } from '../../oracle/implicit.ts';
 import { solveLasso } from '../../oracle/lasso.ts';
 import { defineFamily } from './families.ts';
@@ -191,23 +197,27 @@ for (const classes of [0, 2, 3]) {
         ),
       weight: noise * toBfloat16((4 * lambda) / totalWeight),
     });
+    const outlierSquare = Math.max(norm ** 2, Math.sqrt(rows.length) * Math.max(1, norm ** 2 / 4));
+    assert.ok(Math.max(...peaks) > outlierSquare, 'the table has an outlier');
     // The noise is measured since the start of a clock, and the clocks of the first epoch grow.
     const starts = rows.map((_, clock) => Math.round(rows.length * (clock / rows.length) ** 1.5));
     let seen = [];
     const losses = [...rows, ...rows].map(({ x, y, w }, i) => {
-      const [entries, weight] = [[...x.entries()], (w * rows.length) / totalWeight];
+      const entries = [...x.entries()];
+      const stepWeight = w * discountOutlier(entries, outlierSquare);
       const { loss, residuals } = measureLoss(
         classes,
         scoreByPairs(machine, entries),
         (y - mean) / deviation,
       );
       if (i >= rows.length || starts.includes(i)) seen = [];
-      seen.push({ w, square: dot(residuals, residuals) / residuals.length });
+      seen.push({ w: stepWeight, square: dot(residuals, residuals) / residuals.length });
       const noise = Math.sqrt(average(seen, ({ square }) => square));
       optimizer.step(
         entries,
-        residuals.map((residual) => weight * residual),
+        residuals.map((residual) => (stepWeight * rows.length * residual) / totalWeight),
         (j) => penalize(j, noise),
+        { cooldown: Math.min(1, (2 * rows.length - i - 0.5) / (rows.length / 2)) },
       );
       return deviation ** 2 * loss;
     });

@@ -20,12 +20,17 @@ export type FmSettings = TableSettings &
     /** The rows of a clock, over all partitions. */
     readonly batchSize: number;
     readonly interceptRate: number;
+    /** See `fm_update`. */
+    readonly outlierSquare: number;
     readonly holdout: Holdout;
   };
 
 type FmContext = LearningContext<object, BufferAllocator, Samples, {}>;
 
 const getSettings = ({ options }: { readonly options: unknown }) => options as FmSettings;
+
+const countPushRows = (setup: { readonly options: unknown; readonly partitions: number }) =>
+  getSettings(setup).batchSize / setup.partitions;
 
 /** True if an epoch has lowered the validation loss by less than 0.01 %. False without validation rows. */
 export const hasStalled = (now: Sums, before: Sums): boolean =>
@@ -73,13 +78,26 @@ function locateEntries(ctx: FmContext, block: CsrBlock) {
   return lists;
 }
 
+/**
+ * The factor on the learning rates. With outliers it falls linearly to 0 in the second half of the last epoch, or else the model
+ * would depend on which of them come last. Other data learns more at the full rate.
+ */
+function computeCooldown(ctx: FmContext): number {
+  const { passes, outlierSquare } = getSettings(ctx);
+  if (outlierSquare === 0) return 1;
+  const passClocks = Math.ceil(ctx.data.rows / ctx.partitions / countPushRows(ctx));
+  return Math.min(1, (2 * (passes * passClocks - ctx.clock) - 1) / passClocks);
+}
+
 function push(ctx: FmContext): void {
-  const { rank, mean, deviation, rate, interceptRate, holdout } = getSettings(ctx);
+  const { rank, mean, deviation, rate, interceptRate, outlierSquare, holdout } = getSettings(ctx);
+  const cooldown = computeCooldown(ctx);
+  const steps = { rate: cooldown * rate, interceptRate: cooldown * interceptRate, outlierSquare };
   const outputs = countOutputs(ctx.data);
   const totals = ctx.array('f64', 6);
   const work = ctx.array('u8', updateWorkBytes(outputs, rank));
   const [classes, intercept] = [ctx.data.classes.length, ctx.table('rare').edit(0).byteOffset];
-  const model = { rank, classes, mean, deviation, rate, interceptRate, intercept, totals, work };
+  const model = { rank, classes, mean, deviation, ...steps, intercept, totals, work };
   for (const block of ctx.csrBlocks(Math.ceil(blockBytes / (4 * outputs * rank)))) {
     const { rows, first, target, weight } = block;
     const { seed, held } = encodeHoldout(holdout, ctx.seed, first);
@@ -100,7 +118,7 @@ function push(ctx: FmContext): void {
 
 const byFeatures = defineSamples({
   name: 'fm-sgd',
-  batch: (setup) => getSettings(setup).batchSize / setup.partitions,
+  batch: countPushRows,
   tables: (setup) => declareTables({ ...setup, options: getSettings(setup) }),
   start: ({ arena }) => createReusableBuffer(arena),
   reads: 'features',

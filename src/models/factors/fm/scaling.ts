@@ -15,6 +15,7 @@ import {
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { storeFloats } from '../../core/prepare/row-columns.ts';
 import { countWeights, weightOf } from '../../core/prepare/sample-weights.ts';
+import { countEntries } from '../../core/train/run.ts';
 import { withScaledRows } from '../../linear/shared/scaled-rows.ts';
 import { countFeatures, type FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import type { FmRequest } from './options.ts';
@@ -111,6 +112,24 @@ export function collectPeaks(
     peaks[j] = Math.max(peak, floor, before?.[j] ?? 0);
   });
   return [tensor];
+}
+
+/**
+ * The x² from which a row's weight is reduced, or 0 if no row exceeds it. One step on such an outlier would undo what thousands
+ * of rows have taught, and hosts, which damp equal steps, are slow to learn it again. As for the penalties, a long tail begins
+ * at √n times the mean x². `earlierShare`: the rows of a warm start's model, relative to these.
+ */
+export function chooseOutlierSquare(
+  { host: { arena } }: Session,
+  data: Samples,
+  { peaks, squaredNorm }: FeatureCounts,
+  earlierShare: number,
+): number {
+  if (peaks === 0) return 0;
+  const meanSquare = Math.max(1, (squaredNorm * data.rows) / countEntries(data));
+  const limit = Math.max(squaredNorm, Math.sqrt((1 + earlierShare) * data.rows) * meanSquare);
+  const magnitudes = arena.f32.subarray(peaks / 4, peaks / 4 + data.columns);
+  return magnitudes.some((peak) => peak ** 2 > limit) ? limit : 0;
 }
 
 /** The mean and standard deviation of numeric labels, and the intercept of the best constant prediction. */

@@ -26,7 +26,13 @@ import {
 } from './options.ts';
 import { chooseParallelism } from './parallelism.ts';
 import { fmProgram, hasStalled, type FmSettings } from './program.ts';
-import { collectPeaks, measureLabels, prepareFeatures, withScaling } from './scaling.ts';
+import {
+  chooseOutlierSquare,
+  collectPeaks,
+  measureLabels,
+  prepareFeatures,
+  withScaling,
+} from './scaling.ts';
 import type { FmFacts } from './stored.ts';
 
 const getSeenWeight = ({ from }: FmRequest) => Math.max(0, Number(from?.facts.seenWeight) || 0);
@@ -69,6 +75,7 @@ async function chooseSettings(
     cacheRows: countRowsInFlight(data, options, policy.staleness),
     rate,
     interceptRate: learningRate,
+    outlierSquare: chooseOutlierSquare(session, data, features, earlierShare),
     // Every earlier row has taken a step, with a residual of up to about 1.
     interceptSquares: 1 + earlierRows,
     earlierShare,
