@@ -167,9 +167,18 @@ oracleTest(
   },
 );
 
-for (const classes of [0, 2, 3]) {
-  oracleTest(`fm: matches AdaGrad in float64, row by row (${classes} classes)`, async () => {
-    const given = classes === 0 ? table : toClasses(table, classes);
+const tableWithOutlier = table.with(7, { ...table[7]!, x: table[7]!.x.with(1, 20) });
+
+for (const [classes, hasOutlier] of [
+  [0, false],
+  [0, true],
+  [2, false],
+  [3, true],
+] as const) {
+  const name = `${classes} classes${hasOutlier ? ', an outlier' : ''}`;
+  oracleTest(`fm: matches AdaGrad in float64, row by row (${name})`, async () => {
+    const source = hasOutlier ? tableWithOutlier : table;
+    const given = classes === 0 ? source : toClasses(source, classes);
     const [rank, lambda, rate] = [2, 0.3, 0.5];
     const options = `--n-components ${rank} --lambda ${lambda} --max-iter 2 --batch-size 1 --partitions 1 --no-shuffle`;
     const task = classes === 0 ? 'regression' : 'classification';
@@ -198,7 +207,7 @@ for (const classes of [0, 2, 3]) {
       weight: noise * toBfloat16((4 * lambda) / totalWeight),
     });
     const outlierSquare = Math.max(norm ** 2, Math.sqrt(rows.length) * Math.max(1, norm ** 2 / 4));
-    assert.ok(Math.max(...peaks) > outlierSquare, 'the table has an outlier');
+    assert.is(Math.max(...peaks) > outlierSquare, hasOutlier);
     // The noise is measured since the start of a clock, and the clocks of the first epoch grow.
     const starts = rows.map((_, clock) => Math.round(rows.length * (clock / rows.length) ** 1.5));
     let seen = [];
@@ -217,7 +226,7 @@ for (const classes of [0, 2, 3]) {
         entries,
         residuals.map((residual) => (stepWeight * rows.length * residual) / totalWeight),
         (j) => penalize(j, noise),
-        { cooldown: Math.min(1, (2 * rows.length - i - 0.5) / (rows.length / 2)) },
+        { cooldown: hasOutlier ? Math.min(1, (2 * rows.length - i - 0.5) / (rows.length / 2)) : 1 },
       );
       return deviation ** 2 * loss;
     });
