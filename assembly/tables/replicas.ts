@@ -197,11 +197,31 @@ function sumRecords(i: i32, values: i32, accumulators: i32, rowBytes: i32, segme
   return isChanged ? hsum(squares) : -1;
 }
 
-/** Replaces the values at `sum`, and those at `previous`, by factor · sum + MOMENTUM · (1 − factor) · previous. */
+/** The cosine of the angle between the values at `sum` and at `previous`, whose other lanes are 0; 0 if either is too short. */
+// @ts-ignore: decorator
+@inline
+function measureCosine(values: i32, sum: usize, previous: usize): f32 {
+  const last = <usize>((values - 1) & ~3) << 2;
+  let products = f32x4.splat(0), squares = products, previousSquares = products;
+  for (let at: usize = 0; at <= last; at += 16) {
+    const a = at == last ? v128.and(v128.load(sum + at), maskLastGroup(values)) : v128.load(sum + at), b = v128.load(previous + at);
+    products = f32x4.add(products, f32x4.mul(a, b));
+    squares = f32x4.add(squares, f32x4.mul(a, a));
+    previousSquares = f32x4.add(previousSquares, f32x4.mul(b, b));
+  }
+  const cosine = hsum(products) / (sqrt(hsum(squares)) * sqrt(hsum(previousSquares)));
+  return abs(cosine) < 2 ? cosine : 0;
+}
+
+/**
+ * Replaces the values at `sum`, and those at `previous`, by factor · sum + μ · (1 − factor) · previous, where
+ * μ = MOMENTUM + (1 − MOMENTUM) · cos(sum, previous). So a steady trend reaches the speed of the whole sum, and an oscillation is damped.
+ */
 // @ts-ignore: decorator
 @inline
 function addMomentum(values: i32, factor: f32, sum: usize, previous: usize): void {
-  const last = <usize>((values - 1) & ~3) << 2, scale = f32x4.splat(factor), momentum = f32x4.splat(MOMENTUM * (1 - factor));
+  const last = <usize>((values - 1) & ~3) << 2, scale = f32x4.splat(factor);
+  const momentum = f32x4.splat((MOMENTUM + (1 - MOMENTUM) * measureCosine(values, sum, previous)) * (1 - factor));
   for (let at: usize = 0; at <= last; at += 16) {
     const mask = at == last ? maskLastGroup(values) : i32x4.splat(-1), total = v128.load(sum + at);
     const step = f32x4.add(f32x4.mul(scale, total), f32x4.mul(momentum, v128.load(previous + at)));

@@ -193,8 +193,12 @@ function mergeExactly(shape: Shape, first: number, hosts: Round, history?: Map<n
     const ratio = sumBy(pool, ({ apart }) => apart) / sumBy(pool, ({ together }) => together);
     const factor = Math.min(1, 1.2 * ratio || 1);
     for (const { i, sum, past, apart, together } of pool) {
+      const product = sumBy(sum.slice(0, shape.values).map((x, j) => x * (past?.step[j] ?? 0)));
+      const cosine = past ? product / Math.sqrt(squares(sum) * squares(past.step)) || 0 : 0;
       const step = sum.map((x, j) =>
-        j < shape.values ? factor * x + 0.7 * (1 - factor) * (past?.step[j] ?? 0) : x,
+        j < shape.values
+          ? factor * x + (0.7 + 0.3 * cosine) * (1 - factor) * (past?.step[j] ?? 0)
+          : x,
       );
       history?.set(first + i, { apart, together, step });
       merged.set(i, step);
