@@ -7,6 +7,9 @@
 //
 // `share` is the host's part of all rows. Steps between a send and the next merge are kept, and go out with the next
 // send. Each member of a worker group handles its own rows of every layer.
+//
+// Replicated tables would send fewer bytes, but their merge rule learns less in an epoch of a network: on four to six
+// hosts, test losses were 20 % or more higher, at about the same processor time.
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { tableBytes, tableRows } from './network.ts';
 import { outerMomentumAt } from './rounds.ts';

@@ -116,8 +116,8 @@ export function collectPeaks(
 
 /**
  * The x² from which a row's weight is reduced, or 0 if no row exceeds it. One step on such an outlier would undo what thousands
- * of rows have taught, and hosts, which damp equal steps, are slow to learn it again. As for the penalties, a long tail begins
- * at √n times the mean x². `earlierShare`: the rows of a warm start's model, relative to these.
+ * of rows have taught. As for the penalties, a long tail begins at
+ * √n times the mean x². `earlierShare`: the rows of a warm start's model, relative to these.
  */
 export function chooseOutlierSquare(
   { host: { arena } }: Session,
