@@ -1,33 +1,53 @@
 // SGD for factorization machines: AdaGrad in place, after every row. fm-layout.ts describes the parameters' rows.
 //
 //   ∂score/∂w_j = x_j          ∂score/∂v_j = x_j (s − v_j x_j),  s = Σ_j v_j x_j
+import { TO_FRONT } from '../compaction';
 import { exp64, isHeldOut, log1p64, log64 } from '../math';
 import { hsum, madd } from '../simd';
-import { item, setItem } from '../tables/lists';
+import { item } from '../tables/lists';
 import { loadHalf } from '../tables/replicas';
 import { sumPairs, sumWeights } from './fm-sums';
 
+/** Writes the lanes of `rows` and `values` in which `signs` is negative, and returns their bytes. */
+// @ts-ignore: decorator
+@inline
+function appendLanes(signs: v128, rows: v128, values: v128, rowsOut: usize, valuesOut: usize): usize {
+  const mask = i32x4.bitmask(signs), order = v128.load(TO_FRONT + (<usize>mask << 4));
+  v128.store(rowsOut, i8x16.swizzle(rows, order));
+  v128.store(valuesOut, i8x16.swizzle(values, order));
+  return <usize>popcnt<i32>(mask) << 2;
+}
+
 /**
  * Splits the entries of CSR rows by `map` (fm_place) into those with factors and the rare ones, and leaves out features without a
- * row. Writes their table rows and values, and for each data row two i32 to `ends`: the bytes of both lists so far. Each list needs
- * room for one more entry.
+ * row. Writes their table rows and values, and for each data row two i32 to `ends`: the bytes of both lists so far. Each list, and
+ * `work`, needs room for the entries and four more.
  */
+@binding
 export function fm_split(
   rows: i32, rowStart: usize, feature: usize, value: usize, map: usize,
-  frequent: usize, frequentValues: usize, rare: usize, rareValues: usize, ends: usize,
+  frequent: usize, frequentValues: usize, rare: usize, rareValues: usize, ends: usize, work: usize,
 ): void {
   // A loop of its own lets the cache misses overlap.
-  for (let j = 0, entries = item(rowStart, rows); j < entries; j++) setItem(rare, j, item(map, item(feature, j)));
-  let j: usize = 0, frequentEnd: usize = 0, rareEnd: usize = 0;
+  const bytes = <usize>item(rowStart, rows) << 2;
+  let j: usize = 0;
+  for (; j + 16 <= bytes; j += 16) {
+    const from = feature + j, to = work + j;
+    const a = item(map, load<i32>(from)), b = item(map, load<i32>(from, 4)), c = item(map, load<i32>(from, 8)), d = item(map, load<i32>(from, 12));
+    store<i32>(to, a);
+    store<i32>(to, b, 4);
+    store<i32>(to, c, 8);
+    store<i32>(to, d, 12);
+  }
+  for (; j < bytes; j += 4) store<i32>(work + j, item(map, load<i32>(feature + j)));
+  const zero = i32x4.splat(0);
+  let frequentEnd: usize = 0, rareEnd: usize = 0;
   for (let i = 0; i < rows; i++, ends += 8) {
-    for (const end = <usize>item(rowStart, i + 1) << 2; j < end; j += 4) {
-      const row = load<i32>(rare + j), x = load<i32>(value + j);
-      store<i32>(frequent + frequentEnd, row - 1);
-      store<i32>(frequentValues + frequentEnd, x);
-      store<i32>(rare + rareEnd, -row);
-      store<i32>(rareValues + rareEnd, x);
-      frequentEnd += <usize>(row > 0) << 2;
-      rareEnd += <usize>(row < 0) << 2;
+    const end = <usize>item(rowStart, i + 1) << 2;
+    for (j = <usize>item(rowStart, i) << 2; j < end; j += 16) {
+      const row = v128.and(v128.load(work + j), i32x4.lt_s(i32x4(0, 4, 8, 12), i32x4.splat(<i32>(end - j)))), x = v128.load(value + j);
+      frequentEnd += appendLanes(i32x4.gt_s(row, zero), i32x4.sub(row, i32x4.splat(1)), x, frequent + frequentEnd, frequentValues + frequentEnd);
+      rareEnd += appendLanes(row, i32x4.neg(row), x, rare + rareEnd, rareValues + rareEnd);
     }
     store<usize>(ends, frequentEnd);
     store<usize>(ends, rareEnd, 4);
@@ -151,6 +171,7 @@ function updateWorkBytes(outputs: i32, rank: i32): usize {
  * `totals`, 6 × f64, adds up the loss and weight of the training rows; those of the held-out rows (`isHeldOut`), which take no
  * step; and the residuals' squares and weight. `work`: `updateWorkBytes`.
  */
+@binding
 export function fm_update(
   rows: i32, rank: i32, classes: i32, mean: f64, deviation: f64, seed: u32, held: f64, rate: f32, interceptRate: f32, outlierSquare: f32,
   frequent: usize, frequentValues: usize, rare: usize, rareValues: usize, ends: usize,

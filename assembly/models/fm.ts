@@ -21,6 +21,12 @@ function scoreRow(end: usize, address: usize, value: usize, clipped: usize, offs
   return score + sumPairs(0, end, address, clipped, offset, rankBytes, 0);
 }
 
+// @ts-ignore: decorator
+@inline
+function countOnce(counts: usize, feature: usize): void {
+  store<i32>(counts + (feature << 2), load<i32>(counts + (feature << 2)) + 1);
+}
+
 /**
  * Adds each feature's number of nonzero values to `counts` (i32), and Σ x² to the f64 at `squares`. Raises the feature's f32 in
  * `peaks`, which threads may share, to |x| if that is above 1, and returns whether any was. `work`: see `openRow`.
@@ -32,8 +38,17 @@ export function fm_count(
   for (let i = 0; i < count; i++, directory += 16) {
     const end = <usize>openRow(storage, directory, d, scale, work) << 2;
     const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
-    let sum: f64 = 0;
-    for (let j: usize = 0; j < end; j += 4) {
+    let j: usize = 0;
+    // Ones are the usual entries of sparse rows. In a loop this short, their cache misses overlap.
+    for (; j + 16 <= end && i32x4.all_true(f32x4.eq(v128.load(values + j), f32x4.splat(1))); j += 16) {
+      const from = columns + j;
+      countOnce(counts, load<usize>(from));
+      countOnce(counts, load<usize>(from, 4));
+      countOnce(counts, load<usize>(from, 8));
+      countOnce(counts, load<usize>(from, 12));
+    }
+    let sum = <f64>(j >> 2);
+    for (; j < end; j += 4) {
       const offset = load<usize>(columns + j) << 2, x = abs(load<f32>(values + j));
       store<i32>(counts + offset, load<i32>(counts + offset) + i32(x != 0));
       sum += <f64>x * <f64>x;

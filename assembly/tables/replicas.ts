@@ -37,16 +37,25 @@ export function replica_sort(first: i32, last: i32, uses: usize, next: usize, or
 }
 
 /**
- * Writes the addresses of `rows` to `out`, which may be `rows`, and reads both ends of each row: in a loop this short, the cache
- * misses overlap. The first `copied` rows are at `copy`. The result only keeps these loads from being optimized away.
+ * Writes the addresses of `rows` to `out`, which may be `rows`, and reads both ends of the rows, four at a time: in a loop this short,
+ * the cache misses overlap. The first `copied` rows are at `copy`. The result only keeps these loads from being optimized away.
  */
 export function rows_locate(count: i32, rowBytes: i32, copied: i32, rows: usize, table: usize, copy: usize, out: usize): i32 {
-  const last = <usize>rowBytes - 4;
-  let sum = 0;
-  for (let at: usize = 0, end = <usize>count << 2; at < end; at += 4) {
-    const index = load<i32>(rows + at), row = select<usize>(copy, table, index < copied) + <usize>index * <usize>rowBytes;
-    store<usize>(out + at, row);
-    sum += load<i32>(row) + load<i32>(row + last);
+  const last = <usize>rowBytes - 4, end = <usize>count << 2;
+  let at: usize = 0, sum = 0;
+  for (; at + 16 <= end; at += 16) {
+    const index = v128.load(rows + at), isCopied = i32x4.lt_s(index, i32x4.splat(copied));
+    const start = v128.bitselect(i32x4.splat(<i32>copy), i32x4.splat(<i32>table), isCopied);
+    v128.store(out + at, i32x4.add(start, i32x4.mul(index, i32x4.splat(rowBytes))));
+  }
+  for (; at < end; at += 4) {
+    const index = load<i32>(rows + at);
+    store<usize>(out + at, select<usize>(copy, table, index < copied) + <usize>index * <usize>rowBytes);
+  }
+  for (at = out; at + 16 <= out + end; at += 16) {
+    const a = load<usize>(at), b = load<usize>(at, 4), c = load<usize>(at, 8), d = load<usize>(at, 12);
+    sum += load<i32>(a) + load<i32>(b) + load<i32>(c) + load<i32>(d);
+    if (last >= 16) sum += load<i32>(a + last) + load<i32>(b + last) + load<i32>(c + last) + load<i32>(d + last);
   }
   return sum;
 }

@@ -149,9 +149,9 @@ for (const classes of [0, 2, 3]) {
         const target = classes
           ? Int32Array.from(labels)
           : Float32Array.from(labels, (y) => 5 + 2 * y);
-        const list = () => lab.output(new Int32Array(rows.flat().length + 1));
+        const list = () => lab.output(new Int32Array(rows.flat().length + 4));
         const lists = [list(), list(), list(), list(), lab.output(8 * rows.length)] as const;
-        lab.kernels.fm_split(rows.length, ...storeRows(lab), map, ...lists);
+        lab.kernels.fm_split(rows.length, ...storeRows(lab), map, ...lists, list());
         const [frequentBytes = 0, rareBytes = 0] = lab.i32(lists[4] + 8 * rows.length - 8, 2);
         lab.kernels.rows_locate(frequentBytes / 4, wide, 0, lists[0], frequent, 0, lists[0]);
         lab.kernels.rows_locate(rareBytes / 4, narrow, 0, lists[2], rare, 0, lists[2]);

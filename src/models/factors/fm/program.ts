@@ -11,8 +11,11 @@ import { defineSamples, type CustomProgram, type LearningContext } from '../../c
 import type { Sums } from '../../custom/sums.ts';
 import { countOutputs, type FmFacts } from './stored.ts';
 import { declareTables, type TableSettings } from './tables.ts';
-import { callKernel } from '../../core/solver/buffers.ts';
-import { updateWorkBytes } from '../../../engine/memory/bindings/models/fm-update.ts';
+import {
+  fm_split,
+  fm_update,
+  updateWorkBytes,
+} from '../../../engine/memory/bindings/models/fm-update.ts';
 
 export type FmSettings = TableSettings &
   Pick<FmFacts, 'mean' | 'deviation'> & {
@@ -62,7 +65,7 @@ function locateFrequent(ctx: FmContext, list: number, count: number, spare: numb
 function locateEntries(ctx: FmContext, block: CsrBlock) {
   const { arena } = ctx;
   const { rows, rowStart, feature, value } = block;
-  const bytes = 4 * block.entries + 4;
+  const bytes = 4 * block.entries + 16;
   const ends = ctx.state(8 * rows + 7 * bytes);
   const frequent = ends + 8 * rows;
   const [frequentValues, rare, rareValues] = [
@@ -70,10 +73,22 @@ function locateEntries(ctx: FmContext, block: CsrBlock) {
     frequent + 2 * bytes,
     frequent + 3 * bytes,
   ];
-  const lists = { frequent, frequentValues, rare, rareValues, ends };
   const { map } = getSettings(ctx).layout;
-  callKernel(ctx, 'fm_split', lists, { rows, rowStart, feature, value, map });
-  locateFrequent(ctx, frequent, arena.i32[frequent / 4 - 2]! >> 2, frequent + 4 * bytes);
+  const lists = {
+    rows,
+    rowStart,
+    feature,
+    value,
+    map,
+    frequent,
+    frequentValues,
+    rare,
+    rareValues,
+    ends,
+    work: frequent + 4 * bytes,
+  };
+  fm_split(ctx.kernels, lists);
+  locateFrequent(ctx, frequent, arena.i32[frequent / 4 - 2]! >> 2, lists.work);
   ctx.table('rare').locate(rare, arena.i32[frequent / 4 - 1]! >> 2, rare);
   return lists;
 }
@@ -92,17 +107,36 @@ function computeCooldown(ctx: FmContext): number {
 function push(ctx: FmContext): void {
   const { rank, mean, deviation, rate, interceptRate, outlierSquare, holdout } = getSettings(ctx);
   const cooldown = computeCooldown(ctx);
-  const steps = { rate: cooldown * rate, interceptRate: cooldown * interceptRate, outlierSquare };
   const outputs = countOutputs(ctx.data);
   const totals = ctx.array('f64', 6);
-  const work = ctx.array('u8', updateWorkBytes(outputs, rank));
+  const work = ctx.array('u8', updateWorkBytes(outputs, rank)).byteOffset;
   const [classes, intercept] = [ctx.data.classes.length, ctx.table('rare').edit(0).byteOffset];
-  const model = { rank, classes, mean, deviation, ...steps, intercept, totals, work };
   for (const block of ctx.csrBlocks(Math.ceil(blockBytes / (4 * outputs * rank)))) {
     const { rows, first, target, weight } = block;
     const { seed, held } = encodeHoldout(holdout, ctx.seed, first);
-    const operands = Object.assign(locateEntries(ctx, block), { rows, seed, held, target, weight });
-    callKernel(ctx, 'fm_update', operands, model);
+    const { frequent, frequentValues, rare, rareValues, ends } = locateEntries(ctx, block);
+    fm_update(ctx.kernels, {
+      rows,
+      rank,
+      classes,
+      mean,
+      deviation,
+      seed,
+      held,
+      rate: cooldown * rate,
+      interceptRate: cooldown * interceptRate,
+      outlierSquare,
+      frequent,
+      frequentValues,
+      rare,
+      rareValues,
+      ends,
+      target,
+      weight,
+      intercept,
+      totals: totals.byteOffset,
+      work,
+    });
     ctx.poll();
   }
   const [loss = 0, rows = 0, heldOutLoss = 0, heldOutRows = 0] = totals;
