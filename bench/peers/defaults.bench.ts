@@ -25,6 +25,7 @@ import { work } from './data.ts';
 import { run, scripts } from './images.ts';
 import { loadOrMeasure } from './result-cache.ts';
 import { python } from './python.ts';
+import { exportRTables, type RTable } from './r-tables.ts';
 
 const folds = smoke ? 2 : 5;
 
@@ -45,10 +46,7 @@ const models = smoke ? (['boosting', 'mlr'] as const) : (Object.keys(kinds) as M
 const forNumbers: readonly Model[] = ['svr', 'lasso', 'elastic-net'];
 const forClasses: readonly Model[] = ['svm', 'mlr'];
 
-type Table = {
-  readonly name: string;
-  readonly label: string;
-  readonly numbers: boolean;
+type Table = RTable & {
   /** Only the large tables have one. */
   readonly splitBy?: 'random' | 'time' | 'group';
 };
@@ -65,13 +63,7 @@ function exported(): readonly Table[] {
     writeFileSync(join(folder, 'made.csv'), ['a,b,c', ...rows].join('\n'));
     return [{ name: 'made', label: 'c', numbers: false }];
   }
-  const lines = run('Rscript', [`${scripts}tables.R`, folder], 1)
-    .trim()
-    .split('\n');
-  return lines.map((line) => {
-    const [name = '', label = '', kind] = line.split(' ');
-    return { name, label, numbers: kind === 'number' };
-  });
+  return exportRTables(folder);
 }
 
 function exportLargeTables(): readonly Table[] {

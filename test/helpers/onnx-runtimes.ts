@@ -18,10 +18,25 @@ export type Cells = readonly [
 
 type Outputs = Readonly<Record<string, readonly unknown[]>>;
 
-async function runWith(name: string, file: Uint8Array, inputs: Readonly<Record<string, Cells>>) {
+async function openSession(name: string, file: Uint8Array) {
   const ort = requirePackage(name) as Runtime;
   ort.env.wasm.numThreads = 1;
-  const session = await ort.InferenceSession.create(file);
+  return { ort, session: await ort.InferenceSession.create(file) };
+}
+
+/** The names and element types of a file's inputs. */
+export async function listOnnxInputs(file: Uint8Array) {
+  const { session } = await openSession(names[1]!, file);
+  const inputs = session.inputMetadata.map((input) => ({
+    name: input.name,
+    type: input.isTensor ? input.type : '',
+  }));
+  await session.release();
+  return inputs;
+}
+
+async function runWith(name: string, file: Uint8Array, inputs: Readonly<Record<string, Cells>>) {
+  const { ort, session } = await openSession(name, file);
   const feeds = Object.entries(inputs).map(([input, [cells, ...shape]]) => {
     const tensor =
       cells instanceof Float32Array

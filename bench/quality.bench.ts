@@ -1,0 +1,97 @@
+// Do the defaults hold on any table? Checks the quality of randomly drawn jobs; bench/quality/README.md has the method.
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { parseArgs } from 'node:util';
+import { upTo } from '../src/base/lists.ts';
+import { smoke, table } from './bench.ts';
+import { isInstalled } from './peers/programs.ts';
+import { python, pythonHint } from './peers/python.ts';
+import { qualityChecks, type Result } from './quality/checks.ts';
+import { describeJob, drawJob } from './quality/job.ts';
+import { fit, importLibrary, predict, type Trial } from './quality/library.ts';
+import { startPeer } from './quality/peer.ts';
+import { readPublicTables } from './quality/public-tables.ts';
+import { routeChecks } from './quality/routes.ts';
+
+const text = { type: 'string' } as const;
+const { values: options } = parseArgs({
+  options: { seed: text, count: text, jobs: text, project: text, smoke: { type: 'boolean' } },
+});
+const seed = Number(options.seed ?? 1);
+const count = Number(options.count ?? (smoke ? 3 : 200));
+const numbers = options.jobs?.split(',').map(Number) ?? upTo(count).map((i) => i + 1);
+if (![seed, count, ...numbers].every(Number.isInteger))
+  throw new Error('--seed, --count and --jobs take integers');
+
+// The library's warnings about the drawn tables would bury the results.
+process.removeAllListeners('warning');
+const library = await importLibrary(options.project ?? '.');
+const hasPeers = isInstalled(
+  'the peers',
+  [python, '-c', 'import sklearn, lightgbm, pandas'],
+  pythonHint,
+);
+const hasTables = isInstalled(
+  'the public tables',
+  ['Rscript', '--version'],
+  'see bench/peers/scripts/tables.R',
+);
+const peer = hasPeers ? startPeer() : undefined;
+const publicTables = hasTables ? await readPublicTables(library) : [];
+
+const checks = { ...qualityChecks, ...routeChecks };
+
+/** By check: what is wrong, or false. Checks that do not apply are absent. */
+type Verdicts = Map<string, string | false>;
+
+const describeError = (error: unknown) => `error: ${String(error).split('\n')[0]!.slice(0, 200)}`;
+
+async function judge(trial: Trial): Promise<Verdicts> {
+  const asked = peer?.predict(trial);
+  const fitted = await fit(trial, trial.table.train)
+    .then(async (model) => ({ model, predictions: await predict(trial, model, trial.table.test) }))
+    .catch(describeError);
+  const answer = await asked;
+  if (typeof fitted === 'string') return new Map([['fit', fitted]]);
+  if (typeof answer === 'string') process.stderr.write(`the peer failed: ${answer}\n`);
+  const result: Result = {
+    ...trial,
+    ...fitted,
+    peer: typeof answer === 'string' ? undefined : answer,
+  };
+  const verdicts: Verdicts = new Map([['fit', false]]);
+  for (const [name, check] of Object.entries(checks)) {
+    const verdict = await Promise.resolve(result).then(check).catch(describeError);
+    if (verdict !== undefined) verdicts.set(name, verdict);
+  }
+  return verdicts;
+}
+
+const all: Verdicts[] = [];
+const findings: string[][] = [];
+for (const number of numbers) {
+  const job = drawJob({ seed, number, maxRows: smoke ? 100 : Infinity }, publicTables);
+  const folder = mkdtempSync(join(tmpdir(), 'perpetuum-quality-'));
+  const verdicts = await judge({ ...job, library, folder }).finally(() =>
+    rmSync(folder, { recursive: true }),
+  );
+  const wrong = [...verdicts].flatMap(([name, verdict]) => (verdict ? `${name}: ${verdict}` : []));
+  const line = [`${seed}.${number}`, describeJob(job), wrong.join('; ').replaceAll('|', '\\|')];
+  process.stderr.write(`${line.join(' | ')}\n`);
+  all.push(verdicts);
+  if (wrong.length > 0) findings.push(line);
+}
+peer?.close();
+await library.close();
+
+table(
+  `Seed ${seed}: ${findings.length} of ${all.length} jobs fail a check`,
+  ['check', 'jobs', 'failed'],
+  ['fit', ...Object.keys(checks)].map((name) => {
+    const verdicts = all.flatMap((verdicts) => (verdicts.has(name) ? [verdicts.get(name)] : []));
+    return [name, `${verdicts.length}`, `${verdicts.filter(Boolean).length}`];
+  }),
+);
+if (findings.length > 0 && !smoke)
+  table('Failed jobs', ['job', 'model and table', 'findings'], findings);

@@ -1,0 +1,212 @@
+// The models that are drawn, each with its peer in peer.py, its loss, and options that mean the same to both.
+import { quantileLevel, type losses } from './losses.ts';
+import type { TableRequest } from './table.ts';
+
+export type Options = Readonly<Record<string, unknown>>;
+
+/** `peer`: the peer's options, if they differ from ours. */
+export type Choice = { readonly ours: Options; readonly peer?: Options };
+
+export type ModelSpec = TableRequest & {
+  /** A class, or in lower case a model of `train`, which reads files. */
+  readonly name: string;
+  readonly peer: string;
+  readonly loss: keyof typeof losses;
+  /** Options that select the loss or bound the time. With only these, a job counts as one with defaults. */
+  readonly fixed?: Choice;
+  readonly choices: readonly Choice[];
+  /** The rows of a warm start: the new ones, or all for a convex model, which would forget the others. */
+  readonly updatesOn?: 'new' | 'all';
+  /** What its SHAP values add up to. */
+  readonly shap?: 'prediction' | 'log' | 'logit';
+  readonly isForest?: boolean;
+};
+
+const same = (ours: Options): Choice => ({ ours });
+const interval: Choice = { ours: { interval: 80 }, peer: {} };
+
+const linear = { maxRows: 50_000, updatesOn: 'all', choices: [] } as const;
+const regression = { ...linear, target: 'numbers', loss: 'squared', shap: 'prediction' } as const;
+const logLink = { ...linear, target: 'positive', shap: 'log' } as const;
+const logistic = { ...linear, target: 'classes', loss: 'log', peer: 'LogisticRegression' } as const;
+const inversePenalties = [0.1, 10].map((C) => ({ ours: { C, standardize: true }, peer: { C } }));
+
+const linearModels: readonly ModelSpec[] = [
+  { ...logistic, name: 'LogisticRegression', shap: 'logit', choices: inversePenalties },
+  { ...logistic, name: 'logistic', shap: 'logit', isBinary: true },
+  { ...logistic, name: 'mlr' },
+  { ...regression, name: 'LinearRegression', peer: 'LinearRegression', choices: [interval] },
+  { ...regression, name: 'Ridge', peer: 'Ridge', choices: [interval] },
+  { ...regression, name: 'lasso', peer: 'LassoCV', choices: [interval] },
+  { ...regression, name: 'ElasticNet', peer: 'ElasticNetCV', choices: [interval] },
+  {
+    ...regression,
+    name: 'ElasticNet',
+    peer: 'HuberRegressor',
+    loss: 'absolute',
+    fixed: { ours: { loss: 'huber' }, peer: {} },
+  },
+  { ...logLink, name: 'PoissonRegressor', peer: 'PoissonRegressor', loss: 'poisson' },
+  { ...logLink, name: 'GammaRegressor', peer: 'GammaRegressor', loss: 'gamma' },
+  {
+    ...logLink,
+    name: 'TweedieRegressor',
+    peer: 'TweedieRegressor',
+    loss: 'tweedie',
+    fixed: same({ power: 1.5 }),
+  },
+  {
+    ...linear,
+    name: 'LinearSVC',
+    peer: 'LinearSVC',
+    target: 'classes',
+    loss: 'error',
+    choices: inversePenalties,
+  },
+  { ...regression, name: 'LinearSVR', peer: 'LinearSVR', loss: 'absolute' },
+  {
+    name: 'SVC',
+    peer: 'SVC',
+    target: 'classes',
+    loss: 'error',
+    maxRows: 3000,
+    choices: inversePenalties,
+  },
+];
+
+const boosting = {
+  maxRows: 50_000,
+  updatesOn: 'new',
+  choices: [
+    same({ nEstimators: 100 }),
+    same({ maxDepth: 3 }),
+    same({ learningRate: 0.3 }),
+    same({ colsampleBytree: 0.5 }),
+  ],
+} as const;
+const boostedRegression = {
+  ...boosting,
+  name: 'GradientBoostingRegressor',
+  peer: 'LGBMRegressor',
+} as const;
+const logLinks = ['poisson', 'gamma', 'tweedie'] as const;
+
+const forest = {
+  maxRows: 10_000,
+  updatesOn: 'new',
+  isForest: true,
+  shap: 'prediction',
+  choices: [same({ maxDepth: 6 }), same({ minSamplesLeaf: 10 }), same({ maxFeatures: 'sqrt' })],
+} as const;
+
+const treeModels: readonly ModelSpec[] = [
+  ...['GradientBoostingClassifier', 'boosting'].map((name) => {
+    return {
+      ...boosting,
+      name,
+      peer: 'LGBMClassifier',
+      target: 'classes',
+      loss: 'log',
+      shap: 'logit',
+    } as const;
+  }),
+  {
+    ...boostedRegression,
+    target: 'numbers',
+    loss: 'squared',
+    shap: 'prediction',
+    choices: [...boosting.choices, interval],
+  },
+  { ...boostedRegression, target: 'positive', loss: 'squared', shap: 'prediction' },
+  {
+    ...boostedRegression,
+    peer: 'GradientBoostingRegressor',
+    target: 'numbers',
+    loss: 'absolute',
+    shap: 'prediction',
+    fixed: same({ loss: 'huber' }),
+    choices: boosting.choices.slice(0, 3),
+    maxRows: 5000,
+  },
+  {
+    ...boostedRegression,
+    target: 'numbers',
+    loss: 'pinball',
+    shap: 'prediction',
+    fixed: {
+      ours: { loss: 'quantile', quantile: quantileLevel },
+      peer: { objective: 'quantile', alpha: quantileLevel },
+    },
+  },
+  ...logLinks.map((loss) => {
+    const fixed = { ours: { loss }, peer: { objective: loss } };
+    return { ...boostedRegression, target: 'positive', loss, shap: 'log', fixed } as const;
+  }),
+  {
+    ...forest,
+    name: 'RandomForestClassifier',
+    peer: 'RandomForestClassifier',
+    target: 'classes',
+    loss: 'brier',
+  },
+  {
+    ...forest,
+    name: 'RandomForestRegressor',
+    peer: 'RandomForestRegressor',
+    target: 'numbers',
+    loss: 'squared',
+    choices: [...forest.choices, interval],
+  },
+];
+
+type Family = Pick<ModelSpec, 'choices' | 'maxRows' | 'updatesOn' | 'fixed'>;
+
+/** A family's classifier and regressor. `peer`: the prefix of the peers' names. */
+function listBoth(
+  prefix: string,
+  peer: string,
+  family: Family,
+  loss: 'log' | 'brier' = 'log',
+): ModelSpec[] {
+  return [
+    { ...family, name: `${prefix}Classifier`, peer: `${peer}Classifier`, target: 'classes', loss },
+    {
+      ...family,
+      name: `${prefix}Regressor`,
+      peer: `${peer}Regressor`,
+      target: 'numbers',
+      loss: 'squared',
+    },
+  ];
+}
+
+const small = { maxRows: 3000, updatesOn: 'new' } as const;
+const networkChoices = [same({ hiddenLayerSizes: [32] }), same({ activation: 'tanh' })];
+const neighbourChoices = [same({ nNeighbors: 15 }), same({ weights: 'distance' })];
+
+export const models: readonly ModelSpec[] = [
+  ...linearModels,
+  ...treeModels,
+  ...listBoth('MLP', 'MLP', { ...small, choices: networkChoices }),
+  ...listBoth('KNeighbors', 'KNeighbors', { ...small, choices: neighbourChoices }, 'brier'),
+  // A factorization machine contains a linear model, and `auto` tries one.
+  ...listBoth('FM', 'Linear', {
+    maxRows: 50_000,
+    updatesOn: 'new',
+    choices: [{ ours: { nComponents: 4 }, peer: {} }],
+  }),
+  ...listBoth('Auto', 'Linear', {
+    maxRows: 2000,
+    choices: [],
+    fixed: { ours: { budget: '2s' }, peer: {} },
+  }),
+  {
+    name: 'KMeans',
+    peer: 'KMeans',
+    target: 'none',
+    loss: 'inertia',
+    fixed: { ours: { standardize: false }, peer: {} },
+    choices: [same({ nClusters: 3 }), same({ nInit: 3 })],
+    maxRows: 50_000,
+  },
+];

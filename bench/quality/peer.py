@@ -1,0 +1,83 @@
+# The peers of the quality sweep. Reads a job per line of JSON, and answers with its test predictions, or an error's text.
+# A peer gets the preprocessing that a careful user would choose: see `encode`.
+import json
+import re
+import sys
+import warnings
+
+import lightgbm
+import numpy
+import pandas
+from sklearn import cluster, ensemble, linear_model, neighbors, neural_network, svm
+from sklearn.base import is_regressor
+from sklearn.compose import make_column_transformer
+from sklearn.feature_extraction.text import CountVectorizer, TfidfVectorizer
+from sklearn.impute import SimpleImputer
+from sklearn.pipeline import make_pipeline
+from sklearn.preprocessing import OneHotEncoder, StandardScaler
+from sklearn.utils.validation import has_fit_parameter
+
+warnings.filterwarnings('ignore')
+modules = [cluster, ensemble, linear_model, neighbors, neural_network, svm, lightgbm]
+aliases = {'LinearClassifier': 'LogisticRegression', 'LinearRegressor': 'RidgeCV'}
+log_links = ('Poisson', 'Gamma', 'Tweedie')
+
+
+def encode(columns, scales):
+    """Imputes and standardizes numbers; categories and tags become indicators, and text becomes TF-IDF."""
+    def named(kind):
+        return [column['name'] for column in columns if column['kind'] == kind]
+
+    numbers = make_pipeline(SimpleImputer(), StandardScaler(with_mean=scales, with_std=scales))
+    return make_column_transformer(
+        (numbers, named('number')),
+        (OneHotEncoder(handle_unknown='ignore'), named('category')),
+        *[(TfidfVectorizer(), name) for name in named('text')],
+        *[(CountVectorizer(token_pattern='[^,]+'), name) for name in named('tags')],
+        sparse_threshold=0,
+    )
+
+
+def create(name, options):
+    name = aliases.get(name, name)
+    model = next(getattr(module, name) for module in modules if hasattr(module, name))()
+    known = model.get_params()
+    fixed = {key: value for key, value in {'random_state': 1, 'n_jobs': 1}.items() if key in known}
+    quiet = {'verbose': -1} if name.startswith('LGBM') else {}
+    own = {re.sub('(?<=[a-z])[A-Z]', lambda m: '_' + m[0].lower(), key): value for key, value in options.items()}
+    return model.set_params(**fixed, **quiet, **own)
+
+
+def to_frame(rows, columns):
+    frame = pandas.DataFrame(rows)
+    for column in columns:
+        cells = frame[column['name']]
+        frame[column['name']] = cells.astype(float) if column['kind'] == 'number' else cells.fillna('').astype(str)
+    return frame
+
+
+def predict(job):
+    train, test = (to_frame(job[part], job['columns']) for part in ('train', 'test'))
+    model = create(job['name'], job['options'])
+    encoder = encode(job['columns'], scales=job['name'] != 'KMeans')
+    X, X_test = encoder.fit_transform(train), encoder.transform(test)
+    weighted = 'weight' in train and has_fit_parameter(model, 'sample_weight')
+    weights = {'sample_weight': train['weight'].to_numpy()} if weighted else {}
+    if is_regressor(model):
+        # Networks and SVMs expect labels of about unit size.
+        y = train['y'].to_numpy(float)
+        has_log_link = job['name'].startswith(log_links) or job['options'].get('objective', '').title() in log_links
+        offset, unit = (0, y.mean()) if has_log_link else (y.mean(), y.std() or 1)
+        return (offset + unit * model.fit(X, (y - offset) / unit, **weights).predict(X_test)).tolist()
+    model.fit(X, train.get('y'), **weights)
+    if not job['probabilities']:
+        return numpy.asarray(model.predict(X_test)).tolist()
+    return [dict(zip(model.classes_, row)) for row in model.predict_proba(X_test).tolist()]
+
+
+for line in sys.stdin:
+    try:
+        answer = json.dumps(predict(json.loads(line)), allow_nan=False)
+    except Exception as error:
+        answer = json.dumps(str(error))
+    print(answer, flush=True)
