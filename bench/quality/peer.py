@@ -61,15 +61,15 @@ def predict(job):
     model = create(job['name'], job['options'])
     encoder = encode(job['columns'], scales=job['name'] != 'KMeans')
     X, X_test = encoder.fit_transform(train), encoder.transform(test)
-    weighted = 'weight' in train and has_fit_parameter(model, 'sample_weight')
-    weights = {'sample_weight': train['weight'].to_numpy()} if weighted else {}
+    weighted = 'repeats' in train and has_fit_parameter(model, 'sample_weight')
+    weights = {'sample_weight': train['repeats'].to_numpy()} if weighted else {}
     if is_regressor(model):
         # Networks and SVMs expect labels of about unit size.
-        y = train['y'].to_numpy(float)
+        y = train['outcome'].to_numpy(float)
         has_log_link = job['name'].startswith(log_links) or job['options'].get('objective', '').title() in log_links
         offset, unit = (0, y.mean()) if has_log_link else (y.mean(), y.std() or 1)
         return (offset + unit * model.fit(X, (y - offset) / unit, **weights).predict(X_test)).tolist()
-    model.fit(X, train.get('y'), **weights)
+    model.fit(X, train.get('outcome'), **weights)
     if not job['probabilities']:
         return numpy.asarray(model.predict(X_test)).tolist()
     return [dict(zip(model.classes_, row)) for row in model.predict_proba(X_test).tolist()]

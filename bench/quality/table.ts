@@ -28,7 +28,7 @@ export type TableRequest = {
   readonly isBinary?: boolean;
 };
 
-export const [labelColumn, weightColumn] = ['y', 'weight'];
+export const [labelColumn, weightColumn] = ['outcome', 'repeats'];
 
 export const listNumeric = ({ columns }: Table): string[] =>
   columns.filter(({ kind }) => kind === 'number').map(({ name }) => name);
