@@ -5,6 +5,7 @@ import * as assert from 'uvu/assert';
 import { limits } from '../../../src/base/limits.ts';
 import { splitRange, type Range } from '../../../src/base/ranges.ts';
 import { hostPartitionRange } from '../../../src/base/world.ts';
+import { formatMessage } from '../../../src/base/message.ts';
 import type { Corpus } from '../../../src/engine/dataset/dataset.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
 import type { ModelOptions } from '../../../src/models/core/options/options.ts';
@@ -120,7 +121,7 @@ test('lda: a model too large for one host trains, but skips perplexity and the t
           if (world.rank === 1) Object.assign(host, { loaders: 1e6 });
           return Promise.resolve();
         };
-        const warn = (text: string) => void said.push(text);
+        const warn = (text) => void said.push(formatMessage(text));
         const session = { ...createTestSession(host), world, arrived, warn };
         return lda.train(session, request).finally(() => Object.assign(host, { loaders }));
       }),
