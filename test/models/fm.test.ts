@@ -203,6 +203,21 @@ test('fm: regression learns a product of columns of any scale', async () => {
   allClose([product / ((1200 * 1000) / 30)], [1], 0.05, 'the coefficient of a · b');
 });
 
+test('fm: a warm start does not overfit a small batch', async () => {
+  const draw = (rows) => {
+    const X = upTo(rows).map(() => upTo(30).map(() => prng.uniform() - 0.5));
+    return [X, X.map(([a, b]) => a + b + prng.uniform())];
+  };
+  const [earlier, batch, testSet] = [400, 40, 1000].map(draw);
+  const warmStart = await new FMRegressor({ threads: 1 }).fit(...earlier);
+  const updated = await new FMRegressor({ threads: 1, warmStart }).fit(...batch);
+  const [before, after] = await Promise.all(
+    [warmStart, updated].map((model) => model.score(...testSet)),
+  );
+  // With all 30 epochs, the loss doubles.
+  assert.ok(after.rmse ** 2 < 1.15 * before.rmse ** 2, `${before.rmse}, then ${after.rmse}`);
+});
+
 test('fm: a large table stays on disk, and serves sparse rows, batches and warm starts', async () => {
   const rows = clicks
     .slice(0, 300)

@@ -44,12 +44,23 @@ function findSavedRows({ from }: FmRequest): SavedRows {
   return { saved: embeddings.at, savedBytes: tensorSize(embeddings).rowBytes };
 }
 
+/**
+ * Without early stopping, many epochs would fit a small batch of a warm start and forget the earlier rows. So the batch gets
+ * its share of the epochs. `earlierShare`: the earlier rows, relative to the batch.
+ */
+function chooseEpochs({ checkpointer }: Session, request: FmRequest, earlierShare: number): number {
+  const stopsEarly = chooseHeldOut(request) > 0 || request.validation !== undefined;
+  // A checkpoint of 1.0.0 may be at any of the default epochs.
+  const isMigrated = checkpointer?.next?.program === 'fm';
+  return stopsEarly || isMigrated ? defaultPasses : Math.ceil(defaultPasses / (1 + earlierShare));
+}
+
 async function chooseSettings(
   session: Session,
   request: FmRequest,
   features: FeatureCounts,
 ): Promise<FmSettings> {
-  const { data, options, policy, from, passes = defaultPasses } = request;
+  const { data, options, policy, from } = request;
   const { nComponents: rank, lambda, learningRate } = options;
   const { squaredNorm } = features;
   const source = { ...features, ...findSavedRows(request) };
@@ -60,14 +71,13 @@ async function chooseSettings(
   // The weights have a mean of 1 here, but a row of weight 2 is as much evidence as two rows.
   const meanWeight = weightOf(data) / data.rows;
   const earlierShare = Math.fround(getSeenWeight(request) / weightOf(data));
-  // For the step sizes, earlier rows count at most as much as these, so that a small batch can still change the model.
-  const earlierRows = Math.min(1, earlierShare) * data.rows;
+  const earlierRows = earlierShare * data.rows;
   return {
     ...(await measureLabels(session, request)),
     ...source,
     layout,
     rank,
-    passes,
+    passes: request.passes ?? chooseEpochs(session, request, earlierShare),
     batchSize: chooseBatchSize(data, options, {
       copiesRows: isSharded || policy.staleness === 0,
       hosts: session.world.size,
