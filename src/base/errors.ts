@@ -56,8 +56,8 @@ type ErrorDetails = {
   readonly threads?: number | undefined;
 };
 
-/** The messages that errors were created with. They hold the keys of the options that `message` spells out. */
-const sourceMessages = new WeakMap<Error, Message>();
+/** By error: the message with the keys of its options, and the text that was made from it. */
+const sourceMessages = new WeakMap<Error, { readonly source: Message; readonly text: string }>();
 
 /** The class of all errors of the library. Match on `code`, not on the message. */
 export class SystemError extends Error {
@@ -72,7 +72,7 @@ export class SystemError extends Error {
 
   constructor(code: ErrorCode, message: Message, options?: ErrorOptions & ErrorDetails) {
     super(formatMessage(message), options);
-    sourceMessages.set(this, message);
+    sourceMessages.set(this, { source: message, text: this.message });
     this.name = 'SystemError';
     this.code = code;
     this.hosts = options?.hosts;
@@ -83,26 +83,33 @@ export class SystemError extends Error {
 
 /** The message of any thrown value, for use in another message. */
 export function getMessage(thrown: unknown): Message {
-  if (thrown instanceof Error) return sourceMessages.get(thrown) ?? thrown.message;
+  if (thrown instanceof Error) {
+    const { source = '', text } = sourceMessages.get(thrown) ?? {};
+    // A user's program may have assigned another message.
+    return text === thrown.message ? source : thrown.message;
+  }
   if (typeof thrown !== 'object' || thrown === null) return String(thrown);
   const { message } = thrown as { message?: unknown };
   return typeof message === 'string' ? message : formatExcerpt(thrown);
 }
 
-/** A SystemError with an edited message, such as one that adds its place. Other values are returned unchanged. */
+function setMessage(error: SystemError, source: Message, wording?: Wording): SystemError {
+  const { message, stack } = error;
+  const text = formatMessage(source, wording);
+  sourceMessages.set(error, { source, text });
+  error.message = text;
+  if (stack !== undefined) error.stack = stack.replace(message, () => text);
+  return error;
+}
+
+/** Edits the message of a SystemError, for example to add its place. Returns `thrown`. */
 export function editMessage(thrown: unknown, edit: (message: Message) => Message): unknown {
-  if (!(thrown instanceof SystemError)) return thrown;
-  sourceMessages.set(thrown, edit(getMessage(thrown)));
-  return applyWording(thrown);
+  return thrown instanceof SystemError ? setMessage(thrown, edit(getMessage(thrown))) : thrown;
 }
 
 /** Makes the `message` and `stack` of a SystemError spell its options by `wording`. Returns `thrown`. */
-export function applyWording(thrown: unknown, wording?: Wording): unknown {
-  if (!(thrown instanceof SystemError)) return thrown;
-  const { message, stack } = thrown;
-  thrown.message = formatMessage(getMessage(thrown), wording);
-  if (stack !== undefined) thrown.stack = stack.replace(message, () => thrown.message);
-  return thrown;
+export function applyWording(thrown: unknown, wording: Wording): unknown {
+  return thrown instanceof SystemError ? setMessage(thrown, getMessage(thrown), wording) : thrown;
 }
 
 /** An error as data: structured clone between threads drops an error's class, name and code. */

@@ -54,4 +54,10 @@ test('an error keeps its options on another host, and when its place is added', 
   assert.match(error.stack, 'fold 2: remove CV');
 });
 
+test('a message that a program has assigned to an error is kept', () => {
+  const error = new SystemError('ERR_CONFIG', msg`remove --cv`);
+  error.message = 'mine';
+  assert.is(toFault(error).message, 'mine');
+});
+
 test.run();
