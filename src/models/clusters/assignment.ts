@@ -24,7 +24,10 @@ export type LloydOptions = {
   readonly tolerance: number;
   readonly clusters: number;
   readonly batchSize: number;
+  /** The most moves of the centres. With 0, the rows are only assigned. */
   readonly passes: number;
+  /** True if a centre without rows stays, because its rows may be those of an earlier batch. */
+  readonly keepsEmpty: boolean;
   /** Share of the data's values that are not 0. */
   readonly density: number;
   /** Addresses of the column scales, the column means and the initial centres (0 if they are to be drawn). */
@@ -57,7 +60,7 @@ function planAssignment(data: Samples, options: LloydOptions): AssignmentShape {
   const isBlank =
     storage === 'u8' && density * (clusters + sparseBytes.overhead) < sparseBytes.limit;
   const isDense = storage !== 'csr' && !isBlank;
-  if (!isDense || spill !== undefined || passes === 1 || batchSize > 0) {
+  if (!isDense || spill !== undefined || passes === 0 || batchSize > 0) {
     return { columns, isDense, groups: 1 };
   }
   const rowBytes = columns * (storage === 'u8' ? 1 : 4);
@@ -86,14 +89,14 @@ const countGroups = ({ groups }: AssignmentShape, { first }: AssignArgs) =>
 export const seedingRounds = 5;
 
 function computeShape({ data, options }: Setup<LloydOptions> & { readonly data: Samples }) {
-  const { clusters, init, addresses } = options;
+  const { clusters, init, addresses, passes } = options;
   const plan = planAssignment(data, options);
   const draws = init === 'k-means++' ? 2 * clusters : seedingRounds * Math.ceil(clusters / 2);
   return {
     ...plan,
     clusters,
-    /** Number of rows that are drawn as candidates for the centres. */
-    drawn: addresses.centres > 0 ? 0 : draws,
+    /** Number of rows that are drawn as candidates for the centres, or as replacements for empty ones. */
+    drawn: addresses.centres === 0 ? draws : passes === 0 ? 0 : Math.ceil(clusters / 2),
     /** Length of the sums of a pass: the inertia, then each centre's sum and row count. */
     cells: 1 + clusters * (data.columns + 1),
     workBytes: unpackBytes(data, assignmentWorkBytes(plan, clusters)),

@@ -116,7 +116,7 @@ async function findNearestCentres(
     means,
     centres: tensorAddress(trained, 'centres'),
   };
-  const singlePass = { restarts: 1, passes: 1, tolerance: 0 };
+  const singlePass = { restarts: 1, passes: 0, tolerance: 0, keepsEmpty: true };
   const lloydOptions = {
     ...resolveOptions(options, {}),
     ...singlePass,
@@ -213,7 +213,8 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
   );
   const addresses = { scales, means, centres };
   const restarts = typeof values.nInit === 'number' ? values.nInit : defaultRestarts(data);
-  const lloydOptions = { ...values, clusters, restarts, ...limits, density, addresses };
+  const keepsEmpty = request.from !== undefined;
+  const lloydOptions = { ...values, clusters, restarts, keepsEmpty, ...limits, density, addresses };
   const stepNs = (countEntries(data) * clusters) / 8;
   const runRequest = { data, seed, partitions, options: lloydOptions, stepNs };
   const runResult = await run(session, kmeansProgram, runRequest);
@@ -276,6 +277,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
       ...values,
       clusters,
       restarts: 1,
+      keepsEmpty: false,
       ...defaultLimits,
       density: 1,
       addresses: { scales: 0, means: 0, centres: 0 },

@@ -1,7 +1,8 @@
 // Lloyd's algorithm for k-means: after each pass over the rows, the centres move to the means of their rows.
 //
 //   a pass         finds the nearest centre of each row, and sums up the rows of each centre
-//   the schedule   centres ← means. On convergence, the next restart begins with new seeds
+//   the schedule   centres ← means, or distant rows for empty clusters. On convergence, the next restart begins with new seeds
+import { findIndices } from '../../base/lists.ts';
 import { resumePrng, type PrngState } from '../../base/prng.ts';
 import { weightsAddress } from '../../engine/dataset/rows/row-index.ts';
 import { walkPasses } from '../../engine/program/passes.ts';
@@ -10,11 +11,18 @@ import type { RowMasses } from '../core/solver/draw-rows.ts';
 import type { Steps, TaskCall } from '../core/solver/solver.ts';
 import { axpy, clear, copy } from '../core/solver/vectors.ts';
 import { assignRows, solver, type Driver, type LloydOptions } from './assignment.ts';
-import { drawSeeds } from './seeds.ts';
+import { drawSeeds, reseed } from './seeds.ts';
 import { MAX_DIRECT_CENTRES } from '../../engine/memory/bindings/models/kmeans-dense.ts';
 
-/** State of a run. `random`: state of the random generator that draws the next run's initial centres. */
-type RunState = { pass: number; inertia: number; fall: number; random: PrngState };
+type RunState = {
+  pass: number;
+  inertia: number;
+  fall: number;
+  /** Of the generator that draws centres. */
+  random: PrngState;
+  /** The inertia when empty clusters were last moved. */
+  reseededAt?: number;
+};
 /** `found`: results of the best run. */
 type State = RunState & { restart: number; found: readonly number[] };
 
@@ -50,7 +58,7 @@ function* beginRun(ctx: Driver, weights: RowMasses, random: PrngState): Steps<Ru
   if (initialCentres > 0) ctx.arena.copy(centres.byteOffset, initialCentres, centres.byteLength);
   else yield* drawSeeds(ctx, weights, prng);
   if (ctx.options.batchSize > 0) clear(ctx, counted);
-  return { pass: 1, inertia: Infinity, fall: 1, random: prng.state() };
+  return { pass: 1, inertia: Infinity, fall: 1, random: prng.state(), reseededAt: Infinity };
 }
 
 /** Writes the means from `sums` to `next`; returns the inertia of the current centres. */
@@ -78,18 +86,32 @@ function* runPass(ctx: Driver, parts: number, moved: number): Steps<number> {
   return inertia;
 }
 
+const listSizes = ({ shape: { clusters, columns } }: Driver, sums: Float64Array) =>
+  Array.from({ length: clusters }, (_, centre) => sums[(centre + 1) * (columns + 1)]!);
+
 /** Stores the centres as the best so far; returns the number of rows of each cluster. */
 function saveBest(ctx: Driver): readonly number[] {
-  const { clusters, columns } = ctx.shape;
   const { centres, best, sums } = ctx.buffers;
   copy(ctx, centres, best);
-  return Array.from({ length: clusters }, (_, centre) => sums[(centre + 1) * (columns + 1)]!);
+  return listSizes(ctx, sums);
+}
+
+/** Returns true if it has moved an empty cluster. It gives up if that has not helped, as with too few distinct rows. */
+function* moveEmptyClusters(ctx: Driver, state: RunState, sums: Float64Array): Steps<boolean> {
+  const { inertia, reseededAt = Infinity } = state;
+  if (ctx.options.keepsEmpty || inertia === 0 || inertia >= reseededAt) return false;
+  const empty = findIndices(listSizes(ctx, sums), (size) => size === 0);
+  if (empty.length === 0) return false;
+  const prng = resumePrng(state.random);
+  yield* reseed(ctx, empty, prng);
+  Object.assign(state, { random: prng.state(), reseededAt: inertia });
+  return true;
 }
 
 /** Runs all restarts, each until it converges. */
 export const kmeansProgram = solver.program(['best', 'results'], function* (ctx) {
   const { passes, tolerance, restarts, batchSize, addresses } = ctx.options;
-  const { centres, next, best, counted, results } = ctx.buffers;
+  const { centres, next, best, sums, counted, results } = ctx.buffers;
   const parts = Math.ceil(ctx.data.rows / (batchSize || ctx.data.rows));
   const random = ctx.prng.state();
   // Bounds from the previous pass skip most distance computations. A resumed run has no bounds and computes them all.
@@ -105,16 +127,21 @@ export const kmeansProgram = solver.program(['best', 'results'], function* (ctx)
       if (pass > 1)
         state.fall = Math.max(0, previous - inertia) / Math.max(previous, Number.MIN_VALUE);
       state.inertia = inertia;
-      ctx.report({ pass, inertia });
-      if (pass < passes && state.fall > tolerance && !ctx.ending) {
+      if (pass <= passes) ctx.report({ pass, inertia });
+      // After the last move, one more pass assigns the rows.
+      const canMove = pass < passes + Number(parts === 1) && !ctx.ending;
+      const isReseeded =
+        canMove && (yield* moveEmptyClusters(ctx, state, parts > 1 ? counted : sums));
+      if (isReseeded || (canMove && state.fall > tolerance)) {
         moveCentres(ctx);
-        if (parts === 1) moved = next[centres.length]!;
+        moved = parts === 1 && !isReseeded ? next[centres.length]! : Infinity;
         state.pass += 1;
         return false;
       }
       // Mini-batches have moved the centres during the pass.
       if (parts > 1) inertia = yield* runPass(ctx, 1, Infinity);
-      if (inertia < state.found[0]!) state.found = [inertia, pass, state.fall, ...saveBest(ctx)];
+      if (inertia < state.found[0]!)
+        state.found = [inertia, Math.min(pass, passes), state.fall, ...saveBest(ctx)];
       state.restart += 1;
       if (state.restart >= restarts || addresses.centres > 0 || ctx.ending) return true;
       moved = Infinity;

@@ -1,5 +1,6 @@
 // Initial centres: rows are drawn with a probability proportional to their squared distance from earlier ones; then
-// k-means++ selects the centres among them.
+// k-means++ selects the centres among them. A centre that has lost all its rows is drawn again in the same way.
+import { sumBy } from '../../base/lists.ts';
 import { drawIndex, type Prng } from '../../base/prng.ts';
 import { storageCode, weightsAddress } from '../../engine/dataset/rows/row-index.ts';
 import { allocateArray, callKernel, i32, viewRecord } from '../core/solver/buffers.ts';
@@ -120,6 +121,25 @@ function* drawSequentially(ctx: Driver, weights: RowMasses, prng: Prng): Steps<v
     }
     masses = yield* addCandidates(ctx, first, accepted - first);
   }
+}
+
+const sumDistances = solver.task('distances', {}, ({ arena, data, buffers }, { first, last }) => {
+  const weights = weightsAddress(data, first);
+  let mass = 0;
+  for (let i = 0; i < last - first; i++)
+    mass += buffers.near[first + i]! * (weights === 0 ? 1 : arena.f64[weights / 8 + i]!);
+  return { mass };
+});
+
+/** Moves the centres `empty` in `next` to rows that are far from their own centres, as many as there is room for. */
+export function* reseed(ctx: Driver, empty: readonly number[], prng: Prng): Steps<void> {
+  const partitions = yield* sumDistances.byPartition(ctx);
+  const masses = { total: sumBy(partitions, ({ mass }) => mass), partitions };
+  const moved = empty.slice(0, ctx.shape.drawn);
+  yield* drawCandidates(ctx, pickDraws(prng, masses, { first: 0, count: moved.length }));
+  moved.forEach((centre, i) =>
+    copy(ctx, viewCandidate(ctx, i), viewRecord(ctx.buffers.next, centre, ctx.shape.columns)),
+  );
 }
 
 /** `weights`: the sums of the rows' sample weights. */

@@ -128,10 +128,10 @@ test('pruning by distance bounds gives the same centers as plain Lloyd iteration
   const X = Array.from({ length: 1500 }, () => Array.from({ length: 12 }, () => prng.uniform()));
   const options = { clusters: 45, threads: 2, tolerance: 0 };
   const whole = await new Kmeans({ ...options, passes: 12 }).fit(X);
-  // Each run of two passes moves the centres once, by the first pass, which has no bounds.
+  // A single iteration has no bounds.
   let stepped = await new Kmeans({ ...options, passes: 1 }).fit(X);
   for (let pass = 1; pass < 12; pass++) {
-    stepped = await new Kmeans({ ...options, passes: 2, warmStart: stepped }).fit(X);
+    stepped = await new Kmeans({ ...options, passes: 1, warmStart: stepped }).fit(X);
   }
   assert.equal([whole.summary.passes, whole.centres], [12, stepped.centres]);
   writeFileSync(join(folder, 'groups.csv'), X.map((row) => `${row.join(',')}\n`).join(''));
@@ -237,7 +237,14 @@ test('initial centers are read from a file with any column order', async () => {
     const distances = some.map(({ x, y }) => (x - row.x) ** 2 + (y - row.y) ** 2);
     return distances.indexOf(Math.min(...distances));
   };
-  assert.equal(await once.predict(rows), rows.map(near), 'the first pass is by these centres');
+  some.forEach((_, centre) => {
+    const members = rows.filter((row) => near(row) === centre);
+    const mean = members.reduce((sum, row) => sum + row.x, 0) / members.length;
+    assert.ok(
+      Math.abs(once.centres[2 * centre]! - mean) < 1e-4,
+      'the first iteration starts from these centres',
+    );
+  });
   const again = await new Kmeans({ centers: turned, passes: 1, standardize: false }).fit(rows);
   assert.equal(again.centres, once.centres);
 });
