@@ -44,6 +44,8 @@ class WordTable {
   hasPairs: i32;
   /** Bits: 1 numbers count too, 2 HTML tags do. */
   counted: i32;
+  /** If not 0, cells are lists of tags with this separator: see bagTags. */
+  separator: u32;
 }
 
 @inline
@@ -294,6 +296,35 @@ function internBigram(table: usize, word: usize, at: usize, before: usize): i32 
   return internWord(table, pair, <i32>(end - pair), hashWord(pair, end));
 }
 
+@inline
+function endsTag(c: u32, separator: u32): bool {
+  return c == separator || c == 34 || c < 32;
+}
+
+/** True for a space, an apostrophe, and square or curly brackets. */
+@inline
+function isTagPadding(c: u32): bool {
+  return c == 32 || c == 39 || (c | 32) == 123 || (c | 32) == 125;
+}
+
+/** text_bag for a list of tags, which are taken verbatim. `splitTags` in src/data/cells/multi-value.ts has the same rule. */
+function bagTags(p: usize, end: usize, table: usize, where: usize, found: usize, entriesMax: i32, index: usize, count: usize): i32 {
+  const separator = wordTableAt(table).separator;
+  let n = 0;
+  for (; p < end && n >= 0; p++) {
+    let first = p;
+    while (p < end && !endsTag(load<u8>(p), separator)) p++;
+    let last = p;
+    while (first < last && isTagPadding(load<u8>(first))) first++;
+    while (first < last && isTagPadding(load<u8>(last - 1))) last--;
+    if (first == last) continue;
+    const entry = internWord(table, first, <i32>(last - first), hashWord(first, last));
+    if (entry < 0) store<i32>(found, load<i32>(found) + 1);
+    else n = countWord(entry, where, n, entriesMax, index, count);
+  }
+  return n;
+}
+
 /**
  * Writes the distinct words of the document [p, end) and their counts to `index` and `count`. Returns their number,
  * or −1 if it exceeds entriesMax.
@@ -307,6 +338,7 @@ export function text_bag(
   p: usize, end: usize, table: usize, where: usize, word: usize, found: usize, entriesMax: i32,
   index: usize, count: usize,
 ): i32 {
+  if (wordTableAt(table).separator != 0) return bagTags(p, end, table, where, found, entriesMax, index, count);
   const letters: usize = wordTableAt(table).letters, stops = wordTableAt(table).stopWords;
   const shortest = wordTableAt(table).minLength, wordLimit = word + WORD_BYTES, pairs = wordTableAt(table).hasPairs != 0;
   const numbers = (wordTableAt(table).counted & 1) != 0, tags = (wordTableAt(table).counted & 2) != 0;

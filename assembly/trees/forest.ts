@@ -19,23 +19,27 @@ function searchCumulative(n: i32, ends: usize, target: f64): i32 {
 }
 
 /**
- * Draws rows with replacement, and writes how often each was drawn to `counts` (i32). If `ends` is 0, it draws n rows
- * uniformly. Otherwise it draws `draws` rows by weight; `ends` holds the cumulative weights (f64).
+ * Draws a bootstrap sample of n rows: writes how often each was drawn to `counts` (i32), and sets the bits of the drawn
+ * rows in `bag`, unless their weight (f32) is 0. If `ends` is 0, it draws n rows uniformly. Otherwise it draws `draws`
+ * rows by the cumulative weights `ends` (f64). random: the generator's state.
  */
-function drawRows(job: ForestJob, counts: usize, ends: usize, draws: i32): void {
-  const n = job.rows, totalWeight = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
+export function forest_draw(n: i32, draws: i32, random: usize, ends: usize, weights: usize, counts: usize, bag: usize): void {
+  const totalWeight = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
   memory.fill(counts, 0, <usize>n << 2);
   for (let i = ends ? draws : n; i > 0; i--) {
-    const target = uniform(job.random) * totalWeight, at = counts + (<usize>(ends ? searchCumulative(n, ends, target) : <i32>target) << 2);
+    const target = uniform(random) * totalWeight, at = counts + (<usize>(ends ? searchCumulative(n, ends, target) : <i32>target) << 2);
     store<i32>(at, load<i32>(at) + 1);
+  }
+  for (let i = 0; i < n; i++) {
+    const at = <usize>i << 2, byte = bag + (i >> 3), isDrawn = u8(load<i32>(counts + at) != 0) & u8(load<f32>(weights + at) > 0);
+    store<u8>(byte, load<u8>(byte) | (isDrawn << <u8>(i & 7)));
   }
 }
 
-/** Draws the rows of a tree, sets their bits in `bag`, and opens the tree's root. classSeed: see rankCategories. */
-export function forest_begin(state: usize, counts: usize, bag: usize, ends: usize, draws: i32, classSeed: u32): void {
+/** Opens the root of a tree, with the rows that forest_draw has counted. classSeed: see rankCategories. */
+export function forest_begin(state: usize, counts: usize, classSeed: u32): void {
   const job = changetype<ForestJob>(state);
   const n = job.rows;
-  drawRows(job, counts, ends, draws);
   const rows = job.treeRows, targets = job.treeTargets, weights = job.treeWeights;
   // With several targets, a random one of them decides the order of categories.
   const T = job.targetCount, orderTarget = T > 0 ? <i32>(uniform(job.random) * <f64>T) : 0;
@@ -47,8 +51,6 @@ export function forest_begin(state: usize, counts: usize, bag: usize, ends: usiz
   for (let i = 0; i < n; i++) {
     const at = <usize>i << 2, times = load<i32>(counts + at), weight = load<f32>(job.weights + at);
     if (times == 0 || !(weight > 0)) continue;
-    const byte = bag + (i >> 3);
-    store<u8>(byte, load<u8>(byte) | (<u8>1 << <u8>(i & 7)));
     store<i32>(rows + m, i);
     store<i32>(targets + m, load<i32>(labels + <usize>i * labelBytes));
     store<f32>(weights + m, <f32>times * weight);
@@ -198,6 +200,15 @@ function writeSplit(job: ForestJob, node: usize, lo: i32, m: i32): i32 {
   return bin;
 }
 
+/** Sends the categories that the tree's sample lacks to the left. They follow missing values, like unknown categories. */
+function addAbsentCategories(job: ForestJob, node: usize): void {
+  const column = job.column, ranks = columnRanks(job, column), set = job.words + (<usize>load<i32>(node, 4) << 2);
+  for (let code = 0, count = -load<i32>(job.kinds + (<usize>column << 2)); code < count; code++) {
+    const word = set + ((code >> 5) << 2);
+    if (load<u8>(ranks + code) == MISSING) store<u32>(word, load<u32>(word) | (1 << (code & 31)));
+  }
+}
+
 /** Partitions the node's rows between its children. Returns the number of rows on the left. */
 function partitionRows(job: ForestJob, lo: i32, m: i32, bin: i32): i32 {
   const column = job.column, missingLeft = job.missingSide != 0;
@@ -267,6 +278,7 @@ export function forest_grow(state: usize, budget: i32): i32 {
     job.nodeCount = child + 2;
     const isLarger = middle - lo > hi - middle;
     if (isLarger && job.missingSide == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
+    if (load<i32>(to, 12) == (CATEGORY | MISSING_LEFT)) addAbsentCategories(job, to);
     // The smaller child is split next, which keeps the stack short.
     if (isLarger) push(job, child, lo, middle, level + 1);
     push(job, child + 1, middle, hi, level + 1);

@@ -427,6 +427,17 @@ export function boost_spread(
   }
 }
 
+/** Σ h · min(1, δ / |y − s|) over a leaf's rows, where h are their integer hessians. Each term is rounded up. */
+export function sumHuberWeights(count: i32, rows: usize, gradients: usize, directory: usize, scores: usize, base: f64, delta: f64): i64 {
+  let sum: i64 = 0;
+  for (; count > 0; count--, rows += 4) {
+    const row = load<usize>(rows), size = abs<f64>(base + <f64>load<f32>(scores + (row << 2)) - <f64>load<f32>(directory + (row << 4), 12));
+    const h = load<u32>(gradients + (row << 3));
+    sum += size <= delta ? <i64>h : <i64>ceil<f64>(<f64>h * delta / size);
+  }
+  return sum;
+}
+
 /** Adds a leaf's value to score k of its rows. */
 export function boost_add(count: i32, rows: usize, value: f32, K: i32, k: i32, scores: usize): void {
   for (const end = rows + (<usize>count << 2); rows < end; rows += 4) {

@@ -96,7 +96,7 @@ function describeUse(column: ColumnStats, inferred: ColumnType): string {
     case 'truth':
       return `1 or 0${filled}`;
     case 'words':
-      return 'bag of words';
+      return inferred.separator === undefined ? 'bag of words' : 'tags, one feature each';
     case 'numbers':
       return `${inferred.count} numbers per cell, one feature each`;
     case 'choices':

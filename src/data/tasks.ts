@@ -480,6 +480,8 @@ export type LexiconTask = {
   readonly numbers: boolean;
   /** True if the names of HTML tags are skipped. */
   readonly skipsHtmlTags: boolean;
+  /** Set if cells are lists of tags. */
+  readonly separator?: string | undefined;
   /**
    * Two lists with one word per line. Words in `stop` are left out. If `keep` is not empty, any word outside it counts
    * as unknown.

@@ -129,6 +129,8 @@ export type TrainJob = {
   readonly dropsRareCategories?: true;
   /** The job continues a checkpoint from before lists of integers could be tags. */
   readonly positionalLists?: true;
+  /** The job continues a checkpoint from before many tags stayed whole, and before fm knew users and items. */
+  readonly legacyColumns?: true;
   /** The checkpoint predates `Schema.logicalTypes`. */
   readonly legacyTypes?: true;
   /** Why this training fits no column offsets, although its model allows them. */

@@ -117,6 +117,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/models/linear/lasso/model.ts',
       'src/models/linear/logistic/model.ts',
       'src/models/linear/mlr/model.ts',
+      'src/models/linear/shared/default-penalty.ts',
       'src/models/linear/svm/model.ts',
       'src/models/linear/svm/svr.ts',
       'src/models/factors/fm/model.ts',

@@ -78,7 +78,7 @@ function createTable(columns: number, sizeOf: (column: number) => number): strin
   return path;
 }
 
-test('standardize: is skipped for small tables whose columns share a unit', async () => {
+test('standardize: is the default of a table of any shape, even if its columns share a unit', async () => {
   const detectDefault = async (data: string) => {
     const usual = (await train(`mlr ${data}`)).modelHash;
     const plainly = (await train(`mlr ${data} --no-standardize`)).modelHash;
@@ -87,7 +87,7 @@ test('standardize: is skipped for small tables whose columns share a unit', asyn
     return usual === scaled ? 'scaled' : 'plain';
   };
   const ofOneUnit = (column: number) => (column < 3 ? 9 : 1);
-  assert.is(await detectDefault(createTable(80, ofOneUnit)), 'plain');
+  assert.is(await detectDefault(createTable(80, ofOneUnit)), 'scaled');
   assert.is(await detectDefault(createTable(5, ofOneUnit)), 'scaled');
   assert.is(await detectDefault(createTable(80, (column) => 10 ** (column % 5))), 'scaled');
 });

@@ -60,7 +60,10 @@ const first: Readonly<Record<string, Training>> = {
     defaults: alsDefaults,
   },
   mlr: { line: 'mlr classes.csv --lambda 1e-4' },
-  'mlr-sgd': { line: 'mlr classes.csv --solver sgd --passes 5 --consistency bsp' },
+  'mlr-sgd': {
+    line: 'mlr classes.csv --solver sgd --passes 5 --consistency bsp',
+    defaults: `--standardize --lambda ${0.3 / 90}`,
+  },
   nmf: { line: 'nmf wide.csv --rank 2 --passes 40 --tolerance 0', near: 1e-6 },
   pca: { line: 'pca wide.csv --components 3 --tolerance 0 --passes 9', near: 1e-6 },
   program: {

@@ -28,9 +28,9 @@ const rows = Array.from({ length: 240 }, (_, i) => {
 });
 write('texts.csv', rows);
 
-test('TF-IDF is enabled if it improves holdout accuracy', async () => {
+test('TF-IDF is enabled if it lowers the validation loss', async () => {
   const notes = await run('train logistic @texts.csv --label topic --text text --out @rare');
-  assert.match(notes, /using TF-IDF weighting: accuracy 0\.\d+ instead of 0\.\d+/);
+  assert.match(notes, /using TF-IDF weighting.*: log loss 0\.\d+ instead of 0\.\d+/);
   assert.match(read('rare/model.json'), /"rarity"/);
   await run('predict @rare @texts.csv --out @all.txt');
   write('one.csv', rows.slice(7, 8));

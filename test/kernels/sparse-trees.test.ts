@@ -192,7 +192,16 @@ function grow(
     job.set([...lists, lab.output(tallies), lab.output(4 * d), lab.output(4 * count + 4)], 44);
   }
   const [at, counts] = [lab.output(job), list()];
-  kernels.forest_begin(at, counts, lab.output(new Uint8Array((n + 7) >> 3)), 0, 0, 0);
+  kernels.forest_draw(
+    n,
+    n,
+    at + 4 * 28,
+    0,
+    job[9]!,
+    counts,
+    lab.output(new Uint8Array((n + 7) >> 3)),
+  );
+  kernels.forest_begin(at, counts, 0);
   assert.is(kernels.forest_grow(at, 1 << 30), 0);
   const scores = lab.output(new Float32Array(n * (Math.max(K, 1) + 1)));
   const tree = [lab.input(new Int32Array(2)), nodes, words, 0, 0, 0] as const;

@@ -211,13 +211,12 @@ function placeJob(
   job.set([prng.uint32(), prng.uint32()], 28);
   job[41] = lab.output(256 * columns);
   change?.(job);
-  return {
-    at: lab.output(job),
-    own,
-    tree,
-    counts: list(),
-    bag: lab.output(new Uint8Array((n + 7) >> 3)),
+  const [at, counts, bag] = [lab.output(job), list(), lab.output(new Uint8Array((n + 7) >> 3))];
+  const begin = (ends = 0, draws = n) => {
+    lab.kernels.forest_draw(n, draws, at + 4 * 28, ends, job[9]!, counts, bag);
+    lab.kernels.forest_begin(at, counts, 0);
   };
+  return { at, own, tree, counts, begin };
 }
 
 const cases: readonly Case[] = [
@@ -236,8 +235,8 @@ onEveryBuild('trees: the bootstrap treats a row of weight 3 as three rows', (lab
   const copies = weights.flatMap((weight, row) => new Array<number>(weight).fill(row));
   const countDraws = (n: number, ends: number) => {
     const one = { n, K: 2, bins: 7, seed: 5 };
-    const { at, counts, bag } = placeJob(lab, one, drawRows(one), createPrng(9, 1));
-    lab.kernels.forest_begin(at, counts, bag, ends, copies.length, 0);
+    const { counts, begin } = placeJob(lab, one, drawRows(one), createPrng(9, 1));
+    begin(ends, copies.length);
     lab.check(`${n} rows`);
     return lab.i32(counts, n);
   };
@@ -256,8 +255,8 @@ onEveryBuild(
       const label = `${n} rows, ${K} classes`;
       lab.reset();
       const data = drawRows(one);
-      const { at, own, tree, counts, bag } = placeJob(lab, one, data, createPrng(one.seed, 1));
-      lab.kernels.forest_begin(at, counts, bag, 0, 0, 0);
+      const { at, own, tree, counts, begin } = placeJob(lab, one, data, createPrng(one.seed, 1));
+      begin();
       const times = lab.i32(counts, n);
       assert.is(
         times.reduce((sum, x) => sum + x, 0),
@@ -346,7 +345,7 @@ onEveryBuild('trees: multi-output classification and regression match scikit-lea
       fields.set([2, K, 2, 3], 1);
       fields.set([table, 2], 42);
     });
-    lab.kernels.forest_begin(job.at, job.counts, job.bag, 0, 0, 0);
+    job.begin();
     const times = [...lab.i32(job.counts, n)];
     assert.is(lab.kernels.forest_grow(job.at, 1 << 30), 0);
     lab.check(kind);

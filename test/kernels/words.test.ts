@@ -28,7 +28,7 @@ function makeTable(lab: Lab, { stop = '', keep = '', shortest = 1, pairs = false
   const lettersAt = lab.input(new Int32Array(letters.buffer));
   const header = [0, 0, 0, 31, slots, entries, WORDS_MAX, texts, TEXT_BYTES, lettersAt];
   const table = lab.output(
-    Int32Array.from([...header, 0, shortest, 0, 0, pairs ? 1 : 0, pairs ? 1 : 0]),
+    Int32Array.from([...header, 0, shortest, 0, 0, pairs ? 1 : 0, pairs ? 1 : 0, 0]),
   );
   const intern = (words: string) => {
     const bytes = toBytes(words);

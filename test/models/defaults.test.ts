@@ -126,13 +126,13 @@ const net = { 'hidden-layer-sizes': '4' };
 const images = { layers: 'conv 2, mean' };
 const stated: Readonly<Record<string, readonly Case[]>> = {
   'logistic lambda': [{ file: 'class', stated: 1 / rows, other: 0.1 }],
-  'mlr lambda': [{ file: 'class', stated: Math.max(1e-4, 0.3 / rows), other: 0.1 }],
+  'mlr lambda': [{ file: 'class', stated: 2 / rows, other: 0.1 }],
   'mlr learning-rate': [
     {
       file: 'class',
       stated: 40 / mean(table.map((row) => row.reduce((sum, x) => sum + x * x, 0))),
       other: 1,
-      beside: { solver: 'sgd' },
+      beside: { solver: 'sgd', lambda: 0.005 },
     },
   ],
   'random-forest min-samples-leaf': [

@@ -137,7 +137,7 @@ test('sample weights: apply to prediction intervals and out-of-bag errors', asyn
     return i % 2 === 0 ? { a, w: 1.9, y: error } : { a, w: 0.1, y: 30 * error };
   });
   const options = { threads: 1, weights: 'w', interval: 80 };
-  const forest = await new P.RandomForestRegressor({ ...options, trees: 30 }).fit(table, 'y');
+  const forest = await new P.RandomForestRegressor(options).fit(table, 'y');
   const line = await new P.Lasso(options).fit(table, 'y');
   const boosted = await new P.BoostingRegressor({ ...options, trees: 10 }).fit(table, 'y');
   for (const model of [forest, line, boosted]) {

@@ -2,7 +2,13 @@
 import { sum } from './rounding.ts';
 
 /** The features of a row, with its weighted gradient and hessian. */
-type Row = { readonly x: readonly number[]; readonly g: number; readonly h: number };
+type Row = {
+  readonly x: readonly number[];
+  readonly g: number;
+  readonly h: number;
+  /** Replaces `h` in the value of a leaf, but not in the choice of splits. */
+  readonly leafWeight?: number;
+};
 
 export type TreeOptions = {
   readonly depth: number;
@@ -29,7 +35,8 @@ export function growTree(
     return { members, H, value, gain };
   };
   const parent = fitLeaf(rows);
-  if (depth === 0) return () => parent.value;
+  const leaf = fitLeaf(rows.map((row) => ({ ...row, h: row.leafWeight ?? row.h })));
+  if (depth === 0) return () => leaf.value;
   const splits = rows[0]!.x.flatMap((_, column) =>
     [...new Set(rows.map(({ x }) => x[column]!))].map((threshold) => {
       const goesLeft = (x: readonly number[]) => x[column]! <= threshold;
@@ -51,7 +58,7 @@ export function growTree(
         gain > gamma + 1e-9 && sign * (right.value - left.value) >= 0,
     )
     .sort((a, b) => b.gain - a.gain);
-  if (best === undefined) return () => parent.value;
+  if (best === undefined) return () => leaf.value;
   const middle = (best.left.value + best.right.value) / 2;
   const grow = (members: readonly Row[], side: number) =>
     growTree(members, { ...options, depth: depth - 1 }, [

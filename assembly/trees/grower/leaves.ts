@@ -2,14 +2,19 @@
 //
 // In quantile regression a leaf's value is the quantile of its residuals. They are counted in 256 buckets; the bucket
 // with the quantile is then divided into 256, and so on. Counts are integers, so their sums do not depend on the shards.
-import { boost_add, boost_spread } from '../gradients';
+//
+// With the Huber loss, splits are found with a hessian of 1 for every row. That would move a leaf by at most δ, however far
+// its rows are. So its value is a step of iteratively reweighted least squares, in which a row weighs min(1, δ / |residual|).
+// One counter sums these weights. A group far from its prediction then moves fast, but the sum is at least 1, so that a
+// lone outlier does not.
+import { boost_add, boost_spread, sumHuberWeights } from '../gradients';
 import { boost_merge } from '../histograms';
 import { CATEGORY, MISSING_LEFT } from '../walk';
 import { computeLeafValue } from './plan';
 import { partitionNode } from './rows';
 import { Grower, Node, Worker, getItem, gradientsOf, nodeAt, segmentAt, setItem, setOf } from './state';
 
-/** Counters of a leaf's residuals, 8 bytes each: underflow, the buckets, overflow. */
+/** Counters of a leaf's residuals for a quantile, 8 bytes each: underflow, the buckets, overflow. */
 @binding const COUNTERS: i32 = 258;
 
 // A finished tree in `grown` has its numbers of nodes and words (i32), then room for its nodes, notes and words.
@@ -39,7 +44,7 @@ function isLeaf(g: Grower, node: Node): bool {
 
 @inline
 function locateCounters(g: Grower, shard: i32, leaf: i32): usize {
-  return g.residuals + (<usize>((shard * g.leafCount + leaf) * COUNTERS) << 3);
+  return g.residuals + (<usize>((shard * g.leafCount + leaf) * g.counters) << 3);
 }
 
 /** Numbers the leaves, and gives them their initial values. */
@@ -50,7 +55,7 @@ export function initLeaves(g: Grower): void {
     const node = nodeAt(g, id);
     if (!isLeaf(g, node)) continue;
     node.rank = g.leafCount++;
-    node.value = g.refinements ? g.minResidual : computeLeafValue(g, node);
+    node.value = g.refinements ? g.minResidual : computeLeafValue(g, node, node.H);
   }
 }
 
@@ -58,7 +63,8 @@ function visitLeaf(g: Grower, shard: i32, leaf: Node): i32 {
   const rows = segmentAt(g, shard, leaf.id);
   if (g.refinement < g.refinements) {
     const counters = locateCounters(g, shard, leaf.rank);
-    boost_spread(rows.count, rows.start, gradientsOf(g, leaf), g.directory, g.scores, g.offset, leaf.value, g.bucketWidth, counters);
+    if (g.delta > 0) store<i64>(counters, sumHuberWeights(rows.count, rows.start, gradientsOf(g, leaf), g.directory, g.scores, g.offset, g.delta));
+    else boost_spread(rows.count, rows.start, gradientsOf(g, leaf), g.directory, g.scores, g.offset, leaf.value, g.bucketWidth, counters);
   } else boost_add(rows.count, rows.start, <f32>(g.rate * leaf.value), g.outputs, g.firstOutput + leaf.tree, g.scores);
   return rows.count;
 }
@@ -78,8 +84,8 @@ export function visitLeaves(g: Grower, worker: Worker, shard: i32, node: Node): 
 /** Adds up a leaf's counters in those of shard 0. Returns their number. */
 export function sumCounters(g: Grower, leaf: i32): i32 {
   const sum = locateCounters(g, 0, leaf);
-  boost_merge(COUNTERS, g.shards, sum, locateCounters(g, 1, leaf) - sum, sum, 0);
-  return COUNTERS * g.shards;
+  boost_merge(g.counters, g.shards, sum, locateCounters(g, 1, leaf) - sum, sum, 0);
+  return g.counters * g.shards;
 }
 
 /** The bucket that is nearest to the quantile. The counters add up hessians, whose sum fits into 32 bits. */
@@ -93,10 +99,13 @@ function findBucket(counters: usize, quantile: f64): i32 {
   return 0;
 }
 
-export function refineQuantiles(g: Grower): void {
+export function refineLeaves(g: Grower): void {
   for (let id = 0; id < g.nodeCount; id++) {
     const node = nodeAt(g, id);
-    if (isLeaf(g, node)) node.value += <f64>findBucket(locateCounters(g, 0, node.rank), g.quantile) * g.bucketWidth;
+    if (!isLeaf(g, node)) continue;
+    const counters = locateCounters(g, 0, node.rank);
+    if (g.delta > 0) node.value = computeLeafValue(g, node, max(<f64>load<i64>(counters) * g.hessianUnit, min(node.H, 1)));
+    else node.value += <f64>findBucket(counters, g.quantile) * g.bucketWidth;
   }
   g.bucketWidth /= 256;
   g.refinement++;

@@ -37,9 +37,9 @@ export function releaseHistogram(g: Grower, node: Node): void {
   node.histogram = 0;
 }
 
-/** The value of a leaf, before the learning rate. */
-export function computeLeafValue(g: Grower, node: Node): f64 {
-  return min(max(node.H + g.lambda > 0 ? -shrinkGradient(node.G, g.alpha) / (node.H + g.lambda) : 0, node.low), node.high);
+/** The value of a leaf whose hessians add up to H, before the learning rate. */
+export function computeLeafValue(g: Grower, node: Node, H: f64): f64 {
+  return min(max(H + g.lambda > 0 ? -shrinkGradient(node.G, g.alpha) / (H + g.lambda) : 0, node.low), node.high);
 }
 
 /** True if neither child of a node's split can be split again. */
@@ -76,7 +76,7 @@ function createChildren(g: Grower, node: Node): void {
   node.child = left.id;
   tree.expanded++;
   if (sign == 0) return;
-  const middle = (computeLeafValue(g, left) + computeLeafValue(g, right)) / 2;
+  const middle = (computeLeafValue(g, left, left.H) + computeLeafValue(g, right, right.H)) / 2;
   const lower = sign > 0 ? left : right, upper = sign > 0 ? right : left;
   lower.high = middle;
   upper.low = middle;

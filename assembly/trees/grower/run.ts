@@ -2,12 +2,12 @@
 //
 //   ┌▶ PARTITION ─▶ FILL ─▶ (TERMS ─▶ reduce-scatter) ─▶ SEARCH ─▶ (all-gather ─▶ PLAN) ─┐     in parentheses: only on
 //   └────────────────────────────────────────────────────────────────────────────────────┤     several hosts
-//            SCORE ◀─ for quantiles, repeatedly: COUNT ─▶ SUM ─▶ (all-reduce ─▶ REFINE) ◀─┘
+//            SCORE ◀─ to refit leaves, in turns: COUNT ─▶ SUM ─▶ (all-reduce ─▶ REFINE) ◀─┘
 //
 // A phase is a list of independent tasks. Each worker has a queue with its share of them, and then takes from the others'
 // queues (work stealing). The last worker to finish does the serial work, and sets up the next phase. All sums are of
 // integers, so the trees do not depend on who does what. The kernel never waits: barriers are the caller's job.
-import { initLeaves, refineQuantiles, sumCounters, visitLeaves, writeTree } from './leaves';
+import { initLeaves, refineLeaves, sumCounters, visitLeaves, writeTree } from './leaves';
 import { planFills, planRoots } from './plan';
 import { fillChunk, fillListsRows, listRows, preferFewerRows } from './rows';
 import { acceptCandidates, countSearchParts, pickHostCandidates, searchPart, writeTerms } from './search';
@@ -54,7 +54,7 @@ function endPhase(g: Grower): void {
   } else if (phase == COUNT) beginPhase(g, SUM, g.leafCount);
   else if (phase == SUM && !isAlone) beginPhase(g, REFINE, 0);
   else if (phase == SUM || phase == REFINE) {
-    refineQuantiles(g);
+    refineLeaves(g);
     beginLeaves(g);
   } else for (let tree = 0; tree < g.treeCount; tree++) writeTree(g, tree);
 }

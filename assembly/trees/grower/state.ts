@@ -18,12 +18,15 @@ export class Grower {
   minGain: f64;
   smoothing: f64;
   rate: f64;
-  // For quantile regression (leaves.ts). `offset` is added to the scores.
+  // For refitting leaves (leaves.ts). `delta` is 0 without the Huber loss. `offset` is added to the scores.
   quantile: f64;
+  delta: f64;
   offset: f64;
   minResidual: f64;
   bucketWidth: f64;
   refinements: i32;
+  /** Of each leaf. */
+  counters: i32;
 
   // This host's rows. The first `denseColumns` are in `bins`, in groups of `width`, and in `columnBins` unless that is 0.
   // The other `features` are in `sparseRows`, and the remaining `columns` in `blockRows`.

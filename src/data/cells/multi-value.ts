@@ -44,3 +44,11 @@ export const splitChoices = (text: string, separator: string): readonly string[]
     .flatMap((item) => item.replace(/^[[({](.*)[\])}]$/s, '$1').split(separator))
     .map((choice) => choice.trim().replace(/^(['"])(.*)\1$/s, '$2'))
     .filter((choice) => choice !== '');
+
+/** The tags of a cell, like `bagTags` in assembly/parse/words.ts. Double quotes and control characters also end a tag. */
+export const splitTags = (text: string, separator: string): readonly string[] =>
+  text
+    .split(/"|[^ -\uffff]/)
+    .flatMap((part) => part.split(separator))
+    .map((tag) => tag.replace(/^[ '[\]{}]+|(?<![ '[\]{}])[ '[\]{}]+$/g, ''))
+    .filter((tag) => tag !== '');

@@ -62,9 +62,12 @@ export async function createLexicon(
     readonly pairs?: boolean;
     /** Count numbers as words. They help to tell rows apart, but say nothing about a topic. */
     readonly numbers?: boolean;
+    /** See `WordsColumn`. */
+    readonly separator?: string | undefined;
   },
 ) {
-  const { stopWords, minLength = MIN_WORD_LENGTH, known } = options;
+  const { minLength = MIN_WORD_LENGTH, known, separator } = options;
+  const stopWords = separator === undefined ? options.stopWords : 'none';
   const pairs = options.pairs ?? known.some(isBigram);
   const keep = new Set(known);
   const stop = (await resolveStopWords(session, stopWords, probes)).filter(
@@ -81,6 +84,7 @@ export async function createLexicon(
     pairs,
     numbers: options.numbers === true,
     skipsHtmlTags: known.some(isHtmlWord),
+    separator,
     stop: stop.join('\n'),
     keep: known.join('\n'),
   });

@@ -5,6 +5,8 @@ import type { SpillPolicy } from './spill-policy.ts';
 import type { LoadOptions } from './session.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 
+export { findUserAndItem } from '../probe/roles.ts';
+
 export type RatingsOptions = LoadOptions &
   FileFormatOptions & {
     /** Names or indices of the columns. By default they are detected by name or position. */

@@ -42,6 +42,10 @@ export type SamplesOptions = LoadOptions &
      * checkpoints of earlier versions: other coded columns keep only their 254 most frequent categories.
      */
     readonly manyCategories?: boolean | 'recurring' | undefined;
+    /** CSV: integers in the columns that ratings have as user and item are ids, not amounts. */
+    readonly hasRatingIds?: boolean | undefined;
+    /** CSV, for checkpoints of 1.0.0 and before: many tags are split into words. */
+    readonly legacyColumns?: boolean | undefined;
     /** Width and height that images of other sizes are scaled to; detected when absent. */
     readonly imageSize?: { readonly width: number; readonly height: number } | undefined;
     /** CSV: whether a column that names the rows is kept as their ids. */
@@ -100,6 +104,8 @@ export type TableOptions = {
   readonly numeric?: readonly string[];
   /** Free-text columns, encoded as word counts. */
   readonly text?: readonly string[];
+  /** Columns with lists of tags, separated by commas, semicolons or bars. Each tag that recurs is a feature. */
+  readonly tags?: readonly string[];
   /** Applies TF-IDF weighting to text columns, with length normalization. */
   readonly tfIdf?: boolean;
   /** Adds word bigrams, such as "not good". */
@@ -135,7 +141,7 @@ export function listScalarColumns({
   label,
   group,
 }: Pick<SamplesOptions, 'table' | 'label' | 'group'>): string[] {
-  const lists = [table.categorical, table.text, label, group]
+  const lists = [table.categorical, table.text, table.tags, label, group]
     .flatMap((names) => names ?? [])
     .map(String);
   return lists.flatMap((list) => [list, ...list.split(',').map((name) => name.trim())]);

@@ -22,6 +22,8 @@ const { fields: textFields, bytes: TEXT_BYTES } = DistinctText;
 const GROUP_COLUMNS = 4096;
 /** A column with too many distinct texts reports only this many, the most frequent. */
 const TOP_TEXTS = 4;
+/** Frequent texts are untypically short, so the first batch of a task also reports its first ones, with a count of 0. */
+const SAMPLED_TEXTS = 64;
 /** Bytes of a column's first text that are kept for messages. */
 const SAMPLE_BYTES = 40;
 /** Minimum number of tasks for a large enough file, to keep all threads busy. */
@@ -50,6 +52,7 @@ function collectTexts(
   thread: LoaderThread,
   stats: number,
   texts: number,
+  sampleSize: number,
 ): Pick<ChunkProfile, 'texts' | 'columnCounts'> {
   const { u32 } = thread;
   const from = (texts + TEXT_BYTES) / 4;
@@ -58,7 +61,7 @@ function collectTexts(
     entries[entry + textFields[name].offset / 4]!;
   const readCount = (entry: number) => read(entry, 'occurrences');
   const reported: number[] = [];
-  const commonest = new Map<number, number[]>();
+  const [commonest, samples] = [new Map<number, number[]>(), new Map<number, number[]>()];
   for (let entry = 0; entry < entries.length; entry += TEXT_BYTES / 4) {
     const column = read(entry, 'column');
     const record = (stats + column * STATS_BYTES) / 4;
@@ -67,13 +70,16 @@ function collectTexts(
       reported.push(entry);
       continue;
     }
+    const sample = samples.get(column) ?? [];
+    if (sample.length < sampleSize) samples.set(column, [...sample, entry]);
     const top = commonest.get(column) ?? [];
     if (top.length === TOP_TEXTS && readCount(entry) <= readCount(top.at(-1) ?? 0)) continue;
     top.push(entry);
     top.sort((a, b) => readCount(b) - readCount(a));
     commonest.set(column, top.slice(0, TOP_TEXTS));
   }
-  reported.push(...[...commonest.values()].flat());
+  const counted = reported.push(...[...commonest.values()].flat());
+  for (const sample of samples.values()) reported.push(...sample);
   const words = reported.map((entry) => {
     const [at, type] = [read(entry, 'at'), read(entry, 'valueType')];
     return type === 0
@@ -81,7 +87,7 @@ function collectTexts(
       : formatValue(thread, at, type);
   });
   const columnCounts = Int32Array.from(
-    reported.flatMap((entry) => [read(entry, 'column'), readCount(entry)]),
+    reported.flatMap((entry, i) => [read(entry, 'column'), i < counted ? readCount(entry) : 0]),
   );
   return { texts: words.join('\n'), columnCounts };
 }
@@ -135,7 +141,7 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
       if (u32[record + statsWord.others] === 0 || firstNonNumeric.has(field)) continue;
       firstNonNumeric.set(field, readFirstText(batch, field, u32[record + statsWord.firstText]!));
     }
-    const listed = collectTexts(thread, origin, buffers.texts);
+    const listed = collectTexts(thread, origin, buffers.texts, isFirst ? SAMPLED_TEXTS : 0);
     if (listed.columnCounts.length > 0) textCounts.push(listed);
   }
   done.rows += rows;

@@ -136,6 +136,8 @@ export type CopyRules = ColumnRules & { readonly kind: 'copy'; readonly isDeclar
 export type WordsRules = ColumnRules & {
   readonly kind: 'words';
   readonly field: number;
+  /** Tags are not segmented. */
+  readonly hasTags: boolean;
   readonly table: number;
 };
 /** Rules for converting the rows of a table by a plan. Addresses are in this host's memory. */

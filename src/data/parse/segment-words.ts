@@ -114,7 +114,8 @@ function mayHaveRuns({ u32, bytes, scratch }: LoaderThread, begin: number, end: 
 function findTextFields(
   rules: ParseRules,
 ): { readonly by: number; readonly fields: readonly number[] } | undefined {
-  if (rules.kind === 'words') return { by: rules.delimiter, fields: [rules.field] };
+  if (rules.kind === 'words')
+    return { by: rules.delimiter, fields: rules.hasTags ? [] : [rules.field] };
   if (rules.kind === 'table') return { by: rules.delimiter, fields: rules.cut };
   const fields = rules.kind === 'text' ? rules.fields : undefined;
   return fields && { by: fields.delimiter, fields: [fields.textField] };
@@ -122,7 +123,7 @@ function findTextFields(
 
 function needsSegmenting(rules: ParseRules): boolean {
   if (rules.kind === 'table') return rules.cut.length > 0;
-  return rules.kind === 'words' || (rules.kind === 'text' && rules.cut);
+  return rules.kind === 'words' ? !rules.hasTags : rules.kind === 'text' && rules.cut;
 }
 
 /** Returns the function that segments the cells of a field of a typed table. */

@@ -53,6 +53,8 @@ export function createWordTable(thread: LoaderThread, task: LexiconTask): number
   const { wordsMax, threads, shortest } = task;
   const table = arena.allocate(WordTable.bytes);
   const slots = 2 ** Math.ceil(Math.log2(2 * wordsMax));
+  // Tags may be long. A character has at most three bytes.
+  const maxBytes = Math.max(wordsMax * WORD_BYTES, task.separator ? 3 * task.keep.length : 0);
   const header = {
     count: 0,
     bytes: 0,
@@ -62,8 +64,8 @@ export function createWordTable(thread: LoaderThread, task: LexiconTask): number
     entries: arena.allocate(wordsMax * WordEntry.bytes),
     maxEntries: wordsMax,
     // Texts are compared 16 bytes at a time.
-    texts: arena.allocate(wordsMax * WORD_BYTES + 16),
-    maxBytes: wordsMax * WORD_BYTES,
+    texts: arena.allocate(maxBytes + 16),
+    maxBytes,
     letters: arena.allocate(LETTERS_END * 4),
     stopWords: 0,
     minLength: shortest,
@@ -71,6 +73,7 @@ export function createWordTable(thread: LoaderThread, task: LexiconTask): number
     where: arena.allocate(threads * wordsMax * 4),
     hasPairs: task.pairs ? 1 : 0,
     counted: (task.numbers ? 1 : 0) + (task.skipsHtmlTags ? 2 : 0),
+    separator: task.separator?.charCodeAt(0) ?? 0,
   };
   const { get, set } = viewStruct(arena, WordTable, table);
   set(header);

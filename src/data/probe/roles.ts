@@ -131,11 +131,14 @@ export function findRoleCandidates(role: Role, names: readonly string[]) {
   return { best, others: others.flat() };
 }
 
-export function hasUserAndItem(cells: readonly string[]): boolean {
-  return (['user', 'item'] as const).every(
-    (role) => findRoleCandidates(role, cells).best.length > 0,
-  );
+/** The columns that are named like a user and like an item; none unless there are both. */
+export function findUserAndItem(names: readonly string[]): readonly number[] {
+  const found = (['user', 'item'] as const).map((role) => findRoleCandidates(role, names).best);
+  return found.every(({ length }) => length > 0) ? found.flat() : [];
 }
+
+export const hasUserAndItem = (cells: readonly string[]): boolean =>
+  findUserAndItem(cells).length > 0;
 
 const remedy = msg`choose them with --user COLUMN --item COLUMN --rating COLUMN, by name or number`;
 

@@ -23,7 +23,7 @@ export type ColumnUses = {
   isPredicted(at: number): boolean;
   isUsed(at: number): boolean;
   /** The type that the options prescribe; undefined if it is inferred. */
-  forcedKind(at: number): 'text' | 'categorical' | 'numeric' | undefined;
+  forcedKind(at: number): 'text' | 'tags' | 'categorical' | 'numeric' | undefined;
 };
 
 /**
@@ -60,7 +60,7 @@ export function resolveColumnOptions(
   options: SamplesOptions,
 ): ColumnUses {
   const { label = 'last', labels, table = {} } = options;
-  const find = (option: 'categorical' | 'numeric' | 'text' | 'drop' | 'columns') =>
+  const find = (option: 'categorical' | 'numeric' | 'text' | 'tags' | 'drop' | 'columns') =>
     findColumns(columns, table[option], option);
   const targets = findTargetFields(columns, options);
   const drop = find('drop');
@@ -73,7 +73,7 @@ export function resolveColumnOptions(
     return chooseDefaultLabel(columns, { locale, table, named: shape.hasHeader, roles: others });
   };
   const { column: target, doubt } = targets.length === 0 ? chooseLabel() : {};
-  const kinds = (['text', 'categorical', 'numeric'] as const).map(
+  const kinds = (['text', 'tags', 'categorical', 'numeric'] as const).map(
     (kind) => [kind, find(kind)] as const,
   );
   const only = find('columns');

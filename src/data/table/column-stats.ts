@@ -111,6 +111,8 @@ export type ColumnStats = Readonly<Record<keyof typeof counts | keyof typeof dou
     /** Distinct texts and their counts. The list is incomplete if `many` or `dated`. */
     readonly texts: Map<string, number>;
     readonly many: boolean;
+    /** If `many`: some texts, which unlike those of `texts` are not chosen for being frequent. */
+    readonly samples: string[];
     /** True if `texts` omits some dates: a chunk whose texts are all dates does not list them. */
     readonly dated: boolean;
   };
@@ -124,6 +126,10 @@ const mergeRanges = (one: Range, other: Range): Range => ({
   least: Math.min(one.least, other.least),
   largest: Math.max(one.largest, other.largest),
 });
+
+/** Typical texts of a column. */
+export const listExamples = ({ texts, samples }: ColumnStats): readonly string[] =>
+  samples.length > 0 ? samples : [...texts.keys()];
 
 export const countMatchingCells = (
   texts: Iterable<readonly [string, number]>,
@@ -261,6 +267,7 @@ function decodeColumnStats(
     numberBits: bytes.subarray(4 * NUMBER_BITS, 4 * NUMBER_BITS + 32),
     distinctEstimate: estimateDistinctValues(i32.subarray(SKETCH, SKETCH + SKETCH_WORDS)),
     texts: new Map<string, number>(),
+    samples: [],
     many: i32[statsWord.many] !== 0,
     dated: i32[statsWord.dated] !== 0,
   };
@@ -288,8 +295,9 @@ export function mergeColumnStats(
   for (const { texts, columnCounts } of profiles) {
     if (columnCounts.length === 0) continue;
     for (const [i, text] of texts.split('\n').entries()) {
-      const known = columns[columnCounts[2 * i] ?? 0]?.texts;
-      if (known !== undefined) incrementCount(known, text, columnCounts[2 * i + 1]);
+      const [column, count] = [columns[columnCounts[2 * i] ?? 0], columnCounts[2 * i + 1]];
+      if (count === 0) column?.samples.push(text);
+      else if (column !== undefined) incrementCount(column.texts, text, count);
     }
   }
   return columns;

@@ -18,7 +18,7 @@ export type ColumnType =
       readonly separator: string;
       readonly list?: true;
     }
-  | { readonly kind: 'words'; readonly areIds?: boolean }
+  | { readonly kind: 'words'; readonly areIds?: boolean; readonly separator?: string }
   | { readonly kind: 'category'; readonly categories: readonly string[] }
   /** The categories are not all known yet, because some are numbers. A second profiling pass lists them. */
   | { readonly kind: 'category'; readonly categories: undefined }

@@ -66,6 +66,7 @@ async function extendWords(
   const mark = session.arena.mark();
   const batch = await countColumnWords(session, probes, {
     areIds: hasDigitWord(feature.words),
+    separator: feature.separator,
     field,
     rows,
     pairs: words.some(isBigram),

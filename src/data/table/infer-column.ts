@@ -23,8 +23,13 @@ import {
 } from './names.ts';
 import { coversColumn, hasIntegers, inferNumberType, countPresent } from './numbers.ts';
 import { inferChoices, inferNumberList, numericDateToDays } from './derived-features.ts';
-import { dateColumn, type CellFormat, type IgnoreReason } from '../../engine/dataset/schema.ts';
-import { inferTags } from './tags.ts';
+import {
+  dateColumn,
+  type CellFormat,
+  type Encoding,
+  type IgnoreReason,
+} from '../../engine/dataset/schema.ts';
+import { chooseTagSeparator, inferTags } from './tags.ts';
 import { addTimeZone } from './time-zones.ts';
 import type { TableOptions } from '../load/sample-options.ts';
 import { groupBy } from '../../base/lists.ts';
@@ -154,7 +159,7 @@ function couldBeRowIndex(column: ColumnStats): boolean {
 }
 
 /** Detects an index or id column in a table with a header. It may identify the rows, or groups of rows. */
-function inferIdentifier(column: ColumnStats): TypeInference | undefined {
+function inferIdentifier(column: ColumnStats, isId = false): TypeInference | undefined {
   const { heading: name } = column;
   if (name === '' || INDEX_NAME.test(name)) {
     if (isRowIndex(column)) return dropColumn('index');
@@ -167,7 +172,7 @@ function inferIdentifier(column: ColumnStats): TypeInference | undefined {
     ]);
   }
   const all = countPresent(column);
-  if (!isIdName(name) || column.numbers < all || !hasIntegers(column)) return undefined;
+  if (!(isId || isIdName(name)) || column.numbers < all || !hasIntegers(column)) return undefined;
   // This is an estimate. In a borderline case, the second profiling pass counts exactly.
   const distinct = estimateDistinctNumbers(column);
   // A column with only two values is a flag, such as "member", not an identifier.
@@ -277,8 +282,11 @@ function inferDate(
 type InferOptions = TableOptions & {
   /** True if the table has a header. An unnamed column is then a row index. */
   readonly named: boolean;
-  readonly keepsPositions?: boolean;
-  readonly asked?: 'categorical' | 'numeric' | 'text' | undefined;
+  readonly keepsPositions?: boolean | undefined;
+  readonly legacyColumns?: boolean | undefined;
+  /** True if the column has ids, whatever its name. */
+  readonly isId?: boolean;
+  readonly asked?: Encoding | 'numeric' | undefined;
 };
 
 export function inferColumnType(
@@ -289,6 +297,8 @@ export function inferColumnType(
   const { named, asked } = options;
   if (countPresent(column) === 0) return dropColumn('empty');
   if (asked === 'text') return toInference({ kind: 'words' });
+  if (asked === 'tags')
+    return toInference({ kind: 'words', separator: chooseTagSeparator(column) });
   if (asked === 'categorical') {
     const isWhole = !column.many && !column.dated && column.numbers === 0;
     const categories = [...column.texts.keys()].sort();
@@ -296,9 +306,9 @@ export function inferColumnType(
   }
   // A column that is declared numeric gets a type or an error.
   if (asked === 'numeric') return inferNumberType(column, locale, options, true)!;
-  const tags = inferTags(column, options.keepsPositions);
+  const tags = inferTags(column, options);
   if (tags !== undefined) return tags;
-  const identifier = named ? inferIdentifier(column) : undefined;
+  const identifier = named ? inferIdentifier(column, options.isId) : undefined;
   if (identifier !== undefined) return identifier;
   if (hasNumericDates(column)) {
     const inferred = toInference({ kind: 'date', form: { dayFirst: locale.dayFirst } });

@@ -247,7 +247,7 @@ export async function applySchema(
   const lexicons = new Map<number, WordMapping>();
   for (const { feature, field } of features) {
     if (feature.kind === 'words')
-      lexicons.set(field, await createKnownLexicon(session, probes, feature.words));
+      lexicons.set(field, await createKnownLexicon(session, probes, feature));
   }
   const partial = { features, label, locale: schema, lexicons, codes, id, group };
   const mapping = completeMapping(profiled, partial, !compared);

@@ -6,6 +6,7 @@ import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { warnOfNoEffect } from '../convert/detect-format.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
+import { findUserAndItem } from '../probe/roles.ts';
 import { parseMissingCodes } from './codes.ts';
 import { resolveColumnOptions, type ColumnUses } from './column-options.ts';
 import { isConstant } from './default-label.ts';
@@ -58,7 +59,7 @@ export const prefixWithPath = ({ path }: Probe, texts: readonly Message[]) =>
 function inferColumnTypes(
   columns: readonly ColumnStats[],
   probe: Probe,
-  table: TableOptions & Pick<Session, 'keepsPositions'>,
+  table: TableOptions & Pick<SamplesOptions, 'keepsPositions' | 'legacyColumns' | 'hasRatingIds'>,
   uses: ColumnUses,
   allowsRowIndex = false,
 ): InferredTypes {
@@ -67,6 +68,7 @@ function inferColumnTypes(
   const warnings = prefixWithPath(probe, shape.doubts);
   const notes: Message[] = [];
   const types = new Map<number, ColumnType>();
+  const ids = table.hasRatingIds === true ? findUserAndItem(columns.map(({ name }) => name)) : [];
   for (const column of columns) {
     const { at } = column;
     if (!uses.isUsed(at)) {
@@ -77,6 +79,7 @@ function inferColumnTypes(
     const inferred = inferColumnType(column, locale, {
       ...table,
       named: isNamed,
+      isId: ids.includes(at),
       asked: uses.forcedKind(at),
     });
     types.set(at, inferred.type);
@@ -150,9 +153,10 @@ export async function inferTable(
   options: SamplesOptions,
   needsCodeCheck = mayHaveCode,
 ): Promise<InferredTable> {
-  const table = { ...options.table, keepsPositions: session.keepsPositions };
-  const [first] = probes;
-  const codes = parseMissingCodes(table.missingValues);
+  const { legacyColumns, hasRatingIds } = options;
+  const { keepsPositions } = session;
+  const table = { ...options.table, keepsPositions, legacyColumns, hasRatingIds };
+  const [[first], codes] = [probes, parseMissingCodes(table.missingValues)];
   checkTimeZone(table.timeZone);
   let distinctMax = DEFAULT_MAX_CATEGORIES + 1;
   const profileAll = (asTexts: readonly number[] = []) =>

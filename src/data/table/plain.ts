@@ -1,4 +1,5 @@
 // Tables of plain numbers: recognises them by their first lines, and builds their schema without examining all cells.
+import { findUserAndItem } from '../probe/roles.ts';
 import { upTo } from '../../base/lists.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';
 import { requireStorage } from '../load/text-samples.ts';
@@ -45,6 +46,7 @@ function findTrainingLabel(shape: CsvShape, options: SamplesOptions): number | u
   // The full examination decides whether an ascending column is a row index.
   if (rising.some((field) => field !== at && !isMeasureName(headings[field] ?? '')))
     return undefined;
+  if (options.hasRatingIds === true && findUserAndItem(names).length > 0) return undefined;
   const arePlain = !hasHeader || names.every((name, field) => field === at || isPlainName(name));
   return arePlain ? at : undefined;
 }

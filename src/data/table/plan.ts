@@ -11,7 +11,7 @@ import { numberRange, type ColumnStats } from './column-stats.ts';
 import { listMissingEntries, createKnownTask, type KnownText } from './codes.ts';
 import { deriveDateFeatures, createPartFeatures } from './derived-features.ts';
 import { selectCodedCategories } from './many-categories.ts';
-import { describeDroppedColumns } from './reasons.ts';
+import { describeDroppedColumns, suggestEncoding } from './reasons.ts';
 import { listTransitions } from './time-zones.ts';
 import {
   dateColumn,
@@ -22,7 +22,7 @@ import {
   type IgnoredColumn,
   type NumberColumn,
   type Schema,
-  type WordsColumn,
+  type Vocabulary,
 } from '../../engine/dataset/schema.ts';
 import { booleanWords } from '../../base/booleans.ts';
 import type { SamplesOptions, TableOptions } from '../load/sample-options.ts';
@@ -90,7 +90,7 @@ type EncodingOptions = {
   /** The numeric fields whose missing cells stay NaN. */
   readonly gaps: { has(field: number): boolean };
   /** The vocabulary of each text column, with the inverse document frequencies (`rarity`). */
-  readonly words: ReadonlyMap<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>;
+  readonly words: ReadonlyMap<number, Vocabulary>;
 };
 
 /** Builds the feature of a non-text column. Adds a missing-value indicator if asked for, or if only the gaps vary. */
@@ -189,8 +189,10 @@ export function buildSchema(
   for (const column of columns) {
     const type = judged.get(column.at);
     if (column.at === label?.at || targets.includes(column.at) || type === undefined) continue;
-    if (type.kind === 'out') leftOut.push({ ...toColumnRef(column), why: type.why });
-    else {
+    if (type.kind === 'out') {
+      const usableAs = suggestEncoding(column, type);
+      leftOut.push({ ...toColumnRef(column), why: type.why, ...(usableAs && { usableAs }) });
+    } else {
       const created = createFeatures(column, type, features, encoding);
       const ragged = isRaggedItem(column, columns) && { ragged: true as const };
       features.push(...created.map((feature) => ({ ...feature, ...ragged })));

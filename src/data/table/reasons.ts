@@ -1,11 +1,13 @@
 // Explains why columns of a table are dropped, with sample cells. Shared by training and `inspect`.
 import { parseDate } from '../cells/dates.ts';
 import { toAscii } from '../cells/to-ascii.ts';
-import type { ColumnStats } from './column-stats.ts';
-import type { IgnoredColumn, IgnoreReason } from '../../engine/dataset/schema.ts';
-import { DEFAULT_MAX_CATEGORIES, MIN_ROWS_PER_VALUE } from './infer-column.ts';
+import { estimateDistinctNumbers, listExamples, type ColumnStats } from './column-stats.ts';
+import { formatColumnArgument } from './names.ts';
+import { mayHaveTags } from './tags.ts';
+import type { Encoding, IgnoredColumn, IgnoreReason } from '../../engine/dataset/schema.ts';
+import { CATEGORIES_MAX, DEFAULT_MAX_CATEGORIES, MIN_ROWS_PER_VALUE } from './infer-column.ts';
 import type { ColumnType } from './column-type.ts';
-import { msg, type Message } from '../../base/message.ts';
+import { joinMessages, msg, type Message } from '../../base/message.ts';
 
 const SAMPLE = 24;
 
@@ -40,11 +42,31 @@ export const isGarbled = (column: ColumnStats): boolean => explainGarbled(column
 /** Minimum number of words in prose; shorter cells are names. */
 const WORDS = 3;
 
+const areMostlyLong = (texts: readonly string[]): boolean =>
+  2 * texts.filter((text) => text.split(/\s+/).length >= WORDS).length > texts.length;
+
 /** True for a dropped column that holds prose, so that its words could be features. */
 export function isProse(column: ColumnStats, type: ColumnType | undefined): boolean {
   if (type?.kind !== 'out' || !['text', 'identifier'].includes(type.why)) return false;
-  const long = [...column.texts.keys()].filter((text) => text.split(/\s+/).length >= WORDS);
-  return 2 * long.length > column.texts.size && !isGarbled(column);
+  return areMostlyLong([...column.texts.keys()]) && !isGarbled(column);
+}
+
+/** Exact if all values are listed. The sketch of numbers is the more precise one until it fills up. */
+function estimateDistinct(column: ColumnStats): number {
+  const { texts, many, numbers, distinctEstimate } = column;
+  if (numbers === 0) return many ? distinctEstimate : texts.size;
+  const few = estimateDistinctNumbers(column);
+  return few < DEFAULT_MAX_CATEGORIES ? few + texts.size : distinctEstimate;
+}
+
+/** How a dropped column could be a feature; undefined if nothing in it recurs. */
+export function suggestEncoding(column: ColumnStats, type: ColumnType): Encoding | undefined {
+  if (type.kind !== 'out' || !['text', 'identifier'].includes(type.why) || isGarbled(column))
+    return undefined;
+  if (mayHaveTags(column, WORDS)) return 'tags';
+  if (areMostlyLong(listExamples(column))) return 'text';
+  const maxDistinct = Math.min(CATEGORIES_MAX, (column.rows - column.missing) / 1.5);
+  return estimateDistinct(column) <= maxDistinct ? 'categorical' : undefined;
 }
 
 /** True if a column has too many values to list, but several rows for each. */
@@ -99,12 +121,17 @@ export function describeDroppedColumns(
     ({ why, name }) => why !== 'asked' && !(why === 'empty' && name === ''),
   );
   if (reported.length === 0) return [];
-  const lines = reported.slice(0, 8).map(({ name, at, why }) => {
+  const lines = reported.slice(0, 8).map(({ name, at, why, usableAs }) => {
     const column = columns.find((other) => other.at === at);
-    return `${name === '' ? `column ${at}` : name}: ${column ? describeDropReason(column, why) : why}`;
+    const line = `${name === '' ? `column ${at}` : name}: ${column ? describeDropReason(column, why) : why}`;
+    return usableAs
+      ? msg`${line}, which --${usableAs} ${formatColumnArgument({ name, at })} keeps`
+      : line;
   });
   const more = reported.length > 8 ? `; and ${reported.length - 8} more` : '';
-  const texts = reported.some(({ why }) => why !== 'empty' && why !== 'constant');
+  const texts = reported.some(
+    ({ why, usableAs }) => !usableAs && why !== 'empty' && why !== 'constant',
+  );
   const hint = texts ? msg`; override with --numeric, --categorical or --text` : '';
-  return [msg`dropped ${lines.join('; ')}${more}${hint}`];
+  return [msg`dropped ${joinMessages(lines, '; ')}${more}${hint}`];
 }

@@ -1,9 +1,10 @@
 // Infers the type of a column whose cells were lists of strings (cells/lists.ts) or of IDs: a column of 1 or 0 for each
-// tag, or the words of the tags if there are too many.
+// tag, or a sparse vocabulary of tags if there are many.
 import { isIdListText, TagDetector } from '../cells/integer-tags.ts';
 import { TAG_SEPARATOR } from '../cells/lists.ts';
-import { splitChoices } from '../cells/multi-value.ts';
-import type { ColumnStats } from './column-stats.ts';
+import { splitChoices, splitTags } from '../cells/multi-value.ts';
+import type { SamplesOptions } from '../load/sample-options.ts';
+import { listExamples, type ColumnStats } from './column-stats.ts';
 import type { TypeInference } from './column-type.ts';
 import { formatColumnName } from './names.ts';
 
@@ -23,8 +24,31 @@ function hasIntegerTags({ texts, numbers, many }: ColumnStats): boolean {
   return detector.hasTags;
 }
 
-/** Undefined for a column without lists of tags. `keepsPositions`: see `LoadOptions`. */
-export function inferTags(column: ColumnStats, keepsPositions = false): TypeInference | undefined {
+/** The separator that most cells of a column of tags have. Cells that were lists need none, but a later CSV file has commas. */
+export function chooseTagSeparator(column: ColumnStats): string {
+  const texts = listExamples(column);
+  const count = (separator: string) => texts.filter((text) => text.includes(separator)).length;
+  if (count(TAG_SEPARATOR) > 0) return count(',') > 0 ? TAG_SEPARATOR : ',';
+  return [',', ';', '|'].reduce((best, other) => (count(other) > count(best) ? other : best));
+}
+
+/** True if the cells of a column have several parts, which recur, and on average have fewer than `words` words. */
+export function mayHaveTags(column: ColumnStats, words: number): boolean {
+  const separator = chooseTagSeparator(column);
+  const texts = listExamples(column);
+  const tags = texts.flatMap((text) => splitTags(text, separator));
+  const areShort = tags.join(' ').split(' ').length < words * tags.length;
+  return areShort && tags.length > 1.5 * texts.length && new Set(tags).size < tags.length;
+}
+
+/** Undefined for a column without lists of tags. */
+export function inferTags(
+  column: ColumnStats,
+  {
+    keepsPositions = false,
+    legacyColumns = false,
+  }: Pick<SamplesOptions, 'keepsPositions' | 'legacyColumns'>,
+): TypeInference | undefined {
   const texts = [...column.texts.keys()];
   const areIds = !keepsPositions && hasIntegerTags(column);
   if (!areIds && !texts.some((text) => text.includes(TAG_SEPARATOR))) return undefined;
@@ -34,9 +58,13 @@ export function inferTags(column: ColumnStats, keepsPositions = false): TypeInfe
   // A list with a single number is counted as a number, and is not among the texts.
   const areListed = !column.many && column.numbers === 0;
   if (!areListed || tags.size > TAGS_MAX || tags.size * texts.length > ENTRIES_MAX) {
-    const note = `${formatColumnName(column)} has lists of many different tags, whose words become features`;
+    const note = `${formatColumnName(column)} has lists of many different tags; those that recur become features`;
     const areDigits = !keepsPositions && /^\d+$/.test(all);
-    return { type: { kind: 'words', areIds: areDigits }, doubts: [], notes: [note] };
+    const tokens =
+      areDigits || legacyColumns
+        ? { areIds: areDigits }
+        : { separator: chooseTagSeparator(column) };
+    return { type: { kind: 'words', ...tokens }, doubts: [], notes: [note] };
   }
   // A later CSV file has the lists as text: {a,b} or ["a", "b"].
   const separator = all.includes(',') ? TAG_SEPARATOR : ',';

@@ -13,7 +13,7 @@ import type { Probes } from '../probe/shapes.ts';
 import type { InferredTable } from './infer-types.ts';
 import type { WordMapping } from './field-mapping.ts';
 import { createTablePlans, asCsvShape } from './profile.ts';
-import type { WordsColumn } from '../../engine/dataset/schema.ts';
+import type { Vocabulary } from '../../engine/dataset/schema.ts';
 
 /** Inverse document frequency, ln((1 + rows) / documents), to six digits. It is near 0 for a word in every row. */
 const computeIdf = (documents: number, rows: number) =>
@@ -27,12 +27,13 @@ export const hasDigitWord = (words: readonly string[]): boolean =>
 export async function createKnownLexicon(
   session: Session,
   probes: Probes,
-  known: readonly string[],
+  { words: known, separator }: Vocabulary,
 ): Promise<WordMapping> {
   const minLength = hasDigitWord(known) ? 1 : undefined;
   const { table, stops } = await createLexicon(session, probes, {
     known,
     minLength,
+    separator,
     numbers: true,
   });
   return { table, map: 0, shift: stops };
@@ -47,20 +48,34 @@ export async function countColumnWords(
     rows,
     pairs,
     areIds,
+    separator,
   }: {
     readonly field: number;
     readonly rows: number;
     readonly pairs: boolean;
     readonly areIds: boolean;
+    readonly separator: string | undefined;
   },
 ) {
   const readsAllRows = session.world.size === 1 || session.whole;
   const tokens = areIds ? { minLength: 1 } : { pairs };
-  const lexicon = await createLexicon(session, probes, { known: [], ...tokens, numbers: true });
+  const lexicon = await createLexicon(session, probes, {
+    known: [],
+    ...tokens,
+    separator,
+    numbers: true,
+  });
   const { table } = lexicon;
   const needs = new Uint8Array(asCsvShape(probes[0]).fields);
   needs[field] = fieldNeed.used | fieldNeed.words;
-  const rules = { kind: 'words', field, table, needs, codes: [] } as const;
+  const rules = {
+    kind: 'words',
+    field,
+    hasTags: separator !== undefined,
+    table,
+    needs,
+    codes: [],
+  } as const;
   const plans = createTablePlans(probes, (form) => ({ ...rules, ...form }));
   const { notes } = await parseFiles(session, plans, readsAllRows ? 'whole' : 'shared');
   const counted = { path: probes[0].path, documents: rows, blocks: [], alone: readsAllRows };
@@ -91,22 +106,34 @@ export async function fitVocabularies(
       msg`${wordOption} applies to text columns, but there are none: select them with --text`,
     );
   }
-  const words = new Map<number, Pick<WordsColumn, 'words' | 'rarity' | 'cut'>>();
+  const words = new Map<number, Vocabulary>();
   const lexicons = new Map<number, WordMapping>();
   const [first] = probes;
   const rows = columns[0]?.rows ?? 0;
   for (const field of fields) {
     const type = judged.get(columns[field]!.at);
-    const areIds = type?.kind === 'words' && type.areIds === true;
-    const counted = await countColumnWords(session, probes, { field, rows, pairs, areIds });
+    const { areIds = false, separator } = type?.kind === 'words' ? type : {};
+    const counted = await countColumnWords(session, probes, {
+      field,
+      rows,
+      pairs,
+      areIds,
+      separator,
+    });
     const { words: vocabulary, rarity, isCut: isSegmented, numbering } = counted;
     if (vocabulary.length === 0) {
       const rule = `column ${formatFieldName(asCsvShape(first), field)} has no word that occurs in two rows`;
       throw new SystemError('ERR_DATA', msg`${first.path}: ${rule}; exclude it with --drop`);
     }
     const cut = isSegmented && { cut: true as const };
-    words.set(field, { words: vocabulary, ...(tfIdf && { rarity }), ...cut });
-    lexicons.set(field, numbering ?? (await createKnownLexicon(session, probes, vocabulary)));
+    const fitted = {
+      words: vocabulary,
+      ...(tfIdf && { rarity }),
+      ...cut,
+      ...(separator && { separator }),
+    };
+    words.set(field, fitted);
+    lexicons.set(field, numbering ?? (await createKnownLexicon(session, probes, fitted)));
   }
   return { words, lexicons };
 }

@@ -178,6 +178,8 @@ export type Samples = LabelScaling & {
   readonly schema?: Schema;
   /** For data without a schema: what was subtracted from the columns that are far from zero. */
   readonly columnOffsets?: readonly ColumnOffset[];
+  /** What a solver's copy has subtracted from some columns after they were rounded to float32. */
+  readonly shifts?: readonly (readonly [column: number, shift: number])[];
   /** For a training set: the predicted column, and the reason for its choice. */
   readonly label?: LabelChoice;
   /** Set if several columns are predicted; `labels` is then 'none'. A file to test or predict may lack some of them. */

@@ -118,7 +118,11 @@ export type WordsColumn = FeatureBase & {
   readonly rarity?: readonly number[];
   /** The texts are in scripts without blanks between words. */
   readonly cut?: true;
+  /** Set if the cells are lists of tags. Its `words` are then whole tags, which this character separates. */
+  readonly separator?: string;
 };
+
+export type Vocabulary = Omit<WordsColumn, keyof FeatureBase | 'kind'>;
 
 export type FeatureColumn = NumberColumn | CategoryColumn | CodeColumn | WordsColumn;
 
@@ -142,7 +146,13 @@ export type IgnoreReason =
   | 'empty'
   | 'constant'
   | 'asked';
-export type IgnoredColumn = ColumnRef & { readonly why: IgnoreReason };
+/** The table options that make features of a column with many distinct values. */
+export type Encoding = 'text' | 'tags' | 'categorical';
+export type IgnoredColumn = ColumnRef & {
+  readonly why: IgnoreReason;
+  /** Set if its words, tags or values recur, so that a model may learn from them. */
+  readonly usableAs?: Encoding;
+};
 
 export type Schema = {
   /** The training file had a header, so later files are matched by column name. */

@@ -1,6 +1,6 @@
 // The stage of a fit between reading and training: settles the model and the options that depend on the data. Files and
 // a program's data take this same way, so that a table gives one model from any source.
-import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
 import type { Choice, Chooser } from '../../models/auto/model.ts';
 import type { Model } from '../../models/core/model.ts';
 import { listDefaults } from '../../models/core/options/options.ts';
@@ -9,16 +9,15 @@ import type { Trainable } from '../read/training-data.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { resolveDataDefaults } from './data-defaults.ts';
 import { findLeakageWarnings } from './leakage.ts';
+import type { WithData } from './trial.ts';
 import type { Message } from '../../base/message.ts';
-
-type WithData = { readonly data: Dataset };
 
 export type AdaptContext<Read> = Omit<DefaultsContext<Read>, 'model' | 'reload'> & {
   readonly model: Trainable | Chooser;
   /** Absent for data that is used as it is, such as a program's matrix. */
   readonly reload?: DefaultsContext<Read>['reload'] | undefined;
   /** For `auto`: reads a table again for a model that takes categories and missing cells as they are. */
-  readCoded?(model: Model<Samples>): Promise<Read>;
+  readCoded?(model: Model<Samples>, table: TrainingSetup<Read>['table']): Promise<Read>;
   /** The options to warn about if they have no effect, by their command-line names. */
   readonly given: readonly string[];
   warnOfUnused(text: Message): void;
@@ -50,7 +49,9 @@ async function selectModel<Read extends WithData>(
   const data = setup.read.data as Samples;
   let coded: Promise<Read> | undefined;
   const readFor = (model: Model<Samples>) =>
-    model.coded === true && data.schema && readCoded ? (coded ??= readCoded(model)) : setup.read;
+    model.coded === true && data.schema && readCoded
+      ? (coded ??= readCoded(model, setup.table))
+      : setup.read;
   const chosen = await choose(session, {
     ...request,
     data,
@@ -68,12 +69,41 @@ async function selectModel<Read extends WithData>(
   };
 }
 
+/** The first candidate, a linear model, judges the columns for all. */
+async function chooseColumnsForAuto<Read extends WithData>(
+  context: DefaultsContext<Read>,
+  { findQuickModel }: Chooser,
+  initial: TrainingSetup<Read>,
+): Promise<TrainingSetup<Read>> {
+  const model = findQuickModel(initial.read.data as Samples);
+  const { options } = initial;
+  const { chooseColumns } = await import('./columns.ts');
+  const chosen = await chooseColumns(
+    {
+      ...context,
+      model,
+      alike: true,
+      reload: ({ table }) => context.reload({ table, options }),
+    },
+    { ...initial, options: listDefaults(model.options) },
+  );
+  return { ...chosen, options };
+}
+
 export async function adaptToData<Read extends WithData>(
   context: AdaptContext<Read>,
   initial: TrainingSetup<Read>,
 ): Promise<Adapted<Read>> {
   const { model, reload } = context;
   warnOfInput(context, initial);
-  const setup = reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial;
-  return 'choose' in model ? selectModel(context, model, setup) : { ...setup, model };
+  if ('choose' in model) {
+    const setup = reload
+      ? await chooseColumnsForAuto({ ...context, reload }, model, initial)
+      : initial;
+    return selectModel(context, model, setup);
+  }
+  return {
+    ...(reload ? await resolveDataDefaults({ ...context, reload }, initial) : initial),
+    model,
+  };
 }

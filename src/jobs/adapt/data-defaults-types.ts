@@ -1,6 +1,7 @@
 // What the steps of data-defaults.ts are given, and what they return.
 import type { TableOptions } from '../../data/load/sample-options.ts';
-import type { LooseModel, Session, TrainRequest } from '../../models/core/model.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { LooseModel, Session, PenaltyScaler, TrainRequest } from '../../models/core/model.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
 import type { Message } from '../../base/message.ts';
 
@@ -9,8 +10,15 @@ export type TrainingSetup<Read> = {
   readonly options: ModelOptions;
   readonly table: TableOptions | undefined;
   readonly read: Read;
-  /** Tells the user what was chosen, and why. */
-  readonly note?: Message;
+  /** Tell the user what was chosen, and why. */
+  readonly notes?: readonly Message[];
+};
+
+/** Where an estimator class differs from its model. */
+export type ClassRules = {
+  /** Options of the model that depend on the rows, by their names on the command line. */
+  readonly deriveOptions?: (data: Samples, options: ModelOptions) => ModelOptions;
+  readonly scalePenalty?: PenaltyScaler;
 };
 
 export type DefaultsContext<Read> = {
@@ -22,10 +30,16 @@ export type DefaultsContext<Read> = {
   readonly typed: readonly string[];
   /** The request of a trial, apart from its data and options. `from` is the model of a warm start. */
   readonly request: Omit<TrainRequest<never>, 'data' | 'options'>;
-  /** A training with checkpoints must read its data the same way when it resumes. */
-  readonly hasCheckpoint?: boolean;
+  readonly classRules?: ClassRules;
+  /** A resumed training has the results of its trials among its options. */
+  readonly isResumed?: boolean;
   /** A resumed training keeps its original scaling. */
   readonly keepsScaling?: boolean;
-  /** Reads the training data again, with other settings. */
+  /** On several hosts: this host alone, with all rows. */
+  readonly readAlone?: () => Promise<{
+    readonly context: DefaultsContext<Read>;
+    readonly read: Read;
+  }>;
+  /** Reads the training data again, with other settings. @throws ERR_LIMIT unless it fits into memory twice */
   reload(settings: Omit<TrainingSetup<Read>, 'read'>): Promise<Read>;
 };

@@ -1,5 +1,5 @@
-// The defaults that depend on the training data: tf-idf weights with their penalty, and standardization. The command
-// line, `train()` and the estimator classes all resolve them here, so that a table gives one model from any source.
+// The defaults that depend on the training data. The command line, `train()` and the estimator classes all resolve them
+// here, so that a table gives one model from any source.
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { OptionSpec } from '../../models/core/options/options.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
@@ -18,21 +18,13 @@ export function shouldStandardize(
   return isSupported && given['standardize'] === undefined && !hasUnscaledPenalty;
 }
 
-/** Resolves the word weighting and the column scaling of a training. */
 export async function resolveDataDefaults<Read extends { readonly data: Dataset }>(
   context: DefaultsContext<Read>,
   initial: TrainingSetup<Read>,
 ): Promise<TrainingSetup<Read>> {
-  const setup =
-    context.model.weighsWords === true
-      ? await (await import('./word-weights.ts')).chooseWordWeighting(context, initial)
-      : initial;
-  if (setup.options['standardize'] !== false || context.keepsScaling === true) return setup;
-  // A warm start keeps the scaling of its model.
-  const saved = context.request.from?.options?.['standardize'];
-  const standardize =
-    context.alike && typeof saved === 'boolean'
-      ? saved
-      : await (await import('./standardize.ts')).resolveStandardize(context, setup.read.data);
-  return { ...setup, options: { ...setup.options, standardize } };
+  const { triesColumns, scalePenalty, weighsWords } = context.model;
+  if ((triesColumns ?? scalePenalty ?? weighsWords) !== undefined)
+    return (await import('./run-trials.ts')).runTrials(context, initial);
+  if (initial.options['standardize'] !== false) return initial;
+  return (await import('./standardize.ts')).withScaling(context, initial);
 }

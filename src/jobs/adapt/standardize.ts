@@ -1,35 +1,16 @@
 // Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
-// age because its numbers are larger. Tables are standardised by default, unless all columns share one unit, or
+// age because its numbers are larger. Tables are standardised by default, unless
 // --C, --alpha or --lambda gives a penalty in the columns' units.
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
-import type { Session, LooseModel } from '../../models/core/model.ts';
-import { weightOf } from '../../models/core/prepare/sample-weights.ts';
+import type { Session } from '../../models/core/model.ts';
 import {
-  hasUniformUnit,
   hasUniformScale,
   computeMeanAndStdDev,
   warnIfScalesDiffer,
 } from '../../models/core/parallel/moments.ts';
 import { arePixels } from '../../models/core/prepare/pixels.ts';
-import type { DefaultsContext } from './data-defaults-types.ts';
+import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { msg } from '../../base/message.ts';
-
-/** Minimum rows per column for weights to be learnt well without a penalty. */
-const rowsMin = 10;
-
-/**
- * True if the columns should stay unscaled. A model of distances keeps pixels unscaled. A model with few rows per
- * column keeps columns of one unit unscaled: nearly constant columns are then noise, which scaling would amplify.
- */
-async function shouldKeepScale(
-  session: Session,
-  data: Samples,
-  { purpose }: Pick<LooseModel, 'purpose'>,
-): Promise<boolean> {
-  if (purpose === 'patterns') return arePixels(session, data);
-  if (weightOf(data) >= rowsMin * data.columns) return false;
-  return hasUniformUnit(data, (await computeMeanAndStdDev(session, data)).deviations);
-}
 
 /** Warns that a penalty depends on the units of the columns. */
 async function warnOfUnscaledPenalty(
@@ -41,8 +22,8 @@ async function warnOfUnscaledPenalty(
   warnIfScalesDiffer(session, data, { ...(await computeMeanAndStdDev(session, data)), remedy });
 }
 
-/** True if `alike` asks for standardisation, and the columns of the table have different units. */
-export async function resolveStandardize(
+/** True if `alike` asks for standardisation, and the data is a table with units. */
+async function resolveStandardize(
   { session, model, alike, typed }: DefaultsContext<unknown>,
   data: Dataset,
 ): Promise<boolean> {
@@ -54,7 +35,23 @@ export async function resolveStandardize(
   const { arena } = session.host;
   const mark = arena.mark();
   if (hasUnscaledPenalty) await warnOfUnscaledPenalty(session, data, penalty);
-  const standardize = alike && !(await shouldKeepScale(session, data, model));
+  // Scaling would amplify the nearly constant pixels at the edges, which a model of distances cannot weigh down.
+  const standardize = alike && !(model.purpose === 'patterns' && (await arePixels(session, data)));
   arena.release(mark);
   return standardize;
+}
+
+/** Resolves the option `standardize`, if the model has it and it is off. */
+export async function withScaling<Read extends { readonly data: Dataset }>(
+  context: DefaultsContext<Read>,
+  setup: TrainingSetup<Read>,
+): Promise<TrainingSetup<Read>> {
+  if (setup.options['standardize'] !== false || context.keepsScaling === true) return setup;
+  // A warm start keeps the scaling of its model.
+  const saved = context.request.from?.options?.['standardize'];
+  const standardize =
+    context.alike && typeof saved === 'boolean'
+      ? saved
+      : await resolveStandardize(context, setup.read.data);
+  return { ...setup, options: { ...setup.options, standardize } };
 }

@@ -13,6 +13,7 @@ import { joinMessages, msg } from '../../base/message.ts';
 import { collective, type Communicator } from '../../base/collective.ts';
 import { defaultPartitionCount, type World } from '../../base/world.ts';
 import { isS3 } from '../../base/files/address.ts';
+import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { Checkpointer, StateFiles } from '../../models/core/model.ts';
@@ -64,6 +65,8 @@ export type ResumeInfo = {
   readonly identity: Identity | undefined;
   /** The default values that this training used for options that were not given. */
   readonly defaults: Readonly<Record<string, unknown>>;
+  /** Its table options, with those that its trials chose. */
+  readonly table: TableOptions;
   /** See `TrainJob`. */
   readonly legacyWeights: boolean;
   readonly legacySplits: boolean;
@@ -172,6 +175,8 @@ export function loadResumeInfo(
     const [defaults = {}] = await comm.allGather(
       localStates[0] ? extractDefaults(localStates[0].identity) : {},
     );
+    const { input } = (localStates[0]?.identity.job ?? {}) as Partial<TrainJob>;
+    const [table = {}] = await comm.allGather(input?.table ?? {});
     const lacks = async (feature: keyof Identity) =>
       (await comm.allGather(localStates[0] !== undefined && !localStates[0].identity[feature]))[0]!;
     const [first] = states;
@@ -183,6 +188,7 @@ export function loadResumeInfo(
       states,
       identity: localStates[0]?.identity,
       defaults,
+      table,
       legacyWeights: (await lacks('weightsAtLoad')) && job.options['sample-weight'] !== undefined,
       legacySplits: await lacks('innerSplits'),
       hasOffsets: !(await lacks('offsets')),
@@ -224,6 +230,7 @@ function listVersionFlags(states: ResumeInfo['states']) {
     labelScaling: !resumed.hasRawLabels,
     longWindows: !resumed.hasShortWindows,
     gradualTrees: !resumed.hasLegacyTrees,
+    validatedDefaults: !resumed.hasLegacyDefaults,
   };
 }
 

@@ -16,6 +16,7 @@ export const describeResumedState = ([state]: readonly SharedState[]) => ({
   hasRawLabels: state !== undefined && state.labelScaling !== true,
   hasShortWindows: state !== undefined && state.longWindows !== true,
   hasLegacyTrees: state !== undefined && state.gradualTrees !== true,
+  hasLegacyDefaults: state !== undefined && state.validatedDefaults !== true,
 });
 
 type Ports = {

@@ -44,6 +44,8 @@ export type StateHeader = {
   readonly longWindows?: boolean | undefined;
   /** True if trees have category blocks, and defaults that change gradually with size. Those of earlier versions do not. */
   readonly gradualTrees?: boolean | undefined;
+  /** False for the defaults of 1.0.0 and before: see `hasLegacyDefaults` and `legacyColumns`. */
+  readonly validatedDefaults?: boolean | undefined;
   /** The trial that the run belongs to; undefined for the training itself. */
   readonly trial?: string | undefined;
   readonly trials?: TrialResults;

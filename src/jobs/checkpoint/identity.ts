@@ -64,6 +64,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'heldBack',
   'dropsRareCategories',
   'fewCategories',
+  'legacyColumns',
   'legacySplits',
   'legacyTypes',
   'legacyWeights',

@@ -49,7 +49,7 @@ type HoldoutResult = Omit<HoldoutEvaluation, 'from' | 'files' | 'overlapRows'> &
 };
 
 /** One target's predictions for one fold, in batches, and the true values. */
-type FoldPredictions = {
+export type FoldPredictions = {
   readonly predictions: readonly Predictions[];
   readonly truth: TrueLabels;
   /** The rows' sample weights, if they have any. */
@@ -172,12 +172,9 @@ async function predictAll(
   return targets;
 }
 
-/** @throws errors of the training, and ERR_CONFIG for impossible splits or thresholds */
-export async function evaluateHoldout(
-  session: Session,
-  trial: HoldoutTrial,
-): Promise<HoldoutResult | undefined> {
-  const { model, request, grouping, how, wish: thresholdSpec } = trial;
+/** The predictions of each fold's model for its held-out rows, by target. Undefined if they are neither classes nor numbers. */
+export async function predictFolds(session: Session, trial: Omit<HoldoutTrial, 'wish'>) {
+  const { model, request, grouping, how } = trial;
   const { arena } = session.host;
   const quiet = muteSession(session);
   const division = createSplitUnits(arena, request.data);
@@ -204,6 +201,17 @@ export async function evaluateHoldout(
     if (parts === undefined) return undefined;
     folds.push(parts);
   }
+  return folds;
+}
+
+/** @throws errors of the training, and ERR_CONFIG for impossible splits or thresholds */
+export async function evaluateHoldout(
+  session: Session,
+  trial: HoldoutTrial,
+): Promise<HoldoutResult | undefined> {
+  const { request, wish: thresholdSpec } = trial;
+  const folds = await predictFolds(session, trial);
+  if (folds === undefined) return undefined;
   const { targets } = request.data;
   if (targets === undefined)
     return evaluateFolds(
@@ -218,7 +226,7 @@ export async function evaluateHoldout(
     return result === undefined ? [] : [{ name, metrics: result.metrics, report: result.report! }];
   });
   const metrics = averageMetrics(evaluations.map((result) => result.metrics));
-  return { metrics, targets: evaluations, folds: splits.length };
+  return { metrics, targets: evaluations, folds: folds.length };
 }
 
 /** Evaluates the predictions of all folds. @throws ERR_CONFIG for impossible thresholds */

@@ -6,20 +6,19 @@ import { msg } from '../../base/message.ts';
 import { isProgramPath } from '../../base/program-path.ts';
 import { collective } from '../../base/collective.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
+import type { TableOptions } from '../../data/load/sample-options.ts';
 import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { ThresholdSpec } from '../../models/metrics/operating-point.ts';
 import { catalogue } from '../../models/catalogue.ts';
 import { checkWarmStart } from '../../models/core/warm-start/warm-start-checks.ts';
-import type { TrainRequest, LooseModel } from '../../models/core/model.ts';
+import type { LooseModel } from '../../models/core/model.ts';
 import { reserveFolder, type ModelFolder } from '../../models/store/model-folder.ts';
-import { listDefaults } from '../../models/core/options/options.ts';
 import type { Chooser } from '../../models/auto/model.ts';
 import { findModel, loadModels } from '../../models/registry.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
-import { adaptPolicyToHosts } from '../../engine/parameter-server/freshness.ts';
 import type { ResumeInfo } from '../checkpoint/checkpoint.ts';
 import { adaptToData } from '../adapt/adapt.ts';
-import type { TrainingSetup } from '../adapt/data-defaults-types.ts';
+import { createAdaptContext, createTrainingRequest, updateJob } from './adapt-context.ts';
 import { choosePartitionCount } from '../read/partition-count.ts';
 import { createSession, filterHooks, joinWorld } from '../host/job-host.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
@@ -73,6 +72,19 @@ async function findCheckpoints(
   return loadResumeInfo({ ...job, checkpoint }, { world, hooks });
 }
 
+/** Adds what the trials of the original run have chosen (../adapt) to the table options that the user has repeated. */
+function restoreChosenColumns(input: TrainJob['input'], saved: TableOptions): TrainJob['input'] {
+  const given = input.table ?? {};
+  const lists = (['text', 'tags', 'categorical'] as const)
+    .filter(
+      (option) =>
+        saved[option] && (given[option] ?? []).every((name) => saved[option]!.includes(name)),
+    )
+    .map((option) => [option, saved[option]!] as const);
+  const table = { ...(saved.tfIdf && { tfIdf: true }), ...given, ...Object.fromEntries(lists) };
+  return Object.keys(table).length === 0 ? input : { ...input, table };
+}
+
 /** The job for a resumed training. Options that were not given keep the defaults of the original run. */
 function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined): TrainJob {
   const { typed } = requestedJob;
@@ -85,6 +97,10 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
     ...(resumed?.states.some((state) => state.gradualTrees !== true) && {
       dropsRareCategories: true as const,
     }),
+    ...(resumed?.states.some((state) => state.validatedDefaults !== true) && {
+      legacyColumns: true as const,
+    }),
+    ...(resumed && { input: restoreChosenColumns(requestedJob.input, resumed.table) }),
     ...(resumed?.hasIntegerTags === false && { positionalLists: true as const }),
     ...(resumed?.legacyTypes && { legacyTypes: true as const }),
     ...(resumed?.hasOffsets === false && {
@@ -115,27 +131,6 @@ async function reserveFolders(job: TrainJob, { rank }: World): Promise<readonly 
     folder.release();
     throw thrown;
   }
-}
-
-export function createTrainingRequest(
-  {
-    job,
-    world,
-    model,
-  }: Pick<LoadedTraining, 'job' | 'world'> & {
-    readonly model: Pick<LoadedTraining['model'], 'defaultStalenessMax'>;
-  },
-  { from, ...datasets }: Pick<LoadedTraining, 'data' | 'test' | 'validation' | 'from'>,
-): TrainRequest<never> {
-  const { consistency, staleness, partitions, passes, tolerance, seed, audit, options } = job;
-  const requested = { consistency, staleness };
-  const isLoose = job.byHosts === true && world.size > 1;
-  const loose = adaptPolicyToHosts(requested, world.size);
-  const capped = Math.min(loose.staleness, model.defaultStalenessMax ?? Infinity);
-  const policy = isLoose ? { ...loose, staleness: capped } : requested;
-  const { stalenessCap } = job;
-  const run = { options, policy, stalenessCap, partitions, passes, tolerance, seed, audit };
-  return { ...datasets, ...run, ...(from && { from }) } as unknown as TrainRequest<never>;
 }
 
 export type LoadRequest = {
@@ -200,17 +195,6 @@ async function prepareJob(
 
 type PreparedJob = Awaited<ReturnType<typeof prepareJob>>;
 
-/** The job with the model and the settings that the data has decided. */
-const updateJob = (
-  job: TrainJob,
-  { options, table, model }: Omit<TrainingSetup<unknown>, 'read'> & { readonly model?: string },
-): TrainJob => ({
-  ...job,
-  ...(model && { model }),
-  options,
-  input: { ...job.input, ...(table && { table }) },
-});
-
 /** The steps after the data is read. */
 async function finishLoading(
   host: JobHost,
@@ -225,39 +209,20 @@ async function finishLoading(
   const request = createTrainingRequest({ job, world, model }, { ...read, from });
   const trial = { model, request, heldBack: job.heldBack };
   checkEvaluationPossible(session, trial, resolveThresholdSpec(job, read.data));
-  const readAgain = (reader: LooseModel, changed: TrainJob) =>
-    readTrainingData(host, reader, {
-      job: changed,
-      hooks: { ...hooks, onEvent: () => undefined },
-      world,
-    });
-  const { task = 'auto', 'sample-weight': weights } = job.options;
-  const shared = { task, ...(weights !== undefined && { 'sample-weight': weights }) };
   if ('choose' in model) allHooks.onCanEndEarly?.((by) => host.endEarly?.(by));
   const readMs = performance.now();
+  const isResumed = resumed !== undefined && resumed.states.length > 0;
+  const keepsScaling = resumed?.defaults['standardize'] !== undefined;
   const adapted = await adaptToData(
     {
-      session,
-      model,
-      request: { ...request, test: undefined },
-      alike: job.alike === true,
-      typed: job.typed ?? [],
-      given: job.typed ?? [],
-      warnOfUnused: session.warn,
-      hasCheckpoint: job.checkpoint !== undefined,
-      keepsScaling: resumed?.defaults['standardize'] !== undefined,
-      reload: (settings) => readAgain(model, updateJob(job, settings)),
-      readCoded: (coded) =>
-        readAgain(coded, {
-          ...job,
-          model: coded.name,
-          options: { ...listDefaults(coded.options), ...shared },
-        }),
+      ...createAdaptContext({ host, hooks, job, world, model, from }, read),
+      isResumed,
+      keepsScaling,
     },
     { options: job.options, table: job.input.table, read },
   );
-  const { note, chosen } = adapted;
-  if (note !== undefined) session.say?.(note);
+  const { notes = [], chosen } = adapted;
+  for (const note of notes) session.say?.(note);
   return {
     resumed,
     allHooks,
@@ -267,6 +232,7 @@ async function finishLoading(
     from,
     startMs,
     ...adapted.read,
+    givenJob: job,
     job: updateJob(job, { ...adapted, model: chosen?.model.name ?? job.model }),
     model: adapted.model,
     // The trials of auto count as training.

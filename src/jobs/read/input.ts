@@ -87,6 +87,8 @@ export type ReadContext = Pick<
   | 'dropsFooter'
   | 'coded'
   | 'manyCategories'
+  | 'hasRatingIds'
+  | 'legacyColumns'
   | 'group'
   | 'groupRole'
   | 'rowColumns'

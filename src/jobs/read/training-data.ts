@@ -106,6 +106,8 @@ export async function readTrainingData(
     ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
     whole: model.whole === true,
     ids: model.ids,
+    legacyColumns: job.legacyColumns,
+    hasRatingIds: model.hasRatingIds === true && !job.legacyColumns,
     manyCategories:
       job.fewCategories !== true &&
       model.takesManyCategories?.(job.options) &&

@@ -21,6 +21,8 @@ declare const PERPETUUM_VERSION: string;
 /** A training whose data is loaded into its host's memory. */
 export type LoadedTraining = {
   readonly job: TrainJob;
+  /** The job before the data decided its defaults. A replay repeats their trials. */
+  readonly givenJob: TrainJob;
   /** The checkpoints to resume from, if the job has a folder for them. */
   readonly resumed: ResumeInfo | undefined;
   /** Hooks of this process: every rank reports its own status and profile to them. */
@@ -169,7 +171,7 @@ export async function finishTraining(
   for (const profile of (await host.meters?.end()) ?? []) allHooks.onEvent(profile);
   const threaded = job.record === undefined ? undefined : await asThreadedHost(host);
   if (threaded && done.stoppedEarly === undefined) {
-    await writeRecording(job, threaded, done.modelHash);
+    await writeRecording(loaded.givenJob, threaded, done.modelHash);
   } else if (threaded) {
     session.warn('not recorded: a run that was stopped early cannot be replayed');
   }

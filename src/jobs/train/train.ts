@@ -28,12 +28,8 @@ import {
   evaluateTraining,
   createThresholdMetadata,
 } from '../evaluate/holdout-evaluation.ts';
-import {
-  createTrainingRequest,
-  type LoadRequest,
-  resolveThresholdSpec,
-  withLoadedTraining,
-} from '../prepare/load.ts';
+import { createTrainingRequest } from '../prepare/adapt-context.ts';
+import { type LoadRequest, resolveThresholdSpec, withLoadedTraining } from '../prepare/load.ts';
 
 /** Interval at which the event loop's lag is sampled. Each sample wakes the thread, and may push a worker aside. */
 const lagTickMs = 25;

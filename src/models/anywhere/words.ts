@@ -1,5 +1,6 @@
 // Bag-of-words features of a text cell: split like assembly/parse/words.ts, weighted like table_weigh (parse/table.ts).
 import type { WordsColumn } from '../../engine/dataset/schema.ts';
+import { splitTags } from '../../data/cells/multi-value.ts';
 import { segmentText } from '../../data/parse/segment-words.ts';
 import {
   isLongEnough,
@@ -31,10 +32,12 @@ function addBigrams(tokens: readonly string[]): readonly string[] {
 }
 
 /** Returns a function that writes a text's word weights (counts, or tf-idf) into the feature vector. */
-export function createWordEncoder({ words, rarity, cut, to }: WordsColumn) {
+export function createWordEncoder({ words, rarity, cut, separator, to }: WordsColumn) {
   const indexByWord = new Map(words.map((word, i) => [word, i]));
-  const hasPairs = words.some(isBigram);
-  const tokenize = createTokenizer(words, cut);
+  const hasPairs = separator === undefined && words.some(isBigram);
+  const tokenize = separator
+    ? (text: string) => splitTags(text, separator)
+    : createTokenizer(words, cut);
   return (text: string, x: Float32Array): void => {
     const counts = new Map<number, number>();
     const tokens = tokenize(text);

@@ -310,6 +310,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
 export type Chooser = Omit<Defined<Samples, typeof table>, 'train' | 'evaluate' | 'predict'> & {
   /** @throws ERR_CONFIG on several hosts, or for several target columns */
   choose(session: Session, request: ChoiceRequest): Promise<Choice>;
+  findQuickModel(data: Samples): Candidate['model'];
 };
 
 export const auto: Chooser = {
@@ -328,4 +329,5 @@ export const auto: Chooser = {
   refuseWarmStart: () =>
     "auto does not support warm start: name the saved model's type instead of auto",
   choose,
+  findQuickModel: (data) => listCandidates(data)[0]!.model,
 };

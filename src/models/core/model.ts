@@ -15,6 +15,7 @@ import type { AnyFacts } from './model/facts.ts';
 
 export type * from './model/capabilities.ts';
 export type * from './model/checkpointer.ts';
+export type { PenaltyScaler } from './model/data-rules.ts';
 export type * from './model/description.ts';
 export type * from './model/distribution.ts';
 export type * from './model/facts.ts';

@@ -271,6 +271,7 @@ export async function computeShapValues(
   for await (const part of iterateShapValues(session, explainer, data)) parts.push(part);
   return {
     features: listShapFeatures(explainer),
+    scale: explainer.unit,
     baseValue: parts[0]!.baseValue,
     values: parts.flatMap(({ values }) => values),
   };

@@ -5,13 +5,18 @@ import { iterateParts } from '../../engine/dataset/rows/parts.ts';
 import type { Session } from '../core/model.ts';
 import { buildRowIndex, storageCode, unpackBytes } from '../core/parallel/rows.ts';
 import { allocateArray, f32, viewRecord } from '../core/solver/buffers.ts';
-import type { Explainer } from './explanation.ts';
+import type { Explainer, ScoreUnit } from './explanation.ts';
 import { orderByColumn } from './fields.ts';
 
 /** The SHAP values of some rows. A row's values and the base value add up to its raw score. */
 export type ShapValues = {
   /** Feature names, in the order of the data; for a matrix, column numbers. Trees omit the features that they never split on. */
   readonly features: readonly string[];
+  /**
+   * What the raw score is: the predicted `number`, its `logarithm`, the `log odds` of the class, its `share` of a forest's
+   * votes, or an SVM's `distance` from the boundary.
+   */
+  readonly scale: ScoreUnit;
   /** The raw score when no feature is known. */
   readonly baseValue: number;
   /** For each row, one value per entry of `features`. */
@@ -19,7 +24,7 @@ export type ShapValues = {
 };
 
 /** `values` are views of `flat`. */
-export type ShapPart = Omit<ShapValues, 'features'> & { readonly flat: Float64Array };
+export type ShapPart = Omit<ShapValues, 'features' | 'scale'> & { readonly flat: Float64Array };
 
 /** The most SHAP values that are computed at a time. */
 const partValues = 2 ** 20;

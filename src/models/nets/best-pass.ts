@@ -5,7 +5,7 @@ import type { RunResult } from '../../engine/supervisor/host.ts';
 import type { Session } from '../core/model.ts';
 import type { TypedRun } from '../core/train/run.ts';
 import { tableBytes } from './network.ts';
-import { findBestPass, lossTable } from './pass-loss.ts';
+import { findBestPass, lossTable, meanLoss } from './pass-loss.ts';
 import { passClocks } from './program.ts';
 import { layerTableName, type NetOptions, type NetBuffers } from './state.ts';
 
@@ -21,6 +21,14 @@ export function createLossReader({ host }: Session, { plan }: RunResult) {
 
 export const countPasses = ({ clocks, plan: { data } }: RunResult, options: NetOptions): number =>
   Math.floor(clocks / passClocks({ data, options }));
+
+/** The mean loss of a run's validation rows in its best pass, and their number. */
+export function readValidationLoss(session: Session, runResult: RunResult, options: NetOptions) {
+  const losses = createLossReader(session, runResult);
+  if (losses === undefined || options.held === 0) return { loss: NaN, rows: 0 };
+  const best = findBestPass(losses, countPasses(runResult, options), options);
+  return { loss: meanLoss(losses, best), rows: losses(best)[2]! };
+}
 
 /** Under staleness, each host has copied its own view of the tables. All must score the copy that rank 0 saves. */
 async function broadcastCopy({ host, world }: Session, at: number, bytes: number): Promise<void> {

@@ -240,7 +240,10 @@ export const chooseHoldoutShare = (
 export const trialHoldoutShare = 0.2;
 export const minTrialRows = 50;
 
-/** True if a trial run must find the number of passes: with few rows, the final training holds none out. */
+/**
+ * True if a trial run must find the number of passes: with few rows, the final training holds none out. A warm start has
+ * its trial on any batch that can spare a row, because the model has more to lose.
+ */
 export function needsTrialRun({
   data,
   validation,
@@ -250,8 +253,9 @@ export function needsTrialRun({
 }: TrainRequest<Samples, NetOptionValues>): boolean {
   const isUnspecified =
     (validationFraction ?? validation ?? passes) === undefined && nIterNoChange > 0;
-  const isSmall = data.rows >= minTrialRows && data.rows < minHoldoutRows;
-  return isUnspecified && isSmall && task !== 'autoencoder' && from === undefined;
+  const isSmall =
+    data.rows >= (from ? 1 / trialHoldoutShare : minTrialRows) && data.rows < minHoldoutRows;
+  return isUnspecified && isSmall && task !== 'autoencoder';
 }
 
 export function listUnusedOptions(

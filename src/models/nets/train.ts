@@ -5,7 +5,7 @@
 // x are scaled columns (scaling.ts). The loss is −ln softmax of the class; for numbers ½ e² or Huber's, with the
 // error e in standard deviations of y; for an autoencoder the mean over all columns. Training by mini-batches
 // (program.ts) has no certificate of convergence; held-out rows decide which pass was the best. A warm start
-// continues with the model's weights and scales, and never returns a worse model.
+// continues with the model's weights and scales (warm-start.ts), and never returns a worse model.
 import { sumBy } from '../../base/lists.ts';
 import { throwConfigError, SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
@@ -27,7 +27,12 @@ import { lockStep, run, type TypedRun } from '../core/train/run.ts';
 import { momentBytes } from '../core/parallel/moments.ts';
 import { countLocalMembers } from './worker-group.ts';
 import { estimateStepNs } from './network.ts';
-import { countPasses, createLossReader, locateBestWeights } from './best-pass.ts';
+import {
+  countPasses,
+  createLossReader,
+  locateBestWeights,
+  readValidationLoss,
+} from './best-pass.ts';
 import type { Augmentation } from './augmentation.ts';
 import {
   chooseBatchSize,
@@ -57,6 +62,8 @@ import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { createWarmStartRows, exportWeights } from './tensors.ts';
 import { planDutyCycle } from './duty-cycle.ts';
 import type { MultiTargets } from './loss.ts';
+import { limitUpdate, type Validated } from './warm-start.ts';
+import { addSeenWeight } from '../core/warm-start/evidence.ts';
 import { withWinograd } from './winograd.ts';
 import type { Holdout } from '../core/holdout/inner-splits.ts';
 import { planHoldout } from '../core/holdout/inner-splits.ts';
@@ -328,18 +335,17 @@ async function runTrial(
   session: Session,
   start: (options: NetOptions) => Promise<TypedRun<NetBuffers>>,
   options: NetOptions,
-): Promise<NetOptions> {
+): Promise<{ readonly options: NetOptions; readonly trial?: Validated }> {
   const trial = { ...options, held: trialHoldoutShare, isRehearsal: true } as const;
   const runResult = await start(trial);
   const trialPasses = countPasses(runResult, trial);
   const losses = createLossReader(session, runResult)!;
   // Checkpoints of earlier releases may have passes after `plateauPass`. Ignore them: their learning rate was falling to 0.
   const plateauPass = findPlateauPass(losses, trialPasses, options.patience) ?? trialPasses;
+  const passes = findBestPass(losses, plateauPass, options) + 1;
   return {
-    ...options,
-    passes: findBestPass(losses, plateauPass, options) + 1,
-    patience: 0,
-    stopBy: undefined,
+    options: { ...options, passes, patience: 0, stopBy: undefined },
+    trial: { options: trial, ...readValidationLoss(session, runResult, trial) },
   };
 }
 
@@ -457,8 +463,8 @@ export async function trainNet(
     from === undefined
       ? netTrain
       : withInitialRows(netTrain, createWarmStartRows(session.host, from, baseOptions.net));
-  const start = async (options: NetOptions) =>
-    run(dropObsoleteParts(session), program, {
+  const start = async (options: NetOptions, own = session) =>
+    run(dropObsoleteParts(own), program, {
       data: multiTargets ? labelWithRowIndices(session.host.arena, data) : split.data,
       seed,
       audit,
@@ -469,9 +475,11 @@ export async function trainNet(
       // Threads of one host compute each gradient together, so nothing can be stale.
       policy: options.together && session.world.size === 1 ? lockStep : policy,
     });
-  const options = needsTrialRun(request)
-    ? await runTrial(session, start, baseOptions)
-    : baseOptions;
+  const isExact = from !== undefined && session.checkpointer?.hasLegacyDefaults === true;
+  const { options, trial } =
+    needsTrialRun(request) && !isExact
+      ? await runTrial(session, start, baseOptions)
+      : { options: baseOptions };
   const runResult = await start(options);
   const passes = countPasses(runResult, options);
   const addresses = await locateBestWeights(session, runResult, options);
@@ -481,19 +489,17 @@ export async function trainNet(
   ];
   const tensors = [...scales, ...exportWeights(session.host, options.net, addresses)];
   const trained: TrainedModel<NetFacts> = { model: design.name, facts, tensors };
-  if (multiTargets) {
+  const summary = { run: runResult, passes };
+  const { weightDecay: lambda } = modelOptions;
+  if (multiTargets)
     return {
-      run: runResult,
-      passes,
-      ...(await splitByTarget(session, trained, {
-        data,
-        multiTargets,
-        lambda: modelOptions.weightDecay,
-      })),
+      ...summary,
+      ...(await splitByTarget(session, trained, { data, multiTargets, lambda })),
     };
-  }
+  const validated = trial ?? { options, ...readValidationLoss(session, runResult, options) };
+  if (!isExact) await limitUpdate(session, request, { trained, validated, start });
   const { metrics, ...better } = await chooseBetterModel(session, trained, request);
-  return { run: runResult, facts, ...better, passes, metrics };
+  return { ...summary, facts: { ...facts, ...addSeenWeight(request) }, ...better, metrics };
 }
 
 const prefixTrainMetrics = (metrics: Metrics): Metrics =>

@@ -37,12 +37,17 @@ function needsFormat6(facts: AnyFacts): boolean {
   return facts['votes'] === 'distance' || targets.some((target) => needsFormat6(target.facts));
 }
 
+/** True if a reader of format 6 would split tags into words. */
+const needsFormat7 = ({ schema }: AnyFacts): boolean =>
+  schema?.features.some((feature) => 'separator' in feature) === true;
+
 /**
  * Format version of the card. 1: readable by every version of the library. 2: models with several targets, and
  * neighbours stored as lists of entries. 3: models split into parts. 4: models with one of `FORMAT_4_FACTS` or with
- * offsets in their schema, in parts or not. 5 and 6: see above. The library refuses formats that it does not know.
+ * offsets in their schema, in parts or not. 5 to 7: see above. The library refuses formats that it does not know.
  */
 function chooseFormatVersion({ facts, parts }: Pick<ModelCard, 'facts' | 'parts'>): number {
+  if (needsFormat7(facts)) return 7;
   if (needsFormat6(facts)) return 6;
   if (needsFormat5(facts)) return 5;
   if (needsFormat4(facts)) return 4;
@@ -126,8 +131,8 @@ export function parseCard(
     readonly checksum?: unknown;
   };
   const { format, model, facts, modelHash } = card;
-  if (![1, 2, 3, 4, 5, 6].includes(format!)) {
-    const rule = `must have format 1, 2, 3, 4, 5 or 6, found ${String(format)}`;
+  if (![1, 2, 3, 4, 5, 6, 7].includes(format!)) {
+    const rule = `must have format 1, 2, 3, 4, 5, 6 or 7, found ${String(format)}`;
     refuse(rule, 'it was saved by another version');
   }
   if (typeof model !== 'string' || !isObject(facts) || !/^[0-9a-f]{64}$/.test(modelHash ?? '')) {

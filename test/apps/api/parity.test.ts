@@ -31,6 +31,7 @@ const trainCounterparts: Readonly<Record<string, readonly [string, Options]>> = 
   categorical: ['a', { table: { categorical: ['a'] } }],
   numeric: ['a', { table: { numeric: ['a'] } }],
   text: ['a', { table: { text: ['a'] } }],
+  tags: ['a', { table: { tags: ['a'] } }],
   'tf-idf': ['', { table: { tfIdf: true } }],
   missing: ['drop', { table: { missing: 'drop' } }],
   'missing-values': ['99', { table: { missingValues: ['99'] } }],

@@ -90,4 +90,18 @@ test('shapValues: handles trees without splits, and rejects invalid calls', asyn
   assert.match(await refusal(stumps.shapValues([])), 'X must have rows');
 });
 
+test('shapValues: states its scale, which the default loss of boosting may change', async () => {
+  for (const [spread, scale, link] of [
+    [0.1, 'number', Number],
+    [12, 'logarithm', Math.log],
+  ] as const) {
+    const X = upTo(300).map((i) => [i / 300]);
+    const y = X.map(([x]) => Math.exp(spread * x! ** 4));
+    const model = await new BoostingRegressor({ trees: 5, threads: 1 }).fit(X, y);
+    const shap = await model.shapValues(X);
+    assert.is(shap.scale, scale);
+    assertAdditive(shap, Array.from(await model.predict(X), link));
+  }
+});
+
 test.run();

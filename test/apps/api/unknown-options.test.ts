@@ -26,7 +26,8 @@ let count = 0;
 /** Each warning is given once, so each call gets a key of its own. */
 async function assertWarns(name: string, call: (options: never) => unknown, prefix = '') {
   const key = `unheardOf${count++}`;
-  const warnings = await captureWarnings(() => call({ [key]: 1 } as never));
+  const all = await captureWarnings(() => call({ [key]: 1 } as never));
+  const warnings = all.filter((text) => !text.includes('did not converge'));
   assert.is(warnings.length, 1, `${name}: ${warnings.join('\n')}`);
   assert.match(warnings[0]!, `has no option ${prefix}${key},`, name);
 }

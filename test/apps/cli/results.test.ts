@@ -131,6 +131,12 @@ test('train: a model that is no better than the baseline is flagged', () => {
     text,
     /does not beat the baseline: the features may carry no\sinformation about "churned"/,
   );
+  for (const end of [{ converged: false, stalled: 'divergence' }, { stoppedEarly: 'SIGINT' }]) {
+    const training = { rows: 4000, columns: 7, label };
+    const unfinished = train({ training, test: createHoldout(report), ...end });
+    assert.match(unfinished, /its\straining\shas\snot\sfinished/);
+    assert.not.match(unfinished, /no\sinformation|--label/);
+  }
   const good = train({ training: { rows: 4000, columns: 7, label }, test: createHoldout(churned) });
   assert.not.match(good, 'does not beat');
 });

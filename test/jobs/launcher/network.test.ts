@@ -54,7 +54,7 @@ async function runSingleHost(line: string): Promise<Result> {
 }
 
 const mlr = (consistency: string, passes: number) =>
-  `mlr ${digits} --solver sgd --partitions 6 --threads 1 --consistency ${consistency} --passes ${passes}`;
+  `mlr ${digits} --solver sgd --C 1 --standardize --partitions 6 --threads 1 --consistency ${consistency} --passes ${passes}`;
 
 for (const size of some([3, 2], 1)) {
   test(`network: mlr on ${size} hosts matches one host with bsp, and nearly with essp`, async () => {

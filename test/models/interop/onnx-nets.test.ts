@@ -161,4 +161,13 @@ test('safetensors: rejects models other than neural networks', async () => {
   assert.match(message, /must contain a dnn or cnn model .* got kmeans/);
 });
 
+test('onnx: a network of a table imputes missing numbers like the model', async () => {
+  const rows = X.map(([a, b, y], i) => ({ a, b: i % 4 === 0 ? null : b, y }));
+  const model = await new DnnRegressor(short).fit(rows, 'y');
+  const cells = Float32Array.from(rows.flatMap(({ a, b }) => [a!, b ?? NaN]));
+  const file = await exportFile(model, 'imputed.onnx');
+  const { prediction } = await runOnnx(file, { columns: [cells, rows.length, 2] });
+  same([prediction as number[]], [Array.from(await model.predict(rows))]);
+});
+
 test.run();

@@ -11,7 +11,8 @@ import { load } from '../../../src/apps/api/fitted/load.ts';
 import type { Dataset } from '../../../src/engine/dataset/dataset.ts';
 import { createSession, withHost } from '../../../src/jobs/host/job-host.ts';
 import type { TrainDone } from '../../../src/jobs/job.ts';
-import { createTrainingRequest, withLoadedTraining } from '../../../src/jobs/prepare/load.ts';
+import { createTrainingRequest } from '../../../src/jobs/prepare/adapt-context.ts';
+import { withLoadedTraining } from '../../../src/jobs/prepare/load.ts';
 import type { Arena } from '../../../src/engine/memory/arena.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 import { makeHost } from '../../helpers/threadless.ts';
@@ -29,7 +30,7 @@ import {
 } from './jobs.ts';
 import { registerProperties } from './table.ts';
 import { assertIdentical, assertSameMetrics } from './tolerances.ts';
-import { predictsCodes, type Variant } from './variants.ts';
+import { hasOption, predictsCodes, type Variant } from './variants.ts';
 
 test.after(() => estimators.close());
 
@@ -208,9 +209,15 @@ registerProperties([
     async check(variant) {
       const rows = drawRows(variant, { seed: 1, secondTarget: true });
       const testRows = drawRows(variant, { seed: 2, secondTarget: true });
-      const both = await fit(variant, { rows, options: '--label y,z' });
+      // With several targets, no trial tunes the default regularization.
+      const isTuned = hasOption(variant, 'C') && !/--(C|lambda|kernel) /.test(variant.options);
+      const fixed = isTuned ? '--C 1 --standardize ' : '';
+      const both = await fit(variant, { rows, options: `${fixed}--label y,z` });
       for (const [target, other] of ['yz', 'zy']) {
-        const alone = await fit(variant, { rows, options: `--label ${target} --drop ${other}` });
+        const alone = await fit(variant, {
+          rows,
+          options: `${fixed}--label ${target} --drop ${other}`,
+        });
         assertIdentical(
           await predict(both, testRows, target),
           await predict(alone, testRows),

@@ -44,7 +44,8 @@ registerProperties([
         testRows,
       );
       await assertEquivalent(variant, predictions, {
-        rows: withLabel(25),
+        // Boosting's step weighs a row by δ / |residual|, which must be negligible.
+        rows: withLabel(variant.name.startsWith('boosting') && options === '' ? 999 : 25),
         options,
         test: testRows,
       });

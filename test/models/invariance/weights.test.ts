@@ -96,7 +96,7 @@ registerProperties([
         assert.match(String((await fit(variant, { rows: repeated })).warnings), warning);
         assert.not.match(String(weighted.warnings), warning);
         const { lambda, alpha } = readCard(weighted.directory).facts;
-        options = `--alpha ${lambda}${hasOption(variant, 'l1-ratio') ? ` --l1-ratio ${alpha}` : ''}`;
+        options = `--standardize --alpha ${lambda}${hasOption(variant, 'l1-ratio') ? ` --l1-ratio ${alpha}` : ''}`;
       }
       await assertEquivalent(variant, predictions, { rows: repeated, options, test: testRows });
     },

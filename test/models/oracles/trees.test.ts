@@ -38,6 +38,8 @@ type Boosting = Partial<TreeOptions> & {
   readonly initial?: readonly number[];
   /** The hessian that is used, from the true one. */
   readonly hessian?: (h: number) => number;
+  /** The weight of a row in the value of its leaf, from its residual. */
+  readonly leafWeight?: (residual: number) => number;
   readonly link?: (scores: readonly number[]) => readonly number[];
 };
 
@@ -52,7 +54,8 @@ function boost(rounds: number, options: Boosting) {
       const derivatives = rows.map(({ x, y, w }, i) => {
         const z = scores[i]!;
         const slope = (at: number) => differentiate((moved) => loss(z.with(k, moved), y), at);
-        return { x, g: w * slope(z[k]!), h: w * hessian(differentiate(slope, z[k]!, 1e-3)) };
+        const h = w * hessian(differentiate(slope, z[k]!, 1e-3));
+        return { x, g: w * slope(z[k]!), h, leafWeight: options.leafWeight?.(y - z[k]!) };
       });
       return growTree(derivatives, { depth: 3, lambda: 2, minChildWeight: 1.5, ...options });
     });
@@ -76,6 +79,7 @@ const cases: Readonly<Record<string, Boosting>> = {
     loss: huber(0.6),
     initial: [numbers.map(({ y }) => y).sort((a, b) => a - b)[numbers.length >> 1]!],
     hessian: () => 1,
+    leafWeight: (residual) => Math.min(1, 0.6 / Math.abs(residual)),
   },
   '--task classification --monotone-constraints x1:-': {
     rows: two,
@@ -216,11 +220,8 @@ oracleTest(
         bootstrapError,
         'means',
       );
-      const error = average(
-        rows,
-        (row, i) => (row.y - estimate(rows.with(i, { ...row, w: row.w - 1 }), row)) ** 2,
-      );
-      // A weight counts as copies, of which one is left out. The training error is 5 to 10% lower.
+      const error = average(rows, (row, i) => (row.y - estimate(rows.toSpliced(i, 1), row)) ** 2);
+      // A row is left out with all its weight. The training error is 5 to 10% lower.
       close(model.objective, error, 0.03 * error, 'out-of-bag error');
     }
   },

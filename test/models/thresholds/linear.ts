@@ -1,6 +1,8 @@
 // Thresholds of the linear models.
+import { maxPenaltyTrialValues } from '../../../src/jobs/adapt/penalty.ts';
 import { columnsMin } from '../../../src/models/core/prepare/non-empty-columns.ts';
 import { maxAutoCvCells, minRowsPerColumn } from '../../../src/models/linear/lasso/options.ts';
+import { safeRowsPerColumn } from '../../../src/models/linear/shared/default-penalty.ts';
 import { maxCopiedValues } from '../../../src/models/linear/shared/scaled-rows.ts';
 import { shardedColumns } from '../../../src/models/linear/solvers/primal/solve.ts';
 import { maxClasses } from '../../../src/models/linear/svm/couple.ts';
@@ -35,6 +37,17 @@ export const linearThresholds: readonly Threshold[] = [
     limit: maxCopiedValues / 64,
     measure: (rows) =>
       measureLoss('logistic --standardize', 'logLoss', drawDense({ rows, columns: 64 })),
+    isLong: true,
+  },
+  {
+    name: 'logistic, rows of 30 columns: λ by a trial or fixed',
+    limit: safeRowsPerColumn * 30,
+    measure: (rows) => measureLoss('logistic', 'logLoss', drawDense({ rows, columns: 30 })),
+  },
+  {
+    name: 'logistic, rows of 400 columns: λ by a trial or fixed',
+    limit: maxPenaltyTrialValues / 400,
+    measure: (rows) => measureLoss('logistic', 'logLoss', drawDense({ rows, columns: 400 })),
     isLong: true,
   },
   {

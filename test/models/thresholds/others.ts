@@ -3,7 +3,6 @@ import { upTo } from '../../../src/base/lists.ts';
 import { minPartitions } from '../../../src/base/world.ts';
 import { sparseBytes } from '../../../src/models/clusters/assignment.ts';
 import { minTextColumns } from '../../../src/models/clusters/kmeans.ts';
-import { sameUnitMin } from '../../../src/models/core/parallel/moments.ts';
 import {
   gridEntries,
   partitionEntries,
@@ -72,13 +71,6 @@ export const otherThresholds: readonly Threshold[] = [
     name: 'neighbours, columns: quantized or sparse products',
     limit: readKernelConstant('models/neighbours', 'MIN_SPARSE_COLUMNS'),
     measure: (columns) => measureLoss('neighbours', 'rmse', drawPadded(columns)),
-  },
-  {
-    name: 'svr on few rows, columns: standardized or taken to share a unit',
-    limit: sameUnitMin,
-    knownJump: 'unscaled columns with small values are penalized more',
-    measure: (columns) =>
-      measureLoss('svr', 'rmse', drawDense({ rows: 100, unit: 1 / 32, columns, classes: 0 })),
   },
   {
     name: 'pca, rows: Lanczos or the covariance matrix',

@@ -7,7 +7,7 @@ import {
   maxTrialCells,
   smallRows,
 } from '../../../src/models/trees/boosting/options.ts';
-import { maxTrialRows, tuningMinTrees } from '../../../src/models/trees/forest/model.ts';
+import { maxTrialRows, tuningMinTrees } from '../../../src/models/trees/forest/tuning.ts';
 import { maxBlocks } from '../../../src/models/trees/target-encoding/blocks.ts';
 import { dimensionLimits } from '../../../src/models/trees/target-encoding/responses.ts';
 import { drawDense, drawStores, type StoreTarget } from './problems.ts';

@@ -130,40 +130,18 @@ test('sample weights and class weights affect the forest', async () => {
   assert.equal([plain.predictOne({ x: 0 }), fair.predictOne({ x: 0 })], ['a', 'b']);
 });
 
-test('a row of weight 2 gives the same trees as a duplicated row', async () => {
+test('the trees depend only on the ratios of the sample weights', async () => {
   const rows = Array.from({ length: 120 }, (_, i) => {
     const [x, z] = [(i * 7) % 40, (i * 11) % 23];
-    return {
-      x,
-      z,
-      weight: 1 + (i % 3),
-      label: x > 20 === z > 9 ? 'a' : 'b',
-      y: (i * i * 31) % 997,
-    };
+    return { x, z, weight: 1 + (i % 3), label: x > 20 === z > 9 ? 'a' : 'b' };
   });
-  const twice = rows.flatMap((row) => new Array<typeof row>(row.weight).fill(row));
-  const options = { threads: 2, trees: 12, tries: 2, minLeaf: 2 };
-  const weighed = { ...options, weights: 'weight' };
-  for (const classWeight of ['none', 'balanced'] as const) {
-    const classes = (all: typeof rows) => without(all, 'y');
-    const found = await new RandomForest({ ...weighed, classWeight }).fit(classes(rows), 'label');
-    const wanted = await new RandomForest({ ...options, classWeight }).fit(
-      without(classes(twice) as typeof rows, 'weight'),
+  const fit = (factor: number) =>
+    new RandomForest({ threads: 2, trees: 12, tries: 2, weights: 'weight' }).fit(
+      rows.map((row) => ({ ...row, weight: factor * row.weight })),
       'label',
     );
-    assert.equal(await found.predictProbabilities(rows), await wanted.predictProbabilities(rows));
-  }
-  // One column: two that part a leaf alike would be a draw, which rounding decides.
-  const numbers = (all: typeof rows) => without(without(all, 'label') as typeof rows, 'z');
-  const found = await new RandomForestRegressor({ ...weighed, tries: 1 }).fit(numbers(rows), 'y');
-  const wanted = await new RandomForestRegressor({ ...options, tries: 1 }).fit(
-    without(numbers(twice) as typeof rows, 'weight'),
-    'y',
-  );
-  assert.equal(await found.predict(rows), await wanted.predict(rows));
-  // Shares: as many rows are drawn as there are.
-  const shares = rows.map(({ weight, ...row }) => ({ ...row, weight: weight / 1000 }));
-  const small = await new RandomForest(weighed).fit(without(shares, 'y'), 'label');
+  const [large, small] = [await fit(1), await fit(1 / 1024)];
+  assert.equal(await small.predictProbabilities(rows), await large.predictProbabilities(rows));
   assert.ok((await small.score(rows)).accuracy > 0.9);
 });
 

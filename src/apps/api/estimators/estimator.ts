@@ -76,6 +76,7 @@ export const tableOptionKeys: OptionKeys<TableOptions, 'joinCase'> = {
   categorical: true,
   numeric: true,
   text: true,
+  tags: true,
   tfIdf: true,
   phrases: true,
   missing: true,

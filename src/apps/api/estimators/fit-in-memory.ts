@@ -15,6 +15,7 @@ import {
 } from '../../../models/core/options/options.ts';
 import type { AnyModel } from '../../../models/registry.ts';
 import { createTrainRequest, extractFitted, type Fitted } from '../fitted/fitted.ts';
+import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
 import type { LoadedInput } from '../inputs/input-types.ts';
 import { resolveCheckpoint } from '../options/checkpoint.ts';
 import { formatForLibrary } from '../options/option-names.ts';
@@ -31,7 +32,7 @@ type Additions = {
   complete?(fitted: Fitted, outcome: TrainOutcome): Promise<Partial<Fitted>>;
 };
 
-type Source<Read> = Pick<AdaptContext<Read>, 'reload' | 'readCoded'> & {
+type Source<Read> = Pick<AdaptContext<Read>, 'reload' | 'readCoded' | 'classRules'> & {
   readonly model: AnyModel | Model<never> | Chooser;
   /** The options of the call. `givenKeys`: those that the caller has set; a class may have added others. */
   readonly params: FitOptions & { readonly givenKeys?: readonly string[] };
@@ -78,7 +79,7 @@ export async function fitInMemory<Read extends Loaded>(
   const context = createAdaptContext(outer, source);
   const setup = { options: source.options, table: params.table, read: source.loaded };
   const adapted = await adaptToData(context, setup);
-  const { model, options, read: loaded, note, chosen } = adapted;
+  const { model, options, read: loaded, chosen } = adapted;
   const added = (await source.prepare?.(adapted)) ?? {};
   const fresh = {
     session: {
@@ -93,7 +94,7 @@ export async function fitInMemory<Read extends Loaded>(
       await import('#node-lazy/jobs/checkpoint/in-memory')
     ).resumeInMemory(fresh.session, { ...context, ...fresh, model: model.name, checkpoint }));
   const { session, request } = resumed ?? fresh;
-  const notes = [...(loaded.read?.notes ?? []), ...(note === undefined ? [] : [note])];
+  const notes = [...(loaded.read?.notes ?? []), ...(adapted.notes ?? [])];
   const read = { warnings: [], ...loaded.read, notes };
   return fit({
     session,
@@ -105,6 +106,8 @@ export async function fitInMemory<Read extends Loaded>(
     evaluate: (outcome) =>
       Promise.resolve({ ...outcome, metrics: { ...outcome.metrics, ...chosen?.metrics } }),
     async save(outcome) {
+      const warning = session.host.endedBy ? undefined : warnIfUnconverged(model.name, outcome);
+      if (warning !== undefined) session.warn(warning);
       const fitted = extractFitted(session, outcome, {
         fit: params,
         options: request.options,

@@ -1,5 +1,6 @@
 // Fits models to rows: the common part of all classes.
 import type { Adapted } from '../../../jobs/adapt/adapt.ts';
+import type { ClassRules } from '../../../jobs/adapt/data-defaults-types.ts';
 import { importSpillRules, withRowReader } from '../../../jobs/read/input.ts';
 import type { Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import { readClassLabels } from '../../../models/anywhere/labels.ts';
@@ -49,11 +50,7 @@ export type Learner = Defined<Samples, OptionTable> & {
 };
 
 /** The options of an estimator, with what no option table can hold. */
-export type ClassFitOptions = FitOptions &
-  WeightOptions & {
-    /** Options of the model that depend on the rows, by their names on the command line. */
-    readonly deriveOptions?: (data: Samples, options: ModelOptions) => ModelOptions;
-  };
+export type ClassFitOptions = FitOptions & WeightOptions & ClassRules;
 
 /** @throws ERR_CONFIG if a classifier gets a numeric target, and its `…Regressor` class should be used instead */
 function checkTask(
@@ -195,20 +192,20 @@ export async function fitRows(
     X: input.X,
     dayFirst: fit.table?.dayFirst,
   });
+  const spilling = { model, options, memory: fit.memory, name: tableName };
   const loadOptions = {
     ...(saved && { like: extractPreprocessing('samples', saved), extend: true, compared: true }),
     labels,
     table: fit.table,
     namesWrappers: hasWrapperColumn([...Object.values(options), columns.group, time].map(String)),
     coded: model.coded,
+    hasRatingIds: model.hasRatingIds,
     manyCategories: model.takesManyCategories?.(options),
     ...columns,
     time,
     needsOrigin: explainOrigin(model, options),
-    createSpillPolicy: async (session: Session) => {
-      const { createFitSpillPolicy } = await importSpillRules();
-      return createFitSpillPolicy(session, { model, options, memory: fit.memory, name: tableName });
-    },
+    createSpillPolicy: async (session: Session) =>
+      (await importSpillRules()).createFitSpillPolicy(session, spilling),
     ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),
   };
   const call = { job: 'fit', options: fit } as const;
@@ -223,11 +220,12 @@ export async function fitRows(
       const fitted = await fitInMemory<LoadedInput>(session, {
         ...selectVariant(model, fit, options, data),
         params: fit,
+        classRules: fit,
         loaded,
         request,
         ...(reload && {
           reload: ({ table }) => reload({ table }),
-          readCoded: () => reload({ coded: true, manyCategories: true }),
+          readCoded: (_, table) => reload({ table, coded: true, manyCategories: true }),
         }),
         async prepare(adapted) {
           // Training may take hours, and needs the memory.

@@ -11,6 +11,7 @@ import {
 import { elasticNet } from '../../../models/linear/lasso/model.ts';
 import { logistic } from '../../../models/linear/logistic/model.ts';
 import { mlr } from '../../../models/linear/mlr/model.ts';
+import { createPenaltyScaler } from '../../../models/linear/shared/default-penalty.ts';
 import { svm } from '../../../models/linear/svm/model.ts';
 import { svr } from '../../../models/linear/svm/svr.ts';
 import { defineClassifier, defineRegressor } from './estimator-factories.ts';
@@ -20,6 +21,8 @@ import type { Learner } from './fit-rows.ts';
 import {
   addDefaultAlpha,
   addDefaultC,
+  addMatrixC,
+  getDefaultAlpha,
   convertRidgeAlpha,
   readPower,
   resolvePenalty,
@@ -103,7 +106,8 @@ const logisticRegression: Learner = {
 };
 
 /**
- * Logistic regression: binary for two classes, and multinomial for more. The default is L2 regularization with `C: 1`.
+ * Logistic regression: binary for two classes, and multinomial for more. The default is L2 regularization with `C: 1`,
+ * which is tuned on a table with few rows per column.
  * @example const model = await new LogisticRegression({ C: 0.1 }).fit(customers, 'churned');
  */
 export const LogisticRegression = defineClassifier<LogisticRegressionOptions>(logisticRegression, {
@@ -136,7 +140,7 @@ export type LinearRegressionOptions = CommonOptions &
 
 /** Options of `Ridge`. */
 export type RidgeOptions = LinearRegressionOptions & {
-  /** L2 regularization strength. Default: 1. */
+  /** L2 regularization strength. Default: 1 on a matrix; on a table it follows the data. */
   readonly alpha?: number;
   /** Has no effect: all of scikit-learn's solvers have the same optimum. */
   readonly solver?: (typeof ridgeSolvers)[number];
@@ -175,6 +179,7 @@ function describeL2Class(
     toModelOptions: (options) => ({
       tol: tolerances.smooth,
       deriveOptions: addDefaultAlpha,
+      scalePenalty: createPenaltyScaler('alpha', getDefaultAlpha),
       ...defaults,
       ...options,
       ...resolvePower(power ?? options.power),
@@ -212,7 +217,10 @@ export const Ridge = defineRegressor<RidgeOptions>(
   elasticNet,
   describeL2Class('Ridge', {
     takes: ['alpha'],
-    defaults: { deriveOptions: convertRidgeAlpha },
+    defaults: {
+      deriveOptions: convertRidgeAlpha,
+      scalePenalty: createPenaltyScaler('alpha', () => 1),
+    },
     power: 0,
     readAlpha: ({ ridgeAlpha }) => ridgeAlpha,
   }),
@@ -340,8 +348,8 @@ export type SVC = InstanceType<typeof SVC>;
 export type LinearSVROptions = CommonOptions & NaturalSettings<typeof svr> & WithDual;
 
 /**
- * Linear support vector regression. The defaults are the ε-insensitive loss, `epsilon: 0` and `C: 1`, which suits
- * targets of about unit scale. The intercept is regularized as in `LinearSVC`.
+ * Linear support vector regression. The defaults are the ε-insensitive loss, `epsilon: 0` and `C: 1`; on a table,
+ * `C` follows the unit of the target. The intercept is regularized as in `LinearSVC`.
  * @example const model = await new LinearSVR({ C: 100 }).fit(houses, 'price');
  */
 export const LinearSVR = defineRegressor<LinearSVROptions>(
@@ -355,7 +363,7 @@ export const LinearSVR = defineRegressor<LinearSVROptions>(
       loss,
       ...options,
       ...resolveScaling(options),
-      deriveOptions: addDefaultC,
+      deriveOptions: addMatrixC,
     }),
     fromModelOptions: restoreScaling,
   },

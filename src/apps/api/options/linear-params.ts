@@ -2,6 +2,7 @@
 import { configError, throwConfigError } from '../../../base/errors.ts';
 import type { ModelOptions } from '../../../models/core/options/options.ts';
 import { sumGivenWeights } from '../../../models/core/prepare/sample-weights.ts';
+import { getDefaultLambda } from '../../../models/linear/shared/default-penalty.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 
 /** The kind of regularization. `null` and `'none'` turn it off. */
@@ -40,15 +41,29 @@ export function resolvePenalty({
   );
 }
 
-/** C = 1, unless an option or the tf-idf trial has set the regularization strength. */
+/** C = 1, unless an option or a trial has set the regularization strength. */
 export const addDefaultC = (_: Samples, options: ModelOptions): ModelOptions =>
   (options['lambda'] ?? options['lambda-ratio']) !== undefined || Number(options['path']) > 0
     ? options
     : { C: 1, ...options };
 
+/** On a table, `LinearSVR` has the default of svr, which follows the unit of the target. */
+export const addMatrixC = (data: Samples, options: ModelOptions): ModelOptions =>
+  data.schema === undefined ? addDefaultC(data, options) : options;
+
+/**
+ * On a matrix, scikit-learn's default. A table is standardized, and gets Ridge's default, times the curvature of the
+ * deviance, which depends on the unit of the target.
+ */
+export function getDefaultAlpha(data: Samples, options: ModelOptions): number {
+  if (data.schema === undefined) return 1;
+  const power = Number(readPower(options));
+  return getDefaultLambda(data) * (power === 0 ? 1 : (data.labelScale ?? 1) ** (2 - power));
+}
+
 /** Unlike a given alpha, the default leaves a table standardized. */
-export const addDefaultAlpha = (_: Samples, { alpha = 1 }: ModelOptions): ModelOptions => ({
-  alpha,
+export const addDefaultAlpha = (data: Samples, options: ModelOptions): ModelOptions => ({
+  alpha: options['alpha'] ?? getDefaultAlpha(data, options),
 });
 
 /** Ridge's alpha is relative to the sum of the squared errors, and that of elastic-net to their mean. */

@@ -15,7 +15,7 @@ const libraryNames: Readonly<Record<string, string>> = {
 
 /** Options that `fit` and `train` nest in `table`. */
 const tableOptions = [
-  ...['columns', 'drop', 'categorical', 'numeric', 'text', 'missing', 'decimal'],
+  ...['columns', 'drop', 'categorical', 'numeric', 'text', 'tags', 'missing', 'decimal'],
   ...['ignore-case', 'tf-idf', 'day-first', 'time-zone'],
 ];
 

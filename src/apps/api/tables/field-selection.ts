@@ -48,8 +48,8 @@ export function selectFields(
   const roles = [...targets, ...Object.values(rowColumns), ...(group === undefined ? [] : [group])];
   const schema = like?.schema;
   if (schema === undefined) {
-    const { columns = [], drop = [], categorical = [], numeric = [], text = [] } = table;
-    const named = [...drop, ...categorical, ...numeric, ...text];
+    const { columns = [], drop = [], categorical = [], numeric = [], text = [], tags = [] } = table;
+    const named = [...drop, ...categorical, ...numeric, ...text, ...tags];
     const kept = selectNames(named.flatMap(listParentNames), [...columns, ...roles]);
     const dropped = new Set(drop.filter((name) => !roles.includes(name)));
     return {

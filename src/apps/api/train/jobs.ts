@@ -18,6 +18,7 @@ import { withCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { libraryWording } from '../options/option-names.ts';
+import { warnIfUnconverged } from '../fitted/convergence-warning.ts';
 import { createTrainJob } from './train-job.ts';
 import type { TrainCallOptions } from './train-options.ts';
 import { checkExtraArguments } from '../options/resolve-options.ts';
@@ -111,6 +112,7 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
       const result = await (request.hosts === undefined
         ? trainHere(request, run)
         : launchTraining(request, run));
+      if (result.stoppedEarly === undefined) warnIfUnconverged(request.model, result);
       return toPublicResult('training', result, getTrainedModel(result));
     }),
   );

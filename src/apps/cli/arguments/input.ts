@@ -59,6 +59,11 @@ const columnOptions = {
     text('columns to treat as numeric, even if they look like identifiers', { placeholder: 'A,B' }),
   ),
   text: repeatable(text('free-text columns, encoded as bags of words', { placeholder: 'A,B' })),
+  tags: repeatable(
+    text('columns with lists of tags, such as E11.9;I10, encoded as one feature per tag', {
+      placeholder: 'A,B',
+    }),
+  ),
   tfIdf: toggle(
     'apply TF-IDF weighting to text columns',
     'no; mlr, logistic: if it validates better',

@@ -8,6 +8,7 @@ import type {
   Report,
 } from '../../../models/metrics/report.ts';
 import { formatCount, formatRowCount, formatScoreLine } from '../../../models/metrics/format.ts';
+import type { TrainDone } from '../../../jobs/job.ts';
 import type { HoldoutEvaluation } from '../../../jobs/evaluate/holdout-types.ts';
 
 export type ScoreWarning = {
@@ -23,6 +24,7 @@ export type ScoreWarning = {
 function findScoreWarning(
   { report, harderSplit, overlapRows, folds }: HoldoutEvaluation,
   label: string,
+  isUnfinished: boolean,
 ): ScoreWarning | undefined {
   if (report === undefined) return undefined;
   if (overlapRows !== undefined) {
@@ -30,6 +32,8 @@ function findScoreWarning(
     const remedy = 'Use --test 20% for a held-out test set.';
     return { text: `${known}, so the score is optimistic.`, remedy };
   }
+  if (isUnfinished && isAtBaseline(report))
+    return { text: 'The model does not beat the baseline, but its training has not finished.' };
   const what = label === '' ? 'the label' : `"${label}"`;
   const imbalance =
     report.kind === 'classes' ? findRareClassWarning(report, folds) : findSkewWarning(report, what);
@@ -124,14 +128,18 @@ function findSplitWarning({ harderSplit }: HoldoutEvaluation): ScoreWarning | un
   };
 }
 
-/** All warnings about the evaluation of a model. `label`: name of the predicted column. */
-export const listScoreWarnings = (
-  evaluation: HoldoutEvaluation,
-  label = '',
-): readonly ScoreWarning[] =>
-  [findScoreWarning(evaluation, label), findSplitWarning(evaluation)].filter(
-    (warning) => warning !== undefined,
-  );
+/** All warnings about the evaluation of a training. */
+export function listScoreWarnings({
+  test,
+  training,
+  converged,
+  stoppedEarly,
+}: Pick<TrainDone, 'test' | 'training' | 'converged' | 'stoppedEarly'>): readonly ScoreWarning[] {
+  if (test?.report === undefined) return [];
+  const isUnfinished = converged === false || stoppedEarly !== undefined;
+  const warning = findScoreWarning(test, training?.label?.name ?? '', isUnfinished);
+  return [warning, findSplitWarning(test)].filter((found) => found !== undefined);
+}
 
 /** True if the model makes almost no errors, although the baseline makes many. */
 function isAlmostPerfect(report: Report): boolean {

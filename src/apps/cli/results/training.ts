@@ -13,13 +13,14 @@ import { printable } from '../../../base/printable.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import type { InputOptions, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import type { DataSummary } from '../../../jobs/read/data-summary.ts';
-import type { StallReason } from '../../../models/core/options/options.ts';
 import { isConvergenceMetric, stepInfoNames } from '../../../tools/dashboard/reading/progress.ts';
 import { catalogue } from '../../../models/catalogue.ts';
 import type { NextStep } from '../../../models/core/model.ts';
 import { traits } from '../../../models/traits/by-model.ts';
 import { metricName, formatStepCount } from '../../../models/metrics/progress.ts';
 import { wrapText, type OutputStyle, formatPairs, metricRows } from './text-layout.ts';
+import { formatMessage } from '../../../base/message.ts';
+import { formatConvergenceRemedy } from '../../../models/core/options/convergence.ts';
 import { listScoreWarnings } from './score-warnings.ts';
 import { formatSearch } from './search.ts';
 import {
@@ -50,15 +51,9 @@ function formatEarlyStop(done: TrainDone): string {
   return `${by} after ${formatSteps(done)}`;
 }
 
-/** Messages for a solver that stalled or diverged, so that more passes would not help. */
-const stalls: Readonly<Record<StallReason, string>> = {
-  rounding: 'the objective no longer decreases; increase --tol',
-  divergence: 'the solver diverged, so more --max-iter will not help',
-};
-
 /** Says whether the training has converged; if not, also why, and what to do. */
 function formatConvergence(done: TrainDone): string {
-  const { converged, gap, gapScale, tolerance, stoppedEarly, stalled } = done;
+  const { converged, gap, gapScale, tolerance, stoppedEarly } = done;
   const of = gapScale === undefined ? '' : ` × ${formatNumber(gapScale)}`;
   const limit = tolerance === null ? '' : ` ${formatNumber(tolerance)}${of}`;
   if (converged === null) return 'not checked: this solver has no convergence test';
@@ -70,16 +65,10 @@ function formatConvergence(done: TrainDone): string {
     return gap === null ? 'no' : `no: gap ${formatNumber(gap)}${limit && ` > tolerance${limit}`}`;
   }
   const than = gap === null ? '' : `gap ${formatNumber(gap)}${limit && ` > tolerance${limit}`}; `;
-  return `no, after ${formatSteps(done)}: ${than}${formatRemedy({ gap, stalled })}`;
+  return `no, after ${formatSteps(done)}: ${than}${formatRemedy(done)}`;
 }
 
-function formatRemedy({
-  gap,
-  stalled,
-}: Pick<TrainDone, 'gap'> & { stalled: StallReason | undefined }) {
-  if (stalled !== undefined) return stalls[stalled];
-  return gap === null ? 'increase --max-iter' : 'increase --max-iter or --tol';
-}
+const formatRemedy = (done: TrainDone) => formatMessage(formatConvergenceRemedy(done));
 
 /** `0: 62.1 %, 1: 37.9 % of reads`; lags of 5 and more are combined. */
 function formatStaleness(histogram: readonly number[]): string {
@@ -202,7 +191,7 @@ function formatEnding(done: TrainDone, quiet: boolean): string {
     stoppedEarly !== undefined && `Stopped ${formatEarlyStop(done)}.`,
     stoppedEarly === undefined &&
       converged === false &&
-      `Did not converge in ${formatSteps(done)}: ${formatRemedy({ gap: done.gap, stalled: done.stalled })}.`,
+      `Did not converge in ${formatSteps(done)}: ${formatRemedy(done)}.`,
     !quiet && `Trained in ${formatSeconds(seconds.total)}. ${saved}`,
   ];
   const lines = end.filter((line) => line !== false);
@@ -285,9 +274,8 @@ function formatEvaluation(done: TrainDone, job: TrainJob, { width, details }: Ou
   return joinBlocks([formatTrainMetrics(done, job), formatHoldoutMetrics(done)]);
 }
 
-function formatScoreWarnings({ test, training }: TrainDone): string {
-  if (test?.report === undefined) return '';
-  return listScoreWarnings(test, training?.label?.name)
+function formatScoreWarnings(done: TrainDone): string {
+  return listScoreWarnings(done)
     .map(({ text, remedy = '' }) => `${`Warning: ${text} ${remedy}`.trim()}\n`)
     .join('');
 }

@@ -130,7 +130,7 @@ const formatWarning = ({ text, suspectsLeakage }: ScoreWarning) =>
   suspectsLeakage ? `${text} Then clear its box under “Features”.` : text;
 
 function describe(done: ModelArtifacts & TrainDone): Outcome {
-  const { test, training, files, explanation, mayBeNumbers, selected } = done;
+  const { test, files, explanation, mayBeNumbers, selected } = done;
   const { report } = test ?? {};
   const card = JSON.parse(files['model.json']) as ModelCard;
   const [modelScore, guess] =
@@ -141,8 +141,7 @@ function describe(done: ModelArtifacts & TrainDone): Outcome {
     guess: withNoBreakSpaces(guess),
     bars: computeBars(report),
     positiveSummary: report?.kind === 'classes' ? describePrecisionRecall(report) : undefined,
-    doubts:
-      test === undefined ? [] : listScoreWarnings(test, training?.label?.name).map(formatWarning),
+    doubts: listScoreWarnings(done).map(formatWarning),
     isAtBaseline: report !== undefined && isAtBaseline(report),
     mayBeNumbers,
     about: formatHeading(explanation),

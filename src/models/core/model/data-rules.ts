@@ -1,7 +1,20 @@
 // How a model wants its data to be read.
 import type { SamplesOptions } from '../../../data/load/sample-options.ts';
-import type { Dataset, Labelling } from '../../../engine/dataset/dataset.ts';
+import type { Dataset, Labelling, Samples } from '../../../engine/dataset/dataset.ts';
 import type { ModelOptions } from '../options/options.ts';
+
+/**
+ * The options that make the default penalty `factor` times as strong, for a trial (src/jobs/adapt/penalty.ts). Undefined if
+ * the options set the penalty, or the table has rows enough for the default.
+ */
+export type PenaltyScaler = (
+  training: {
+    readonly data: Samples;
+    readonly options: ModelOptions;
+    readonly isWarmStart: boolean;
+  },
+  factor: number,
+) => ModelOptions | undefined;
 
 export type DataRules<Data extends Dataset> = {
   readonly input: Data['kind'];
@@ -36,6 +49,14 @@ export type DataRules<Data extends Dataset> = {
   readonly ids?: boolean;
   /** True if words may be weighted by rarity. A trial decides whether to weight them (src/jobs/adapt/word-weights.ts). */
   readonly weighsWords?: boolean;
+  /** True if a trial decides whether to keep a column of texts, tags or many categories (src/jobs/adapt/columns.ts). */
+  readonly triesColumns?: boolean;
+  /** True if the model learns from the ids of users and items. */
+  readonly hasRatingIds?: boolean;
+  /** See `PenaltyScaler`. */
+  readonly scalePenalty?: PenaltyScaler;
+  /** True if a regression with these options estimates the median, although it reports no loss of its own. */
+  predictsMedian?(options: ModelOptions): boolean;
   /** For models of ratings: true if the options ask for user–item counts as input. Undefined: the files decide. */
   takesPairs?(options: ModelOptions): boolean | undefined;
 };

@@ -47,6 +47,8 @@ export type SharedFacts = Partial<ColumnFacts & IdFacts> & {
   readonly exposure?: number;
   /** Statistics of the training columns, for explanations and range checks. */
   readonly seen?: FeatureStats;
+  /** The weight of the rows of all trainings so far. A warm start weighs its batch against it. */
+  readonly seenWeight?: number;
   /** Ratings or texts are read by the type rules of version 0.1.0. */
   readonly legacyTypes?: boolean;
 

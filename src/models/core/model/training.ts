@@ -61,6 +61,8 @@ export type Session = {
    * Absent: all threads work.
    */
   readonly byWork?: boolean | undefined;
+  /** This host trains by itself, with a `world` of its own, while the job's other hosts wait. */
+  readonly isLocal?: boolean;
   /** Present if the job's state is saved during the training. */
   readonly checkpointer?: Checkpointer | undefined;
   /** Replaces `host.run` in a training whose partitions may change hosts. */
@@ -104,6 +106,8 @@ export type TrainRequest<Data, Values = ModelOptions, Facts extends AnyFacts = A
   readonly from?: TrainedModel<Facts> & { readonly options?: Readonly<Record<string, unknown>> };
   /** In a warm start on a table: 1 for each column that the saved model lacked, else 0. */
   readonly newColumns?: Uint8Array;
+  /** In a warm start: the batch has a class that the saved model lacked. */
+  readonly hasNewClasses?: true;
 };
 
 export type TrainOutcome = {

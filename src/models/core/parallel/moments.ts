@@ -136,10 +136,15 @@ export function listMeasuredColumns({ schema, columns }: Samples): readonly numb
 
 /**
  * True if all columns share one scale: words, and the columns of sparse files. A table with many categories is also
- * stored as sparse, but its columns have different scales.
+ * stored as sparse, but its columns have different scales. So do numbers beside a text.
  */
-export const hasUniformScale = ({ storage, schema }: Samples): boolean =>
-  storage === 'csr' && (schema?.features.some(({ kind }) => kind === 'words') ?? true);
+export function hasUniformScale(data: Samples): boolean {
+  const { storage, schema } = data;
+  if (storage !== 'csr' || schema === undefined) return storage === 'csr';
+  return (
+    schema.features.some(({ kind }) => kind === 'words') && listMeasuredColumns(data).length === 0
+  );
+}
 
 /**
  * Factors of the columns, which make distances and variances independent of units. With `standardize`, the factor of

@@ -120,6 +120,15 @@ async function fitScalings(
   return { targets };
 }
 
+/** The scale that a training will find, for defaults that are derived before it. All hosts must call this. */
+export async function measureLabelScale(
+  session: Session,
+  request: TrainRequest<Samples>,
+): Promise<Pick<LabelScaling, 'labelScale'>> {
+  const { label } = await fitScalings({ ...session, warn() {} }, request, false);
+  return label?.labelScale === undefined ? {} : { labelScale: label.labelScale };
+}
+
 /** The fields of a scaling that are saved. */
 const toMetadata = ({ labelMedian: _, ...facts }: LabelScaling = {}) => facts;
 

@@ -168,7 +168,7 @@ export function run<L extends Layout = NoBuffers>(
   program: Runnable<L>,
   request: RunOptions,
 ): Promise<TypedRun<L>> {
-  return start(session, program, request, false);
+  return start(session, program, request, session.isLocal === true);
 }
 
 /** Default number of partitions for a run on one host. It exceeds the core count of most machines. */

@@ -24,7 +24,7 @@ import { formatOmittedOption } from './warm-start-checks.ts';
 
 export type WarmStart = {
   /** The fields of the training request that change. */
-  readonly request: Pick<TrainRequest<Samples>, 'data' | 'from' | 'newColumns'>;
+  readonly request: Pick<TrainRequest<Samples>, 'data' | 'from' | 'newColumns' | 'hasNewClasses'>;
   /** Set if there is nothing to learn from the batch. */
   readonly unchanged?: TrainOutcome;
   /** Restores what the batch lacks, and carries over the saved metadata that is still valid. */
@@ -149,6 +149,7 @@ export async function createWarmStart(
       data,
       from: maskAbsentClasses(arena, from, { rows, axes }),
       ...(mapping && { newColumns: markNewColumns(data.columns, mapping) }),
+      ...(data.classes.length > classes.length && { hasNewClasses: true }),
     },
     ...(hasNothingToLearn && { unchanged: leaveUnchanged(session, request, same, present[0]!) }),
     async finish(trained) {

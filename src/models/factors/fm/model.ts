@@ -19,8 +19,10 @@ import {
   countBatchEntries,
   countReplicatedRows,
   countRowBytes,
+  defaultLambda,
   defaultPasses,
   fmOptions,
+  minFmHoldoutRows,
   shardsModel,
   trainsSerially,
   type FmOptions,
@@ -101,6 +103,11 @@ export const fm = defineModel<'samples', typeof fmOptions, FmFacts>({
   defaultPasses,
   unused: () => ({ tol: 'because it stops by the validation loss' }),
   takesManyCategories: () => true,
+  hasRatingIds: true,
+  triesColumns: true,
+  // Larger tables stop early. In a warm start, a penalty that suits the batch would erase what the model has learned.
+  scalePenalty: ({ data, isWarmStart }, factor) =>
+    data.rows >= minFmHoldoutRows || isWarmStart ? undefined : { lambda: factor * defaultLambda },
   prefersPartitionPerWorker: true,
   defaultStalenessMax: 1,
   shuffles: ({ shuffle }) => shuffle !== false,

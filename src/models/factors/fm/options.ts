@@ -22,7 +22,7 @@ import { countEntries } from '../../core/train/run.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countOutputs, type FmFacts } from './stored.ts';
 
-export const defaultPasses = 30;
+export const [defaultPasses, defaultLambda] = [30, 1];
 /** With fewer rows, the validation loss is too noisy to choose the number of epochs. */
 export const minFmHoldoutRows = 2000;
 /** A larger table is sharded over the hosts. */
@@ -35,8 +35,8 @@ export const fmOptions = {
     'regression',
   ]),
   nComponents: integer('number of factors per feature', { default: 16, min: 1, max: 1024 }),
-  lambda: number('L2 regularization strength: larger values give a simpler model', {
-    default: 1,
+  lambda: number('L2 regularization strength; if not given, it is tuned on a small table', {
+    default: defaultLambda,
     min: 0,
     max: 1e6,
   }),

@@ -7,8 +7,6 @@ export type FmFacts = ColumnFacts & {
   /** A regression model predicts mean + deviation · score. Classifiers have 0 and 1. */
   readonly mean: number;
   readonly deviation: number;
-  /** Total weight of the rows of all trainings so far. */
-  readonly seenWeight?: number;
 };
 
 /** Regression and two classes need one score. */

@@ -194,6 +194,18 @@ export function createMatrixInput(graph: Graph, facts: Omit<InputMetadata, 'scal
   };
 }
 
+/** Replaces NaN in the encoded columns of a table by the means that the model imputes. */
+export function imputeMatrix(
+  { node, constant }: Graph,
+  { features, schema }: Omit<InputMetadata, 'scale'>,
+  rows: string,
+): string {
+  if (schema === undefined) return rows;
+  const means = new Float32Array(features);
+  for (const feature of schema.features) if ('mean' in feature) means[feature.to] = feature.mean!;
+  return node('Where', [node('IsNaN', [rows]), constant(means), rows]);
+}
+
 export function createColumnInputs(graph: Graph, facts: InputMetadata): Columns {
   const { scale, schema } = facts;
   const { node, constant } = graph;

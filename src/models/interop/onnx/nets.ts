@@ -1,17 +1,18 @@
 // Converts a network to ONNX, which most runtimes for models read. It takes rows with the columns of the model's
 // data, and returns probabilities, numbers or codes.
 //
-//   columns ─ Sub ─ Mul ─ Gemm ─ Relu ─ Gemm ─ … ─ Softmax ─ probabilities
+//   columns ─ impute ─ Sub ─ Mul ─ Gemm ─ Relu ─ Gemm ─ … ─ Softmax ─ probabilities
 //
 // ONNX has images as [N, channels, height, width]: inputs are transposed to this order, and transposed back before
 // dense layers.
 import { lastItem } from '../../../base/assert.ts';
+import type { SharedFacts } from '../../core/model.ts';
 import type { Layer } from '../../nets/network.ts';
 import { codeLayer, netFromFacts, listTensorNumbers, type NetFacts } from '../../nets/stored.ts';
 import { describeTensor, encodeOnnxFile } from './file.ts';
 import { createGraph, type Graph } from './graph.ts';
 import { describePrediction, writePrediction } from './prediction.ts';
-import { createMatrixInput } from './columns.ts';
+import { createMatrixInput, imputeMatrix } from './columns.ts';
 import { getLabelOffset } from '../../core/prepare/label-offset.ts';
 
 export type NetTensor = { readonly shape: readonly number[]; readonly values: Float32Array };
@@ -110,7 +111,8 @@ function finish(graph: Graph, facts: NetFacts, from: string): void {
   }
 }
 
-type NamedNetMetadata = NetFacts & { readonly columnNames: readonly string[] };
+type NamedNetMetadata = NetFacts &
+  Pick<SharedFacts, 'schema'> & { readonly columnNames: readonly string[] };
 
 /** Writes the nodes of all layers; for an autoencoder only up to its code. */
 function writeLayers(
@@ -150,7 +152,7 @@ export function writeOnnx(
 ): Uint8Array {
   const graph = createGraph();
   const { inputs, rows } = createMatrixInput(graph, facts);
-  writeLayers(graph, facts, { find, rows });
+  writeLayers(graph, facts, { find, rows: imputeMatrix(graph, facts, rows) });
   const { classes, columnNames, task, hidden } = facts;
   const output = {
     classification: describeTensor('probabilities', classes.length),

@@ -15,6 +15,7 @@ import { number, type PathPoint, type OptionValues } from '../../core/options/op
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { countEntries, run } from '../../core/train/run.ts';
 import { chooseColumnPartitions } from '../shared/columns.ts';
+import { createPenaltyScaler } from '../shared/default-penalty.ts';
 import { addEstimates } from '../shared/estimates.ts';
 import {
   evaluateRegression,
@@ -48,6 +49,7 @@ import {
   listUnusedLassoOptions,
   listUnusedElasticNetOptions,
   applyDefaultFolds,
+  defaultLambdaRatio,
   type LassoValues,
 } from './options.ts';
 import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
@@ -383,6 +385,7 @@ const commonDefinition = {
   countPartitions: countRowPartitions,
   choosePartitions,
   rebalancing: 'rounded' as const,
+  triesColumns: true,
   writes: estimateColumnFileBytes,
   formula: [
     '1/(2n) ‖y − Xβ − b‖² + λ (ρ ‖β‖₁ + (1 − ρ)/2 ‖β‖²)',
@@ -447,6 +450,10 @@ export const elasticNet = defineModel<
   ...commonDefinition,
   options: elasticNetOptions,
   unused: listUnusedElasticNetOptions,
+  // The squared loss has its own folds.
+  scalePenalty: createPenaltyScaler('alpha-ratio', (_, { loss = 'squared_error' }) =>
+    loss === 'squared_error' ? undefined : defaultLambdaRatio,
+  ),
   perColumn: {},
   train: addEstimates(addIntervalSupport(trainElasticNet), () => 0),
 });

@@ -24,7 +24,7 @@ import type { FitResult } from '../../core/train/fit-result.ts';
 import { logisticOptions } from './options.ts';
 import { checkLogisticState } from '../stored.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { weightOf, weightsInMemory } from '../../core/prepare/sample-weights.ts';
+import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import {
   type LinearSolution,
   estimateLinearBytes,
@@ -34,6 +34,7 @@ import {
 import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import type { ClassifierFacts } from '../shared/facts.ts';
 
@@ -43,9 +44,9 @@ type Request = TrainRequest<Samples, Values>;
 const defaultTolerance = 1e-5;
 /** Maximum iterations for one λ. */
 const defaultPasses = 10_000;
-/** The requested λ: a path, a fraction of λmax, or one value. The default 1/n is C = 1 in scikit-learn and liblinear. */
+/** The requested λ: a path, a fraction of λmax, or one value. */
 function resolveLambdas(options: Values, data: Samples): LambdaOptions {
-  const { lambda = 1 / weightOf(data), lambdaRatio, path, pathRatio } = options;
+  const { lambda = getDefaultLambda(data), lambdaRatio, path, pathRatio } = options;
   const isSingle = path === 0 && lambdaRatio === undefined;
   return {
     lambda: isSingle ? lambda : undefined,
@@ -197,6 +198,8 @@ export const logistic = defineModel<
   input: 'samples',
   rebalancing: 'exact',
   weighsWords: true,
+  triesColumns: true,
+  scalePenalty: createPenaltyScaler('lambda', getDefaultLambda),
   defaultPasses,
   tolerance: dualityGapTolerance(defaultTolerance),
   options: logisticOptions,

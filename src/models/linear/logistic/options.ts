@@ -12,7 +12,7 @@ export const logisticOptions = {
   lambda: number('regularization strength per row, instead of --C: λ = 1 / (C × rows)', {
     above: 0,
     max: maxAllowedLambda,
-    defaultText: '1 / rows',
+    defaultText: 'as with --C 1, or more if that validates better',
   }),
   lambdaRatio: number(
     'λ as a fraction of λmax, the smallest λ at which all weights are 0, instead of --lambda',

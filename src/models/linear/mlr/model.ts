@@ -45,6 +45,7 @@ import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes, solveLinear, splitWeights } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import type { ClassifierFacts } from '../shared/facts.ts';
 
@@ -201,21 +202,21 @@ async function computeObjective(
   return { objective: loss / data.rows + (lambda / 2) * squares, wrong };
 }
 
-/**
- * Few rows need a stronger penalty. Tuned on half of 26 public tables by held-out accuracy and log loss, and confirmed
- * on the other half.
- */
-const defaultLambda = (data: Samples) => Math.max(1e-4, 0.3 / weightOf(data));
+/** For two classes, C is that of the binary model: see binary.ts. */
+const getPenaltyFactor = ({ classes }: Samples) => (classes.length === 2 ? 2 : 1);
+
+const defaultLambda = (data: Samples) => getPenaltyFactor(data) * getDefaultLambda(data);
+
+/** The default of 1.0.0, which its checkpoints keep. */
+const legacyLambda = (data: Samples) => Math.max(1e-4, 0.3 / weightOf(data));
 
 async function train(
   session: Session,
   rawRequest: RawRequest,
 ): Promise<FitResult<ClassifierFacts>> {
   const { data } = rawRequest;
-  const options = {
-    ...rawRequest.options,
-    lambda: rawRequest.options.lambda ?? defaultLambda(data),
-  };
+  const findDefault = session.checkpointer?.hasLegacyDefaults ? legacyLambda : defaultLambda;
+  const options = { ...rawRequest.options, lambda: rawRequest.options.lambda ?? findDefault(data) };
   const request: Request = { ...rawRequest, options };
   if (options.l1Ratio && (options.solver === 'sgd' || options.method === 'ascent'))
     throwConfigError(
@@ -227,8 +228,7 @@ async function train(
 }
 
 const trainStandardized = addStandardization(
-  // For two classes, C is that of the binary model: see binary.ts.
-  addInversePenalty(train, ({ classes }) => (classes.length === 2 ? 2 : 1)),
+  addInversePenalty(train, getPenaltyFactor),
   ({ classes }) => classes.length,
   ({ method }) => method === 'ascent',
 );
@@ -262,6 +262,8 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
   input: 'samples',
   rebalancing: 'exact',
   weighsWords: true,
+  triesColumns: true,
+  scalePenalty: createPenaltyScaler('lambda', defaultLambda),
   defaultPasses: `batch ${batchPasses}, sgd ${sgdPasses}`,
   tolerance: dualityGapTolerance(defaultTolerance),
   options: mlrOptions,

@@ -11,7 +11,7 @@ export const mlrOptions = {
   lambda: number('regularization strength per row, instead of --C: λ = 1 / (C × rows)', {
     min: 0,
     max: maxAllowedLambda,
-    defaultText: '0.3 / rows, at least 0.0001',
+    defaultText: 'as with --C 1, or more if that validates better',
   }),
   l1Ratio: number(
     'with --solver batch: fraction of L1 regularization, which gives sparse weights',

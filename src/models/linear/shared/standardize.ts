@@ -196,10 +196,11 @@ export function addStandardization<Values extends Options, Facts extends AnyFact
     if (scaling === undefined) return train(session, request);
     const transform = writeScaling(session.host.arena, data, scaling);
     const layout = { ...transform, centres: scaling.centres, width: width(data, options) };
+    const shifts = [...scaling.centres].map(([j, x]) => [j, x * scaling.factors[j]!] as const);
     const result = await withScaledRows(session, data, transform, (scaled) =>
       train(session, {
         ...request,
-        data: scaled,
+        data: { ...scaled, shifts },
         options: { ...options, standardize: false },
         ...(from && { from: convertModel(session, from, layout) }),
       }),

@@ -29,13 +29,14 @@ import { type WeightAddresses, computeLinearAccuracy, locateWeights } from '../s
 import { explainSvm, predictSvm } from './predict.ts';
 import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { weightOf, weightsInMemory } from '../../core/prepare/sample-weights.ts';
+import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import type { Objective } from '../solvers/choose.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countOutputs } from '../solvers/problem.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { scoreStride } from './scores.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import {
   estimateInterceptColumnBytes,
@@ -80,7 +81,7 @@ async function train(session: Session, request: Request): Promise<FitResult<SvmF
   await checkData(session, request);
   const { data, options, from } = request;
   const {
-    lambda = 1 / weightOf(data),
+    lambda = getDefaultLambda(data),
     multiClass,
     fitIntercept: intercept,
     calibrationFolds: folds,
@@ -201,6 +202,10 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
     }
     return linearAxes(from);
   },
+  triesColumns: true,
+  scalePenalty: createPenaltyScaler('lambda', (data, { kernel }) =>
+    kernel === 'rbf' ? undefined : getDefaultLambda(data),
+  ),
   perColumn: { keepsAll: ({ kernel }) => kernel !== 'linear' },
   train: addInversePenalty(trainSvm),
   explain: explainSvm,

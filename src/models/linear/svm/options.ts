@@ -31,7 +31,8 @@ export const svmOptions = {
   lambda: number('regularization strength per row, instead of --C: λ = 1 / (C × rows)', {
     above: 0,
     max: maxAllowedLambda,
-    defaultText: '1 / rows; with --kernel rbf, tuned downward on the data',
+    defaultText:
+      'as with --C 1, or more if that validates better; with --kernel rbf, tuned downward on the data',
   }),
   l1Ratio: number(
     'with the squared hinge loss: fraction of L1 regularization, which gives sparse weights',
@@ -83,7 +84,7 @@ export const svrOptions = {
     above: 0,
     max: maxAllowedLambda,
     defaultText:
-      '1 / rows; with --loss epsilon_insensitive also divided by the robust deviation of the labels',
+      'as with --C 1, or more if that validates better; with --loss epsilon_insensitive divided by the robust deviation of the labels',
   }),
   loss: dataDependent(
     choice('max(0, |y − z| − ε), or its square', [

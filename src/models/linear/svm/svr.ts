@@ -10,7 +10,11 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import type { Session, TrainRequest, ColumnFacts } from '../../core/model.ts';
-import { dualityGapTolerance, type OptionValues } from '../../core/options/options.ts';
+import {
+  dualityGapTolerance,
+  resolveOptions,
+  type OptionValues,
+} from '../../core/options/options.ts';
 import {
   evaluateRegression,
   loadWarmStartWeights,
@@ -23,13 +27,14 @@ import { addStandardization } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
 import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { weightOf, weightsInMemory } from '../../core/prepare/sample-weights.ts';
+import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import type { Loss } from '../solvers/problem.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
+import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import {
   estimateInterceptColumnBytes,
@@ -56,7 +61,7 @@ const describeLoss = (options: Request['options'], parameter = options.epsilon ?
 async function resolveLambdaEpsilon(session: Session, { data, options }: Request) {
   const { lambda, epsilon } = options;
   if (isSquared(options)) {
-    return { lambda: lambda ?? 1 / weightOf(data), epsilon: epsilon ?? 0 };
+    return { lambda: lambda ?? getDefaultLambda(data), epsilon: epsilon ?? 0 };
   }
   if (lambda !== undefined && epsilon !== undefined) return { lambda, epsilon };
   const stdDev =
@@ -64,7 +69,7 @@ async function resolveLambdaEpsilon(session: Session, { data, options }: Request
       ? (await computeLabelStdDev(session, data, { intercept: true })) || 1
       : estimateDeviation(data);
   return {
-    lambda: lambda ?? 1 / (weightOf(data) * stdDev),
+    lambda: lambda ?? getDefaultLambda(data) / stdDev,
     epsilon: epsilon ?? epsilonFraction * stdDev,
   };
 }
@@ -132,5 +137,13 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
     estimateInterceptColumnBytes(estimate.data, options) +
     estimateLinearBytes(estimate, { loss: describeLoss(options), alpha: 0 }, options),
   perColumn: {},
+  triesColumns: true,
+  predictsMedian: (options) => !isSquared(resolveOptions(svrOptions, options)),
+  scalePenalty: createPenaltyScaler(
+    'lambda',
+    (data, options) =>
+      getDefaultLambda(data) /
+      (isSquared(resolveOptions(svrOptions, options)) ? 1 : estimateDeviation(data)),
+  ),
   train: addIntervalSupport(addInversePenalty(train)),
 });

@@ -58,8 +58,8 @@ export function boostBuffers(setup: Setup<BoostOptions>) {
     ...treeBuffers(maxTreeCounts(options)),
     /** For each output, the tree of this round. */
     grown: i32((options.outputs * grownTreeBytes(options.leaves)) / 4),
-    /** The model's trees, nodes and words; its rounds, offset and objective. */
-    results: f64(6),
+    /** The model's trees, nodes and words; its rounds, offset and objective; `State.start`. */
+    results: f64(8),
     holdoutCounts: i32(stopsByMetric(options) ? createStopMetric(setup).cells : 0),
   };
 }

@@ -6,7 +6,6 @@
 import { upTo } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Range } from '../../../base/ranges.ts';
-import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
 import {
   CONTINUE,
   DONE,
@@ -80,7 +79,9 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
       offset,
       minResidual: min,
       bucketWidth: (max - min) / 255 || Number.MIN_VALUE,
-      refinements: residuals ? countRefinements(max - min, options.loss.usual!) : 0,
+      refinements: residuals
+        ? countRefinements(max - min, options.loss.usual!)
+        : Number(options.loss.kind === 'huber'),
       priors: turn === 0 ? ctx.buffers.prior.byteOffset : 0,
       choiceCount: listed[0]!.length,
     });
@@ -116,7 +117,7 @@ function createExchange(ctx: BoostWorker, state: number, isLeader: boolean) {
       const bytes = 2 * read('fillCount') * Split.bytes;
       ctx.allGather({ at: read('hostCandidates'), shards: ranks.map((rank) => rank * bytes) });
     } else if (request === REDUCE_RESIDUALS) {
-      const [into, length] = [read('residuals'), read('leafCount') * COUNTERS];
+      const [into, length] = [read('residuals'), read('leafCount') * read('counters')];
       const terms = isLeader ? into : undefined;
       ctx.allReduce({ type: 'i64', length, terms, into, sparse: true });
     }

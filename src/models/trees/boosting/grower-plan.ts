@@ -3,13 +3,13 @@
 import { upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
 import { NODE_BYTES } from '../../../engine/memory/bindings/trees/grower/state.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { GroupContext } from './buffers.ts';
 import { findColumnFrom, histogramBytes } from './layout.ts';
 import { countFillPasses, countGrowers, fillNs, isFasterAlone } from './worker-group.ts';
+import { countLeafCounters } from './loss.ts';
 import type { BoostOptions } from './worker-group.ts';
 
 type Input = Pick<GroupContext, 'data' | 'options'>;
@@ -101,7 +101,7 @@ export function planTasks(
   const [rows, bytes] = [countLocalRows(input.data as Samples), histogramBytes(options)];
   const countFitting = (size: number, max: number) =>
     Math.max(1, Math.floor(Math.min(max, Math.min(treeBudgetBytes, freeBytes / 2) / 2 / size)));
-  const counters = options.loss.kind === 'quantile' ? options.leaves * COUNTERS : 0;
+  const counters = options.leaves * countLeafCounters(options.loss);
   const shardBytes = 8 * (trees * maxNodes + counters);
   // Every worker has scratch memory for a shard's rows, so up to this number more shards save memory.
   const smallest = Math.ceil(Math.sqrt((5 * rows * workers) / shardBytes));

@@ -1,7 +1,6 @@
 // Allocates and initializes the state of a grower: assembly/trees/grower/state.ts explains the fields.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
-import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
 import { ALLOWED } from '../../../engine/memory/bindings/trees/grower/search.ts';
 import {
   Fill,
@@ -23,7 +22,7 @@ import type { GroupContext } from './buffers.ts';
 import { countDenseColumns } from './grower-plan.ts';
 import type { Capacity, planTasks } from './grower-plan.ts';
 import { histogramBytes, listHostColumns } from './layout.ts';
-import { getCategorySmoothing, getMinGain, maxLogStep } from './loss.ts';
+import { countLeafCounters, getCategorySmoothing, getMinGain, maxLogStep } from './loss.ts';
 
 type Fields = FieldValues<typeof Grower>;
 
@@ -74,6 +73,8 @@ function describeTrees({ arena, options }: GroupContext): Fields {
     smoothing: getCategorySmoothing(loss),
     rate,
     quantile: loss.shape,
+    delta: loss.kind === 'huber' ? loss.shape : 0,
+    counters: countLeafCounters(loss),
     maxDepth: options.depth,
     maxLeaves: options.leaves,
     signs,
@@ -122,8 +123,7 @@ function allocateMemory(ctx: GroupContext, plan: GrowerPlan): Fields {
     reduced: isDistributed ? allocate(maxFills * hostBytes) : 0,
     candidates: allocate(2 * (maxFills + 2 * workers) * Split.bytes),
     hostCandidates: allocate(2 * maxFills * hosts.length * Split.bytes),
-    residuals:
-      options.loss.kind === 'quantile' ? allocate(shards * options.leaves * COUNTERS * 8) : 0,
+    residuals: allocate(shards * options.leaves * countLeafCounters(options.loss) * 8),
   };
 }
 

@@ -3,6 +3,7 @@ import { collective } from '../../../base/collective.ts';
 import { throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { COUNTERS } from '../../../engine/memory/bindings/trees/grower/leaves.ts';
 import * as losses from '../../../engine/memory/bindings/trees/gradients.ts';
 import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { Session } from '../../core/model.ts';
@@ -43,6 +44,10 @@ export type Loss = {
   /** Size of a typical row's gain, if it depends on the unit of the labels. */
   readonly unit?: number;
 };
+
+/** The counters with which a leaf is refitted to its residuals: assembly/trees/grower/leaves.ts. */
+export const countLeafCounters = ({ kind }: Loss): number =>
+  kind === 'quantile' ? COUNTERS : Number(kind === 'huber');
 
 /** Minimum gain of a split. Smaller gains are rounding errors. */
 export const getMinGain = ({ unit = 1 }: Loss): number => 1e-10 * unit;

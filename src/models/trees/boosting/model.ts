@@ -7,7 +7,7 @@
 // ½ (y − s)² or another loss: assembly/trees/gradients.ts has the formulas. The objective is computed on held-out rows
 // if there are some, else on all rows. Rankings learn from pairs of rows of a group, and their objective is 1 − NDCG:
 // assembly/trees/rank.ts. Trees are grown by second derivatives as in XGBoost (Chen and Guestrin 2016): λ shrinks the
-// values of leaves. A warm start adds trees to a model.
+// values of leaves. A warm start adds trees to a model, as many as its batch supports.
 import { countCells } from '../../../engine/dataset/dataset.ts';
 import { defineModel } from '../../core/define.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
@@ -15,6 +15,7 @@ import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
 import type { Session, ColumnFacts } from '../../core/model.ts';
 import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
+import { addSeenWeight } from '../../core/warm-start/evidence.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
 import { remapTrees } from '../remap.ts';
@@ -28,6 +29,7 @@ import { prepareBoosting } from './prepare.ts';
 import { chooseShape } from './shape.ts';
 import { createTrainer } from './trainer.ts';
 import { resolveEarlyStopping, tunesRounds, tuneTrees } from './trials.ts';
+import { limitAddedRounds } from './warm-start.ts';
 import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
@@ -115,13 +117,10 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
       createTrainer(trialSession, { ...request, data }, encoder);
     const grow = trainerFor(session);
     const best = trials && (await tuneTrees(session, trainerFor, { usual: own, ...trials }));
-    const {
-      run,
-      passes: rounds,
-      ...fitted
-    } = await grow(best?.options ?? own, best && 'trainLoss');
-    const { objective } = best ?? fitted;
-    const trained = { ...facts, ...fitted.facts };
+    const chosen = best ? await limitAddedRounds(session, trainerFor, { request, ...best }) : own;
+    const { run, passes: rounds, ...fitted } = await grow(chosen, best && 'trainLoss');
+    const objective = best?.objective ?? fitted.objective;
+    const trained = { ...facts, ...fitted.facts, ...addSeenWeight(request) };
     const summary = { run, objective, passes: rounds };
     const { interval: percent } = given;
     if (percent === undefined) return { ...summary, facts: trained, tensors: fitted.tensors };

@@ -94,8 +94,8 @@ export async function prepareBoosting(
   const isLegacy = session.checkpointer?.hasLegacyTrees === true;
   const shape = chooseShape(request.data, given, selectRamp(isLegacy));
   const stopBy = stopMetric(given.evalMetric, task);
-  const tunes =
-    holdout.held === 0 && from === undefined && tunesRounds(given, request.data, isLegacy);
+  const isExact = from !== undefined && session.checkpointer?.hasLegacyDefaults === true;
+  const tunes = holdout.held === 0 && !isExact && tunesRounds(given, request.data, isLegacy);
   const turns = Math.min(countMaxRounds(given, request.data, tunes), passes);
   const table = await buildBinnedTable(session, data, {
     ...given,

@@ -54,6 +54,8 @@ type State = {
   grows: boolean;
   /** The best round so far. `score` is the loss or the negated metric; `objective` is always the loss. */
   best: { readonly turn: number; readonly score: number; readonly objective: number };
+  /** Before the first round: the objective, and the held-out share of the weight. */
+  start?: readonly [objective: number, held: number];
   forest: TreeCounts;
   blocks?: BlockPlan;
   /** Constant added to regression scores, and the total weight of all rows. */
@@ -185,8 +187,10 @@ function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
   state.loss = sum;
   state.sizes = [gradientSum, hessianSum];
   state.objective = holdoutWeight > 0 ? holdoutLoss / holdoutWeight : sum / Math.max(weight, 1e-10);
-  if (state.turn === 0) return undefined;
   const { turn, objective } = state;
+  if (turn === 0) state.start = [objective, holdoutWeight / (weight + holdoutWeight)];
+  // The best number of rounds may be 0 only in a warm start.
+  if (turn === 0 && ctx.options.first === undefined) return undefined;
   const metric =
     stopsByMetric(ctx.options) && holdoutWeight > 0
       ? yield* computeHoldoutMetric(ctx, state.offset)
@@ -252,10 +256,15 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   return false;
 }
 
-function finish(ctx: Ctx, { best, turn, offset, objective }: State): void {
-  const usesBest = ctx.options.held > 0 && ctx.options.patience > 0 && best.turn > 0;
+function finish(ctx: Ctx, { best, turn, offset, objective, start = [0, 0] }: State): void {
+  const usesBest = ctx.options.held > 0 && ctx.options.patience > 0 && best.score < Infinity;
   endForest(ctx, (usesBest ? best.turn : turn) * ctx.options.outputs);
-  const results = [usesBest ? best.turn : turn, offset, usesBest ? best.objective : objective];
+  const results = [
+    usesBest ? best.turn : turn,
+    offset,
+    usesBest ? best.objective : objective,
+    ...start,
+  ];
   ctx.buffers.results.set(results, 3);
   ctx.shareArray(ctx.buffers.results);
 }

@@ -62,5 +62,14 @@ export const createTrainer =
     const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
     const encodings = encoded?.redirectSplits(tensors) ?? [];
     const facts = { trees, offset, ...encoded?.facts };
-    return { run: result, facts, objective, passes, tensors: [...tensors, ...encodings] };
+    const [before = 0, held = 0] = results.subarray(6);
+    const validation = { before, after: objective, rows: held * data.rows };
+    return {
+      run: result,
+      facts,
+      objective,
+      validation,
+      passes,
+      tensors: [...tensors, ...encodings],
+    };
   };

@@ -1,20 +1,16 @@
-// Bootstrap samples of weighted rows: each tree draws as many rows as the weights add up to, with probabilities in
-// proportion to the weights, so that a row of weight 2 is drawn like two rows.
+// Bootstrap samples. As in scikit-learn, a tree draws as many rows as there are, with probabilities in proportion to their
+// weights. A sample depends on the seed and the tree's number alone, so a warm start can draw it again.
+import { mix } from '../../../base/mix.ts';
+import { createPrng, type Prng } from '../../../base/prng.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
+import type { Context } from '../../../engine/program/program.ts';
+import type { BinnedRows } from '../bins.ts';
+import { bagBytes } from '../score.ts';
 
 export type BootstrapPlan = ReturnType<typeof planBootstrap>;
 
-/**
- * Caps the draws per tree at this many times the number of rows with a weight. Beyond the cap, each draw weighs more
- * instead. With so many draws the trees hardly differ anyway.
- */
-const maxDrawsPerRow = 16;
-
-/**
- * Returns `ends`, the address of the cumulative row weights (f64); `count`, the draws per tree; and `worth`, the weight
- * of a draw. If the mean positive weight is below 1, the weights cannot be counts. Each tree then draws as many rows as
- * have a positive weight, and each draw weighs 1.
- */
+/** `ends`: the address of the cumulative row weights (f64). `count`: the draws of a tree. */
 export function planBootstrap({ f64, allocate }: Arena, weights: Float32Array) {
   const ends = allocate(weights.length * 8);
   let [sum, rows] = [0, 0];
@@ -25,6 +21,75 @@ export function planBootstrap({ f64, allocate }: Arena, weights: Float32Array) {
     }
     f64[ends / 8 + row] = sum;
   });
-  const count = Math.max(1, rows, Math.min(Math.round(sum), maxDrawsPerRow * rows));
-  return { ends, count, worth: Math.max(1, sum / count) };
+  return { ends, count: Math.max(1, rows) };
+}
+
+/** `table`: see `Folds`. `ends`: for each fold, the address of the cumulative weights without it. */
+export type GroupBags = {
+  readonly rows: number;
+  readonly table: number;
+  readonly ends: readonly number[];
+};
+
+/** The rows of all hosts, and how they are drawn if they have weights or groups. */
+export type Sampling = BinnedRows & {
+  readonly bootstrap: BootstrapPlan | undefined;
+  readonly groupBags?: GroupBags | undefined;
+};
+
+/** Marks the rows that a tree draws from in its bitmap at `bag`. Returns the address of their cumulative weights. */
+function fillGroupBag(
+  { u8, i32 }: Arena,
+  { rows, table, ends }: GroupBags,
+  { tree, bag }: Readonly<Record<'tree' | 'bag', number>>,
+): number {
+  const left = tree % ends.length;
+  for (let row = 0; row < rows; row++) {
+    if (i32[table / 4 + row] !== left) u8[bag + (row >> 3)]! |= 1 << (row & 7);
+  }
+  return ends[left]!;
+}
+
+/**
+ * Draws the sample of a tree into `counts` and its bitmap in `bags`. `random`: the address of the kernels' generator, which
+ * it seeds. Returns the generator for the tree's other choices.
+ */
+export function drawSample(
+  {
+    arena,
+    kernels,
+    data,
+    seed,
+    options,
+  }: Pick<Context<Sampling>, 'arena' | 'kernels' | 'data' | 'seed' | 'options'>,
+  { tree, bags, random, counts }: Readonly<Record<'tree' | 'bags' | 'random' | 'counts', number>>,
+): Prng {
+  const { rows } = data as Samples;
+  const { bootstrap, groupBags, weights } = options;
+  const bag = bags + tree * bagBytes(rows);
+  arena.wipe(bag, bagBytes(rows));
+  const prng = createPrng(seed, tree);
+  arena.u32.set([prng.uint32(), prng.uint32()], random / 4);
+  const ends = groupBags ? fillGroupBag(arena, groupBags, { tree, bag }) : (bootstrap?.ends ?? 0);
+  kernels.forest_draw(rows, bootstrap?.count ?? rows, random, ends, weights, counts, bag);
+  return prng;
+}
+
+/** Tells whether two trainings draw the same samples: hashes the seed, and each row's label, weight, fold and some bins. */
+export function hashSampling(
+  { u32 }: Arena,
+  { rows, columns }: Samples,
+  { directory, bins, sparse, bootstrap, groupBags, seed }: Sampling & { readonly seed: number },
+): number {
+  let hash = mix(seed, rows);
+  const add = (at: number, words: number) => {
+    const step = Math.ceil(words / rows);
+    for (let i = 0; i < words; i += step) hash = mix(hash, u32[at / 4 + i]!);
+  };
+  add(directory + 12, 4 * rows);
+  if (sparse) add(sparse.entries, u32[sparse.starts / 4 + rows]!);
+  else add(bins, Math.floor((rows * columns) / 4));
+  if (bootstrap) add(bootstrap.ends + 4, 2 * rows);
+  if (groupBags) add(groupBags.table, rows);
+  return hash;
 }

@@ -2,22 +2,14 @@
 // intervals that come from them, would not hold for new groups. Each tree therefore draws from all folds of groups but one,
 // and only that fold counts as out of its bag.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
 import { findDependence, planFolds } from '../../core/holdout/inner-splits.ts';
 import type { Session } from '../../core/model.ts';
-import { planBootstrap } from './draws.ts';
+import { planBootstrap, type GroupBags } from './draws.ts';
 
 const foldCount = 5;
 
-/** `table`: see `Folds`. `ends`: for each fold, the address of the cumulative weights without it. */
-export type GroupBags = {
-  readonly rows: number;
-  readonly table: number;
-  readonly ends: readonly number[];
-};
-
 /** With fewer groups than folds, a tree would miss too much of the data. */
-export const hasGroupBags = (data: Samples): boolean =>
+const hasGroupBags = (data: Samples): boolean =>
   data.groups !== undefined && (findDependence(data)?.units ?? 0) >= foldCount;
 
 /** `weights`: those of the rows of all hosts, which must all call this. */
@@ -37,17 +29,4 @@ export async function planGroupBags(
     return planBootstrap(arena, others).ends;
   });
   return { rows: data.rows, table, ends };
-}
-
-/** Marks the rows that a tree draws from in its bitmap at `bag`. Returns the address of their cumulative weights. */
-export function fillGroupBag(
-  { u8, i32 }: Arena,
-  { rows, table, ends }: GroupBags,
-  { tree, bag }: Readonly<Record<'tree' | 'bag', number>>,
-): number {
-  const left = tree % foldCount;
-  for (let row = 0; row < rows; row++) {
-    if (i32[table / 4 + row] !== left) u8[bag + (row >> 3)]! |= 1 << (row & 7);
-  }
-  return ends[left]!;
 }

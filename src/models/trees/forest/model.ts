@@ -5,8 +5,8 @@
 //
 // The objective is the out-of-bag error: every row is predicted by the trees that were grown without it. For classes
 // it is the share of wrong rows, for numbers the mean squared error. A warm start keeps the model's trees and adds
-// others until there are --n-estimators; its objective is the error of the added trees. With several targets, each tree
-// grows for all of them (multi-target.ts), and the objective is the sum of their errors.
+// others until there are --n-estimators; on other rows, its objective is the error of the added trees. With several
+// targets, each tree grows for all of them (multi-target.ts), and the objective is the sum of their errors.
 import { toOptionText } from '../../../base/option-text.ts';
 import { classWeightOption } from '../../core/prepare/class-weights.ts';
 import { SystemError } from '../../../base/errors.ts';
@@ -14,7 +14,6 @@ import { msg } from '../../../base/message.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
-import { averageMetrics } from '../../metrics/compare.ts';
 import { labellingForTask, requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
@@ -31,23 +30,27 @@ import {
   choice,
   integer,
   number,
-  type Metrics,
   type OptionValues,
 } from '../../core/options/options.ts';
-import { run } from '../../core/train/run.ts';
-import { evaluateTrees, predictTrees } from '../predict.ts';
-import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
+import { hasEndedEarly, run } from '../../core/train/run.ts';
+import { predictTrees } from '../predict.ts';
 import { checkInterval, intervalOption } from '../../core/options/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
-import { countWeights, weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
+import {
+  countWeights,
+  sumGivenWeights,
+  weightsInMemory,
+  weightsOption,
+} from '../../core/prepare/sample-weights.ts';
 import { binnedBytes } from '../bins.ts';
 import { remapTrees } from '../remap.ts';
 import { validateStoredTrees, treeTensors, type TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable, treeWeights } from '../table.ts';
 import { createTargetEncoder, type EncodedColumns } from '../target-encoding/encoder.ts';
 import { forestGrow, largestForest, type GrowOptions } from './program.ts';
-import { planBootstrap, type BootstrapPlan } from './draws.ts';
-import { resampleBags, type Bagged } from './out-of-bag.ts';
+import { hashSampling, planBootstrap } from './draws.ts';
+import { evaluateAllOutOfBag, type OutOfBag, type TargetForest } from './out-of-bag.ts';
+import { losesToBaseline, tuneShape, tuningMinTrees } from './tuning.ts';
 import { agreeOnBudget, sparseCopyBytes, usesSparseRows } from './memory.ts';
 import { replicateBins } from '#node/models/trees/forest/replicate';
 import { drawSamples } from './samples.ts';
@@ -75,7 +78,8 @@ const options = {
   minSamplesLeaf: number('minimum number of rows in a leaf, or sum of their weights', {
     above: 0,
     max: 1e9,
-    defaultText: '1; for regression 5 or 2, whichever validates better',
+    defaultText:
+      '1; for regression 5 or 2, whichever validates better; more if the forest would lose to a constant',
   }),
   minSamplesSplit: integer('minimum number of distinct rows in a node that is split', {
     min: 2,
@@ -112,12 +116,14 @@ function countSplitFeatures(
   return maxFeatures === 'all' ? columns : Math.floor(Math[maxFeatures ?? 'sqrt'](columns));
 }
 
-type OutOfBag = { readonly error: number; readonly metrics: Metrics };
+type ForestFacts = ColumnFacts &
+  TreesMetadata & {
+    readonly outOfBag?: OutOfBag;
+    /** See `hashSampling`. Absent if the trees were grown on different rows. */
+    readonly samplingHash?: number;
+  };
 
-type ForestFacts = ColumnFacts & TreesMetadata & { readonly outOfBag?: OutOfBag };
-
-/** The trees for a target, and the data with this target as its label. */
-type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedModel<TreesMetadata> };
+type Request = TrainRequest<Samples, ForestOptions, ForestFacts>;
 
 /** Metadata of the trees that predict the label of `data`. */
 const targetMetadata = (data: Samples) => ({
@@ -161,71 +167,6 @@ const createTrainer =
     return { run: result, grown, trees, nodes, bags: result.buffers.bags.byteOffset };
   };
 
-/** Above `tuningMinTrees` trees, small trial forests are grown first: `trialTrees` trees on at most `maxTrialRows` rows. */
-export const [tuningMinTrees, maxTrialRows] = [30, 10_000];
-const trialTrees = 12;
-
-type Shape = Pick<GrowOptions, 'tries' | 'minLeaf'>;
-
-/** Minimum relative drop in error that justifies trying all columns, which is far slower. Smaller drops are noise. */
-const minImprovement = 0.06;
-
-/**
- * Tunes regression trees by out-of-bag error: first `minLeaf` (5 or 2), then `tries` (a third of the columns, or all).
- * On a large table, each trial tree is grown on a subsample.
- */
-async function tuneShape(
-  session: Session,
-  trainerFor: (trialSession: Session) => ReturnType<typeof createTrainer>,
-  {
-    requested,
-    options,
-    rows,
-  }: {
-    readonly requested: ForestOptions;
-    readonly options: GrowOptions;
-    readonly rows: number;
-  },
-): Promise<Shape> {
-  const { arena } = session.host;
-  const sampled = (): BootstrapPlan => {
-    const all = options.bootstrap ?? planBootstrap(arena, new Float32Array(rows).fill(1));
-    return { ...all, count: Math.min(all.count, maxTrialRows) };
-  };
-  const measure = async (own: Session, shape: Shape) => {
-    const mark = arena.mark();
-    const bootstrap = rows > maxTrialRows ? sampled() : options.bootstrap;
-    const grow = trainerFor(own);
-    const { grown, bags } = await grow({ ...options, ...shape, bootstrap, trees: trialTrees });
-    let error = 0;
-    for (const [t, target] of grown.entries()) {
-      const scale = options.several?.scales[t] ?? 1;
-      error += (await evaluateAllOutOfBag(session, [target], bags)).error / scale ** 2;
-    }
-    arena.release(mark);
-    return error;
-  };
-  const trialError = (shape: Shape) => {
-    const trial = { name: `${shape.tries} ${shape.minLeaf}`, isInSeries: rows <= maxTrialRows };
-    return runCheckpointedTrial(session, trial, (own) => measure(own, shape));
-  };
-  const shape = { tries: options.tries, minLeaf: options.minLeaf };
-  const all = Math.max(1, options.columns.length);
-  const others = [
-    ...(requested.minSamplesLeaf === undefined ? [{ change: { minLeaf: 2 }, minGain: 0 }] : []),
-    ...(requested.maxFeatures === undefined
-      ? [{ change: { tries: all }, minGain: minImprovement }]
-      : []),
-  ];
-  let best = { shape, error: others.length > 0 ? await trialError(shape) : 0 };
-  for (const { change, minGain } of others) {
-    const candidate = { ...best.shape, ...change };
-    const error = await trialError(candidate);
-    if (error < (1 - minGain) * best.error) best = { shape: candidate, error };
-  }
-  return best.shape;
-}
-
 /** The number of trees after the training. `--n-estimators` includes those of a warm start's model, `before`. */
 function countTrees(
   session: Session,
@@ -237,14 +178,10 @@ function countTrees(
   return before;
 }
 
-/** The minimum size of a leaf, in rows. With large weights, the option is a sum of weights as they were given. */
-function chooseMinLeaf(
-  { weights }: Samples,
-  minLeaf: number | undefined,
-  isNumber: boolean,
-): number {
+/** The minimum size of a leaf, in draws. With weights above 1, the option is a sum of weights as they were given. */
+function chooseMinLeaf(data: Samples, minLeaf: number | undefined, isNumber: boolean): number {
   if (minLeaf === undefined) return isNumber ? 5 : 1;
-  return minLeaf / Math.max(1, weights?.unit ?? 1);
+  return minLeaf / Math.max(1, sumGivenWeights(data) / data.rows);
 }
 
 /** Returns the model of each target. With `percent`, it includes the samples for prediction intervals. */
@@ -254,13 +191,15 @@ async function buildTargetModels(
   {
     percent,
     nodes,
-    bags,
-    seed,
-  }: Readonly<Record<'nodes' | 'bags' | 'seed', number>> & { readonly percent: number | undefined },
+    ...sampling
+  }: Readonly<Record<'nodes' | 'bags' | 'seed', number>> & {
+    readonly percent: number | undefined;
+    readonly options: GrowOptions;
+  },
 ): Promise<TrainedModel<TreesMetadata>[]> {
   const models: TrainedModel<TreesMetadata>[] = [];
   for (const { trained, ...rows } of grown) {
-    const grownOn = { ...rows, bags, seed };
+    const grownOn = { ...rows, ...sampling };
     models.push(
       percent === undefined
         ? trained
@@ -277,12 +216,7 @@ async function buildTargetModels(
 /** Bins this host's rows, and gathers those of all hosts. `draws`: how rows with weights or groups are drawn. */
 async function buildForestTable(
   session: Session,
-  {
-    data,
-    options: { classWeight },
-    seed,
-    from,
-  }: TrainRequest<Samples, ForestOptions, TreesMetadata>,
+  { data, options: { classWeight }, seed, from }: Request,
 ) {
   const { arena } = session.host;
   const counts = countWeights(arena, data);
@@ -293,11 +227,117 @@ async function buildForestTable(
     classWeight,
     width: 1,
     sparse: usesSparseRows(data),
-    weigh: (local) => local.map((weight) => (weight > 0 ? bootstrap!.worth : 0)),
+    weigh: (local) => local.map((weight) => Number(weight > 0)),
   });
   const encoder = await createTargetEncoder(session, data, { binned, width: 1, seed, from });
   const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
   return { binned: await replicateBins(session, data, binned), columns, draws, encoded };
+}
+
+/** Checks the request and bins its rows. Returns the options for growing the trees, and a function that grows them. */
+async function prepareForest(session: Session, request: Request) {
+  const { data, options: userOptions, seed, from, passes = Infinity } = request;
+  const { targets } = data;
+  const several = targets && (await writeTargets(session, data, targets));
+  const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
+  for (const target of targets ?? [undefined]) {
+    const targetData = target === undefined ? data : withTarget(data, target);
+    if (task === 'classification') requireClasses('random-forest', targetData);
+  }
+  if (targets) checkSingleTarget(userOptions);
+  checkInterval({ ...userOptions, task });
+  const isNumber = task === 'regression';
+  const { binned, columns, draws, encoded } = await buildForestTable(session, request);
+  const first = locateWarmStartTrees(from);
+  const before = first?.trees ?? 0;
+  const samplingHash = hashSampling(session.host.arena, data, { ...binned, ...draws, seed });
+  const hasSameRows = from === undefined || from.facts.samplingHash === samplingHash;
+  const facts = {
+    task,
+    features: data.columns,
+    link: 'votes',
+    offset: 0,
+    ...encoded?.facts,
+    ...(hasSameRows && { samplingHash }),
+  } as const;
+  const unsized: Omit<GrowOptions, 'room'> = {
+    ...binned,
+    columns,
+    depth: userOptions.maxDepth,
+    ...draws,
+    first,
+    hasSameRows,
+    hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
+    ...(session.checkpointer?.hasLegacyTrees === true && { ranksByTopClass: true }),
+    minLeaf: chooseMinLeaf(data, userOptions.minSamplesLeaf, isNumber),
+    ...(userOptions.minSamplesSplit !== undefined && { minSplit: userOptions.minSamplesSplit }),
+    several,
+    trees: countTrees(session, { before, trees: userOptions.nEstimators, passes }),
+    tries: Math.max(1, countSplitFeatures(userOptions, columns.length, isNumber)),
+  };
+  const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
+  const trainerFor = (trialSession: Session) =>
+    createTrainer(trialSession, request, { facts, encoded });
+  return { options: { ...unsized, room }, trainerFor, isNumber };
+}
+
+/** The factor by which the leaves grow while a forest loses to the baseline. */
+const leafGrowth = 4;
+
+/** Grows the forest, with the defaults that its out-of-bag error decides. `outOfBag`: absent if that was not needed. */
+async function growForest(session: Session, request: Request) {
+  const { data, options: requested, from } = request;
+  const { options: usual, trainerFor, isNumber } = await prepareForest(session, request);
+  const isTuned = usual.trees > tuningMinTrees && from === undefined;
+  const isOpen = {
+    minLeaf: requested.minSamplesLeaf === undefined,
+    tries: requested.maxFeatures === undefined,
+  };
+  const tuning = { isOpen, options: usual, rows: data.rows };
+  const shape = isTuned && isNumber ? await tuneShape(session, trainerFor, tuning) : {};
+  const options = { ...usual, ...shape };
+  const canGrowLeaves =
+    isTuned && isOpen.minLeaf && requested.classWeight === 'none' && data.targets === undefined;
+  const mark = session.host.arena.mark();
+  for (let { minLeaf } = options; ; minLeaf *= leafGrowth) {
+    const forest = { ...(await trainerFor(session)({ ...options, minLeaf })), options };
+    const isLast = !canGrowLeaves || 2 * leafGrowth * minLeaf > data.rows;
+    if (isLast || (await hasEndedEarly(session))) return { ...forest, outOfBag: undefined };
+    const outOfBag = await evaluateAllOutOfBag(session, forest.grown, forest.bags);
+    if (!(await losesToBaseline(session, data, outOfBag))) return { ...forest, outOfBag };
+    session.host.arena.release(mark);
+  }
+}
+
+async function trainForest(
+  session: Session,
+  request: Request,
+): Promise<FitResult<TreesMetadata | TargetsFacts>> {
+  const {
+    data: { targets },
+    options: { interval: percent },
+    seed,
+    from,
+  } = request;
+  const { run, grown, trees, nodes, bags, options, ...known } = await growForest(session, request);
+  const models = await buildTargetModels(session, grown, { percent, nodes, bags, seed, options });
+  const passes = trees - (options.first?.trees ?? 0);
+  const combined =
+    targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
+  const measure = async (): Promise<OutOfBag> => {
+    const outOfBag = known.outOfBag ?? (await evaluateAllOutOfBag(session, grown, bags));
+    // The few added trees would understate the quality of the forest.
+    return options.hasSameRows ? outOfBag : { ...outOfBag, metrics: {} };
+  };
+  return {
+    run,
+    ...(combined ?? models[0]!),
+    passes,
+    async evaluate() {
+      const outOfBag = (passes === 0 && from?.facts.outOfBag) || (await measure());
+      return { facts: { outOfBag }, objective: outOfBag.error, metrics: outOfBag.metrics };
+    },
+  };
 }
 
 export const randomForest = defineModel<'samples', typeof options, ForestFacts>({
@@ -341,74 +381,7 @@ export const randomForest = defineModel<'samples', typeof options, ForestFacts>(
   state: validateStoredTrees,
   axes: () => ({ remap: remapTrees }),
   sampleWeights: treeWeights,
-  train: withFeatureStats(
-    async (session, request): Promise<FitResult<TreesMetadata | TargetsFacts>> => {
-      const { data, options: userOptions, seed, from, passes = Infinity } = request;
-      const { targets } = data;
-      const several = targets && (await writeTargets(session, data, targets));
-      const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
-      for (const target of targets ?? [undefined]) {
-        const targetData = target === undefined ? data : withTarget(data, target);
-        if (task === 'classification') requireClasses('random-forest', targetData);
-      }
-      if (targets) checkSingleTarget(userOptions);
-      checkInterval({ ...userOptions, task });
-      const isNumber = task === 'regression';
-      const { binned, columns, draws, encoded } = await buildForestTable(session, request);
-      const first = locateWarmStartTrees(from);
-      const before = first?.trees ?? 0;
-      const treeCount = countTrees(session, { before, trees: userOptions.nEstimators, passes });
-      const facts = {
-        task,
-        features: data.columns,
-        link: 'votes',
-        offset: 0,
-        ...encoded?.facts,
-      } as const;
-      const unsized: Omit<GrowOptions, 'room'> = {
-        ...binned,
-        columns,
-        depth: userOptions.maxDepth,
-        ...draws,
-        first,
-        hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
-        ...(session.checkpointer?.hasLegacyTrees === true && { ranksByTopClass: true }),
-        minLeaf: chooseMinLeaf(data, userOptions.minSamplesLeaf, isNumber),
-        ...(userOptions.minSamplesSplit !== undefined && { minSplit: userOptions.minSamplesSplit }),
-        several,
-        trees: treeCount,
-        tries: Math.max(1, countSplitFeatures(userOptions, columns.length, isNumber)),
-      };
-      const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
-      const options = { ...unsized, room };
-      const trainerFor = (trialSession: Session) =>
-        createTrainer(trialSession, request, { facts, encoded });
-      const shouldTune = isNumber && treeCount > tuningMinTrees && from === undefined;
-      const { rows } = data;
-      const shape = shouldTune
-        ? await tuneShape(session, trainerFor, { requested: userOptions, options, rows })
-        : {};
-      const { run, grown, trees, nodes, bags } = await trainerFor(session)({
-        ...options,
-        ...shape,
-      });
-      const { interval: percent } = userOptions;
-      const models = await buildTargetModels(session, grown, { percent, nodes, bags, seed });
-      const saved = from?.facts.outOfBag;
-      const isUnchanged = trees === before && saved !== undefined;
-      const combined =
-        targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
-      return {
-        run,
-        ...(combined ?? models[0]!),
-        passes: trees - before,
-        async evaluate() {
-          const outOfBag = isUnchanged ? saved : await evaluateAllOutOfBag(session, grown, bags);
-          return { facts: { outOfBag }, objective: outOfBag.error, metrics: outOfBag.metrics };
-        },
-      };
-    },
-  ),
+  train: withFeatureStats(trainForest),
   predict: predictTrees,
   async explain(...args) {
     return (await import('../explain/explain.ts')).explainTrees(...args);
@@ -431,51 +404,3 @@ const addIntervalSamples = (
   facts: { ...facts, interval: { percent } },
   tensors: [...tensors, { name: 'samples', shape: [nodes], at }],
 });
-
-/** Maximum number of rows that are resampled by their weights for out-of-bag scores. */
-const scoredRowsMax = 100_000;
-
-/** Out-of-bag evaluation of all targets: their errors are summed, and their metrics averaged. */
-async function evaluateAllOutOfBag(
-  session: Session,
-  grown: readonly TargetForest[],
-  bags: number,
-): Promise<OutOfBag> {
-  const all: OutOfBag[] = [];
-  for (const { trained, ...target } of grown) {
-    const { arena } = session.host;
-    const [mark, trees] = [arena.mark(), trained.facts.trees];
-    const rows = await resampleBags(
-      session,
-      { ...target, bags },
-      { trees, maxRows: scoredRowsMax },
-    );
-    all.push(await evaluateOutOfBag(session, trained, rows));
-    arena.release(mark);
-  }
-  return {
-    error: all.reduce((sum, { error }) => sum + error, 0),
-    metrics: averageMetrics(all.map(({ metrics }) => metrics)),
-  };
-}
-
-/** Predicts each row by the trees that were grown without it. If no row is out of bag, uses all trees. */
-async function evaluateOutOfBag(
-  session: Session,
-  trained: TrainedModel<TreesMetadata>,
-  rows: Bagged,
-): Promise<OutOfBag> {
-  const outOfBag = await evaluateTrees(session, trained, rows);
-  const hasOutOfBag = Object.keys(outOfBag).length > 0;
-  const scores = hasOutOfBag
-    ? outOfBag
-    : await evaluateTrees(session, trained, { data: rows.data });
-  const { accuracy, rmse = 0 } = scores;
-  const named = Object.entries(outOfBag).map(([name, value]) => {
-    return [`outOfBag${name.charAt(0).toUpperCase()}${name.slice(1)}`, value] as const;
-  });
-  return {
-    error: accuracy === undefined ? rmse ** 2 : 1 - accuracy,
-    metrics: Object.fromEntries(named),
-  };
-}

@@ -1,18 +1,19 @@
-// Out-of-bag rows of a forest with sample weights. A row of weight 3 stands for three rows, and a tree that has drawn
-// one of them may have left out the others. Without this, a heavy row would hardly ever be out of bag.
-import { createPrng } from '../../../base/prng.ts';
+// Out-of-bag evaluation: each row is predicted by the trees that did not see it, and counts by its weight.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
-import type { Session } from '../../core/model.ts';
+import type { Session, TrainedModel } from '../../core/model.ts';
+import type { Metrics } from '../../core/options/options.ts';
+import { averageMetrics } from '../../metrics/compare.ts';
 import {
   getResamplingWeights,
   limitResample,
   resampleShards,
   takeUnweighted,
 } from '../../resample.ts';
+import { evaluateTrees } from '../predict.ts';
 import { bagBytes } from '../score.ts';
+import type { TreesMetadata } from '../stored.ts';
 import { takeTrainingBins, type TrainingBins } from '../target-encoding/rows.ts';
-import { hasGroupBags } from './group-bags.ts';
 
 /** Rows, and the address of a bitmap for each tree: the rows of all hosts that it was grown on. */
 export type Bagged = {
@@ -21,17 +22,12 @@ export type Bagged = {
   readonly trainingBins: TrainingBins | undefined;
 };
 
-/** The probability that a given copy of a row was left out by a tree that has drawn some copy. */
-const computeLeftOutShare = (weight: number): number =>
-  weight <= 1 ? 0 : (Math.exp(-1) - Math.exp(-weight)) / (1 - Math.exp(-weight));
+/** The trees for a target, and the data with this target as its label. */
+export type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedModel<TreesMetadata> };
 
-/** A light row is out of bag more often than a row of weight 1. Only this share of those cases counts. */
-const computeCountedShare = (weight: number): number => Math.min(1, Math.exp(weight - 1));
+export type OutOfBag = { readonly error: number; readonly metrics: Metrics };
 
-/**
- * Repeats the rows by their weights, and gives each copy its own bit in the bags. The result has at most `maxRows`
- * rows. All hosts must call this.
- */
+/** Repeats the rows and their bits in the bags by the rows' weights, to at most `maxRows` rows. All hosts must call this. */
 export async function resampleBags(
   { host: { arena }, world }: Session,
   { data, bags, trainingBins }: Bagged,
@@ -41,32 +37,67 @@ export async function resampleBags(
   if (weights === undefined) return { data, bags, trainingBins };
   const limit = Math.min(maxRows, limitResample(data));
   const { rows, first, count } = await resampleShards(world, weights, () => limit);
-  // The copies of a row are in one group, so they share their bags.
-  const copies = hasGroupBags(data) ? weights.map(() => 1) : weights;
-  const [leftOutShares, countedShares] = [
-    copies.map(computeLeftOutShare),
-    copies.map(computeCountedShare),
-  ];
   const [fromBytes, toBytes] = [bagBytes(data.rows), bagBytes(count)];
   const resampled = allocateCleared(arena, trees * toBytes + 16);
-  const prng = createPrng(trees, count);
   const { u8 } = arena;
   for (let tree = 0; tree < trees; tree++) {
     const [from, to] = [bags + tree * fromBytes, resampled + tree * toBytes];
-    // Every host draws the numbers of all copies, and uses those of its own.
-    for (let i = 0; i < count; i++) {
-      const drawn = prng.uniform();
-      if (i < first || i >= first + rows.length) continue;
-      const row = rows[i - first]!;
-      const bit = data.first + row;
-      const isDrawn = ((u8[from + (bit >> 3)]! >> (bit & 7)) & 1) === 1;
-      if (drawn >= (isDrawn ? leftOutShares : countedShares)[row]!)
-        u8[to + (i >> 3)]! |= 1 << (i & 7);
+    for (let i = 0; i < rows.length; i++) {
+      const [row, copy] = [data.first + rows[i]!, first + i];
+      u8[to + (copy >> 3)]! |= ((u8[from + (row >> 3)]! >> (row & 7)) & 1) << (copy & 7);
     }
   }
   return {
     data: { ...takeUnweighted(arena, data, rows), rows: count, first },
     bags: resampled,
     trainingBins: trainingBins && takeTrainingBins(arena, trainingBins, rows),
+  };
+}
+
+/** Maximum number of rows that are resampled by their weights for out-of-bag scores. */
+const scoredRowsMax = 100_000;
+
+/** Out-of-bag evaluation of all targets: their errors are summed, and their metrics averaged. */
+export async function evaluateAllOutOfBag(
+  session: Session,
+  grown: readonly TargetForest[],
+  bags: number,
+): Promise<OutOfBag> {
+  const all: OutOfBag[] = [];
+  for (const { trained, ...target } of grown) {
+    const { arena } = session.host;
+    const [mark, trees] = [arena.mark(), trained.facts.trees];
+    const rows = await resampleBags(
+      session,
+      { ...target, bags },
+      { trees, maxRows: scoredRowsMax },
+    );
+    all.push(await evaluateOutOfBag(session, trained, rows));
+    arena.release(mark);
+  }
+  return {
+    error: all.reduce((sum, { error }) => sum + error, 0),
+    metrics: averageMetrics(all.map(({ metrics }) => metrics)),
+  };
+}
+
+/** Predicts each row by the trees that were grown without it. If no row is out of bag, uses all trees. */
+async function evaluateOutOfBag(
+  session: Session,
+  trained: TrainedModel<TreesMetadata>,
+  rows: Bagged,
+): Promise<OutOfBag> {
+  const outOfBag = await evaluateTrees(session, trained, rows);
+  const hasOutOfBag = Object.keys(outOfBag).length > 0;
+  const scores = hasOutOfBag
+    ? outOfBag
+    : await evaluateTrees(session, trained, { data: rows.data });
+  const { accuracy, rmse = 0 } = scores;
+  const named = Object.entries(outOfBag).map(([name, value]) => {
+    return [`outOfBag${name.charAt(0).toUpperCase()}${name.slice(1)}`, value] as const;
+  });
+  return {
+    error: accuracy === undefined ? rmse ** 2 : 1 - accuracy,
+    metrics: Object.fromEntries(named),
   };
 }

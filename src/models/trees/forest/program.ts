@@ -6,7 +6,6 @@
 //   worker    copies them there, and the hosts all-gather them
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
-import { createPrng } from '../../../base/prng.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { ForestJob, histogramBytes } from '../../../engine/memory/bindings/trees/job.ts';
@@ -28,11 +27,10 @@ import {
   type TypedPushContext,
   type TypedScheduleContext,
 } from '../../core/solver/typed-program.ts';
-import type { BinnedRows } from '../bins.ts';
 import { bagBytes } from '../score.ts';
 import type { WarmStartTrees } from '../table.ts';
 import { copyFirstTrees, treeBuffers, viewTrees, writeTreeStart } from '../tree-buffers.ts';
-import type { BootstrapPlan } from './draws.ts';
+import { drawSample, type Sampling } from './draws.ts';
 import type { MultiTarget } from './multi-target.ts';
 import {
   countItems,
@@ -46,9 +44,8 @@ import {
   type TreeSize,
   type TreeBuffer,
 } from './memory.ts';
-import { fillGroupBag, type GroupBags } from './group-bags.ts';
 
-export type GrowOptions = BinnedRows & {
+export type GrowOptions = Sampling & {
   /** Number of trees of the finished forest. */
   readonly trees: number;
   readonly depth: number;
@@ -62,10 +59,9 @@ export type GrowOptions = BinnedRows & {
   /** Columns that splits choose from. */
   readonly columns: readonly number[];
   readonly first: WarmStartTrees | undefined;
+  /** True if the trees `first` were grown on samples of these same rows. */
+  readonly hasSameRows: boolean;
   readonly room: ForestBudget;
-  /** How rows are drawn, if they have weights. */
-  readonly bootstrap: BootstrapPlan | undefined;
-  readonly groupBags?: GroupBags | undefined;
   /** Set if the forest predicts several targets instead of one label. */
   readonly several: MultiTarget | undefined;
 };
@@ -256,11 +252,8 @@ function describeSparseRows({
 
 /** Grows tree `tree` after the worker's earlier trees in memory; returns its numbers of nodes and words. */
 function growTree(ctx: Worker, grower: Grower, tree: number): TreeSize {
-  const { arena, kernels, seed, options } = ctx;
+  const { arena, kernels, options } = ctx;
   const { job, counts, room } = grower;
-  const bytes = bagBytes((ctx.data as Samples).rows);
-  const bag = ctx.buffers.bags.byteOffset + tree * bytes;
-  arena.wipe(bag, bytes);
   let grown: TreeSize = { nodes: 0, words: 0 };
   const cells = () => {
     const next = room.cells(grown);
@@ -269,21 +262,11 @@ function growTree(ctx: Worker, grower: Grower, tree: number): TreeSize {
     return Math.min(budget, next);
   };
   let cellBudget = cells();
-  const prng = createPrng(seed, tree);
-  job.set({ randomLow: prng.uint32(), randomHigh: prng.uint32() });
+  const random = job.at + ForestJob.fields.randomLow.offset;
+  const prng = drawSample(ctx, { tree, bags: ctx.buffers.bags.byteOffset, random, counts });
   // Restores the order of the columns, which the previous tree has shuffled: a tree must depend on its number alone.
   arena.copy(job.get('order'), grower.columns, 4 * options.columns.length);
-  const { bootstrap, groupBags } = options;
-  const ends = groupBags ? fillGroupBag(arena, groupBags, { tree, bag }) : (bootstrap?.ends ?? 0);
-  const classSeed = options.ranksByTopClass ? 0 : prng.uint32();
-  kernels.forest_begin(
-    job.at,
-    counts,
-    bag,
-    ends,
-    bootstrap?.count ?? groupBags?.rows ?? 0,
-    classSeed,
-  );
+  kernels.forest_begin(job.at, counts, options.ranksByTopClass ? 0 : prng.uint32());
   for (;;) {
     const open = kernels.forest_grow(job.at, cellBudget);
     grown = { nodes: job.get('nodeCount'), words: job.get('wordCount') };
@@ -359,6 +342,15 @@ function recordProgress({ buffers }: Ctx, capacity: TreeSize, done: ForestProgre
   writeTreeStart(buffers, done);
 }
 
+function redrawBags(ctx: Ctx, trees: number): void {
+  const { arena, buffers, data } = ctx;
+  const [random, counts] = [arena.allocate(8), arena.allocate(4 * (data as Samples).rows)];
+  for (let tree = 0; tree < trees; tree++) {
+    ctx.poll();
+    drawSample(ctx, { tree, bags: buffers.bags.byteOffset, random, counts });
+  }
+}
+
 /** In a warm start, copies the trees of the earlier model. */
 function beginForest(ctx: Ctx, capacity: TreeSize): ForestProgress {
   const { first } = ctx.options;
@@ -367,8 +359,9 @@ function beginForest(ctx: Ctx, capacity: TreeSize): ForestProgress {
   if (first === undefined) return done;
   copyFirstTrees(ctx, first);
   const views = viewForest(ctx, done);
-  // The training rows of these trees are unknown. Mark every row as in the bag, so out-of-bag scores skip them.
-  views.bags.fill(255);
+  // Any of other rows may have been among these trees' training rows.
+  if (ctx.options.hasSameRows) redrawBags(ctx, first.trees);
+  else views.bags.fill(255);
   for (const view of Object.values(views)) ctx.shareArray(view);
   return done;
 }

@@ -4,6 +4,7 @@
 import { collective } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import type { World } from '../../../base/world.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
 import { storeFloats } from '../../core/prepare/row-columns.ts';
 import { noSample, sampleMetadata, sampleNodes } from '../interval.ts';
@@ -11,6 +12,7 @@ import { forEachTreeSum, replaceNodes } from '../predict.ts';
 import { bagBytes } from '../score.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { resampleBags, type Bagged } from './out-of-bag.ts';
+import type { GrowOptions } from './program.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
 import { mix } from '../../../base/mix.ts';
 
@@ -47,11 +49,44 @@ function mergeDraws(world: World, { hashes, samples }: Draws): Promise<void> {
   });
 }
 
+/** A row that is drawn more often than this is too seldom out of bag for the other rows to be matched with it. */
+const maxMatchedDraws = 2;
+
+/**
+ * A row that a tree draws d times on average is out of bag with probability exp(−d), so light rows would supply too many
+ * samples. Returns the address of bags without which they are as seldom as a typical row.
+ */
+function equalizeBags(
+  arena: Arena,
+  { data: { rows }, bags }: Bagged,
+  { trees, bootstrap, groupBags }: Pick<GrowOptions, 'trees' | 'bootstrap' | 'groupBags'>,
+): number {
+  if (bootstrap === undefined || groupBags !== undefined) return bags;
+  const ends = arena.f64.subarray(bootstrap.ends / 8, bootstrap.ends / 8 + rows);
+  const draws = ends.map(
+    (end, row) => ((end - (ends[row - 1] ?? 0)) * bootstrap.count) / ends.at(-1)!,
+  );
+  const typical = Math.min(
+    maxMatchedDraws,
+    draws.reduce((sum, d) => sum + d * d, 0) / bootstrap.count,
+  );
+  const bytes = bagBytes(rows);
+  const equalized = arena.allocate(trees * bytes + 16);
+  arena.copy(equalized, bags, trees * bytes);
+  const { u8 } = arena;
+  draws.forEach((d, row) => {
+    const limit = Math.exp(d - typical) * 2 ** 32;
+    for (let tree = 0; d < typical && tree < trees; tree++)
+      if (mix(row, tree) >= limit) u8[equalized + tree * bytes + (row >> 3)]! |= 1 << (row & 7);
+  });
+  return equalized;
+}
+
 /** Draws the samples; returns their address. All hosts must call this. */
 export async function drawSamples(
   session: Session,
   trained: TrainedModel<TreesMetadata>,
-  { seed, ...bagged }: Bagged & { readonly seed: number },
+  { seed, options, ...bagged }: Bagged & { readonly seed: number; readonly options: GrowOptions },
 ): Promise<number> {
   const { arena } = session.host;
   const { trees } = trained.facts;
@@ -64,7 +99,8 @@ export async function drawSamples(
   const hashes = new Uint32Array(samples.length).fill(noHash);
   const address = storeFloats(arena, samples);
   const mark = arena.mark();
-  const resampled = await resampleBags(session, bagged, { trees });
+  const equalized = equalizeBags(arena, bagged, { ...options, trees });
+  const resampled = await resampleBags(session, { ...bagged, bags: equalized }, { trees });
   const { data, bags } = resampled;
   const labels = readLabels(arena, data);
   const bytes = bagBytes(data.rows);

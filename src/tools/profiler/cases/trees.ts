@@ -17,6 +17,7 @@ const [columnBytes, packedBytes] = [8 * 256, 8 * (bins + 1)];
 function forestJob(lab: KernelLab, rows: number) {
   const [list, leaves] = [() => lab.allocate(4 * rows), 2 ** (depth + 1)];
   const stack = lab.allocate(1024);
+  const weights = lab.floats(rows, () => 1);
   const state = lab.struct(ForestJob, {
     rows,
     columns: d,
@@ -27,7 +28,7 @@ function forestJob(lab: KernelLab, rows: number) {
     kinds: lab.integers(d, () => bins),
     cuts: lab.allocate(1024 * d),
     directory: lab.denseRows({ rows, columns: 1 }, classes),
-    weights: lab.floats(rows, () => 1),
+    weights,
     treeRows: list(),
     treeTargets: list(),
     treeWeights: list(),
@@ -46,7 +47,9 @@ function forestJob(lab: KernelLab, rows: number) {
     randomLow: 1,
     randomHigh: 2,
   });
-  lab.kernels.forest_begin(state, list(), lab.allocate(rows), 0, 0, 0);
+  const [counts, random] = [list(), state + ForestJob.fields.randomLow.offset];
+  lab.kernels.forest_draw(rows, rows, random, 0, weights, counts, lab.allocate(rows));
+  lab.kernels.forest_begin(state, counts, 0);
   const again = lab.snapshot([state, ForestJob.bytes], [stack, 16]);
   return { state, budget: 2 ** 31 - 1, again, steps: rows };
 }

@@ -1,6 +1,6 @@
 // The build writes this file from assembly/parse/words.ts.
 export const WordTable = {
-  bytes: 64,
+  bytes: 68,
   fields: {
     count: { type: 'i32', offset: 0 },
     bytes: { type: 'i32', offset: 4 },
@@ -18,6 +18,7 @@ export const WordTable = {
     where: { type: 'u32', offset: 52 },
     hasPairs: { type: 'i32', offset: 56 },
     counted: { type: 'i32', offset: 60 },
+    separator: { type: 'u32', offset: 64 },
   },
 } as const;
 export const WordEntry = {

@@ -22,6 +22,15 @@ export function getAllowedGap({ ctx }: Run, value: number): number {
   return tolerance * (scale === undefined ? value : scale * ctx.shape.rows);
 }
 
+/**
+ * True if an unpenalized objective has reached its lower bound of 0, as nearly as float32 weights allow. No gap is small
+ * relative to such an objective.
+ */
+export function isExactFit(run: Run): boolean {
+  const { l1, l2 } = getPenalty(run);
+  return l1 + l2 === 0 && run.point.objective < 1e-11 * (run.state.progress.initial ?? 0);
+}
+
 /** The gap to aim at: smaller if rounding has used up some of the tolerance. */
 export const getTarget = (run: Run, value: number): number =>
   getAllowedGap(run, value) * 0.1 ** run.state.progress.retries;
@@ -84,6 +93,7 @@ export function* certify(run: Run): Steps<Certificate> {
   const { ctx, point } = run;
   const squares = yield* centreGradient(run);
   const gap = yield* boundGap(run, { squares, value: point.objective, vector: 'gradient' });
+  if (isExactFit(run)) return { squares, gap: 0 };
   const knownBound = ctx.shape.rows * (run.state.start.bounds[getProblem(run)] ?? 0);
   return { squares, gap: Math.max(0, Math.min(gap, point.objective - knownBound)) };
 }

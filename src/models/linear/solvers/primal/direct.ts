@@ -12,7 +12,7 @@ import { callKernel } from '../../../core/solver/buffers.ts';
 import type { Steps } from '../../../core/solver/solver.ts';
 import { axpy, clear, copy, dot } from '../../../core/solver/vectors.ts';
 import { computeFeatureGram, computeRowGram, estimateGramCost } from './gram.ts';
-import { solver, type Driver } from './layout.ts';
+import { solver, vectors, type Driver } from './layout.ts';
 import { estimateProductCost } from './objective.ts';
 import { getPenalty, type Precision, type Run } from './state.ts';
 
@@ -59,6 +59,24 @@ const factorBelow = solver.parallelFor(
   },
 );
 
+/**
+ * Subtracts a bound of the columns' rounding errors from the diagonal of their Gram matrix. A combination of columns that
+ * varies only by those errors then has no positive pivot. Float32 rounds relative to a value's size, not to its deviation.
+ */
+function subtractRoundingErrors(
+  { ctx, point }: Run,
+  { offset, stride }: Matrix,
+  output: number,
+): void {
+  const { columns, width } = ctx.shape;
+  const { means } = vectors.view(ctx);
+  const shifts = new Map(ctx.data.shifts);
+  for (let j = 0; j < columns; j++) {
+    const size = Math.abs(means[j * width + output]! + (shifts.get(j) ?? 0));
+    ctx.buffers.gram[offset + j * (stride + 1)]! -= point.curvature * (2 ** -23 * size) ** 2;
+  }
+}
+
 /** Factorizes the matrix + l2 I in place. Returns the function that solves with it. */
 function* factorize(run: Run, matrix: Matrix) {
   const [{ ctx }, { l2 }] = [run, getPenalty(run)];
@@ -66,7 +84,7 @@ function* factorize(run: Run, matrix: Matrix) {
   const { gram, floors } = ctx.buffers;
   const { offset, stride } = matrix;
   for (let i = 0, cell = offset; i < stride; i++, cell += stride + 1) {
-    floors[i] = l2 > 0 ? 0 : rankTolerance * gram[cell]!;
+    floors[i] = l2 > 0 ? 0 : rankTolerance * Math.abs(gram[cell]!);
     if (l2 > 0) gram[cell]! += l2 + jitter * gram[cell]!;
   }
   for (let left = 0; left < stride; left += blockColumns) {
@@ -141,6 +159,7 @@ function* factorFeatures(run: Run): Steps<(x: Float64Array) => void> {
       rows,
       precision,
     });
+    if (l2 === 0) subtractRoundingErrors(run, { offset, stride }, output);
     solvers.push(yield* factorize(run, { offset, stride }));
     // With a penalty, only the range or the rounding of f32 can lose a pivot.
     if (

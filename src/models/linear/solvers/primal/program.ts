@@ -15,6 +15,7 @@ import {
   certify,
   getAllowedGap,
   getTarget,
+  isExactFit,
   scanGradient,
   type Certificate,
 } from './certificate.ts';
@@ -65,8 +66,8 @@ function* startProblem(run: Run): Steps<void> {
   resetWeights(run);
   if (ctx.shape.hasMultipliers) yield* startMultipliers(run);
   if (state.start.hasWeights) yield* loadWeights(run);
-
   yield* evaluate(run);
+  state.progress.initial = run.point.objective;
 }
 
 function createState({ options }: Driver): State {
@@ -133,10 +134,11 @@ function* takeStep(run: Run, certificate: Certificate): Steps<void> {
 /** Rounds the weights and records their result. Returns false if they need more iterations after all. */
 function* finishProblem(run: Run, { gap }: Certificate, isFinal: boolean): Steps<boolean> {
   const { ctx, state } = run;
-  const bound = run.point.objective - gap;
+  const lowerBound = run.point.objective - gap;
   const nonzeros = yield* roundWeights(run);
   yield* evaluate(run, 'value');
   const { objective } = run.point;
+  const bound = isExactFit(run) ? objective : lowerBound;
   if (
     !isFinal &&
     objective - bound > getAllowedGap(run, objective) &&

@@ -30,6 +30,8 @@ export type Progress = {
   /** The last step's length, and the decrease of the objective by it. */
   step: number;
   decrease: number;
+  /** The objective before the first step. */
+  initial?: number;
   /** The smallest gap so far, and the number of iterations since then that did not lower the objective either. */
   bestGap: number;
   idle: number;

@@ -1,0 +1,139 @@
+// Compares settings of a training by the loss of the same held-out rows. It runs on one host, with the rows in memory.
+import { SystemError } from '../../base/errors.ts';
+import { sumBy } from '../../base/lists.ts';
+import { roundToDigits } from '../../base/decimal.ts';
+import { limits } from '../../base/limits.ts';
+import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
+import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
+import { takeSamples } from '../../models/core/holdout/subset.ts';
+import type { Model } from '../../models/core/model.ts';
+import type { ModelOptions } from '../../models/core/options/options.ts';
+import { joinPredictions } from '../../models/core/predict/predictions.ts';
+import { computeRowLoss } from '../../models/metrics/losses.ts';
+import { predictFolds, type FoldPredictions } from '../evaluate/holdout.ts';
+import type { DefaultsContext } from './data-defaults-types.ts';
+
+export type WithData = { readonly data: Dataset };
+
+/** The loss of each held-out row, times its share of the weight. `name`: of the loss. */
+export type Losses = { readonly name: string; readonly rows: readonly number[] };
+
+/** Fewer rows tell too little. */
+const minRows = 20;
+/** A table that is too large for folds has this share held out. */
+const share = 0.2;
+/** Loose stopping rules: predictions settle long before the objective converges. */
+const looseStopping = { tolerance: 1e-3, passes: undefined };
+
+/** True for a new training on a labelled table in memory. */
+export const suitsTrial = (
+  { isResumed }: DefaultsContext<unknown>,
+  data: Dataset,
+): data is Samples =>
+  isResumed !== true &&
+  data.kind === 'samples' &&
+  data.schema !== undefined &&
+  (data.spill ?? data.targets) === undefined &&
+  data.labels !== 'none' &&
+  data.rows >= minRows;
+
+export const canRunTrial = (context: DefaultsContext<unknown>, data: Dataset): data is Samples =>
+  context.session.world.size === 1 && suitsTrial(context, data);
+
+/** The model's own loss for numbers; for classes the log loss, or without probabilities the error rate. */
+function createRowLoss({ predictions: batches, truth }: FoldPredictions, isMedian: boolean) {
+  const predictions = joinPredictions(batches)!;
+  if (predictions.kind === 'numbers') {
+    const { loss, values } = predictions;
+    if (isMedian)
+      return { name: 'absolute error', of: (i: number) => Math.abs(truth[i]! - values[i]!) };
+    return loss
+      ? {
+          name: `${loss.kind} loss`,
+          of: (i: number) => computeRowLoss(loss, truth[i]!, values[i]!),
+        }
+      : { name: 'squared error', of: (i: number) => (truth[i]! - values[i]!) ** 2 };
+  }
+  const { best, probabilities, classes } = predictions;
+  if (probabilities === undefined)
+    return { name: 'error rate', of: (i: number) => Number(best[i] !== truth[i]) };
+  const getProbability = (i: number) => probabilities[i * classes.length + truth[i]!]!;
+  return { name: 'log loss', of: (i: number) => -Math.log(Math.max(1e-7, getProbability(i))) };
+}
+
+function listLosses(parts: readonly FoldPredictions[], isMedian: boolean): Losses {
+  const total = sumBy(
+    parts,
+    ({ weights, truth }) => weights?.reduce((a, b) => a + b, 0) ?? truth.length,
+  );
+  const rows = parts.flatMap((part) => {
+    const { of } = createRowLoss(part, isMedian);
+    return Array.from(part.truth, (_, i) => (of(i) * (part.weights?.[i] ?? 1)) / total);
+  });
+  return { name: createRowLoss(parts[0]!, isMedian).name, rows };
+}
+
+/** Runs a part of a trial. Settings that the model or the reader refuses are no candidates. */
+export const unlessRefused = <T>(attempt: Promise<T>): Promise<T | undefined> =>
+  attempt.catch((error: unknown) => {
+    const refusals = ['ERR_CONFIG', 'ERR_DATA', 'ERR_LIMIT', 'ERR_NOT_FINITE'];
+    if (error instanceof SystemError && refusals.includes(error.code)) return undefined;
+    throw error;
+  });
+
+/** Measures options on data that has the rows of the trial. Undefined if the model refuses them. */
+export type Trial = (data: Samples, options: ModelOptions) => Promise<Losses | undefined>;
+
+export function createTrial(
+  context: DefaultsContext<unknown>,
+  first: Samples,
+  { folds, maxRows = Infinity }: { readonly folds: number; readonly maxRows?: number },
+): Trial {
+  const { session, classRules } = context;
+  const { arena } = session.host;
+  const count = Math.min(first.rows, maxRows);
+  const rows = pickSampleRows(arena, first, count);
+  const split = count < limits.crossValidationRows ? { folds } : { share };
+  const { from: _, validation: __, ...request } = context.request;
+  return async (data, given) => {
+    const mark = arena.mark();
+    const { interval: _interval, validation: _validation, ...options } = given;
+    const derived = { ...options, ...classRules?.deriveOptions?.(data, options) };
+    const sample = count < data.rows ? takeSamples(arena, data, rows) : data;
+    const parts = await unlessRefused(
+      predictFolds(session, {
+        model: context.model as unknown as Model<Samples>,
+        request: { ...request, ...looseStopping, options: derived, data: sample },
+        how: { asked: false, isTuning: true, ...split },
+      }),
+    );
+    arena.release(mark);
+    return (
+      parts &&
+      listLosses(
+        parts.map(([part]) => part!),
+        context.model.predictsMedian?.(options) === true,
+      )
+    );
+  };
+}
+
+/**
+ * How much lower the mean loss of `candidate` is than that of `reference`, in standard errors. The row that gains most is
+ * left out: one outlier would favour any setting that ignores its column.
+ */
+export function measureGain(candidate: Losses, reference: Losses): number {
+  const gains = reference.rows
+    .map((loss, i) => loss - candidate.rows[i]!)
+    .sort((a, b) => a - b)
+    .slice(0, -1);
+  const total = sumBy(gains);
+  const error = Math.sqrt(sumBy(gains, (gain) => (gain - total / gains.length) ** 2));
+  return total === 0 ? 0 : total / error;
+}
+
+/** Such as `log loss 0.21 instead of 0.56 on validation rows`. */
+export function formatGain(candidate: Losses, reference: Losses): string {
+  const [now, before] = [candidate, reference].map(({ rows }) => roundToDigits(sumBy(rows), 3));
+  return `${candidate.name} ${now} instead of ${before} on validation rows`;
+}

@@ -1,0 +1,46 @@
+// How much of a warm start's update to keep, for models that would otherwise memorize a small batch. Early stopping alone
+// cannot prevent that: among many rounds, one does well on a few validation rows by chance.
+//
+// If the validation rows clearly favour the update, the data has changed or the model had more to learn, and all of it is kept.
+// Otherwise the batch counts as it would in a training on all rows, by its share of their weight.
+import { msg } from '../../../base/message.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session, SharedFacts } from '../model.ts';
+import { weightOf } from '../prepare/sample-weights.ts';
+
+type Update = {
+  readonly data: Samples;
+  readonly from?: { readonly facts: SharedFacts } | undefined;
+};
+
+/** The mean loss of the validation rows, by the saved and by the updated model. */
+export type Validation = Readonly<Record<'before' | 'after' | 'rows', number>>;
+
+/** A log-likelihood ratio that is very strong evidence (Kass and Raftery 1995). Chance reaches it in under 1 % of cases. */
+const minEvidence = 5;
+
+/** The metadata `seenWeight` after a training; absent if the model of a warm start lacks it. */
+export function addSeenWeight({ data, from }: Update): Pick<SharedFacts, 'seenWeight'> {
+  const earlier = from === undefined ? 0 : from.facts.seenWeight;
+  return typeof earlier === 'number' ? { seenWeight: Math.fround(earlier + weightOf(data)) } : {};
+}
+
+/** The log-likelihood ratio. For numbers it is that of normal errors, whose variance is in proportion to the loss. */
+const measureEvidence = ({ classes }: Samples, { before, after, rows }: Validation): number =>
+  rows * (classes.length > 0 ? before - after : Math.log(before / after) / 2);
+
+/** The share of the update to keep. `option`: the option that asks for all of it. */
+export function chooseUpdateShare(
+  session: Session,
+  update: Update,
+  { option, ...validation }: Validation & { readonly option: 'n-estimators' | 'max-iter' },
+): number {
+  if (measureEvidence(update.data, validation) > minEvidence) return 1;
+  const { seenWeight = Infinity } = addSeenWeight(update);
+  const share = Math.min(1, weightOf(update.data) / seenWeight);
+  const kept = `${Math.round(100 * share)}% of the update is kept`;
+  session.say?.(
+    msg`warm start: validation rows show no clear gain, so ${kept}; --${option} keeps all`,
+  );
+  return share;
+}
