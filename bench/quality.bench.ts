@@ -19,7 +19,7 @@ const { values: options } = parseArgs({
   options: { seed: text, count: text, jobs: text, project: text, smoke: { type: 'boolean' } },
 });
 const seed = Number(options.seed ?? 1);
-const count = Number(options.count ?? (smoke ? 3 : 200));
+const count = Number(options.count ?? (smoke ? 16 : 200));
 const numbers = options.jobs?.split(',').map(Number) ?? upTo(count).map((i) => i + 1);
 if (![seed, count, ...numbers].every(Number.isInteger))
   throw new Error('--seed, --count and --jobs take integers');
@@ -71,7 +71,7 @@ async function judge(trial: Trial): Promise<Verdicts> {
 const all: Verdicts[] = [];
 const findings: string[][] = [];
 for (const number of numbers) {
-  const job = drawJob({ seed, number, maxRows: smoke ? 100 : Infinity }, publicTables);
+  const job = drawJob({ seed, number, maxRows: smoke ? 200 : Infinity }, publicTables);
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-quality-'));
   const verdicts = await judge({ ...job, library, folder }).finally(() =>
     rmSync(folder, { recursive: true }),
@@ -93,5 +93,6 @@ table(
     return [name, `${verdicts.length}`, `${verdicts.filter(Boolean).length}`];
   }),
 );
-if (findings.length > 0 && !smoke)
-  table('Failed jobs', ['job', 'model and table', 'findings'], findings);
+if (findings.length > 0) table('Failed jobs', ['job', 'model and table', 'findings'], findings);
+// The smoke size is the sweep's quick part, which the tests run.
+if (findings.length > 0 && smoke) process.exitCode = 1;

@@ -69,7 +69,10 @@ const checkWarmStart: Check = async (result) => {
   // Binary models and boosting refuse a new class.
   if (spec.target === 'classes' && rows.some((row) => !known.has(row[labelColumn])))
     return undefined;
-  const updated = await fit(result, rows, result.model, spec.isForest ? grownForest : {});
+  // A given number of rounds is exact: it would be the number to add, however small the batch.
+  const { nEstimators: _, ...others } = options;
+  const more = spec.isForest ? grownForest : {};
+  const updated = await fit({ ...result, options: others }, rows, result.model, more);
   const after = score(result, await predict(result, updated, table.test));
   return findExcess(after, score(result, result.predictions), 1.05);
 };

@@ -40,10 +40,22 @@ const listOptions = ({ options, isWeighted }: Job) => ({
   ...(isWeighted && { sampleWeight: weightColumn }),
 });
 
+function listTableOptions({ spec, table }: Job) {
+  const named = table.columns.filter(({ kind }) => kind === 'text' || kind === 'tags');
+  const isTold = spec.isToldColumns === true && named.length > 0;
+  return isTold && { table: Object.fromEntries(named.map(({ kind, name }) => [kind, [name]])) };
+}
+
 export function createEstimator(trial: Trial, more: Options = {}): Estimator {
   const classes = trial.library as unknown as Record<string, new (options: Options) => Estimator>;
   const signal = AbortSignal.timeout(fitLimitMs);
-  return new classes[trial.spec.name]!({ ...listOptions(trial), threads: 1, signal, ...more });
+  return new classes[trial.spec.name]!({
+    ...listOptions(trial),
+    ...listTableOptions(trial),
+    threads: 1,
+    signal,
+    ...more,
+  });
 }
 
 /** Writes the rows as CSV, and trains on that file. */
@@ -56,7 +68,12 @@ export function trainOnFile(trial: Trial, rows: readonly Row[], more: Options) {
   writeFileSync(data, `${lines.join('\n')}\n`);
   const signal = AbortSignal.timeout(fitLimitMs);
   const call = { model: trial.spec.name, data, label: labelColumn, threads: 1, signal };
-  return trial.library.train({ ...call, options: listOptions(trial), ...more });
+  return trial.library.train({
+    ...call,
+    ...listTableOptions(trial),
+    options: listOptions(trial),
+    ...more,
+  });
 }
 
 /** `from`: the model of a warm start. */

@@ -17,8 +17,9 @@ export type ModelSpec = TableRequest & {
   readonly choices: readonly Choice[];
   /** The rows of a warm start: the new ones, or all for a convex model, which would forget the others. */
   readonly updatesOn?: 'new' | 'all';
-  /** What its SHAP values add up to. */
-  readonly shap?: 'prediction' | 'log' | 'logit';
+  readonly hasShap?: true;
+  /** It drops text and tags, with a note that names the option which keeps them. The job passes that option. */
+  readonly isToldColumns?: true;
   readonly isForest?: boolean;
 };
 
@@ -26,14 +27,14 @@ const same = (ours: Options): Choice => ({ ours });
 const interval: Choice = { ours: { interval: 80 }, peer: {} };
 
 const linear = { maxRows: 50_000, updatesOn: 'all', choices: [] } as const;
-const regression = { ...linear, target: 'numbers', loss: 'squared', shap: 'prediction' } as const;
-const logLink = { ...linear, target: 'positive', shap: 'log' } as const;
+const regression = { ...linear, target: 'numbers', loss: 'squared', hasShap: true } as const;
+const logLink = { ...linear, target: 'positive', hasShap: true } as const;
 const logistic = { ...linear, target: 'classes', loss: 'log', peer: 'LogisticRegression' } as const;
 const inversePenalties = [0.1, 10].map((C) => ({ ours: { C, standardize: true }, peer: { C } }));
 
 const linearModels: readonly ModelSpec[] = [
-  { ...logistic, name: 'LogisticRegression', shap: 'logit', choices: inversePenalties },
-  { ...logistic, name: 'logistic', shap: 'logit', isBinary: true },
+  { ...logistic, name: 'LogisticRegression', hasShap: true, choices: inversePenalties },
+  { ...logistic, name: 'logistic', hasShap: true, isBinary: true },
   { ...logistic, name: 'mlr' },
   { ...regression, name: 'LinearRegression', peer: 'LinearRegression', choices: [interval] },
   { ...regression, name: 'Ridge', peer: 'Ridge', choices: [interval] },
@@ -66,6 +67,7 @@ const linearModels: readonly ModelSpec[] = [
   { ...regression, name: 'LinearSVR', peer: 'LinearSVR', loss: 'absolute' },
   {
     name: 'SVC',
+    isToldColumns: true,
     peer: 'SVC',
     target: 'classes',
     loss: 'error',
@@ -75,6 +77,7 @@ const linearModels: readonly ModelSpec[] = [
 ];
 
 const boosting = {
+  isToldColumns: true,
   maxRows: 50_000,
   updatesOn: 'new',
   choices: [
@@ -92,10 +95,11 @@ const boostedRegression = {
 const logLinks = ['poisson', 'gamma', 'tweedie'] as const;
 
 const forest = {
+  isToldColumns: true,
   maxRows: 10_000,
   updatesOn: 'new',
   isForest: true,
-  shap: 'prediction',
+  hasShap: true,
   choices: [same({ maxDepth: 6 }), same({ minSamplesLeaf: 10 }), same({ maxFeatures: 'sqrt' })],
 } as const;
 
@@ -107,23 +111,23 @@ const treeModels: readonly ModelSpec[] = [
       peer: 'LGBMClassifier',
       target: 'classes',
       loss: 'log',
-      shap: 'logit',
+      hasShap: true,
     } as const;
   }),
   {
     ...boostedRegression,
     target: 'numbers',
     loss: 'squared',
-    shap: 'prediction',
+    hasShap: true,
     choices: [...boosting.choices, interval],
   },
-  { ...boostedRegression, target: 'positive', loss: 'squared', shap: 'prediction' },
+  { ...boostedRegression, target: 'positive', loss: 'squared', hasShap: true },
   {
     ...boostedRegression,
     peer: 'GradientBoostingRegressor',
     target: 'numbers',
     loss: 'absolute',
-    shap: 'prediction',
+    hasShap: true,
     fixed: same({ loss: 'huber' }),
     choices: boosting.choices.slice(0, 3),
     maxRows: 5000,
@@ -132,7 +136,7 @@ const treeModels: readonly ModelSpec[] = [
     ...boostedRegression,
     target: 'numbers',
     loss: 'pinball',
-    shap: 'prediction',
+    hasShap: true,
     fixed: {
       ours: { loss: 'quantile', quantile: quantileLevel },
       peer: { objective: 'quantile', alpha: quantileLevel },
@@ -140,7 +144,7 @@ const treeModels: readonly ModelSpec[] = [
   },
   ...logLinks.map((loss) => {
     const fixed = { ours: { loss }, peer: { objective: loss } };
-    return { ...boostedRegression, target: 'positive', loss, shap: 'log', fixed } as const;
+    return { ...boostedRegression, target: 'positive', loss, hasShap: true, fixed } as const;
   }),
   {
     ...forest,
@@ -159,7 +163,7 @@ const treeModels: readonly ModelSpec[] = [
   },
 ];
 
-type Family = Pick<ModelSpec, 'choices' | 'maxRows' | 'updatesOn' | 'fixed'>;
+type Family = Pick<ModelSpec, 'choices' | 'maxRows' | 'updatesOn' | 'fixed' | 'isToldColumns'>;
 
 /** A family's classifier and regressor. `peer`: the prefix of the peers' names. */
 function listBoth(
@@ -180,7 +184,7 @@ function listBoth(
   ];
 }
 
-const small = { maxRows: 3000, updatesOn: 'new' } as const;
+const small = { maxRows: 3000, updatesOn: 'new', isToldColumns: true } as const;
 const networkChoices = [same({ hiddenLayerSizes: [32] }), same({ activation: 'tanh' })];
 const neighbourChoices = [same({ nNeighbors: 15 }), same({ weights: 'distance' })];
 

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { maxBy } from '../../src/base/lists.ts';
+import type { ShapValues } from '../../src/index.ts';
 import { listOnnxInputs, runOnnx, type Cells } from '../../test/helpers/onnx-runtimes.ts';
 import { digits } from '../bench.ts';
 import type { Check, Result } from './checks.ts';
@@ -85,26 +86,25 @@ const checkOnnx: Check = async (result) => {
   return findDifference(listExpected(result), actual as readonly Output[]);
 };
 
-const inverseLinks = {
-  prediction: (score: number) => score,
-  log: Math.exp,
-  logit: (score: number) => 1 / (1 + Math.exp(-score)),
+const inverseLinks: Partial<Record<ShapValues['scale'], (score: number) => number>> = {
+  logarithm: Math.exp,
+  'log odds': (score: number) => 1 / (1 + Math.exp(-score)),
 };
 
 const checkShap: Check = async (result) => {
   const { spec, model, predictions } = result;
   const { classes } = model;
-  if (spec.shap === undefined || (classes?.length ?? 0) > 2) return undefined;
+  if (spec.hasShap !== true || (classes?.length ?? 0) > 2) return undefined;
   const label = classes?.[1];
   const rows = takeRows(result);
-  const { baseValue, values } = await (label
+  const { scale, baseValue, values } = await (label
     ? model.shapValues(rows, { label })
     : model.shapValues(rows));
   const sums = values.map((row) => row.reduce((sum, value) => sum + value, baseValue));
   const expected = predictions
     .slice(0, comparedRows)
     .map((p) => (typeof p === 'object' ? p[label!]! : p));
-  return findDifference(expected, sums.map(inverseLinks[spec.shap]));
+  return findDifference(expected, sums.map(inverseLinks[scale] ?? Number));
 };
 
 export const routeChecks: Readonly<Record<string, Check>> = {
