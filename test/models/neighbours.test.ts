@@ -217,4 +217,15 @@ test('neighbours: a yes/no column weighs the same as any other binary category',
   assert.equal(await predictions(['no', 'yes']), await predictions(['never', 'often']));
 });
 
+test('neighbours: with integer sample weights, no row is predicted by its own copies', async () => {
+  const rows = known.map(({ x, y }) => ({ x, y, w: 2 + prng.below(4), kind: `k${prng.below(2)}` }));
+  for (const options of [{}, { nNeighbors: 3 }]) {
+    const model = await new Neighbours({ threads: 1, sampleWeight: 'w', ...options }).fit(
+      rows,
+      'kind',
+    );
+    assert.ok(model.summary.objective > 0.4, `error ${model.summary.objective} on coin flips`);
+  }
+});
+
 test.run();

@@ -153,20 +153,26 @@ function collectRowNames(
 
 async function storeRows(
   session: Session,
-  { data: allData, options: values, from }: Request,
+  { data, options: values, from }: Request,
 ): Promise<FitResult<NeighboursFacts>> {
-  const repeated = repeatRows(session, allData);
-  const data = repeated ? takeUnweighted(session.host.arena, allData, repeated) : allData;
-  const task = resolveTask(data, values.task);
   const k = values.nNeighbors;
+  const repeated = k === undefined ? undefined : repeatRows(session, data);
+  const task = resolveTask(data, values.task);
   const kind = storedVotes[values.weights];
-  const search = { choices: k === undefined ? candidateKs : [k], votes: kind };
+  // A row would find its own copies, so leave-one-out uses the distinct rows, and as many as k copies amount to.
+  const copies = (repeated?.length ?? data.rows) / data.rows;
+  const choices = k === undefined ? candidateKs : [Math.max(1, Math.round(k / copies))];
+  const search = { choices, votes: kind };
   const isNew = from === undefined && values.standardize === undefined;
   const standardize = isNew
     ? await shouldStandardize(session, data, search)
     : values.standardize === true;
-  const stored = await storePoints(session, data, { from, standardize });
-  const metrics = await evaluateChoices(session, data, stored, { ...search, from, standardize });
+  const store = (rows: Samples) => storePoints(session, rows, { from, standardize });
+  const distinct = await store(data);
+  const metrics = await evaluateChoices(session, data, distinct, { ...search, from, standardize });
+  const stored = repeated
+    ? await store(takeUnweighted(session.host.arena, data, repeated))
+    : distinct;
   const best = findBestChoice(metrics);
   const { accuracy, rmse = 0 } = metrics[best]!;
   // Leave-one-out is impossible with a single row, so the error then counts as 0.
@@ -177,9 +183,9 @@ async function storeRows(
     facts: {
       task,
       ...stored.facts,
-      neighbours: search.choices[best]!,
+      neighbours: k ?? choices[best]!,
       votes: kind,
-      ...collectRowNames(allData, repeated, from),
+      ...collectRowNames(data, repeated, from),
     },
     passes: 1,
     objective: error,
