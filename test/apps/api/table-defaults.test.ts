@@ -64,6 +64,14 @@ for (const Regressor of [
   });
 }
 
+test('with many rows, the default of a robust regression does not shrink small effects away', async () => {
+  const rows = upTo(6000)
+    .map(() => drawNumbers(2))
+    .map((x) => ({ ...x, y: x['x0']! + 0.01 * x['x1']! + 0.001 * normal() }));
+  const { coef } = await new P.ElasticNet({ threads, loss: 'huber' }).fit(rows, 'y');
+  assertClose(coef[1]!, 0.01, 0.2);
+});
+
 test('an explicit penalty is not tuned', async () => {
   const rows = upTo(60).map(() => ({ ...drawNumbers(30), y: normal() }));
   const model = await new P.Ridge({ threads, alpha: 1, standardize: true }).fit(rows, 'y');

@@ -55,7 +55,7 @@ export type Checkpointer = {
   readonly hasShortWindows?: boolean | undefined;
   /** True if the state is of a version whose trees had other bins, encodings and defaults. It keeps them. */
   readonly hasLegacyTrees?: boolean | undefined;
-  /** True if the state is of a version with another default penalty for mlr, and without trials in warm starts. */
+  /** True if the state is of a version with other default penalties, and without trials in warm starts. */
   readonly hasLegacyDefaults?: boolean | undefined;
   /** Returns a function that undoes all later calls of `begin`, for a training that starts over. */
   mark?(): () => void;

@@ -17,7 +17,9 @@ import type { Session, TrainRequest } from '../../core/model.ts';
 import { checkTargets } from '../../core/options/regression-loss.ts';
 import type { OptionValues } from '../../core/options/options.ts';
 import type { elasticNetOptions } from '../lasso/options.ts';
+import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { defaultLambdaRatio } from '../lasso/options.ts';
+import { safeRowsPerColumn } from '../shared/default-penalty.ts';
 import { encodeLoss, resolveLoss } from './losses.ts';
 import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
 import { loadWarmStartWeights, storeInterceptAsMetadata } from '../shared/regression.ts';
@@ -47,13 +49,26 @@ function checkOptions({ loss, cv, updates, alpha, l1Ratio, path }: Values): void
   }
 }
 
+/** From this many rows on, the default ratio falls with their number, like the default of an L2 penalty. */
+const fullRatioRows = 1000;
+
+/** A wide table keeps the full ratio: it needs the penalty. */
+function getDefaultRatio(data: Samples): number {
+  const rows = weightOf(data);
+  const isWide = rows < safeRowsPerColumn * data.columns;
+  return defaultLambdaRatio * (isWide ? 1 : Math.min(1, fullRatioRows / rows));
+}
+
 async function solve(
   session: Session,
   request: Request,
   loss: RegressionLoss,
 ): Promise<FitResult<UnsavedRegressionFacts>> {
   const { data, options, from, tolerance = defaultTolerance, passes = defaultPasses } = request;
-  const { l1Ratio, alphaRatio = defaultLambdaRatio, fitIntercept: intercept } = options;
+  const defaultRatio = session.checkpointer?.hasLegacyDefaults
+    ? defaultLambdaRatio
+    : getDefaultRatio(data);
+  const { l1Ratio, alphaRatio = defaultRatio, fitIntercept: intercept } = options;
   // With a log link, the coefficients do not grow with the labels.
   const isBalanced =
     loss.kind === 'huber' &&

@@ -27,7 +27,7 @@ export const lassoOptions = {
     defaultText: 'by --alpha-ratio',
   }),
   alphaRatio: number('λ as a fraction of λmax, the smallest λ at which all coefficients are 0', {
-    defaultText: `${defaultLambdaRatio}; less if the residuals are small`,
+    defaultText: `${defaultLambdaRatio}; less if the residuals are small, or with another loss if there are many rows`,
     above: 0,
     max: 1e6,
   }),
