@@ -60,9 +60,12 @@ async function suggestRemedy(
   return `${names} can train out of core, reading rows from disk`;
 }
 
+/** A pipe can be read only once. */
+export const isPiped = (path: string): boolean =>
+  isPipe(path, statSync(path, { throwIfNoEntry: false }));
+
 /** True if the training can restart in several processes: not with piped input, or with requested held-out rows. */
 function canRestart({ job }: PlannedTraining): boolean {
-  const isPiped = (path: string) => isPipe(path, statSync(path, { throwIfNoEntry: false }));
   return job.heldBack?.asked !== true && !job.data.some(isPiped);
 }
 

@@ -8,6 +8,7 @@ import type { AdaptContext } from '../adapt/adapt.ts';
 import type { DefaultsContext, TrainingSetup } from '../adapt/data-defaults-types.ts';
 import { createSession } from '../host/job-host.ts';
 import type { TrainJob } from '../job.ts';
+import { isPiped } from '../memory/shortfall.ts';
 import { removeSpill } from '../read/spill.ts';
 import { readTrainingData, type TrainingData } from '../read/training-data.ts';
 import type { LoadedTraining } from '../save/train-result.ts';
@@ -44,12 +45,14 @@ export const updateJob = (
   input: { ...job.input, ...(table && { table }) },
 });
 
-/** Reads the data a second time, for a trial. @throws ERR_LIMIT if either copy is on disk */
+/** Reads the data a second time, for a trial. @throws ERR_LIMIT for a pipe, or if either copy is on disk */
 async function readInMemory(
   first: TrainingData,
-  { warn }: Session,
+  { job, warn }: Pick<Session, 'warn'> & { readonly job: TrainJob },
   read: () => Promise<TrainingData>,
 ) {
+  if ([...job.data, ...job.test].some(isPiped))
+    throw new SystemError('ERR_LIMIT', 'a pipe can be read only once');
   const isOnDisk = ({ data, test }: TrainingData) =>
     [data, test].some((each) => each !== undefined && 'spill' in each && each.spill !== undefined);
   const second = isOnDisk(first) ? undefined : await read();
@@ -71,7 +74,7 @@ export function createAdaptContext(training: Training, read: TrainingData) {
   const shared = { task, ...(weights !== undefined && { 'sample-weight': weights }) };
   const readAlone = async () => {
     const alone = singleHostWorld(host.threads);
-    const all = await readInMemory(read, session, () => readAgain(model, job, alone));
+    const all = await readInMemory(read, { ...session, job }, () => readAgain(model, job, alone));
     const context = createAdaptContext({ ...training, hooks: quiet, world: alone }, all);
     return { context: { ...context, session: { ...context.session, isLocal: true } }, read: all };
   };
@@ -85,7 +88,7 @@ export function createAdaptContext(training: Training, read: TrainingData) {
     warnOfUnused: session.warn,
     ...(world.size > 1 && { readAlone }),
     reload: (settings) =>
-      readInMemory(read, session, () => readAgain(model, updateJob(job, settings))),
+      readInMemory(read, { ...session, job }, () => readAgain(model, updateJob(job, settings))),
     readCoded(coded, table) {
       const options = { ...listDefaults(coded.options), ...shared };
       return readAgain(coded, updateJob(job, { model: coded.name, options, table }));
