@@ -120,7 +120,9 @@ export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork
         name: layerTableName(l),
         rows: tableRows(layer),
         columns: layer.units,
-        initial: randomInitializer(layer),
+        ...(!(options.startsConstant && l === net.layers.length - 1) && {
+          initial: randomInitializer(layer),
+        }),
         access: ownsTables(options) ? 'owned' : 'snapshot',
         ...(reducer && { reducer }),
         ...(localSteps && { staleness: Math.min(1, localSteps.overlapSteps) }),

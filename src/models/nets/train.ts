@@ -475,10 +475,12 @@ export async function trainNet(
       // Threads of one host compute each gradient together, so nothing can be stale.
       policy: options.together && session.world.size === 1 ? lockStep : policy,
     });
-  const isExact = from !== undefined && session.checkpointer?.hasLegacyDefaults === true;
+  const isLegacy = session.checkpointer?.hasLegacyDefaults === true;
+  const isExact = from !== undefined && isLegacy;
+  const startsConstant = from === undefined && !isLegacy && data.labels === 'number';
   const { options, trial } =
     needsTrialRun(request) && !isExact
-      ? await runTrial(session, start, baseOptions)
+      ? await runTrial(session, start, { ...baseOptions, startsConstant })
       : { options: baseOptions };
   const runResult = await start(options);
   const passes = countPasses(runResult, options);

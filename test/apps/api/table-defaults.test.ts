@@ -72,6 +72,16 @@ test('with many rows, the default of a robust regression does not shrink small e
   assertClose(coef[1]!, 0.01, 0.2);
 });
 
+test('a network that finds nothing in a small table predicts about a constant', async () => {
+  const rows = upTo(1060).map(() => ({ ...drawNumbers(10), y: normal() }));
+  const model = await new P.MLPRegressor({ threads }).fit(rows.slice(0, 60), 'y');
+  const predictions = await model.predict(rows.slice(60));
+  assert.ok(
+    Math.max(...predictions) - Math.min(...predictions) < 1,
+    predictions.slice(0, 9).join(),
+  );
+});
+
 test('an explicit penalty is not tuned', async () => {
   const rows = upTo(60).map(() => ({ ...drawNumbers(30), y: normal() }));
   const model = await new P.Ridge({ threads, alpha: 1, standardize: true }).fit(rows, 'y');
