@@ -228,4 +228,16 @@ test('neighbours: with integer sample weights, no row is predicted by its own co
   }
 });
 
+test('neighbours: a small batch does not choose the number of neighbours again', async () => {
+  const noisy = known.map(({ x, y }) => ({ x, y, z: prng.uniform() }));
+  const warmStart = await new NeighboursRegressor({ threads: 1 }).fit(noisy, 'z');
+  // Each row of the batch has a twin in the model, which would make k = 1 look perfect.
+  const updated = await new NeighboursRegressor({ threads: 1, warmStart }).fit(
+    noisy.slice(0, 20),
+    'z',
+  );
+  const [first] = await updated.predict(noisy);
+  assert.ok(Math.abs(first! - 0.5) < 0.25 && Math.abs(first! - noisy[0]!.z) > 1e-3, `${first}`);
+});
+
 test.run();

@@ -161,7 +161,9 @@ async function storeRows(
   const kind = storedVotes[values.weights];
   // A row would find its own copies, so leave-one-out uses the distinct rows, and as many as k copies amount to.
   const copies = (repeated?.length ?? data.rows) / data.rows;
-  const choices = k === undefined ? candidateKs : [Math.max(1, Math.round(k / copies))];
+  // A warm start validates on its batch alone, so only a batch that is larger than the model chooses k again.
+  const tuned = from && data.rows <= from.facts.rows ? [from.facts.neighbours] : candidateKs;
+  const choices = k === undefined ? tuned : [Math.max(1, Math.round(k / copies))];
   const search = { choices, votes: kind };
   const isNew = from === undefined && values.standardize === undefined;
   const standardize = isNew
