@@ -112,7 +112,6 @@ export function findBestIteration(fitted: Fitted): number {
 
 export function readOobScore(fitted: Fitted): number {
   const { outOfBagAccuracy, outOfBagR2 } = fitted.summary.metrics ?? {};
-  const remedy =
-    'it needs a random forest with out-of-bag rows, and after a warm start the same rows and seed as before; use crossValidate';
+  const remedy = 'it needs a random forest with out-of-bag rows; use crossValidate';
   return outOfBagAccuracy ?? outOfBagR2 ?? throwMissingMember(fitted, 'oobScore', remedy);
 }

@@ -324,11 +324,11 @@ async function trainForest(
   const passes = trees - (options.first?.trees ?? 0);
   const combined =
     targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
-  const measure = async (): Promise<OutOfBag> => {
-    const outOfBag = known.outOfBag ?? (await evaluateAllOutOfBag(session, grown, bags));
-    // The few added trees would understate the quality of the forest.
-    return options.hasSameRows ? outOfBag : { ...outOfBag, metrics: {} };
-  };
+  if (!options.hasSameRows && passes > 0)
+    session.say?.(
+      `warm start: the rows or the seed differ, so out-of-bag scores cover only the ${passes} added trees`,
+    );
+  const measure = async () => known.outOfBag ?? evaluateAllOutOfBag(session, grown, bags);
   return {
     run,
     ...(combined ?? models[0]!),
