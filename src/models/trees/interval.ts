@@ -10,6 +10,8 @@ export type IntervalBound = { readonly trees: number; readonly offset: number };
 export type Interval = {
   /** Probability that the interval contains a new row's true value, in percent. */
   readonly percent: number;
+  /** For a forest: the share of the samples beyond each bound. Absent in models of 1.0.0, which have the nominal one. */
+  readonly tail?: number;
   /** Trees of the two bounds, for boosting. */
   readonly ends?: { readonly low: IntervalBound; readonly high: IntervalBound };
 };
@@ -40,10 +42,12 @@ export const sampleMetadata = <Facts extends WithInterval>({ interval: _, ...fac
 /** Marks a leaf without a sample: no out-of-bag row reached it. */
 export const noSample = f32Max;
 
+export const getNominalTail = (percent: number): number => (1 - percent / 100) / 2;
+
 /** The interval's bounds from n samples. A new value is below the k-th smallest sample with probability k / (n + 1). */
 export function computeBounds(
   numbers: Float32Array,
-  { percent }: Interval,
+  { percent, tail = getNominalTail(percent) }: Interval,
 ): readonly [low: number, high: number] {
   const sorted = numbers.filter((number) => number < noSample).sort();
   const at = (share: number) => {
@@ -51,8 +55,7 @@ export function computeBounds(
     const below = sorted[Math.floor(position)]!;
     return below + (position % 1) * (sorted[Math.ceil(position)]! - below);
   };
-  const outside = (1 - percent / 100) / 2;
-  return [at(outside), at(1 - outside)];
+  return [at(tail), at(1 - tail)];
 }
 
 /** Widens an interval to include the prediction: a mean can lie far from most values. */

@@ -101,7 +101,8 @@ export function validateStoredTrees(stored: StateRules): void {
   checkTrees(stored, { trees, features, classes }, (name) => name);
   const interval = stored.fact('interval') as Interval | undefined;
   if (interval === undefined) return;
-  const { ends } = interval;
+  const { ends, tail = 0 } = interval;
+  stored.check(tail >= 0 && tail <= 0.5, 'the "tail" of "interval" must be between 0 and 0.5');
   if (ends === undefined) stored.floats('samples', [stored.length('nodes')]);
   for (const side of ends === undefined ? [] : sides) {
     const counts = { trees: ends![side].trees, features, classes };

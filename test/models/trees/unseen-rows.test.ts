@@ -38,11 +38,16 @@ for (const weighted of [false, true]) {
     const first = await fit({ nEstimators: 20 });
     const grown = await fit({ nEstimators: 23, warmStart: first });
     assert.is(grown.oobScore, (await fit({ nEstimators: 23 })).oobScore);
-    for (const other of [
-      await fit({ nEstimators: 23, warmStart: first }, 299),
-      await fit({ nEstimators: 23, warmStart: first, randomState: 5 }),
-    ])
-      assert.throws(() => other.oobScore, /the same rows and seed/);
+    for (const [change, rows] of [
+      [{}, 299],
+      [{ randomState: 5 }, 300],
+    ] as const) {
+      const messages: string[] = [];
+      const onMessage = (text) => messages.push(text);
+      const other = await fit({ nEstimators: 23, warmStart: first, onMessage, ...change }, rows);
+      assert.ok(other.oobScore > -1 && other.oobScore < grown.oobScore, `${other.oobScore}`);
+      assert.match(messages.join(), 'cover only the 3 added trees');
+    }
   });
 }
 
@@ -74,6 +79,21 @@ test('a default forest on noise is hardly worse than a constant, and an explicit
   assert.ok((await score({})) < 1.04);
   assert.ok((await score({ minSamplesLeaf: 1 })) > 1.06);
 });
+
+for (const weighted of [false, true]) {
+  test(`a forest's interval has its coverage on a target without noise (weights: ${weighted})`, async () => {
+    const X = upTo(3500).map(() => [uniform(), uniform()]);
+    const y = X.map(([a, b]) => Math.sin(5 * a!) + b!);
+    const sampleWeight = weighted ? upTo(1500).map(() => 1 + below(3)) : undefined;
+    const forest = new RandomForestRegressor({ threads, interval: 80, maxDepth: 6 });
+    const model = await forest.fit(X.slice(0, 1500), y.slice(0, 1500), { sampleWeight });
+    const intervals = await model.predictIntervals(X.slice(1500));
+    const covered = intervals.filter(
+      ({ low, high }, i) => low <= y[1500 + i]! && y[1500 + i]! <= high,
+    );
+    assert.ok(Math.abs(covered.length / 2000 - 0.8) < 0.06, `${covered.length / 2000}`);
+  });
+}
 
 test('Huber boosting reaches a distant group, but not a lone outlier', async () => {
   const X = upTo(600).map((i) => [i / 600, uniform()]);

@@ -306,7 +306,7 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     return findBestIteration(this.#predictor.fitted);
   }
 
-  /** The out-of-bag accuracy of a random forest. @throws ERR_CONFIG for other models */
+  /** The out-of-bag accuracy of a random forest; after a warm start on other rows, of the added trees. @throws ERR_CONFIG for other models */
   get oobScore(): number {
     return readOobScore(this.#predictor.fitted);
   }

@@ -259,7 +259,7 @@ export class RegressionModel {
     return findBestIteration(this.#predictor.fitted);
   }
 
-  /** The out-of-bag R² of a random forest. @throws ERR_CONFIG for other models */
+  /** The out-of-bag R² of a random forest; after a warm start on other rows, of the added trees. @throws ERR_CONFIG for other models */
   get oobScore(): number {
     return readOobScore(this.#predictor.fitted);
   }

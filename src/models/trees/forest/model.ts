@@ -53,7 +53,7 @@ import { evaluateAllOutOfBag, type OutOfBag, type TargetForest } from './out-of-
 import { losesToBaseline, tuneShape, tuningMinTrees } from './tuning.ts';
 import { agreeOnBudget, sparseCopyBytes, usesSparseRows } from './memory.ts';
 import { replicateBins } from '#node/models/trees/forest/replicate';
-import { drawSamples } from './samples.ts';
+import { addIntervals } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/save/targets.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
@@ -184,35 +184,6 @@ function chooseMinLeaf(data: Samples, minLeaf: number | undefined, isNumber: boo
   return minLeaf / Math.max(1, sumGivenWeights(data) / data.rows);
 }
 
-/** Returns the model of each target. With `percent`, it includes the samples for prediction intervals. */
-async function buildTargetModels(
-  session: Session,
-  grown: readonly TargetForest[],
-  {
-    percent,
-    nodes,
-    ...sampling
-  }: Readonly<Record<'nodes' | 'bags' | 'seed', number>> & {
-    readonly percent: number | undefined;
-    readonly options: GrowOptions;
-  },
-): Promise<TrainedModel<TreesMetadata>[]> {
-  const models: TrainedModel<TreesMetadata>[] = [];
-  for (const { trained, ...rows } of grown) {
-    const grownOn = { ...rows, ...sampling };
-    models.push(
-      percent === undefined
-        ? trained
-        : addIntervalSamples(trained, {
-            percent,
-            nodes,
-            at: await drawSamples(session, trained, grownOn),
-          }),
-    );
-  }
-  return models;
-}
-
 /** Bins this host's rows, and gathers those of all hosts. `draws`: how rows with weights or groups are drawn. */
 async function buildForestTable(
   session: Session,
@@ -320,7 +291,15 @@ async function trainForest(
     from,
   } = request;
   const { run, grown, trees, nodes, bags, options, ...known } = await growForest(session, request);
-  const models = await buildTargetModels(session, grown, { percent, nodes, bags, seed, options });
+  const models: TrainedModel<TreesMetadata>[] = [];
+  for (const { trained, ...rows } of grown) {
+    const forest = { ...rows, nodes, bags, seed, options };
+    models.push(
+      percent === undefined
+        ? trained
+        : await addIntervals(session, trained, { ...forest, percent }),
+    );
+  }
   const passes = trees - (options.first?.trees ?? 0);
   const combined =
     targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
@@ -394,13 +373,3 @@ function checkSingleTarget({ classWeight }: Pick<ForestOptions, 'classWeight'>):
   const rule = msg`--class-weight ${toOptionText(classWeight)} supports only one target`;
   throw new SystemError('ERR_CONFIG', msg`${rule}: remove it, or choose one with --label`);
 }
-
-/** Adds prediction intervals to a forest: the tensor `samples`, with a slot for a sampled label per node. */
-const addIntervalSamples = (
-  { facts, tensors, ...trained }: TrainedModel<TreesMetadata>,
-  { percent, nodes, at }: { readonly percent: number; readonly nodes: number; readonly at: number },
-): TrainedModel<TreesMetadata> => ({
-  ...trained,
-  facts: { ...facts, interval: { percent } },
-  tensors: [...tensors, { name: 'samples', shape: [nodes], at }],
-});

@@ -27,12 +27,15 @@ export type TargetForest = Omit<Bagged, 'bags'> & { readonly trained: TrainedMod
 
 export type OutOfBag = { readonly error: number; readonly metrics: Metrics };
 
-/** Repeats the rows and their bits in the bags by the rows' weights, to at most `maxRows` rows. All hosts must call this. */
+/**
+ * Repeats the rows and their bits in the bags by the rows' weights, to at most `maxRows` rows. `sources`: the row of this host
+ * that each one is a copy of. All hosts must call this.
+ */
 export async function resampleBags(
   { host: { arena }, world }: Session,
   { data, bags, trainingBins }: Bagged,
   { trees, maxRows = Infinity }: { readonly trees: number; readonly maxRows?: number },
-): Promise<Bagged> {
+): Promise<Bagged & { readonly sources?: Int32Array }> {
   const weights = getResamplingWeights(arena, data);
   if (weights === undefined) return { data, bags, trainingBins };
   const limit = Math.min(maxRows, limitResample(data));
@@ -50,6 +53,7 @@ export async function resampleBags(
   return {
     data: { ...takeUnweighted(arena, data, rows), rows: count, first },
     bags: resampled,
+    sources: rows,
     trainingBins: trainingBins && takeTrainingBins(arena, trainingBins, rows),
   };
 }

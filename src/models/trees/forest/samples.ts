@@ -11,6 +11,7 @@ import { noSample, sampleMetadata, sampleNodes } from '../interval.ts';
 import { forEachTreeSum, replaceNodes } from '../predict.ts';
 import { bagBytes } from '../score.ts';
 import type { TreesMetadata } from '../stored.ts';
+import { createTailCalibrator } from './coverage.ts';
 import { resampleBags, type Bagged } from './out-of-bag.ts';
 import type { GrowOptions } from './program.ts';
 import { readLabels } from '../../core/prepare/read-labels.ts';
@@ -26,15 +27,19 @@ function indexNodes(starts: Int32Array, count: number): Float32Array {
   return numbers;
 }
 
-/** For each node: the lowest hash of a row so far, and that row's label. */
-type Draws = { readonly hashes: Uint32Array; readonly samples: Float32Array };
+/** For each node: the lowest hash of a row so far, that row's label, and its unit: its group, or else its number. */
+type Draws = {
+  readonly hashes: Uint32Array;
+  readonly samples: Float32Array;
+  readonly units: Int32Array;
+};
 
 /** The hash of a node that no row has reached. */
 const noHash = 2 ** 32 - 1;
 
 /** Merges the draws of all hosts, one host at a time. Of equal hashes the lower rank wins. */
-function mergeDraws(world: World, { hashes, samples }: Draws): Promise<void> {
-  const parts = [hashes, samples].map(({ buffer }) => new Uint8Array(buffer));
+function mergeDraws(world: World, { hashes, samples, units }: Draws): Promise<void> {
+  const parts = [hashes, samples, units].map(({ buffer }) => new Uint8Array(buffer));
   const local = concatArrays(parts, Uint8Array);
   hashes.fill(noHash);
   return collective(world, 'samples', async (comm) => {
@@ -42,8 +47,10 @@ function mergeDraws(world: World, { hashes, samples }: Draws): Promise<void> {
       const all = await comm.gather(rank === world.rank ? local : new Uint8Array(0));
       const { buffer } = new Uint8Array(all[rank]!);
       const labels = new Float32Array(buffer, hashes.byteLength);
+      const ids = new Int32Array(buffer, 2 * hashes.byteLength);
       new Uint32Array(buffer, 0, hashes.length).forEach((hash, node) => {
-        if (hash < hashes[node]!) [hashes[node], samples[node]] = [hash, labels[node]!];
+        if (hash >= hashes[node]!) return;
+        [hashes[node], samples[node], units[node]] = [hash, labels[node]!, ids[node]!];
       });
     }
   });
@@ -82,12 +89,19 @@ function equalizeBags(
   return equalized;
 }
 
-/** Draws the samples; returns their address. All hosts must call this. */
-export async function drawSamples(
+/** An out-of-bag row, and the leaves that it reaches in the trees that did not see it. */
+type OutOfBagRow = Readonly<Record<'row' | 'label' | 'unit', number>> & {
+  readonly leaves: readonly { readonly tree: number; readonly node: number }[];
+};
+
+type Forest = Bagged & { readonly options: GrowOptions };
+
+/** Returns a function that visits this host's rows, repeated by their weights. All hosts must call this. */
+async function createRowScanner(
   session: Session,
   trained: TrainedModel<TreesMetadata>,
-  { seed, options, ...bagged }: Bagged & { readonly seed: number; readonly options: GrowOptions },
-): Promise<number> {
+  { options, ...bagged }: Forest,
+) {
   const { arena } = session.host;
   const { trees } = trained.facts;
   const view = (name: string) => {
@@ -95,33 +109,69 @@ export async function drawSamples(
     return arena.i32.subarray(at / 4, at / 4 + shape.reduce((a, b) => a * b, 1));
   };
   const [nodes, starts] = [view('nodes'), view('starts')];
-  const samples = new Float32Array(nodes.length / 4).fill(noSample);
-  const hashes = new Uint32Array(samples.length).fill(noHash);
-  const address = storeFloats(arena, samples);
-  const mark = arena.mark();
   const equalized = equalizeBags(arena, bagged, { ...options, trees });
   const resampled = await resampleBags(session, { ...bagged, bags: equalized }, { trees });
-  const { data, bags } = resampled;
+  const { data, bags, sources } = resampled;
   const labels = readLabels(arena, data);
   const bytes = bagBytes(data.rows);
-  const leaves = replaceNodes(
+  const indexed = replaceNodes(
     arena,
     { ...trained, facts: sampleMetadata(trained.facts) },
-    sampleNodes(nodes, indexNodes(starts, samples.length)),
+    sampleNodes(nodes, indexNodes(starts, nodes.length / 4)),
   );
-  await forEachTreeSum(session, leaves, resampled, (localRow, leafIndices) => {
-    const row = data.first + localRow;
-    leafIndices.forEach((leaf, tree) => {
-      if (((arena.u8[bags + tree * bytes + (row >> 3)]! >> (row & 7)) & 1) === 1) return;
-      const node = starts[2 * tree]! + leaf;
-      const hash = mix(mix(seed, tree), row);
-      if (hash >= hashes[node]!) return;
-      hashes[node] = hash;
-      samples[node] = labels[localRow]!;
+  const groups = options.groupBags && bagged.data.groups;
+  return (visit: (row: OutOfBagRow) => void) =>
+    forEachTreeSum(session, indexed, resampled, (localRow, leafIndices) => {
+      const row = data.first + localRow;
+      const source = bagged.data.first + (sources?.[localRow] ?? localRow);
+      const leaves: OutOfBagRow['leaves'][number][] = [];
+      leafIndices.forEach((leaf, tree) => {
+        const isInBag = ((arena.u8[bags + tree * bytes + (row >> 3)]! >> (row & 7)) & 1) === 1;
+        if (!isInBag) leaves.push({ tree, node: starts[2 * tree]! + leaf });
+      });
+      visit({ row, label: labels[localRow]!, unit: groups?.[source] ?? source, leaves });
     });
+}
+
+/** Adds intervals that cover `percent` of new rows to a forest with this many `nodes`. All hosts must call this. */
+export async function addIntervals(
+  session: Session,
+  trained: TrainedModel<TreesMetadata>,
+  {
+    seed,
+    nodes,
+    percent,
+    ...forest
+  }: Forest & Readonly<Record<'seed' | 'nodes' | 'percent', number>>,
+): Promise<TrainedModel<TreesMetadata>> {
+  const { arena } = session.host;
+  const samples = new Float32Array(nodes).fill(noSample);
+  const [hashes, units] = [new Uint32Array(nodes).fill(noHash), new Int32Array(nodes)];
+  const mark = arena.mark();
+  const scanRows = await createRowScanner(session, trained, forest);
+  await scanRows(({ row, label, unit, leaves }) => {
+    for (const { tree, node } of leaves) {
+      const hash = mix(mix(seed, tree), row);
+      if (hash < hashes[node]!) [hashes[node], samples[node], units[node]] = [hash, label, unit];
+    }
+  });
+  if (session.world.size > 1) await mergeDraws(session.world, { hashes, samples, units });
+  const calibrator = createTailCalibrator();
+  await scanRows(({ label, unit, leaves }) => {
+    const others = leaves.filter(({ node }) => units[node] !== unit);
+    calibrator.add(
+      label,
+      others.map(({ node }) => samples[node]!),
+    );
   });
   arena.release(mark);
-  if (session.world.size > 1) await mergeDraws(session.world, { hashes, samples });
-  arena.f32.set(samples, address / 4);
-  return address;
+  const tail = await calibrator.finish(session.world, percent);
+  return {
+    ...trained,
+    facts: { ...trained.facts, interval: { percent, tail } },
+    tensors: [
+      ...trained.tensors,
+      { name: 'samples', shape: [nodes], at: storeFloats(arena, samples) },
+    ],
+  };
 }
