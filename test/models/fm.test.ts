@@ -214,8 +214,17 @@ test('fm: a warm start does not overfit a small batch', async () => {
   const [before, after] = await Promise.all(
     [warmStart, updated].map((model) => model.score(...testSet)),
   );
-  // With all 30 epochs, the loss doubles.
-  assert.ok(after.rmse ** 2 < 1.15 * before.rmse ** 2, `${before.rmse}, then ${after.rmse}`);
+  // With the whole update, the loss doubles.
+  assert.ok(after.rmse ** 2 < 1.02 * before.rmse ** 2, `${before.rmse}, then ${after.rmse}`);
+});
+
+test('fm: a warm start learns a new category from a small batch', async () => {
+  const draw = (shop, y) => ({ shop, x: prng.uniform(), y: y + prng.uniform() - 0.5 });
+  const earlier = upTo(600).map((i) => draw(`shop ${'abc'[i % 3]}`, i % 3));
+  const batch = [...earlier.slice(0, 30), ...upTo(30).map(() => draw('shop d', 3))];
+  const warmStart = await new FMRegressor({ threads: 1 }).fit(earlier, 'y');
+  const updated = await new FMRegressor({ threads: 1, warmStart }).fit(batch, 'y');
+  allClose([updated.predictOne({ shop: 'shop d', x: 0.5 })], [3], 0.4);
 });
 
 test('fm: a large table stays on disk, and serves sparse rows, batches and warm starts', async () => {

@@ -5,7 +5,7 @@ import { sumBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
 import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
-import { countClassRows } from '../../core/prepare/label-values.ts';
+import { computeClassLogits } from '../../core/prepare/class-logits.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import {
   computeMoments,
@@ -20,6 +20,7 @@ import { withScaledRows } from '../../linear/shared/scaled-rows.ts';
 import { countFeatures, type FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import type { FmRequest } from './options.ts';
 import type { FmSettings } from './program.ts';
+import { countOutputs } from './stored.ts';
 
 /** The tensors `centres` and `scales`, or none. */
 type Scaling = readonly Tensor[];
@@ -134,9 +135,13 @@ export function chooseOutlierSquare(
 
 /** The mean and standard deviation of numeric labels, and the intercept of the best constant prediction. */
 export async function measureLabels(
-  { host: { arena }, world }: Session,
+  session: Session,
   { data, from }: FmRequest,
 ): Promise<Pick<FmSettings, 'mean' | 'deviation' | 'initialIntercept'>> {
+  const {
+    host: { arena },
+    world,
+  } = session;
   if (from !== undefined) {
     const { mean, deviation } = from.facts;
     return {
@@ -145,16 +150,11 @@ export async function measureLabels(
       initialIntercept: [...viewFloats(arena, findTensor(from, 'intercept')!)],
     };
   }
-  const weights = countWeights(arena, data);
   if (data.classes.length > 0) {
-    const rows = await countClassRows(data, { arena, world }, weights);
-    const logs = rows.map((count) => Math.log((rows.length * (count + 1)) / weightOf(data)));
-    return {
-      mean: 0,
-      deviation: 1,
-      initialIntercept: logs.length > 2 ? logs : [logs[1]! - logs[0]!],
-    };
+    const initialIntercept = await computeClassLogits(session, data, countOutputs(data));
+    return { mean: 0, deviation: 1, initialIntercept };
   }
+  const weights = countWeights(arena, data);
   const labels = readLabels(arena, data);
   const average = async (term: (label: number) => number) => {
     let sum = 0;

@@ -2,7 +2,6 @@
 // model is then trained on all rows. So early stopping needs no copy of the best table.
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import { findTensor } from '../../core/warm-start/axes.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
 import { planHoldout } from '../../core/holdout/inner-splits.ts';
 import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
@@ -11,11 +10,10 @@ import { countEntries, hasEndedEarly, run } from '../../core/train/run.ts';
 import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { readPassCount, readPassTotals, type Sums } from '../../custom/sums.ts';
 import { createTableReader } from '../../custom/trained-tables.ts';
-import { tensorSize } from '../../store/tensors.ts';
 import { arrangeRows } from '../../trees/arrange.ts';
 import type { FeatureCounts } from '../../core/parallel/feature-counts.ts';
 import { expandTables } from './expand.ts';
-import { planLayout, type SavedRows } from './layout.ts';
+import { planLayout } from './layout.ts';
 import { migrateCheckpoint } from './migrate.ts';
 import {
   chooseBatchSize,
@@ -34,26 +32,7 @@ import {
   withScaling,
 } from './scaling.ts';
 import type { FmFacts } from './stored.ts';
-
-const getSeenWeight = ({ from }: FmRequest) => Math.max(0, Number(from?.facts.seenWeight) || 0);
-
-/** The rows of the model of a warm start. Every host has them all. */
-function findSavedRows({ from }: FmRequest): SavedRows {
-  if (from === undefined) return { saved: 0, savedBytes: 0 };
-  const embeddings = findTensor(from, 'embeddings')!;
-  return { saved: embeddings.at, savedBytes: tensorSize(embeddings).rowBytes };
-}
-
-/**
- * Without early stopping, many epochs would fit a small batch of a warm start and forget the earlier rows. So the batch gets
- * its share of the epochs. `earlierShare`: the earlier rows, relative to the batch.
- */
-function chooseEpochs({ checkpointer }: Session, request: FmRequest, earlierShare: number): number {
-  const stopsEarly = chooseHeldOut(request) > 0 || request.validation !== undefined;
-  // A checkpoint of 1.0.0 may be at any of the default epochs.
-  const isMigrated = checkpointer?.next?.program === 'fm';
-  return stopsEarly || isMigrated ? defaultPasses : Math.ceil(defaultPasses / (1 + earlierShare));
-}
+import { findSavedRows, getEarlierShare, getSeenWeight, limitUpdate } from './warm-start.ts';
 
 async function chooseSettings(
   session: Session,
@@ -70,14 +49,14 @@ async function chooseSettings(
   const rate = learningRate / norm;
   // The weights have a mean of 1 here, but a row of weight 2 is as much evidence as two rows.
   const meanWeight = weightOf(data) / data.rows;
-  const earlierShare = Math.fround(getSeenWeight(request) / weightOf(data));
+  const earlierShare = getEarlierShare(request);
   const earlierRows = earlierShare * data.rows;
   return {
     ...(await measureLabels(session, request)),
     ...source,
     layout,
     rank,
-    passes: request.passes ?? chooseEpochs(session, request, earlierShare),
+    passes: request.passes ?? defaultPasses,
     batchSize: chooseBatchSize(data, options, {
       copiesRows: isSharded || policy.staleness === 0,
       hosts: session.world.size,
@@ -173,8 +152,18 @@ export async function trainFm(
   if (task === 'classification') requireClasses('fm', request.data);
   const { scaling, ...counts } = await prepareFeatures(session, request);
   const settings = await chooseSettings(session, request, counts);
-  const { bestPasses: _, heldOutLoss, ...result } = await fit(session, request, settings, scaling);
-  const tables = await expandTables(session, request, settings.layout, result.run);
+  const train = async (changes: Partial<FmSettings>) => {
+    const fitted = await fit(session, request, { ...settings, ...changes }, scaling);
+    return { ...fitted, tables: await expandTables(session, request, settings.layout, fitted.run) };
+  };
+  const first = await train({});
+  const newFeatures = limitUpdate(session, request, first.tables);
+  const {
+    bestPasses: _,
+    heldOutLoss,
+    tables,
+    ...result
+  } = newFeatures ? await train(newFeatures) : first;
   const { rank, mean, deviation } = settings;
   return {
     ...result,
