@@ -3,7 +3,7 @@
 //   ŷ(x) = Σ_i w_i y_i / Σ_i w_i          w_i = 1 − d_i / d_(k+1), 1 or 1 / d_i (--weights), times the sample weight
 //
 // i: the k rows with the least distance d_i² = Σ_j s_j² (x_j − x_ij)². For numbers, s_j is 1 / standard deviation, or
-// 1 for all of them. If categories or truth values differ, they add 2 to d_i²; a column of sparse data adds 1. In
+// the same for all of them. If categories or truth values differ, they add 2 to d_i²; a column of sparse data adds 1. In
 // addition to the rows' votes, all classes share a fifth of a vote, so that none is impossible.
 //
 // Scales and k are chosen by leave-one-out predictions of training rows: by the log loss for classes, and the
@@ -37,7 +37,7 @@ import {
   evaluateChoices,
   neighboursBytes,
   storePoints,
-  shouldStandardize,
+  chooseScaling,
   type NeighboursFacts,
 } from './search.ts';
 
@@ -167,7 +167,7 @@ async function storeRows(
   const search = { choices, votes: kind };
   const isNew = from === undefined && values.standardize === undefined;
   const standardize = isNew
-    ? await shouldStandardize(session, data, search)
+    ? await chooseScaling(session, data, search)
     : values.standardize === true;
   const store = (rows: Samples) => storePoints(session, rows, { from, standardize });
   const distinct = await store(data);

@@ -1,5 +1,6 @@
 // Stores rows as points, searches their neighbours, and evaluates the predictions. Leave-one-out predictions of
 // training rows choose the scales and the number of neighbours.
+import { sumBy } from '../../base/lists.ts';
 import { isMostlyZeros } from '../core/parallel/rows.ts';
 import { roundToDigits } from '../../base/decimal.ts';
 import { singleHostWorld } from '../../base/world.ts';
@@ -49,8 +50,8 @@ export type NeighboursFacts = {
 };
 
 type ScalingOptions = {
-  /** True if numbers are divided by their standard deviation. */
-  readonly standardize: boolean;
+  /** True if numbers are divided by their standard deviation. `jointly`: by the root mean square of all their deviations. */
+  readonly standardize: boolean | 'jointly';
   /** Address of given scale factors, one per column. */
   readonly scales?: number;
 };
@@ -76,8 +77,11 @@ async function fitScaling(
   // Every host has all rows, and computes the same scales.
   const singleHost = { ...session, world: singleHostWorld(threads) };
   const { means, deviations } = await computeMeanAndStdDev(singleHost, data);
-  const factors = columnScales(data, { deviations, standardize });
-  for (const column of listMeasuredColumns(data)) {
+  const measured = listMeasuredColumns(data);
+  if (standardize === 'jointly')
+    deviations.fill(Math.sqrt(sumBy(measured, (j) => deviations[j]! ** 2) / measured.length));
+  const factors = columnScales(data, { deviations, standardize: true });
+  for (const column of measured) {
     arena.f32[centres / 4 + column] = means[column]!;
     arena.f32[scales / 4 + column] = factors[column]!;
   }
@@ -361,18 +365,20 @@ export function neighboursBytes({ data, threads }: SizeEstimate): number {
   return countBytes(data) + 2 * (countBytes(sample) + copied);
 }
 
-/** True if rows are predicted better when numbers are divided by their standard deviation. */
-export async function shouldStandardize(
+/** Chooses whether the numbers keep their relative sizes. Their common unit must not decide what other columns count. */
+export async function chooseScaling(
   session: Session,
   data: Samples,
   choices: Choices,
-): Promise<boolean> {
-  if (isSparse(data) || listMeasuredColumns(data).length === 0) return false;
-  const measureLoss = async (standardize: boolean) => {
+): Promise<ScalingOptions['standardize']> {
+  const measured = listMeasuredColumns(data).length;
+  if (isSparse(data) || measured === 0) return false;
+  const proportional = measured < data.columns && 'jointly';
+  const measureLoss = async (standardize: ScalingOptions['standardize']) => {
     const scores = await evaluateOnSample(session, data, { ...choices, standardize });
     return getLoss(scores[findBestChoice(scores)]!);
   };
-  return (await measureLoss(true)) <= (await measureLoss(false));
+  return (await measureLoss(true)) <= (await measureLoss(proportional)) || proportional;
 }
 
 /** The fraction of rows whose nearest other row has the same class. `scales`: address of the columns' scale factors. */
