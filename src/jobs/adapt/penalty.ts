@@ -18,7 +18,7 @@ import {
  * The penalty is multiplied by this factor while the loss falls. A weaker one is not tried: duplicate rows and separable
  * classes would always favour it.
  */
-const [stepFactor, maxSteps] = [4, 6];
+const [stepFactor, maxSteps] = [4, 10];
 /** The steps are too coarse to gain from more. */
 const folds = 3;
 /** The most values, times outputs, for which the trials take no more than seconds. */
