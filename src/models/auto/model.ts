@@ -1,6 +1,6 @@
 // auto: tries several models that suit the data, and finds the one with the best score on held-out rows.
 //
-//   round 1  each candidate is trained on all folds except the first, and scored on the first
+//   round 1  each candidate is scored on the first fold, after training on the others; a small table needs more folds
 //   round 2  the better half is scored on the next fold, and so on, while there is time
 //   end      the job continues with the best candidate, as if the user had asked for it
 //
@@ -31,6 +31,7 @@ import {
   type Metrics,
 } from '../core/options/options.ts';
 import { pickSampleRows } from '../core/holdout/row-sample.ts';
+import { countTrialFolds } from '../core/holdout/trial-folds.ts';
 import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { runRounds, type Standing } from '../search/rounds.ts';
 import { runTrial } from '../search/trial.ts';
@@ -96,6 +97,8 @@ type Search = {
   /** The metric that ranks the candidates, and its name in messages. */
   readonly by: string;
   readonly metricLabel: string;
+  /** The number of folds that it takes to compare candidates. */
+  readonly firstFolds: number;
   secondsLeft(): number;
   log(text: Message): void;
 };
@@ -180,9 +183,10 @@ async function runTrials(
 
 /** Evaluates candidates fold by fold while there is time; after each fold only the better half continues. */
 function compare(search: Search, entries: readonly Entry[], splits: readonly Split[]) {
-  const { by, request } = search;
+  const { by, request, firstFolds } = search;
   return runRounds(orderCandidates(entries, search.secondsLeft()), {
     folds: splits.length,
+    firstFolds: Math.min(firstFolds, splits.length),
     halveBy: () => by,
     // The time estimates are those of trainings on all threads.
     lanes: 1,
@@ -206,8 +210,9 @@ function compare(search: Search, entries: readonly Entry[], splits: readonly Spl
  * The best candidate on the folds. If there was no time for folds, the best on the sample is taken, preferring
  * candidates that can train in the remaining time.
  */
-function pickBest(entries: readonly Entry[], { by, secondsLeft }: Search): Entry {
-  const best = pickBestEntry(entries, by);
+function pickBest(entries: readonly Entry[], { by, firstFolds, secondsLeft }: Search): Entry {
+  const compared = entries.filter(({ scores }) => scores.length >= firstFolds);
+  const best = pickBestEntry(compared.length > 0 ? compared : entries, by);
   if (best.scores.length > 0) return best;
   const tried = entries.filter(({ trial }) => trial !== undefined);
   const affordable = tried.filter(({ seconds }) => seconds <= secondsLeft());
@@ -270,6 +275,7 @@ async function choose(session: Session, request: ChoiceRequest): Promise<Choice>
     request,
     by: resolveMetricKey('scoring', by, { task }),
     metricLabel: by.replaceAll('-', ' '),
+    firstFolds: Math.min(folds, countTrialFolds(session, data)),
     // If the job is asked to end, no time is left for trials.
     secondsLeft: () =>
       session.host.endedBy === undefined ? budgetSeconds - (performance.now() - started) / 1000 : 0,

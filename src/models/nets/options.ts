@@ -15,6 +15,7 @@ import {
   text,
   type OptionValues,
 } from '../core/options/options.ts';
+import { trialShare } from '../core/holdout/trial-folds.ts';
 import { optimizers, schedules } from './optimizer.ts';
 import type { TrainRequest } from '../core/model.ts';
 import { evalMetricOption, validationOption } from '../core/holdout/holdout.ts';
@@ -236,8 +237,6 @@ export const chooseHoldoutShare = (
   { validationFraction, nIterNoChange }: NetOptionValues,
 ): number => (nIterNoChange === 0 ? 0 : (validationFraction ?? (rows >= minHoldoutRows ? 0.1 : 0)));
 
-/** Share of the rows held out in the trial run that finds the number of passes. */
-export const trialHoldoutShare = 0.2;
 export const minTrialRows = 50;
 
 /**
@@ -253,8 +252,7 @@ export function needsTrialRun({
 }: TrainRequest<Samples, NetOptionValues>): boolean {
   const isUnspecified =
     (validationFraction ?? validation ?? passes) === undefined && nIterNoChange > 0;
-  const isSmall =
-    data.rows >= (from ? 1 / trialHoldoutShare : minTrialRows) && data.rows < minHoldoutRows;
+  const isSmall = data.rows >= (from ? 1 / trialShare : minTrialRows) && data.rows < minHoldoutRows;
   return isUnspecified && isSmall && task !== 'autoencoder';
 }
 

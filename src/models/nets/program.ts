@@ -59,6 +59,12 @@ const randomInitializer =
     return new Float32Array(units).fill(isOne ? 1 : 0);
   };
 
+/** The weights are 0, and the biases are `outputs`. */
+const constantInitializer =
+  ({ inputs, units }: Layer, outputs: readonly number[]): Initial =>
+  (row) =>
+    row === inputs ? Float32Array.from(outputs) : new Float32Array(units);
+
 /** Undefined without local steps. */
 function describePass(setup: NetSetup): PassShape | undefined {
   const { localSteps } = setup.options;
@@ -113,16 +119,17 @@ export const netTrain = defineTypedProgram<NetOptions, NetBuffers, PartitionWork
   name: 'net-train',
 
   tables({ options }) {
-    const { net, localSteps, patience, passes } = options;
+    const { net, localSteps, patience, passes, baseline } = options;
     const reducer = getReducer(options);
     const layers = net.layers.flatMap((layer, l): TableSpec[] => {
       const spec: TableSpec = {
         name: layerTableName(l),
         rows: tableRows(layer),
         columns: layer.units,
-        ...(!(options.startsConstant && l === net.layers.length - 1) && {
-          initial: randomInitializer(layer),
-        }),
+        initial:
+          baseline && l === net.layers.length - 1
+            ? constantInitializer(layer, baseline)
+            : randomInitializer(layer),
         access: ownsTables(options) ? 'owned' : 'snapshot',
         ...(reducer && { reducer }),
         ...(localSteps && { staleness: Math.min(1, localSteps.overlapSteps) }),

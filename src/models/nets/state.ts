@@ -52,8 +52,8 @@ export type NetOptions = OptimizerOptions &
     readonly patience: number;
     /** True for a trial run that only finds the best number of passes. It ends as soon as patience runs out. */
     readonly isRehearsal?: true;
-    /** True if the output layer starts at 0. Few steps would not unlearn its random predictions. */
-    readonly startsConstant?: boolean;
+    /** If given, the network starts with these outputs for every row. Few steps would not unlearn random ones. */
+    readonly baseline?: readonly number[] | undefined;
     /** Metric by which passes are compared; undefined: the loss. */
     readonly stopBy: string | undefined;
     /** True if the threads of a host form a worker group. */

@@ -23,23 +23,17 @@ import type { Session, TrainedModel, TrainRequest, TargetsFacts } from '../core/
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
 import type { Metrics } from '../core/options/options.ts';
 import { mergeTargets } from '../core/save/targets.ts';
-import { lockStep, run, type TypedRun } from '../core/train/run.ts';
+import { lockStep, run } from '../core/train/run.ts';
 import { momentBytes } from '../core/parallel/moments.ts';
 import { countLocalMembers } from './worker-group.ts';
 import { estimateStepNs } from './network.ts';
-import {
-  countPasses,
-  createLossReader,
-  locateBestWeights,
-  readValidationLoss,
-} from './best-pass.ts';
+import { countPasses, locateBestWeights, readValidationLoss } from './best-pass.ts';
 import type { Augmentation } from './augmentation.ts';
 import {
   chooseBatchSize,
   chooseHoldoutShare,
   needsTrialRun,
   choosePassCount,
-  trialHoldoutShare,
   type NetOptionValues,
 } from './options.ts';
 import { netTrain } from './program.ts';
@@ -55,14 +49,14 @@ import {
 import { loadCustomKernels } from './custom-kernels.ts';
 import { countRowGroups, layOutActivations } from './activations.ts';
 import { evaluateNet } from './predict.ts';
-import { findBestPass, findPlateauPass } from './pass-loss.ts';
+import { choosePasses, computeBaseline } from './trial.ts';
 import { dropObsoleteParts } from './obsolete-parts.ts';
-import { countSteps, type NetOptions, type NetBuffers } from './state.ts';
+import { countSteps, type NetOptions } from './state.ts';
 import { lossFromFacts, netFromFacts, type NetFacts } from './stored.ts';
 import { createWarmStartRows, exportWeights } from './tensors.ts';
 import { planDutyCycle } from './duty-cycle.ts';
 import type { MultiTargets } from './loss.ts';
-import { limitUpdate, type Validated } from './warm-start.ts';
+import { limitUpdate } from './warm-start.ts';
 import { addSeenWeight } from '../core/warm-start/evidence.ts';
 import { withWinograd } from './winograd.ts';
 import type { Holdout } from '../core/holdout/inner-splits.ts';
@@ -327,28 +321,6 @@ export function estimateNetMemory(
   );
 }
 
-/**
- * Finds the number of passes for data with too few rows to hold some out: a first training without a fifth of the
- * rows shows after how many passes the network overfits. The second training then uses all rows.
- */
-async function runTrial(
-  session: Session,
-  start: (options: NetOptions) => Promise<TypedRun<NetBuffers>>,
-  options: NetOptions,
-): Promise<{ readonly options: NetOptions; readonly trial?: Validated }> {
-  const trial = { ...options, held: trialHoldoutShare, isRehearsal: true } as const;
-  const runResult = await start(trial);
-  const trialPasses = countPasses(runResult, trial);
-  const losses = createLossReader(session, runResult)!;
-  // Checkpoints of earlier releases may have passes after `plateauPass`. Ignore them: their learning rate was falling to 0.
-  const plateauPass = findPlateauPass(losses, trialPasses, options.patience) ?? trialPasses;
-  const passes = findBestPass(losses, plateauPass, options) + 1;
-  return {
-    options: { ...options, passes, patience: 0, stopBy: undefined },
-    trial: { options: trial, ...readValidationLoss(session, runResult, trial) },
-  };
-}
-
 const total = (numbers: readonly number[]) => numbers.reduce((sum, n) => sum + n, 0);
 
 /** Estimates the work: the number of phases (two per step), and a phase's time on one thread in nanoseconds. */
@@ -477,11 +449,13 @@ export async function trainNet(
     });
   const isLegacy = session.checkpointer?.hasLegacyDefaults === true;
   const isExact = from !== undefined && isLegacy;
-  const startsConstant = from === undefined && !isLegacy && data.labels === 'number';
-  const { options, trial } =
-    needsTrialRun(request) && !isExact
-      ? await runTrial(session, start, { ...baseOptions, startsConstant })
-      : { options: baseOptions };
+  const hasTrial = needsTrialRun(request) && !isExact;
+  const startsConstant = hasTrial && from === undefined && !isLegacy;
+  const baseline = startsConstant ? await computeBaseline(session, data, facts) : undefined;
+  const isCostly = design.shape.image !== undefined;
+  const { options, validated: trial } = hasTrial
+    ? await choosePasses(session, { data, options: { ...baseOptions, baseline }, start, isCostly })
+    : { options: baseOptions };
   const runResult = await start(options);
   const passes = countPasses(runResult, options);
   const addresses = await locateBestWeights(session, runResult, options);
@@ -498,7 +472,7 @@ export async function trainNet(
       ...summary,
       ...(await splitByTarget(session, trained, { data, multiTargets, lambda })),
     };
-  const validated = trial ?? { options, ...readValidationLoss(session, runResult, options) };
+  const validated = trial ?? [{ options, ...readValidationLoss(session, runResult, options) }];
   if (!isExact) await limitUpdate(session, request, { trained, validated, start });
   const { metrics, ...better } = await chooseBetterModel(session, trained, request);
   return { ...summary, facts: { ...facts, ...addSeenWeight(request) }, ...better, metrics };

@@ -4,19 +4,19 @@ import type { RunResult } from '../../engine/supervisor/host.ts';
 import { runMutedTrial } from '../core/holdout/fold-model.ts';
 import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
 import { hasEndedEarly } from '../core/train/run.ts';
-import { chooseUpdateShare } from '../core/warm-start/evidence.ts';
+import { chooseUpdateShare, type Validation } from '../core/warm-start/evidence.ts';
 import { averageWithSaved } from '../core/warm-start/shared-layers.ts';
 import { readValidationLoss } from './best-pass.ts';
 import type { NetOptionValues } from './options.ts';
 import type { NetOptions } from './state.ts';
 
-/** The run that has chosen the number of passes: its options, and the loss and number of its validation rows. */
+/** A run that has chosen the number of passes: its options, and the loss and number of its validation rows. */
 export type Validated = { readonly options: NetOptions } & ReturnType<typeof readValidationLoss>;
 
 type Update = {
   /** Is changed in place. */
   readonly trained: TrainedModel;
-  readonly validated: Validated;
+  readonly validated: readonly Validated[];
   /** Trains from the saved weights. */
   readonly start: (options: NetOptions, session: Session) => Promise<RunResult>;
 };
@@ -25,7 +25,7 @@ type Update = {
 export async function limitUpdate(
   session: Session,
   request: TrainRequest<Samples, NetOptionValues>,
-  { trained, validated: { options, loss: after, rows }, start }: Update,
+  { trained, validated, start }: Update,
 ): Promise<void> {
   const { from, passes, hasNewClasses } = request;
   const { nIterNoChange, evalMetric, task } = request.options;
@@ -33,15 +33,19 @@ export async function limitUpdate(
   if (from === undefined || !isOpen || hasNewClasses || task === 'autoencoder') return;
   if (await hasEndedEarly(session)) return;
   const { arena } = session.host;
-  // Passes without steps score the saved weights on the same rows. A single pass would not be evaluated.
-  const frozen = { ...options, learningRate: 0, passes: 2 };
-  const before = await runMutedTrial(session, 'saved model', async (own) => {
-    if (rows === 0) return NaN;
-    const mark = arena.mark();
-    const { loss } = readValidationLoss(own, await start(frozen, own), frozen);
-    arena.release(mark);
-    return loss;
-  });
-  const share = chooseUpdateShare(session, request, { before, after, rows, option: 'max-iter' });
+  const folds: Validation[] = [];
+  for (const [fold, { options, loss: after, rows }] of validated.entries()) {
+    // Passes without steps score the saved weights on the same rows. A single pass would not be evaluated.
+    const frozen = { ...options, learningRate: 0, passes: 2 };
+    const before = await runMutedTrial(session, `saved model ${fold}`, async (own) => {
+      if (rows === 0) return NaN;
+      const mark = arena.mark();
+      const { loss } = readValidationLoss(own, await start(frozen, own), frozen);
+      arena.release(mark);
+      return loss;
+    });
+    folds.push({ before, after, rows });
+  }
+  const share = chooseUpdateShare(session, request, { folds, option: 'max-iter' });
   if (share < 1) averageWithSaved(arena, { from, trained }, 1 - share);
 }

@@ -29,6 +29,8 @@ export type Rounds<Entry> = {
   readonly folds: number;
   /** For successive halving: returns the metric that ranks the candidates after a round. */
   readonly halveBy?: (() => string) | undefined;
+  /** For successive halving: the number of folds in the first round; 1 by default. */
+  readonly firstFolds?: number;
   /** Number of trials that run at once. */
   readonly lanes: number;
   /** False skips the trial. The candidate then gets no later fold. */
@@ -89,16 +91,18 @@ export async function runRounds<Entry extends Standing>(
   entries: readonly Entry[],
   rounds: Rounds<Entry>,
 ): Promise<void> {
-  const { folds, halveBy } = rounds;
+  const { folds, halveBy, firstFolds = 1 } = rounds;
   if (halveBy === undefined) return runRound(entries, upTo(folds), rounds);
   let remaining = entries;
-  for (let fold = 0; fold < folds && remaining.length > 0; fold++) {
-    await runRound(remaining, [fold], rounds);
+  for (let fold = firstFolds - 1; fold < folds && remaining.length > 0; fold++) {
+    await runRound(remaining, fold < firstFolds ? upTo(firstFolds) : [fold], rounds);
     const scored = remaining.filter(({ scores }) => scores.length > fold);
     if (scored.length === 0) return;
     const metric = halveBy();
     // A fold with one class has no AUC, and says nothing about the order.
-    const canRank = scored.some(({ scores }) => metric in scores[fold]!);
+    const canRank = scored.some(({ scores }) =>
+      scores.slice(fold < firstFolds ? 0 : fold).some((each) => metric in each),
+    );
     const ranked = scored.sort((a, b) => meanSignedScore(b, metric) - meanSignedScore(a, metric));
     remaining = canRank ? ranked.slice(0, Math.max(2, Math.ceil(ranked.length / 2))) : ranked;
   }

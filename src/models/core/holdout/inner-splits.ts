@@ -38,11 +38,14 @@ export function createInnerSplits(
   return upTo(folds).map((fold) => splitAt(parts, fold));
 }
 
+const gatherClasses = async ({ host, world }: Session, data: Samples) =>
+  data.classes.length > 0 ? concatHosts(world, readLabels(host.arena, data)) : undefined;
+
 /** `findDependence`, with the classes of all hosts. */
-async function gatherDependence({ host, world }: Session, data: Samples) {
+async function gatherDependence(session: Session, data: Samples) {
   const attributes = findDependence(data);
-  if (attributes?.groups === undefined || data.classes.length === 0) return attributes;
-  return { ...attributes, labels: await concatHosts(world, readLabels(host.arena, data)) };
+  if (attributes?.groups === undefined) return attributes;
+  return { ...attributes, labels: await gatherClasses(session, data) };
 }
 
 export type Folds = {
@@ -99,20 +102,30 @@ export type Holdout = {
   readonly heldFrom: number | undefined;
   /** Address of a byte for each row of the data set, which is 1 if the row is held out. Absent for independent rows. */
   readonly heldMask?: number | undefined;
+  /** Holds out this one of 1 / `held` folds. */
+  readonly fold?: number | undefined;
 };
 
 /** Chooses the held-out rows. All hosts must call this. */
 export async function planHoldout(
   session: Session,
   data: Samples,
-  { held, heldFrom, seed }: Holdout & { readonly seed: number },
+  { held, heldFrom, fold, seed }: Holdout & { readonly seed: number },
 ): Promise<Holdout> {
-  const attributes = held > 0 && heldFrom === undefined && (await gatherDependence(session, data));
-  if (!attributes) return { held, heldFrom };
   const { arena } = session.host;
-  const heldMask = arena.allocate(data.rows + 16);
-  arena.u8.set(markHoldout(attributes, { share: held, seed }), heldMask);
-  return { held, heldFrom, heldMask };
+  const withMask = (marks: Int32Array) => {
+    const heldMask = arena.allocate(data.rows + 16);
+    arena.u8.set(marks, heldMask);
+    return { held, heldFrom, heldMask };
+  };
+  if (fold !== undefined) {
+    const labels = await gatherClasses(session, data);
+    const attributes = { rows: data.rows, ...findDependence(data), labels };
+    const folds = assignFolds(attributes, { folds: Math.round(1 / held), seed });
+    return withMask(folds.map((index) => Number(index === fold)));
+  }
+  const attributes = held > 0 && heldFrom === undefined && (await gatherDependence(session, data));
+  return attributes ? withMask(markHoldout(attributes, { share: held, seed })) : { held, heldFrom };
 }
 
 const hashRange = 2 ** 32;

@@ -3,6 +3,7 @@
 //
 // If the validation rows clearly favour the update, the data has changed or the model had more to learn, and all of it is kept.
 // Otherwise the batch counts as it would in a training on all rows, by its share of their weight.
+import { sumBy } from '../../../base/lists.ts';
 import { msg } from '../../../base/message.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session, SharedFacts } from '../model.ts';
@@ -13,7 +14,7 @@ type Update = {
   readonly from?: { readonly facts: SharedFacts } | undefined;
 };
 
-/** The mean loss of the validation rows, by the saved and by the updated model. */
+/** The mean loss of a fold's validation rows, by the saved and by the updated model. */
 export type Validation = Readonly<Record<'before' | 'after' | 'rows', number>>;
 
 /** A log-likelihood ratio that is very strong evidence (Kass and Raftery 1995). Chance reaches it in under 1 % of cases. */
@@ -25,17 +26,29 @@ export function addSeenWeight({ data, from }: Update): Pick<SharedFacts, 'seenWe
   return typeof earlier === 'number' ? { seenWeight: Math.fround(earlier + weightOf(data)) } : {};
 }
 
-/** The log-likelihood ratio. For numbers it is that of normal errors, whose variance is in proportion to the loss. */
-const measureEvidence = ({ classes }: Samples, { before, after, rows }: Validation): number =>
-  rows * (classes.length > 0 ? before - after : Math.log(before / after) / 2);
+/**
+ * The log-likelihood ratio. For numbers it is that of normal errors, whose variance is in proportion to the loss. One outlier
+ * can inflate that, so the best of several folds counts only as the mean of the others.
+ */
+function measureEvidence({ classes }: Samples, folds: readonly Validation[]): number {
+  const ratios = folds.map(
+    ({ before, after, rows }) =>
+      rows * (classes.length > 0 ? before - after : Math.log(before / after) / 2),
+  );
+  const counted = ratios.length > 1 ? ratios.sort((a, b) => a - b).slice(0, -1) : ratios;
+  return (folds.length * sumBy(counted)) / counted.length;
+}
 
 /** The share of the update to keep. `option`: the option that asks for all of it. */
 export function chooseUpdateShare(
   session: Session,
   update: Update,
-  { option, ...validation }: Validation & { readonly option: 'n-estimators' | 'max-iter' },
+  {
+    folds,
+    option,
+  }: { readonly folds: readonly Validation[]; readonly option: 'n-estimators' | 'max-iter' },
 ): number {
-  if (measureEvidence(update.data, validation) > minEvidence) return 1;
+  if (measureEvidence(update.data, folds) > minEvidence) return 1;
   const { seenWeight = Infinity } = addSeenWeight(update);
   const share = Math.min(1, weightOf(update.data) / seenWeight);
   const kept = `${Math.round(100 * share)}% of the update is kept`;

@@ -60,6 +60,8 @@ export function boostBuffers(setup: Setup<BoostOptions>) {
     grown: i32((options.outputs * grownTreeBytes(options.leaves)) / 4),
     /** The model's trees, nodes and words; its rounds, offset and objective; `State.start`. */
     results: f64(8),
+    /** `State.curve`, and NaN after its end. */
+    curve: f64(options.fold === undefined ? 0 : options.turns + 1),
     holdoutCounts: i32(stopsByMetric(options) ? createStopMetric(setup).cells : 0),
   };
 }

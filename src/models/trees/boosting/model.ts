@@ -28,7 +28,8 @@ import { options } from './options.ts';
 import { prepareBoosting } from './prepare.ts';
 import { chooseShape } from './shape.ts';
 import { createTrainer } from './trainer.ts';
-import { resolveEarlyStopping, tunesRounds, tuneTrees } from './trials.ts';
+import { resolveEarlyStopping, tunesRounds } from './trials.ts';
+import { tuneTrees } from './tune.ts';
 import { limitAddedRounds } from './warm-start.ts';
 import { estimateRoundCost } from './worker-group.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
@@ -117,7 +118,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
       createTrainer(trialSession, { ...request, data }, encoder);
     const grow = trainerFor(session);
     const best = trials && (await tuneTrees(session, trainerFor, { usual: own, ...trials }));
-    const chosen = best ? await limitAddedRounds(session, trainerFor, { request, ...best }) : own;
+    const chosen = best ? limitAddedRounds(session, request, best) : own;
     const { run, passes: rounds, ...fitted } = await grow(chosen, best && 'trainLoss');
     const objective = best?.objective ?? fitted.objective;
     const trained = { ...facts, ...fitted.facts, ...addSeenWeight(request) };

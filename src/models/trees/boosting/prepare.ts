@@ -1,6 +1,7 @@
 // Turns a training request into the binned rows and the options of the boosting program.
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { countTrialFolds } from '../../core/holdout/trial-folds.ts';
 import { stopMetric } from '../../core/holdout/holdout.ts';
 import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
 import type { Session, TrainRequest } from '../../core/model.ts';
@@ -140,6 +141,8 @@ export async function prepareBoosting(
     first: locateWarmStartTrees(from),
   };
   const hasTrials = tunes && turns > patience;
-  const trials = hasTrials ? planTrials(data, given, { usual: boostOptions, isLegacy }) : undefined;
+  const folds = stopBy === undefined ? countTrialFolds(session, data) : 1;
+  const plan = { usual: boostOptions, isLegacy, folds };
+  const trials = hasTrials ? planTrials(data, given, plan) : undefined;
   return { given, data, facts, encoder, own: boostOptions, trials };
 }

@@ -56,6 +56,8 @@ type State = {
   best: { readonly turn: number; readonly score: number; readonly objective: number };
   /** Before the first round: the objective, and the held-out share of the weight. */
   start?: readonly [objective: number, held: number];
+  /** In a fold of a trial: the objective of each round so far; NaN for a round that cannot be the best. */
+  curve?: number[];
   forest: TreeCounts;
   blocks?: BlockPlan;
   /** Constant added to regression scores, and the total weight of all rows. */
@@ -197,6 +199,7 @@ function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
       : undefined;
   const score = metric ? -metric.signed : objective;
   if (score < state.best.score) state.best = { turn, score, objective };
+  if (ctx.options.fold !== undefined) (state.curve ??= [NaN])[turn] = objective;
   return metric?.value;
 }
 
@@ -256,7 +259,8 @@ function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   return false;
 }
 
-function finish(ctx: Ctx, { best, turn, offset, objective, start = [0, 0] }: State): void {
+function finish(ctx: Ctx, state: State): void {
+  const { best, turn, offset, objective, start = [0, 0], curve } = state;
   const usesBest = ctx.options.held > 0 && ctx.options.patience > 0 && best.score < Infinity;
   endForest(ctx, (usesBest ? best.turn : turn) * ctx.options.outputs);
   const results = [
@@ -267,6 +271,9 @@ function finish(ctx: Ctx, { best, turn, offset, objective, start = [0, 0] }: Sta
   ];
   ctx.buffers.results.set(results, 3);
   ctx.shareArray(ctx.buffers.results);
+  if (curve === undefined) return;
+  ctx.buffers.curve.fill(NaN).set(curve);
+  ctx.shareArray(ctx.buffers.curve);
 }
 
 function createInlineWorker(ctx: Ctx): Ctx['inline'] {

@@ -57,7 +57,7 @@ export const createTrainer =
       : options;
     const runOptions = { data, seed, partitions, options: extended, stepNs, onEvent };
     const result = await run(session, boostGrow, runOptions);
-    const { results } = result.buffers;
+    const { results, curve } = result.buffers;
     const [trees = 0, nodes = 0, words = 0, passes = 0, offset = 0, objective = 0] = results;
     const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
     const encodings = encoded?.redirectSplits(tensors) ?? [];
@@ -69,6 +69,10 @@ export const createTrainer =
       facts,
       objective,
       validation,
+      curve: {
+        losses: Array.from(curve.subarray(0, curve.findLastIndex(Number.isFinite) + 1)),
+        rows: validation.rows,
+      },
       passes,
       tensors: [...tensors, ...encodings],
     };

@@ -1,9 +1,7 @@
-// Trial trainings on part of the rows, which choose the number and shape of the trees. Large tables gain little from
+// Plans the trials (tune.ts), which choose the number and shape of the trees on part of the rows. Large tables gain little from
 // them and pay most, so the trials fade out with size: their candidates, and then their result, approach the defaults.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { Session } from '../../core/model.ts';
 import { countEffectiveRows } from '../../core/prepare/sample-weights.ts';
-import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
 import {
   defaultPatience,
   coarseShape,
@@ -15,7 +13,6 @@ import {
   type Options,
 } from './options.ts';
 import { fitTreeSize, interpolate, selectRamp } from './shape.ts';
-import type { createTrainer } from './trainer.ts';
 import type { BoostOptions } from './worker-group.ts';
 
 type RoundOptions = Pick<
@@ -69,7 +66,7 @@ export const countMaxRounds = (options: RoundOptions, data: Size, tunes: boolean
   options.nEstimators ??
   Math.round(interpolate(rounds.found, rounds.usual, tunes ? measureSize(options, data) : 1));
 
-type TrialPlan = {
+export type TrialPlan = {
   /** Other shapes. They are tried in turn, each applied to the best options so far. */
   readonly alternatives: readonly Partial<BoostOptions>[];
   /** A last shape, for noisy targets. Without other alternatives it is tried only if the first trial overfits. */
@@ -78,6 +75,8 @@ type TrialPlan = {
   readonly speedup: number;
   /** See `measureFade`. */
   readonly fade: number;
+  /** The number of folds on which each shape is validated. */
+  readonly folds: number;
 };
 
 /** The learning rate up to which trials are sped up, and the largest speedup. */
@@ -86,7 +85,11 @@ const [maxTrialRate, maxSpeedup] = [0.3, 3];
 export function planTrials(
   data: Samples,
   given: Options,
-  { usual, isLegacy }: { readonly usual: BoostOptions; readonly isLegacy: boolean },
+  {
+    usual,
+    isLegacy,
+    folds,
+  }: Pick<TrialPlan, 'folds'> & { readonly usual: BoostOptions; readonly isLegacy: boolean },
 ): TrialPlan {
   const size = measureSize(given, data);
   const cells = data.rows * data.columns * Math.max(1, data.classes.length);
@@ -95,7 +98,8 @@ export function planTrials(
   const wider = { columnSample: interpolate(1, usual.columnSample, cost) };
   const isSizeOpen = given.maxDepth === undefined && given.maxLeaves === 0;
   const alternatives = [
-    ...(isSizeOpen ? [deeper] : []),
+    // A table that needs several folds is too small to fill deeper trees.
+    ...(isSizeOpen && folds === 1 ? [deeper] : []),
     ...(given.colsampleBytree === undefined && usual.columnSample < 1 ? [wider] : []),
   ];
   const fade = measureFade(given, data, isLegacy);
@@ -112,58 +116,6 @@ export function planTrials(
     speedup: interpolate(1, fastest, size),
     coarse: triesCoarse ? coarse : undefined,
     fade,
+    folds,
   };
-}
-
-/** A trial overfits if its best round is within this share of the maximum. */
-const overfitShare = 0.95;
-/** Coarse trees win a near tie: they hold up better on later rows and new groups, which a random holdout lacks. */
-const coarseTolerance = 0.005;
-
-/** Finds the number and shape of trees with the lowest loss on 20 % held-out rows. Also returns that loss. */
-export async function tuneTrees(
-  session: Session,
-  trainerFor: (session: Session) => ReturnType<typeof createTrainer>,
-  {
-    usual: baseOptions,
-    alternatives,
-    coarse,
-    speedup,
-    fade,
-  }: TrialPlan & { readonly usual: BoostOptions },
-): Promise<{ readonly options: BoostOptions; readonly objective: number }> {
-  const { arena } = session.host;
-  const { turns, patience, rate } = baseOptions;
-  let index = 0;
-  const runTrial = async (candidate: BoostOptions) => {
-    const mark = arena.mark();
-    const tried = {
-      ...candidate,
-      turns: Math.ceil(turns / speedup),
-      patience: Math.ceil(patience / Math.sqrt(speedup)),
-      rate: rate * speedup,
-      held: 0.2,
-    };
-    const trial = { name: `shape ${index}`, isInSeries: index++ === 0 };
-    const { passes, objective } = await runCheckpointedTrial(session, trial, async (own) => {
-      const result = await trainerFor(own)(tried, 'heldOutLoss');
-      return { passes: result.passes, objective: result.objective };
-    });
-    arena.release(mark);
-    const chosen = interpolate(Math.min(turns, passes * speedup), turns, fade);
-    return { options: { ...candidate, turns: Math.round(chosen) }, objective };
-  };
-  const first = await runTrial(baseOptions);
-  let best = first;
-  const triesCoarse =
-    coarse !== undefined && (alternatives.length > 0 || first.options.turns < overfitShare * turns);
-  for (const change of triesCoarse ? [...alternatives, coarse] : alternatives) {
-    const trial = await runTrial({ ...best.options, ...change });
-    const tolerance = change === coarse ? coarseTolerance : 0;
-    if (trial.objective < (1 + tolerance) * best.objective) best = trial;
-  }
-  // Checkpoints are looked up by run number. Skip one number, so that a checkpoint with trees of the usual shape is
-  // never resumed with a different shape.
-  if (best !== first) session.checkpointer?.begin('');
-  return best;
 }

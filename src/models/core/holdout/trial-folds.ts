@@ -1,0 +1,44 @@
+// Early stopping on a small table. A fifth of its rows is too few to find the best step, so the trial is repeated on further
+// folds, and their validation curves are averaged.
+import { sumBy, upTo } from '../../../base/lists.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { Session } from '../model.ts';
+import { findDependence } from './inner-splits.ts';
+
+const maxFolds = 5;
+/** The share of the rows that a trial holds out. */
+export const trialShare = 1 / maxFolds;
+/** Folds are added until this many rows are validated. */
+const minValidationRows = 200;
+
+/** The mean loss of a fold's rows after 0, 1, 2, … steps; NaN where it is unknown. */
+export type ValidationCurve = { readonly losses: readonly number[]; readonly rows: number };
+
+/** The number of folds to validate on. With times, only the last period is a fair test. */
+export function countTrialFolds({ checkpointer }: Session, data: Samples): number {
+  const units = findDependence(data)?.units ?? data.rows;
+  const isSingle =
+    (data.spill ?? data.times) !== undefined || checkpointer?.hasLegacyDefaults === true;
+  if (isSingle || units < maxFolds) return 1;
+  return Math.min(maxFolds, Math.ceil(minValidationRows / (trialShare * data.rows)));
+}
+
+/** The loss of a fold that has stopped goes on rising as it has since its best step. */
+export function readLoss({ losses }: ValidationCurve, steps: number): number {
+  const last = losses.length - 1;
+  if (steps <= last) return losses[steps]!;
+  const best = losses.indexOf(Math.min(...losses.filter((loss) => !Number.isNaN(loss))));
+  const slope = best < last ? (losses[last]! - losses[best]!) / (last - best) : 0;
+  return losses[last]! + slope * (steps - last);
+}
+
+/** The number of steps with the lowest mean loss over the folds, and that loss. */
+export function findBestStep(curves: readonly ValidationCurve[]) {
+  const total = sumBy(curves, ({ rows }) => rows);
+  let best = { steps: 1, loss: Infinity };
+  for (const steps of upTo(Math.max(...curves.map(({ losses }) => losses.length)))) {
+    const loss = sumBy(curves, (curve) => curve.rows * readLoss(curve, steps)) / total;
+    if (loss < best.loss) best = { steps, loss };
+  }
+  return best;
+}

@@ -1,0 +1,90 @@
+// Defaults on tables that are too small for one holdout.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
+import { createRandom } from '../../../bench/quality/random.ts';
+import * as P from '../../../src/index.ts';
+
+test.after(() => P.close());
+
+const threads = 1;
+
+/** The mean of `measure` over ten tables of noise, given 70 training rows and 1,000 test rows. */
+async function averageOnNoise(drawLabel, measure): Promise<number> {
+  const results: number[] = [];
+  for (const number of upTo(10)) {
+    const random = createRandom(12, number);
+    const rows = upTo(1070).map(() => ({
+      ...Object.fromEntries(upTo(20).map((j) => [`x${j}`, random.normal()])),
+      y: drawLabel(random),
+    }));
+    results.push(await measure(rows.slice(0, 70), rows.slice(70)));
+  }
+  return sumBy(results) / results.length;
+}
+
+test('boosting on noise is hardly worse than a constant', async () => {
+  const error = await averageOnNoise(
+    (random) => random.normal(),
+    async (train, rows) => {
+      const model = await new P.GradientBoostingRegressor({ threads }).fit(train, 'y');
+      return 1 - (await model.score(rows)).r2;
+    },
+  );
+  assert.ok(error < 1.055, `${error}`);
+});
+
+test('a network on noise predicts the shares of imbalanced classes', async () => {
+  const entropy = -(0.2 * Math.log(0.2) + 0.8 * Math.log(0.8));
+  const loss = await averageOnNoise(
+    (random) => (random.chance(0.2) ? 'rare' : 'usual'),
+    async (train, rows) => {
+      const model = await new P.MLPClassifier({ threads }).fit(train, 'y');
+      return (await model.score(rows)).logLoss;
+    },
+  );
+  assert.ok(loss < 1.08 * entropy, `${loss / entropy}`);
+});
+
+test('auto compares all candidates on all folds', async () => {
+  const { normal } = createRandom(12, 0);
+  const rows = upTo(60).map(() => ({ x: normal(), y: normal() }));
+  const messages: string[] = [];
+  await new P.AutoRegressor({ threads, onMessage: (text) => messages.push(text) }).fit(rows, 'y');
+  const count = (folds) => messages.filter((text) => text.includes(`(${folds},`)).length;
+  assert.ok(count('1 fold') > 4);
+  assert.is(count('5 folds'), count('1 fold'));
+});
+
+test('the unit of the numbers does not change the neighbours of rows with categories', async () => {
+  const { normal, below } = createRandom(12, 1);
+  // The wide column matters, so it pays to keep the numbers' relative sizes.
+  const rows = upTo(300).map(() => {
+    const [wide, kind] = [5 * normal(), below(3)];
+    return { wide, a: normal(), b: normal(), c: normal(), kind, y: wide / 3 + kind };
+  });
+  const predict = async (unit) => {
+    const table = rows.map(({ wide, a, b, c, kind, y }) => {
+      const numbers = { wide: unit * wide, a: unit * a, b: unit * b, c: unit * c };
+      return { ...numbers, kind: `kind ${'pqr'[kind]}`, y };
+    });
+    const model = await new P.KNeighborsRegressor({ threads }).fit(table.slice(0, 200), 'y');
+    return (await model.score(table.slice(200))).rmse;
+  };
+  const [small, large] = [await predict(1), await predict(1024)];
+  assert.ok(Math.abs(small / large - 1) < 1e-3, `${small}, ${large}`);
+});
+
+test("Ridge's penalty grows until it outweighs many weighted rows of noise", async () => {
+  const { normal } = createRandom(12, 2);
+  const rows = upTo(2400).map(() => ({
+    ...Object.fromEntries(upTo(60).map((j) => [`x${j}`, normal()])),
+    weight: 100,
+    y: normal(),
+  }));
+  const model = await new P.Ridge({ threads, sampleWeight: 'weight' }).fit(rows.slice(0, 400), 'y');
+  const { r2 } = await model.score(rows.slice(400));
+  assert.ok(r2 > -0.03, `${r2}`);
+});
+
+test.run();
