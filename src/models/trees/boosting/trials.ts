@@ -97,9 +97,10 @@ export function planTrials(
   const deeper = fitTreeSize(data, interpolate(2 ** trialDepth, usual.leaves, cost));
   const wider = { columnSample: interpolate(1, usual.columnSample, cost) };
   const isSizeOpen = given.maxDepth === undefined && given.maxLeaves === 0;
+  // Several folds are not worth spending on trees with more leaves than there are rows.
+  const triesDeeper = folds === 1 || data.rows > 2 ** trialDepth;
   const alternatives = [
-    // A table that needs several folds is too small to fill deeper trees.
-    ...(isSizeOpen && folds === 1 ? [deeper] : []),
+    ...(isSizeOpen && triesDeeper ? [deeper] : []),
     ...(given.colsampleBytree === undefined && usual.columnSample < 1 ? [wider] : []),
   ];
   const fade = measureFade(given, data, isLegacy);
