@@ -248,6 +248,25 @@ test('dual: replicas reduce their step size when they lag, down to a floor', () 
   }
 });
 
+test('dual: near-duplicate rows with few positives have no slow tail under the hinge loss', async () => {
+  const prng = createPrng(4);
+  const effects = Array.from({ length: 300 }, () => 3 * prng.uniform() - 2);
+  const patterns = Array.from({ length: 300 }, () =>
+    Array.from({ length: 60 ** prng.uniform() }, () => Math.floor(300 * prng.uniform() ** 2)),
+  );
+  const lines = Array.from({ length: 30_000 }, () => {
+    const pattern = patterns[Math.floor(300 * prng.uniform() ** 3)]!;
+    const ids = [...new Set([...pattern, prng.below(300)].filter(() => prng.uniform() < 0.97))];
+    const score = ids.reduce((sum, id) => sum + effects[id]!, prng.uniform());
+    return [Number(score > 3), ...ids.sort((a, b) => a - b).map((id) => `${id + 1}:1`)].join(' ');
+  });
+  const path = join(folder, 'patterns.svm');
+  writeFileSync(path, lines.join('\n'));
+  const done = await train(`svm ${path} --loss hinge --no-intercept --tolerance 1e-4`, [1]);
+  // It takes 486 if shrunk rows return only when the passes have tripled.
+  assert.ok(done.converged && done.passes < 400, `${done.passes} passes`);
+});
+
 test('dual: another solver takes over when the gap stalls', async () => {
   // Each partition has labels of its own, so the replicas disagree. The zigzag hides that from the test for sorted rows.
   const zigzag = writeRows('zigzag.svm', (_, row) => row + (row % 2) * 0.55 * rows);

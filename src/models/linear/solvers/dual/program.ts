@@ -18,7 +18,7 @@ import {
   minRelativeGap,
 } from './gap.ts';
 import { countSlotBytes, dualsPiece, solver, type Driver } from './layout.ts';
-import { exceedsBudget, isHopeless } from './progress.ts';
+import { exceedsBudget, isHopeless, isOverdue } from './progress.ts';
 import { advanceReplicas } from './replicated.ts';
 import { findInitialLimit } from './rows.ts';
 import { advanceSerially } from './serial.ts';
@@ -139,6 +139,12 @@ function recordAdvance(
   );
 }
 
+function needsMeasurement({ shape }: Driver, state: ProblemState): boolean {
+  const { cursor, estimate, history, measuredAt } = state;
+  if (estimate <= cursor.threshold || cursor.passes >= cursor.nextCheck) return true;
+  return !shape.isSmooth && measuredAt !== undefined && isOverdue(history.at(-1)!.work, measuredAt);
+}
+
 function summarize({ shape, options }: Driver, problems: readonly ProblemState[]) {
   const primal = sumBy(problems, (state) => state.primal);
   return {
@@ -169,12 +175,12 @@ function* runPass(
   const mustEnd = running.map((state, i) =>
     recordAdvance(ctx, state, { ...advances[i]!, ...moments }),
   );
-  const due = running.filter(
-    ({ cursor, estimate }, i) =>
-      mustEnd[i]! || estimate <= cursor.threshold || cursor.passes >= cursor.nextCheck,
-  );
+  const due = running.filter((state, i) => mustEnd[i]! || needsMeasurement(ctx, state));
   yield* measureGaps(ctx, due);
-  for (const { cursor } of due) cursor.nextCheck = planCheck(ctx, cursor.passes);
+  for (const state of due) {
+    state.cursor.nextCheck = planCheck(ctx, state.cursor.passes);
+    state.measuredAt = state.history.at(-1)!.work;
+  }
   yield* abandon(
     ctx,
     running.filter(({ status }, i) => mustEnd[i]! && status !== 'solved'),

@@ -1,4 +1,4 @@
-// Decides when the dual ascent gives up. Work and budgets are in full passes over the rows. Pure.
+// Decides when the dual ascent gives up, and when it measures out of turn. Work and budgets are in full passes over the rows. Pure.
 
 /** The estimated gap after some work. */
 export type Sample = { readonly work: number; readonly gap: number };
@@ -40,3 +40,10 @@ export function exceedsBudget(
   const rate = Math.log(highest / lowest) / (last.work - recent[0]!.work);
   return Math.log(lowest / target) > Math.max(0, rate) * (isSmooth ? slowdown : 1) * budget;
 }
+
+/**
+ * True if a loss with a kink is due for a measurement, which costs one pass. Shrinking makes its passes so short that
+ * hundreds could go by while a row that was shrunk by mistake waits, or after the true gap has met the tolerance.
+ */
+export const isOverdue = (work: number, measuredAt: number): boolean =>
+  work - measuredAt >= Math.max(3, measuredAt / 10);

@@ -38,6 +38,8 @@ export type ProblemState = {
   /** The gap during the last pass, relative to the objective. */
   gapMet: number;
   history: readonly Sample[];
+  /** The work before the last measurement. */
+  measuredAt?: number;
   merge?: MergeState;
 };
 
