@@ -4,11 +4,17 @@ import * as assert from 'uvu/assert';
 import { countTrialFolds, findBestStep } from '../../src/models/core/holdout/trial-folds.ts';
 import { chooseUpdateShare } from '../../src/models/core/warm-start/evidence.ts';
 
-const countFolds = (data, session = {}) => countTrialFolds(session as never, data);
+const countFolds = (data, session = {}) =>
+  countTrialFolds(session as never, { kind: 'samples', storage: 'f32', columns: 10, ...data });
 
 test('folds are added until 200 rows are validated', () => {
   const counts = [4, 5, 249, 250, 499, 500, 999, 1000].map((rows) => countFolds({ rows }));
   assert.equal(counts, [1, 5, 5, 4, 3, 2, 2, 1]);
+});
+
+test('a very wide table has fewer folds', () => {
+  const counts = [4000, 5000, 10_000, 20_000].map((columns) => countFolds({ rows: 100, columns }));
+  assert.equal(counts, [5, 4, 2, 1]);
 });
 
 test('times, few groups and checkpoints of 1.0.0 have one holdout', () => {

@@ -3,6 +3,7 @@
 import { sumBy, upTo } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Session } from '../model.ts';
+import { countEntries } from '../train/run.ts';
 import { findDependence } from './inner-splits.ts';
 
 const maxFolds = 5;
@@ -10,6 +11,8 @@ const maxFolds = 5;
 export const trialShare = 1 / maxFolds;
 /** Folds are added until this many rows are validated. */
 const minValidationRows = 200;
+/** The most values that the folds may read together, so that a trial takes no more than seconds. */
+const maxFoldValues = 2e6;
 
 /** The mean loss of a fold's rows after 0, 1, 2, … steps; NaN where it is unknown. */
 export type ValidationCurve = { readonly losses: readonly number[]; readonly rows: number };
@@ -20,7 +23,8 @@ export function countTrialFolds({ checkpointer }: Session, data: Samples): numbe
   const isSingle =
     (data.spill ?? data.times) !== undefined || checkpointer?.hasLegacyDefaults === true;
   if (isSingle || units < maxFolds) return 1;
-  return Math.min(maxFolds, Math.ceil(minValidationRows / (trialShare * data.rows)));
+  const needed = Math.ceil(minValidationRows / (trialShare * data.rows));
+  return Math.min(maxFolds, needed, Math.ceil(maxFoldValues / (countEntries(data) || 1)));
 }
 
 /** The loss of a fold that has stopped goes on rising as it has since its best step. */
