@@ -452,9 +452,12 @@ export async function trainNet(
   const hasTrial = needsTrialRun(request) && !isExact;
   const startsConstant = hasTrial && from === undefined && !isLegacy;
   const baseline = startsConstant ? await computeBaseline(session, data, facts) : undefined;
-  const isCostly = design.shape.image !== undefined;
+  const limits = {
+    isCostly: design.shape.image !== undefined,
+    keepsRate: modelOptions.learningRate !== undefined,
+  };
   const { options, validated: trial } = hasTrial
-    ? await choosePasses(session, { data, options: { ...baseOptions, baseline }, start, isCostly })
+    ? await choosePasses(session, { data, options: { ...baseOptions, baseline }, start, ...limits })
     : { options: baseOptions };
   const runResult = await start(options);
   const passes = countPasses(runResult, options);

@@ -41,6 +41,8 @@ type Trial = {
   readonly data: Samples;
   readonly options: NetOptions;
   readonly start: (options: NetOptions) => Promise<RunResult>;
+  /** True if the user has set the learning rate. */
+  readonly keepsRate: boolean;
 };
 
 type Choice = { readonly passes: number; readonly validated: readonly Validated[] };
@@ -85,11 +87,11 @@ function averageRate(options: NetOptions, { rows }: Samples, passes: number): nu
  * A trial stops early in a long schedule, often during its warm-up, and the final training has a whole short one. It gets a
  * lower rate or more passes, so that each row moves the weights as far as in the trial.
  */
-function matchSchedule(final: NetOptions, { data, options: trial }: Trial): NetOptions {
+function matchSchedule(final: NetOptions, { data, options: trial, keepsRate }: Trial): NetOptions {
   const { passes, learningRate } = final;
   const ratio = averageRate(trial, data, passes) / averageRate(final, data, passes);
   return ratio < 1
-    ? { ...final, learningRate: ratio * learningRate }
+    ? { ...final, learningRate: keepsRate ? learningRate : ratio * learningRate }
     : { ...final, passes: Math.min(trial.passes, Math.round(ratio * passes)) };
 }
 

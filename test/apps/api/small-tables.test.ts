@@ -46,6 +46,16 @@ test('a network on noise predicts the shares of imbalanced classes', async () =>
   assert.ok(loss < 1.08 * entropy, `${loss / entropy}`);
 });
 
+test('a network that stops early lowers its default learning rate, but not a given one', async () => {
+  const { normal } = createRandom(12, 3);
+  const [X, y] = [upTo(70).map(() => upTo(20).map(() => normal())), upTo(70).map(() => normal())];
+  const fit = (options) => new P.MLPRegressor({ threads, ...options }).fit(X, y);
+  const [usual, given] = [await fit({}), await fit({ learningRateInit: 0.005 })];
+  assert.is(usual.nIter, given.nIter);
+  const losses = [given, usual].map(({ summary }) => summary.objective);
+  assert.ok(losses[0]! < 0.99 * losses[1]!, `${losses}`);
+});
+
 test('auto compares all candidates on all folds', async () => {
   const { normal } = createRandom(12, 0);
   const rows = upTo(60).map(() => ({ x: normal(), y: normal() }));
