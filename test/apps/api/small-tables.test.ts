@@ -53,7 +53,7 @@ test('a network that stops early lowers its default learning rate, but not a giv
   const [usual, given] = [await fit({}), await fit({ learningRateInit: 0.005 })];
   assert.is(usual.nIter, given.nIter);
   const losses = [given, usual].map(({ summary }) => summary.objective);
-  assert.ok(losses[0]! < 0.99 * losses[1]!, `${losses}`);
+  assert.ok(losses[0]! < 0.99 * losses[1]!, losses.join());
 });
 
 test('auto compares all candidates on all folds', async () => {
