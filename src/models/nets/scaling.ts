@@ -3,7 +3,7 @@
 //   most values not 0    m: mean; 1/s: standard deviation
 //   most values 0        m = 0, so that zeros stay 0 and cost nothing; 1/s: root mean square, but at least a fifth
 //                        of the root mean square of the nonzero values, or rare values would become very large
-//   categories           unscaled, 0 or 1: rare ones would become large, and be overfitted
+//   categories, tags     unscaled, 0 or 1: rare ones would become large, and be overfitted
 //   pixels               the same m and s for all columns: in tables their mean and standard deviation; otherwise
 //                        m = 0 and 1/s the root mean square
 import { collective } from '../../base/collective.ts';
@@ -30,11 +30,13 @@ function columnScaling(rows: number, { count, sum, sumSquares }: Moments, keepsZ
   return [mean, variance > (constantShare * mean) ** 2 ? 1 / Math.sqrt(variance) : 0] as const;
 }
 
-const findOneHotColumns = ({ schema }: Samples): ReadonlySet<number> =>
+const findIndicatorColumns = ({ schema }: Samples): ReadonlySet<number> =>
   new Set(
-    schema?.features.flatMap((feature) =>
-      feature.kind === 'category' ? feature.categories.map((_, k) => feature.to + k) : [],
-    ),
+    schema?.features.flatMap((feature) => {
+      const hasTags = feature.kind === 'words' && feature.separator !== undefined;
+      const names = feature.kind === 'category' ? feature.categories : hasTags ? feature.words : [];
+      return names.map((_, k) => feature.to + k);
+    }),
   );
 
 /** Computes each column's m and s, f32; returns their addresses. `sharesScale`: pixels. `keepsZeros`: no centring. */
@@ -55,8 +57,8 @@ export async function computeScaling(
   const readMoments = (j: number): Moments => {
     return { count: moments.count(j), sum: moments.sum(j), sumSquares: moments.squares(j) };
   };
-  const oneHot = findOneHotColumns(data);
-  const isTable = !sharesScale && !keepsZeros && oneHot.size === 0;
+  const indicators = findIndicatorColumns(data);
+  const isTable = !sharesScale && !keepsZeros && indicators.size === 0;
   const hasPixels = isTable && (await arePixels(session, data));
   let [sum, squares] = [0, 0];
   for (let j = 0; j < columns; j++) {
@@ -67,7 +69,7 @@ export async function computeScaling(
   const sharedDeviation = Math.sqrt(squares / columns / rows - sharedMean ** 2) || 1;
   for (let j = 0; j < columns; j++) {
     const scaleColumn = () =>
-      oneHot.has(j) ? ([0, 1] as const) : columnScaling(rows, readMoments(j), keepsZeros);
+      indicators.has(j) ? ([0, 1] as const) : columnScaling(rows, readMoments(j), keepsZeros);
     const [mean, factor] =
       sharesScale || hasPixels ? [sharedMean, 1 / sharedDeviation] : scaleColumn();
     arena.f32[means / 4 + j] = mean;

@@ -56,6 +56,20 @@ test('a network that stops early lowers its default learning rate, but not a giv
   assert.ok(losses[0]! < 0.99 * losses[1]!, losses.join());
 });
 
+test('a network does not overfit rare tags', async () => {
+  const { normal, normals, below } = createRandom(12, 4);
+  const effects = normals(200);
+  const rows = upTo(2000).map(() => {
+    const [tags, x] = [[below(100), 100 + below(100)], normal()];
+    const score = x + sumBy(tags, (tag) => effects[tag]!);
+    return { codes: tags.map((tag) => `E${tag}.1`).join(), x, y: Math.exp(score / 2) };
+  });
+  const options = { threads, activation: 'tanh', table: { tags: ['codes'] } } as const;
+  const model = await new P.MLPRegressor(options).fit(rows.slice(0, 1000), 'y');
+  const { r2 } = await model.score(rows.slice(1000));
+  assert.ok(r2 > 0.9, `${r2}`);
+});
+
 test('auto compares all candidates on all folds', async () => {
   const { normal } = createRandom(12, 0);
   const rows = upTo(60).map(() => ({ x: normal(), y: normal() }));
