@@ -11,7 +11,7 @@ const maxFolds = 5;
 export const trialShare = 1 / maxFolds;
 /** Folds are added until this many rows are validated. */
 const minValidationRows = 200;
-/** The most values that the folds may read together, so that a trial takes no more than seconds. */
+/** No fold is added once they have read this many values, so that a trial takes no more than seconds. */
 const maxFoldValues = 2e6;
 
 /** The mean loss of a fold's rows after 0, 1, 2, … steps; NaN where it is unknown. */
