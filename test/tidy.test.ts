@@ -247,6 +247,7 @@ const banned: readonly (readonly [string, RegExp, string, readonly string[]])[] 
     'a setting that the edge parsed',
     [
       'src/apps/cli/main.ts', // the edge
+      'src/base/revectorizer.ts', // the width of the tiles
       'src/data/remote/credentials.ts', // credentials, where Amazon's tools find them
       'src/engine/memory/kernels.ts', // the choice of the build
     ],

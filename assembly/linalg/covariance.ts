@@ -11,6 +11,9 @@ import { f64_add_floats } from './products';
 import { clearPadding, createRounder, multiplyPanels, quantizationStep, quantizedBytes, padToPanels } from './quantized';
 
 const TILE_BYTES: usize = 512;
+/** The products of two tiles are computed side by side. */
+const PRODUCT_ROW: usize = 64;
+const PRODUCTS_BYTES: usize = 8 * PRODUCT_ROW;
 /** Added to the size of a panel, which is often a power of 2: all panels would compete for the same cache sets. */
 const PANEL_GAP: usize = 64;
 
@@ -90,20 +93,20 @@ function matchNorms(d: i32, bytes: usize, stride: usize, panels: usize, steps: u
 
 /** Adds 8 × 8 integer products, times the steps of their rows and columns, to a tile. */
 function addTile(products: usize, rowSteps: usize, columnSteps: usize, tile: usize): void {
-  for (const end = rowSteps + 64; rowSteps < end; rowSteps += 8) {
+  for (const end = rowSteps + 64; rowSteps < end; rowSteps += 8, products += PRODUCT_ROW) {
     const step = v128.load64_splat(rowSteps);
-    for (let at: usize = 0; at < 64; at += 16, products += 8, tile += 16) {
-      const scaled = f64x2.mul(f64x2.convert_low_i32x4_s(v128.load64_zero(products)), v128.load(columnSteps + at));
+    for (let at: usize = 0; at < 64; at += 16, tile += 16) {
+      const scaled = f64x2.mul(f64x2.convert_low_i32x4_s(v128.load64_zero(products + (at >> 1))), v128.load(columnSteps + at));
       v128.store(tile, f64x2.add(v128.load(tile), f64x2.mul(scaled, step)));
     }
   }
 }
 
-/** Work memory of covariance_add: a tile of products, steps and factors, and d + 8 columns of 512 rows. */
+/** Work memory of covariance_add: the products of two tiles, steps and factors, and d + 8 columns of 512 rows. */
 @binding
 function covarianceWorkBytes(d: i32): usize {
   const width = <usize>padToPanels(d);
-  return 256 + width * 20 + (width + 8) * quantizedBytes(512);
+  return PRODUCTS_BYTES + width * 20 + (width + 8) * quantizedBytes(512);
 }
 
 /** Number of f64 that covariance_add sums. */
@@ -122,7 +125,7 @@ export function covariance_add(
   storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, sums: usize, work: usize,
 ): void {
   const bytes = quantizedBytes(count), stride = (bytes << 3) + PANEL_GAP, panelCount = <usize>(d + 7 >> 3);
-  const steps = work + 256, scaled = steps + (panelCount << 6), vectors = scaled + (panelCount << 5);
+  const steps = work + PRODUCTS_BYTES, scaled = steps + (panelCount << 6), vectors = scaled + (panelCount << 5);
   const panels = vectors + (bytes << 3);
   memory.fill(steps, 0, vectors - steps);
   if (storage == STORAGE_U8 && !weights) {
@@ -142,11 +145,12 @@ export function covariance_add(
       let from = panels + p * stride + (column << 2), to = vectors + column * bytes;
       for (const end = to + bytes; to < end; to += 4, from += 32) store<u32>(to, load<u32>(from));
     }
-    for (let q = p; q < panelCount; q++, sums += TILE_BYTES) {
-      for (let a = vectors, out = work; out < steps; a += bytes << 2, out += 128) {
-        multiplyPanels(bytes, a, a + bytes, a + 2 * bytes, a + 3 * bytes, 1, panels + q * stride, 32, out);
+    for (let q = p; q < panelCount; q += 2) {
+      const taken = min<usize>(2, panelCount - q);
+      for (let a = vectors, out = work; out < steps; a += bytes << 2, out += PRODUCT_ROW << 2) {
+        multiplyPanels(bytes, a, a + bytes, a + 2 * bytes, a + 3 * bytes, <i32>taken, panels + q * stride, stride, PRODUCT_ROW, out);
       }
-      addTile(work, steps + (p << 6), steps + (q << 6), sums);
+      for (let i: usize = 0; i < taken; i++, sums += TILE_BYTES) addTile(work + (i << 5), steps + (p << 6), steps + (q + i << 6), sums);
     }
   }
 }
@@ -172,14 +176,17 @@ export function covariance_add_floats(
   storage: i32, count: i32, directory: usize, d: i32, origin: usize, factors: usize, weights: usize, sums: usize, work: usize,
 ): void {
   // An odd number of tiles in a row keeps the rows in different cache sets.
-  const width = d + 7 & -8, bytes = (width | 8) << 2, Y = work + 256;
+  const width = d + 7 & -8, bytes = (width | 8) << 2, Y = work + PRODUCTS_BYTES;
   for (let first = 0; first < count; first += FLOAT_ROWS) {
     const rows = min(FLOAT_ROWS, count - first);
     centreRows(storage, rows, directory + (first << 4), d, origin, factors, weights ? weights + (first << 3) : 0, bytes, Y);
     for (let p = 0, tile = sums; p < d; p += 8) {
-      for (let q = p, m = min(8, d - p); q < d; q += 8, tile += TILE_BYTES) {
-        f32_gemm_strided(0, m, 8, rows, 4, bytes, Y + (p << 2), bytes, Y + (q << 2), 32, work);
-        f64_add_floats(m << 3, work, tile);
+      for (let q = p, m = min(8, d - p); q < d; q += 16) {
+        const taken = min(16, width - q);
+        f32_gemm_strided(0, m, taken, rows, 4, bytes, Y + (p << 2), bytes, Y + (q << 2), <i32>PRODUCT_ROW, work);
+        for (let j = 0; j < taken; j += 8, tile += TILE_BYTES) {
+          for (let i: usize = 0; i < <usize>m; i++) f64_add_floats(8, work + i * PRODUCT_ROW + (j << 2), tile + (i << 6));
+        }
       }
     }
   }

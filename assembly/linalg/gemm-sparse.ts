@@ -6,7 +6,8 @@
 //
 // There is a list for each slice of the columns and each row. An entry is a value, and the offset of its row in a panel.
 import { madd } from '../simd';
-import { COLUMN, DEPTH, GEMM_WORK_BYTES, HEAD, multiplyStrips, packStrips, ROWS, storeTileRow, STRIP, TILE } from './gemm';
+import { COLUMN, DEPTH, GEMM_WORK_BYTES, HEAD, multiplyStrips, packStrips, ROWS, STRIP, TILE } from './gemm';
+import { tileRowBytes } from './tile';
 
 /** Columns of a slice, chosen so that their part of 4 panels fits into the L1 cache. */
 const SLICE: i32 = 176;
@@ -19,7 +20,7 @@ const LISTS: usize = ENDS + 16 * ROWS;
 /** Rows are listed only if less than 5/8 of their values are nonzero. */
 @binding const SPARSE_GEMM_WORK_BYTES: usize = LISTS + ROWS * (DEPTH * 5 / 8) * 8;
 
-/** True if less than 5/8 of the values in the strips are nonzero. */
+/** True if less than 5/8 of the values in the strips are nonzero; 3/8 if wide tiles are the alternative. */
 function isSparse(rows: i32, strip: usize): bool {
   let nonzeros = 0, columns = 0;
   for (; rows > 0; rows -= 4, strip += STRIP) {
@@ -27,7 +28,7 @@ function isSparse(rows: i32, strip: usize): bool {
       nonzeros += popcnt(i32x4.bitmask(f32x4.ne(v128.load(at), f32x4.splat(0))));
     }
   }
-  return 2 * nonzeros < 5 * columns;
+  return 2 * nonzeros < (tileRowBytes() == 64 ? 3 : 5) * columns;
 }
 
 /** Converts the strips to lists. */
@@ -51,6 +52,17 @@ function listNonzeros(rows: i32, depth: i32, work: usize): void {
       }
     }
   }
+}
+
+// @ts-ignore: decorator
+@inline
+function storeSums(add: i32, to: usize, low: v128, high: v128): void {
+  if (add) {
+    low = f32x4.add(v128.load(to), low);
+    high = f32x4.add(v128.load(to, 16), high);
+  }
+  v128.store(to, low);
+  v128.store(to, high, 16);
 }
 
 /** Adds the products of a list and 4 panels to the 32 sums at `from`, or to zeros if that is 0. Stores or adds them at `to`. */
@@ -87,10 +99,10 @@ function multiplyList(at: usize, end: usize, panel: usize, panelBytes: usize, fr
     g = madd(x, v128.load(row += panelBytes), g);
     h = madd(x, v128.load(row, 16), h);
   }
-  storeTileRow(add, to, a, b);
-  storeTileRow(add, to + 32, c, d);
-  storeTileRow(add, to + 64, e, f);
-  storeTileRow(add, to + 96, g, h);
+  storeSums(add, to, a, b);
+  storeSums(add, to + 32, c, d);
+  storeSums(add, to + 64, e, f);
+  storeSums(add, to + 96, g, h);
 }
 
 /** Computes 32 columns of C from the lists. */

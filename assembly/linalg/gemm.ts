@@ -14,7 +14,7 @@
 //
 // A is packed in strips of 4 rows. A strip leaves out columns in which all 4 values are 0. So sparse rows, pixels and
 // categories cost only their nonzero values. In a skipped column, 0 · ∞ counts as 0.
-import { madd } from '../simd';
+import { multiplyRows, PACKED, tileRowBytes } from './tile';
 
 /** Rows of op(B) multiplied at once, chosen so that this part of a panel and a strip fit into the L1 cache. */
 @binding export const DEPTH: i32 = 512;
@@ -112,56 +112,22 @@ function packRest(rows: i32, depth: i32, across: usize, along: usize, a: usize, 
   closeStrip(strip, at);
 }
 
-// @ts-ignore: decorator
-@inline
-export function storeTileRow(add: i32, c: usize, low: v128, high: v128): void {
-  if (add) {
-    low = f32x4.add(v128.load(c), low);
-    high = f32x4.add(v128.load(c, 16), high);
-  }
-  v128.store(c, low);
-  v128.store(c, high, 16);
+/** Computes `bytes` bytes of up to 4 rows of C, from a strip and the panels from `panel` on. */
+function multiplyStrip(add: i32, rows: i32, bytes: usize, strip: usize, panel: usize, panelBytes: usize, cBytes: usize, C: usize): void {
+  const first = strip + HEAD, end = first + <usize>load<u32>(strip);
+  multiplyRows<f32, f32>(PACKED, add, rows, bytes, 0, 0, 0, 0, first, COLUMN, end, panel, 0, panelBytes, cBytes, C);
 }
 
-/**
- * Computes 4 × 8 elements of C from a strip and a panel. 8 separate sums are enough to hide the latency of the
- * additions.
- */
-function multiplyTile(strip: usize, panel: usize, add: i32, cBytes: usize, c: usize): void {
-  let a0 = f32x4.splat(0), a1 = a0, b0 = a0, b1 = a0, c0 = a0, c1 = a0, d0 = a0, d1 = a0;
-  let at = strip + HEAD;
-  for (const end = at + <usize>load<u32>(strip); at < end; at += COLUMN) {
-    const row = panel + <usize>load<u32>(at, 16);
-    const low = v128.load(row), high = v128.load(row, 16);
-    const a = v128.load32_splat(at), b = v128.load32_splat(at, 4);
-    const e = v128.load32_splat(at, 8), f = v128.load32_splat(at, 12);
-    a0 = madd(a, low, a0);
-    a1 = madd(a, high, a1);
-    b0 = madd(b, low, b0);
-    b1 = madd(b, high, b1);
-    c0 = madd(e, low, c0);
-    c1 = madd(e, high, c1);
-    d0 = madd(f, low, d0);
-    d1 = madd(f, high, d1);
-  }
-  storeTileRow(add, c, a0, a1);
-  storeTileRow(add, c + cBytes, b0, b1);
-  storeTileRow(add, c + 2 * cBytes, c0, c1);
-  storeTileRow(add, c + 3 * cBytes, d0, d1);
-}
-
-/** Computes a partial tile at the edge of C in the buffer `scratch`, and copies the valid elements to C. */
-function multiplyEdgeTile(
-  rows: i32, columns: i32, strip: usize, panel: usize, add: i32, cBytes: usize, c: usize, scratch: usize,
+/** Computes the last columns of C, fewer than 8, in the buffer `scratch`, and copies them to C. */
+function multiplyEdge(
+  add: i32, rows: i32, bytes: usize, strip: usize, panel: usize, cBytes: usize, C: usize, scratch: usize,
 ): void {
-  multiplyTile(strip, panel, 0, 32, scratch);
-  for (let i = 0; i < rows; i++) {
-    for (let j: usize = 0; j < <usize>columns << 2; j += 4) {
+  multiplyStrip(0, 4, bytes + 15 & ~15, strip, panel, 0, 32, scratch);
+  for (let i = 0; i < min(4, rows); i++, scratch += 32, C += cBytes) {
+    for (let j: usize = 0; j < bytes; j += 4) {
       const value = load<f32>(scratch + j);
-      store<f32>(c + j, add ? load<f32>(c + j) + value : value);
+      store<f32>(C + j, add ? load<f32>(C + j) + value : value);
     }
-    scratch += 32;
-    c += cBytes;
   }
 }
 
@@ -245,12 +211,14 @@ export function packStrips(transposed: i32, top: i32, rows: i32, first: i32, dep
 export function multiplyStrips(
   rows: i32, n: i32, k: i32, first: i32, add: i32, panels: usize, cBytes: usize, C: usize, work: usize,
 ): void {
-  for (let j = 0; j < n; j += 8) {
-    const panel = panels + (<usize>j * <usize>k << 2) + (<usize>first << 5);
-    let c = C + (<usize>j << 2), strip = work + TILE;
+  const panelBytes = <usize>k << 5, rowBytes = <usize>n << 2, wholePanels = rowBytes & ~31;
+  for (let j: usize = 0, bytes: usize = 0; j < rowBytes; j += bytes) {
+    bytes = j < wholePanels ? min(tileRowBytes(), wholePanels - j) : rowBytes - j;
+    const panel = panels + j * <usize>k + (<usize>first << 5);
+    let c = C + j, strip = work + TILE;
     for (let i = 0; i < rows; i += 4, strip += STRIP, c += cBytes << 2) {
-      if (rows - i >= 4 && n - j >= 8) multiplyTile(strip, panel, add, cBytes, c);
-      else multiplyEdgeTile(min(4, rows - i), min(8, n - j), strip, panel, add, cBytes, c, work);
+      if (bytes & 15) multiplyEdge(add, rows - i, bytes, strip, panel, cBytes, c, work);
+      else multiplyStrip(add, rows - i, bytes, strip, panel, panelBytes, cBytes, c);
     }
   }
 }

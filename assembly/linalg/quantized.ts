@@ -11,6 +11,7 @@
 //
 //   panel   x₀₀ x₀₁  x₁₀ x₁₁ … x₇₀ x₇₁    x₀₂ x₀₃  x₁₂ x₁₃ …        x_ij: value j of vector i
 import { hsum } from '../simd';
+import { multiplyRows, SEPARATE } from './tile';
 
 /** Euclidean length of a quantized vector. It leaves a margin below 2¹⁵ for the rounding of norms. */
 export const LENGTH: f32 = 32000;
@@ -132,46 +133,13 @@ export function normDiscount(bytes: usize): f32 {
   return 1 - 4 * sumError(bytes);
 }
 
-// @ts-ignore: decorator
-@inline
-function addProducts(sums: v128, pair: v128, pairs: v128): v128 {
-  return i32x4.add(sums, i32x4.dot_i16x8_s(pair, pairs));
-}
-
 /**
  * Multiplies the four vectors a, b, c and d by `count` panels. The products (i32) of each vector with all 8 · count
- * vectors of the panels form one row of `out`; the rows are `outBytes` apart.
+ * vectors of the panels form one row of `out`; the rows are `outBytes` apart. The panels are `panelBytes` apart.
  */
 export function multiplyPanels(
-  bytes: usize, a: usize, b: usize, c: usize, d: usize, count: i32, panel: usize, outBytes: usize, out: usize,
+  bytes: usize, a: usize, b: usize, c: usize, d: usize, count: i32, panel: usize, panelBytes: usize, outBytes: usize,
+  out: usize,
 ): void {
-  for (const end = out + (<usize>count << 5); out < end; out += 32) {
-    let a0 = i32x4.splat(0), a1 = a0, b0 = a0, b1 = a0, c0 = a0, c1 = a0, d0 = a0, d1 = a0;
-    let at: usize = 0;
-    do {
-      const low = v128.load(panel), high = v128.load(panel, 16);
-      let pair = v128.load32_splat(a + at);
-      a0 = addProducts(a0, pair, low);
-      a1 = addProducts(a1, pair, high);
-      pair = v128.load32_splat(b + at);
-      b0 = addProducts(b0, pair, low);
-      b1 = addProducts(b1, pair, high);
-      pair = v128.load32_splat(c + at);
-      c0 = addProducts(c0, pair, low);
-      c1 = addProducts(c1, pair, high);
-      pair = v128.load32_splat(d + at);
-      d0 = addProducts(d0, pair, low);
-      d1 = addProducts(d1, pair, high);
-      panel += 32;
-      at += 4;
-    } while (at < bytes);
-    v128.store(out, a0);
-    v128.store(out, a1, 16);
-    v128.store(out + outBytes, b0);
-    v128.store(out + outBytes, b1, 16);
-    v128.store(out + 2 * outBytes, c0);
-    v128.store(out + 2 * outBytes, c1, 16);
-    v128.store(out + 3 * outBytes, d0);
-    v128.store(out + 3 * outBytes, d1, 16);
-  }
+  multiplyRows<i16, i16>(SEPARATE, 0, 4, <usize>count << 5, a, b, c, d, 0, 4, bytes, panel, 32, panelBytes, outBytes, out);
 }

@@ -238,7 +238,7 @@ function searchSpan(search: Search, group: i32, first: i32, panels: i32): void {
     const a = load<Row>(list), b = load<Row>(min(list + 4, last));
     const c = load<Row>(min(list + 8, last)), d = load<Row>(min(list + 12, last));
     const span = search.panels + <usize>first * bytes;
-    multiplyPanels(bytes, locateQuantizedRow(a), locateQuantizedRow(b), locateQuantizedRow(c), locateQuantizedRow(d), panels, span, stride, out);
+    multiplyPanels(bytes, locateQuantizedRow(a), locateQuantizedRow(b), locateQuantizedRow(c), locateQuantizedRow(d), panels, span, bytes << 3, stride, out);
     const errors = f32x4.splat(search.error);
     const least = minima4(
       boundDistances(a, index, errors, norms, steps, width, out),

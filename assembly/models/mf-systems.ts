@@ -1,6 +1,7 @@
 // The small linear system for a row of mf, and the loops over its ratings that fill the system (mf-rows.ts). A system
 // of b lanes has b rows of `stride` bytes: b f32, then the right-hand side. Only the upper triangle of H is computed,
 // from rows that are already packed, so gemm.ts would take twice as long.
+import { ADJACENT, multiplyRows } from '../linalg/tile';
 import { hsum, madd, sums4 } from '../simd';
 
 /** Rows that `prefetchRows` takes at once; a power of two. */
@@ -156,62 +157,31 @@ export function subtractRows(m: i32, bytes: usize, ids: usize, rows: usize, d: u
   }
 }
 
-/**
- * Adds a tile of 4 × 4 elements at H, or 4 × 8 if `isWide`: Σ s uᵀ over the rows from x to `end`, with s at x and u
- * `distance` bytes after it. With `hasGradient`, it also adds Σ y_j u to four numbers at g.
- */
-// @ts-ignore: decorator
-@inline
-function addTile(
-  isWide: bool, hasGradient: bool, x: usize, end: usize, bytes: usize, distance: usize, H: usize, stride: usize, y: usize, g: usize,
-): void {
-  const h1 = H + stride, h2 = h1 + stride, h3 = h2 + stride;
-  let a0 = v128.load(H), a1 = v128.load(h1), a2 = v128.load(h2), a3 = v128.load(h3);
-  let b0 = isWide ? v128.load(H, 16) : a0, b1 = isWide ? v128.load(h1, 16) : a0;
-  let b2 = isWide ? v128.load(h2, 16) : a0, b3 = isWide ? v128.load(h3, 16) : a0;
-  let gradient = hasGradient ? v128.load(g) : a0;
-  do {
-    const u = v128.load(x + distance), v = isWide ? v128.load(x + distance, 16) : u;
-    let s = v128.load32_splat(x);
-    a0 = madd(s, u, a0);
-    if (isWide) b0 = madd(s, v, b0);
-    s = v128.load32_splat(x, 4);
-    a1 = madd(s, u, a1);
-    if (isWide) b1 = madd(s, v, b1);
-    s = v128.load32_splat(x, 8);
-    a2 = madd(s, u, a2);
-    if (isWide) b2 = madd(s, v, b2);
-    s = v128.load32_splat(x, 12);
-    a3 = madd(s, u, a3);
-    if (isWide) b3 = madd(s, v, b3);
-    if (hasGradient) gradient = madd(v128.load32_splat(y), u, gradient);
-    x += bytes;
-    y += 4;
-  } while (x < end);
-  v128.store(H, a0);
-  v128.store(h1, a1);
-  v128.store(h2, a2);
-  v128.store(h3, a3);
-  if (hasGradient) v128.store(g, gradient);
-  if (!isWide) return;
-  v128.store(H, b0, 16);
-  v128.store(h1, b1, 16);
-  v128.store(h2, b2, 16);
-  v128.store(h3, b3, 16);
+/** g += Σ y_j x_j over the rows from x to `end`, four vectors at a time. The last one stands in for missing ones. */
+function addGradient(x: usize, end: usize, bytes: usize, y: usize, g: usize): void {
+  for (let k: usize = 0; k < bytes; k += 64) {
+    const k1 = min(k + 16, bytes - 16), k2 = min(k + 32, bytes - 16), k3 = min(k + 48, bytes - 16);
+    let a = v128.load(g + k), b = v128.load(g + k1), c = v128.load(g + k2), d = v128.load(g + k3);
+    for (let row = x, at = y; row < end; row += bytes, at += 4) {
+      const by = v128.load32_splat(at);
+      a = madd(by, v128.load(row + k), a);
+      b = madd(by, v128.load(row + k1), b);
+      c = madd(by, v128.load(row + k2), c);
+      d = madd(by, v128.load(row + k3), d);
+    }
+    v128.store(g + k, a);
+    v128.store(g + k1, b);
+    v128.store(g + k2, c);
+    v128.store(g + k3, d);
+  }
 }
 
-/** H += Σ x xᵀ over m ≥ 1 rows, for the tiles on and to the right of the diagonal; and g += Σ y_j x_j, unless g is 0. */
+/** H += Σ x xᵀ over m rows, for the tiles on and to the right of the diagonal; and g += Σ y_j x_j, unless g is 0. */
 export function addMoments(m: i32, bytes: usize, x: usize, H: usize, stride: usize, y: usize, g: usize): void {
-  const end = x + <usize>m * bytes;
-  for (let i: usize = 0; i < bytes; i += 16, x += 16, H += (stride << 2) + 16) {
-    let distance = (bytes - i) & 16;
-    if (distance && g) addTile(false, true, x, end, bytes, 0, H, stride, y, g + i);
-    else if (distance) addTile(false, false, x, end, bytes, 0, H, stride, 0, 0);
-    else if (g) {
-      addTile(true, true, x, end, bytes, 0, H, stride, y, g + i);
-      distance = 32;
-    }
-    for (; i + distance < bytes; distance += 32) addTile(true, false, x, end, bytes, distance, H + distance, stride, 0, 0);
+  const size = <usize>m * bytes;
+  if (g) addGradient(x, x + size, bytes, y, g);
+  for (let rest = bytes; rest > 0; rest -= 16, x += 16, H += (stride << 2) + 16) {
+    multiplyRows<f32, f32>(ADJACENT, 1, 4, rest, 0, 0, 0, 0, x, bytes, x + size, x, bytes, 32, stride, H);
   }
 }
 

@@ -241,7 +241,7 @@ export function mf_top_users(
     for (let list = active; list < end; list += 16) {
       const last = end - 4, a = load<UserSearch>(list), b = load<UserSearch>(min(list + 4, last));
       const c = load<UserSearch>(min(list + 8, last)), d = load<UserSearch>(min(list + 12, last));
-      multiplyPanels(bytes, a.vector, b.vector, c.vector, d.vector, size + 7 >> 3, span, outBytes, work);
+      multiplyPanels(bytes, a.vector, b.vector, c.vector, d.vector, size + 7 >> 3, span, bytes << 3, outBytes, work);
       for (let next = list, out = work; next < min(list + 16, end); next += 4, out += outBytes) {
         screenItems(load<UserSearch>(next), size, rowBytes, most, error, out, steps + at, order + at, rows);
       }

@@ -146,7 +146,7 @@ export function findByQuantizedProducts(
       quantizeCentred(d, points + <usize>min(first + <i32>p, last - 1) * rowBytes, centre, vectors + p * bytes, terms + (p << 2), 16);
     }
     const second = vectors + bytes, third = second + bytes;
-    multiplyPanels(usedBytes, vectors, second, third, third + bytes, count + 7 >> 3, panels, width, products);
+    multiplyPanels(usedBytes, vectors, second, third, third + bytes, count + 7 >> 3, panels, usedBytes << 3, width, products);
     for (let hit = hits, end = listHits(width, terms, products, steps, limits, hits); hit < end; hit += 8) {
       for (let mask = load<u32>(hit, 4); mask; mask &= mask - 1) {
         const p = <usize>ctz(mask) >> 2, at = load<usize>(hit) + (<usize>(ctz(mask) & 3) << 2);

@@ -5,8 +5,8 @@
 // Images are stored row by row, channels last. A convolution copies a few images at a time into scratch memory, with a
 // zero border and no padding between pixels. In this copy, each of a window's `down` rows is contiguous, with
 // across · channels values. The matrix product reads them directly, so no im2col matrix is written.
-import { addColumn, addRows, closeStrip, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, storeTileRow, STRIP, TILE } from '../linalg/gemm';
-import { madd } from '../simd';
+import { addColumn, addRows, closeStrip, DEPTH, gemm, gemm_pack, HEAD, multiplyStrips, ROWS, STRIP, TILE } from '../linalg/gemm';
+import { INDEXED, multiplyRows } from '../linalg/tile';
 
 /** The kernels' argument `window`. */
 @binding
@@ -128,51 +128,17 @@ function findWindows(shape: WindowShape, first: i32, count: i32, to: usize): voi
 const MAX_UNPACKED_FILTERS: i32 = 32;
 
 /**
- * Computes 8 filters of 4 output pixels, whose windows begin at a, b, c and d, without packing the windows. The
- * products are added in the same order as by gemm.
+ * Computes `rows` output pixels without packing their windows, for a multiple of 4 filters. `taps`: the offset in a window
+ * of each of the at most DEPTH weights. The products are added in the same order as by gemm.
  */
-function convolveTile(
-  a: usize, b: usize, c: usize, d: usize, runBytes: usize, rowStride: usize, panel: usize, panelEnd: usize,
-  zBytes: usize, z: usize,
-): void {
-  let a0 = f32x4.splat(0), a1 = a0, b0 = a0, b1 = a0, c0 = a0, c1 = a0, d0 = a0, d1 = a0;
-  for (let line: usize = 0; panel < panelEnd; line += rowStride) {
-    let at = line;
-    const end = line + runBytes;
-    do {
-      const low = v128.load(panel), high = v128.load(panel, 16);
-      const e = v128.load32_splat(a + at), f = v128.load32_splat(b + at);
-      const g = v128.load32_splat(c + at), h = v128.load32_splat(d + at);
-      a0 = madd(e, low, a0);
-      a1 = madd(e, high, a1);
-      b0 = madd(f, low, b0);
-      b1 = madd(f, high, b1);
-      c0 = madd(g, low, c0);
-      c1 = madd(g, high, c1);
-      d0 = madd(h, low, d0);
-      d1 = madd(h, high, d1);
-      panel += 32;
-      at += 4;
-    } while (at < end);
-  }
-  storeTileRow(0, z, a0, a1);
-  storeTileRow(0, z + zBytes, b0, b1);
-  storeTileRow(0, z + 2 * zBytes, c0, c1);
-  storeTileRow(0, z + 3 * zBytes, d0, d1);
-}
-
-/** Computes `rows` output pixels, a multiple of 4, for a multiple of 8 filters with at most DEPTH weights each. */
 function convolveUnpacked(
-  shape: WindowShape, rows: i32, offsets: usize, images: usize, units: i32, panels: usize, zBytes: usize, z: usize,
+  rows: i32, offsets: usize, images: usize, weightCount: i32, taps: usize, units: i32, panels: usize, zBytes: usize, z: usize,
 ): void {
-  const runBytes = shape.across * shape.channels << 2, rowStride = copyRowBytes(shape);
-  const panelBytes = runBytes * shape.down << 3;
-  for (const end = offsets + (<usize>rows << 2); offsets < end; offsets += 16, z += zBytes << 2) {
+  const end = taps + (<usize>weightCount << 2), panelBytes = <usize>weightCount << 5;
+  for (; rows > 0; rows -= 4, offsets += 16, z += zBytes << 2) {
     const a = images + <usize>load<u32>(offsets), b = images + <usize>load<u32>(offsets, 4);
     const c = images + <usize>load<u32>(offsets, 8), d = images + <usize>load<u32>(offsets, 12);
-    for (let j: usize = 0, panel = panels; j < <usize>units << 2; j += 32, panel += panelBytes) {
-      convolveTile(a, b, c, d, runBytes, rowStride, panel, panel + panelBytes, zBytes, z + j);
-    }
+    multiplyRows<f32, f32>(INDEXED, 0, rows, <usize>units << 2, a, b, c, d, taps, 4, end, panels, 32, panelBytes, zBytes, z);
   }
 }
 
@@ -184,15 +150,18 @@ export function net_conv(
   const images = work + shape.images, offsets = work + shape.offsets, pixels = outputPixels(shape);
   const run = <i32>(shape.across * shape.channels), weightCount = run * <i32>shape.down, rowStride = copyRowBytes(shape);
   const imagesPerCopy = <i32>shape.imagesPerCopy;
-  const isNarrow = units <= MAX_UNPACKED_FILTERS && units % 8 == 0 && weightCount <= DEPTH;
+  const isNarrow = units <= MAX_UNPACKED_FILTERS && units % 4 == 0 && weightCount <= DEPTH;
+  for (let i = 0; isNarrow && i < weightCount; i++) {
+    store<usize>(work + (<usize>i << 2), <usize>(i / run) * rowStride + (<usize>(i % run) << 2));
+  }
   for (; count > 0; count -= imagesPerCopy, x += <usize>imagesPerCopy * shape.sampleBytes) {
     const samples = min(count, imagesPerCopy), last = samples * pixels;
     copyImages(shape, samples, 0, x, images);
     for (let first = 0; first < last; first += ROWS) {
       const rows = min(ROWS, last - first);
       findWindows(shape, first, rows, offsets);
-      if (isNarrow && rows % 4 == 0) {
-        convolveUnpacked(shape, rows, offsets, images, units, panels, rowBytes, z + <usize>first * <usize>rowBytes);
+      if (isNarrow) {
+        convolveUnpacked(rows, offsets, images, weightCount, work, units, panels, rowBytes, z + <usize>first * <usize>rowBytes);
         continue;
       }
       for (let k = 0; k < weightCount; k += DEPTH) {

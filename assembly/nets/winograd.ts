@@ -8,8 +8,7 @@
 // once. Channels and filters are multiples of 8.
 //
 //   work:   U │ V │ M │ 6 padded rows of a band
-import { storeTileRow } from '../linalg/gemm';
-import { madd } from '../simd';
+import { multiplyStrided } from '../linalg/gemm-strided';
 import { copyOrAdd } from './windows';
 import { transformFilter, transformFilterBack, transformInput, transformOutput, transformOutputBack } from './winograd-transforms';
 
@@ -36,39 +35,6 @@ function winogradBytes(width: i32, channels: i32, units: i32): usize {
   const tiles = max(BLOCK_TILES, countTiles(width));
   const planes = planeBytes(channels, units) + planeBytes(tiles, channels) + planeBytes(tiles, units);
   return 36 * planes + <usize>(6 * (4 * countTiles(width) + 2) * 4 * max(channels, units));
-}
-
-/** Computes 4 × 8 elements of C. `across`: bytes between rows of A; `along`: between its columns. */
-function multiplyTile(add: i32, a: usize, across: usize, along: usize, b: usize, end: usize, rowBytes: usize, c: usize): void {
-  let a0 = f32x4.splat(0), a1 = a0, b0 = a0, b1 = a0, c0 = a0, c1 = a0, d0 = a0, d1 = a0;
-  do {
-    const low = v128.load(b), high = v128.load(b, 16);
-    let at = a;
-    const e = v128.load32_splat(at), f = v128.load32_splat(at += across);
-    const g = v128.load32_splat(at += across), h = v128.load32_splat(at + across);
-    a0 = madd(e, low, a0);
-    a1 = madd(e, high, a1);
-    b0 = madd(f, low, b0);
-    b1 = madd(f, high, b1);
-    c0 = madd(g, low, c0);
-    c1 = madd(g, high, c1);
-    d0 = madd(h, low, d0);
-    d1 = madd(h, high, d1);
-    a += along;
-    b += rowBytes;
-  } while (b < end);
-  storeTileRow(add, c, a0, a1);
-  storeTileRow(add, c += rowBytes, b0, b1);
-  storeTileRow(add, c += rowBytes, c0, c1);
-  storeTileRow(add, c + rowBytes, d0, d1);
-}
-
-/** C ← A B, or C + A B, without packing. A is m × k; m is rounded up to a multiple of 4. Rows of B and C have `rowBytes`. */
-function multiplyPlanes(add: i32, m: i32, k: i32, A: usize, across: usize, along: usize, rowBytes: usize, B: usize, C: usize): void {
-  const end = B + <usize>k * rowBytes;
-  for (; m > 0; m -= 4, A += across << 2, C += rowBytes << 2) {
-    for (let j: usize = 0; j < rowBytes; j += 32) multiplyTile(add, A, across, along, B + j, end, rowBytes, C + j);
-  }
 }
 
 // @ts-ignore: decorator
@@ -165,7 +131,7 @@ export function net_winograd(
     const last = min(bands, first + block);
     readBands(1, first, last, width, height, xBytes, xBytes, x, vPlane, V, rows);
     for (let p: usize = 0; p < 36; p++) {
-      multiplyPlanes(0, (last - first) * tiles, channels, V + p * vPlane, xBytes, 4, zBytes, work + p * uPlane, M + p * mPlane);
+      multiplyStrided<f32>(0, (last - first) * tiles, zBytes, channels, xBytes, 4, V + p * vPlane, zBytes, work + p * uPlane, zBytes, M + p * mPlane);
     }
     writeBands(add, first, last, width, height, zBytes, z, mPlane, M, rows);
   }
@@ -188,7 +154,8 @@ export function net_winograd_gradient(
     readBands(1, first, last, width, height, <usize>channels << 2, xBytes, x, vPlane, V, rows);
     readBands(0, first, last, width, height, zBytes, zBytes, D, mPlane, M, rows);
     for (let p: usize = 0; p < 36; p++) {
-      multiplyPlanes(i32(first > 0), taken, (last - first) * tiles, V + p * vPlane, 4, xBytes, zBytes, M + p * mPlane, work + p * uPlane);
+      const depth = (last - first) * tiles;
+      multiplyStrided<f32>(i32(first > 0), taken, zBytes, depth, 4, xBytes, V + p * vPlane, zBytes, M + p * mPlane, zBytes, work + p * uPlane);
     }
   }
   for (let i: usize = 0; i < 6; i++) transformFilterBack(bytes, work + 6 * i * uPlane, uPlane);

@@ -6,6 +6,7 @@
 
 import { STORAGE_F32, openRow, rowColumns, rowValues } from '../data';
 import { addRow, dotRow } from '../linalg/row64';
+import { multiplyRows, SEPARATE } from '../linalg/tile';
 import { addGradient, computeScores } from '../models/row-products';
 import { high64, hsum64, low64, madd64, mulAdd } from '../simd';
 import { curvature_multiply } from './losses';
@@ -45,42 +46,11 @@ function multiplyFour(d: i32, a: usize, b: usize, c: usize, e: usize, v: usize, 
   store<f64>(z + 3 * stride, hsum64(s3));
 }
 
-/** The same for a SIMD vector of a matrix's columns, or two if `isWide`. */
-// @ts-ignore: decorator
-@inline
-function multiplyTile<T>(
-  isWide: bool, d: i32, rowBytes: usize, a: usize, b: usize, c: usize, e: usize, v: usize, z: usize,
-): void {
-  let s0 = f64x2.splat(0), s1 = s0, s2 = s0, s3 = s0, t0 = s0, t1 = s0, t2 = s0, t3 = s0;
-  for (let j: usize = 0; j < <usize>d << 2; j += 4, v += rowBytes) {
-    const low = v128.load(v), high = isWide ? v128.load(v, 16) : low;
-    const x0 = loadSplat<T>(a + j), x1 = loadSplat<T>(b + j), x2 = loadSplat<T>(c + j), x3 = loadSplat<T>(e + j);
-    s0 = mulAdd<T>(x0, low, s0);
-    if (isWide) t0 = mulAdd<T>(x0, high, t0);
-    s1 = mulAdd<T>(x1, low, s1);
-    if (isWide) t1 = mulAdd<T>(x1, high, t1);
-    s2 = mulAdd<T>(x2, low, s2);
-    if (isWide) t2 = mulAdd<T>(x2, high, t2);
-    s3 = mulAdd<T>(x3, low, s3);
-    if (isWide) t3 = mulAdd<T>(x3, high, t3);
-  }
-  v128.store(z, s0);
-  v128.store(z + rowBytes, s1);
-  v128.store(z + 2 * rowBytes, s2);
-  v128.store(z + 3 * rowBytes, s3);
-  if (!isWide) return;
-  v128.store(z, t0, 16);
-  v128.store(z + rowBytes, t1, 16);
-  v128.store(z + 2 * rowBytes, t2, 16);
-  v128.store(z + 3 * rowBytes, t3, 16);
-}
-
+/** The same for a matrix V. */
 function multiplyFourByMatrix<T>(
-  d: i32, rowBytes: usize, a: usize, b: usize, c: usize, e: usize, v: usize, z: usize,
+  d: i32, rowBytes: usize, a: usize, b: usize, c: usize, e: usize, V: usize, Z: usize,
 ): void {
-  let k: usize = 0;
-  for (; k + 32 <= rowBytes; k += 32) multiplyTile<T>(true, d, rowBytes, a, b, c, e, v + k, z + k);
-  if (k < rowBytes) multiplyTile<T>(false, d, rowBytes, a, b, c, e, v + k, z + k);
+  multiplyRows<f32, T>(SEPARATE, 0, 4, rowBytes, a, b, c, e, 0, 4, <usize>d << 2, V, rowBytes, 32, rowBytes, Z);
 }
 
 /** Z ← X V. Z has room for three more rows. */

@@ -6,6 +6,7 @@
 // result. `check` compares the whole memory with a shadow copy, so a write to a guard or to an input fails,
 // wherever it lands. Two traps in that: arithmetic keeps the bits of a quiet NaN, so y[n] += a·x[n] would not show;
 // a signaling one becomes quiet. And every guard word is different, or copying one over another would not show.
+import { createHash } from 'node:crypto';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
@@ -18,6 +19,7 @@ import {
   type KernelVariant,
 } from '../../src/engine/memory/kernels.ts';
 import type { Kernels } from '../../src/engine/memory/signatures.ts';
+import { setWideTiles, usesWideTiles } from '../../src/engine/memory/wide-tiles.ts';
 import { all } from './long.ts';
 
 type Values = Float32Array | Int32Array | Float64Array | Uint8Array | Uint16Array;
@@ -41,6 +43,7 @@ export class Lab {
   readonly #shadow = Buffer.from(guards);
   #outputs: { at: number; bytes: number }[] = [];
   #next = FIRST;
+  #results = createHash('sha1');
 
   constructor(variant: KernelVariant) {
     this.variant = variant;
@@ -109,7 +112,18 @@ export class Lab {
   u16 = (at: number, n: number) => new Uint16Array(this.#copy(at, n * 2));
 
   #copy(at: number, bytes: number): ArrayBuffer {
-    return new Uint8Array(this.#bytes.subarray(at - FIRST, at - FIRST + bytes)).buffer;
+    const copy = new Uint8Array(this.#bytes.subarray(at - FIRST, at - FIRST + bytes));
+    this.#results.update(copy);
+    return copy.buffer;
+  }
+
+  /** Runs a test on fresh memory, and returns the hash of all results that it has read. */
+  run(body: (lab: Lab) => void, isWide = usesWideTiles()): string {
+    this.reset();
+    this.#results = createHash('sha1');
+    setWideTiles(this.#memory, isWide);
+    body(this);
+    return this.#results.copy().digest('hex');
   }
 }
 
@@ -124,14 +138,22 @@ export const variants: readonly KernelVariant[] = (() => {
 // The other builds compute the same in other ways.
 const labs = (all ? variants : variants.slice(1, 2)).map((variant) => new Lab(variant));
 
-/** Registers one test per build. */
+/** Registers one test per build. With TEST_HASHES it prints the hash of its results, for revectorized.test.ts. */
 export function onEveryBuild(name: string, body: (lab: Lab) => void): void {
   for (const lab of labs) {
     test(`${name} (${lab.variant})`, () => {
-      lab.reset();
-      body(lab);
+      const hash = lab.run(body);
+      if (process.env['TEST_HASHES']) console.log(`\nHASH ${hash} ${name} (${lab.variant})`);
     });
   }
+}
+
+/** The same for a matrix product, which must give the same bits with narrow and with wide tiles. */
+export function onEveryTile(name: string, body: (lab: Lab) => void): void {
+  onEveryBuild(name, (lab) => {
+    const narrow = lab.run(body, false);
+    assert.is(lab.run(body, true), narrow, 'wide tiles change the results');
+  });
 }
 
 /** Every tail of a kernel that steps by up to 16, twice, and behind more steps; the long suites: 0…67. */

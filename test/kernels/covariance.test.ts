@@ -6,7 +6,7 @@ import {
   covarianceCells,
   covarianceWorkBytes,
 } from '../../src/engine/memory/bindings/linalg/covariance.ts';
-import { close, onEveryBuild } from '../helpers/lab.ts';
+import { close, onEveryTile } from '../helpers/lab.ts';
 
 for (const [isBytes, isWeighted, usesFloats] of [
   [true, false],
@@ -17,7 +17,7 @@ for (const [isBytes, isWeighted, usesFloats] of [
   [false, false, true],
 ]) {
   const name = `${isBytes ? 'bytes' : 'floats far from 0'}${isWeighted ? ', weighted' : ''}`;
-  onEveryBuild(
+  onEveryTile(
     `covariance${usesFloats ? ' in f32' : ''} matches the float64 reference (${name})`,
     (lab) => {
       const prng = createPrng(7);
@@ -99,7 +99,7 @@ const matrices: Readonly<Record<string, (i: number, j: number) => number>> = {
 };
 
 for (const [name, cell] of Object.entries(matrices)) {
-  onEveryBuild(`leading eigenvectors are orthonormal and satisfy A v = λ v (${name})`, (lab) => {
+  onEveryTile(`leading eigenvectors are orthonormal and satisfy A v = λ v (${name})`, (lab) => {
     for (const n of [1, 2, 7, 40]) {
       lab.reset();
       const k = Math.ceil(0.6 * n);
@@ -145,7 +145,7 @@ for (const [name, cell] of Object.entries(matrices)) {
   });
 }
 
-onEveryBuild('symmetric_values returns −1 instead of overflowing its rotation log', (lab) => {
+onEveryTile('symmetric_values returns −1 instead of overflowing its rotation log', (lab) => {
   const n = 7;
   const A = lab.output(
     Float64Array.from({ length: n * n }, (_, at) => matrices['full']!(Math.floor(at / n), at % n)),

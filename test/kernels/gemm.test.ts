@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import { SPARSE_GEMM_WORK_BYTES } from '../../src/engine/memory/bindings/linalg/gemm-sparse.ts';
 import { GEMM_WORK_BYTES, panelBytes } from '../../src/engine/memory/bindings/linalg/gemm.ts';
-import { allClose, floats, onEveryBuild, createTestPrng, same, type Lab } from '../helpers/lab.ts';
+import { allClose, floats, onEveryTile, createTestPrng, same, type Lab } from '../helpers/lab.ts';
 import { gamma } from '../oracle/rounding.ts';
 
 type Sizes = readonly [m: number, n: number, k: number];
@@ -59,13 +59,15 @@ const sizes: readonly Sizes[] = [
   [8, 16, 12],
   [13, 10, 31],
   [66, 12, 17],
+  [7, 44, 9],
+  [6, 61, 2],
   [5, 11, 515],
 ];
 
 for (const a of [0, 1] as const) {
   for (const b of [0, 1] as const) {
     const name = `${a ? 'Aᵀ' : 'A'} ${b ? 'Bᵀ' : 'B'}`;
-    onEveryBuild(
+    onEveryTile(
       `gemm: ${name} is accurate to k + 2 roundings, overwriting or accumulating`,
       (lab) => {
         for (const size of sizes) {
@@ -90,7 +92,7 @@ for (const a of [0, 1] as const) {
   }
 }
 
-onEveryBuild('gemm is bit-identical when the rows are split into blocks', (lab) => {
+onEveryTile('gemm is bit-identical when the rows are split into blocks', (lab) => {
   for (const a of [0, 1] as const) {
     const size = [23, 13, 530] as const;
     const { got: whole } = multiply(lab, size, { a, b: 0, add: 0 });
@@ -100,7 +102,7 @@ onEveryBuild('gemm is bit-identical when the rows are split into blocks', (lab) 
   }
 });
 
-onEveryBuild('gemm is correct with all-zero columns', (lab) => {
+onEveryTile('gemm is correct with all-zero columns', (lab) => {
   const { A, B, got } = multiply(lab, [10, 9, 40], { a: 0, b: 0, add: 0, sparse: true });
   const want = got.map((_, at) => {
     const [i, j] = [Math.floor(at / 9), at % 9];
@@ -109,7 +111,7 @@ onEveryBuild('gemm is correct with all-zero columns', (lab) => {
   allClose(got, want, 1e-5, 'sparse');
 });
 
-onEveryBuild('gemm_pack_rows on row blocks matches gemm_pack', (lab) => {
+onEveryTile('gemm_pack_rows on row blocks matches gemm_pack', (lab) => {
   const k = 11;
   for (const n of [1, 8, 15, 16, 17, 24, 43]) {
     lab.reset();
@@ -125,7 +127,7 @@ onEveryBuild('gemm_pack_rows on row blocks matches gemm_pack', (lab) => {
   }
 });
 
-onEveryBuild('gemm_sparse is bit-identical to gemm at any density', (lab) => {
+onEveryTile('gemm_sparse is bit-identical to gemm at any density', (lab) => {
   const shapes: readonly Sizes[] = [
     [1, 128, 1],
     [7, 141, 177],
@@ -136,7 +138,7 @@ onEveryBuild('gemm_sparse is bit-identical to gemm at any density', (lab) => {
     const [values, B] = [floats(m * k, createTestPrng(m)), floats(k * n, createTestPrng(n))];
     const before = floats(m * n, createTestPrng(k));
     // A density of 0.6 nearly fills the lists.
-    for (const density of [0, 0.02, 0.6, 1]) {
+    for (const density of [0, 0.02, 0.3, 0.6, 1]) {
       lab.reset();
       const prng = createTestPrng(5);
       const A = lab.input(values.map((value) => (prng.uniform() < density ? value : 0)));

@@ -2,7 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
-import { allClose, close, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
+import { allClose, close, onEveryTile, same, type Lab } from '../helpers/lab.ts';
 import {
   assignWorkBytes,
   packedCentreBytes,
@@ -95,7 +95,7 @@ function open(lab: Lab, { d, K, groups, isBytes = false, apart = 4 }: Case) {
   return { slack, prng, rows, weights, centres, near, lower, nearest, assign, check };
 }
 
-onEveryBuild(
+onEveryTile(
   'dense kmeans: assigns rows to the nearest center as centers move, first on ties',
   (lab) => {
     for (const each of cases) {
@@ -129,7 +129,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('dense kmeans: a group is not searched while its bound holds', (lab) => {
+onEveryTile('dense kmeans: a group is not searched while its bound holds', (lab) => {
   const { centres, lower, nearest, assign } = open(lab, cases[1]!);
   assign(centres, -1, 0);
   for (let cell = 0; cell < count * 6; cell++) lab.write(lower + cell * 4, 0x7e000000);
@@ -138,7 +138,7 @@ onEveryBuild('dense kmeans: a group is not searched while its bound holds', (lab
   same(lab.i32(nearest, count), new Array<number>(count).fill(7), 'rows keep a wrong centre');
 });
 
-onEveryBuild('dense kmeans: assignments update incrementally as centers are added', (lab) => {
+onEveryTile('dense kmeans: assignments update incrementally as centers are added', (lab) => {
   for (const each of cases.slice(1)) {
     const { centres, weights, near, assign, check } = open(lab, each);
     for (const [first, last] of [[0, 2] as const, [2, 3] as const, [3, each.K] as const]) {
@@ -150,7 +150,7 @@ onEveryBuild('dense kmeans: assignments update incrementally as centers are adde
   }
 });
 
-onEveryBuild('dense kmeans: ignores memory past the end of a row, at every length', (lab) => {
+onEveryTile('dense kmeans: ignores memory past the end of a row, at every length', (lab) => {
   for (let d = 1; d <= 17; d++) {
     lab.reset();
     const x = Array.from({ length: d }, (_, j) => j + 1);

@@ -9,7 +9,7 @@ import {
   RowsPlan,
   rowsWorkBytes,
 } from '../../src/engine/memory/bindings/models/mf-plan.ts';
-import { close, floats, integers, onEveryBuild, createTestPrng, type Lab } from '../helpers/lab.ts';
+import { close, floats, integers, onEveryTile, createTestPrng, type Lab } from '../helpers/lab.ts';
 import { packStruct } from '../helpers/structs.ts';
 import { gamma, sum, U32, U64 } from '../oracle/rounding.ts';
 
@@ -223,7 +223,7 @@ function checkStep(lab: Lab, shape: Case, block: number, seed: number): void {
 
 const counts = [5, 0, 1, 40, 300, 6, 7];
 
-onEveryBuild('mf_rows: a step solves its system, on all sizes of blocks', (lab) => {
+onEveryTile('mf_rows: a step solves its system, on all sizes of blocks', (lab) => {
   for (const [b, blocks] of [4, 8, 12, 16, 28].flatMap((b) =>
     [1, 2, 3].map((n) => [b, n] as const),
   )) {
@@ -232,7 +232,7 @@ onEveryBuild('mf_rows: a step solves its system, on all sizes of blocks', (lab) 
   }
 });
 
-onEveryBuild('mf_rows supports weights, a base matrix, over-relaxation and lambda = 0', (lab) => {
+onEveryTile('mf_rows supports weights, a base matrix, over-relaxation and lambda = 0', (lab) => {
   for (const b of [4, 12]) {
     checkStep(lab, { b, blocks: 2, counts, weighted: true, base: true, lambda: 2 }, 1, b);
     checkStep(lab, { b, blocks: 2, counts, omega: 1.5, stored: true }, 0, b);
@@ -240,20 +240,20 @@ onEveryBuild('mf_rows supports weights, a base matrix, over-relaxation and lambd
   }
 });
 
-onEveryBuild('mf_rows respects the non-negativity constraint', (lab) => {
+onEveryTile('mf_rows respects the non-negativity constraint', (lab) => {
   for (const b of [4, 8]) {
     checkStep(lab, { b, blocks: 2, counts, nonNegative: true }, 1, b);
     checkStep(lab, { b, blocks: 2, counts, nonNegative: true, bias: true }, 0, b);
   }
 });
 
-onEveryBuild('mf_rows handles a row with more ratings than its gather buffer holds', (lab) => {
+onEveryTile('mf_rows handles a row with more ratings than its gather buffer holds', (lab) => {
   checkStep(lab, { b: 16, blocks: 1, counts: [1100, 3] }, 0, 3);
   // Too many for the room: gathered block by block.
   checkStep(lab, { b: 16, blocks: 4, counts: [1100, 3] }, 2, 3);
 });
 
-onEveryBuild('mf_rows: incrementally updated residuals match recomputed ones', (lab) => {
+onEveryTile('mf_rows: incrementally updated residuals match recomputed ones', (lab) => {
   lab.reset();
   const shape = { b: 4, blocks: 2, counts: [5, 9, 300], stored: true };
   const { at, plan, fields, part, starts, ids } = placeCase(lab, shape, 1);
@@ -314,7 +314,7 @@ function checkCg(lab: Lab, b: number, bias: boolean): void {
   });
 }
 
-onEveryBuild('mf_rows_cg: descends to the minimum of each row', (lab) => {
+onEveryTile('mf_rows_cg: descends to the minimum of each row', (lab) => {
   for (const b of [4, 8, 20]) for (const bias of [false, true]) checkCg(lab, b, bias);
 });
 

@@ -7,9 +7,9 @@ import {
   sortWorkBytes,
   topUsersWorkBytes,
 } from '../../src/engine/memory/bindings/models/mf-top.ts';
-import { onEveryBuild } from '../helpers/lab.ts';
+import { onEveryTile } from '../helpers/lab.ts';
 
-const prng = createPrng(6);
+let prng = createPrng(6);
 const users = 11;
 
 /** Values of an item's row. Users get the same, and one of them is all 0. */
@@ -22,7 +22,8 @@ const cases: Readonly<Record<string, (item: number) => number>> = {
 };
 
 for (const [name, draw] of Object.entries(cases)) {
-  onEveryBuild(`batched top items match mf_top for each user (${name})`, (lab) => {
+  onEveryTile(`batched top items match mf_top for each user (${name})`, (lab) => {
+    prng = createPrng(6);
     for (const [n, width, most] of [
       [1, 4, 1] as const,
       [21, 8, 21] as const,

@@ -4,12 +4,12 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../src/base/lists.ts';
 import { align } from '../../src/engine/memory/address.ts';
 import { callKernel } from '../../src/models/core/solver/buffers.ts';
-import { PANEL_ROW, PANEL_VALUES } from '../../src/engine/memory/bindings/primal/gram.ts';
-import { allClose, close, noise, onEveryBuild, same } from '../helpers/lab.ts';
+import { gramPanelsBytes, PANEL_DEPTH } from '../../src/engine/memory/bindings/primal/gram.ts';
+import { allClose, close, noise, onEveryTile, same } from '../helpers/lab.ts';
 import { sumOver, tabulate, positive, boundSum, listRows, type Cell } from '../helpers/primal.ts';
 import { U32 } from '../oracle/rounding.ts';
 
-onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of Σ u x xᵀ', (lab) => {
+onEveryTile('panel_append, panel_square, gram_add_sparse: accumulate bands of Σ u x xᵀ', (lab) => {
   const shapes = [
     { count: 0, d: 3 },
     { count: 1, d: 1 },
@@ -18,7 +18,7 @@ onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of �
   for (const size of [4, 8])
     for (const { rows, kind, count, d, x, label } of listRows(lab, [
       ...shapes,
-      { count: PANEL_VALUES / size, d: 6 },
+      { count: PANEL_DEPTH, d: 6 },
     ])) {
       const listed = upTo(d).filter((j) => j % 5 !== 1);
       const [u, m] = [positive(count, 1), kind === 'csr' ? new Float64Array(d) : positive(d, 2)];
@@ -36,7 +36,7 @@ onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of �
       ] as const) {
         const stride = align(last, 4);
         const before = noise((stride - first) * stride, 3);
-        const [G, panel] = [lab.output(before), lab.output(stride * PANEL_ROW)];
+        const [G, panels] = [lab.output(before), lab.output(gramPanelsBytes(last))];
         if (kind === 'csr')
           callKernel(lab, 'gram_add_sparse', { ...rows, U, slots, first, last, stride, G });
         else {
@@ -54,10 +54,10 @@ onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of �
               centre,
               filled,
               size,
-              panel,
+              panels,
             });
           }
-          lab.kernels.panel_square(first, last, count, size, panel, stride, G);
+          lab.kernels.panel_square(first, last, count, size, panels, stride, G);
         }
         lab.f64(G, before.length).forEach((got, at) => {
           const [a, b] = [first + Math.floor(at / stride), at % stride];
@@ -74,7 +74,31 @@ onEveryBuild('panel_append, panel_square, gram_add_sparse: accumulate bands of �
     }
 });
 
-onEveryBuild('rows_centre computes √u (x − means), padded with zeros', (lab) => {
+onEveryTile('panel_columns, panel_square: the products of all pairs of rows', (lab) => {
+  for (const [order, depth] of [
+    [1, 1],
+    [6, PANEL_DEPTH],
+    [21, 5],
+  ] as const) {
+    const [stride, columns] = [align(order, 4), depth + 3];
+    const X = Float32Array.from(noise(order * columns, order));
+    const [G, panels] = [
+      lab.output(new Float64Array(stride * stride)),
+      lab.output(gramPanelsBytes(order)),
+    ];
+    lab.kernels.panel_columns(order, depth, 4 * columns, lab.input(X), panels);
+    lab.kernels.panel_square(0, order, depth, 8, panels, stride, G);
+    lab.f64(G, stride * stride).forEach((got, at) => {
+      const [a, b] = [Math.floor(at / stride), at % stride];
+      if (b > a) return;
+      const want = a < order ? sumOver(depth, (j) => X[a * columns + j]! * X[b * columns + j]!) : 0;
+      close(got, want, boundSum(depth), `${order} [${a}, ${b}]`);
+    });
+    lab.check(`order ${order}`);
+  }
+});
+
+onEveryTile('rows_centre computes √u (x − means), padded with zeros', (lab) => {
   for (const { rows, count, d, x, label } of listRows(lab)) {
     const [u, m, stride] = [positive(count, 1), positive(d, 2), align(d, 4)];
     const out = lab.output(4 * count * stride);
@@ -86,7 +110,7 @@ onEveryBuild('rows_centre computes √u (x − means), padded with zeros', (lab)
   }
 });
 
-onEveryBuild('gram_scale: mirrors the scaled lower triangle', (lab) => {
+onEveryTile('gram_scale: mirrors the scaled lower triangle', (lab) => {
   for (const n of [0, 4, 12]) {
     const [s, out] = [noise(n, 1), lab.output(4 * n * n)];
     const G = tabulate(n, n, (a, b) => (b <= a ? Math.sin(a * n + b) : NaN));
@@ -98,7 +122,7 @@ onEveryBuild('gram_scale: mirrors the scaled lower triangle', (lab) => {
 });
 
 // Small integers and pivots that are powers of 2 make every operation exact.
-onEveryBuild(
+onEveryTile(
   'factor_block, factor_substitute: recover a factor of any rank, in blocks of any size',
   (lab) => {
     for (const n of [0, 1, 4, 7, 22]) {
@@ -139,7 +163,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild(
+onEveryTile(
   'sweep_append, sweep_update: sweeps end at the optimum of the centred quadratic model',
   (lab) => {
     const [l1, l2] = [0.2, 0.5];
@@ -205,7 +229,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild(
+onEveryTile(
   'sweep_extrapolate: continues the last change of the listed steps and of all scores',
   (lab) => {
     const [step, last] = [lab.output(Float64Array.of(3, 5)), lab.output(Float64Array.of(1, 1))];

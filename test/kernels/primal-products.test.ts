@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import { upTo } from '../../src/base/lists.ts';
 import { align } from '../../src/engine/memory/address.ts';
 import { callKernel } from '../../src/models/core/solver/buffers.ts';
-import { allClose, close, noise, onEveryBuild, same } from '../helpers/lab.ts';
+import { allClose, close, noise, onEveryTile, same } from '../helpers/lab.ts';
 import {
   widths,
   sumOver,
@@ -17,7 +17,7 @@ import {
 } from '../helpers/primal.ts';
 import { U32 } from '../oracle/rounding.ts';
 
-onEveryBuild(
+onEveryTile(
   'rows_multiply and rows_multiply_transposed compute X V, Xᵀ U and (X ∘ X)ᵀ U',
   (lab) => {
     for (const { rows, count, d, x, label } of listRows(lab)) {
@@ -57,7 +57,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('hessian_multiply_f32 computes Xᵀ H X V and keeps the padding 0', (lab) => {
+onEveryTile('hessian_multiply_f32 computes Xᵀ H X V and keeps the padding 0', (lab) => {
   for (const { rows, kind, count, d, x, label } of listRows(lab)) {
     for (const width of kind === 'f32' ? [2, 4, 6, 10] : []) {
       const [stride, H] = [align(width, 4), positive(count * width, 1)];
@@ -92,7 +92,7 @@ onEveryBuild('hessian_multiply_f32 computes Xᵀ H X V and keeps the padding 0',
   }
 });
 
-onEveryBuild('hessian_multiply_f32 computes Xᵀ H X v for one output', (lab) => {
+onEveryTile('hessian_multiply_f32 computes Xᵀ H X v for one output', (lab) => {
   for (const { rows, kind, count, d, x, label } of listRows(lab)) {
     if (kind !== 'f32' || d === 0) continue;
     const [h, v] = [positive(count, 1), noise(d + 1, 2, 0.5 / (d + 1))];
@@ -111,7 +111,7 @@ onEveryBuild('hessian_multiply_f32 computes Xᵀ H X v for one output', (lab) =>
   }
 });
 
-onEveryBuild('sums_widen: adds padded f32 rows to f64 ones, and clears them', (lab) => {
+onEveryTile('sums_widen: adds padded f32 rows to f64 ones, and clears them', (lab) => {
   const [sums, G] = [
     lab.output(Float32Array.from(upTo(8))),
     lab.output(new Float64Array(6).fill(0.5)),
@@ -122,7 +122,7 @@ onEveryBuild('sums_widen: adds padded f32 rows to f64 ones, and clears them', (l
   lab.check('sums_widen');
 });
 
-onEveryBuild('rows_keep_nonzero: drops the rows of 0 and −0, and keeps the order', (lab) => {
+onEveryTile('rows_keep_nonzero: drops the rows of 0 and −0, and keeps the order', (lab) => {
   for (const { columns: count, width, label } of listFeatureShapes(lab)) {
     const value: Cell = (i, k) => (i % 3 !== 2 && k === i % width ? i - 3.5 : i % 2 ? -0 : 0);
     const directory = lab.input(Int32Array.from(upTo(4 * count)));
@@ -138,7 +138,7 @@ onEveryBuild('rows_keep_nonzero: drops the rows of 0 and −0, and keeps the ord
   }
 });
 
-onEveryBuild('curvature_multiply and curvature_diagonal match the per-row Hessians', (lab) => {
+onEveryTile('curvature_multiply and curvature_diagonal match the per-row Hessians', (lab) => {
   for (const { columns: count, width, cells, label } of listFeatureShapes(lab)) {
     const [h, z] = [positive(cells, 1), noise(align(cells, 2), 2)];
     const [H, Z] = [lab.output(h), lab.output(z)];
@@ -153,7 +153,7 @@ onEveryBuild('curvature_multiply and curvature_diagonal match the per-row Hessia
   }
 });
 
-onEveryBuild(
+onEveryTile(
   'curvature_sample keeps high-curvature rows and samples the rest systematically',
   (lab) => {
     for (const { columns: count, width, cells, label } of listFeatureShapes(lab)) {

@@ -7,7 +7,7 @@ import {
   close,
   floats,
   noise,
-  onEveryBuild,
+  onEveryTile,
   createTestPrng,
   same,
 } from '../helpers/lab.ts';
@@ -30,7 +30,7 @@ function summed(terms: readonly number[]) {
 }
 
 for (const storage of ['u8', 'f32'] as const) {
-  onEveryBuild(`rows_floats converts rows to f32 and subtracts the origin, ${storage}`, (lab) => {
+  onEveryTile(`rows_floats converts rows to f32 and subtracts the origin, ${storage}`, (lab) => {
     const { code, directory, scale } = placeRows(lab, rows, storage);
     const origin = new Float32Array(24);
     origin.set(floats(columns, createTestPrng(2)));
@@ -44,7 +44,7 @@ for (const storage of ['u8', 'f32'] as const) {
   });
 }
 
-onEveryBuild('sparse_times computes X V, and sparse_outer computes G + Xᵀ Z', (lab) => {
+onEveryTile('sparse_times computes X V, and sparse_outer computes G + Xᵀ Z', (lab) => {
   const { directory } = placeRows(lab, rows, 'csr');
   const V = floats(columns * width, createTestPrng(3));
   const Z = lab.output(count * width * 4);
@@ -67,7 +67,7 @@ onEveryBuild('sparse_times computes X V, and sparse_outer computes G + Xᵀ Z', 
   lab.check('sparse');
 });
 
-onEveryBuild('rows_shift, f64_add_floats and factor_columns match plain loops', (lab) => {
+onEveryTile('rows_shift, f64_add_floats and factor_columns match plain loops', (lab) => {
   const [z, c] = [floats(3 * 8, createTestPrng(1)), floats(8, createTestPrng(2))];
   const [Z, totals] = [lab.output(z), lab.output(new Float64Array(8).fill(1))];
   lab.kernels.rows_shift(3, 8, lab.input(c), 0, Z, totals);
@@ -89,7 +89,7 @@ onEveryBuild('rows_shift, f64_add_floats and factor_columns match plain loops', 
   lab.check('vectors');
 });
 
-onEveryBuild(
+onEveryTile(
   'rows_extent summarizes observed values, and rows_complete imputes missing ones',
   (lab) => {
     const x = Float32Array.of(1, NaN, 2, 0, -3, 4, NaN, 0);
@@ -114,7 +114,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('basis kernels compute Aᵀ B, A U and row scaling for any number of rows', (lab) => {
+onEveryTile('basis kernels compute Aᵀ B, A U and row scaling for any number of rows', (lab) => {
   for (const [d, m, n] of [
     [1, 1, 2],
     [4, 3, 2],
@@ -161,7 +161,7 @@ onEveryBuild('basis kernels compute Aᵀ B, A U and row scaling for any number o
   }
 });
 
-onEveryBuild(
+onEveryTile(
   'basis_columns transposes vectors and makes their largest component positive',
   (lab) => {
     const to = lab.output(24);
@@ -171,7 +171,7 @@ onEveryBuild(
   },
 );
 
-onEveryBuild(
+onEveryTile(
   'symmetric_eigen finds orthonormal eigenvectors, even for degenerate matrices',
   (lab) => {
     for (const [n, kind] of [
@@ -220,13 +220,13 @@ onEveryBuild(
   },
 );
 
-onEveryBuild('symmetric_eigen terminates on NaN input', (lab) => {
+onEveryTile('symmetric_eigen terminates on NaN input', (lab) => {
   const at = lab.output(Float64Array.of(1, NaN, NaN, 2));
   lab.kernels.symmetric_eigen(2, at, lab.output(16), lab.output(32));
   assert.ok(lab.f64(at, 4).some(Number.isNaN));
 });
 
-onEveryBuild('f32_gemm_strided is bit-identical to gemm, including for a transposed A', (lab) => {
+onEveryTile('f32_gemm_strided is bit-identical to gemm, including for a transposed A', (lab) => {
   for (const [m, n, k] of [
     [1, 4, 1],
     [6, 12, 7],
@@ -263,7 +263,7 @@ onEveryBuild('f32_gemm_strided is bit-identical to gemm, including for a transpo
   }
 });
 
-onEveryBuild('basis_copy changes the stride in place, and basis_transpose transposes', (lab) => {
+onEveryTile('basis_copy changes the stride in place, and basis_transpose transposes', (lab) => {
   const [d, n, values] = [3, 35, noise(3 * 40, 1)];
   const [A, C] = [lab.output(values), lab.output(d * n * 8)];
   lab.kernels.basis_copy(d, n, n * 8, A, 320, A);
@@ -280,7 +280,7 @@ onEveryBuild('basis_copy changes the stride in place, and basis_transpose transp
   lab.check('basis');
 });
 
-onEveryBuild('rows_stride, row_scale_twice and f32_mirror match known results', (lab) => {
+onEveryTile('rows_stride, row_scale_twice and f32_mirror match known results', (lab) => {
   const directory = lab.input(Int32Array.from([64, 96, 128, 192].flatMap((at) => [at, 0, 0, 0])));
   assert.equal(
     [1, 3, 4].map((length) => lab.kernels.rows_stride(length, directory)),

@@ -4,7 +4,7 @@ import * as assert from 'uvu/assert';
 import { buildNet } from '../../src/models/nets/build.ts';
 import { parseLayers } from '../../src/models/nets/description.ts';
 import { winogradWorkBytes, withWinograd } from '../../src/models/nets/winograd.ts';
-import { allClose, createTestPrng, floats, onEveryBuild, same } from '../helpers/lab.ts';
+import { allClose, createTestPrng, floats, onEveryTile, same } from '../helpers/lab.ts';
 
 type Sizes = readonly [
   count: number,
@@ -63,7 +63,7 @@ const cases: readonly Sizes[] = [
 for (const sizes of cases) {
   const [count, width, height, channels, units] = sizes;
   const want = createCase(sizes);
-  onEveryBuild(
+  onEveryTile(
     `net_winograd matches direct convolution and its gradients for ${sizes.join(' × ')}`,
     (lab) => {
       const [x, W, D] = [lab.input(want.x), lab.input(want.W), lab.input(want.D)];

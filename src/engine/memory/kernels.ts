@@ -5,6 +5,7 @@ import { SystemError } from '../../base/errors.ts';
 import { hasPackageFile, readPackageFile } from '#node/base/package-files';
 import { byteKernels } from './arena.ts';
 import type { Kernels } from './signatures.ts';
+import { setWideTiles, usesWideTiles } from './wide-tiles.ts';
 
 export type KernelVariant = 'release' | 'relaxed' | 'debug';
 const variantPath = (variant: KernelVariant) => `../wasm/kernels.${variant}.wasm`;
@@ -77,6 +78,8 @@ export function instantiateKernels(
     const { exports } = new WebAssembly.Instance(module, { env: { memory } });
     instance = { module, kernels: exports as unknown as Kernels };
     instances.set(memory, instance);
+    // A thread may not see the options of its process, so it never turns wide tiles off.
+    if (usesWideTiles()) setWideTiles(memory, true);
     byteKernels.set(memory, instance.kernels);
   }
   return meter === undefined ? instance.kernels : meter(instance.kernels, memory);

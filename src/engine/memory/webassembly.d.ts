@@ -15,7 +15,7 @@ declare namespace WebAssembly {
     constructor(
       module: Module,
       // `env`: built-in and users' kernels. `kernel`: the module of src/engine/wasm/repeat.ts. `a`: Emscripten modules.
-      imports: { env: { memory: Memory } } | { kernel: { call: unknown } } | { a: object },
+      imports?: { env: { memory: Memory } } | { kernel: { call: unknown } } | { a: object },
     );
     readonly exports: Record<string, unknown>;
   }

@@ -3,7 +3,7 @@ import { padToPanels } from './quantized.ts';
 import { quantizedBytes } from './quantized.ts';
 export function covarianceWorkBytes(d: number): number {
   const width = padToPanels(d);
-  return 256 + width * 20 + (width + 8) * quantizedBytes(512);
+  return 512 + width * 20 + (width + 8) * quantizedBytes(512);
 }
 export function covarianceCells(d: number): number {
   const width = padToPanels(d);

@@ -1,3 +1,5 @@
 // The build writes this file from assembly/primal/gram.ts.
-export const PANEL_VALUES = 2048;
-export const PANEL_ROW = 2112;
+export const PANEL_DEPTH = 256;
+export function gramPanelsBytes(order: number): number {
+  return 256 + (Math.floor((order + 3) / 2 ** 2)) * 8256;
+}

@@ -11,7 +11,7 @@ import { sliceCells, solver, vectors, type Driver, type Rows, type Worker } from
 import { elementBytes } from '../../../../engine/collectives/operations.ts';
 import type { Precision } from './state.ts';
 import { getMemory, locateRow } from './row-state.ts';
-import { PANEL_ROW, PANEL_VALUES } from '../../../../engine/memory/bindings/primal/gram.ts';
+import { PANEL_DEPTH } from '../../../../engine/memory/bindings/primal/gram.ts';
 
 /** Rows whose curvature in `output` is below `spacing` are sampled. */
 type Sample = Readonly<Record<'output' | 'spacing', number>>;
@@ -48,21 +48,20 @@ const sumBand = solver.task(
   (ctx, rows, band) => {
     const { kernels, buffers, data } = ctx;
     const { first, last, size } = band;
-    const depth = PANEL_VALUES / size;
     const [stride, G] = [align(last, 4), rows.term.byteOffset];
-    const { U, kept, panel: packed } = getMemory(ctx);
+    const { U, kept, panels } = getMemory(ctx);
     const { features, centre, slots } = buffers;
     const sparse = { directory: kept, U, slots, first, last, stride, G };
-    const dense = { order: last, features, centre, size, panel: packed };
+    const dense = { order: last, features, centre, size, panels };
     let filled = 0;
     const flush = () => {
-      if (filled > 0) kernels.panel_square(first, last, filled, size, packed, stride, G);
+      if (filled > 0) kernels.panel_square(first, last, filled, size, panels, stride, G);
       filled = 0;
     };
     scanSample(ctx, rows, band, ({ storage, scale, work }, count) => {
       if (data.storage === 'csr') callKernel(ctx, 'gram_add_sparse', { count, work }, sparse);
       for (let i = 0; data.storage !== 'csr' && i < count;) {
-        const n = Math.min(count - i, depth - filled);
+        const n = Math.min(count - i, PANEL_DEPTH - filled);
         const operands = {
           storage,
           count: n,
@@ -73,7 +72,7 @@ const sumBand = solver.task(
         };
         callKernel(ctx, 'panel_append', operands, dense);
         [i, filled] = [i + n, filled + n];
-        if (filled === depth) flush();
+        if (filled === PANEL_DEPTH) flush();
       }
     });
     flush();
@@ -202,32 +201,21 @@ const gatherActiveRows = solver.task(
 const rowBands = 64;
 
 const squareActiveRows = solver.parallelFor('row-gram', (ctx, bands, order: number) => {
-  const { arena, kernels, buffers, shape } = ctx;
+  const { kernels, buffers, shape } = ctx;
   const [stride, rowBytes] = [align(order, 4), align(shape.columns, 4) * 4];
   const [first = 0, last = 0] = [bands.first, bands.last].map((band) =>
     align(Math.ceil(order * Math.sqrt(band / rowBands)), 4),
   );
   const G = clear(ctx, buffers.gram.subarray(first * stride, last * stride)).byteOffset;
-  const [packed, maxDepth] = [getMemory(ctx).panel, PANEL_VALUES / 8];
-  arena.wipe(packed, last * PANEL_ROW);
-  for (let left = 0; first < last && left < shape.columns; left += maxDepth) {
-    const [depth, from] = [
-      Math.min(maxDepth, shape.columns - left),
-      buffers.activeRows.byteOffset + left * 4,
-    ];
-    for (let i = 0; i < Math.min(last, order); i++)
-      kernels.f32_widen(depth, from + i * rowBytes, packed + i * PANEL_ROW);
+  const { panels } = getMemory(ctx);
+  for (let left = 0; first < last && left < shape.columns; left += PANEL_DEPTH) {
+    const depth = Math.min(PANEL_DEPTH, shape.columns - left);
+    const X = buffers.activeRows.byteOffset + left * 4;
+    kernels.panel_columns(Math.min(last, order), depth, rowBytes, X, panels);
     for (let top = first; top < last; top += 128) {
       ctx.poll();
-      kernels.panel_square(
-        top,
-        Math.min(last, top + 128),
-        depth,
-        8,
-        packed,
-        stride,
-        G + (top - first) * stride * 8,
-      );
+      const band = G + (top - first) * stride * 8;
+      kernels.panel_square(top, Math.min(last, top + 128), depth, 8, panels, stride, band);
     }
   }
 });

@@ -4,12 +4,12 @@ import { viewArray } from '../../../../engine/memory/arrays.ts';
 import { defineState } from '../../../core/solver/solver.ts';
 import type { Rows, Shape, Worker } from './layout.ts';
 import { lossSumNames } from './state.ts';
-import { PANEL_ROW } from '../../../../engine/memory/bindings/primal/gram.ts';
+import { gramPanelsBytes } from '../../../../engine/memory/bindings/primal/gram.ts';
 import { lossWorkBytes } from '../../../../engine/memory/bindings/primal/losses.ts';
 import { hessianWorkBytes } from '../../../../engine/memory/bindings/primal/products.ts';
 
 export const countPanelBytes = ({ data, maxFeatures, maxRows }: Shape): number =>
-  align(Math.max(data.storage === 'csr' ? 0 : maxFeatures, maxRows), 4) * PANEL_ROW;
+  gramPanelsBytes(Math.max(data.storage === 'csr' ? 0 : maxFeatures, maxRows));
 
 /** Bytes of a vector for the f32 Hessian-vector product; 0 where that does not apply. */
 export const countNarrowBytes = ({ data, columns, width }: Shape): number =>
@@ -30,7 +30,7 @@ function createMemory({ arena, shape }: Worker) {
     /** Two vectors in f32. */
     narrow: arena.allocate(2 * countNarrowBytes(shape)),
     kept: arena.allocate(shape.chunkRows * 16),
-    panel: arena.allocate(countPanelBytes(shape)),
+    panels: arena.allocate(countPanelBytes(shape)),
     sums: viewArray(arena, 'f64', { at: arena.allocate(length * 8), length }),
     partitions: [] as number[],
   };
