@@ -1,6 +1,7 @@
 // Process entry of a host. It runs one job for its parent: the process monitor (src/jobs/launcher/monitor.ts), the launcher
 // (src/jobs/launcher) or, over ssh, the remote agent. The first worker starts while this thread loads the rest, host-job.ts.
 import { loadCompiled } from '../src/base/code-cache.ts';
+import { isRevectorizing } from '../src/base/revectorizer.ts';
 import { stopSignals, warningSignals } from '../src/base/signals.ts';
 import type { StopSignal, WarningSignal } from '../src/base/signals.ts';
 import { startThread } from '../src/engine/supervisor/thread.ts';
@@ -16,7 +17,8 @@ if (process.send === undefined) {
 } else {
   const worker = startThread('worker');
   const program = new URL('./program.cjs', import.meta.url);
-  const { exports, keep } = loadCompiled<typeof import('./program.ts')>(program, 'host');
+  const kind = isRevectorizing() ? 'wide-host' : 'host';
+  const { exports, keep } = loadCompiled<typeof import('./program.ts')>(program, kind);
   process.once('exit', () => keep());
   void exports.serveHost(worker);
 }

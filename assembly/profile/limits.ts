@@ -57,6 +57,34 @@ export function limit_multiply_add(n: i32, factor: f32, term: f32): f32 {
   return f32x4.extract_lane(f32x4.add(first, second), 0);
 }
 
+/**
+ * The same with 24 vectors (192 operations), which V8 can merge into 12 of 256 bits, because they are stored side by
+ * side: 384 bytes at `to`.
+ */
+export function limit_multiply_add_wide(n: i32, factor: f32, term: f32, to: usize): void {
+  const x = f32x4.splat(factor), y = f32x4.splat(term);
+  let a0 = y, a1 = y, a2 = y, a3 = y;
+  let b0 = y, b1 = y, b2 = y, b3 = y;
+  let c0 = y, c1 = y, c2 = y, c3 = y;
+  let d0 = y, d1 = y, d2 = y, d3 = y;
+  let e0 = y, e1 = y, e2 = y, e3 = y;
+  let f0 = y, f1 = y, f2 = y, f3 = y;
+  do {
+    a0 = madd(a0, x, y), a1 = madd(a1, x, y), a2 = madd(a2, x, y), a3 = madd(a3, x, y);
+    b0 = madd(b0, x, y), b1 = madd(b1, x, y), b2 = madd(b2, x, y), b3 = madd(b3, x, y);
+    c0 = madd(c0, x, y), c1 = madd(c1, x, y), c2 = madd(c2, x, y), c3 = madd(c3, x, y);
+    d0 = madd(d0, x, y), d1 = madd(d1, x, y), d2 = madd(d2, x, y), d3 = madd(d3, x, y);
+    e0 = madd(e0, x, y), e1 = madd(e1, x, y), e2 = madd(e2, x, y), e3 = madd(e3, x, y);
+    f0 = madd(f0, x, y), f1 = madd(f1, x, y), f2 = madd(f2, x, y), f3 = madd(f3, x, y);
+  } while (--n > 0);
+  v128.store(to, a0, 0), v128.store(to, a1, 16), v128.store(to, a2, 32), v128.store(to, a3, 48);
+  v128.store(to, b0, 64), v128.store(to, b1, 80), v128.store(to, b2, 96), v128.store(to, b3, 112);
+  v128.store(to, c0, 128), v128.store(to, c1, 144), v128.store(to, c2, 160), v128.store(to, c3, 176);
+  v128.store(to, d0, 192), v128.store(to, d1, 208), v128.store(to, d2, 224), v128.store(to, d3, 240);
+  v128.store(to, e0, 256), v128.store(to, e1, 272), v128.store(to, e2, 288), v128.store(to, e3, 304);
+  v128.store(to, f0, 320), v128.store(to, f1, 336), v128.store(to, f2, 352), v128.store(to, f3, 368);
+}
+
 /** A chain of n dependent additions, to measure latency. n is a multiple of 8. */
 export function limit_add_in_turn(n: i32, term: f32): f32 {
   const x = f32x4.splat(term);

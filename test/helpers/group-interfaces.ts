@@ -44,6 +44,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/engine/supervisor/threadless-host.ts',
       'src/engine/memory/kernel-arguments.ts',
       'src/engine/memory/kernel-meter.ts',
+      'src/engine/memory/wide-tiles.ts',
     ],
   },
   // Loaders, their options, the fitted preprocessing, and the rules for single cells.
@@ -149,6 +150,7 @@ export const interfaces: readonly GroupInterface[] = [
       'src/jobs/save/model-saver.ts',
       'src/jobs/custom/custom-model.ts',
       'src/jobs/custom/user-program.ts',
+      'src/jobs/host/dense.ts',
       'src/jobs/host/small.ts',
       'src/jobs/host/inline-host.ts',
       'src/jobs/evaluate/holdout-types.ts',

@@ -4,7 +4,9 @@
 import { existsSync } from 'node:fs';
 import { warningSignals } from '../../base/signals.ts';
 import { loadCompiled } from '../../base/code-cache.ts';
+import { listRevectorizerFlags } from '../../base/revectorizer.ts';
 import { isInputSmall } from '../../base/small-files.ts';
+import { gainsFromWideTiles } from '../../jobs/host/dense.ts';
 import { computeInlineBytesLimit } from '../../jobs/host/small.ts';
 import { preforkHosts, forkHost } from '../../jobs/launcher/fork-host.ts';
 
@@ -49,7 +51,11 @@ function estimateHostCount(): number {
   return Number.isInteger(local) && local > 0 ? Math.min(local, preforkMax) : 0;
 }
 
-const preforked = preforkHosts(() => forkHost(hostEntry), estimateHostCount());
+/** `launch` has its own options before the command that it runs. */
+const trained = argv.includes('train') ? argv[argv.indexOf('train') + 1] : undefined;
+const kernels = argv.find((word) => /^--kernels(=|$)/.test(word));
+const flags = listRevectorizerFlags(gainsFromWideTiles({ model: trained, options: { kernels } }));
+const preforked = preforkHosts(() => forkHost(hostEntry, flags), estimateHostCount());
 const program = loadCompiled<typeof import('../../../actors/program.ts')>(
   new URL('./program.cjs', import.meta.url),
   isSmall ? 'job' : 'guardian',

@@ -2,6 +2,8 @@
 // messages of this one are ignored.
 import type { ChildProcess } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
+import { wantsWideTiles } from '../../base/revectorizer.ts';
+import { gainsFromWideTiles } from '../host/dense.ts';
 import { bindAddress } from '../../base/cluster-config.ts';
 import type { DistributedJob } from '../job.ts';
 import type { FromHost } from './channel.ts';
@@ -46,15 +48,18 @@ export type HostProgram = {
  */
 export function createRankStarter(
   plan: LaunchPlan,
-  { hostEntry, startHost, ssh }: HostProgram,
+  { hostEntry, startHost, ssh, job }: HostProgram & { readonly job: DistributedJob },
 ): RankStarter {
   const remote = [...plan.ranks, ...plan.spares].some((rank) => rank.ssh !== undefined);
   const code = remote ? packCode(hostEntry) : Buffer.alloc(0);
-  const entry = entryName(hostEntry);
-  const cwd = process.cwd();
+  const start = {
+    entry: entryName(hostEntry),
+    cwd: process.cwd(),
+    wantsWideTiles: wantsWideTiles(job.command === 'train' && gainsFromWideTiles(job)),
+  };
   return (rank, listener) => {
     if (rank.ssh === undefined) return forkRank(startHost(), listener, 'a host process');
-    return startRemoteRank({ ssh, host: rank.ssh, code, entry, cwd }, listener);
+    return startRemoteRank({ ssh, host: rank.ssh, code, ...start }, listener);
   };
 }
 

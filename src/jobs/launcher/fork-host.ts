@@ -37,12 +37,15 @@ function nodeOptions(): string[] {
   return [...(hasEvalFlag ? [] : execArgv), ...hostFlags];
 }
 
-/** Forks a host process on this machine. It stays in the process group, so Ctrl-Z and a closed terminal reach both. */
-export function forkHost(hostEntry: URL): ChildProcess {
+/**
+ * Forks a host process on this machine, with further Node options in `flags`. It stays in the process group, so Ctrl-Z
+ * and a closed terminal reach both.
+ */
+export function forkHost(hostEntry: URL, flags: readonly string[] = []): ChildProcess {
   // Small jobs fork no process, and need not load this module.
   const { fork } = process.getBuiltinModule('node:child_process');
   return fork(hostEntry, [], {
-    execArgv: nodeOptions(),
+    execArgv: [...nodeOptions(), ...flags],
     serialization: 'advanced',
     // stdin is inherited, since it may carry data. The host's output is piped, to keep stdout for results only.
     stdio: ['inherit', 'pipe', 'pipe', 'ipc'],

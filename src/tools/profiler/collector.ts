@@ -25,6 +25,8 @@ type CollectorOptions = {
   /** The output directory, as the user named it. */
   readonly directory: string;
   readonly model: string;
+  /** The job gains from wide tiles. */
+  readonly isDense: boolean;
   readonly hosts: number;
   readonly print: (text: string, profile: Profile) => void;
   readonly warn: (text: string) => void;
@@ -70,7 +72,7 @@ export async function createProfileCollector(options: CollectorOptions): Promise
   await makeFolder(directory).catch((cause: unknown) => {
     throw toWriteError(`--profile=${directory}`, cause, 'name another folder');
   });
-  const machine = await loadMachineLimits();
+  const machine = await loadMachineLimits(options.isDense);
   const threads: RankProfile[] = [];
   const resolveFrame = createFrameResolver(process.cwd());
   return {

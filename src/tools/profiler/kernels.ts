@@ -13,6 +13,8 @@ import {
   formatDataSize,
 } from './format.ts';
 import type { KernelTimes, SizeTimes } from './measure-kernels.ts';
+import { listRevectorizerFlags } from '../../base/revectorizer.ts';
+import { hasWideVectors } from '../../engine/memory/wide-tiles.ts';
 import { runInProfiler } from './process.ts';
 import { dataSizes } from './sizes.ts';
 
@@ -70,7 +72,9 @@ export function kernelsHead(): string {
     '   vectors',
     '   % of roofline, in cache and in memory',
   ]);
-  return `Nanoseconds per step on one thread, by data size\n\n${head}`;
+  const isWide = listRevectorizerFlags(true).length > 0 && hasWideVectors();
+  const ceiling = isWide ? '; the roofline is that of 256-bit vectors' : '';
+  return `Nanoseconds per step on one thread, by data size${ceiling}\n\n${head}`;
 }
 
 export function kernelLine({ name, per, sizes }: KernelTimes): string {

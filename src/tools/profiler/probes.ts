@@ -1,6 +1,7 @@
 // Instantiates the kernels that measure the machine's limits (assembly/profile/limits.ts). Each probe returns its
 // amount of work: bytes, operations or loads.
 import { hasPackageFile, readPackageFile } from '../../base/package-files.ts';
+import { usesWideTiles } from '../../engine/memory/wide-tiles.ts';
 
 type Exports = Readonly<Record<string, (...numbers: number[]) => number>>;
 
@@ -8,6 +9,8 @@ export const lineBytes = 64;
 /** Work per probe call, chosen so that a call takes a few milliseconds. */
 const multiplyAdds = 100_000;
 const operationsPerRound = 96;
+/** Where the wide probe stores its results: below the constants of the kernels, above the word of wide tiles. */
+const wideResultsAt = 576;
 const randomLoads = 100_000;
 const additions = 8_000;
 
@@ -19,7 +22,7 @@ export type Probes = {
   readonly multiplyAdd: () => number;
   /** A chain of dependent additions, which measures latency. */
   readonly addSerially: () => number;
-  /** Undefined without relaxed SIMD. */
+  /** Undefined without relaxed SIMD. It has 256 bits in a process with wide tiles. */
   readonly fusedMultiplyAdd: (() => number) | undefined;
   /** Writes one part of a linked list that spans `of` bytes (a power of 2) at address `at`. */
   readonly link: (
@@ -52,11 +55,15 @@ export function createProbes(memory: WebAssembly.Memory): Probes {
     exports['limit_multiply_add']!(multiplyAdds, 0.5, 1);
     return multiplyAdds * operationsPerRound;
   };
+  const multiplyAddWide = () => {
+    relaxed!['limit_multiply_add_wide']!(multiplyAdds, 0.5, 1, wideResultsAt);
+    return 2 * multiplyAdds * operationsPerRound;
+  };
   return {
     read: (bytes, at) => (kernel('read')(bytes, at), bytes),
     copy: (bytes, at) => (kernel('copy')(bytes / 2, at, at + bytes / 2), bytes),
     multiplyAdd: multiplyAdd(plain),
-    fusedMultiplyAdd: relaxed && multiplyAdd(relaxed),
+    fusedMultiplyAdd: relaxed && (usesWideTiles() ? multiplyAddWide : multiplyAdd(relaxed)),
     addSerially() {
       kernel('add_in_turn')(additions, 1);
       return additions;

@@ -2,6 +2,7 @@
 // and with WebAssembly optimized from the start. If a kernel hangs, the process is killed.
 import { fork } from 'node:child_process';
 import { fromFault, SystemError, type Fault } from '../../base/errors.ts';
+import { listRevectorizerFlags } from '../../base/revectorizer.ts';
 import { hostFlags } from '../../jobs/launcher/fork-host.ts';
 import type { KernelName } from '../../engine/memory/signatures.ts';
 import type { KernelTimes } from './measure-kernels.ts';
@@ -9,7 +10,12 @@ import type { CustomKernelProfile, CustomKernelTask } from './custom/measure.ts'
 import type { PairRun, PairTask } from './custom/pair.ts';
 import type { MachineLimits } from './rates.ts';
 
-export type LimitsTask = { readonly kind: 'limits'; readonly threads: number };
+/** `isDense`: the limits are for a job that gains from wide tiles. */
+export type LimitsTask = {
+  readonly kind: 'limits';
+  readonly threads: number;
+  readonly isDense: boolean;
+};
 
 /** Times kernels at all sizes, each for about `budgetMs`. */
 export type KernelsTask = {
@@ -46,8 +52,10 @@ export function runInProfiler<T extends ProfilerTask>(
   onResult?: (result: TaskResult<T>) => void,
 ): Promise<readonly TaskResult<T>[]> {
   const results: TaskResult<T>[] = [];
+  // Users' kernels are widened only on request, as in training.
+  const gains = task.kind === 'kernels' || (task.kind === 'limits' && task.isDense);
   const child = fork(entry, [], {
-    execArgv: [...hostFlags, '--no-liftoff'],
+    execArgv: [...hostFlags, ...listRevectorizerFlags(gains), '--no-liftoff'],
     serialization: 'advanced',
     stdio: ['ignore', 'inherit', 'inherit', 'ipc'],
   });

@@ -8,7 +8,7 @@ export type Rates = {
   readonly copyBytes: number;
   /** f32 operations in vectors of four; a multiplication and an addition count as two. */
   readonly operations: number;
-  /** `operations` with fused multiply-adds, if Node.js and the processor have them. */
+  /** `operations` with fused multiply-adds, if Node.js and the processor have them; in 256 bits if wide tiles are in use. */
   readonly fusedOperations: number | undefined;
   /** Loads from random addresses, where each address comes from the previous load. */
   readonly chainedLoads: number;

@@ -20,7 +20,10 @@ import type {
   ProfilerTask,
 } from './process.ts';
 
-type LimitsShare = LimitsTask & { readonly thread: number; readonly region: ProbeMemory };
+type LimitsShare = Omit<LimitsTask, 'isDense'> & {
+  readonly thread: number;
+  readonly region: ProbeMemory;
+};
 type SamplerTask = {
   readonly kind: 'sampler';
   readonly memory: WebAssembly.Memory;

@@ -7,6 +7,8 @@ import { limits } from '../../../base/limits.ts';
 import { requirePackageFile } from '../../../base/package-files.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import type { JobDone, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
+import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
+import { gainsFromWideTiles } from '../../../jobs/host/dense.ts';
 import { forkHost } from '../../../jobs/launcher/fork-host.ts';
 import { parseHostList } from '../../../jobs/launcher/hosts.ts';
 import { launch, type LaunchOptions } from '../../../jobs/launcher/launch.ts';
@@ -82,7 +84,7 @@ export async function trainOnHosts(
     },
     listen: listenToSignal(signal),
     hostEntry,
-    startHost: () => forkHost(hostEntry),
+    startHost: () => forkHost(hostEntry, listRevectorizerFlags(gainsFromWideTiles(job))),
     watcher,
     streams: { out: process.stdout, err: process.stderr },
     ssh: splitShellWords(ssh),

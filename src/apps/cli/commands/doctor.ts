@@ -13,7 +13,14 @@ import { defaultThreads } from '../../../base/threads.ts';
 import { hostFlags, relaxedSimd } from '../../../jobs/launcher/fork-host.ts';
 import { monitorJob } from '../../../jobs/launcher/monitor.ts';
 import type { Renderer } from '../../../jobs/launcher/renderer.ts';
+import {
+  canRevectorize,
+  readWideTilesSetting,
+  testedNodeVersions,
+  wideTilesVariable,
+} from '../../../base/revectorizer.ts';
 import { chooseVariant, compileKernels } from '../../../engine/memory/kernels.ts';
+import { hasWideVectors, usesWideTiles } from '../../../engine/memory/wide-tiles.ts';
 import { parseCommandLine } from '../arguments/parse.ts';
 import type { Environment } from '../environment.ts';
 import { findExampleData } from './demo.ts';
@@ -120,6 +127,17 @@ function checkRelaxed(): Check {
   return { state: 'advice', what, found: `no: ${variant.found} kernels`, advice };
 }
 
+function checkTiles(): Check {
+  return runProbe('matrix tiles', `unset ${wideTilesVariable}`, () => {
+    if (usesWideTiles()) return '256 bits';
+    const setting = readWideTilesSetting();
+    if (setting === 'off') return `128 bits: ${wideTilesVariable} is off`;
+    if (!canRevectorize() || !hasWideVectors())
+      return `128 bits; 256 need AVX2 and Node.js ${testedNodeVersions.join(' or ')}`;
+    return setting === 'on' ? '256 bits' : '256 bits for networks, 128 for other models';
+  });
+}
+
 function checkKernels(): Check {
   return runProbe('kernels', 'rebuild or reinstall perpetuum', () => {
     compileKernels('release');
@@ -212,6 +230,7 @@ export function runChecks(): readonly Check[] {
     checkMemory(),
     checkSimd(),
     checkRelaxed(),
+    checkTiles(),
     checkSharedMemory(),
     checkKernels(),
     // The file exists only on Linux, and only if its kernel supports huge pages.

@@ -6,6 +6,7 @@ import { homedir, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { attempt } from '../../../base/attempt.ts';
 import { limits } from '../../../base/limits.ts';
+import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
 import type { FromHost } from '../channel.ts';
 import { hostFlags } from '../fork-host.ts';
 import { TempFolders } from '../temp-folders.ts';
@@ -28,7 +29,7 @@ type HostListener = {
 /** Starts the host process from the unpacked code, in the launcher's working directory if that exists here. */
 function startHost(
   folder: string,
-  { entry, cwd }: Extract<ToAgent, { kind: 'start' }>,
+  { entry, cwd, wantsWideTiles }: Extract<ToAgent, { kind: 'start' }>,
   { send, finish }: HostListener,
 ): ChildProcess {
   const directory = [cwd, attempt(homedir)].find((path) => path && existsSync(path)) ?? tmpdir();
@@ -40,7 +41,7 @@ function startHost(
     // An explicit `execArgv`, so that the child does not inherit this process's `-e` program.
     cwd: directory,
     serialization: 'advanced',
-    execArgv: [...hostFlags],
+    execArgv: [...hostFlags, ...listRevectorizerFlags(wantsWideTiles)],
     // Standard output carries the frames to the launcher, so programs print to standard error.
     stdio: ['ignore', 2, 2, 'ipc'],
   });

@@ -19,7 +19,13 @@ import type { FromHost, ToHost } from '../channel.ts';
 
 export type ToAgent =
   /** `entry`: the host's entry file in the package. `cwd`: the working directory, used if it exists on the host. */
-  | { readonly kind: 'start'; readonly entry: string; readonly cwd: string }
+  /** `wantsWideTiles`: the agent's Node.js decides whether the host gets them. */
+  | {
+      readonly kind: 'start';
+      readonly entry: string;
+      readonly cwd: string;
+      readonly wantsWideTiles: boolean;
+    }
   | { readonly kind: 'beat' }
   | ToHost;
 

@@ -19,6 +19,7 @@ export type RemoteOptions = {
   /** The host's entry file in the package. */
   readonly entry: string;
   readonly cwd: string;
+  readonly wantsWideTiles: boolean;
 };
 
 /** Maximum bytes that a login shell may print before the greeting. */
@@ -125,13 +126,13 @@ class RemoteRank implements RankProcess {
   }
 
   #greet(greeting: { hello: Hello; rest: Buffer }): void {
-    const { host, code, entry, cwd } = this.#options;
+    const { host, code, entry, cwd, wantsWideTiles } = this.#options;
     this.#hello = greeting.hello;
     const versionFault = nodeFault(host, greeting.hello.node);
     if (versionFault !== undefined) return this.#refuse(versionFault);
     this.#listener.message({ kind: 'alive' });
     this.#ssh.stdin.write(code);
-    this.#write({ kind: 'start', entry, cwd });
+    this.#write({ kind: 'start', entry, cwd, wantsWideTiles });
     this.#read(greeting.rest);
   }
 

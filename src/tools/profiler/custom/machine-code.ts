@@ -5,6 +5,7 @@
 // V8 records source positions only for loads, stores and calls. Other instructions inherit the preceding position.
 import { execFile } from 'node:child_process';
 import type { SourceMapPayload } from 'node:module';
+import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
 import { hostFlags } from '../../../jobs/launcher/fork-host.ts';
 import { readModule } from '../../../engine/wasm/module.ts';
 import { mapSites, findReachable } from '../../../engine/wasm/sites.ts';
@@ -37,7 +38,7 @@ const timeoutMs = 20_000;
 function compilePrinting(bytes: Uint8Array): Promise<string> {
   return new Promise((resolve) => {
     const options = { maxBuffer: 2 ** 28, timeout: timeoutMs };
-    const args = [...hostFlags, ...flags, '--eval', script];
+    const args = [...hostFlags, ...listRevectorizerFlags(false), ...flags, '--eval', script];
     const child = execFile(process.execPath, args, options, (error, out) =>
       resolve(error ? '' : out),
     );

@@ -17,6 +17,7 @@ import type { CustomKernelProfile, SizeMeasurement, SiteStats } from './measure.
 import type { CustomKernel } from './annotations.ts';
 import { lineKey, sourceLines, sourceTable } from './source-table.ts';
 import type { KernelReport } from './kernel-report.ts';
+import { formatWidening, listWidenedLines } from './widening.ts';
 
 /** Innermost loops with their measurements. */
 function hotLoops({ sites, accesses, chains, iterations }: CustomKernelProfile): HotLoop[] {
@@ -139,6 +140,7 @@ export function formatKernelReport(report: KernelReport): string {
     '\n',
     profile.sites.some(({ isEstimate }) => isEstimate) ? estimatesText : '',
     report.machineCode === undefined ? noMachineText : '',
+    formatWidening(report),
     formatOutOfBounds(profile.outside, profile.sites),
     comparisonText(report),
     hints.length > 0 ? `Optimization hints:\n${hints.map(hintText).join('')}` : 'No hints.\n',
@@ -168,6 +170,7 @@ export function toKernelEvent(report: KernelReport): object {
     name: kernel.name,
     sizes,
     lines,
+    isWidened: listWidenedLines(report).length > 0,
     hints: rankHints(report),
     ...(reference !== undefined && { reference, comparison }),
     ...(violation && { outOfBounds: violation }),
