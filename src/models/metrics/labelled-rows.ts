@@ -91,8 +91,8 @@ function* select(
   const selected: number[] = [];
   for (let digit = 0, first = 0; selected.length < ranks.length; first += counts[digit++]!) {
     const count = counts[digit]!;
+    if (ranks[selected.length]! >= first + count) continue;
     const inBucket = ranks.slice(selected.length).filter((rank) => rank < first + count);
-    if (inBucket.length === 0) continue;
     const within = inBucket.map((rank) => rank - first);
     const longer = [...prefix, digit];
     if (count > sortedMax && longer.length < digits) {

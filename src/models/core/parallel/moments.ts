@@ -12,6 +12,7 @@ import { runLocal } from '../train/run.ts';
 import { withFittingThreads } from '../train/fit-threads.ts';
 import { sumOverHosts } from './host-sums.ts';
 import { measureData, roundPartitions } from './partition-count.ts';
+import { countSmallPartitions } from './small-data.ts';
 import { callKernel, f64, viewRecord } from '../solver/buffers.ts';
 import { Solver, type SolverSetup } from '../solver/solver.ts';
 import { ColumnMoments as MomentsStruct } from '../../../engine/memory/bindings/data.ts';
@@ -60,7 +61,8 @@ function choosePartitions(data: Samples): number {
   const { entries, columns } = measureData(data);
   const { narrow, wide, wideColumns, entriesPerColumn, minEntries, max } = partitionCounts;
   const affordable = entries / Math.max(minEntries, entriesPerColumn * columns);
-  return roundPartitions(Math.min(max, affordable), columns >= wideColumns ? wide : narrow);
+  const min = columns >= wideColumns ? wide : (countSmallPartitions(entries) ?? narrow);
+  return roundPartitions(Math.min(max, affordable), min);
 }
 
 /** Bytes that `computeMoments` allocates. */

@@ -31,14 +31,12 @@ import type {
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { assignPartitions, rangeItems } from '../parallel/phases.ts';
 import { unpackBytes } from '../parallel/rows.ts';
+import { countSmallPartitions } from '../parallel/small-data.ts';
+import { countEntries } from '../train/run.ts';
 import { allocateArray, u8, type Arrays, type Layout, type TypedArray } from './buffers.ts';
 import { countChunkRows, createPartition, type Partition } from './partition.ts';
-import {
-  elementBytes,
-  type PartialSum,
-  type Reduction,
-} from '../../../engine/collectives/operations.ts';
 import { sendInput, usesScatter, type Extent, type ScatteredInput } from './broadcast.ts';
+import { callDirectly, createLocalAllReduce } from './direct.ts';
 import { defineTypedProgram, type ArraySharing, type TypedPushContext } from './typed-program.ts';
 
 export type TaskCall = Range & { readonly task: string; readonly argument: unknown };
@@ -82,6 +80,11 @@ type Definition<Options, Shape, Shared, Local, PerRow> = {
   chunkRows?(shape: Shape): number;
   /** Bytes of a worker's `work`. Default: enough to unpack a row. */
   workBytes?(shape: Shape): number;
+  /**
+   * True if the driver draws no random numbers from its clock, and tasks use no collective but their `sums`. On small
+   * data and one worker, tasks are then plain calls, with the same results.
+   */
+  isClockless?(shape: Shape): boolean;
 };
 
 type Scope<Shape, Buffers> = ArraySharing & {
@@ -170,6 +173,8 @@ export class Solver<
   readonly #definition: Definition<Options, Shape, Shared, Local, PerRow>;
   readonly #tasks = new Map<string, (ctx: never, call: TaskCall) => unknown>();
   readonly #summed = new Set<string>();
+  /** The worker that has last started on this thread, by the memory of its host. */
+  readonly #localWorkers = new WeakMap<WebAssembly.Memory, this['Worker']>();
   readonly #gatherInputs: (ctx: never, inputs: readonly ScatteredInput[]) => Steps<unknown> =
     this.workerTask('(gather)', {}, (ctx, _, inputs: readonly ScatteredInput[]) => {
       for (const { name, offset, shards } of inputs) {
@@ -363,11 +368,9 @@ export class Solver<
     const buffers: Record<string, TypedArray> = { ...worker.buffers };
     for (const name in layout)
       if (!shared.includes(name)) buffers[name] = allocateArray(worker, layout[name]!);
-    const allReduce = ({ type, length, terms, into }: Reduction) =>
-      arena.copy(into, (terms as readonly PartialSum[])[0]!.at, length * elementBytes[type]);
     const own = {
       buffers,
-      allReduce,
+      allReduce: createLocalAllReduce(arena),
       worker: 0,
       workers: 1,
       hosts: [{ first: 0, last: 1 }],
@@ -385,6 +388,20 @@ export class Solver<
     return { ctx, run };
   }
 
+  /** The steps of a driver, as plain calls where that is possible. Its worker must have run a task. */
+  #shorten(ctx: this['Driver'], steps: Steps<void>): Steps<void> {
+    const worker = this.#localWorkers.get(ctx.arena.memory);
+    this.#localWorkers.delete(ctx.arena.memory);
+    const isSmall = countSmallPartitions(countEntries(ctx.data)) !== undefined;
+    if (!worker || ctx.workers > 1 || !isSmall || !this.#definition.isClockless?.(ctx.shape))
+      return steps;
+    Object.defineProperty(worker, 'allReduce', { value: createLocalAllReduce(ctx.arena) });
+    return callDirectly(steps, (call) => {
+      const task = this.#tasks.get(call.task);
+      return task && (() => task(worker as never, call));
+    });
+  }
+
   /** `outputs`: the buffers that every host has after the run. */
   program(
     outputs: readonly (keyof Shared & string)[],
@@ -392,9 +409,10 @@ export class Solver<
   ) {
     const { name, pieces = [] } = this.#definition;
     const openRows = this.task('(open)', {}, ({ reader }, rows) => reader.open(rows));
+    const shorten = this.#shorten.bind(this);
     function* steps(ctx: Parameters<typeof drive>[0]): Steps<void> {
       yield* openRows(ctx);
-      yield* drive(ctx);
+      yield* shorten(ctx, drive(ctx));
       for (const output of outputs) ctx.shareArray(ctx.buffers[output]);
     }
     const program = defineTypedProgram({
@@ -410,7 +428,10 @@ export class Solver<
       start: (): WorkerState => ({}),
       push: (ctx, call: TaskCall) => {
         const { directory } = ctx.buffers as Arrays<Layout>;
-        ctx.state.scope ??= this.#extendWorker(ctx, directory!.byteOffset);
+        if (ctx.state.scope === undefined) {
+          ctx.state.scope = this.#extendWorker(ctx, directory!.byteOffset);
+          this.#localWorkers.set(ctx.arena.memory, ctx.state.scope as never);
+        }
         return this.#tasks.get(call.task)!(ctx.state.scope as never, call);
       },
       ...stepwise<Options, TaskCall, unknown>((ctx) => steps(this.#extend(ctx) as never)),

@@ -9,6 +9,7 @@ import { runWithCheckpoints } from '#node/engine/supervisor/checkpoint-barrier';
 import { describeAudit } from '../../../engine/supervisor/audit-summary.ts';
 import type { Policy, RunHooks, RunResult } from '../../../engine/supervisor/host.ts';
 import { localSamples } from '../parallel/rows.ts';
+import { countSmallPartitions } from '../parallel/small-data.ts';
 import type { Layout } from '../solver/buffers.ts';
 import { listBuffers, viewBuffers, type WithBuffers } from '../solver/typed-program.ts';
 import { createCheckpointHooks } from './checkpoint-hooks.ts';
@@ -182,6 +183,7 @@ export function runLocal<L extends Layout = NoBuffers>(
 ): Promise<TypedRun<L>> {
   const data = request.data.kind === 'samples' ? localSamples(request.data) : request.data;
   const useful = Math.min(localPartitions, data.kind === 'samples' ? data.rows : Infinity);
-  const { partitions = Math.max(session.host.threads, useful) } = request;
+  const small = countSmallPartitions((request.stepNs ?? entryNs * countEntries(data)) / entryNs);
+  const { partitions = small ?? Math.max(session.host.threads, useful) } = request;
   return start(session, program, { ...request, data, partitions }, true);
 }
