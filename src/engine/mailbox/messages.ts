@@ -108,16 +108,16 @@ export type RouterMessageBody =
       readonly kind: 'work';
       readonly worker: number;
       readonly clock: number;
-      /** The work, unless it is long and goes into the payload (long-values.ts). */
-      readonly work?: unknown;
-      readonly active?: number;
+      /** Empty if it is long and goes into the payload (long-values.ts). */
+      readonly work: Uint8Array;
+      readonly active?: number | undefined;
     }
   | {
       readonly kind: 'report';
       readonly worker: number;
       readonly clock: number;
-      /** Absent if it is long and goes into the payload. */
-      readonly partial?: unknown;
+      /** Empty if it is long and goes into the payload. */
+      readonly partial: Uint8Array;
       readonly pushMs: number;
     }
   | { readonly kind: 'end'; readonly totalClocks: number };

@@ -170,7 +170,7 @@ function createRouterParticipant(
     tables: plan.tables,
     workers: Array.from({ length: plan.workers }, (_, worker) => ({
       inbox: openInbox<Assignment>(worker),
-      messages: openOutgoing<WorkerMessage>(worker),
+      messages: openOutgoing<WorkerMessage<Uint8Array>>(worker),
     })),
     scheduler:
       cluster.rank === 0

@@ -49,7 +49,7 @@ type RouterPorts = {
   /** The rings of this host's workers. */
   readonly workers: readonly {
     readonly inbox: Sender<Assignment>;
-    readonly messages: Receiver<WorkerMessage>;
+    readonly messages: Receiver<WorkerMessage<Uint8Array>>;
   }[];
   /** The scheduler's rings, on rank 0. */
   readonly scheduler:
@@ -256,7 +256,7 @@ export class ScheduleRouter {
     }
   }
 
-  *#forwardWorkerMessages(ring: Receiver<WorkerMessage>, worker: number): Forwarder {
+  *#forwardWorkerMessages(ring: Receiver<WorkerMessage<Uint8Array>>, worker: number): Forwarder {
     const unconfirmed = new Set<number>();
     const needsConfirmation = this.#ports.cluster.size > 2;
     for (;;) {
@@ -271,15 +271,19 @@ export class ScheduleRouter {
         if (needsConfirmation && message.to !== 0) unconfirmed.add(message.to);
       } else {
         if (worker === this.#ports.cluster.firstWorker) this.#exchange.finishClock(message.clock);
-        this.#unflushed.set(worker, new Set(unconfirmed));
-        for (const to of unconfirmed) this.#send(to, { kind: 'flush', worker });
-        unconfirmed.clear();
-        while ((this.#unflushed.get(worker)?.size ?? 0) > 0) yield;
-        this.#unflushed.delete(worker);
+        if (unconfirmed.size > 0) yield* this.#awaitConfirmations(worker, unconfirmed);
         yield* this.#waitForCapacity(0);
         this.#forwardReport(worker, message);
       }
     }
+  }
+
+  /** Asks the ranks whether they have the worker's bytes, and waits until their answers have emptied the set. */
+  *#awaitConfirmations(worker: number, ranks: Set<number>): Forwarder {
+    this.#unflushed.set(worker, ranks);
+    for (const to of ranks) this.#send(to, { kind: 'flush', worker });
+    while (ranks.size > 0) yield;
+    this.#unflushed.delete(worker);
   }
 
   *#waitForCapacity(to: number): Forwarder {
@@ -287,7 +291,7 @@ export class ScheduleRouter {
     while (to !== cluster.rank && !outbox.canSend(to)) yield;
   }
 
-  #forwardReport(worker: number, { clock, partial, pushMs }: Report): void {
+  #forwardReport(worker: number, { clock, partial, pushMs }: Report<Uint8Array>): void {
     if (this.#ports.cluster.rank === 0) {
       this.#report(worker, { clock, pushMs }, partial);
       return;
@@ -375,23 +379,23 @@ export class ScheduleRouter {
     });
   }
 
-  #assign(order: Omit<WorkOrder, 'work'> & { readonly worker: number }, work: unknown): void {
+  #assign(order: Omit<WorkOrder, 'work'> & { readonly worker: number }, work: Uint8Array): void {
     const { rank, firstWorker } = this.#ports.cluster;
     const { worker, clock, active } = order;
-    const common = { kind: 'work', clock, ...(active !== undefined && { active }) } as const;
     const to = this.#findRank(worker);
     this.#clock = clock;
     if (rank === 0) {
-      this.#inFlight.set(worker, [...(this.#inFlight.get(worker) ?? []), clock]);
+      if (this.#inFlight.get(worker)?.push(clock) === undefined)
+        this.#inFlight.set(worker, [clock]);
       this.#undelivered.set(clock, (this.#undelivered.get(clock) ?? 0) + 1);
     }
     if (to === rank) {
       this.#ports.expectReport();
-      this.#enqueueAssignment(worker - firstWorker, { work, ...common });
+      this.#enqueueAssignment(worker - firstWorker, { kind: 'work', clock, active, work });
       return;
     }
     const { inHeader, payload } = packValue(work);
-    this.#send(to, { worker, work: inHeader, ...common }, payload);
+    this.#send(to, { kind: 'work', worker, clock, active, work: inHeader }, payload);
   }
 
   #enqueueAssignment(worker: number, assignment: Assignment): void {
@@ -419,12 +423,12 @@ export class ScheduleRouter {
   #report(
     worker: number,
     { clock, pushMs }: Pick<Report, 'clock' | 'pushMs'>,
-    partial: unknown,
+    partial: Uint8Array,
   ): void {
     const pending = this.#inFlight.get(worker);
     pending?.shift();
     if (pending?.length === 0) this.#inFlight.delete(worker);
-    this.#reports.push({ worker, clock, partial, pushMs });
+    this.#reports.push({ kind: 'report', worker, clock, partial, pushMs });
   }
 
   /** Wakes the scheduler when it has all reports of a clock, or must make space for more. */

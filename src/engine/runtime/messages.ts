@@ -10,6 +10,8 @@
 //   scheduler ── SchedulerMessage ──▶ mailbox of rank 0 ══▶ mailbox of rank r ── Assignment ──▶ worker
 //   scheduler ◀── WorkerReport ── mailbox of rank 0 ◀══ mailbox of rank r ◀── WorkerMessage ── worker
 //
+// Mailboxes only forward work and partial results, so these pass them as bytes (`encodeForwarded`).
+//
 // Plain readonly data; arrays of numbers stay in shared memory and travel as byte offsets.
 import { concatArrays } from '../../base/concat.ts';
 import { SystemError } from '../../base/errors.ts';
@@ -24,20 +26,20 @@ import {
 } from '../transport/packed-messages.ts';
 import { cloneValue, createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 
-export type WorkOrder = {
+export type WorkOrder<Work = unknown> = {
   readonly kind: 'work';
   readonly clock: number;
-  readonly work: unknown;
+  readonly work: Work;
   /** Number of workers that have work in this clock; absent if all do. */
   readonly active?: number | undefined;
 };
 
 export type Assignment = WorkOrder | { readonly kind: 'end' };
 
-export type Report = {
+export type Report<Partial = unknown> = {
   readonly kind: 'report';
   readonly clock: number;
-  readonly partial: unknown;
+  readonly partial: Partial;
   /** Time that the push took. */
   readonly pushMs: number;
 };
@@ -78,16 +80,30 @@ export type ExchangeRequest = {
 };
 
 /** Messages of a worker to its mailbox. Its report is the last of a clock. */
-export type WorkerMessage = ExchangeRequest | SharedBytes | PieceTransfer | Signal | Report;
+export type WorkerMessage<Partial = unknown> =
+  | ExchangeRequest
+  | SharedBytes
+  | PieceTransfer
+  | Signal
+  | Report<Partial>;
 
 /** Messages of the scheduler to its mailbox. Workers are numbered through all hosts. */
 export type SchedulerMessage =
   | SharedBytes
   | PieceTransfer
-  | (WorkOrder & { readonly worker: number })
+  | (WorkOrder<Uint8Array> & { readonly worker: number })
   | { readonly kind: 'end'; readonly totalClocks: number };
 
-export type WorkerReport = Omit<Report, 'kind'> & { readonly worker: number };
+export type WorkerReport = Report<Uint8Array> & { readonly worker: number };
+
+const [forwardedEncoder, forwardedDecoder] = [createValueEncoder(), createValueDecoder()];
+
+/** No bytes stand for undefined, which MessagePack would turn into null. */
+export const encodeForwarded = (value: unknown): Uint8Array =>
+  value === undefined ? new Uint8Array(0) : forwardedEncoder.encode(value);
+
+export const decodeForwarded = (bytes: Uint8Array): unknown =>
+  bytes.length === 0 ? undefined : forwardedDecoder.decode(bytes);
 
 /** A request for remote rows: `count` row numbers (i32) at `at`, which stay valid until the request is granted. */
 export type RowRequestMessage = {

@@ -1,17 +1,39 @@
-// A compact encoding for the two messages that every step of a collective sends. They hold only unsigned integers, and
-// MessagePack would spend most of its time on the names of their fields.
+// A compact encoding for the messages that every clock and every step of a collective send. MessagePack would spend most
+// of its time on the names of their fields.
 //
-//   0xc1 │ kind │ each field as a varint; a list as its length, then its elements
+//   0xc1 │ kind │ each number plus 1 as a varint, or 0 if it is absent │ each list: length, elements │ f64 │ bytes
 
 /** MessagePack never uses this byte. After it, 0 and 1 mark fragments of long messages (runtime/messages.ts). */
 export const escapeByte = 0xc1;
 export const firstPackedKind = 2;
 
-/** See Segment (mailbox/messages.ts) and ExchangeRequest (runtime/messages.ts). */
-const layouts = [
+type Layout = {
+  readonly kind: string;
+  /** Unsigned integers. */
+  readonly numbers: readonly string[];
+  readonly lists: readonly string[];
+  readonly float?: string;
+  /** An encoded value, which fills the rest. A message that has any other value there is not packed. */
+  readonly bytes?: string;
+};
+
+/** See RouterMessageBody (mailbox/messages.ts) and runtime/messages.ts. */
+const layouts: readonly Layout[] = [
   { kind: 'segment', numbers: ['run', 'sequence', 'clock', 'signature', 'bytes'], lists: [] },
   { kind: 'exchange', numbers: ['clock', 'signature', 'replyAt'], lists: ['sends', 'receives'] },
-] as const;
+  { kind: 'work', numbers: ['run', 'worker', 'clock', 'active'], lists: [], bytes: 'work' },
+  {
+    kind: 'report',
+    numbers: ['run', 'worker', 'clock'],
+    lists: [],
+    float: 'pushMs',
+    bytes: 'partial',
+  },
+];
+
+const noBytes = new Uint8Array(0);
+const floatCell = new Float64Array(1);
+const floatBytes = new Uint8Array(floatCell.buffer);
 
 type Fields = Record<string, unknown>;
 
@@ -26,36 +48,57 @@ export function packMessage(message: unknown): Uint8Array | undefined {
   const fields = (message ?? {}) as Fields;
   const index = layouts.findIndex(({ kind }) => kind === fields['kind']);
   if (index < 0) return undefined;
-  const { numbers, lists } = layouts[index]!;
+  const { numbers, lists, float, bytes: tailName } = layouts[index]!;
+  const tail = tailName === undefined ? noBytes : fields[tailName];
+  if (!(tail instanceof Uint8Array)) return undefined;
   const bytes = [escapeByte, firstPackedKind + index];
-  for (let i = 0; i < numbers.length; i++) writeVarint(bytes, fields[numbers[i]!] as number);
+  for (let i = 0; i < numbers.length; i++)
+    writeVarint(bytes, ((fields[numbers[i]!] as number | undefined) ?? -1) + 1);
   for (let i = 0; i < lists.length; i++) {
     const list = fields[lists[i]!] as readonly number[];
     writeVarint(bytes, list.length);
     for (let k = 0; k < list.length; k++) writeVarint(bytes, list[k]!);
   }
-  return new Uint8Array(bytes);
+  if (float !== undefined) {
+    floatCell[0] = fields[float] as number;
+    for (let i = 0; i < 8; i++) bytes.push(floatBytes[i]!);
+  }
+  const packed = new Uint8Array(bytes.length + tail.length);
+  packed.set(bytes);
+  if (tail.length > 0) packed.set(tail, bytes.length);
+  return packed;
 }
 
 /** Undefined if `bytes` is no packed message. @throws RangeError if it is cut short */
 export function unpackMessage(bytes: Uint8Array): unknown {
   const layout = bytes[0] === escapeByte ? layouts[bytes[1]! - firstPackedKind] : undefined;
   if (layout === undefined) return undefined;
-  const { kind, numbers, lists } = layout;
+  const { kind, numbers, lists, float, bytes: tailName } = layout;
+  const createError = () => new RangeError(`a packed ${kind} message is cut short`);
   let at = 2;
   const readVarint = (): number => {
     for (let value = 0, scale = 1; at < bytes.length; scale *= 128) {
       value += (bytes[at]! & 127) * scale;
       if (bytes[at++]! < 128) return value;
     }
-    throw new RangeError(`a packed ${kind} message is cut short`);
+    throw createError();
   };
   const message: Fields = { kind };
-  for (let i = 0; i < numbers.length; i++) message[numbers[i]!] = readVarint();
+  for (let i = 0; i < numbers.length; i++) {
+    const value = readVarint();
+    if (value > 0) message[numbers[i]!] = value - 1;
+  }
   for (let i = 0; i < lists.length; i++) {
     const list = [];
     for (let left = readVarint(); left > 0; left--) list.push(readVarint());
     message[lists[i]!] = list;
   }
+  if (float !== undefined) {
+    if (at + 8 > bytes.length) throw createError();
+    for (let i = 0; i < 8; i++) floatBytes[i] = bytes[at++]!;
+    message[float] = floatCell[0];
+  }
+  // The `slice` of a Buffer would not copy.
+  if (tailName !== undefined) message[tailName] = new Uint8Array(bytes.subarray(at));
   return message;
 }

@@ -1,6 +1,7 @@
 // The schedule router in isolation, over rings and links of this test: the messages that it passes on, their order, and its waits.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { encodeForwarded } from '../../../src/engine/runtime/messages.ts';
 import { limits } from '../../../src/base/limits.ts';
 import type { RouterMessage, RouterMessageBody } from '../../../src/engine/mailbox/messages.ts';
 import { ScheduleRouter } from '../../../src/engine/mailbox/schedule-router.ts';
@@ -103,7 +104,7 @@ function open(rank: number, size = 3, waitForLock = (_memory: Uint8Array) => {},
   };
 }
 
-const report = { kind: 'report', clock: 5, partial: 'p', pushMs: 1 } as const;
+const report = { kind: 'report', clock: 5, partial: encodeForwarded('p'), pushMs: 1 } as const;
 
 test('router: never sends a row that the scheduler has half folded', () => {
   const finishFold = (memory: Uint8Array) => void memory.fill(2, 0, 4);
@@ -132,13 +133,13 @@ test('router: sends shared data before the work, to the host of the worker', () 
   memory.set([1, 2, 3, 4, 5, 6], 1000);
   orders.push({ kind: 'shared', to: -1, ranges: [1004, 1, 4, 2, 1000, 1, 0, 1] });
   for (let worker = 0; worker < 4; worker++) {
-    orders.push({ kind: 'work', worker, clock: 2, work: worker * 10 });
+    orders.push({ kind: 'work', worker, clock: 2, work: encodeForwarded(worker * 10) });
   }
   relay.pump();
   assert.equal(sent[0]?.header, { kind: 'shared', ranges: [1, 4, 2, 1, 0, 1], run: 7 });
   assert.equal([...(sent[0]?.payload ?? [])], [5, 6, 1]);
   assert.equal(news(), ['1 shared', '2 shared', '1 work', '1 work', '2 work']);
-  assert.equal(handed, [[{ kind: 'work', clock: 2, work: 0 }]]);
+  assert.equal(handed, [[{ kind: 'work', clock: 2, active: undefined, work: encodeForwarded(0) }]]);
   assert.match(relay.waitingFor, /^the report of worker 0 on rank 0 at clock 2$/);
   assert.is(relay.clockStatus.waitsFor, 1, 'another host');
   orders.push({ kind: 'end', totalClocks: 3 });
@@ -155,8 +156,11 @@ test('router: writes shared ranges to their local addresses', () => {
   packet(0, { kind: 'shared', ranges }, Uint8Array.of(8, 9, 10));
   assert.equal([...memory.subarray(2006, 2010)], [0, 8, 9, 0]);
   assert.is(memory[3000], 10);
-  packet(0, { kind: 'work', worker: 2, clock: 4, work: 'w' });
-  assert.equal(handed, [[], [{ kind: 'work', clock: 4, work: 'w' }]]);
+  packet(0, { kind: 'work', worker: 2, clock: 4, work: encodeForwarded('w') });
+  assert.equal(handed, [
+    [],
+    [{ kind: 'work', clock: 4, active: undefined, work: encodeForwarded('w') }],
+  ]);
   assert.throws(() => packet(0, { kind: 'shared', ranges: [2, 0, 4] }, Uint8Array.of(1, 2, 3)));
 });
 
@@ -183,10 +187,18 @@ test('router: a report to the local scheduler also waits for the acknowledgment'
   messages[0]!.push({ kind: 'shared', to: 2, ranges: [1000, 1, 0, 1] }, report);
   relay.pump();
   assert.equal(reported, []);
-  packet(1, { kind: 'report', worker: 2, clock: 5, partial: 'q', pushMs: 2 });
-  assert.equal(reported, [{ worker: 2, clock: 5, partial: 'q', pushMs: 2 }]);
+  packet(1, { kind: 'report', worker: 2, clock: 5, partial: encodeForwarded('q'), pushMs: 2 });
+  assert.equal(reported, [
+    { kind: 'report', worker: 2, clock: 5, partial: encodeForwarded('q'), pushMs: 2 },
+  ]);
   packet(2, { kind: 'flushed', worker: 0 });
-  assert.equal(reported[1], { worker: 0, clock: 5, partial: 'p', pushMs: 1 });
+  assert.equal(reported[1], {
+    kind: 'report',
+    worker: 0,
+    clock: 5,
+    partial: encodeForwarded('p'),
+    pushMs: 1,
+  });
   assert.equal(news(), ['2 shared', '2 flush']);
 });
 
@@ -194,8 +206,10 @@ test('router: two hosts need no flush, since one link orders data before work', 
   const { relay, messages, orders, reported, news } = open(0, 2);
   messages[0]!.push({ kind: 'shared', to: 1, ranges: [1000, 1, 0, 1] }, report);
   relay.pump();
-  assert.equal(reported, [{ worker: 0, clock: 5, partial: 'p', pushMs: 1 }]);
-  orders.push({ kind: 'work', worker: 1, clock: 6, work: 'w' });
+  assert.equal(reported, [
+    { kind: 'report', worker: 0, clock: 5, partial: encodeForwarded('p'), pushMs: 1 },
+  ]);
+  orders.push({ kind: 'work', worker: 1, clock: 6, work: encodeForwarded('w') });
   relay.pump();
   assert.equal(news(), ['1 shared', '1 work']);
 });
@@ -268,8 +282,8 @@ test('router: allocates a buffer for an incoming piece and frees an outgoing one
 test('router: reports wait for space in the ring of the scheduler', () => {
   const { relay, reported, room, packet } = open(0);
   room.ring = false;
-  packet(1, { kind: 'report', worker: 1, clock: 0, partial: 1, pushMs: 0 });
-  packet(2, { kind: 'report', worker: 3, clock: 0, partial: 3, pushMs: 0 });
+  packet(1, { kind: 'report', worker: 1, clock: 0, partial: encodeForwarded(1), pushMs: 0 });
+  packet(2, { kind: 'report', worker: 3, clock: 0, partial: encodeForwarded(3), pushMs: 0 });
   assert.equal(reported, []);
   room.ring = true;
   relay.pump();
@@ -283,7 +297,8 @@ test('router: queues pipelined work while an inbox is full, then delivers in ord
   const { relay, orders, handed, room, packet } = open(0);
   room.inbox = false;
   for (const clock of [4, 5]) {
-    for (const worker of [0, 2]) orders.push({ kind: 'work', worker, clock, work: clock });
+    for (const worker of [0, 2])
+      orders.push({ kind: 'work', worker, clock, work: encodeForwarded(clock) });
   }
   orders.push({ kind: 'end', totalClocks: 6 });
   relay.pump();
@@ -299,7 +314,7 @@ test('router: queues pipelined work while an inbox is full, then delivers in ord
     [4, 5, 'end'],
   );
   assert.ok(relay.finished);
-  const said = { kind: 'report', partial: 0, pushMs: 0 } as const;
+  const said = { kind: 'report', partial: encodeForwarded(0), pushMs: 0 } as const;
   packet(0, { ...said, worker: 0, clock: 4 });
   assert.match(relay.waitingFor, waits(0, 5));
   packet(0, { ...said, worker: 0, clock: 5 });
@@ -308,13 +323,14 @@ test('router: queues pipelined work while an inbox is full, then delivers in ord
 
 test('router: work wakes only its worker', () => {
   const { packet, woken } = open(1);
-  packet(0, { kind: 'work', worker: 2, clock: 0, work: 'w' });
+  packet(0, { kind: 'work', worker: 2, clock: 0, work: encodeForwarded('w') });
   assert.equal(woken, [1]);
 });
 
 test('router: the scheduler is woken for the last report of a clock, and once for a full ring', () => {
   const { relay, orders, packet, room, woken } = open(0);
-  for (const worker of [1, 2, 3]) orders.push({ kind: 'work', worker, clock: 5, work: 0 });
+  for (const worker of [1, 2, 3])
+    orders.push({ kind: 'work', worker, clock: 5, work: encodeForwarded(0) });
   relay.pump();
   packet(1, { ...report, worker: 1 });
   assert.equal(woken, []);

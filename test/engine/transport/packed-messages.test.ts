@@ -1,4 +1,4 @@
-// The messages of collectives keep all their fields in the compact encoding. `Required` flags a field that is added later.
+// The messages of clocks and collectives keep all their fields in the compact encoding. `Required` flags a field that is added later.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import type { RouterMessage } from '../../../src/engine/mailbox/messages.ts';
@@ -31,6 +31,35 @@ for (const message of [segment, exchange]) {
       assert.ok('problem' in decodeHeader(bytes.subarray(0, end)));
   });
 }
+
+const work: Required<RouterMessage> = {
+  kind: 'work',
+  run: 1,
+  worker: 0,
+  clock: 300,
+  active: 0,
+  work: Uint8Array.of(1, 2),
+};
+const report: Required<RouterMessage> = {
+  kind: 'report',
+  run: 1,
+  worker: 5,
+  clock: 0,
+  pushMs: 0.1,
+  partial: new Uint8Array(0),
+};
+const { active: _, ...workForAll } = work;
+
+test('packed messages: work and reports keep their bytes, their time and absent fields', () => {
+  for (const message of [work, workForAll, report]) {
+    const bytes = encodeHeader(message);
+    assert.ok(bytes.length <= 13, `${bytes.length} bytes`);
+    const decoded = decodeHeader(bytes);
+    bytes.fill(0);
+    assert.equal(decoded, { value: message });
+  }
+  assert.ok('problem' in decodeHeader(encodeHeader(report).subarray(0, -1)));
+});
 
 test('packed messages: a user value that resembles an internal message is unchanged', () => {
   const value = { kind: 'work', work: { kind: 'segment', from: -0.5 } };

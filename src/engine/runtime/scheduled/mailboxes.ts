@@ -5,6 +5,8 @@ import { assert } from '../../../base/assert.ts';
 import {
   createLongSender,
   createReceiver,
+  decodeForwarded,
+  encodeForwarded,
   type Assignment,
   type SchedulerMessage,
   type Report,
@@ -128,13 +130,16 @@ export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerC
       reports.expect(clock);
       shared.forEach(orders.push);
       const active = works.length < plan.cluster!.workers ? works.length : undefined;
-      works.forEach((work, worker) => orders.push({ kind: 'work', clock, active, worker, work }));
+      works.forEach((work, worker) =>
+        orders.push({ kind: 'work', clock, active, worker, work: encodeForwarded(work) }),
+      );
       orders.flush();
     },
     collect(count, clock) {
       orders.flush();
       for (let report = incoming.take(); report !== undefined; report = incoming.take()) {
-        reports.add(report.worker, report);
+        const { worker, clock: reported, pushMs, partial } = report;
+        reports.add(worker, { clock: reported, pushMs, partial: decodeForwarded(partial) });
       }
       return reports.take(count, clock);
     },

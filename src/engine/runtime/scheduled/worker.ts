@@ -6,6 +6,8 @@ import { ringAddress } from '../../memory/layout.ts';
 import {
   createLongSender,
   createReceiver,
+  decodeForwarded,
+  encodeForwarded,
   type Assignment,
   type WorkerMessage,
 } from '../messages.ts';
@@ -69,7 +71,8 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       assert(assignment !== undefined, 'waited for an assignment');
       if (assignment.kind === 'end') return;
       control.setActivity(worker, 'pushing');
-      const { clock, work, active } = assignment;
+      const { clock, active } = assignment;
+      const work = plan.cluster ? decodeForwarded(assignment.work as Uint8Array) : assignment.work;
       control.noteClock(worker, clock);
       addBusyMs(worker, busyMs);
       const slot = { clock, partition };
@@ -95,6 +98,7 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
       const shared = pusher.takeShared();
       for (const message of shared) yield send(message);
       if (fileRequest !== undefined) yield wait(() => control.filed() >= fileRequest);
+      if (plan.cluster) partial = encodeForwarded(partial);
       yield send({ kind: 'report', clock, partial, pushMs });
       // Without a pipeline, the scheduler has no use for a report before it has all.
       if (control.countReport() || plan.pipeline > 0 || shared.length > 0) wakePeer();
