@@ -16,6 +16,11 @@ const { bundlePackage } = await import('./bundles/dist.mjs');
 const { bundleTests } = await import('./tests/bundle.mjs');
 const { listBenchmarks } = await import('./tests/files.mjs');
 
+const { importSource } = await import('./bundles/import-source.mjs');
+const { listRevectorizerFlags } = await importSource(join(root, 'src/base/revectorizer.ts'));
+// With PERPETUUM_WIDE_TILES=on, the benchmarks' own processes get wide tiles too.
+const wideFlags = listRevectorizerFlags(false);
+
 const onlyAt = process.argv.indexOf('--only');
 const only = (onlyAt > 0 && process.argv[onlyAt + 1]) || '';
 const smoke = process.argv.includes('--smoke');
@@ -43,7 +48,7 @@ function describeMachine() {
   const compiler = spawnSync('cc', ['--version'], { encoding: 'utf8' });
   return [
     `- machine: ${cpus()[0]?.model.trim() ?? arch()}, ${cpus().length} cores, ${platform()} ${arch()}`,
-    `- Node ${process.versions.node}`,
+    `- Node ${[process.versions.node, ...wideFlags].join(' ')}`,
     `- C compiler: ${compiler.stdout?.split('\n')[0] || 'none'}`,
     `- date: ${new Date().toISOString().slice(0, 10)}`,
     `- commit: ${describeCommit()}`,
@@ -65,7 +70,7 @@ let failed = benchmarks.length === 0;
 for (const benchmark of benchmarks) {
   const name = nameResults(benchmark.path.slice('bench/'.length, -'.bench.ts'.length));
   console.error(`${name} …`);
-  const flags = [...nodeOptions, join(root, 'build/test', `${benchmark.name}.js`)];
+  const flags = [...nodeOptions, ...wideFlags, join(root, 'build/test', `${benchmark.name}.js`)];
   const result = spawnSync(process.execPath, [...flags, ...options], {
     cwd: root,
     encoding: 'utf8',

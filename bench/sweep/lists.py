@@ -1,4 +1,4 @@
-"""The three lists of jobs, and the ratings and corpora of the second. jobs.py has the tabular jobs."""
+"""The four lists of jobs, and the ratings and corpora of the second. jobs.py has the tabular jobs."""
 import random
 
 import numpy as np
@@ -13,6 +13,7 @@ LISTS = {
     'first': (list(jobs.MODELS), 1, 1, 44),
     'second': (SECOND, 1, 1, 24),
     'tenfold': (list(jobs.MODELS) + SECOND, 10, 2, 15),
+    'small': (list(jobs.MODELS), 1, 1, 33),
 }
 
 
@@ -31,13 +32,24 @@ def draw_corpus(rng, scale):
                 columns=jobs.log_uniform(rng, 2000, 50000), per_row=length, classes=0, seed=rng.randrange(2 ** 31))
 
 
+def draw_small(rng, model):
+    """A narrow table, such as a service has in memory. Its time is the median of repeated fits."""
+    option = rng.choice([option for option in jobs.MODELS[model][2] if option in ('defaults', 'weights', 'weak', 'lasso', 'ridge', 'regression')])
+    classes = rng.randint(3, 6) if model == 'mlr' else 2 * (model not in jobs.UNSUPERVISED and not jobs.is_regression(model, option))
+    columns = jobs.log_uniform(rng, 10, 40)
+    return dict(option=option, data='tall', trait=rng.choice(['plain', 'correlated', 'sorted']), rows=jobs.log_uniform(rng, 100, 5000),
+                columns=columns, per_row=columns, classes=classes, repeats=15, seed=rng.randrange(2 ** 31))
+
+
 def draw(name, seed, count):
     """Takes the list's models in turn."""
     models, scale, _, default_count = LISTS[name]
-    prefix = f'{seed}' if name == 'first' else f'{name[0]}{seed}'
+    prefix = f'{seed}' if name == 'first' else f"{'m' if name == 'small' else name[0]}{seed}"
     for number in range(count or default_count):
         rng, model = random.Random(f'{prefix}/{number}'), models[number % len(models)]
-        if model.startswith('mf'):
+        if name == 'small':
+            job = draw_small(rng, model)
+        elif model.startswith('mf'):
             job = draw_ratings(rng, model, scale)
         elif model == 'lda':
             job = draw_corpus(rng, scale)

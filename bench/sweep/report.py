@@ -8,7 +8,7 @@ HEADER = '| job | ours, s | peer, s | ratio | added MB, ours / peer | loss, ours
 
 def line_of(record):
     ours, peer = record['ours'], record['peer']
-    seconds = lambda r: '>' * bool(r.get('capped') or r.get('missed')) + f"{r.get('seconds', np.nan):.2f}"
+    seconds = lambda r: '>' * bool(r.get('capped') or r.get('missed')) + f"{r.get('seconds', np.nan):.{4 if 'repeats' in record['job'] else 2}f}"
     both = lambda key, form: ' / '.join(format(r[key], form) if key in r else '–' for r in (ours, peer))
     state = ours.get('error') or f"{ours.get('passes', '')}" + ', not converged' * (ours.get('converged') is False)
     ratio = ours.get('seconds', np.nan) / peer.get('seconds', np.nan)
@@ -48,5 +48,7 @@ def summary_of(records):
         count_row('linear, not converged', lambda r: r['job']['model'] in jobs.LINEAR_MODELS and not jobs.has_converged(r['ours'])),
         count_row('no peer', lambda r: 'seconds' not in r['peer']),
     ]
+    if any('repeats' in r['job'] for r in records):
+        rows.append(count_row("above twice the peer's time + 6 ms", lambda r: our_seconds(r) > 2 * r['peer'].get('seconds', np.inf) + 0.006))
     lines = [f"| {name} | {target} | {result} | {'yes' if met else 'no'} |" for name, target, result, met in rows]
     return '\n'.join([f'| {len(records)} jobs | target | result | met |', '| --- ' * 4 + '|', *lines])

@@ -1,0 +1,92 @@
+// Products of square matrices beside OpenBLAS with AVX2, on one thread. The programs take short turns, and each ratio is
+// the median of the turns. Wide tiles need Node.js 24 or later, and PERPETUUM_WIDE_TILES=on.
+import { spawn } from 'node:child_process';
+import { createInterface } from 'node:readline';
+import { GEMM_WORK_BYTES, panelBytes } from '../src/engine/memory/bindings/linalg/gemm.ts';
+import { setWideTiles, usesWideTiles } from '../src/engine/memory/wide-tiles.ts';
+import { digits, parameter, table } from './bench.ts';
+import { allocate, kernels, memory, series } from './kernels/memory.ts';
+import { isInstalled } from './peers/programs.ts';
+import { python, pythonHint } from './peers/python.ts';
+
+const n = parameter('order', 16, 512);
+const turns = parameter('turns', 1, 41);
+const callsPerTurn = 4;
+
+const peerProgram = `
+import sys, time, numpy
+for line in sys.stdin:
+    A, B, C = numpy.random.default_rng(1).random((3, ${n}, ${n}), line.strip())
+    numpy.matmul(A, B, C)
+    start = time.perf_counter()
+    for _ in range(${callsPerTurn}): numpy.matmul(A, B, C)
+    print(time.perf_counter() - start, flush=True)`;
+
+function startPeer() {
+  const env = { ...process.env, OPENBLAS_NUM_THREADS: '1', OPENBLAS_CORETYPE: 'Haswell' };
+  const child = spawn(python, ['-c', peerProgram], { env, stdio: ['pipe', 'pipe', 'inherit'] });
+  const answers = createInterface(child.stdout)[Symbol.asyncIterator]();
+  return {
+    async time(type: string): Promise<number> {
+      child.stdin.write(`${type}\n`);
+      return Number((await answers.next()).value);
+    },
+    close: () => void child.stdin.end(),
+  };
+}
+
+const { gemm, gemm_pack, f64_gemm_strided } = kernels.get(series[0]!)!;
+const [A, B, C] = [allocate(8 * n * n), allocate(8 * n * n), allocate(8 * n * n)];
+const [panels, work] = [allocate(panelBytes(n, n)), allocate(GEMM_WORK_BYTES)];
+
+const products = {
+  float32: {
+    Values: Float32Array,
+    run() {
+      gemm_pack(0, n, n, 4 * n, B, panels);
+      gemm(0, 0, n, n, n, 4 * n, A, panels, 4 * n, C, work);
+    },
+  },
+  float64: {
+    Values: Float64Array,
+    run: () => f64_gemm_strided(0, n, n, n, 8 * n, 8, A, 8 * n, B, 8 * n, C),
+  },
+};
+
+function timeOurs(run: () => void, isWide: boolean): number {
+  setWideTiles(memory, isWide);
+  run();
+  const start = performance.now();
+  for (let call = 0; call < callsPerTurn; call++) run();
+  return (performance.now() - start) / 1000;
+}
+
+const median = (values: readonly number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]!;
+const formatRate = (seconds: readonly number[]) =>
+  digits((2 * n ** 3 * callsPerTurn) / median(seconds) / 1e9);
+
+const rows: string[][] = [];
+if (isInstalled('OpenBLAS', [python, '-c', 'import numpy'], pythonHint)) {
+  const [peer, isWide] = [startPeer(), usesWideTiles()];
+  for (const [type, { Values, run }] of Object.entries(products)) {
+    for (const at of [A, B])
+      new Values(memory.buffer as ArrayBuffer, at, n * n).forEach(
+        (_, i, all) => (all[i] = 1 + (i % 7)),
+      );
+    const [ours, theirs]: [number[], number[]] = [[], []];
+    for (let turn = 0; turn < turns; turn++) {
+      ours.push(timeOurs(run, isWide));
+      theirs.push(await peer.time(type));
+    }
+    const ratio = median(ours.map((seconds, turn) => theirs[turn]! / seconds));
+    rows.push([
+      type,
+      isWide ? 'wide' : 'narrow',
+      formatRate(ours),
+      formatRate(theirs),
+      ratio.toFixed(2),
+    ]);
+  }
+  peer.close();
+}
+table(`Products of order ${n}, GFLOP/s`, ['type', 'tiles', 'Perpetuum', 'OpenBLAS', 'ratio'], rows);
