@@ -272,7 +272,8 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
     const reason = msg`without --solver sgd`;
     return { learningRate: reason, batchSize: reason, consistency: reason, staleness: reason };
   },
-  countPartitions: (size, { solver }, isSingleHost) => (solver === 'sgd' ? undefined : countLightPartitions(size, {}, isSingleHost)),
+  countPartitions: (size, { solver }, isSingleHost) =>
+    solver === 'sgd' ? undefined : countLightPartitions(size, {}, isSingleHost),
   choosePartitions: (data, { solver, method, l1Ratio }, hosts) =>
     solver === 'batch' && method === 'auto'
       ? chooseLinearPartitions(data, describeObjective(data, { method, l1Ratio }), hosts)

@@ -173,7 +173,8 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
     return { ...lockStepOnly, landmarks: reason, gamma: reason };
   },
   // A kernel machine has many more features than its data has columns.
-  countPartitions: (size, options, isSingleHost) => countLightPartitions(size, options, isSingleHost && options.kernel === 'linear'),
+  countPartitions: (size, options, isSingleHost) =>
+    countLightPartitions(size, options, isSingleHost && options.kernel === 'linear'),
   choosePartitions: (data, options, hosts) =>
     options.kernel === 'linear'
       ? chooseLinearPartitions(data, describeObjective(options), hosts)
