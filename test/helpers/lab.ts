@@ -136,14 +136,17 @@ export const variants: readonly KernelVariant[] = (() => {
 })();
 
 // The other builds compute the same in other ways.
-const labs = (all ? variants : variants.slice(1, 2)).map((variant) => new Lab(variant));
+const printsHashes = process.env['TEST_HASHES'] !== undefined;
+const labs = (all || printsHashes ? variants : variants.slice(1, 2)).map(
+  (variant) => new Lab(variant),
+);
 
 /** Registers one test per build. With TEST_HASHES it prints the hash of its results, for revectorized.test.ts. */
 export function onEveryBuild(name: string, body: (lab: Lab) => void): void {
   for (const lab of labs) {
     test(`${name} (${lab.variant})`, () => {
       const hash = lab.run(body);
-      if (process.env['TEST_HASHES']) console.log(`\nHASH ${hash} ${name} (${lab.variant})`);
+      if (printsHashes) console.log(`\nHASH ${hash} ${name} (${lab.variant})`);
     });
   }
 }

@@ -23,7 +23,9 @@ const files = readdirSync('test/kernels')
 
 async function listHashes(node: string, file: string, flags: readonly string[]) {
   const words = ['--no-liftoff', ...flags, process.argv[1]!, file];
-  return (await run(node, words, { TEST_HASHES: '1' })).match(/^HASH .*/gm) ?? [];
+  return (
+    (await run(node, words, { TEST_HASHES: '1', TEST_ALL: undefined })).match(/^HASH .*/gm) ?? []
+  );
 }
 
 for (const version of testedNodeVersions) {

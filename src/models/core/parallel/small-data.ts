@@ -3,7 +3,7 @@
 import { minPartitions } from '../../../base/world.ts';
 
 /** Entries that take about as long as the visit of a partition. */
-export const smallPartitionEntries = 2 ** 13;
+const smallPartitionEntries = 2 ** 13;
 
 /** A power of 2 below `minPartitions`, or undefined if the data is not small. `entries`: the values that a step reads. */
 export function countSmallPartitions(entries: number): number | undefined {

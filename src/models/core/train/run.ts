@@ -183,7 +183,9 @@ export function runLocal<L extends Layout = NoBuffers>(
 ): Promise<TypedRun<L>> {
   const data = request.data.kind === 'samples' ? localSamples(request.data) : request.data;
   const useful = Math.min(localPartitions, data.kind === 'samples' ? data.rows : Infinity);
-  const small = countSmallPartitions((request.stepNs ?? entryNs * countEntries(data)) / entryNs);
+  // The work on a rating depends on the number of items.
+  const { stepNs = data.kind === 'samples' ? entryNs * countEntries(data) : Infinity } = request;
+  const small = countSmallPartitions(stepNs / entryNs);
   const { partitions = small ?? Math.max(session.host.threads, useful) } = request;
   return start(session, program, { ...request, data, partitions }, true);
 }
