@@ -14,9 +14,11 @@ test.after(async () => {
 });
 
 /** Columns of a Hadamard matrix times `scales`: they are uncorrelated, so the components are the columns themselves. */
-function uncorrelated(scales: readonly number[]): number[][] {
+function uncorrelated(scales: readonly number[], rows = 128): number[][] {
   const sign = (bits: number): number => (bits === 0 ? 1 : -sign(bits & (bits - 1)));
-  return Array.from({ length: 128 }, (_, i) => scales.map((scale, j) => scale * sign(i & (j + 1))));
+  return Array.from({ length: rows }, (_, i) =>
+    scales.map((scale, j) => scale * sign(i & (j + 1))),
+  );
 }
 
 const many = Array.from({ length: 100 }, (_, j) => 0.1 / (1 + j));
@@ -49,6 +51,12 @@ for (const scales of [
     }
   });
 }
+
+test('pca: the objective leaves out the rounding errors of many rows', async () => {
+  const X = uncorrelated([1.1e9, 1e4, 1, 0.3], 16_384);
+  const { objective } = (await new Pca({ components: 3, threads: 1 }).fit(X)).summary;
+  assert.ok(Math.abs(objective / 0.09 - 1) < 0.01, `${objective}`);
+});
 
 test('pca: directions without variance converge, and are whitened to 0', async () => {
   const X = uncorrelated([1e5, 1]).map(([a = 0, b = 0]) => [a, b, 3 * b, 7]);

@@ -127,8 +127,8 @@ function getCodingVectors(
   return whitened;
 }
 
-/** Eigenvalues are exact up to about this share. */
-const varianceError = 1e-6;
+/** Eigenvalues are exact up to about this share: they come from f32 sums over blocks of hundreds of rows. */
+const varianceError = 2e-5;
 
 /**
  * The variance that the components leave. A small difference of the totals would be lost in the rounding of the largest
@@ -186,7 +186,7 @@ async function train(
   const shares = variances.map((variance) => (total > 0 ? (biasFactor * variance) / total : 0));
   const { vectors } = runResult.buffers;
   const corrected = variances.map((variance) => correction * variance);
-  const isPrecise = total - explained > 1000 * varianceError * total;
+  const isPrecise = total - explained > 50 * varianceError * total;
   return {
     run: runResult,
     facts: {
