@@ -41,14 +41,14 @@ const [panels, work] = [allocate(panelBytes(n, n)), allocate(GEMM_WORK_BYTES)];
 
 const products = {
   float32: {
-    Values: Float32Array,
+    view: (at: number) => new Float32Array(memory.buffer, at, n * n),
     run() {
       gemm_pack(0, n, n, 4 * n, B, panels);
       gemm(0, 0, n, n, n, 4 * n, A, panels, 4 * n, C, work);
     },
   },
   float64: {
-    Values: Float64Array,
+    view: (at: number) => new Float64Array(memory.buffer, at, n * n),
     run: () => f64_gemm_strided(0, n, n, n, 8 * n, 8, A, 8 * n, B, 8 * n, C),
   },
 };
@@ -68,11 +68,8 @@ const formatRate = (seconds: readonly number[]) =>
 const rows: string[][] = [];
 if (isInstalled('OpenBLAS', [python, '-c', 'import numpy'], pythonHint)) {
   const [peer, isWide] = [startPeer(), usesWideTiles()];
-  for (const [type, { Values, run }] of Object.entries(products)) {
-    for (const at of [A, B])
-      new Values(memory.buffer as ArrayBuffer, at, n * n).forEach(
-        (_, i, all) => (all[i] = 1 + (i % 7)),
-      );
+  for (const [type, { view, run }] of Object.entries(products)) {
+    for (const at of [A, B]) view(at).forEach((_, i, all) => (all[i] = 1 + (i % 7)));
     const [ours, theirs]: [number[], number[]] = [[], []];
     for (let turn = 0; turn < turns; turn++) {
       ours.push(timeOurs(run, isWide));

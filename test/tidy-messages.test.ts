@@ -10,6 +10,7 @@ const exceptions = Object.values({
   'dashes of another kind': ['base/message.ts', 'data/convert/mail.ts'],
   'the flags of other programs': [
     'base/package-files.ts',
+    'base/revectorizer.ts',
     'data/convert/signatures.ts',
     'data/probe/reject.ts',
     'data/remote/credentials.ts',

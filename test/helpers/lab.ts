@@ -146,7 +146,7 @@ export function onEveryBuild(name: string, body: (lab: Lab) => void): void {
   for (const lab of labs) {
     test(`${name} (${lab.variant})`, () => {
       const hash = lab.run(body);
-      if (printsHashes) console.log(`\nHASH ${hash} ${name} (${lab.variant})`);
+      if (printsHashes) process.stdout.write(`\nHASH ${hash} ${name} (${lab.variant})\n`);
     });
   }
 }

@@ -37,7 +37,8 @@ for (const version of testedNodeVersions) {
 
   longTest(`${title}: every kernel gives the same bits with the revectorizer`, async () => {
     isInstalled = process.arch === 'x64' && installFromCondaForge(`nodejs=${version}`, prefix);
-    if (!isInstalled) return console.log(`SKIPPED ${title}: needs x64 and micromamba`);
+    if (!isInstalled)
+      return void process.stdout.write(`SKIPPED ${title}: needs x64 and micromamba\n`);
     let count = 0;
     for (const file of files) {
       const [narrow, wide] = await Promise.all(

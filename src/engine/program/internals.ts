@@ -10,3 +10,11 @@ export const withInternalKernels = (kernels: Kernels): object => ({ [kernelsKey]
 /** All kernels. In a custom program, `ctx.kernels` has only the released ones. */
 export const getInternalKernels = (ctx: Context<unknown>): Kernels =>
   Reflect.get(ctx, kernelsKey) as Kernels;
+
+const skipClockKey = Symbol.for('perpetuum.skipClock');
+
+export const withSkipClock = (skip: () => void): object => ({ [skipClockKey]: skip });
+
+/** Ends the clock of a schedule that has done its work itself, and begins the next. Not for pipelines. */
+export const skipClock = (ctx: Context<unknown>): void =>
+  (Reflect.get(ctx, skipClockKey) as () => void)();

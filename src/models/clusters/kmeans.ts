@@ -53,7 +53,7 @@ import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
 import { lockStepUnusedOptions } from '../core/options/unused.ts';
 import { weightsInMemory, weightsOption } from '../core/prepare/sample-weights.ts';
-import { countLightPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
+import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import type { Points } from '../../base/option-text.ts';
 import type { FormValues } from '../core/options/forms.ts';
 import { listOffsets } from '../../data/offsets/saved.ts';
@@ -269,7 +269,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     if (sampleWeight !== undefined) return weightsInMemory;
     return batchSize > 0 ? msg`--batch-size keeps rows` : undefined;
   },
-  countPartitions: countLightPartitions,
+  countPartitions: countRowPartitions,
   choosePartitions: chooseRowPartitions,
   needs(estimate, values) {
     const clusters = values.nClusters === 'auto' ? maxAutoClusters : values.nClusters;

@@ -111,11 +111,7 @@ type ModelDefinition<
   readonly evaluate?: StrictMethod<Model<Data, Facts>['evaluate']>;
   /** Replaces `evaluate` for the test data after training. `false`: `train` evaluates the test data itself. */
   readonly test?: StrictMethod<Model<Data, Facts>['evaluate']> | false;
-  countPartitions?(
-    size: DataSize,
-    options: OptionValues<O>,
-    isSingleHost?: boolean,
-  ): number | undefined;
+  countPartitions?(size: DataSize, options: OptionValues<O>): number | undefined;
   readonly choosePartitions?: PartitionCountRule<Data, OptionValues<O>>;
   mustNotSpill?(options: OptionValues<O>): Message | undefined;
   needs?(sizes: SizeEstimate<Data>, options: OptionValues<O>): number;
@@ -208,8 +204,7 @@ function wrapMemoryRules<Data extends Dataset, O extends OptionTable>(
       choosePartitions: (data, options, hosts) =>
         choosePartitions(data, resolveOptions(table, options), hosts),
     }),
-    countPartitions: (size, options, isSingleHost) =>
-      countPartitions?.(size, resolveOptions(table, options), isSingleHost),
+    countPartitions: (size, options) => countPartitions?.(size, resolveOptions(table, options)),
     ...(writes && { writes: (data, options) => writes(data, resolveOptions(table, options)) }),
   };
 }

@@ -392,7 +392,12 @@ test('logistic: λ defaults to 1 / rows, and a stall due to rounding is reported
   const samples = randomSamples({ storage: 'f32', columns: 4, rows: 250, seed: 6 });
   await withHost(1, async (host) => {
     const { objective } = (await solve(host, samples, { lambda: 1 / 250 })).outcome;
-    const request = createTrainRequest('logistic', placeSamples(host.arena, samples), {});
+    const request = createTrainRequest(
+      'logistic',
+      placeSamples(host.arena, samples),
+      {},
+      { tolerance: 1e-6 },
+    );
     close((await logistic.train(createTestSession(host), request)).objective, objective, 1e-9, 'λ');
     // Weights in f32 are too coarse for columns this far from 0, which are not yet centred.
     const far = { ...samples, values: samples.values.map((row) => row.map((x) => x + 100)) };

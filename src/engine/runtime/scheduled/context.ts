@@ -3,6 +3,7 @@
 import { addContextAliases } from '../../../base/compat/programs.ts';
 import { resumePrng, type Prng } from '../../../base/prng.ts';
 import { createPushPrng } from '../../../base/push-prng.ts';
+import { withSkipClock } from '../../program/internals.ts';
 import { requireSync } from '../../program/module.ts';
 import type { ScheduleContext } from '../../program/program.ts';
 import { createBoundsChecker } from '#node/engine/runtime/bounds';
@@ -34,7 +35,7 @@ function createRandomStreams(seed: number) {
 
 type Clocks = {
   now(): number;
-  /** Skips to the clock at which a resumed run continues. */
+  /** Skips to a later clock, such as the one at which a resumed run continues. */
   jumpTo(clock: number): void;
 };
 
@@ -121,6 +122,10 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
   );
   const ctx: ScheduleContext<unknown, unknown> = addContextAliases<StandardContext>({
     ...context,
+    ...withSkipClock(() => {
+      random.end(clocks.now());
+      clocks.jumpTo(clocks.now() + 1);
+    }),
     state,
     get clock() {
       return clocks.now();

@@ -18,11 +18,7 @@ export type Distribution<Data, Facts extends AnyFacts> = {
   /** True if the training state is split across the hosts, so that each holds only a share. */
   spreads?(data: Data, options: ModelOptions): boolean;
   /** Default number of partitions: see parallel/partition-count.ts. Undefined: one for each worker, and at least 16. */
-  countPartitions?(
-    size: DataSize,
-    options: ModelOptions,
-    isSingleHost?: boolean,
-  ): number | undefined;
+  countPartitions?(size: DataSize, options: ModelOptions): number | undefined;
   /**
    * Overrides `countPartitions` on several hosts, unless undefined. With 1, rank 0 trains alone if it has the memory
    * (src/jobs/read/partition-count.ts).

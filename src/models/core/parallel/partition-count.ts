@@ -12,7 +12,6 @@ import type { LooseModel, Session } from '../model.ts';
 import type { ModelOptions } from '../options/options.ts';
 import { countEntries } from '../train/run.ts';
 import type { SizeEstimate } from '../train/size-estimate.ts';
-import { countSmallPartitions } from './small-data.ts';
 
 /** The largest power of 2 up to `count`, but at least `min`. */
 export const roundPartitions = (count: number, min: number): number =>
@@ -29,29 +28,17 @@ export const partitionEntries = {
   perPartition: 2 ** 11,
 };
 
-const isBatched = ({ batchSize }: Readonly<Record<string, unknown>>) =>
-  typeof batchSize === 'number' && batchSize > 0;
-
 /** For solvers that sum over rows. A mini-batch is divided among all partitions, so it gets the fewest. */
 export function countRowPartitions(
   { entries, columns }: DataSize,
-  options: Readonly<Record<string, unknown>> = {},
+  { batchSize }: Readonly<Record<string, unknown>> = {},
 ): number {
-  if (isBatched(options)) return minPartitions;
+  if (typeof batchSize === 'number' && batchSize > 0) return minPartitions;
   const { min, perColumn, wide, perPartition } = partitionEntries;
   const size = Math.max(min, Math.min(perColumn * columns, wide));
   const count = Math.min(entries / size, Math.sqrt(entries / perPartition));
   return roundPartitions(count, minPartitions);
 }
-
-/** The same for solvers that need few operations for each entry: on a single host, small data gets fewer. */
-export const countLightPartitions = (
-  size: DataSize,
-  options: Readonly<Record<string, unknown>>,
-  isSingleHost = false,
-): number =>
-  (isSingleHost && !isBatched(options) ? countSmallPartitions(size.entries) : undefined) ??
-  countRowPartitions(size, options);
 
 /** A grid of side G needs G³ times this many entries. */
 export const gridEntries = 2 ** 11;
@@ -87,7 +74,7 @@ export function countDataPartitions(
   { model, options, world }: Training,
   size: DataSize,
 ): number | undefined {
-  const count = model.countPartitions?.(size, options, world.size === 1);
+  const count = model.countPartitions?.(size, options);
   return world.partitions ?? (count && Math.max(count, world.size));
 }
 
@@ -104,6 +91,6 @@ export function withDataPartitions(
   const partitions =
     world.size > 1
       ? defaultPartitionCount(world, min)
-      : model.countPartitions!(measureData(data), options, true)!;
+      : model.countPartitions!(measureData(data), options)!;
   return { ...session, world: { ...world, partitions } };
 }

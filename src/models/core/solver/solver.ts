@@ -20,6 +20,7 @@ import {
   type RowVisitor,
 } from '../../../engine/dataset/rows/blocks.ts';
 import { viewArray } from '../../../engine/memory/arrays.ts';
+import { skipClock } from '../../../engine/program/internals.ts';
 import { sumPartitions } from '../../../engine/program/partition-sums.ts';
 import type {
   Context,
@@ -81,10 +82,10 @@ type Definition<Options, Shape, Shared, Local, PerRow> = {
   /** Bytes of a worker's `work`. Default: enough to unpack a row. */
   workBytes?(shape: Shape): number;
   /**
-   * True if the driver draws no random numbers from its clock, and tasks use no collective but their `sums`. On small
-   * data and one worker, tasks are then plain calls, with the same results.
+   * True if tasks use no collective but their `sums`, and neither their clock nor its random numbers. On small data and
+   * one worker, they are then plain calls, with the same results.
    */
-  isClockless?(shape: Shape): boolean;
+  hasPlainTasks?(shape: Shape): boolean;
 };
 
 type Scope<Shape, Buffers> = ArraySharing & {
@@ -393,12 +394,15 @@ export class Solver<
     const worker = this.#localWorkers.get(ctx.arena.memory);
     this.#localWorkers.delete(ctx.arena.memory);
     const isSmall = countSmallPartitions(countEntries(ctx.data)) !== undefined;
-    if (!worker || ctx.workers > 1 || !isSmall || !this.#definition.isClockless?.(ctx.shape))
+    if (!worker || ctx.workers > 1 || !isSmall || !this.#definition.hasPlainTasks?.(ctx.shape))
       return steps;
     Object.defineProperty(worker, 'allReduce', { value: createLocalAllReduce(ctx.arena) });
-    return callDirectly(steps, (call) => {
-      const task = this.#tasks.get(call.task);
-      return task && (() => task(worker as never, call));
+    return callDirectly(steps, {
+      findTask: (call) => {
+        const task = this.#tasks.get(call.task);
+        return task && (() => task(worker as never, call));
+      },
+      skipClock: () => skipClock(ctx),
     });
   }
 

@@ -48,7 +48,7 @@ import {
 import { createWhitenFacts, computeWhiteningFactors, type WhitenFacts } from './whiten.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
-import { countLightPartitions } from '../../core/parallel/partition-count.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };
@@ -270,7 +270,7 @@ export const pca = defineModel<'samples', typeof options, PcaFacts>({
   mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
   refuseWarmStart: ({ nComponents = 1 }) =>
     nComponents < 1 ? 'the number of components depends on the data' : undefined,
-  countPartitions: countLightPartitions,
+  countPartitions: countRowPartitions,
   choosePartitions: chooseFactorPartitions,
   needs(sizeEstimate, { nComponents: requested = defaultComponents }) {
     const components =

@@ -65,7 +65,7 @@ import { warnOfCopiesInFolds } from '../../core/holdout/duplicate-rows.ts';
 import { planFolds } from '../../core/holdout/inner-splits.ts';
 import { chooseMethod } from '../solvers/choose.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
-import { countLightPartitions } from '../../core/parallel/partition-count.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import type { RegressionFacts } from '../shared/facts.ts';
 
 const defaultTolerance = 1e-6;
@@ -382,7 +382,7 @@ const commonDefinition = {
   ...linearRegressionBase,
   needs: estimateBytes,
   mustNotSpill,
-  countPartitions: countLightPartitions,
+  countPartitions: countRowPartitions,
   choosePartitions,
   rebalancing: 'rounded' as const,
   triesColumns: true,

@@ -33,7 +33,7 @@ import {
 } from '../solvers/solve.ts';
 import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
-import { countLightPartitions } from '../../core/parallel/partition-count.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import type { ClassifierFacts } from '../shared/facts.ts';
@@ -215,7 +215,7 @@ export const logistic = defineModel<
   needs: (estimate, options) =>
     estimateLinearBytes(estimate, { loss, alpha: options.l1Ratio }, options),
   spreads: canShardVectors,
-  countPartitions: countLightPartitions,
+  countPartitions: countRowPartitions,
   choosePartitions: (data, { l1Ratio, updates }, hosts) =>
     updates === 'joint' ? chooseLinearPartitions(data, { loss, alpha: l1Ratio }, hosts) : undefined,
   state: checkLogisticState,

@@ -44,7 +44,7 @@ import type { Objective } from '../solvers/choose.ts';
 import { canShardVectors } from '../solvers/primal/solve.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes, solveLinear, splitWeights } from '../solvers/solve.ts';
-import { countLightPartitions } from '../../core/parallel/partition-count.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import type { ClassifierFacts } from '../shared/facts.ts';
@@ -272,8 +272,7 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
     const reason = msg`without --solver sgd`;
     return { learningRate: reason, batchSize: reason, consistency: reason, staleness: reason };
   },
-  countPartitions: (size, { solver }, isSingleHost) =>
-    solver === 'sgd' ? undefined : countLightPartitions(size, {}, isSingleHost),
+  countPartitions: (size, { solver }) => (solver === 'sgd' ? undefined : countRowPartitions(size)),
   choosePartitions: (data, { solver, method, l1Ratio }, hosts) =>
     solver === 'batch' && method === 'auto'
       ? chooseLinearPartitions(data, describeObjective(data, { method, l1Ratio }), hosts)

@@ -35,7 +35,7 @@ import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countOutputs } from '../solvers/problem.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
 import { scoreStride } from './scores.ts';
-import { countLightPartitions } from '../../core/parallel/partition-count.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import {
@@ -172,9 +172,7 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
     const reason = kernel === 'linear' && msg`without --kernel rbf`;
     return { ...lockStepOnly, landmarks: reason, gamma: reason };
   },
-  // A kernel machine has many more features than its data has columns.
-  countPartitions: (size, options, isSingleHost) =>
-    countLightPartitions(size, options, isSingleHost && options.kernel === 'linear'),
+  countPartitions: countRowPartitions,
   choosePartitions: (data, options, hosts) =>
     options.kernel === 'linear'
       ? chooseLinearPartitions(data, describeObjective(options), hosts)

@@ -33,7 +33,7 @@ import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import type { Loss } from '../solvers/problem.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { estimateLinearBytes } from '../solvers/solve.ts';
-import { countLightPartitions } from '../../core/parallel/partition-count.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { createPenaltyScaler, getDefaultLambda } from '../shared/default-penalty.ts';
 import { addInversePenalty } from '../shared/inverse-penalty.ts';
 import {
@@ -125,7 +125,7 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   tolerance: dualityGapTolerance(defaultTolerance),
   options: svrOptions,
   unused: () => lockStepOnly,
-  countPartitions: countLightPartitions,
+  countPartitions: countRowPartitions,
   choosePartitions: (data, options, hosts) =>
     chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
   mustNotSpill({ sampleWeight, interval, ...options }) {

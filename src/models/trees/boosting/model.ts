@@ -32,7 +32,7 @@ import { resolveEarlyStopping, tunesRounds } from './trials.ts';
 import { tuneTrees } from './tune.ts';
 import { limitAddedRounds } from './warm-start.ts';
 import { estimateRoundCost } from './worker-group.ts';
-import { countLightPartitions } from '../../core/parallel/partition-count.ts';
+import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
 
 export const boosting = defineModel<'samples', typeof options, ColumnFacts & TreesMetadata>({
@@ -99,7 +99,7 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
     if (validation !== undefined) return msg`--validation keeps rows`;
     return task === 'ranking' ? msg`--task ranking keeps rows` : undefined;
   },
-  countPartitions: countLightPartitions,
+  countPartitions: countRowPartitions,
   choosePartitions: (data, given, hosts) =>
     preferSingleHost(
       data,

@@ -191,7 +191,7 @@ export const solver = new Solver({
   pieces: [...shardPieces, 'multipliers'],
   chunkRows: ({ chunkRows }) => chunkRows,
   workBytes: ({ data, isSharded }) => (isSharded ? 16 : unpackBytes(data, 0)),
-  isClockless: ({ isSharded }) => !isSharded,
+  hasPlainTasks: ({ isSharded }) => !isSharded,
 });
 
 export const vectors = new FeatureVectors(solver, vectorNames);

@@ -7,6 +7,7 @@ import { defaultPartitionCount } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
 import type { Session } from '../../../core/model.ts';
 import { countSumPartitions } from '../../../core/parallel/single-host.ts';
+import { countSmallPartitions } from '../../../core/parallel/small-data.ts';
 import { countEntries, run } from '../../../core/train/run.ts';
 import {
   countTreeVectors,
@@ -36,10 +37,14 @@ export const shardedColumns = { min: 1 << 14, always: 1 << 20 } as const;
 export const canShardVectors = ({ storage, columns, spill }: Samples): boolean =>
   storage === 'csr' && columns >= shardedColumns.min && spill === undefined;
 
-/** Partitions of the rows; undefined for the default. */
+/** Partitions of the rows; undefined for the default. With at least 2, several hosts can give the bits of one. */
 export function countPrimalPartitions(data: Samples): number | undefined {
   if (canShardVectors(data) && data.columns >= shardedColumns.always) return undefined;
-  return countSumPartitions(data, 32);
+  const [small, affordable] = [
+    countSmallPartitions(countEntries(data)),
+    countSumPartitions(data, 32),
+  ];
+  return small === undefined ? affordable : Math.min(Math.max(2, small), affordable ?? Infinity);
 }
 
 /**

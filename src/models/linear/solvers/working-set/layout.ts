@@ -212,7 +212,7 @@ export const lassoSolver = new Solver({
   // Dense rows are transposed in groups of 16.
   chunkRows: () => 16,
   workBytes: ({ columns }) => 4 * columns,
-  isClockless: () => true,
+  hasPlainTasks: () => true,
 });
 export type Driver = typeof lassoSolver.Driver;
 export type Worker = typeof lassoSolver.Worker;
