@@ -84,10 +84,10 @@ for (const [name, model, data, options, expected] of [
   ['millions of features', svm, sparse(18e6, 2e6, 5), {}, undefined],
   ['news', mlr, sparse(1e8, 47_236, 20), {}, undefined],
   ['short columns', mlr, sparse(1e6, 2e5, 20), {}, 1],
-  ['a tiny table', mlr, dense(90, 3, 3), {}, undefined],
+  ['a tiny table', mlr, dense(90, 3, 3), {}, 2],
   ['prices', lasso, sparse(1e8, 5e5), {}, undefined],
 ] as const) {
-  test(`single host: ${model.name} on ${name} ${expected ? 'trains alone' : 'is distributed'}`, () => {
+  test(`single host: ${model.name} on ${name} ${expected === 1 ? 'trains alone' : 'is distributed'}`, () => {
     for (const hosts of [2, 4, 8])
       assert.is(model.choosePartitions!(data as never, options, hosts), expected, `${hosts} hosts`);
   });

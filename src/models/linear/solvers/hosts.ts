@@ -1,6 +1,7 @@
 // How several hosts divide the training of a linear model.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { preferSingleHost } from '../../core/parallel/single-host.ts';
+import { countSmallPartitions } from '../../core/parallel/small-data.ts';
 import { countEntries } from '../../core/train/run.ts';
 import { chooseMethod, type Objective } from './choose.ts';
 import { countReplicas } from './dual/solve.ts';
@@ -38,6 +39,8 @@ export function chooseLinearPartitions(
     // The serial ascent and coordinate descent on columns need the fewest passes, but all rows on one host.
     workFactor: isSerial ? 3 : 1,
   });
-  // With the partitions of a single host, Newton's method gives bit-identical results.
-  return alone ?? (isDual ? undefined : countPrimalPartitions(data));
+  // With the partitions of a single host, Newton's method gives bit-identical results. On small data it often takes
+  // over from the ascent, which loses nothing by fewer partitions.
+  const isSmall = countSmallPartitions(countEntries(data)) !== undefined;
+  return alone ?? (isDual && !isSmall ? undefined : countPrimalPartitions(data));
 }
