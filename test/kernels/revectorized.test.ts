@@ -2,8 +2,7 @@
 // which all tests of kernels read the same bits with it, in optimized code. The versions come from conda-forge.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
@@ -11,14 +10,15 @@ import { revectorizerFlag, testedNodeVersions } from '../../src/base/revectorize
 import { installFromCondaForge } from '../helpers/conda-forge.ts';
 import { longTest } from '../helpers/long.ts';
 
-const folder = mkdtempSync(join(tmpdir(), 'perpetuum-nodes-'));
+// Inside the project, where `profile kernel` finds the compiler.
+const folder = mkdtempSync(resolve('build/test/nodes-'));
 test.after(() => rmSync(folder, { recursive: true }));
 
 const run = async (node: string, words: readonly string[], variables = {}) =>
   (await promisify(execFile)(node, words, { env: { ...process.env, ...variables } })).stdout;
 
 const files = readdirSync('test/kernels')
-  .filter((file) => /helpers\/lab\.ts';/.test(readFileSync(`test/kernels/${file}`, 'utf8')))
+  .filter((file) => /^ *onEvery(Build|Tile)\(/m.test(readFileSync(`test/kernels/${file}`, 'utf8')))
   .map((file) => `kernels-${file.replace('.test.ts', '')}`);
 
 async function listHashes(node: string, file: string, flags: readonly string[]) {
@@ -80,7 +80,13 @@ for (const version of testedNodeVersions) {
       assert.type(modelHash, 'string');
       return { modelHash, hasFlag: readFileSync(log!, 'utf8').includes(revectorizerFlag) };
     }
-    const network = ['cnn', '--layers', 'conv 16, conv 32, conv 40 5, pool, 64', '--max-iter', '2'];
+    const network = [
+      'cnn',
+      '--layers',
+      'conv 16, conv 32, conv 40 5x5, pool, 64',
+      '--max-iter',
+      '2',
+    ];
     const wide = await train(network);
     assert.ok(wide.hasFlag);
     assert.equal(await train(network, 'off'), { ...wide, hasFlag: false });
