@@ -57,7 +57,7 @@ type Request = TrainRequest<Samples, DnnValues, NetFacts>;
 export const dnn = defineModel<'samples', typeof dnnOptions, NetFacts>({
   name: 'dnn',
   summary: 'multilayer perceptron or autoencoder',
-  traits: { stepUnit: 'epoch', duration: 'long', isBlackBox: true },
+  traits: { stepUnit: 'epoch', duration: 'long', isDense: true, isBlackBox: true },
   otherNames: ['mlp'],
   classPrefix: 'MLP',
   formula,
