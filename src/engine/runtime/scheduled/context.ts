@@ -39,6 +39,11 @@ type Clocks = {
   jumpTo(clock: number): void;
 };
 
+function skipClock(clocks: Clocks, random: ReturnType<typeof createRandomStreams>): void {
+  random.end(clocks.now());
+  clocks.jumpTo(clocks.now() + 1);
+}
+
 type PassServices = {
   readonly random: ReturnType<typeof createRandomStreams>;
   /** Folds the changes of a pass into the tables, so that the saved state has them. */
@@ -98,6 +103,8 @@ function createPassTracker(
   };
 }
 
+const getPartial = ({ partial }: PushResult) => partial;
+
 type StandardContext = Omit<ScheduleContext<unknown, unknown>, 'sendHome'>;
 
 /** Creates the context, and the private state of the program's schedule. */
@@ -122,10 +129,7 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
   );
   const ctx: ScheduleContext<unknown, unknown> = addContextAliases<StandardContext>({
     ...context,
-    ...withSkipClock(() => {
-      random.end(clocks.now());
-      clocks.jumpTo(clocks.now() + 1);
-    }),
+    ...withSkipClock(() => skipClock(clocks, random)),
     state,
     get clock() {
       return clocks.now();
@@ -168,8 +172,7 @@ export function createScheduleContext(actor: ProgramActorContext, clocks: Clocks
     pull(reports: readonly PushResult[]): void {
       lastReports = reports;
       tables.foldWorkers(reports.length, clocks.now());
-      const partials = reports.map(({ partial }) => partial);
-      within(() => requireSync(program.pull?.(ctx, partials), 'pull'));
+      within(() => requireSync(program.pull?.(ctx, reports.map(getPartial)), 'pull'));
       if (clocks.now() === 0) passes.checkPasses();
       random.end(clocks.now());
     },
