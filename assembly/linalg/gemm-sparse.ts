@@ -1,6 +1,6 @@
 // gemm (gemm.ts) for an A with scattered zeros, such as pixels, ReLU activations and their gradients. A strip skips a
 // column only if 4 rows are 0 in it. Where that leaves many zeros, this kernel lists the nonzero values of each row, and
-// multiplies them by 4 panels at a time. Products are added in the same order either way, so both give the same bits.
+// multiplies them by 4 panels at a time. Products are added in the same order either way, so results are bit-identical.
 //
 //   work:   gemm's work │ 32 partial sums per row │ each strip's next column │ the end of each list │ lists
 //

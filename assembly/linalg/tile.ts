@@ -1,7 +1,7 @@
 // The register tile of the dense matrix products: C ← A B, or C + A B, for up to 4 rows of C.
 //
 // A row of a narrow tile has 1 or 2 vectors, and a row of a wide tile has 4. Every element is summed in the order of k,
-// so all widths give the same bits.
+// so the results of all widths are bit-identical.
 //
 // The 16 sums of a wide tile fit into the registers only if V8 merges pairs of vectors into 256-bit instructions
 // (--experimental-wasm-revectorize). It can, because each pair is loaded and stored at adjacent constant offsets.

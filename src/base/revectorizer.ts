@@ -3,7 +3,7 @@
 
 export const revectorizerFlag = '--experimental-wasm-revectorize';
 
-/** Major versions of Node.js on which all kernels give the same bits with the flag: test/kernels/revectorized.test.ts. */
+/** Major versions of Node.js on which the flag leaves all kernels' results bit-identical: test/kernels/revectorized.test.ts. */
 export const testedNodeVersions: readonly number[] = [24, 26];
 
 export const wideTilesVariable = 'PERPETUUM_WIDE_TILES';

@@ -151,7 +151,7 @@ export function onEveryBuild(name: string, body: (lab: Lab) => void): void {
   }
 }
 
-/** The same for a matrix product, which must give the same bits with narrow and with wide tiles. */
+/** The same for a matrix product, whose results must be bit-identical with narrow and with wide tiles. */
 export function onEveryTile(name: string, body: (lab: Lab) => void): void {
   onEveryBuild(name, (lab) => {
     const narrow = lab.run(body, false);

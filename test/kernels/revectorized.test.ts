@@ -1,5 +1,5 @@
 // V8's revectorizer is experimental, and applies to every kernel. Hosts get its flag only on the versions of Node.js on
-// which all tests of kernels read the same bits with it, in optimized code. The versions come from conda-forge.
+// which all tests of kernels read bit-identical results with it, in optimized code. The versions come from conda-forge.
 import { execFile } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -35,7 +35,7 @@ for (const version of testedNodeVersions) {
     run(node, ['build/perpetuum.mjs', ...words], { PERPETUUM_WIDE_TILES: setting });
   let isInstalled = false;
 
-  longTest(`${title}: every kernel gives the same bits with the revectorizer`, async () => {
+  longTest(`${title}: every kernel is bit-identical with the revectorizer`, async () => {
     isInstalled = process.arch === 'x64' && installFromCondaForge(`nodejs=${version}`, prefix);
     if (!isInstalled)
       return void process.stdout.write(`SKIPPED ${title}: needs x64 and micromamba\n`);

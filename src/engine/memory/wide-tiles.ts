@@ -1,4 +1,4 @@
-// Tells the kernels whether to use the wide tiles of assembly/linalg/tile.ts. Both widths give the same bits, but unless
+// Tells the kernels whether to use the wide tiles of assembly/linalg/tile.ts. Results are bit-identical, but unless
 // V8 merges its vectors, a wide tile is the slower one.
 import { SystemError } from '../../base/errors.ts';
 import {

@@ -37,7 +37,7 @@ export const shardedColumns = { min: 1 << 14, always: 1 << 20 } as const;
 export const canShardVectors = ({ storage, columns, spill }: Samples): boolean =>
   storage === 'csr' && columns >= shardedColumns.min && spill === undefined;
 
-/** Partitions of the rows; undefined for the default. With at least 2, several hosts can give the bits of one. */
+/** Partitions of the rows; undefined for the default. With at least 2, results on one host and on several are bit-identical. */
 export function countPrimalPartitions(data: Samples): number | undefined {
   if (canShardVectors(data) && data.columns >= shardedColumns.always) return undefined;
   const [small, affordable] = [
