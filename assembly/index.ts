@@ -16,7 +16,7 @@ export { covariance_add, covariance_add_floats, covariance_matrix } from './lina
 export { symmetric_eigen } from './linalg/eigen';
 export { gemm_sparse } from './linalg/gemm-sparse';
 export { f32_gemm_strided, f64_gemm_strided } from './linalg/gemm-strided';
-export { gemm_pack, gemm_pack_rows, gemm } from './linalg/gemm';
+export { gemm_pack_rows, gemm_pack, gemm } from './linalg/gemm';
 export { symmetric_values, symmetric_rotate, symmetric_reflect } from './linalg/leading-eigen';
 export { rows_floats, rows_stride, row_scale_twice, f32_mirror, sparse_times, sparse_outer, rows_shift, f64_add_floats, factor_columns, factor_rows, rows_extent, rows_complete } from './linalg/products';
 export { rows_add_nonnegative, rows_add_shrunk, rows_add_revised } from './linalg/reduce';

@@ -154,46 +154,53 @@ function packTransposed(k: i32, bBytes: usize, B: usize, panel: usize): i32 {
   return k & ~3;
 }
 
-/** panels ← op(B), with 32 · k bytes for each 8 columns. The last panel is padded with zeros. */
-export function gemm_pack(transposed: i32, k: i32, n: i32, bBytes: i32, B: usize, panels: usize): void {
-  const across = <usize>(transposed ? bBytes : <i32>4), along = <usize>(transposed ? <i32>4 : bBytes);
-  for (let j = 0; j < n; j += 8, B += 8 * across) {
-    const columns = min(8, n - j);
-    const done = transposed && columns == 8 ? <usize>packTransposed(k, bBytes, B, panels) : 0;
-    const end = panels + (<usize>k << 5);
-    let from = B + done * along;
-    for (panels += done << 5; panels < end; panels += 32, from += along) {
-      if (!transposed && columns == 8) {
-        v128.store(panels, v128.load(from));
-        v128.store(panels, v128.load(from, 16), 16);
-        continue;
-      }
-      for (let i = 0; i < 8; i++) {
-        const value = i < columns ? load<f32>(from + <usize>i * across) : <f32>0;
-        store<f32>(panels + (<usize>i << 2), value);
-      }
-    }
+/** Packs rows [first, k) of up to 8 columns as a panel, one element at a time. Missing columns are 0. */
+function packElements(first: i32, k: i32, columns: i32, across: usize, along: usize, B: usize, panel: usize): void {
+  let from = B + <usize>first * along;
+  for (let to = panel + (<usize>first << 5), end = panel + (<usize>k << 5); to < end; to += 32, from += along) {
+    for (let i = 0; i < 8; i++) store<f32>(to + (<usize>i << 2), i < columns ? load<f32>(from + <usize>i * across) : <f32>0);
   }
 }
 
-/**
- * Packs `rows` of the k rows of B, which is not transposed. For rows [i, …) pass B + i · bBytes and panels + 32 i.
- * Two panels are filled at a time, so that each cache line of B is read once.
- */
-export function gemm_pack_rows(rows: i32, k: i32, n: i32, bBytes: i32, B: usize, panels: usize): void {
-  const panelBytes = <usize>k << 5;
-  let j = 0;
-  for (; j + 16 <= n; j += 16, B += 64, panels += 2 * panelBytes) {
-    let from = B;
-    for (let to = panels, end = panels + (<usize>rows << 5); to < end; to += 32, from += bBytes) {
-      const next = to + panelBytes;
-      v128.store(to, v128.load(from));
-      v128.store(to, v128.load(from, 16), 16);
-      v128.store(next, v128.load(from, 32));
-      v128.store(next, v128.load(from, 48), 16);
-    }
+/** Copies rows into 1 or 2 panels. Two use a whole cache line of B. */
+// @ts-ignore: decorator
+@inline
+function copyPanels(panels: i32, rows: i32, k: i32, bBytes: usize, from: usize, to: usize): void {
+  for (const end = to + (<usize>rows << 5); to < end; to += 32, from += bBytes) {
+    v128.store(to, v128.load(from));
+    v128.store(to, v128.load(from, 16), 16);
+    if (panels == 1) continue;
+    v128.store(to + (<usize>k << 5), v128.load(from, 32));
+    v128.store(to + (<usize>k << 5), v128.load(from, 48), 16);
   }
-  for (; j < n; j += 8, B += 32, panels += panelBytes) gemm_pack(0, rows, min(8, n - j), bBytes, B, panels);
+}
+
+/** Rows of B that are packed into all panels before the next: more would evict each other if they are 2ⁿ bytes apart. */
+const PACKED_ROWS: i32 = 8;
+
+/** Packs `rows` of the k rows of B, which is not transposed. For rows [i, …) pass B + i · bBytes and panels + 32 i. */
+export function gemm_pack_rows(rows: i32, k: i32, n: i32, bBytes: i32, B: usize, panels: usize): void {
+  for (; rows > 0; rows -= PACKED_ROWS, B += PACKED_ROWS * bBytes, panels += PACKED_ROWS * 32) {
+    const count = min(rows, PACKED_ROWS);
+    let left = B, panel = panels;
+    for (const last = B + (<usize>(n & ~15) << 2); left < last; left += 64, panel += <usize>k << 6) {
+      copyPanels(2, count, k, bBytes, left, panel);
+    }
+    if (n & 8) copyPanels(1, count, k, bBytes, left, panel), left += 32, panel += <usize>k << 5;
+    if (n & 7) packElements(0, count, n & 7, 4, bBytes, left, panel);
+  }
+}
+
+/** panels ← op(B), with 32 · k bytes for each 8 columns. The last panel is padded with zeros. */
+export function gemm_pack(transposed: i32, k: i32, n: i32, bBytes: i32, B: usize, panels: usize): void {
+  if (!transposed) {
+    gemm_pack_rows(k, k, n, bBytes, B, panels);
+    return;
+  }
+  for (let j = 0; j < n; j += 8, B += 8 * <usize>bBytes, panels += <usize>k << 5) {
+    const columns = min(8, n - j);
+    packElements(columns == 8 ? packTransposed(k, bBytes, B, panels) : 0, k, columns, bBytes, 4, B, panels);
+  }
 }
 
 /** Packs `rows` rows of op(A) from `top` on, and `depth` columns from `first` on, as strips in `work`. */
