@@ -37,7 +37,9 @@ export { makePipeline, Pipeline, type NamedPipeline } from './apps/api/pipelines
 export { ScalerModel } from './apps/api/pipelines/scaler-model.ts';
 export {
   MinMaxScaler,
+  RobustScaler,
   StandardScaler,
+  type RobustScalerOptions,
   type MinMaxScalerOptions,
   type Scaler,
   type StandardScalerOptions,
@@ -46,7 +48,13 @@ export { makeScorer, type ScorerOptions, type Scorings } from './apps/api/select
 export type { FoldColumns } from './apps/api/selection/scoring-columns.ts';
 export type { FoldSource } from './apps/api/selection/split-lists.ts';
 export * from './apps/api/selection/splitters.ts';
-export * from './apps/api/unavailable.ts';
+export * from './apps/api/selection/linear-cv.ts';
+export * from './apps/api/selection/partial-dependence.ts';
+export * from './apps/api/selection/score-curves.ts';
+export * from './apps/api/pipelines/polynomial-features.ts';
+export * from './apps/api/estimators/dummy-classifier.ts';
+export * from './apps/api/datasets.ts';
+export * from './base/compat/unavailable.ts';
 export type { AnyLabel, Label } from './apps/api/inputs/labels.ts';
 export type { PredictOptions } from './apps/api/options/predict-options.ts';
 export type { RowChecks } from './apps/api/fitted/strict.ts';
@@ -60,6 +68,7 @@ export {
 export type { PredictionInterval } from './models/anywhere/row-model.ts';
 export { clone } from './apps/api/estimators/clone.ts';
 export { load } from './apps/api/fitted/load.ts';
+export { toBytes } from './apps/api/fitted/model-bytes.ts';
 export type { FitTargets, TargetLists } from './apps/api/estimators/fit-targets.ts';
 export type { ExplainOptions, ShapOptions } from './apps/api/fitted/explain-request.ts';
 export type {
@@ -87,7 +96,7 @@ export type {
 } from './apps/api/fitted/recommend-all.ts';
 export type { Pair, Pairs, Rating, Triples } from './apps/api/inputs/rating-rows.ts';
 export type { Id } from './models/factors/mf/ids.ts';
-export { readTable, type ReadTableOptions } from './apps/api/tables/read-table.ts';
+export { readCsv, readTable, type ReadTableOptions } from './apps/api/tables/read-table.ts';
 export type { DataTable } from './apps/api/tables/data-table.ts';
 export { convert, train } from './apps/api/train/jobs.ts';
 export type * from './apps/api/train/train-options.ts';

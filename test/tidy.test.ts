@@ -114,7 +114,7 @@ test('tidy: only tests import tests, and examples import only the library', () =
 const packages: Readonly<Record<string, readonly string[]>> = {
   buffer: ['src/apps/tab/node/globals.ts'],
   '@noble/hashes': ['src/apps/tab/node/crypto.ts'],
-  fflate: ['src/apps/tab/page/zip.ts'],
+  fflate: ['src/base/zip.ts'],
   '@msgpack/msgpack': ['src/base/message-pack.ts'],
   comlink: ['src/engine/supervisor/', 'actors/'],
   piscina: ['src/data/loader-pool.ts'],

@@ -5,6 +5,8 @@
 // g is the gradient of the smooth part at u, and is kept up to date. G is f32 with a row stride of `stride`, a multiple
 // of 4; the vectors are f64.
 //
+// With `nonNegative`, u ≥ 0.
+//
 // Coordinate descent (Friedman et al. 2010) finds the support and the signs. It is slow for correlated variables, so
 // conjugate gradients then minimize over the free variables, u ≠ 0 (gradient projection, Nocedal & Wright, chapter 16).
 import { high64, low64, madd, hsum } from '../simd';
@@ -12,32 +14,39 @@ import { high64, low64, madd, hsum } from '../simd';
 /** Maximum number of step lengths that the line search tries, halving the step each time. */
 const TRIALS: i32 = 12;
 
+/** How strongly a negative gradient pulls a variable away from 0. It is negative if it pulls against the constraint. */
+// @ts-ignore: decorator
+@inline
+export function pull(nonNegative: i32, descent: f64): f64 {
+  return nonNegative ? descent : abs<f64>(descent);
+}
+
 /** Distance of −g_j from the subdifferential of λ₁|u_j|, which is 0 at the optimum. */
 // @ts-ignore: decorator
 @inline
-function violation(g: f64, u: f64, l1: f64): f64 {
+function violation(nonNegative: i32, g: f64, u: f64, l1: f64): f64 {
   if (u > 0) return abs<f64>(g + l1);
   if (u < 0) return abs<f64>(g - l1);
-  return max<f64>(0, abs<f64>(g) - l1);
+  return max<f64>(0, pull(nonNegative, -g) - l1);
 }
 
 /** Returns the largest optimality violation of `count` variables, each divided by its unit (1 if `units` is 0). */
-export function block_violation(count: i32, g: usize, u: usize, l1: usize, units: usize): f64 {
+export function block_violation(count: i32, nonNegative: i32, g: usize, u: usize, l1: usize, units: usize): f64 {
   let largest: f64 = 0;
   for (let j: usize = 0; j < <usize>count << 3; j += 8) {
-    const distance = violation(load<f64>(g + j), load<f64>(u + j), load<f64>(l1 + j));
+    const distance = violation(nonNegative, load<f64>(g + j), load<f64>(u + j), load<f64>(l1 + j));
     largest = max<f64>(largest, units ? distance / load<f64>(units + j) : distance);
   }
   return largest;
 }
 
 /** Lists the variables that are nonzero or violate optimality. Returns their number. */
-export function block_active(count: i32, g: usize, u: usize, l1: usize, list: usize): i32 {
+export function block_active(count: i32, nonNegative: i32, g: usize, u: usize, l1: usize, list: usize): i32 {
   let length: usize = 0;
   for (let j: usize = 0; j < <usize>count; j++) {
     const at = j << 3;
     const value = load<f64>(u + at);
-    if (value == 0 && abs<f64>(load<f64>(g + at)) <= load<f64>(l1 + at)) continue;
+    if (value == 0 && pull(nonNegative, -load<f64>(g + at)) <= load<f64>(l1 + at)) continue;
     store<i32>(list + (length << 2), <i32>j);
     length++;
   }
@@ -97,7 +106,7 @@ function addRow(n: i32, a: f64, row: usize, g: usize): void {
  * values. Returns the largest violation that a step removed, divided by the variable's unit.
  */
 export function block_sweep(
-  count: i32, stride: i32, G: usize, l1: usize, l2: usize, g: usize, u: usize, units: usize,
+  count: i32, stride: i32, nonNegative: i32, G: usize, l1: usize, l2: usize, g: usize, u: usize, units: usize,
 ): f64 {
   let largest: f64 = 0;
   for (let j: usize = 0; j < <usize>count; j++) {
@@ -108,7 +117,7 @@ export function block_sweep(
     if (!(h > 0)) continue;
     const before = load<f64>(u + at);
     const z = h * before - load<f64>(g + at);
-    const size = max<f64>(0, abs<f64>(z) - load<f64>(l1 + at)) / h;
+    const size = max<f64>(0, pull(nonNegative, z) - load<f64>(l1 + at)) / h;
     const after = z < 0 ? -size : size;
     const change = after - before;
     if (change == 0) continue;

@@ -7,9 +7,11 @@
 //   D = s y'r/n − s²/2 (‖r‖²/n + λ₂ Σ (ωu)²)      s = min(1, λ₁ / max_j |g_j|/ω_j)
 //   or, with λ₂ > 0,  y'r/n − ‖r‖²/2n − Σ max(0, |x̃_j'r|/nω_j − λ₁)²/2λ₂
 //
+// With `nonNegative`, u ≥ 0, and only a positive −g_j or x̃_j'r counts in these maxima.
 // P exceeds the optimum by at most P − D. Screening: Ndiaye et al. 2017, "Gap safe screening rules".
 
 import { resolveColumn, openRow, rowColumns, rowValues, STORAGE_F32 } from '../data';
+import { pull } from './block';
 
 /** Copies the labels of a directory's rows, from f32 to f64. */
 export function targets_widen(count: i32, directory: usize, out: usize): void {
@@ -137,7 +139,7 @@ export function lasso_fold(
  * max |c − λ₂ ω² u|/ω, Σ ω|u|, Σ (ωu)², Σ max(0, |c|/ω − λ₁)² and the number of u ≠ 0.
  */
 export function lasso_scan(
-  count: i32, list: usize, l1: f64, l2: f64, c: usize, u: usize, omega: usize, out: usize,
+  count: i32, list: usize, nonNegative: i32, l1: f64, l2: f64, c: usize, u: usize, omega: usize, out: usize,
 ): void {
   let maxSlope: f64 = 0, l1Norm: f64 = 0, squares: f64 = 0, excessSquares: f64 = 0, nonzeros: f64 = 0;
   for (let k: usize = 0; k < <usize>count; k++) {
@@ -145,8 +147,8 @@ export function lasso_scan(
     const o = load<f64>(omega + j);
     if (!(o > 0)) continue;
     const value = o * load<f64>(u + j), slope = load<f64>(c + j) / o;
-    maxSlope = max<f64>(maxSlope, abs<f64>(slope - l2 * value));
-    const excess = max<f64>(0, abs<f64>(slope) - l1);
+    maxSlope = max<f64>(maxSlope, pull(nonNegative, slope - l2 * value));
+    const excess = max<f64>(0, pull(nonNegative, slope) - l1);
     excessSquares += excess * excess;
     if (value == 0) continue;
     l1Norm += abs<f64>(value);
@@ -191,14 +193,14 @@ export function lasso_screen(
  * `out` and |c| − λ₁ ω to `priorities`. Returns their count.
  */
 export function lasso_violators(
-  count: i32, list: usize, l1: f64,
+  count: i32, list: usize, nonNegative: i32, l1: f64,
   c: usize, omega: usize, slotOf: usize, out: usize, priorities: usize,
 ): i32 {
   let length: usize = 0;
   for (let k: usize = 0; k < <usize>count; k++) {
     const j = resolveColumn(list, k);
     const o = load<f64>(omega + (j << 3));
-    const violation = abs<f64>(load<f64>(c + (j << 3))) - l1 * o;
+    const violation = pull(nonNegative, load<f64>(c + (j << 3))) - l1 * o;
     if (!(o > 0) || !(violation > 0) || load<i32>(slotOf + (j << 2)) >= 0) continue;
     store<i32>(out + (length << 2), <i32>j);
     store<f64>(priorities + (length << 3), violation);
@@ -212,14 +214,14 @@ export function lasso_violators(
  * Checks the listed variables, or all if `list` is 0.
  */
 export function lasso_active(
-  count: i32, list: usize, l1: f64, c: usize, u: usize, omega: usize, out: usize,
+  count: i32, list: usize, nonNegative: i32, l1: f64, c: usize, u: usize, omega: usize, out: usize,
 ): i32 {
   let length: usize = 0;
   for (let k: usize = 0; k < <usize>count; k++) {
     const variable = resolveColumn(list, k);
     const j = variable << 3;
     const o = load<f64>(omega + j);
-    if (load<f64>(u + j) == 0 && !(o > 0 && abs<f64>(load<f64>(c + j)) > l1 * o)) continue;
+    if (load<f64>(u + j) == 0 && !(o > 0 && pull(nonNegative, load<f64>(c + j)) > l1 * o)) continue;
     store<i32>(out + (length << 2), <i32>variable);
     length++;
   }

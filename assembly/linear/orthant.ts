@@ -25,9 +25,10 @@ function storePair(at: usize, pair: v128, isLast: bool): void {
 /**
  * Writes the pseudo-gradient; `mask`, which is 1 for free variables and else 0; and the preconditioner mask / (1 + λ₂_j),
  * the inverse of the Hessian's diagonal for columns of variance 1. Returns the violation max |p_j| / units_j.
+ * With `nonNegative`, no variable leaves 0 downwards.
  */
 export function orthant_gradient(
-  count: i32, g: usize, u: usize, l1: usize, l2: usize, units: usize,
+  count: i32, nonNegative: i32, g: usize, u: usize, l1: usize, l2: usize, units: usize,
   pseudo: usize, mask: usize, preconditioner: usize,
 ): f64 {
   const zero = f64x2.splat(0), one = f64x2.splat(1), sign = f64x2.splat(-0.0);
@@ -39,7 +40,7 @@ export function orthant_gradient(
     const isNonzero = f64x2.ne(value, zero);
     const signed = f64x2.add(slope, v128.or(penalty, v128.and(value, sign)));
     const shrunk = v128.or(f64x2.pmax(zero, f64x2.sub(f64x2.abs(slope), penalty)), v128.and(slope, sign));
-    const p = v128.bitselect(signed, shrunk, isNonzero);
+    const p = v128.bitselect(signed, nonNegative ? f64x2.pmin(shrunk, zero) : shrunk, isNonzero);
     const isFree = v128.and(one, v128.or(isNonzero, f64x2.ne(p, zero)));
     storePair(pseudo + j, p, isLast);
     storePair(mask + j, isFree, isLast);

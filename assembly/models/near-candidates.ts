@@ -3,7 +3,7 @@
 // is full. About k of them are then needed, instead of k ln(n / k).
 //
 //   candidates   header │ max-heap of k upper bounds (f32), and a sentinel │ entries {lower bound f32, point i32}
-import { insertNeighbour, worstDistance } from './near-distance';
+import { insertNeighbour, isBall, worstDistance } from './near-distance';
 
 const HEADER_BYTES: usize = 28;
 
@@ -79,7 +79,7 @@ export function pruneCandidates(row: Candidates): void {
 // @ts-ignore: decorator
 @inline
 export function tightenLimit(row: Candidates, upper: f32): void {
-  if (!(upper > 0 && upper < row.limit)) return;
+  if (!(upper > 0 && upper < row.limit) || isBall(row.list, row.k)) return;
   const heap = changetype<usize>(row) + HEADER_BYTES;
   replaceMaximum(heap, row.k, reinterpret<u32>(upper));
   if (load<f32>(heap) < row.limit) row.limit = load<f32>(heap);

@@ -1,6 +1,7 @@
 // The distance that ranks neighbours, and the lists of the nearest points. All searches of neighbours.ts end here, so
 // they find the same points.
 import { hsum, madd } from '../simd';
+import { Ball, BALL_MARKER, visitBall } from './near-ball';
 
 /** Rounding error of a squared distance per column, relative to ‖x‖² + ‖y‖². */
 export const ROUNDING: f32 = 2.5e-7;
@@ -12,11 +13,19 @@ export function worstDistance(list: usize, k: i32): f32 {
   return load<f32>(list + (<usize>(k - 1) << 3));
 }
 
+/** True if a radius search has put a ball in the place of the list. */
+// @ts-ignore: decorator
+@inline
+export function isBall(list: usize, k: i32): bool {
+  return load<i32>(list + (<usize>(k - 1) << 3), 4) == BALL_MARKER;
+}
+
 /** Inserts a point into a list, and returns false if it is too far. Ties go to the lower index. */
 export function insertNeighbour(list: usize, k: i32, distance: f32, point: i32): bool {
   const key = <u64>reinterpret<u32>(distance) << 32 | <u64>point;
   let at = list + (<usize>(k - 1) << 3);
   if (!(distance < Infinity) || rotl<u64>(load<u64>(at), 32) < key) return false;
+  if (isBall(list, k)) return visitBall(changetype<Ball>(list), point);
   for (; at >= list + 32 && load<f32>(at - 32) > distance; at -= 32) {
     v128.store(at - 8, v128.load(at - 16));
     v128.store(at - 24, v128.load(at - 32));

@@ -3,6 +3,7 @@
 //
 //   work   tree │ gaps │ nodes; the children of node i are 2i and 2i + 1 │ point indices in leaf order │ their columns
 import { addSquare, insertNeighbour, worstDistance } from './near-distance';
+import { MANHATTAN } from './near-metric';
 
 const LEAF_POINTS: usize = 96;
 /** Number of points from which a split is chosen. */
@@ -24,8 +25,9 @@ class Tree {
   skip: i32;
   k: i32;
   list: usize;
+  isManhattan: bool;
 }
-const TREE_BYTES: usize = 48;
+const TREE_BYTES: usize = 64;
 
 /** `column` and `middle` are byte offsets. The points before `middle` are less than `split`. */
 @unmanaged
@@ -80,17 +82,25 @@ function buildNode(tree: Tree, index: usize, begin: usize, end: usize): void {
   buildNode(tree, 2 * index + 1, middle, end);
 }
 
+// @ts-ignore: decorator
+@inline
+function addTerm(isManhattan: bool, sum: v128, difference: v128): v128 {
+  return isManhattan ? f32x4.add(sum, f32x4.abs(difference)) : addSquare(sum, difference);
+}
+
 /** Measures 16 points at a time. Their distances go to the 64 bytes before the nodes. */
-function scanLeaf(tree: Tree, begin: usize, end: usize): void {
+// @ts-ignore: decorator
+@inline
+function scanLeaf(isManhattan: bool, tree: Tree, begin: usize, end: usize): void {
   const rowEnd = tree.row + tree.rowBytes, columnBytes = tree.columnBytes, distances = tree.nodes - 64;
   for (; begin < end; begin += 64) {
     let a = f32x4.splat(0), b = a, c = a, d = a;
     for (let x = tree.row, y = tree.columns + begin; x < rowEnd; x += 4, y += columnBytes) {
       const value = v128.load32_splat(x);
-      a = addSquare(a, f32x4.sub(value, v128.load(y)));
-      b = addSquare(b, f32x4.sub(value, v128.load(y, 16)));
-      c = addSquare(c, f32x4.sub(value, v128.load(y, 32)));
-      d = addSquare(d, f32x4.sub(value, v128.load(y, 48)));
+      a = addTerm(isManhattan, a, f32x4.sub(value, v128.load(y)));
+      b = addTerm(isManhattan, b, f32x4.sub(value, v128.load(y, 16)));
+      c = addTerm(isManhattan, c, f32x4.sub(value, v128.load(y, 32)));
+      d = addTerm(isManhattan, d, f32x4.sub(value, v128.load(y, 48)));
     }
     const worst = f32x4.splat(worstDistance(tree.list, tree.k));
     let lanes = i8x16.bitmask(i8x16.narrow_i16x8_s(
@@ -115,7 +125,8 @@ function scanLeaf(tree: Tree, begin: usize, end: usize): void {
 
 function searchNode(tree: Tree, index: usize, begin: usize, end: usize): void {
   if (isLeaf(tree, index, begin, end)) {
-    scanLeaf(tree, begin, end);
+    if (tree.isManhattan) scanLeaf(true, tree, begin, end);
+    else scanLeaf(false, tree, begin, end);
     return;
   }
   const node = changetype<Node>(tree.nodes + index * NODE_BYTES), middle = node.middle, gaps = tree.gaps;
@@ -125,7 +136,9 @@ function searchNode(tree: Tree, index: usize, begin: usize, end: usize): void {
   store<f32>(gaps + node.column, gap);
   // Summed in the order of a distance. Rounding is monotonic, so the bound needs no margin.
   let bound: f32 = 0;
-  for (let at = gaps, last = gaps + tree.rowBytes; at < last; at += 4) bound += load<f32>(at) * load<f32>(at);
+  for (let at = gaps, last = gaps + tree.rowBytes; at < last; at += 4) {
+    bound += tree.isManhattan ? abs(load<f32>(at)) : load<f32>(at) * load<f32>(at);
+  }
   if (!(bound > worstDistance(tree.list, tree.k))) {
     if (gap < 0) searchNode(tree, 2 * index + 1, middle, end);
     else searchNode(tree, 2 * index, begin, middle);
@@ -139,9 +152,9 @@ function treeWorkBytes(count: i32, d: i32, points: i32): usize {
   return TREE_BYTES + gaps + <usize>count * NODE_BYTES + order + <usize>d * (order + 64);
 }
 
-/** Like near_search, for points with few columns. It needs no candidates. */
+/** Like near_search, for points with few columns, and for the Manhattan metric. It needs no candidates. */
 export function near_search_tree(
-  count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
+  count: i32, d: i32, metric: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, lists: usize, work: usize,
 ): void {
   const tree = changetype<Tree>(work), rowBytes = <usize>d << 2, end = <usize>(last - first) << 2, columnBytes = end + 64;
   const gaps = work + TREE_BYTES, nodes = gaps + rowBytes + 64, order = nodes + <usize>count * NODE_BYTES, columns = order + end;
@@ -154,6 +167,7 @@ export function near_search_tree(
   tree.columns = columns;
   tree.columnBytes = columnBytes;
   tree.k = k;
+  tree.isManhattan = metric == MANHATTAN;
   memory.fill(gaps, 0, rowBytes);
   for (let at: usize = 0; at < end; at += 4) store<i32>(order + at, first++);
   buildNode(tree, 1, 0, end);

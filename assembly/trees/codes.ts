@@ -1,4 +1,6 @@
 // Reads the codes of a node's rows in one column. Splits compare codes: a code is a bin, or a category's rank.
+import { uniform } from '../random';
+import { MISSING } from './bins';
 import { ForestJob } from './job';
 import { tryMultiTarget } from './multi-target';
 import { findSparseBin } from './sparse';
@@ -72,10 +74,31 @@ export function readCodes(job: ForestJob, column: i32, lo: i32, m: i32): i32 {
   return (<i32>minCode << 8) | maxCode;
 }
 
+/** The last left code of a random split (Geurts, Ernst and Wehenkel 2006). Needs minCode < maxCode. */
+export function drawCut(job: ForestJob, minCode: i32, maxCode: i32): i32 {
+  return minCode + <i32>(uniform(job.random) * <f64>(maxCode - minCode));
+}
+
+/** Merges the codes on each side of a random cut, which leaves only that split to try. Returns minimum << 8 | maximum. */
+function mergeAroundCut(job: ForestJob, m: i32, minCode: i32, maxCode: i32): i32 {
+  const codes = job.codes, end = codes + <usize>m, hasMissing = maxCode == MISSING;
+  let last = hasMissing ? minCode : maxCode;
+  for (let at = codes; hasMissing && at < end; at++) if (load<u8>(at) != MISSING) last = max(last, <i32>load<u8>(at));
+  if (last == minCode) return minCode << 8 | maxCode;
+  const cut = drawCut(job, minCode, last), low = i8x16.splat(<i8>cut), high = i8x16.splat(<i8>(cut + 1));
+  for (let at = codes; at < end; at += 16) {
+    const values = v128.load(at), isMissing = i8x16.eq(values, i8x16.splat(<i8>MISSING));
+    v128.store(at, v128.or(i8x16.min_u(i8x16.max_u(values, low), high), isMissing));
+  }
+  return cut << 8 | (hasMissing ? MISSING : cut + 1);
+}
+
 /** Tries the splits of a node by a column, row by row. Returns false if all rows have the same bin. */
 export function tryCodes(job: ForestJob, column: i32, lo: i32, m: i32): bool {
-  const codes = readCodes(job, column, lo, m), minCode = codes >> 8, maxCode = codes & 255;
-  if (minCode == maxCode) return false;
+  let range = readCodes(job, column, lo, m);
+  if (range >> 8 == (range & 255)) return false;
+  if (job.isRandom) range = mergeAroundCut(job, m, range >> 8, range & 255);
+  const minCode = range >> 8, maxCode = range & 255;
   if (job.targetCount > 0) tryMultiTarget(job, column, lo, m, minCode, maxCode);
   else tryColumn(job, column, lo, m, minCode, maxCode);
   return true;

@@ -5,10 +5,12 @@
 import { uniform } from '../random';
 import { MISSING } from './bins';
 import { isCategory, columnRanks, readBins, readCodes, tryCodes } from './codes';
+import { computeGain, termChange } from './criterion';
 import { ForestJob } from './job';
 import { hasMissing, partitionSparse, searchSparse } from './sparse-split';
 import { writeMultiTargetLeaf, sumMultiTarget } from './multi-target';
 import { rankCategories } from './split';
+import { dequeueSplit, enqueueSplit } from './split-queue';
 import { CATEGORY, CLASS, MISSING_LEFT, MIXTURE } from './walk';
 
 /** Binary search: the first of n rows whose cumulative weight, in `ends` (f64), exceeds `target`. */
@@ -20,13 +22,13 @@ function searchCumulative(n: i32, ends: usize, target: f64): i32 {
 
 /**
  * Draws a bootstrap sample of n rows: writes how often each was drawn to `counts` (i32), and sets the bits of the drawn
- * rows in `bag`, unless their weight (f32) is 0. If `ends` is 0, it draws n rows uniformly. Otherwise it draws `draws`
- * rows by the cumulative weights `ends` (f64). random: the generator's state.
+ * rows in `bag`, unless their weight (f32) is 0. It draws `draws` rows by the cumulative weights `ends` (f64), or
+ * uniformly if that is 0. With 0 draws it takes every row once. random: the generator's state.
  */
 export function forest_draw(n: i32, draws: i32, random: usize, ends: usize, weights: usize, counts: usize, bag: usize): void {
   const totalWeight = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
-  memory.fill(counts, 0, <usize>n << 2);
-  for (let i = ends ? draws : n; i > 0; i--) {
+  for (let at = counts, end = counts + (<usize>n << 2); at < end; at += 4) store<i32>(at, i32(draws == 0));
+  for (let i = draws; i > 0; i--) {
     const target = uniform(random) * totalWeight, at = counts + (<usize>(ends ? searchCumulative(n, ends, target) : <i32>target) << 2);
     store<i32>(at, load<i32>(at) + 1);
   }
@@ -98,7 +100,7 @@ function sumNode(job: ForestJob, lo: i32, m: i32): bool {
       const y = load<i32>(targets + i), w = <f64>load<f32>(weights + i), cell = totals + (<usize>y << 3), classWeight = load<f64>(cell);
       changedBits |= y ^ first;
       W += w;
-      squares += w * (classWeight + classWeight + w);
+      squares += termChange(job.isEntropy, classWeight, w);
       store<f64>(cell, classWeight + w);
     }
   }
@@ -125,7 +127,7 @@ function sumRoot(job: ForestJob, m: i32): void {
  */
 function searchSplit(job: ForestJob, lo: i32, m: i32): i32 {
   const d = job.columns, tries = job.tries, order = job.order;
-  job.score = -1;
+  job.score = -Infinity;
   let examined = 0, tried = 0;
   for (let t = 0; t < d && tried < tries && (t < tries || tried > 0); t++) {
     const a = order + (<usize>t << 2), b = a + (<usize>(uniform(job.random) * <f64>(d - t)) << 2), column = load<i32>(b);
@@ -251,38 +253,65 @@ function push(job: ForestJob, node: i32, first: i32, last: i32, level: i32): voi
   job.open = openCount + 1;
 }
 
+/** Gives a node its children, whose rows meet at `middle`. */
+function openChildren(job: ForestJob, node: i32, lo: i32, middle: i32, hi: i32, level: i32): void {
+  const child = job.nodeCount, isLarger = middle - lo > hi - middle;
+  store<i32>(job.nodes + (<usize>node << 4), child, 8);
+  job.nodeCount = child + 2;
+  // The smaller child is split next, which keeps the stack short.
+  if (isLarger) push(job, child, lo, middle, level + 1);
+  push(job, child + 1, middle, hi, level + 1);
+  if (!isLarger) push(job, child, lo, middle, level + 1);
+}
+
+@inline
+function hasAllLeaves(job: ForestJob): bool {
+  return job.queue != 0 && job.nodeCount + 1 >> 1 >= job.maxLeaves;
+}
+
+/** Makes the top of the stack a leaf, or splits it. Returns the number of cells that it has read. */
+function visitNode(job: ForestJob): i64 {
+  job.open--;
+  const entry = job.stack + (<usize>job.open << 4);
+  const node = load<i32>(entry), lo = load<i32>(entry, 4), hi = load<i32>(entry, 8), level = load<i32>(entry, 12);
+  const m = hi - lo, to = job.nodes + (<usize>node << 4), stats = job.nodeStats + (<usize>node << 3);
+  const T = job.targetCount, differs = T > 0 ? sumMultiTarget(job, lo, m) : sumNode(job, lo, m), W = job.weight;
+  store<f32>(stats, 0);
+  store<f32>(stats, <f32>W, 4);
+  const isLeaf = !differs || level == job.depth || m < job.minSplit || W < 2 * <f64>job.minWeight || hasAllLeaves(job);
+  const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : job.starts ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
+  const gain = isLeaf || job.score == -Infinity ? -1 : computeGain(job);
+  if (gain < job.minDecrease * <f64>max(T, 1) * <f64>load<f32>(job.nodeStats, 4)) {
+    if (T > 0) writeMultiTargetLeaf(job, to, lo, m);
+    else writeLeaf(job, to, lo, m, differs);
+    return cells + examined;
+  }
+  store<f32>(stats, <f32>gain);
+  const middle = lo + partitionRows(job, lo, m, writeSplit(job, to, lo, m));
+  if (middle - lo > hi - middle && job.missingSide == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
+  if (load<i32>(to, 12) == (CATEGORY | MISSING_LEFT)) addAbsentCategories(job, to);
+  if (job.queue) {
+    // Until the node has children, their field holds `middle`.
+    store<i32>(to, middle, 8);
+    enqueueSplit(job, v128.load(entry));
+  } else openChildren(job, node, lo, middle, hi, level);
+  return cells + examined;
+}
+
+/** Takes the split with the largest gain. If the tree has all its leaves, the node is visited again, to become one. */
+function takeBestSplit(job: ForestJob): void {
+  const entry = dequeueSplit(job), node = i32x4.extract_lane(entry, 0), level = i32x4.extract_lane(entry, 3);
+  const lo = i32x4.extract_lane(entry, 1), hi = i32x4.extract_lane(entry, 2);
+  if (hasAllLeaves(job)) push(job, node, lo, hi, level);
+  else openChildren(job, node, lo, load<i32>(job.nodes + (<usize>node << 4), 8), hi, level);
+}
+
 /** Grows a tree until it is complete or `budget` cells were processed. Returns the number of open nodes. */
 export function forest_grow(state: usize, budget: i32): i32 {
   const job = changetype<ForestJob>(state);
-  while (job.open > 0 && budget > 0) {
-    const top = job.open - 1, entry = job.stack + (<usize>top << 4);
-    const node = load<i32>(entry), lo = load<i32>(entry, 4), hi = load<i32>(entry, 8), level = load<i32>(entry, 12);
-    const m = hi - lo, to = job.nodes + (<usize>node << 4), stats = job.nodeStats + (<usize>node << 3);
-    job.open = top;
-    const T = job.targetCount, differs = T > 0 ? sumMultiTarget(job, lo, m) : sumNode(job, lo, m);
-    const W = job.weight, squares = job.squares;
-    store<f32>(stats, 0);
-    store<f32>(stats, <f32>W, 4);
-    const isLeaf = !differs || level == job.depth || m < job.minSplit || W < 2 * <f64>job.minWeight;
-    const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : job.starts ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
-    budget = <i32>max<i64>(0, <i64>budget - cells - examined - 16);
-    if (isLeaf || job.score < 0) {
-      if (T > 0) writeMultiTargetLeaf(job, to, lo, m);
-      else writeLeaf(job, to, lo, m, differs);
-      continue;
-    }
-    const parentScore = T > 0 || job.classes > 0 ? squares / W : squares * squares / W;
-    store<f32>(stats, <f32>max<f64>(0, job.score - parentScore));
-    const child = job.nodeCount, bin = writeSplit(job, to, lo, m), middle = lo + partitionRows(job, lo, m, bin);
-    store<i32>(to, child, 8);
-    job.nodeCount = child + 2;
-    const isLarger = middle - lo > hi - middle;
-    if (isLarger && job.missingSide == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
-    if (load<i32>(to, 12) == (CATEGORY | MISSING_LEFT)) addAbsentCategories(job, to);
-    // The smaller child is split next, which keeps the stack short.
-    if (isLarger) push(job, child, lo, middle, level + 1);
-    push(job, child + 1, middle, hi, level + 1);
-    if (!isLarger) push(job, child, lo, middle, level + 1);
+  for (let left = <i64>budget; left > 0 && job.open + job.queued > 0; left -= 16) {
+    if (job.open > 0) left -= visitNode(job);
+    else takeBestSplit(job);
   }
-  return job.open;
+  return job.open + job.queued;
 }

@@ -51,7 +51,7 @@ export class ForestJob {
   minSplit: i32;
   /** Σ weights of the node's rows. */
   weight: f64;
-  /** Classification: Σ (weight of a class)². Regression: Σ weight · target. */
+  /** Classification: Σ φ(weight of a class). Regression: Σ weight · target. */
   squares: f64;
   /** The class of a pure node, or the most frequent one of the root. */
   top: i32;
@@ -77,6 +77,16 @@ export class ForestJob {
   tallies: usize;
   varying: usize;
   listed: usize;
+  /** 1: the criterion is the entropy (criterion.ts). */
+  isEntropy: i32;
+  /** 1: each column offers one random split. */
+  isRandom: i32;
+  /** With a limit on the leaves: a heap of `queued` open nodes whose splits are known (split-queue.ts). Otherwise 0. */
+  queue: usize;
+  queued: i32;
+  maxLeaves: i32;
+  /** Minimum decrease of the impurity by a split, weighted by the node's share of the tree's rows. */
+  minDecrease: f64;
 
   @inline get random(): usize {
     return changetype<usize>(this) + offsetof<ForestJob>('randomLow');

@@ -1,4 +1,4 @@
-// Trees of a forest that predict several targets. The score of a split (split.ts) is the sum of the targets' scores,
+// Trees of a forest that predict several targets. The score of a split (criterion.ts) is the sum of the targets' scores,
 // and a leaf has a mixture with the means of all targets.
 //
 //   `targets`    rows × T    numbers (f32), or classes (i32); the classes of a target are numbered after those of
@@ -6,6 +6,7 @@
 //   `totals`, `left`  Σ weight · value for each numeric target, or Σ weight for each class
 import { ForestJob } from './job';
 import { MISSING } from './bins';
+import { scoreTerms, termChange } from './criterion';
 import { LAST_BIN, offerSplit, sortRows } from './split';
 import { MIXTURE } from './walk';
 
@@ -42,7 +43,7 @@ export function sumMultiTarget(job: ForestJob, lo: i32, m: i32): bool {
     for (let t: usize = 0; t < T; t++) {
       const cell = totals + accumulatorOffset(K, rowTargets, t), sum = load<f64>(cell), amount = rowContribution(K, rowTargets, t, w);
       differs = differs || load<i32>(rowTargets + (t << 2)) != load<i32>(first + (t << 2));
-      squares += amount * (sum + sum + amount);
+      squares += termChange(job.isEntropy, sum, amount);
       store<f64>(cell, sum + amount);
     }
     W += w;
@@ -82,7 +83,7 @@ function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, mi
   const K = job.classes, T = <usize>job.targetCount, table = job.targets;
   const rows = job.treeRows + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const codes = job.codes, sorted = job.sorted, left = job.left, totals = job.totals;
-  const W = job.weight, minWeight = <f64>job.minWeight;
+  const W = job.weight, minWeight = <f64>job.minWeight, isEntropy = job.isEntropy;
   let a: f64 = 0, b = job.squares, L: f64 = 0;
   clear(job, left, rows, m);
   // If missing values go left, their rows come first.
@@ -92,19 +93,19 @@ function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, mi
     for (let t: usize = 0; t < T; t++) {
       const cell = accumulatorOffset(K, rowTargets, t), amount = rowContribution(K, rowTargets, t, w), sum = load<f64>(left + cell);
       const rest = load<f64>(totals + cell) - sum;
-      a += amount * (sum + sum + amount);
-      b -= amount * (rest + rest - amount);
+      a += termChange(isEntropy, sum, amount);
+      b += termChange(isEntropy, rest, -amount);
       store<f64>(left + cell, sum + amount);
     }
     L += w;
     const R = W - L;
     if (i < 0 || L < minWeight || R < minWeight) continue;
     if (i == present - 1) {
-      if (present < m && !missingLeft) offerSplit(job, column, a / L + b / R, LAST_BIN, 0);
+      if (present < m && !missingLeft) offerSplit(job, column, scoreTerms(job, a, b, L, R), LAST_BIN, 0);
       return;
     }
     const code = <i32>load<u8>(codes + at), next = <i32>load<u8>(codes + load<u32>(sorted + (<usize>(i + 1) << 2)));
-    if (next != code) offerSplit(job, column, a / L + b / R, (code + next - 1) >> 1, missingLeft);
+    if (next != code) offerSplit(job, column, scoreTerms(job, a, b, L, R), (code + next - 1) >> 1, missingLeft);
   }
 }
 

@@ -8,13 +8,17 @@
 // A listed row is encoded as {its index in the node} · 256 + bin.
 import { uniform } from '../random';
 import { MISSING } from './bins';
-import { isCategory, tryCodes } from './codes';
+import { drawCut, isCategory, tryCodes } from './codes';
+import { splitScore, termChange } from './criterion';
 import { ForestJob } from './job';
-import { offerSplit, splitScore, sortRows } from './split';
+import { offerSplit, sortRows } from './split';
 
-/** Tries the splits on one side of the zero bin: from the lowest bin upwards if `up`, else from the highest down. */
-function scanEnd(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, zeroBin: i32, up: bool): void {
-  const K = job.classes, left = job.left, totals = job.totals, sorted = job.sorted;
+/**
+ * Tries the splits on one side of the zero bin: from the lowest bin upwards if `up`, else from the highest down.
+ * `drawn`: the last left bin of the only split to try, or −1.
+ */
+function scanEnd(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, zeroBin: i32, up: bool, drawn: i32): void {
+  const K = job.classes, isEntropy = job.isEntropy, left = job.left, totals = job.totals, sorted = job.sorted;
   const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const W = job.weight, sum = job.squares, minWeight = <f64>job.minWeight;
   const step = up ? 1 : -1;
@@ -25,8 +29,8 @@ function scanEnd(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, 
     const at = <usize>(entry >> 8) << 2, w = <f64>load<f32>(weights + at);
     if (K > 0) {
       const k = <usize>load<i32>(targets + at) << 3, leftWeight = load<f64>(left + k), rest = load<f64>(totals + k) - leftWeight;
-      a += w * (leftWeight + leftWeight + w);
-      b -= w * (rest + rest - w);
+      a += termChange(isEntropy, leftWeight, w);
+      b += termChange(isEntropy, rest, -w);
       store<f64>(left + k, leftWeight + w);
     } else a += w * <f64>load<f32>(targets + at);
     L += w;
@@ -37,7 +41,8 @@ function scanEnd(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, 
       next = up ? min(next, zeroBin) : max(next, zeroBin);
     }
     if (next == bin || L < minWeight || W - L < minWeight) continue;
-    offerSplit(job, column, splitScore(K, a, b, sum, L, W - L), (bin + next - 1) >> 1, 0);
+    if (drawn >= 0 && (bin <= drawn) == (next <= drawn)) continue;
+    offerSplit(job, column, splitScore(job, K, a, b, sum, L, W - L), drawn >= 0 ? drawn : (bin + next - 1) >> 1, 0);
   }
 }
 
@@ -56,12 +61,14 @@ function tryList(job: ForestJob, column: i32, lo: i32, m: i32, list: usize, coun
   if (minBin == maxBin && (count == m || minBin == zeroBin)) return false;
   sortRows(job, count, minBin, maxBin);
   const K = job.classes, left = job.left, targets = job.treeTargets + (<usize>lo << 2);
+  const hasZeros = count < m;
+  const drawn = job.isRandom ? drawCut(job, hasZeros ? min(minBin, zeroBin) : minBin, hasZeros ? max(maxBin, zeroBin) : maxBin) : -1;
   for (let end = 0; end < 2; end++) {
     if (end ? maxBin <= zeroBin : minBin >= zeroBin) continue;
     for (let i: usize = 0; i < <usize>count && K > 0; i++) {
       store<f64>(left + (<usize>load<i32>(targets + (<usize>(load<u32>(list + (i << 2)) >> 8) << 2)) << 3), 0);
     }
-    scanEnd(job, column, lo, list, count, zeroBin, end == 0);
+    scanEnd(job, column, lo, list, count, zeroBin, end == 0, drawn);
   }
   return true;
 }
@@ -212,7 +219,7 @@ export function searchSparse(job: ForestJob, lo: i32, m: i32): i64 {
   // Once searchByRow is cheaper, it is cheaper in all descendants too. So this subtree need not keep `positions` up to date.
   const hasPositions = drawn < 3 * nodeEntries;
   job.hasPositions = i32(hasPositions);
-  job.score = -1;
+  job.score = -Infinity;
   return hasPositions ? searchByColumn(job, lo, m) : searchByRow(job, lo, m);
 }
 

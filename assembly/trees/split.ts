@@ -1,28 +1,14 @@
-// The best split of a node's rows by one column. The search maximises this score:
-//
-//   classes   Σ_k L_k² / L  +  Σ_k R_k² / R         L_k: weight of class k on the left, L = Σ_k L_k
-//   numbers   (Σ_L w y)² / L  +  (Σ_R w y)² / R
-//
-// It is the decrease of the Gini impurity, or of the variance, plus a constant. Rows move from the right side to the
+// The best split of a node's rows by one column, by the score of criterion.ts. Rows move from the right side to the
 // left bin by bin. Small nodes sort their rows; large ones fill a histogram. Missing values are tried on both sides.
 import { mix } from '../math';
 import { MISSING } from './bins';
+import { splitScore, termChange } from './criterion';
 import { ForestJob } from './job';
 
 /** The last bin. After a split at this bin, all values that are not missing go left. */
 export const LAST_BIN: i32 = 254;
 /** Up to this many rows are sorted by their ranks. */
 const RANK_SORT_MAX: i32 = 32;
-
-/**
- * The score of a split. For classes, a and b are Σ L_k² and Σ R_k². For numbers, a is Σ_L w y, and `sum` is Σ w y
- * over both sides.
- */
-// @ts-ignore: decorator
-@inline
-export function splitScore(K: i32, a: f64, b: f64, sum: f64, L: f64, R: f64): f64 {
-  return K > 0 ? a / L + b / R : a * a / L + (sum - a) * (sum - a) / R;
-}
 
 /** Records a candidate split, whose last left bin is `bin`, if its score is the best so far. */
 // @ts-ignore: decorator
@@ -84,7 +70,7 @@ export function sortRows(job: ForestJob, m: i32, minCode: i32, maxCode: i32): vo
 function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
   const codes = job.codes, sorted = job.sorted, left = job.left, totals = job.totals;
   const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
-  const W = job.weight, minWeight = <f64>job.minWeight, K = job.classes;
+  const W = job.weight, minWeight = <f64>job.minWeight, K = job.classes, isEntropy = job.isEntropy;
   const sum = job.squares, last = present - 1;
   if (K > 0) for (let i: usize = 0; i < <usize>m << 2; i += 4) store<f64>(left + (<usize>load<i32>(targets + i) << 3), 0);
   let a: f64 = 0, b = sum, L: f64 = 0;
@@ -93,19 +79,19 @@ function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, mi
     const at = <usize>load<u32>(sorted + (<usize>(i < 0 ? i + m : i) << 2)), w = <f64>load<f32>(weights + (at << 2));
     if (K > 0) {
       const k = <usize>load<i32>(targets + (at << 2)) << 3, leftWeight = load<f64>(left + k), rest = load<f64>(totals + k) - leftWeight;
-      a += w * (leftWeight + leftWeight + w);
-      b -= w * (rest + rest - w);
+      a += termChange(isEntropy, leftWeight, w);
+      b += termChange(isEntropy, rest, -w);
       store<f64>(left + k, leftWeight + w);
     } else a += w * <f64>load<f32>(targets + (at << 2));
     L += w;
     const R = W - L;
     if (i < 0 || L < minWeight || R < minWeight) continue;
     if (i == last) {
-      if (present < m && !missingLeft) offerSplit(job, column, splitScore(K, a, b, sum, L, R), LAST_BIN, 0);
+      if (present < m && !missingLeft) offerSplit(job, column, splitScore(job, K, a, b, sum, L, R), LAST_BIN, 0);
       return;
     }
     const code = <i32>load<u8>(codes + at), next = <i32>load<u8>(codes + load<u32>(sorted + (<usize>(i + 1) << 2)));
-    if (next != code) offerSplit(job, column, splitScore(K, a, b, sum, L, R), (code + next - 1) >> 1, missingLeft);
+    if (next != code) offerSplit(job, column, splitScore(job, K, a, b, sum, L, R), (code + next - 1) >> 1, missingLeft);
   }
 }
 
@@ -136,7 +122,7 @@ function fillCells(job: ForestJob, lo: i32, m: i32, minCode: i32, maxCode: i32):
 
 /** Tries the splits between the cells of a histogram. `missing`: address of the cell for missing values, or 0. */
 function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
-  const left = job.left, totals = job.totals, K = job.classes, sum = job.squares;
+  const left = job.left, totals = job.totals, K = job.classes, sum = job.squares, isEntropy = job.isEntropy;
   const W = job.weight, minWeight = <f64>job.minWeight, cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
   if (K > 0) memory.fill(left, 0, <usize>K << 3);
   let a: f64 = 0, b = sum, L: f64 = 0, before = -1;
@@ -147,8 +133,8 @@ function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing
       for (let k: usize = 0; k < <usize>K; k++) {
         const w = <f64>load<f32>(cell + (k << 2)), at = k << 3, leftWeight = load<f64>(left + at);
         const rest = load<f64>(totals + at) - leftWeight;
-        a += w * (leftWeight + leftWeight + w);
-        b -= w * (rest + rest - w);
+        a += termChange(isEntropy, leftWeight, w);
+        b += termChange(isEntropy, rest, -w);
         store<f64>(left + at, leftWeight + w);
         L += w;
       }
@@ -159,12 +145,12 @@ function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing
     // Splits are only between bins that have rows.
     if (code < minCode || L == wasL) continue;
     if (before >= 0 && wasL >= minWeight && W - wasL >= minWeight) {
-      offerSplit(job, column, splitScore(K, wasA, wasB, sum, wasL, W - wasL), (before + code - 1) >> 1, missingLeft);
+      offerSplit(job, column, splitScore(job, K, wasA, wasB, sum, wasL, W - wasL), (before + code - 1) >> 1, missingLeft);
     }
     before = code;
   }
   if (missing && !missingLeft && L >= minWeight && W - L >= minWeight) {
-    offerSplit(job, column, splitScore(K, a, b, sum, L, W - L), LAST_BIN, 0);
+    offerSplit(job, column, splitScore(job, K, a, b, sum, L, W - L), LAST_BIN, 0);
   }
 }
 

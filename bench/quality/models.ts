@@ -163,7 +163,10 @@ const treeModels: readonly ModelSpec[] = [
   },
 ];
 
-type Family = Pick<ModelSpec, 'choices' | 'maxRows' | 'updatesOn' | 'fixed' | 'isToldColumns'>;
+type Family = Pick<
+  ModelSpec,
+  'choices' | 'maxRows' | 'updatesOn' | 'fixed' | 'isToldColumns' | 'isForest'
+>;
 
 /** A family's classifier and regressor. `peer`: the prefix of the peers' names. */
 function listBoth(
@@ -204,6 +207,29 @@ export const models: readonly ModelSpec[] = [
     choices: [],
     fixed: { ours: { budget: '2s' }, peer: {} },
   }),
+  ...listBoth('ExtraTrees', 'ExtraTrees', { ...forest, isForest: false }, 'brier'),
+  // A tree of unlimited depth loses to a constant on any noisy table.
+  ...listBoth(
+    'DecisionTree',
+    'DecisionTree',
+    {
+      isToldColumns: true,
+      maxRows: 50_000,
+      fixed: same({ minSamplesLeaf: 20, maxDepth: 5 }),
+      choices: [same({ maxLeafNodes: 8 })],
+    },
+    'brier',
+  ),
+  {
+    name: 'GaussianNB',
+    peer: 'GaussianNB',
+    target: 'classes',
+    loss: 'error',
+    maxRows: 50_000,
+    updatesOn: 'new',
+    isToldColumns: true,
+    choices: [same({ varSmoothing: 1e-3 })],
+  },
   {
     name: 'KMeans',
     peer: 'KMeans',

@@ -8,7 +8,7 @@ import warnings
 import lightgbm
 import numpy
 import pandas
-from sklearn import cluster, ensemble, linear_model, neighbors, neural_network, svm
+from sklearn import cluster, ensemble, linear_model, naive_bayes, neighbors, neural_network, svm, tree
 from sklearn.base import is_regressor
 from sklearn.compose import make_column_transformer
 from sklearn.feature_extraction.text import CountVectorizer, TfidfVectorizer
@@ -18,7 +18,7 @@ from sklearn.preprocessing import OneHotEncoder, StandardScaler
 from sklearn.utils.validation import has_fit_parameter
 
 warnings.filterwarnings('ignore')
-modules = [cluster, ensemble, linear_model, neighbors, neural_network, svm, lightgbm]
+modules = [cluster, ensemble, linear_model, naive_bayes, neighbors, neural_network, svm, tree, lightgbm]
 aliases = {'LinearClassifier': 'LogisticRegression', 'LinearRegressor': 'RidgeCV'}
 log_links = ('Poisson', 'Gamma', 'Tweedie')
 

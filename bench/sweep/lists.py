@@ -1,4 +1,4 @@
-"""The four lists of jobs, and the ratings and corpora of the second. jobs.py has the tabular jobs."""
+"""The lists of jobs, and the ratings and corpora of the second. jobs.py has the tabular jobs."""
 import random
 
 import numpy as np
@@ -8,10 +8,20 @@ import jobs
 
 NETWORK = (2, 0.3, ['defaults', 'large', 'deep', 'tanh', 'regression', 'predict'])
 SECOND = ['mf-sgd', 'mf-als', 'lda', 'dnn']
+THIRD = {
+    'decision-tree': (1, 0.15, ['defaults', 'weights', 'regression', 'entropy', 'leaves', 'predict']),
+    'extra-trees': (0.8, 0.15, ['defaults', 'weights', 'regression', 'entropy']),
+    'naive-bayes': (12, 4, ['gaussian', 'multinomial', 'bernoulli']),
+    'gaussian-mixture': (1.5, 0, ['full', 'diag']),
+    'truncated-svd': (16, 2, ['defaults', 'large']),
+    'neighbour-search': (1.5, 0.4, ['euclidean', 'cosine', 'manhattan']),
+    'dbscan': (0.4, 0.2, ['euclidean', 'cosine', 'manhattan']),
+}
 # list: (models, multiple of the size, threads, default number of jobs)
 LISTS = {
     'first': (list(jobs.MODELS), 1, 1, 44),
     'second': (SECOND, 1, 1, 24),
+    'third': (list(THIRD), 1, 1, 42),
     'tenfold': (list(jobs.MODELS) + SECOND, 10, 2, 15),
     'small': (list(jobs.MODELS), 1, 1, 33),
 }
@@ -41,16 +51,27 @@ def draw_small(rng, model):
                 columns=columns, per_row=columns, classes=classes, repeats=15, seed=rng.randrange(2 ** 31))
 
 
+def draw_third(rng, model):
+    """Draws again until scikit-learn can run the job: its Gaussian models are dense, and a full covariance needs more rows than columns."""
+    while True:
+        job = jobs.draw_table(rng, model, THIRD[model], 1)
+        shapes = {'full': 2, 'diag': 4, 'gaussian': 4}.get(job['option'], len(jobs.SHAPES))
+        if job['data'] in jobs.SHAPES[:shapes]:
+            return job
+
+
 def draw(name, seed, count):
     """Takes the list's models in turn."""
     models, scale, _, default_count = LISTS[name]
-    prefix = f'{seed}' if name == 'first' else f"{'m' if name == 'small' else name[0]}{seed}"
+    prefix = f'{seed}' if name == 'first' else f"{dict(small='m', third='h').get(name, name[0])}{seed}"
     for number in range(count or default_count):
         rng, model = random.Random(f'{prefix}/{number}'), models[number % len(models)]
         if name == 'small':
             job = draw_small(rng, model)
         elif model.startswith('mf'):
             job = draw_ratings(rng, model, scale)
+        elif model in THIRD:
+            job = draw_third(rng, model)
         elif model == 'lda':
             job = draw_corpus(rng, scale)
         else:

@@ -2,6 +2,7 @@
 import numpy as np
 
 import jobs
+import lists
 
 HEADER = '| job | ours, s | peer, s | ratio | added MB, ours / peer | loss, ours / peer | passes |\n' + '| --- ' * 7 + '|'
 
@@ -39,7 +40,7 @@ def summary_of(records):
 
     rows = [median_row('all jobs', 0.8, records)]
     for model in dict.fromkeys(r['job']['model'] for r in records):
-        rows.append(median_row(model, 2.0 if model in ('pca', 'dnn') else 1.3, [r for r in records if r['job']['model'] == model]))
+        rows.append(median_row(model, 2.0 if model in ('pca', 'dnn') else 1.0 if model in lists.THIRD else 1.3, [r for r in records if r['job']['model'] == model]))
     rows += [
         count_row("above 3 times the peer's time + 0.3 s", lambda r: our_seconds(r) > 3 * r['peer'].get('seconds', np.inf) + 0.3),
         count_row("above twice the peer's memory + 100 MB", lambda r: r['ours'].get('megabytes', 0) > 2 * r['peer'].get('megabytes', np.inf) + 100),

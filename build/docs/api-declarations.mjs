@@ -62,7 +62,7 @@ function collectExports(checker) {
     for (const exported of checker.getExportsOfModule(checker.getSymbolOfSourceFile(file))) {
       const isAlias = exported.flags & SymbolFlags.Alias;
       const symbol = isAlias ? checker.getAliasedSymbol(exported) : exported;
-      if (getPath(getNode(symbol)).endsWith('api/unavailable.ts')) continue;
+      if (getPath(getNode(symbol)).endsWith('compat/unavailable.ts')) continue;
       const tag = findDeprecation(checker, exported) ?? findDeprecation(checker, symbol);
       if (tag !== undefined) {
         const valueKind = /^[A-Z]/.test(exported.name) ? 'class' : 'function';

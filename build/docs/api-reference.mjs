@@ -9,13 +9,20 @@ import { root } from '../setup.mjs';
 
 /** Sections in the order of the page. An export belongs to the first whose pattern matches its source file. */
 const topics = [
-  ['Classifiers and regressors', /api\/\w+\/(predicting|linear-\w+|threshold)\.ts/],
+  [
+    'Classifiers and regressors',
+    /api\/\w+\/(predicting|linear-\w+|naive-bayes|dummy-classifier|threshold)\.ts/,
+  ],
   [
     'Estimator interface',
     /api\/\w+\/(clone|estimator[\w-]*|predict-options|row-values|fit-targets|fitted-params|validation-rows)\.ts/,
   ],
   ['Fitted models', /api\/(fitted\/(?!recommend)|hosts|estimators\/history)|explain/],
-  ['Clustering and dimensionality reduction', /api\/estimators\/(kmeans|factors|autoencoder)\.ts/],
+  [
+    'Clustering and dimensionality reduction',
+    /api\/estimators\/(kmeans|dbscan|gaussian-mixture|factors|autoencoder)\.ts/,
+  ],
+  ['Nearest neighbour search', /api\/estimators\/nearest-neighbors/],
   ['Anomaly detection', /api\/estimators\/isolation-forest/],
   ['Recommendations', /api\/\w+\/(mf|recommend|rating)|factors\/mf/],
   ['Topic models', /api\/estimators\/lda/],
@@ -27,7 +34,7 @@ const topics = [
     'Training on files and clusters',
     /api\/(train|options\/checkpoint)|core\/options|src\/(jobs|tools)\//,
   ],
-  ['Input data', /api\/(inputs\/(?!program)|tables)|src\/data\/|anywhere\/cells/],
+  ['Input data', /api\/(inputs\/(?!program)|tables|datasets)|src\/data\/|anywhere\/cells/],
   ['Browsers and edge runtimes', /models\/(anywhere|store)|apps\/tab/],
   [
     'Custom algorithms',

@@ -18,7 +18,7 @@ const namedTables = {
 function chooseTable({ source, parameters }) {
   if (/^(wire\/|parse\/images)/.test(source)) return 'kernel';
   if (source.startsWith('parse/')) return 'reader';
-  const isSolver = /^(primal\/|linear\/(lasso|orthant|weights)|models\/rbf)/.test(source);
+  const isSolver = /^(primal\/|linear\/(lasso|orthant|weights)|models\/(rbf|mixture))/.test(source);
   return isSolver || parameters.length >= 8 ? 'model' : 'kernel';
 }
 

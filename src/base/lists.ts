@@ -20,10 +20,14 @@ export function upTo(count: number): number[] {
 }
 
 /** Indices of the items that pass a test. */
-export const findIndices = <T>(
-  items: readonly T[],
+export function findIndices<T>(
+  items: ArrayLike<T>,
   test: (item: T, i: number) => boolean,
-): number[] => items.flatMap((item, i) => (test(item, i) ? [i] : []));
+): number[] {
+  const indices: number[] = [];
+  for (let i = 0; i < items.length; i++) if (test(items[i]!, i)) indices.push(i);
+  return indices;
+}
 
 export function incrementCount<Key>(counts: Map<Key, number>, key: Key, by = 1): void {
   counts.set(key, (counts.get(key) ?? 0) + by);

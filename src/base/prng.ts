@@ -72,3 +72,16 @@ export function drawIndex(prng: Prng, weights: Float64Array): number {
     weights.findIndex((weight) => (rest -= weight) < 0),
   );
 }
+
+/** A standard normal number, by Box and Muller's method. */
+export const drawNormal = (prng: Prng): number =>
+  Math.sqrt(-2 * Math.log(1 - prng.uniform())) * Math.cos(2 * Math.PI * prng.uniform());
+
+/** Shuffles in place, and returns the list. */
+export function shuffle<List extends number[] | Int32Array>(prng: Prng, items: List): List {
+  for (let i = items.length - 1; i > 0; i--) {
+    const j = prng.below(i + 1);
+    [items[i], items[j]] = [items[j]!, items[i]!];
+  }
+  return items;
+}

@@ -38,3 +38,10 @@ export function sortWeighted(
     },
   };
 }
+
+/** The quantile of sorted values without weights, interpolated linearly between the two nearest. */
+export function interpolateQuantile(sorted: ArrayLike<number>, level: number): number {
+  const place = level * (sorted.length - 1);
+  const [below, above] = [sorted[Math.floor(place)]!, sorted[Math.ceil(place)]!];
+  return below + (place - Math.floor(place)) * (above - below);
+}

@@ -3,12 +3,15 @@
 import type { AnyProgram } from '../engine/program/program.ts';
 
 const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
+  'bayes-scores': async () => (await import('./bayes/program.ts')).bayesScores,
+  'bayes-sums': async () => (await import('./bayes/program.ts')).bayesSums,
   'kmeans': async () => (await import('./clusters/lloyd.ts')).kmeansProgram,
   'feature-counts': async () => (await import('./core/parallel/feature-counts.ts')).featureCountsProgram,
   'host-sums': async () => (await import('./core/parallel/host-sums.ts')).hostSumsProgram,
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,
   'neighbours-place': async () => (await import('./core/parallel/points.ts')).appendPointsProgram,
   'occurring-columns': async () => (await import('./core/prepare/non-empty-columns.ts')).nonEmptyColumnsProgram,
+  'dbscan-balls': async () => (await import('./dbscan/program.ts')).dbscanBalls,
   'dml': async () => (await import('./factors/dml/program.ts')).dmlProgram,
   'factorize-rows': async () => (await import('./factors/factorize/program.ts')).factorizeRows,
   'fm-predict': async () => (await import('./factors/fm/predict.ts')).fmPredict,
@@ -33,6 +36,8 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'lasso-solve': async () => (await import('./linear/solvers/working-set/program.ts')).workingSetProgram,
   'likeness-rows': async () => (await import('./linear/svm/kernel/program.ts')).rbfRows,
   'turn-points': async () => (await import('./linear/svm/kernel/program.ts')).whitenPoints,
+  'mixture-scores': async () => (await import('./mixture/expectation.ts')).mixtureScores,
+  'mixture': async () => (await import('./mixture/program.ts')).mixtureProgram,
   'neighbours-find': async () => (await import('./neighbours/program.ts')).neighboursFind,
   'neighbours-entries': async () => (await import('./neighbours/sparse-points.ts')).neighboursEntries,
   'net-score': async () => (await import('./nets/predict.ts')).netScore,

@@ -32,6 +32,13 @@ const loaders: Readonly<Record<string, () => Promise<AnyModel>>> = {
   cnn: async () => (await import('./nets/cnn.ts')).cnn,
   fm: async () => (await import('./factors/fm/model.ts')).fm,
   'isolation-forest': async () => (await import('./isolation/model.ts')).isolationForest,
+  'decision-tree': async () => (await import('./trees/forest/model.ts')).decisionTree,
+  'extra-trees': async () => (await import('./trees/forest/model.ts')).extraTrees,
+  'naive-bayes': async () => (await import('./bayes/model.ts')).naiveBayes,
+  'gaussian-mixture': async () => (await import('./mixture/model.ts')).gaussianMixture,
+  dbscan: async () => (await import('./dbscan/model.ts')).dbscan,
+  'truncated-svd': async () => (await import('./factors/pca/model.ts')).truncatedSvd,
+  'neighbour-search': async () => (await import('./neighbours/unsupervised.ts')).neighbourSearch,
 };
 
 export async function findModel(name: string): Promise<AnyModel | undefined> {

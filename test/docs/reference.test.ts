@@ -6,7 +6,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import * as library from '../../src/index.ts';
 import { packageFolder } from '../helpers/command.ts';
-import * as unavailable from '../../src/apps/api/unavailable.ts';
+import * as unavailable from '../../src/base/compat/unavailable.ts';
 
 /** Runs a generator of pages without writing; it prints what is wrong. */
 function assertUpToDate(script: string): void {

@@ -39,13 +39,13 @@ onEveryBuild('block: finds the largest KKT violation and the active set', (lab) 
     const [g, u, units] = [one.g, one.u, one.g.map(() => 0.5)].map((x) => lab.input(x));
     const list = lab.output(count * 4);
     const all = Array.from({ length: count }, (_, j) => off(one, j));
-    assert.is(lab.kernels.block_violation(count, g!, u!, one.at.l1, 0), Math.max(...all));
+    assert.is(lab.kernels.block_violation(count, 0, g!, u!, one.at.l1, 0), Math.max(...all));
     assert.is(
-      lab.kernels.block_violation(count, g!, u!, one.at.l1, units!),
+      lab.kernels.block_violation(count, 0, g!, u!, one.at.l1, units!),
       Math.max(...all) / 0.5,
     );
     const active = all.flatMap((value, j) => (one.u[j] !== 0 || value > 0 ? [j] : []));
-    assert.is(lab.kernels.block_active(count, g!, u!, one.at.l1, list), active.length);
+    assert.is(lab.kernels.block_active(count, 0, g!, u!, one.at.l1, list), active.length);
     assert.equal([...lab.i32(list, active.length)], active);
   }
 });
@@ -55,7 +55,7 @@ onEveryBuild('block: a sweep matches coordinate descent and updates the gradient
     lab.reset();
     const { G, u, g, l1, l2, at } = problem(lab, seed);
     const [gAt, uAt] = [lab.output(g), lab.output(u)];
-    const most = lab.kernels.block_sweep(count, stride, at.G, at.l1, at.l2, gAt, uAt, 0);
+    const most = lab.kernels.block_sweep(count, stride, 0, at.G, at.l1, at.l2, gAt, uAt, 0);
     let largest = 0;
     for (let j = 0; j < count; j++) {
       const h = G[j]![j]! + l2[j]!;

@@ -174,7 +174,7 @@ onEveryBuild(
       const vectors = [lab.input(c), lab.input(u), lab.input(omega)] as const;
       const [l1, l2] = [0.3, 0.2];
       const scan = lab.output(40);
-      kernels.lasso_scan(chosen.length, at, l1, l2, ...vectors, scan);
+      kernels.lasso_scan(chosen.length, at, 0, l1, l2, ...vectors, scan);
       const live = chosen.filter((j) => omega[j]! > 0);
       const absGradient = (j: number) => Math.abs(c[j]! / omega[j]! - l2 * omega[j]! * u[j]!);
       const scaled = live.map((j) => Math.abs(omega[j]! * u[j]!));
@@ -206,6 +206,7 @@ onEveryBuild(
       const count = kernels.lasso_violators(
         chosen.length,
         at,
+        0,
         l1,
         vectors[0],
         vectors[2],

@@ -42,7 +42,7 @@ onEveryBuild(
       const { g, u, l1, l2, units } = variables;
       const point = [lab.input(g), lab.input(u), lab.input(l1), lab.input(l2)] as const;
       const outs = [lab.output(n * 8), lab.output(n * 8), lab.output(n * 8)] as const;
-      const violation = lab.kernels.orthant_gradient(n, ...point, lab.input(units), ...outs);
+      const violation = lab.kernels.orthant_gradient(n, 0, ...point, lab.input(units), ...outs);
       lab.check(`n=${n}`);
       const pseudo = computePseudoGradient(variables);
       const mask = pseudo.map((p, j) => (p !== 0 || u[j] !== 0 ? 1 : 0));
@@ -94,10 +94,10 @@ onEveryBuild('lasso_active selects nonzero coefficients and KKT violators', (lab
   const omega = Float64Array.of(1, 1, 1, 0, 1, 1);
   const out = lab.output(6 * 4);
   const vectors = [lab.input(c), lab.input(u), lab.input(omega), out] as const;
-  assert.is(lab.kernels.lasso_active(6, 0, 1, ...vectors), 3);
+  assert.is(lab.kernels.lasso_active(6, 0, 0, 1, ...vectors), 3);
   same(lab.i32(out, 3), [1, 2, 4], 'all');
   const list = lab.input(Int32Array.of(5, 4, 1));
-  assert.is(lab.kernels.lasso_active(3, list, 0.9, ...vectors), 3);
+  assert.is(lab.kernels.lasso_active(3, list, 0, 0.9, ...vectors), 3);
   same(lab.i32(out, 3), [5, 4, 1], 'listed');
 });
 

@@ -38,7 +38,7 @@ function search(lab: Lab, { count, d, n, k, rows, points, own, lists }: Search):
       0,
       0,
     );
-    lab.kernels.near_search_tree(count, d, rows, first, last, points, own, k, others, tree);
+    lab.kernels.near_search_tree(count, d, 0, rows, first, last, points, own, k, others, tree);
   }
   assert.equal([...lab.i32(others, 2 * count * k)], [...lab.i32(lists, 2 * count * k)]);
   // If only the nearest point is ranked, the same points vote.
@@ -203,9 +203,9 @@ onEveryBuild('neighbours: sparse search matches dense search', (lab) => {
       // f32, and in two calls.
       const [first, rest] = [length >> 1, length - (length >> 1)];
       const own = lab.input(directory);
-      lab.kernels.near_entries(1, first, own, d, 1, ones, ...places, work);
+      lab.kernels.near_entries(1, first, own, d, 1, ones, 0, ...places, work);
       const [starts, ...lists] = places;
-      const behind = [own + first * 16, d, 1, ones, starts + first * 4] as const;
+      const behind = [own + first * 16, d, 1, ones, 0, starts + first * 4] as const;
       lab.kernels.near_entries(1, rest, ...behind, ...lists, work);
       assert.is(lab.i32(starts, length + 1)[length], entries);
       return { at, places, entries, directory: own };
@@ -220,7 +220,7 @@ onEveryBuild('neighbours: sparse search matches dense search', (lab) => {
         lab.output(candidateBytes(k)),
         lab.output(sparseSearchWorkBytes(d, last - first, known.entries)),
       ] as const;
-      const source = [1, count, asked.directory, d, 1, ones] as const;
+      const source = [1, count, asked.directory, d, 1, ones, 0] as const;
       lab.kernels.near_search_sparse(
         ...source,
         first,

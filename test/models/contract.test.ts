@@ -186,6 +186,12 @@ for (const { model, kind, options, passes, data, job } of cases) {
     const warmStart = join(folder, model.name);
     const card = JSON.parse(readFileSync(join(warmStart, 'model.json'), 'utf8')) as Card;
     const cold = card.training;
+    if (model.refuseWarmStart?.({}) !== undefined) {
+      const refusal = await trainThreadless(model.name, { ...job, warmStart }).catch(
+        (error: Error) => error,
+      );
+      return assert.match((refusal as Error).message, /^warm start: /);
+    }
     const warm = await trainThreadless(model.name, { ...job, warmStart, passes: 1 });
     assert.ok(warm.passes <= cold.passes, `${warm.passes} passes, ${cold.passes} before`);
     // Topics are drawn, steps of SGD are as long as at first, and numbers were saved as float32.

@@ -1,13 +1,18 @@
-// Decides which nodes are split next. With a limit on the leaves, the leaf with the largest gain comes first; otherwise
-// the deepest, so that few histograms are in use. A child's gain is known only after its parent is split, so the leaves
-// that qualify by the gains known so far are split along with it, speculatively. A tree keeps only the splits of the
-// strict order, and so does not depend on the capacities.
+// Decides which nodes are split next. With a limit on the leaves, the leaf with the largest gain comes first, or
+// depthwise the shallowest; otherwise the deepest, so that few histograms are in use. A child's gain is known only after
+// its parent is split, so the leaves that qualify by the gains known so far are split along with it, speculatively. A
+// tree keeps only the splits of the strict order, and so does not depend on the capacities.
+import { mix } from '../../math';
 import { shrinkGradient } from '../find';
 import { Grower, Node, fillAt, getItem, heapAt, hostBytes, nodeAt, setItem, treeAt } from './state';
 
+@inline
+function getPriority(g: Grower, node: Node): f64 {
+  return !g.isBestFirst ? <f64>node.level : g.isDepthwise ? -<f64>node.level : node.gain;
+}
+
 function isBefore(g: Grower, first: i32, second: i32): bool {
-  const a = nodeAt(g, first), b = nodeAt(g, second);
-  const x = g.isBestFirst ? a.gain : <f64>a.level, y = g.isBestFirst ? b.gain : <f64>b.level;
+  const a = nodeAt(g, first), b = nodeAt(g, second), x = getPriority(g, a), y = getPriority(g, b);
   return x == y ? a.rank < b.rank : x > y;
 }
 
@@ -74,6 +79,8 @@ function createChildren(g: Grower, node: Node): void {
   const left = createChild(g, node, node.leftG, node.leftH), right = createChild(g, node, node.G - node.leftG, node.H - node.leftH);
   const tree = treeAt(g, node.tree), sign = g.signs ? getItem(g.signs, node.column) : 0;
   node.child = left.id;
+  left.seed = mix(node.seed, 1);
+  right.seed = mix(node.seed, 2);
   tree.expanded++;
   if (sign == 0) return;
   const middle = (computeLeafValue(g, left, left.H) + computeLeafValue(g, right, right.H)) / 2;
@@ -150,6 +157,8 @@ export function planRoots(g: Grower): void {
     tree.leaves = 1;
     tree.expanded = 0;
     setItem(heapAt(g, index), 0, index);
-    addFill(g, createNode(g, index, 0, g.low, g.high));
+    const root = createNode(g, index, 0, g.low, g.high);
+    root.seed = mix(g.seed, g.firstOutput + index);
+    addFill(g, root);
   }
 }

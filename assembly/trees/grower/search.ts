@@ -1,5 +1,6 @@
 // Finds the best splits of the nodes whose histograms were filled. A task searches some of this host's columns, for a
 // node and its sibling. Candidates are compared in the order of their columns, and of equal ones the first wins.
+import { HASH_RANGE, mix } from '../../math';
 import { FindJob, UNKNOWN, boost_find } from '../find';
 import { boost_merge } from '../histograms';
 import { isLastSplit, releaseHistogram } from './plan';
@@ -56,6 +57,20 @@ function filterColumns(g: Grower, node: Node, columns: usize, count: i32, to: us
   return kept;
 }
 
+/**
+ * Draws a node's columns among its tree's `choices`, by selection sampling. Copies those at the positions [first, last)
+ * to `to`, and returns their number.
+ */
+function sampleColumns(g: Grower, node: Node, choices: usize, first: i32, last: i32, to: usize): i32 {
+  let kept = 0;
+  for (let i = 0, missing = max(1, <i32>(g.nodeSample * <f64>g.choiceCount + 1e-6)); i < last; i++) {
+    if (<f64>mix(node.seed, 3 + i) * <f64>(g.choiceCount - i) >= <f64>missing * HASH_RANGE) continue;
+    missing--;
+    if (i >= first) setItem(to, kept++, getItem(choices, i));
+  }
+  return kept;
+}
+
 /** Sends what no training row has at a split to the heavier child: missing values, and the bins of a category block. */
 function routeUnseen(g: Grower, split: Split, cells: usize): void {
   const isLeftHeavier = 2 * split.leftH > split.H;
@@ -72,6 +87,10 @@ function searchNode(g: Grower, job: usize, node: Node, first: i32, last: i32, to
   const split = changetype<Split>(to), choices = g.choices + (<usize>(node.tree * g.choiceCount) << 2);
   const skipped = countBelow(choices, g.choiceCount, first), cells = node.histogram - hostOffset(g, g.host);
   let columns = choices + (<usize>skipped << 2), count = countBelow(choices, g.choiceCount, last) - skipped;
+  if (g.nodeSample < 1) {
+    count = sampleColumns(g, node, choices, skipped, skipped + count, job + ALLOWED);
+    columns = job + ALLOWED;
+  }
   if (g.interactions) {
     count = filterColumns(g, node, columns, count, job + ALLOWED);
     columns = job + ALLOWED;

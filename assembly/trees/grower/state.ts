@@ -1,6 +1,6 @@
 // The state of a grower of boosted trees (run.ts), which the workers of a host share.
 
-/** The caller sets the fields before `fillCount`, and `alpha`. */
+/** The caller sets the fields before `fillCount`, and those from `alpha` on. */
 @binding
 @unmanaged
 export class Grower {
@@ -116,6 +116,11 @@ export class Grower {
 
   /** The L1 penalty on leaf values. */
   alpha: f64;
+  /** Share of a tree's columns that is drawn for each node, and the seed of the round. */
+  nodeSample: f64;
+  seed: u32;
+  /** With `isBestFirst`: 1 if leaves are split level by level instead. */
+  isDepthwise: i32;
 }
 
 /** See ../sparse.ts. */
@@ -131,7 +136,7 @@ export class SparseRows {
 @binding
 @unmanaged
 export class Worker {
-  /** FILL_WORK_BYTES, 5 bytes per row of a shard, or with interaction constraints ALLOWED + 5 bytes per column: the largest. */
+  /** FILL_WORK_BYTES, 5 bytes per row of a shard, or with a choice of columns by node ALLOWED + 5 bytes per column: the largest. */
   scratch: usize;
   /** A padded histogram of `width` columns, which is zero between tasks. */
   padded: usize;
@@ -193,6 +198,8 @@ export class Node extends Split {
   /** Breaks ties in the heap. In a finished tree: the number of a leaf. */
   rank: i32;
   histogram: usize;
+  /** Seeds the node's columns. It follows from the path, because ids depend on the speculation. */
+  seed: u32;
   /** True if the split is part of the tree. */
   isSplit: bool;
   /** True if both children are final leaves. The rows are then partitioned only when the tree is finished. */

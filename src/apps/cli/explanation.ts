@@ -167,7 +167,8 @@ function formatMain(explanation: Explanation, layout: Layout): string {
 }
 
 export function formatExplanation(explanation: Explanation, layout: Layout): string {
-  const { row } = explanation;
+  const { row, rules } = explanation;
+  if (rules !== undefined) return rules;
   const rowPart = row === undefined ? '' : formatRow(row, explanation, layout);
   return formatMain(explanation, layout) + rowPart;
 }

@@ -4,7 +4,7 @@ import type { Dataset } from '../../engine/dataset/dataset.ts';
 import type { OptionSpec } from '../../models/core/options/options.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 
-/** True if `standardize` should default to on. Not with a given penalty, whose value is meant for unscaled columns. */
+/** True if `standardize` should default to on. Not with a given penalty or radius, whose value is meant for unscaled columns. */
 export function shouldStandardize(
   { options }: { readonly options: readonly OptionSpec[] },
   given: Readonly<Record<string, unknown>>,
@@ -15,7 +15,10 @@ export function shouldStandardize(
   // With an RBF kernel, weights belong to rows, so the penalty does not depend on the columns' units.
   const hasUnscaledPenalty =
     (given['C'] ?? given['lambda'] ?? given['alpha']) !== undefined && given['kernel'] !== 'rbf';
-  return isSupported && given['standardize'] === undefined && !hasUnscaledPenalty;
+  // Centring would change the directions that the cosine compares.
+  const hasUnscaledDistance = given['eps'] !== undefined || given['metric'] === 'cosine';
+  const isOpen = given['standardize'] === undefined && !hasUnscaledPenalty && !hasUnscaledDistance;
+  return isSupported && isOpen;
 }
 
 export async function resolveDataDefaults<Read extends { readonly data: Dataset }>(

@@ -1,6 +1,6 @@
 // Decides whether to standardise columns. Table columns have different units: a salary is not more important than an
 // age because its numbers are larger. Tables are standardised by default, unless
-// --C, --alpha or --lambda gives a penalty in the columns' units.
+// --C, --alpha or --lambda gives a penalty in the columns' units, or --eps a radius.
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { Session } from '../../models/core/model.ts';
 import {
@@ -27,7 +27,7 @@ async function resolveStandardize(
   { session, model, alike, typed }: DefaultsContext<unknown>,
   data: Dataset,
 ): Promise<boolean> {
-  const penalty = typed.find((name) => ['C', 'lambda', 'alpha'].includes(name));
+  const penalty = typed.find((name) => ['C', 'lambda', 'alpha', 'eps'].includes(name));
   const hasUnscaledPenalty = !alike && penalty !== undefined && !typed.includes('standardize');
   if (!alike && !hasUnscaledPenalty) return false;
   if (data.kind !== 'samples' || data.image !== undefined || data.scale !== 1) return false;

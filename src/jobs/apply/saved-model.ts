@@ -51,7 +51,7 @@ async function resolveModel(directory: string, trained: TrainedModel): Promise<A
   }
   const model = await findModel(trained.model);
   if (model !== undefined) return model;
-  const rule = `${directory} contains a "${trained.model}" model, which this version does not support`;
+  const rule = `${directory} contains a "${trained.model}" model, which this version does not support here`;
   throw new SystemError('ERR_CHECKPOINT', rule);
 }
 
@@ -74,7 +74,11 @@ export async function openModel(
   readsRows?: OnDiskSelector,
   isLongLived = false,
 ): Promise<LoadedModel & { readonly model: AnyModel }> {
-  const loaded = await loadModel(directory, arena, readsRows, isLongLived);
+  return attachCode(directory, arena, await loadModel(directory, arena, readsRows, isLongLived));
+}
+
+/** Finds the code of a model that was read from `directory`, and validates the model. @throws as `openModel` */
+export async function attachCode(directory: string, arena: Arena, loaded: LoadedModel) {
   const { trained, sealed } = loaded;
   const model = await resolveModel(directory, trained);
   const { rules } = model;

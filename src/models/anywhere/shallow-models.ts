@@ -8,7 +8,11 @@ import { readIdMaps } from '../factors/mf/ids.ts';
 import { createRatingPredictor, type UserItemPair } from '../factors/mf/one-row.ts';
 import { createPcaProjector, createDmlProjector } from '../factors/one-row.ts';
 import { createAnomalyScorer } from '../isolation/one-row.ts';
-import { createNeighboursPredictor } from '../neighbours/one-row.ts';
+import { createBayesScorer } from '../bayes/one-row.ts';
+import { createDbscanPredictor } from '../dbscan/one-row.ts';
+import type { MixtureFacts } from '../mixture/components.ts';
+import { createMixtureScorer } from '../mixture/one-row.ts';
+import { createIndexFinder, createNeighboursPredictor } from '../neighbours/one-row.ts';
 import {
   throwNoClasses,
   type ModelOpeners,
@@ -53,6 +57,13 @@ function openFmModel(saved: SavedModel): BaseRowModel {
   return open(saved);
 }
 
+/** The components take the place of classes. */
+function openMixtureModel(saved: SavedModel): BaseRowModel {
+  const labels = (saved.facts as MixtureFacts).mixingWeights.map((_, k) => k);
+  const facts = { ...saved.facts, classes: labels.map(String), labels };
+  return scoreModelOpener(createMixtureScorer)({ ...saved, facts });
+}
+
 export const shallowModels: ModelOpeners = {
   ...tableModels,
   neighbours: scoreModelOpener(createNeighboursPredictor),
@@ -60,6 +71,11 @@ export const shallowModels: ModelOpeners = {
   kmeans: scoreModelOpener(createClusterPredictor),
   'isolation-forest': vectorModelOpener(createAnomalyScorer, { allowsNaN: true }),
   pca: vectorModelOpener(createPcaProjector),
+  'truncated-svd': vectorModelOpener(createPcaProjector),
+  'naive-bayes': scoreModelOpener(createBayesScorer),
+  'gaussian-mixture': openMixtureModel,
+  dbscan: scoreModelOpener(createDbscanPredictor),
+  'neighbour-search': vectorModelOpener(createIndexFinder),
   dml: vectorModelOpener(createDmlProjector),
   nmf: vectorModelOpener(createNmfEncoder),
   'sparse-coding': vectorModelOpener(createDictionaryEncoder),

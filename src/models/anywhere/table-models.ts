@@ -2,6 +2,7 @@
 import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
 import { createLinearScorer, createLinearIntervalPredictor } from '../linear/one-row.ts';
 import { createIntervalPredictor, createTreeScorer, readTreeValues } from '../trees/one-row.ts';
+import { treeEnsembles } from '../trees/stored.ts';
 import type { ModelOpeners } from './row-model.ts';
 import { scoreModelOpener } from './samples.ts';
 
@@ -23,6 +24,5 @@ export const tableModels: ModelOpeners = {
   lasso: linear,
   'elastic-net': linear,
   svr: linear,
-  'random-forest': trees,
-  boosting: trees,
+  ...Object.fromEntries(treeEnsembles.map((name) => [name, trees])),
 };

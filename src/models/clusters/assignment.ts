@@ -19,7 +19,7 @@ import {
 import { rowWorkBytes } from '../../engine/memory/bindings/data.ts';
 
 export type LloydOptions = {
-  readonly init: 'parallel' | 'k-means++';
+  readonly init: 'parallel' | 'k-means++' | 'random';
   readonly restarts: number;
   readonly tolerance: number;
   readonly clusters: number;
@@ -91,7 +91,7 @@ export const seedingRounds = 5;
 function computeShape({ data, options }: Setup<LloydOptions> & { readonly data: Samples }) {
   const { clusters, init, addresses, passes } = options;
   const plan = planAssignment(data, options);
-  const draws = init === 'k-means++' ? 2 * clusters : seedingRounds * Math.ceil(clusters / 2);
+  const draws = init === 'parallel' ? seedingRounds * Math.ceil(clusters / 2) : 2 * clusters;
   return {
     ...plan,
     clusters,

@@ -70,16 +70,16 @@ const options = {
   ),
   init: {
     ...choice(
-      'initialization; parallel: k-means‖, which samples many centers at once; k-means++: one at a time',
-      ['parallel', 'k-means++'],
+      'initialization; parallel: k-means‖, which samples many centers at once; k-means++: one at a time; random: rows drawn by their weights alone',
+      ['parallel', 'k-means++', 'random'],
     ),
     listAs: { option: 'centers', length: 'nClusters' },
-  } as Option<'parallel' | 'k-means++', FormValues['points']>,
+  } as Option<'parallel' | 'k-means++' | 'random', FormValues['points']>,
   nInit: orAuto(
     integer('number of runs with different initial centers; the best is kept', {
       min: 1,
       max: 999,
-      defaultText: '1; 5 for text',
+      defaultText: '1; 5 for text; 10 with --init random',
     }),
   ),
   batchSize: withAutoDefault(
@@ -89,9 +89,13 @@ const options = {
   ...weightsOption,
 };
 
+const randomRestarts = 10;
+
 /** Default number of runs: for texts, a single run often ends with a topic split into two clusters. */
-const defaultRestarts = (data: Samples) =>
-  data.columns >= minTextColumns && hasUniformScale(data) ? textRestarts : 1;
+function defaultRestarts({ data, options: { init } }: Request): number {
+  if (init === 'random') return randomRestarts;
+  return data.columns >= minTextColumns && hasUniformScale(data) ? textRestarts : 1;
+}
 
 type ClusterFacts = ColumnFacts & {
   readonly clusters: number;
@@ -183,7 +187,9 @@ async function trainAuto(session: Session, request: Request): Promise<ClusterFit
   const { data, options: values } = request;
   const { host } = session;
   const nInit =
-    typeof values.nInit === 'number' ? values.nInit : Math.max(autoRestarts, defaultRestarts(data));
+    typeof values.nInit === 'number'
+      ? values.nInit
+      : Math.max(autoRestarts, defaultRestarts(request));
   const train = (clusters: number) =>
     trainClusters(session, { ...request, options: { ...values, nInit, nClusters: clusters } });
   const optionSearch = await chooseClusterCount(data.rows, async (clusters) => {
@@ -212,7 +218,7 @@ async function trainClusters(session: Session, request: Request): Promise<Cluste
     request.from,
   );
   const addresses = { scales, means, centres };
-  const restarts = typeof values.nInit === 'number' ? values.nInit : defaultRestarts(data);
+  const restarts = typeof values.nInit === 'number' ? values.nInit : defaultRestarts(request);
   const keepsEmpty = request.from !== undefined;
   const lloydOptions = { ...values, clusters, restarts, keepsEmpty, ...limits, density, addresses };
   const stepNs = (countEntries(data) * clusters) / 8;

@@ -1,6 +1,6 @@
 // Initial centres: rows are drawn with a probability proportional to their squared distance from earlier ones; then
 // k-means++ selects the centres among them. A centre that has lost all its rows is drawn again in the same way.
-import { sumBy } from '../../base/lists.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
 import { drawIndex, type Prng } from '../../base/prng.ts';
 import { storageCode, weightsAddress } from '../../engine/dataset/rows/row-index.ts';
 import { allocateArray, callKernel, i32, viewRecord } from '../core/solver/buffers.ts';
@@ -142,8 +142,21 @@ export function* reseed(ctx: Driver, empty: readonly number[], prng: Prng): Step
   );
 }
 
+/** Takes the first distinct rows of twice as many draws. If they do not suffice, a centre is repeated, and reseeded later. */
+function* drawRandomSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
+  const { columns, clusters, drawn } = ctx.shape;
+  yield* drawCandidates(ctx, pickDraws(prng, weights, { first: 0, count: drawn }));
+  const measure = createMeasure(ctx, 'f32');
+  const distinct = upTo(drawn).filter((index) => findMinimum(measure(index, index)) > 0);
+  for (let centre = 0; centre < clusters; centre++) {
+    const candidate = viewCandidate(ctx, distinct[centre] ?? 0);
+    copy(ctx, candidate, viewRecord(ctx.buffers.centres, centre, columns));
+  }
+}
+
 /** `weights`: the sums of the rows' sample weights. */
 export function* drawSeeds(ctx: Driver, weights: RowMasses, prng: Prng): Steps<void> {
+  if (ctx.options.init === 'random') return yield* drawRandomSeeds(ctx, weights, prng);
   const { columns, clusters, drawn } = ctx.shape;
   if (ctx.options.init === 'k-means++') yield* drawSequentially(ctx, weights, prng);
   else yield* drawInRounds(ctx, weights);

@@ -30,6 +30,8 @@ import {
 import { writeContributions } from '#node/models/explain/contributions';
 import { iterateShapValues, listShapFeatures, type ShapValues } from './shap-values.ts';
 import { countOffsetDigits } from '../core/prepare/label-offset.ts';
+import { createTensorLookup } from '../store/tensors.ts';
+import { copyTensor } from '../store/windows.ts';
 
 type Request = ExplainRequest<Samples>;
 
@@ -291,6 +293,13 @@ async function buildExplanation(target: ExplainTarget, request: Request): Promis
   return { score: name, columns: [], factors };
 }
 
+async function listRules({ host }: Session, { facts, tensors }: TrainedModel, tree: number) {
+  const { formatRules } = await import('./rules.ts');
+  const copies = tensors.map((tensor) => ({ ...tensor, values: copyTensor(host.arena, tensor) }));
+  const options = { tree, maxDepth: Infinity, showMissing: true };
+  return { rules: formatRules(facts as never, createTensorLookup(copies), options) };
+}
+
 /** @throws ERR_CONFIG for models that predict neither classes nor numbers, and for models that need rows */
 export async function explainModel(
   session: Session,
@@ -298,7 +307,11 @@ export async function explainModel(
   request: Request,
 ): Promise<Explanation> {
   const { page } = request;
-  const explanation = await buildExplanation({ session, model, trained }, request);
+  const rules = request.tree === undefined ? {} : await listRules(session, trained, request.tree);
+  const explanation = {
+    ...(await buildExplanation({ session, model, trained }, request)),
+    ...rules,
+  };
   if (page === undefined) return explanation;
   const { renderExplanationPage } = await import('#node-lazy/models/explain/page/html');
   const { toImageUrl } = await import('#node-lazy/models/explain/page/pictures');

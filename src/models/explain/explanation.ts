@@ -74,6 +74,8 @@ export type ScoreUnit = 'share' | 'log odds' | 'number' | 'logarithm' | 'distanc
 
 /** Feature importances and partial dependence of a model, and optionally the SHAP values of one row. */
 export type Explanation = {
+  /** With `--tree`: that tree as text. */
+  readonly rules?: string;
   /** Description of the scores. */
   readonly score: string;
   /** The unit of the explained scores, such as log odds. */
@@ -130,6 +132,8 @@ export type ExplainRequest<Data> = {
   /** File for the contribution of each cell of every row. */
   readonly rows?: string | undefined;
   readonly rowsFormat?: RowsFormat | undefined;
+  /** Index of a tree to print as rules. */
+  readonly tree?: number | undefined;
 };
 
 /** What a job decides about the CSV file of contributions. */

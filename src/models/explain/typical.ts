@@ -1,6 +1,6 @@
 // Synthetic rows that resemble the training data, drawn from the statistics saved in a model. Each column is drawn
 // independently, around its mean in a class.
-import { createPrng } from '../../base/prng.ts';
+import { createPrng, drawNormal } from '../../base/prng.ts';
 import type { FeatureStats } from '../core/model/facts.ts';
 
 export type TypicalRow = { readonly weight: number; readonly cells: Float64Array };
@@ -28,15 +28,13 @@ export function drawTypicalRows({
     return Math.abs(deviation ** 2 - means[j]! * (1 - means[j]!)) < 1e-3 * deviation ** 2;
   });
   const prng = createPrng(1, 11);
-  const normal = () =>
-    Math.sqrt(-2 * Math.log(1 - prng.uniform())) * Math.cos(2 * Math.PI * prng.uniform());
   const draw = (mean: number, column: number) => {
     if (flags[column]) return Number(prng.uniform() < mean);
     const [deviation, above] = [withinDeviations[column]!, mean - least[column]!];
-    if (above > 1.5 * deviation || above <= 0) return mean + deviation * normal();
+    if (above > 1.5 * deviation || above <= 0) return mean + deviation * drawNormal(prng);
     // A minimum close to the mean implies a long tail, so sample a log-normal with the same mean and deviation.
     const square = Math.log(1 + (deviation / above) ** 2);
-    return least[column]! + above * Math.exp(Math.sqrt(square) * normal() - square / 2);
+    return least[column]! + above * Math.exp(Math.sqrt(square) * drawNormal(prng) - square / 2);
   };
   const each = Math.ceil(rowsDrawn / classes.length);
   return classes.flatMap((group) =>

@@ -29,6 +29,7 @@ import { countRowPartitions, estimateRowPartitions } from '../core/parallel/part
 import type { FitResult } from '../core/train/fit-result.ts';
 import { estimateBufferBytes } from '../core/train/size-estimate.ts';
 import { formatOmittedOption } from '../core/warm-start/warm-start-checks.ts';
+import { allWords } from '../trees/feature-count.ts';
 import { remapTrees } from '../trees/remap.ts';
 import { validateStoredTrees } from '../trees/stored.ts';
 import { locateWarmStartTrees } from '../trees/table.ts';
@@ -40,8 +41,6 @@ import { scoreAnomalies } from './score.ts';
 const [autoSamples, autoThreshold] = [256, 0.5];
 
 export type { IsolationFacts };
-
-const allWords = { all: 'all', '1.0': 'all', '100%': 'all' } as const;
 
 const options = {
   nEstimators: integer('number of trees', { default: 100, min: 1, max: 10_000 }),

@@ -4,7 +4,8 @@
 //
 // i: the k rows with the least distance d_i² = Σ_j s_j² (x_j − x_ij)². For numbers, s_j is 1 / standard deviation, or
 // the same for all of them. If categories or truth values differ, they add 2 to d_i²; a column of sparse data adds 1. In
-// addition to the rows' votes, all classes share a fifth of a vote, so that none is impossible.
+// addition to the rows' votes, all classes share a fifth of a vote, so that none is impossible. --metric selects another
+// distance between the scaled rows.
 //
 // Scales and k are chosen by leave-one-out predictions of training rows: by the log loss for classes, and the
 // squared error for numbers. With equal votes this choice counts half a vote for a class without any: one such row
@@ -15,31 +16,25 @@ import type { FitResult } from '../core/train/fit-result.ts';
 import { readClassPredictions } from '../core/evaluate/scoring.ts';
 import { labellingForTask, resolveTask } from '../core/prepare/labels.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
-import type { Arena } from '../../engine/memory/arena.ts';
-import type { Axes, Remapping } from '../core/warm-start/axes.ts';
-import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import type { Session, TrainRequest } from '../core/model.ts';
+import { singlePassOptions } from '../core/options/unused.ts';
 import {
   dataDependent,
   choice,
   flag,
+  ignoredByReleases,
   integer,
   type OptionValues,
 } from '../core/options/options.ts';
 import type { Predictions } from '../core/predict/predictions.ts';
 import type { StateRules } from '../store/stored-rules.ts';
 import { countWeights, weightsOption } from '../core/prepare/sample-weights.ts';
-import { upTo } from '../../base/lists.ts';
 import { limitResample, resampleRows, takeUnweighted } from '../resample.ts';
-import {
-  findBestChoice,
-  findNeighbours,
-  evaluateChoices,
-  neighboursBytes,
-  storePoints,
-  chooseScaling,
-  type NeighboursFacts,
-} from './search.ts';
+import { explainMetricOrigin, metricOption } from './metric.ts';
+import { createListReader, describeNeighbours, runSearch } from './search.ts';
+import { storePoints } from './store.ts';
+import { checkPoints, collectRowNames, declarePointAxes, type NeighboursFacts } from './stored.ts';
+import { chooseScaling, evaluateChoices, findBestChoice, neighboursBytes } from './tuning.ts';
 
 const options = {
   task: choice('task type; auto: inferred from the labels', [
@@ -60,6 +55,7 @@ const options = {
     flag('standardize numeric features to unit variance', true),
     'tuned on the data',
   ),
+  ...ignoredByReleases(metricOption),
   ...weightsOption,
 };
 
@@ -68,53 +64,16 @@ const storedVotes = { triangular: 'nearer', uniform: 'equal', distance: 'distanc
 
 const candidateKs = [1, 2, 3, 5, 8, 12, 18, 25, 40, 60];
 
+/** The mean distance is reported over `distanceNeighbours` neighbours, and the closest `namedNeighbours` are listed. */
+const [distanceNeighbours, namedNeighbours] = [10, 5];
+
 function checkState(stored: StateRules): void {
-  const [rows, features] = [stored.count('rows', 1), stored.count('features', 1)];
+  const rows = checkPoints(stored);
   stored.count('neighbours', 1);
   const { length: K } = stored.texts('classes');
-  if (stored.length('starts') > 0) {
-    const entries = stored.count('entries', 0);
-    const storedEntries = stored.starts('starts', rows);
-    stored.check(
-      storedEntries === entries,
-      `"entries" must be ${storedEntries}, as the tensor "starts" says`,
-    );
-    stored.integers('columns', entries, [0, features]);
-    stored.floats('points', [entries]);
-  } else stored.floats('points', [rows, features]);
   if (K > 0) stored.integers('targets', rows, [0, K]);
   else stored.floats('targets', [rows]);
-  stored.floats('centres', [features]);
-  stored.floats('scales', [features]);
-  if (stored.fact('names') !== undefined) {
-    stored.check(stored.texts('names').length === rows, `"names" must have ${rows} strings`);
-  }
   if (stored.length('weights') > 0) stored.floats('weights', [rows]);
-}
-
-/** Renumbers the columns of points that are stored as lists of entries. */
-function remapEntries(
-  arena: Arena,
-  { tensors }: TrainedModel<NeighboursFacts>,
-  { columns }: Remapping,
-) {
-  return tensors.map((tensor) => {
-    if (tensor.name !== 'columns') return tensor;
-    const entries = arena.i32.subarray(tensor.at / 4, tensor.at / 4 + tensor.shape[0]!);
-    return {
-      ...tensor,
-      at: allocateIntegers(
-        arena,
-        entries.map((column) => columns[column]!),
-      ),
-    };
-  });
-}
-
-function neighboursAxes({ facts }: TrainedModel<NeighboursFacts>): Axes {
-  const scaling = { centres: { column: 0 }, scales: { column: 0, initial: 1 } };
-  const points = !('entries' in facts) && { points: { column: 1 } };
-  return { tensors: { ...scaling, ...points }, remap: remapEntries, learnsFromOneClass: true };
 }
 
 type Request = TrainRequest<Samples, OptionValues<typeof options>, NeighboursFacts>;
@@ -127,28 +86,6 @@ function repeatRows({ host }: Session, data: Samples): Int32Array | undefined {
   const { areWhole = false, sum = 0 } = data.weights ?? {};
   if (!areWhole || sum > limitResample(data)) return undefined;
   return resampleRows(countWeights(host.arena, data)!, sum);
-}
-
-/**
- * Names of the model's existing rows and of the new ones, if all have names. If rows of a table without names are
- * dropped or repeated for their weights, they are named by their row numbers.
- */
-function collectRowNames(
-  { ids, rows, rowNumbers }: Samples,
-  repeated: Int32Array | undefined,
-  from: Request['from'],
-): Pick<NeighboursFacts, 'names'> {
-  const existing = from === undefined ? [] : from.facts.names;
-  // Do not split a part with a single row: it may be a file name that contains a newline.
-  const newNames = (ids?.parts ?? []).flatMap((part) =>
-    part.rows === 1 ? [part.lines] : part.lines.split('\n'),
-  );
-  const hasNames = newNames.length === rows;
-  if (existing === undefined || (!hasNames && !rowNumbers && !repeated)) return {};
-  const names = Array.from(repeated ?? upTo(rows), (row) =>
-    hasNames ? newNames[row]! : String((rowNumbers?.[row] ?? row) + 1),
-  );
-  return { names: [...existing, ...names] };
 }
 
 async function storeRows(
@@ -164,12 +101,12 @@ async function storeRows(
   // A warm start validates on its batch alone, so only a batch that is larger than the model chooses k again.
   const tuned = from && data.rows <= from.facts.rows ? [from.facts.neighbours] : candidateKs;
   const choices = k === undefined ? tuned : [Math.max(1, Math.round(k / copies))];
-  const search = { choices, votes: kind };
+  const search = { choices, votes: kind, metric: values.metric };
   const isNew = from === undefined && values.standardize === undefined;
   const standardize = isNew
     ? await chooseScaling(session, data, search)
     : values.standardize === true;
-  const store = (rows: Samples) => storePoints(session, rows, { from, standardize });
+  const store = (rows: Samples) => storePoints(session, rows, { ...search, from, standardize });
   const distinct = await store(data);
   const metrics = await evaluateChoices(session, data, distinct, { ...search, from, standardize });
   const stored = repeated
@@ -206,24 +143,18 @@ export const neighbours = defineModel<'samples', typeof options, NeighboursFacts
   labelsBy: ({ task = 'auto' }) => labellingForTask(String(task)),
   options,
   defaultPasses: 1,
-  unused: () => {
-    const reason = 'because it only stores the training rows';
-    return {
-      consistency: reason,
-      staleness: reason,
-      audit: reason,
-      tol: reason,
-      maxIter: reason,
-    };
-  },
+  needsOrigin: explainMetricOrigin,
+  unused: () => singlePassOptions('because it only stores the training rows'),
   needs: neighboursBytes,
   state: checkState,
-  axes: neighboursAxes,
+  axes: declarePointAxes,
   sampleWeights: { scale: 'counts' },
   train: storeRows,
   async predict(session, trained, data): Promise<Predictions> {
-    const { classes, votes: kind } = trained.facts;
-    const { run, beside } = await findNeighbours(session, trained, data);
+    const { classes, votes: kind, neighbours: k } = trained.facts;
+    const run = await runSearch(session, trained, { data, choices: [k], kept: distanceNeighbours });
+    const lists = createListReader(run.buffers.near, distanceNeighbours);
+    const beside = describeNeighbours(lists, trained.facts, namedNeighbours);
     if (classes.length === 0) {
       const values = run.buffers.numbers;
       const numbers = kind === 'nearer' ? Float32Array.from(values) : values;

@@ -1,7 +1,9 @@
 // Finds the neighbours of one row in the caller's thread; assembly/models/neighbours.ts does the same for many rows.
 // Every operation is rounded to f32, as in the kernel: distances that tie in f32 might not tie in f64.
+import { NO_DIRECTION } from '../../engine/memory/bindings/models/near-metric.ts';
 import type { Tensors } from '../store/tensors.ts';
-import type { NeighboursFacts } from './search.ts';
+import type { NearestPoints } from './search.ts';
+import type { NeighboursFacts, PointFacts } from './stored.ts';
 import { sharedVotes, weighByDistance } from './votes.ts';
 
 type Points = {
@@ -18,14 +20,20 @@ type Neighbour = { readonly distance: number; readonly point: number };
 const addSquare = (sum: number, difference: number) =>
   fround(fround(difference * difference) + sum);
 
-/** Returns a function for the squared distance of a row from a point. */
-function createDistanceFunction(query: Float32Array, { points, starts, columns }: Points) {
+const addMagnitude = (sum: number, difference: number) => fround(Math.abs(difference) + sum);
+
+/** Returns a function for what the points are ranked by. */
+function createDistanceFunction(
+  query: Float32Array,
+  { points, starts, columns }: Points,
+  addTerm: typeof addSquare,
+) {
   const { length } = query;
   if (!starts.length) {
     return (point: number) => {
       let sum = 0;
       for (let j = 0; j < length; j++) {
-        sum = addSquare(sum, fround(query[j]! - points[point * length + j]!));
+        sum = addTerm(sum, fround(query[j]! - points[point * length + j]!));
       }
       return sum;
     };
@@ -38,15 +46,15 @@ function createDistanceFunction(query: Float32Array, { points, starts, columns }
       const column = at < starts[point + 1]! ? columns[at]! : length;
       // Skip columns that are 0 in both the row and the point: they add nothing.
       for (; nonzero[i]! <= column; i++) {
-        if (nonzero[i]! < column) sum = addSquare(sum, query[nonzero[i]!]!);
+        if (nonzero[i]! < column) sum = addTerm(sum, query[nonzero[i]!]!);
       }
       if (column === length) return sum;
-      sum = addSquare(sum, fround(query[column]! - points[at]!));
+      sum = addTerm(sum, fround(query[column]! - points[at]!));
     }
   };
 }
 
-/** The `k` points with the smallest squared distances, the nearest first. */
+/** The `k` points with the smallest distances, the nearest first. */
 function findNearest(distanceTo: (point: number) => number, rows: number, k: number) {
   const near: Neighbour[] = [];
   for (let point = 0; point < rows; point++) {
@@ -60,6 +68,55 @@ function findNearest(distanceTo: (point: number) => number, rows: number, k: num
   return near;
 }
 
+function normalize(query: Float32Array): void {
+  const factor = 1 / Math.sqrt(query.reduce((sum, x) => sum + x * x, 0));
+  if (factor === Infinity) query[0] = NO_DIRECTION;
+  else query.forEach((x, j) => (query[j] = factor * x));
+}
+
+type RowFacts = PointFacts & { readonly scale: number };
+
+/** Returns a function for the `k` nearest points of a row, with their squared distances. */
+function createSearch(facts: RowFacts, { floats, integers }: Tensors) {
+  const { rows, features, scale, metric = 'euclidean' } = facts;
+  const stored = {
+    points: floats('points', facts.entries || rows === 0 ? 1 : features),
+    starts: integers('starts'),
+    columns: integers('columns'),
+  };
+  const [centres, scales] = [floats('centres'), floats('scales')];
+  const addTerm = metric === 'manhattan' ? addMagnitude : addSquare;
+  const query = new Float32Array(features);
+  return (row: ArrayLike<number>, k: number): Neighbour[] => {
+    for (let j = 0; j < features; j++) {
+      query[j] = fround(fround(row[j]! * scale) - centres[j]!) * scales[j]!;
+    }
+    if (metric === 'cosine') normalize(query);
+    const near = findNearest(createDistanceFunction(query, stored, addTerm), rows, k);
+    if (metric === 'euclidean') return near;
+    const square = (x: number) => fround((metric === 'cosine' ? Math.min(x / 2, 2) : x) ** 2);
+    return near.map(({ distance, point }) => ({ distance: square(distance), point }));
+  };
+}
+
+/** Returns a function for the `k` nearest points of a row. */
+export function createPointFinder(facts: RowFacts, tensors: Tensors) {
+  const search = createSearch(facts, tensors);
+  return (row: ArrayLike<number>, k: number): NearestPoints => {
+    const near = search(row, k);
+    return {
+      distances: near.map(({ distance }) => Math.sqrt(distance)),
+      indices: near.map(({ point }) => point),
+    };
+  };
+}
+
+/** Returns a function for the indices of a row's nearest points. */
+export function createIndexFinder(facts: NeighboursFacts & RowFacts, tensors: Tensors) {
+  const find = createPointFinder(facts, tensors);
+  return (row: ArrayLike<number>): number[] => find(row, facts.neighbours).indices;
+}
+
 /** Weight of a vote, computed like near_votes. */
 const computeVoteWeight = (distance: number, next = 0) =>
   next > 0 ? Math.max(fround(1 - fround(Math.sqrt(fround(distance / next)))), fround(1e-3)) : 1;
@@ -68,27 +125,19 @@ const sum = (values: readonly number[]) => values.reduce((a, b) => fround(a + b)
 
 /** Returns a function that predicts a row: a number; or for each class the logarithm of its share of the votes. */
 export function createNeighboursPredictor(
-  facts: NeighboursFacts & { readonly scale: number },
-  { floats, integers }: Tensors,
+  facts: NeighboursFacts & RowFacts,
+  tensors: Tensors,
 ): (row: ArrayLike<number>) => number[] {
-  const { classes, neighbours, rows, features, scale, votes = 'equal' } = facts;
-  const storedPoints = {
-    points: floats('points', facts.entries ? 1 : features),
-    starts: integers('starts'),
-    columns: integers('columns'),
-  };
-  const [centres, scales] = [floats('centres'), floats('scales')];
+  const { classes, neighbours, rows, votes = 'equal' } = facts;
+  const { floats, integers } = tensors;
+  const search = createSearch(facts, tensors);
   const labels = integers('targets');
   const targets = labels.length > 0 ? labels : floats('targets');
   // Weight of each point's vote; empty if all are 1.
   const weights = floats('weights');
   const voters = Math.min(neighbours, rows);
-  const query = new Float32Array(features);
   return (row) => {
-    for (let j = 0; j < features; j++) {
-      query[j] = fround(fround(row[j]! * scale) - centres[j]!) * scales[j]!;
-    }
-    const near = findNearest(createDistanceFunction(query, storedPoints), rows, neighbours + 1);
+    const near = search(row, neighbours + 1);
     const isNearer = votes === 'nearer';
     const next = isNearer ? near[voters]?.distance : undefined;
     const ballots = near.slice(0, voters).map(({ distance, point }) => {

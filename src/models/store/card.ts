@@ -37,8 +37,9 @@ function needsFormat6(facts: AnyFacts): boolean {
   return facts['votes'] === 'distance' || targets.some((target) => needsFormat6(target.facts));
 }
 
-/** True if a reader of format 6 would split tags into words. */
-const needsFormat7 = ({ schema }: AnyFacts): boolean =>
+/** True if a reader of format 6 would split tags into words, or measure Euclidean distances instead of others. */
+const needsFormat7 = ({ schema, metric, program }: AnyFacts): boolean =>
+  (metric !== undefined && program === undefined) ||
   schema?.features.some((feature) => 'separator' in feature) === true;
 
 /**

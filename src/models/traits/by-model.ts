@@ -21,4 +21,10 @@ export const traits: Readonly<Record<string, Traits>> = {
   cnn: { stepUnit: 'epoch', duration: 'long', isDense: true, reusesParameters: true },
   fm: { stepUnit: 'epoch', isBlackBox: true },
   'isolation-forest': { stepUnit: 'tree', duration: 'short' },
+  'decision-tree': { stepUnit: 'tree', duration: 'short' },
+  'extra-trees': { stepUnit: 'tree' },
+  'naive-bayes': { duration: 'short', isBlackBox: true },
+  dbscan: { containsRows: true },
+  'truncated-svd': { duration: 'short' },
+  'neighbour-search': { containsRows: true, duration: 'short' },
 };

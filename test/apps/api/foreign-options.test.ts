@@ -28,15 +28,12 @@ test('a value that states the behavior is accepted; another is refused, or a war
     await boost({ treeMethod: 'hist', missing: NaN, verbose: 0, gamma: 0, regAlpha: 0 }),
     await boost({}),
   );
-  assert.throws(
-    () => new RandomForestClassifier({ bootstrap: false as never }),
-    /must be true.*remove it/,
-  );
+  assert.throws(() => new RandomForestClassifier({ bootstrap: false }), /must be true.*remove it/);
   assert.throws(() => new XGBClassifier({ objective: 'reg:gamma' }), /binary:logistic/);
   assert.throws(() => new library.XGBRanker({ objective: 'reg:gamma' }), /rank:ndcg/);
   assert.throws(() => new XGBRegressor({ alpha: 2 }), /regAlpha/);
   const warnings = await captureWarnings(() => [
-    new RandomForestRegressor({ oobScore: true, bootstrap: false as never }),
+    new RandomForestRegressor({ oobScore: true, bootstrap: false }),
     new library.Boosting({ objective: 'binary:logitraw' } as never),
   ]);
   assert.is(warnings.length, 2);

@@ -172,6 +172,7 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
     'recommend as',
     'recommend raw',
   ],
+  'the function exportText does it': ['explain tree'],
   'it writes a page for people, from a saved model': [
     'predict page',
     'predict title',

@@ -46,8 +46,9 @@ test('every estimator constructor reports unknown options, including nested ones
   const classes = Object.entries(library).filter(([, value]) => findLoadSpec(value));
   assert.ok(classes.length > 20);
   for (const [name, Estimator] of classes as [string, typeof Pca][]) {
-    if (findLoadSpec(Estimator)!.spec.status === undefined) {
+    if (findLoadSpec(Estimator)!.spec.status === undefined || name.endsWith('CV')) {
       assert.throws(() => new Estimator({ odd: 1 } as never), /has no option odd:/);
+      if (name.endsWith('CV')) continue;
       assert.throws(
         () => new Estimator({ table: { odd: 1 } } as never),
         /has no option table.odd:/,
@@ -75,7 +76,16 @@ const coin = library.defineSamples({
 });
 
 /** Methods that only look something up. */
-const lookups = ['constructor', 'getParams', 'evalsResult', 'weightOf', 'rowOf', 'tensor', 'of'];
+const lookups = [
+  'constructor',
+  'getParams',
+  'evalsResult',
+  'weightOf',
+  'rowOf',
+  'tensor',
+  'of',
+  'getFeatureNamesOut',
+];
 
 test('fit and all fitted-model methods report unknown options', () =>
   withFolder(async (folder) => {
@@ -241,7 +251,7 @@ test('splits, searches and metrics report unknown options; every export is cover
   const elsewhere = /^(train|readTable|load|convert|run|pipeline|makePipeline|crossValScore)$/;
   // These reject unknown options, pass them on, or have none.
   const unreleased =
-    /^(clone|permutationImportance|makeScorer|auc|(silhouette|calinskiHarabasz|daviesBouldin|adjustedRand|normalizedMutualInfo|vMeasure|homogeneity|completeness)Score)$/;
+    /^(clone|permutationImportance|partialDependence|(learning|validation)Curve|make\w+|exportText|toBytes|readCsv|auc|(silhouette|calinskiHarabasz|daviesBouldin|adjustedRand|normalizedMutualInfo|vMeasure|homogeneity|completeness)Score)$/;
   // Parts of custom algorithms, whose arguments are definitions, and lookups.
   const withoutOptions =
     /^([A-Z]|define|create|sparse|sum|stepwise|walkPasses|evenShards|close|outOfRangeFeatures|unusualCells)|Of$/;

@@ -112,8 +112,17 @@ const entryPoints = {
 };
 const declared = declaredLines(['src/index.ts', ...Object.values(entryPoints)]);
 
-test('interface: released exports and their members still exist', () =>
-  hold('exports', declared.get('src/index.ts')!));
+test('interface: released exports and their members still exist', () => {
+  const lines = declared.get('src/index.ts')!;
+  // A placeholder that only threw was a plain value, and may have become a class or a function.
+  const isPlaceholder = (line: string) => /^\w+ value$/.test(line) && !lines.includes(line);
+  hold('exports', lines, (line) =>
+    isPlaceholder(line)
+      ? (lines.find((each) => new RegExp(`^${line.split(' ')[0]} (class|function)$`).test(each)) ??
+        line)
+      : (nowOptional.get(line) ?? line),
+  );
+});
 
 for (const [name, path] of Object.entries(entryPoints)) {
   test(`interface: perpetuum/${name} keeps its released exports`, () => {

@@ -11,7 +11,7 @@ import { load, train } from '../../../src/index.ts';
 import { renderModelPage } from '../../../src/jobs/apply/model-page.ts';
 import type { ModelCard } from '../../../src/models/store/card.ts';
 import type { WorkerMessage, PageData, Task } from '../../../src/apps/tab/page/messages.ts';
-import { createZip } from '../../../src/apps/tab/page/zip.ts';
+import { createZip } from '../../../src/base/zip.ts';
 import { createWorkbook } from '../../helpers/archives.ts';
 import { findBrowser, withBrowser } from '../../helpers/browser.ts';
 import { packageFolder } from '../../helpers/command.ts';

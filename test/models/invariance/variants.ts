@@ -23,6 +23,10 @@ export type Variant = {
 const sizes: Readonly<Record<string, string>> = {
   'random-forest': '--n-estimators 20',
   'isolation-forest': '--n-estimators 20',
+  'extra-trees': '--n-estimators 20',
+  'decision-tree': '--max-depth 4',
+  'gaussian-mixture': '--n-components 3',
+  dbscan: '--eps 1 --standardize',
   boosting: '--n-estimators 20 --learning-rate 0.3',
   dnn: '--hidden-layer-sizes 12 --max-iter 20 --batch-size 30 --learning-rate 0.04',
   cnn: '--layers "conv 4, pool, 8" --max-iter 10 --batch-size 30 --learning-rate 0.03',
@@ -47,8 +51,18 @@ const numericOptions: Readonly<Record<string, readonly string[]>> = {
     '--interval 80',
     '--loss huber --cv 3 --path 8',
   ],
-  'random-forest': ['--interval 80', '--max-depth 4'],
+  'random-forest': [
+    '--interval 80',
+    '--max-depth 4',
+    '--max-leaf-nodes 6',
+    '--max-samples 50%',
+    '--min-impurity-decrease 0.01',
+  ],
+  'decision-tree': ['--max-leaf-nodes 6'],
+  'extra-trees': ['--interval 80'],
+  'gaussian-mixture': ['--n-init 3'],
   boosting: [
+    '--max-features 50%',
     '--interval 80',
     '--quantile 0.8',
     '--max-leaves 6',
@@ -82,6 +96,7 @@ const prerequisites: readonly (readonly [RegExp, string])[] = [
   [/^logistic --(priority|no-damping)/, '--l1-ratio 1 --updates independent'],
   [/^(lasso|elastic-net) --(priority|no-damping)/, '--updates independent'],
   [/^boosting --early-stopping/, '--early-stopping-rounds 5'],
+  [/^boosting --grow-policy/, '--max-leaves 6'],
   [/ --one-standard-error/, '--cv 3'],
   [/^boosting --loss quantile/, '--quantile 0.5'],
   [/ --eval-metric/, '--validation-fraction 0.2'],
@@ -94,7 +109,10 @@ const prerequisites: readonly (readonly [RegExp, string])[] = [
 const requiredTasks: readonly (readonly [RegExp, Task])[] = [
   [/ --task ranking/, 'ranking'],
   [/ --task autoencoder/, 'unsupervised'],
-  [/ --(interval|quantile|monotone)|--eval-metric (rmse|mean-absolute-error)/, 'regression'],
+  [
+    / --(interval|quantile|monotone|criterion squared)|--eval-metric (rmse|mean-absolute-error)/,
+    'regression',
+  ],
   [/^boosting --loss|^[cd]nn --loss (squared|huber)/, 'regression'],
   [/^[cd]nn --loss logistic|--eval-metric (auc|average-precision)/, 'binary'],
 ];

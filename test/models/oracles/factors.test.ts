@@ -388,4 +388,37 @@ for (const solver of ['sgd', 'als', 'ccd']) {
   );
 }
 
+for (const count of [40, minRows]) {
+  oracleTest(`truncated-svd: ${count} rows give the leading eigenvectors of XᵀX`, async () => {
+    const rows = drawRows(count, 5);
+    const model = await fit('truncated-svd --tol 1e-6', rows);
+    const gram = upTo(5).map((i) =>
+      upTo(5).map((j) => sumBy(rows, ({ x, w }) => w * x[i]! * x[j]!)),
+    );
+    const codes = await model.predict(rows.slice(0, 20));
+    eigenpairs(gram)
+      .slice(0, 2)
+      .forEach(({ value, vector }, t) => {
+        close(
+          (model.facts['singularValues'] as number[])[t],
+          Math.sqrt(value),
+          1e-4,
+          'singular value',
+        );
+        const { deviation } = measure(rows, ({ x }) => dot(x, vector));
+        close((model.facts['variances'] as number[])[t], deviation ** 2, 1e-3, 'variance');
+        const [expected, actual] = [
+          rows.slice(0, 20).map(({ x }) => dot(x, vector)),
+          codes.map((code) => code[t]!),
+        ];
+        allClose(
+          actual.map((z) => z * Math.sign(dot(actual, expected))),
+          expected,
+          1e-3,
+          `component ${t}`,
+        );
+      });
+  });
+}
+
 test.run();

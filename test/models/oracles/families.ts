@@ -6,9 +6,12 @@ import { models } from '../../helpers/registry.ts';
 const families = {
   linear: ['logistic', 'mlr', 'lasso', 'elastic-net', 'svm', 'svr'],
   trees: ['boosting', 'random-forest'],
+  splits: ['decision-tree', 'extra-trees'],
+  densities: ['naive-bayes', 'gaussian-mixture'],
+  neighbourhoods: ['neighbour-search', 'dbscan'],
   isolation: ['isolation-forest'],
   distances: ['neighbours', 'kmeans', 'dml'],
-  factors: ['pca', 'nmf', 'sparse-coding', 'mf', 'fm'],
+  factors: ['pca', 'truncated-svd', 'nmf', 'sparse-coding', 'mf', 'fm'],
   nets: ['dnn', 'cnn'],
   topics: ['lda', 'medlda'],
 };

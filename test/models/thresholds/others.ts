@@ -16,7 +16,7 @@ import {
   minDirections,
   minRows,
 } from '../../../src/models/factors/pca/covariance.ts';
-import { maxTreeColumns } from '../../../src/models/neighbours/program.ts';
+import { maxTreeColumns } from '../../../src/models/neighbours/scan.ts';
 import {
   maxGramRowsPerDirection,
   minColumnsPerRow,

@@ -11,6 +11,7 @@ import {
   rejectUnknownOptions,
   type KeyTree,
 } from '../options/resolve-options.ts';
+import type { Batches } from './partial-fit.ts';
 import { unfittedPrototype } from './unfitted.ts';
 import { findAdvice } from '../options/option-advice.ts';
 
@@ -48,6 +49,8 @@ type ClassLoadSpec = LoadSpec & {
   readonly restoreEstimator: <Model extends object>(model: Model, fitted: Fitted) => Model;
   /** The options of this class that a saved model was fitted with. */
   readonly restoreParams: (fitted: Fitted) => object;
+  /** The names of all options that the class accepts. */
+  readonly listKeys: () => readonly string[];
   /** Makes a class of the same model with another specification. */
   readonly derive: (spec: ClassSpec) => unknown;
 };
@@ -70,7 +73,11 @@ export type CallCheck = (options: unknown, keys: KeyTree) => void;
 
 type Implementation = LoadSpec & {
   /** Makes the methods, such as `fit`, from the options of the model. */
-  readonly createMembers: (options: never, check: CallCheck) => Readonly<Record<string, FitMethod>>;
+  readonly createMembers: (
+    options: never,
+    check: CallCheck,
+    batches: Batches,
+  ) => Readonly<Record<string, FitMethod>>;
 };
 
 function describeEstimator(
@@ -89,6 +96,16 @@ function describeEstimator(
   };
 }
 
+/** `isParam`: true for an option of the constructor. */
+const createCallCheck =
+  ({ name: className, status }: ClassSpec, isParam: (name: string) => boolean): CallCheck =>
+  (options, keys) => {
+    if (status !== undefined) return;
+    rejectUnknownOptions(`${className}.fit`, options, keys, (name) =>
+      isParam(name) ? 'pass it to the constructor' : findAdvice(name, []),
+    );
+  };
+
 /** Builds an estimator class. */
 export function createEstimatorClass<
   Instance extends BaseEstimator<object> & { readonly fit: unknown },
@@ -99,12 +116,7 @@ export function createEstimatorClass<
 ): new (options?: Instance['params']) => Instance {
   const { createMembers, ...loading } = implementation;
   const rules = createParamRules(model, spec);
-  const check: CallCheck = (options, keys) => {
-    if (spec.status !== undefined) return;
-    rejectUnknownOptions(`${spec.name}.fit`, options, keys, (name) =>
-      rules.has(name) ? 'pass it to the constructor' : findAdvice(name, []),
-    );
-  };
+  const check = createCallCheck(spec, rules.has);
   class Estimator {
     static readonly loading: ClassLoadSpec = {
       ...loading,
@@ -113,9 +125,11 @@ export function createEstimatorClass<
       restoreEstimator: (loaded, fitted) =>
         registerEstimator(loaded, new Estimator(rules.restore(fitted))),
       restoreParams: rules.restore,
+      listKeys: rules.listKeys,
       derive: (other) => createEstimatorClass(model, other, implementation),
     };
     params!: object;
+    readonly #batches: Batches = { count: 0 };
 
     constructor(params: object = {}) {
       this.#configure(params);
@@ -130,7 +144,9 @@ export function createEstimatorClass<
         snapshot: () =>
           this.constructor === Estimator ? Object.assign(new Estimator(params), this) : this,
       });
-      for (const [name, fit] of Object.entries(createMembers(options as never, check))) {
+      for (const [name, fit] of Object.entries(
+        createMembers(options as never, check, this.#batches),
+      )) {
         const method: FitMethod = async (...data) => {
           const extra = data.slice(fit.length);
           for (const argument of extra) check(argument, {});

@@ -2,10 +2,19 @@
 import type { Chooser } from '../../../models/auto/model.ts';
 import { ClassificationModel } from '../fitted/classification-model.ts';
 import { createEstimatorClass, type BaseEstimator, type CallCheck } from './estimator-class.ts';
-import type { Classifier, Regressor, UnsupervisedEstimator } from './estimator-types.ts';
+import type {
+  Classifier,
+  PartialFitOptions,
+  Regressor,
+  UnsupervisedEstimator,
+} from './estimator-types.ts';
 import type { FitOptions } from './estimator.ts';
-import { fitRows, type Learner } from './fit-rows.ts';
-import { fitTargets, type TargetLists } from './fit-targets.ts';
+import { captureInput } from '../inputs/capture-input.ts';
+import { isLabelMatrix } from '../fitted/multi-output-model.ts';
+import { addMembers } from '../fitted/fitted-model.ts';
+import { addBatch, type Batches } from './partial-fit.ts';
+import { fitRows, type ClassFitOptions, type Learner } from './fit-rows.ts';
+import { fitOutputs, fitTargets, type TargetLists } from './fit-targets.ts';
 import type { Fitted } from '../fitted/fitted.ts';
 import type { InputData } from '../inputs/input-data.ts';
 import { RegressionModel } from '../fitted/regression-model.ts';
@@ -33,11 +42,32 @@ type ModelConstructor<Model> = new (fitted: Fitted, options: FitOptions) => Mode
 function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonly fit: unknown }>(
   model: Learner | Chooser,
   labels: 'class' | 'number',
-  { Model, spec }: { readonly Model: ModelConstructor<TargetModel>; readonly spec: ClassSpec },
+  {
+    create,
+    spec,
+  }: {
+    readonly create: (fitted: Fitted, options: FitOptions) => TargetModel;
+    readonly spec: ClassSpec;
+  },
 ) {
-  const createMembers = (options: FitOptions, check: CallCheck) => {
-    const open = (fitted: Fitted) => new Model(fitted, options);
+  const createMembers = (options: FitOptions, check: CallCheck, batches: Batches) => {
+    const open = (fitted: Fitted) => create(fitted, options);
+    const { batchOptions } = spec;
+    function partialFit(X: InputData['X'], y: InputData['y'], call?: PartialFitOptions) {
+      checkTarget(y);
+      check(call, { sampleWeight: true, ...(labels === 'class' && { classes: true }) });
+      const { classes, ...weights } = { ...call };
+      const input = {
+        ...captureInput({ X, y }, options),
+        roles: resolveWeightOptions('partialFit', weights),
+      };
+      return addBatch(batches, async (warmStart = options.warmStart, batch) => {
+        const own = { ...batchOptions!(options as never, batch), classes, warmStart };
+        return open(await fitRows(model, own as ClassFitOptions, input, labels));
+      });
+    }
     return {
+      ...(batchOptions && { partialFit }),
       async fit(X: InputData['X'], y: InputData['y'], given?: FitCallOptions) {
         checkTarget(y);
         if (spec.status === undefined && isList(given))
@@ -47,6 +77,8 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
           );
         check(given, fitCallKeys);
         const call = resolveFitOptions(given);
+        if (isLabelMatrix(y))
+          return fitOutputs(model, { X, y, roles: call }, { options, labels, open });
         const validation = readValidationRows(call, y);
         const evalSets = describeEvalSets(given?.evalSet, { X, y });
         const fitted = await fitRows(model, options, { X, y, validation, roles: call }, labels);
@@ -66,7 +98,7 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
       },
     };
   };
-  const open = (fitted: Fitted) => new Model(fitted, {});
+  const open = (fitted: Fitted) => create(fitted, {});
   const classifies = labels === 'class';
   const more = classifies ? thresholdOptionKeys : {};
   return createEstimatorClass<Instance>({ ...model, classifies, more }, spec, {
@@ -77,19 +109,34 @@ function defineSupervised<Instance extends BaseEstimator<FitOptions> & { readonl
 }
 
 /** Makes the class of a classifier. */
-export const defineClassifier = <Params extends FitOptions>(
+export const defineClassifier = <
+  Params extends FitOptions,
+  Instance extends Classifier<Params> = Classifier<Params>,
+>(
   model: Learner | Chooser,
   spec: ClassSpec<Params>,
-): new (options?: Params) => Classifier<Params> =>
-  defineSupervised<Classifier<Params>>(model, 'class', { Model: ClassificationModel, spec });
+  /** Getters that its models have beyond those of `ClassificationModel`. */
+  attributes: object = {},
+): new (options?: Params) => Instance =>
+  defineSupervised<Instance>(model, 'class', {
+    create(fitted, options) {
+      const created = new ClassificationModel(fitted, options);
+      addMembers(created, attributes);
+      return created;
+    },
+    spec,
+  });
 
 /** Makes the class of a regressor. */
-export const defineRegressor = <Params extends FitOptions>(
+export const defineRegressor = <
+  Params extends FitOptions,
+  Instance extends Regressor<Params> = Regressor<Params>,
+>(
   model: Learner | Chooser,
   spec: ClassSpec<Params>,
-): new (options?: Params) => Regressor<Params> =>
-  defineSupervised<Regressor<Params>>(model, 'number', {
-    Model: RegressionModel,
+): new (options?: Params) => Instance =>
+  defineSupervised<Instance>(model, 'number', {
+    create: (fitted, options) => new RegressionModel(fitted, options),
     spec: { task: 'task' in model.table ? 'regression' : undefined, ...spec },
   });
 

@@ -5,6 +5,7 @@ import type { ClassificationModel } from '../fitted/classification-model.ts';
 import type { BuiltInEstimator } from './estimator-class.ts';
 import type { FitTargets } from './fit-targets.ts';
 import type { AnyLabel, ClassLabel, Label, LabelList } from '../inputs/labels.ts';
+import type { MultiOutputModel } from '../fitted/multi-output-model.ts';
 import type { RegressionModel } from '../fitted/regression-model.ts';
 import type { AnyData, AnyRow, ColumnOf, Data } from '../inputs/rows.ts';
 import type { FitCallOptions } from './validation-rows.ts';
@@ -24,35 +25,44 @@ type Predicted<R, T extends string, Y> = AnyRow extends R
     ? AnyLabel
     : ColumnLabel<R, T>;
 
+/** `Cell` is inferred only from a two-dimensional `y`. */
+type ByShape<Cell, Single, Multi> = unknown extends Cell
+  ? Single
+  : [Cell] extends [never]
+    ? Single
+    : Multi;
+
 /** A classification estimator. */
-export interface Classifier<Params>
+export interface Classifier<Params, Extra = unknown>
   extends BuiltInEstimator<Params>, FitTargets<ClassificationModel<AnyLabel>> {
   /**
    * Fits a classifier and returns it as a new object. `y` is the name of the label column, or a label for each row.
-   * Rows without a label are skipped.
+   * Rows without a label are skipped. With a list of labels for each row, the result is a `MultiOutputModel`.
    * @example const model = await new GradientBoostingClassifier().fit(customers, 'churned');
    * @throws ERR_CONFIG for invalid arguments, ERR_DATA for unusable labels, ERR_ABORTED when the signal fires
    */
-  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+  fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
     X: Data<R>,
-    y: ColumnOf<R, T> | Y,
+    y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
     options?: FitCallOptions,
-  ): Promise<ClassificationModel<Predicted<R, T, Y>>>;
+  ): Promise<
+    ByShape<Cell, ClassificationModel<Predicted<R, T, Y>> & Extra, MultiOutputModel<Cell>>
+  >;
 }
 
 /** A regression estimator. */
 export interface Regressor<Params> extends BuiltInEstimator<Params>, FitTargets<RegressionModel> {
   /**
    * Fits a regressor and returns it as a new object. `y` is the name of the target column, or a number for each row.
-   * Rows without a target are skipped.
+   * Rows without a target are skipped. With a list of numbers for each row, the result is a `MultiOutputModel`.
    * @example const model = await new GradientBoostingRegressor().fit(houses, 'price');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+  fit<R extends AnyRow, const T extends string, Y extends LabelList, Cell = unknown>(
     X: Data<R>,
-    y: ColumnOf<R, T> | Y,
+    y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
     options?: FitCallOptions,
-  ): Promise<RegressionModel>;
+  ): Promise<ByShape<Cell, RegressionModel, MultiOutputModel>>;
 }
 
 /** An estimator that learns a transformation from labelled rows. */
@@ -62,7 +72,7 @@ export interface SupervisedTransformer<Params, Model> extends BuiltInEstimator<P
    * @example const model = await new MetricLearning({ nComponents: 2 }).fit(flowers, 'species');
    * @throws ERR_CONFIG for invalid arguments, ERR_ABORTED when the signal fires
    */
-  fit<R extends AnyRow, const T extends string, Y extends LabelList>(
+  fit<R extends AnyRow, const T extends string, Y extends LabelList, _Cell = unknown>(
     X: Data<R>,
     y: ColumnOf<R, T> | Y,
     options?: WeightOptions,
@@ -97,4 +107,30 @@ export interface Clusterer<Params, Model> extends UnsupervisedEstimator<Params, 
    * @example const labels = await new KMeans({ nClusters: 4 }).fitPredict(rows);
    */
   fitPredict(X: AnyData, y?: unknown, options?: WeightOptions): Promise<number[]>;
+}
+
+/** Options of one call of `partialFit`. */
+export type PartialFitOptions = WeightOptions & {
+  /** All labels, for the first call. Without it, the labels that later batches bring follow the others in `classes`. */
+  readonly classes?: ArrayLike<ClassLabel>;
+};
+
+/** A classifier that can also learn batch by batch. */
+export interface IncrementalClassifier<Params, Extra = unknown> extends Classifier<Params, Extra> {
+  /**
+   * Learns from one more batch, and returns the model so far. The estimator keeps it for the next call; `fit` and `clone`
+   * start afresh. To continue a loaded model, pass it as `warmStart`.
+   * @example const model = await new GaussianNB().partialFit(X, y, { classes: [0, 1] });
+   */
+  partialFit(
+    X: AnyData,
+    y: string | LabelList,
+    options?: PartialFitOptions,
+  ): Promise<ClassificationModel<AnyLabel> & Extra>;
+}
+
+/** A regressor that can also learn batch by batch. */
+export interface IncrementalRegressor<Params> extends Regressor<Params> {
+  /** Learns from one more batch, and returns the model so far. The estimator keeps it for the next call. */
+  partialFit(X: AnyData, y: string | LabelList, options?: WeightOptions): Promise<RegressionModel>;
 }

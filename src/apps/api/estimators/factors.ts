@@ -8,7 +8,7 @@ import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { dml } from '../../../models/factors/dml/model.ts';
 import { sparseCoding } from '../../../models/factors/dictionary/model.ts';
 import { nmf } from '../../../models/factors/nmf/model.ts';
-import { pca, type PcaFacts } from '../../../models/factors/pca/model.ts';
+import { pca, truncatedSvd, type PcaFacts } from '../../../models/factors/pca/model.ts';
 import { createEstimatorClass } from './estimator-class.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
@@ -46,6 +46,10 @@ export type DictionaryLearningOptions = CommonOptions &
   FixedOptions<'sparse-coding'>;
 /** Options of `PCA`. */
 export type PCAOptions = CommonOptions & NaturalSettings<typeof pca> & FixedOptions<'pca'>;
+/** Options of `TruncatedSVD`. */
+export type TruncatedSVDOptions = CommonOptions &
+  NaturalSettings<typeof truncatedSvd> &
+  FixedOptions<'truncated-svd'>;
 
 /** Copies the numbers of each row out of the host's memory. */
 function copyCodes(predictions: Predictions): Float32Array[] {
@@ -81,19 +85,20 @@ export class FactorModel {
     return this.components.length;
   }
 
-  /** The variance along each component. @throws ERR_CONFIG unless this is a PCA */
+  /** The variance along each component. @throws ERR_CONFIG unless this is a PCA or a truncated SVD */
   get explainedVariance(): number[] {
     return [...this.#readPca('explainedVariance').variances];
   }
 
-  /** Each component's share of the total variance. @throws ERR_CONFIG unless this is a PCA */
+  /** Each component's share of the total variance. @throws ERR_CONFIG unless this is a PCA or a truncated SVD */
   get explainedVarianceRatio(): number[] {
     return [...this.#readPca('explainedVarianceRatio').shares];
   }
 
-  /** The singular values of the centered training data. @throws ERR_CONFIG unless this is a PCA */
+  /** The singular values of the training data, which PCA centers. @throws ERR_CONFIG unless this is a PCA or a truncated SVD */
   get singularValues(): number[] {
-    const { variances, rows } = this.#readPca('singularValues');
+    const { variances, rows, singularValues } = this.#readPca('singularValues');
+    if (singularValues !== undefined) return [...singularValues];
     if (rows !== undefined) return variances.map((variance) => Math.sqrt(variance * (rows - 1)));
     const remedy = 'it was saved without its row count; use explainedVariance, or fit it again';
     return throwMissingMember(this.#predictor.fitted, 'singularValues', remedy);
@@ -121,7 +126,8 @@ export class FactorModel {
 
   #readPca(member: string): PcaFacts {
     const { fitted } = this.#predictor;
-    if (fitted.model === pca.name) return fitted.facts as PcaFacts;
+    if (fitted.model === pca.name || (fitted.model === truncatedSvd.name && member !== 'mean'))
+      return fitted.facts as PcaFacts;
     return throwMissingMember(
       fitted,
       member,
@@ -132,6 +138,12 @@ export class FactorModel {
   /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
   get featureNamesIn(): readonly string[] {
     return listFeatureNames(this.#predictor.fitted);
+  }
+
+  /** Names for the columns of `transform`, such as `pca0` and `pca1`. */
+  getFeatureNamesOut(): string[] {
+    const prefix = this.clone().constructor.name.toLowerCase();
+    return this.components.map((_, k) => `${prefix}${k}`);
   }
 
   /** Number of input columns that the model uses. */
@@ -214,6 +226,17 @@ export const PCA = defineUnsupervised<Transformer<PCAOptions, FactorModel>>(pca,
   name: 'PCA',
 });
 export type PCA = InstanceType<typeof PCA>;
+
+/**
+ * Truncated singular value decomposition: PCA without centering, as in latent semantic analysis.
+ * @example const codes = await new TruncatedSVD({ nComponents: 2 }).fitTransform(X);
+ */
+export const TruncatedSVD = defineUnsupervised<Transformer<TruncatedSVDOptions, FactorModel>>(
+  truncatedSvd,
+  FactorModel,
+  { name: 'TruncatedSVD' },
+);
+export type TruncatedSVD = InstanceType<typeof TruncatedSVD>;
 
 /**
  * Non-negative matrix factorization.

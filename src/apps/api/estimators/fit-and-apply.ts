@@ -4,6 +4,9 @@ import { captureData } from '../inputs/capture-input.ts';
 import type { FitOptions } from './estimator.ts';
 import { withRowList } from '../inputs/row-list.ts';
 
+/** What `predict` would return for the training rows, of the models that know it. */
+export const trainingLabels = new WeakMap<object, number[]>();
+
 /** The rows are read twice, so a stream is collected first. */
 export const fitAndApply =
   (
@@ -15,6 +18,7 @@ export const fitAndApply =
     withCallerStack(() =>
       withRowList(captureData(X, options), options.signal, async (rows) => {
         const model = await fit(rows as never, y, call);
+        if (method === 'predict' && trainingLabels.has(model)) return trainingLabels.get(model)!;
         return (model as Record<typeof method, (X: unknown) => Promise<object>>)[method](rows);
       }),
     );

@@ -28,6 +28,7 @@ import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { fitInMemory } from './fit-in-memory.ts';
+import { declareClasses } from './partial-fit.ts';
 import { recordHistory } from './history.ts';
 import { toThresholdSpec, type ThresholdOptions } from '../options/threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
@@ -50,7 +51,12 @@ export type Learner = Defined<Samples, OptionTable> & {
 };
 
 /** The options of an estimator, with what no option table can hold. */
-export type ClassFitOptions = FitOptions & WeightOptions & ClassRules;
+export type ClassFitOptions = FitOptions &
+  WeightOptions &
+  ClassRules & {
+    /** All labels, if the rows may lack some. */
+    readonly classes?: ArrayLike<ClassLabel> | undefined;
+  };
 
 /** @throws ERR_CONFIG if a classifier gets a numeric target, and its `…Regressor` class should be used instead */
 function checkTask(
@@ -209,33 +215,31 @@ export async function fitRows(
     ...(Array.isArray(input.targets) && { several: input.targets as readonly string[] }),
   };
   const call = { job: 'fit', options: fit } as const;
-  return withCachedInput(
-    call,
-    { ...input, values },
-    loadOptions,
-    async (session, loaded, reload) => {
-      const { data, classes } = loaded;
-      if (saved === undefined && labels === 'class') checkTask(model, data);
-      const request = createTrainRequest(session.host, fit);
-      const fitted = await fitInMemory<LoadedInput>(session, {
-        ...selectVariant(model, fit, options, data),
-        params: fit,
-        classRules: fit,
-        loaded,
-        request,
-        ...(reload && {
+  return withCachedInput(call, { ...input, values }, loadOptions, async (session, read, reload) => {
+    const declared = saved ? undefined : fit.classes;
+    const loaded = declared ? declareClasses(session.host.arena, read, declared) : read;
+    const { data, classes } = loaded;
+    if (!saved && !declared && labels === 'class') checkTask(model, data);
+    const request = createTrainRequest(session.host, fit);
+    const fitted = await fitInMemory<LoadedInput>(session, {
+      ...selectVariant(model, fit, options, data),
+      params: fit,
+      classRules: fit,
+      loaded,
+      request,
+      ...(reload &&
+        !declared && {
           reload: ({ table }) => reload({ table }),
           readCoded: (_, table) => reload({ table, coded: true, manyCategories: true }),
         }),
-        async prepare(adapted) {
-          // Training may take hours, and needs the memory.
-          await reload?.release?.();
-          return prepareRows(session, adapted, { fit, labels, validation, request });
-        },
-      });
-      return labels === 'class' && loaded.labelsByTarget
-        ? restoreLabelTypes(fitted, loaded.labelsByTarget)
-        : addLabelTypes(fitted, saved, classes);
-    },
-  );
+      async prepare(adapted) {
+        // Training may take hours, and needs the memory.
+        await reload?.release?.();
+        return prepareRows(session, adapted, { fit, labels, validation, request });
+      },
+    });
+    return labels === 'class' && loaded.labelsByTarget
+      ? restoreLabelTypes(fitted, loaded.labelsByTarget)
+      : addLabelTypes(fitted, saved, classes);
+  });
 }

@@ -9,6 +9,8 @@ import type { LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import { isMatrix, type AnyRow, type ColumnOf, type Table } from '../inputs/rows.ts';
 import { TargetsModel, type TargetModel } from '../fitted/targets-model.ts';
+import { MultiOutputModel, splitOutputs, type LabelMatrix } from '../fitted/multi-output-model.ts';
+import type { FitCallOptions } from './validation-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 
 /** The values of each target, by its name, for rows of numbers. */
@@ -74,4 +76,27 @@ export async function fitTargets<Model extends TargetModel>(
   checkTargets(X, targets);
   const fitted = await fitRows(model, options, { X, targets, roles }, labels);
   return new TargetsModel(fitted, open, options);
+}
+
+/** Like `fitTargets`, for a list of labels or numbers for each row. */
+export async function fitOutputs(
+  model: Learner | Chooser,
+  {
+    X,
+    y,
+    roles,
+  }: { readonly X: InputData['X']; readonly y: LabelMatrix; readonly roles: FitCallOptions },
+  { options, labels, open }: Parameters<typeof fitTargets>[2],
+): Promise<MultiOutputModel<unknown>> {
+  if (roles.validation !== undefined)
+    throw configError('a validation set needs one target: fit each target alone', 'several');
+  const targets = splitOutputs(y);
+  const [first, second] = Object.values(targets);
+  if (second && !isMatrix(X))
+    throw configError(
+      "a two-dimensional y needs a matrix X: use fitTargets(rows, ['price', 'rent'])",
+      'a table',
+    );
+  const input = second ? { X, targets, roles } : { X, y: first, roles };
+  return new MultiOutputModel(await fitRows(model, options, input, labels), open);
 }

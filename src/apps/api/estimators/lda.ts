@@ -23,6 +23,7 @@ import {
   type Hyperparameters,
 } from '../fitted/fitted-params.ts';
 import {
+  findFitted,
   findWarmStart,
   registerFitted,
   withModelOnHost,
@@ -31,6 +32,7 @@ import {
   type FitSummary,
 } from '../fitted/fitted.ts';
 import {
+  createKnownDocument,
   loadTexts,
   textOptionKeys,
   withTextList,
@@ -93,6 +95,18 @@ const countTopicWords = cachePerModel(({ facts, tensors }: Fitted<TopicFacts>) =
   return rows;
 });
 
+async function inferTopics(session: Session, trained: TrainedModel, documents: Documents) {
+  if (documents.length === 0) return [];
+  const like = extractPreprocessing('corpus', trained);
+  // If no text has a known word, the loader assumes a wrong corpus and throws. Here such input is valid, so
+  // append a dummy text with a known word. Its result is dropped below.
+  const texts = [...documents, createKnownDocument(documents, like.vocabulary)];
+  const data = await loadTexts(session.host, texts, { like, signal: session.signal });
+  const predictions = await lda.predict(session, trained, data, { probabilities: true });
+  assert(predictions.kind === 'topics', 'the model predicts topics');
+  return documents.map((_, document) => predictions.of(document).map(({ share }) => share));
+}
+
 /** A fitted topic model. */
 export class TopicModel {
   /** Results of the training: objective, metrics, convergence and notes. */
@@ -111,20 +125,7 @@ export class TopicModel {
 
   /** The topic distribution of each text. Words outside the vocabulary are ignored. */
   transform(texts: Texts): Promise<number[][]> {
-    return this.#withModel(texts, async (session, trained, snapshot) => {
-      if (snapshot.length === 0) return [];
-      const like = extractPreprocessing('corpus', trained);
-      // If no text has a known word, the loader assumes a wrong corpus and throws. Here such input is valid, so
-      // append a dummy text with a known word. Its result is dropped below.
-      const texts = [
-        ...snapshot,
-        typeof snapshot[0] === 'object' ? snapshot[0].map(() => 1) : (like.vocabulary[0] ?? ''),
-      ];
-      const data = await loadTexts(session.host, texts, { like, signal: session.signal });
-      const predictions = await lda.predict(session, trained, data, { probabilities: true });
-      assert(predictions.kind === 'topics', 'the model predicts topics');
-      return snapshot.map((_, document) => predictions.of(document).map(({ share }) => share));
-    });
+    return this.#withModel(texts, inferTopics);
   }
 
   /**
@@ -244,9 +245,10 @@ export const LatentDirichletAllocation = createEstimatorClass<TopicEstimator>(
     createMembers: (params: LatentDirichletAllocationOptions) => ({
       fit: (texts: Texts) => withTextList(texts, params.signal, (list) => fitLda(params, list)),
       fitTransform: (texts: Texts) =>
-        withTextList(texts, params.signal, async (list) =>
-          (await fitLda(params, list)).transform(list as Texts),
-        ),
+        withTextList(texts, params.signal, async (data) => {
+          const fitted = findFitted(await fitLda(params, data))!;
+          return withModelOnHost({ fitted, options: predictionOptions(params), data }, inferTopics);
+        }),
     }),
     open: async (fitted) =>
       new TopicModel(fitted, await withModelOnHost({ fitted }, listTopics), {}),

@@ -131,12 +131,18 @@ export const LogisticRegression = defineClassifier<LogisticRegressionOptions>(lo
 });
 export type LogisticRegression = InstanceType<typeof LogisticRegression>;
 
-const leastSquaresNames = ['fitIntercept', 'standardize', 'sampleWeight', 'interval'] as const;
+const leastSquaresNames = [
+  'fitIntercept',
+  'standardize',
+  'sampleWeight',
+  'interval',
+  'nonNegative',
+] as const;
 
 /** Options of `LinearRegression`. */
 export type LinearRegressionOptions = CommonOptions &
   FixedOptions<'elastic-net'> &
-  Pick<NaturalSettings<typeof elasticNet>, (typeof leastSquaresNames)[number]>;
+  Pick<NaturalSettings<typeof elasticNet>, (typeof leastSquaresNames)[number] | 'positive'>;
 
 /** Options of `Ridge`. */
 export type RidgeOptions = LinearRegressionOptions & {
@@ -153,6 +159,8 @@ export type GLMOptions = RidgeOptions & Pick<NaturalSettings<typeof elasticNet>,
 export type TweedieRegressorOptions = GLMOptions & {
   /** The variance power: 0 for least squares, or from 1 (Poisson) to 2 (gamma) with a log link. Default: 0. */
   readonly power?: number;
+  /** The link function follows from `power`. Any other is an error. */
+  readonly link?: 'auto' | 'identity' | 'log';
 };
 
 type L2Case = {
@@ -176,13 +184,14 @@ function describeL2Class(
       (key) => ![...leastSquaresNames, ...takes].includes(key),
     ),
     ...(takes.includes('alpha') && { options: { solver: choice('', ridgeSolvers) } }),
+    keys: takes.includes('power') ? ['link'] : [],
     toModelOptions: (options) => ({
       tol: tolerances.smooth,
       deriveOptions: addDefaultAlpha,
       scalePenalty: createPenaltyScaler('alpha', getDefaultAlpha),
       ...defaults,
       ...options,
-      ...resolvePower(power ?? options.power),
+      ...resolvePower(power ?? options.power, options.link),
       l1Ratio: 0,
     }),
     fromModelOptions(saved) {

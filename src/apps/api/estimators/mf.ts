@@ -13,7 +13,7 @@ import { toCell } from '../../../data/cells/values.ts';
 import { extendRatings } from '../../../data/load/extend-ids.ts';
 import { extractPreprocessing } from '../../../data/preprocessing.ts';
 import { describeMerge, mergePairs } from '../../../data/merge-pairs.ts';
-import { mf } from '../../../models/factors/mf/model.ts';
+import { mf, type MfFacts } from '../../../models/factors/mf/model.ts';
 import type { UserRating, Session, TrainedModel } from '../../../models/core/model.ts';
 import {
   createListedIdMap,
@@ -73,7 +73,6 @@ import type { NaturalSettings } from '../options/option-values.ts';
 import { countIterations } from '../fitted/attributes.ts';
 import { allModels } from '../../../models/anywhere/all-models.ts';
 import { openModel, type RowModel } from '../../../models/anywhere/row-model.ts';
-import type { MfFacts } from '../../../models/factors/mf/packed.ts';
 
 /** A user's rating of an item. */
 export type ItemRating<I = Id, N = number> = Omit<Rating<I, N>, 'user'>;

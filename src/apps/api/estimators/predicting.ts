@@ -13,9 +13,11 @@ import { neighbours } from '../../../models/neighbours/model.ts';
 import { cnn } from '../../../models/nets/cnn.ts';
 import { dnn } from '../../../models/nets/dnn.ts';
 import { boosting } from '../../../models/trees/boosting/model.ts';
-import { randomForest } from '../../../models/trees/forest/model.ts';
+import { decisionTree, extraTrees, randomForest } from '../../../models/trees/forest/model.ts';
 import type { CommonOptions } from './estimator.ts';
 import { defineClassifier, defineRegressor } from './estimator-factories.ts';
+import type { IncrementalClassifier, IncrementalRegressor } from './estimator-types.ts';
+import { trainOneEpoch } from './partial-fit.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { WithReleased } from '../../../base/compat/option-types.ts';
@@ -37,6 +39,14 @@ export type ElasticNetOptions = WithReleased<
 /** Options of `RandomForestClassifier` and `RandomForestRegressor`. */
 export type RandomForestOptions = Options<typeof randomForest> &
   FixedOptions<'random-forest'> &
+  ThresholdOptions;
+/** Options of `ExtraTreesClassifier` and `ExtraTreesRegressor`. */
+export type ExtraTreesOptions = Options<typeof extraTrees> &
+  FixedOptions<'extra-trees'> &
+  ThresholdOptions;
+/** Options of `DecisionTreeClassifier` and `DecisionTreeRegressor`. */
+export type DecisionTreeOptions = Options<typeof decisionTree> &
+  FixedOptions<'decision-tree'> &
   ThresholdOptions;
 /** Options of `GradientBoostingClassifier`, `GradientBoostingRegressor` and `GradientBoostingRanker`. */
 export type GradientBoostingOptions = Options<typeof boosting> &
@@ -113,6 +123,42 @@ export const RandomForestRegressor = defineRegressor<
   status: 'released',
 });
 export type RandomForestRegressor = InstanceType<typeof RandomForestRegressor>;
+
+/**
+ * Extremely randomized trees for classification: a forest whose thresholds are drawn at random.
+ * @example const model = await new ExtraTreesClassifier({ nEstimators: 200 }).fit(customers, 'churned');
+ */
+export const ExtraTreesClassifier = defineClassifier<ExtraTreesOptions>(extraTrees, {
+  name: 'ExtraTreesClassifier',
+});
+export type ExtraTreesClassifier = InstanceType<typeof ExtraTreesClassifier>;
+
+/**
+ * Extremely randomized trees for regression: a forest whose thresholds are drawn at random.
+ * @example const model = await new ExtraTreesRegressor({ nEstimators: 200 }).fit(houses, 'price');
+ */
+export const ExtraTreesRegressor = defineRegressor<ExtraTreesOptions>(extraTrees, {
+  name: 'ExtraTreesRegressor',
+});
+export type ExtraTreesRegressor = InstanceType<typeof ExtraTreesRegressor>;
+
+/**
+ * A decision tree for classification. `exportText` prints it as rules.
+ * @example const model = await new DecisionTreeClassifier({ maxDepth: 3 }).fit(customers, 'churned');
+ */
+export const DecisionTreeClassifier = defineClassifier<DecisionTreeOptions>(decisionTree, {
+  name: 'DecisionTreeClassifier',
+});
+export type DecisionTreeClassifier = InstanceType<typeof DecisionTreeClassifier>;
+
+/**
+ * A decision tree for regression. `exportText` prints it as rules.
+ * @example const model = await new DecisionTreeRegressor({ maxDepth: 3 }).fit(houses, 'price');
+ */
+export const DecisionTreeRegressor = defineRegressor<DecisionTreeOptions>(decisionTree, {
+  name: 'DecisionTreeRegressor',
+});
+export type DecisionTreeRegressor = InstanceType<typeof DecisionTreeRegressor>;
 
 /**
  * Gradient-boosted decision trees for classification.
@@ -226,8 +272,9 @@ export type FMRegressor = InstanceType<typeof FMRegressor>;
  * A multilayer perceptron for classification.
  * @example const model = await new MLPClassifier({ hiddenLayerSizes: [64, 32] }).fit(customers, 'churned');
  */
-export const MLPClassifier = defineClassifier<MLPOptions>(dnn, {
+export const MLPClassifier = defineClassifier<MLPOptions, IncrementalClassifier<MLPOptions>>(dnn, {
   name: 'MLPClassifier',
+  batchOptions: trainOneEpoch,
 });
 export type MLPClassifier = InstanceType<typeof MLPClassifier>;
 
@@ -235,8 +282,9 @@ export type MLPClassifier = InstanceType<typeof MLPClassifier>;
  * A multilayer perceptron for regression.
  * @example const model = await new MLPRegressor({ hiddenLayerSizes: [64, 32] }).fit(houses, 'price');
  */
-export const MLPRegressor = defineRegressor<MLPOptions>(dnn, {
+export const MLPRegressor = defineRegressor<MLPOptions, IncrementalRegressor<MLPOptions>>(dnn, {
   name: 'MLPRegressor',
+  batchOptions: trainOneEpoch,
 });
 export type MLPRegressor = InstanceType<typeof MLPRegressor>;
 

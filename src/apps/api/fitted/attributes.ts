@@ -4,8 +4,8 @@ import { SystemError } from '../../../base/errors.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { sourceColumnName } from '../../../engine/dataset/schema.ts';
 import { listFields } from '../../../models/explain/fields.ts';
-import { sumSplitGains } from '../../../models/explain/split-gains.ts';
-import type { FmFacts } from '../../../models/factors/fm/stored.ts';
+import { sumSplits, type SplitMeasure } from '../../../models/explain/split-gains.ts';
+import type { FmFacts } from '../../../models/factors/fm/model.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { readFloatTensor, type Fitted } from './fitted.ts';
 import type { ColumnFacts, AnyFacts } from '../../../models/core/model/facts.ts';
@@ -30,7 +30,7 @@ export function cachePerModel<T, Facts extends AnyFacts = ColumnFacts & AnyFacts
 export const isLinear = ({ facts }: Fitted): boolean =>
   'intercept' in facts && facts.kernel === undefined;
 
-const hasTrees = ({ model }: Fitted) => model === 'boosting' || model === 'random-forest';
+const hasTrees = ({ tensors }: Fitted) => tensors.some(({ name }) => name === 'nodes');
 
 /** The input columns by name, each with the data columns that encode it. */
 function groupColumnsByInput({
@@ -51,6 +51,15 @@ export const listFeatureNames = cachePerModel((fitted): readonly string[] => [
   ...groupColumnsByInput(fitted).keys(),
 ]);
 
+/** XGBoost's names: what is summed, and what that is divided by. */
+const importanceTypes = {
+  total_gain: ['gain'],
+  gain: ['gain', 'count'],
+  total_cover: ['cover'],
+  cover: ['cover', 'count'],
+  weight: ['count'],
+} as const;
+
 export const computeFeatureImportances = cachePerModel((fitted): readonly number[] => {
   const alternative = 'explain(X) for permutation importance';
   if (!hasTrees(fitted)) {
@@ -58,10 +67,16 @@ export const computeFeatureImportances = cachePerModel((fitted): readonly number
     throwMissingMember(fitted, 'featureImportances', remedy);
   }
   const tensors = createTensorLookup(fitted.tensors);
-  const gains = sumSplitGains(fitted.facts as never, tensors);
-  const sums = Array.from(groupColumnsByInput(fitted).values(), (columns) =>
-    sumBy(columns, (column) => gains[column]!),
-  );
+  const sumByInput = (measure: SplitMeasure) => {
+    const byColumn = sumSplits(fitted.facts as never, tensors, measure);
+    return Array.from(groupColumnsByInput(fitted).values(), (columns) =>
+      sumBy(columns, (column) => byColumn[column]!),
+    );
+  };
+  const { 'importance-type': type = 'total_gain' } = fitted.options;
+  const [measure, divisor] = importanceTypes[type as keyof typeof importanceTypes];
+  const counts = divisor && sumByInput(divisor);
+  const sums = sumByInput(measure).map((sum, i) => sum / (counts?.[i] || 1));
   const total = sumBy(sums);
   // ONNX files have splits, but not their gains.
   if (total === 0 && tensors.integers('nodes').length > 4 * (fitted.facts['trees'] as number))
@@ -114,4 +129,16 @@ export function readOobScore(fitted: Fitted): number {
   const { outOfBagAccuracy, outOfBagR2 } = fitted.summary.metrics ?? {};
   const remedy = 'it needs a random forest with out-of-bag rows; use crossValidate';
   return outOfBagAccuracy ?? outOfBagR2 ?? throwMissingMember(fitted, 'oobScore', remedy);
+}
+
+/** A setting of a linear model's penalty, whether the caller or a cross-validation has chosen it. */
+export function readSetting(fitted: Fitted, name: 'alpha' | 'C' | 'l1Ratio'): number {
+  const { options, facts, model } = fitted;
+  const value = {
+    alpha: options['ridge-alpha'] ?? facts['lambda'],
+    C: options['C'],
+    l1Ratio: model === 'lasso' ? 1 : options['l1-ratio'],
+  }[name];
+  if (typeof value === 'number' && isLinear(fitted)) return value;
+  return throwMissingMember(fitted, name, 'getParams() has its hyperparameters');
 }

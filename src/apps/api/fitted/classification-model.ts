@@ -36,6 +36,7 @@ import {
   readCoefficients,
   readFactors,
   readOobScore,
+  readSetting,
   throwMissingMember,
 } from './attributes.ts';
 import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.ts';
@@ -171,6 +172,14 @@ export class ClassificationModel<L extends ClassLabel = Label> {
     );
   }
 
+  /** The logarithms of `predictProba`. */
+  async predictLogProba<R extends AnyRow>(
+    X: Data<R>,
+    checks: PredictOptions = {},
+  ): Promise<number[][]> {
+    return (await this.predictProba(X, checks)).map((row) => row.map(Math.log));
+  }
+
   /**
    * The most likely label of one row, computed synchronously in the caller's thread. An image model also takes the
    * bytes, path or URL of a file, and then returns a promise.
@@ -247,6 +256,16 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /** Computes the SHAP values of every row. @throws ERR_CONFIG unless this is a tree or linear model */
   shapValues<R extends AnyRow>(X: Data<R>, options: ShapOptions = {}): Promise<ShapValues> {
     return this.#predictor.shapValues(X, options);
+  }
+
+  /** The inverse regularization strength that the model was fitted with. @throws ERR_CONFIG if it has none */
+  get C(): number {
+    return readSetting(this.#predictor.fitted, 'C');
+  }
+
+  /** The share of L1 in the penalty of a linear model. @throws ERR_CONFIG for other models */
+  get l1Ratio(): number {
+    return readSetting(this.#predictor.fitted, 'l1Ratio');
   }
 
   /** The minimum probability at which the positive class is predicted. Undefined unless `threshold` or `costs` set it. */

@@ -55,7 +55,7 @@ const findBuiltInName = ({ model, facts }: Pick<Fitted, 'model' | 'facts'>): str
 const createSummary = (
   { objective, metrics, converged, gap, tolerance, passes, clocks }: StoredSummary,
   notes: readonly string[],
-  trained: TrainedModel,
+  trained: Pick<Fitted, 'model' | 'facts'>,
 ): FitSummary =>
   toPublicResult(
     'summary',
@@ -327,6 +327,25 @@ export const serializeFitted = (fitted: Fitted): Promise<ModelFiles> =>
     serializeModelFiles(host.arena, trained, createModelCard(fitted)),
   );
 
+/** Adds what the card of a saved model says about its training. */
+export function restoreFitted(
+  contents: ModelContents<AnyFacts>,
+  card: LoadedModel['card'],
+  code: AnyModel | undefined,
+): Fitted {
+  const { training } = card;
+  // Models that the command line has saved have no notes.
+  const summary = training as unknown as StoredSummary & Partial<FitSummary>;
+  return {
+    ...contents,
+    ...(code && { code }),
+    options: readCardOptions(card),
+    summary: createSummary(summary, summary.notes ?? [], contents),
+    ...('history' in training && { history: training['history'] as TrainingHistory }),
+    training,
+  };
+}
+
 /** Reads a saved model; `open` checks its kind. @throws ERR_CHECKPOINT */
 export function loadFitted(
   directory: string,
@@ -337,17 +356,6 @@ export function loadFitted(
 ): Promise<Fitted> {
   return runOnSharedHost('predict', {}, undefined, async (host) => {
     const { trained, card, model: code } = await open(directory, host.arena);
-    const { training } = card;
-    const options = readCardOptions(card);
-    // Models that the command line has saved have no notes.
-    const summary = training as unknown as StoredSummary & Partial<FitSummary>;
-    return {
-      ...copyModelFromHost(host, trained),
-      ...(code && { code }),
-      options,
-      summary: createSummary(summary, summary.notes ?? [], trained),
-      ...('history' in training && { history: training['history'] as TrainingHistory }),
-      training,
-    };
+    return restoreFitted(copyModelFromHost(host, trained), card, code);
   });
 }

@@ -3,17 +3,17 @@
 //     const model = await load('churn');                // a classifier or a regressor
 //     const ratings = await load('factors', MatrixFactorization);        // the class says what it is
 //     const ridge = await load('ridge', './ridge.mjs'); // or the program
-import { join } from 'node:path';
 import type { PredictionInterval } from '../../../models/anywhere/row-model.ts';
-import { SystemError } from '../../../base/errors.ts';
+import { configError, SystemError } from '../../../base/errors.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
-import { openModel, recommendsByRows, servesByRows } from '../../../jobs/apply/saved-model.ts';
+import { recommendsByRows, servesByRows } from '../../../jobs/apply/saved-model.ts';
 import { listTargetNames, splitTargets } from '../../../models/core/save/targets.ts';
 import type { ClassificationModel } from './classification-model.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
 import * as deprecated from '../deprecated.ts';
 import * as estimators from '../estimators.ts';
-import { loadFitted, type Fitted } from './fitted.ts';
+import { openFolder, type ModelSource } from './model-source.ts';
+import type { Fitted } from './fitted.ts';
 import type { AnyLabel } from '../inputs/labels.ts';
 import type { RegressionModel, WithInterval } from './regression-model.ts';
 import type { Answer, OneRow } from './single-image.ts';
@@ -21,9 +21,15 @@ import type { AnyRow, Data } from '../inputs/rows.ts';
 import { loadProgramModel, type ProgramModel, type ProgramOrModule } from '../run.ts';
 import { Pipeline } from '../pipelines/pipeline.ts';
 import { createPipeline } from '../pipelines/pipeline-parts.ts';
-import { PipelineModel, readPipelineCard } from '../pipelines/pipeline-model.ts';
+import { PipelineModel } from '../pipelines/pipeline-model.ts';
 import { getEstimator, registerEstimator, registerOwnParams } from './fitted-params.ts';
-import { openScaler } from '../pipelines/scalers.ts';
+import { DummyClassifier, DummyClassifierModel } from '../estimators/dummy-classifier.ts';
+import { PolynomialFeatures, PolynomialFeaturesModel } from '../pipelines/polynomial-features.ts';
+import { ScalerModel, type ScalerState } from '../pipelines/scaler-model.ts';
+import { MinMaxScaler, RobustScaler, StandardScaler } from '../pipelines/scalers.ts';
+import { openBytes } from './model-bytes.ts';
+import { MultiOutputModel } from './multi-output-model.ts';
+import { isPlainModel } from './plain-models.ts';
 import type { RowChecks } from './strict.ts';
 import { TargetsModel, type TargetModel } from './targets-model.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
@@ -54,12 +60,6 @@ type SupervisedModel = (ClassificationModel<AnyLabel> | RegressionModel) &
     predictOne<R extends OneRow>(row: R, checks: WithInterval): PredictionInterval;
   };
 
-/** Opens a model but leaves large tensors on disk, since a request reads only a few of their rows. */
-const openLazily =
-  (select: typeof servesByRows): typeof openModel =>
-  (directory, arena) =>
-    openModel(directory, arena, select, true);
-
 /** KMeans comes before MiniBatchKMeans, and ElasticNet before its special cases. */
 const classes = [estimators, deprecated].flatMap((exports) =>
   Object.entries(exports)
@@ -68,9 +68,12 @@ const classes = [estimators, deprecated].flatMap((exports) =>
 );
 
 /** The classes that train a saved model, the standard ones first. */
-function listClasses({ model, facts }: Fitted) {
+function listClasses(fitted: Fitted) {
+  const { model, facts } = fitted;
   const select = (name: string) =>
-    classes.filter(({ of, spec }) => of === name || spec.otherModels?.includes(name));
+    classes
+      .filter(({ of, spec }) => of === name || spec.otherModels?.includes(name))
+      .filter(({ spec }) => spec.variant?.(fitted) ?? true);
   const forTask = select(`${model} ${String(facts.task)}`);
   return forTask.length > 0 ? forTask : select(model);
 }
@@ -81,77 +84,105 @@ function findEstimator(fitted: Fitted) {
   return candidates.find(({ spec }) => spec.status !== undefined) ?? candidates[0];
 }
 
-/** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` */
-function openTargets(directory: string, fitted: Fitted, type: unknown): TargetsModel {
-  if (type !== TargetsModel) {
-    const rule = `${directory} contains a multi-target ${fitted.model} model`;
-    throw new SystemError('ERR_CONFIG', `${rule}: use load(…, TargetsModel)`);
+/** Opens a model of several targets. @throws ERR_CONFIG unless `type` is `TargetsModel` or `MultiOutputModel` */
+function openTargets(name: string, fitted: Fitted, type: unknown): object {
+  const [first] = listTargetNames(fitted.facts) ? splitTargets(fitted) : [];
+  if (type !== TargetsModel && type !== MultiOutputModel) {
+    const rule = `${name} contains a multi-target ${fitted.model} model`;
+    const Type = first!.name === 'y0' ? MultiOutputModel : TargetsModel;
+    throw new SystemError('ERR_CONFIG', `${rule}: use load(…, ${Type.name})`);
   }
-  const model = new TargetsModel(
-    fitted,
-    (targetModel) => findEstimator(targetModel)!.open(targetModel) as TargetModel,
-  );
-  const [first] = splitTargets(fitted);
-  return findEstimator({ ...fitted, ...first!.trained })!.restoreEstimator(model, fitted);
+  const open = (target: Fitted) => findEstimator(target)!.open(target) as TargetModel;
+  const model =
+    type === TargetsModel ? new TargetsModel(fitted, open) : new MultiOutputModel(fitted, open);
+  return findEstimator({ ...fitted, ...first?.trained })!.restoreEstimator(model, fitted);
+}
+
+/** Opens a model that runs on the calling thread; undefined for other models. @throws ERR_CONFIG if `type` is another class */
+function openPlainModel(fitted: Fitted, type?: unknown): object | undefined {
+  const state = (
+    isPlainModel(fitted) ? fitted.facts['state'] : fitted.training['scaler']
+  ) as ScalerState;
+  if (state === undefined) return undefined;
+  const [Type, Model] = {
+    'dummy-classifier': [DummyClassifier, DummyClassifierModel] as const,
+    'polynomial-features': [PolynomialFeatures, PolynomialFeaturesModel] as const,
+  }[fitted.model] ?? [{ StandardScaler, MinMaxScaler, RobustScaler }[state.name], ScalerModel];
+  if ((type ?? Type) === Type)
+    return registerEstimator(new Model(state as never), new Type(state.params));
+  throw configError(`this model needs load(…, ${Type.name})`, 'another class');
 }
 
 /** Opens a part of a pipeline, whichever class it has. */
-async function loadPart(directory: string): Promise<object> {
-  const pipeline = await loadPipeline(directory);
+async function loadPart(source: ModelSource): Promise<object> {
+  const pipeline = await loadPipeline(source);
   if (pipeline !== undefined) return pipeline;
-  const fitted = await loadFitted(directory);
-  const scaler = openScaler(fitted);
-  if (scaler !== undefined) return scaler;
+  const fitted = await source.readFitted();
+  const plain = openPlainModel(fitted);
+  if (plain !== undefined) return plain;
+  if (listTargetNames(fitted.facts) !== undefined)
+    return openTargets(source.name, fitted, MultiOutputModel);
   const estimator = findEstimator(fitted);
   if (estimator !== undefined)
     return estimator.restoreEstimator(await estimator.open(fitted), fitted);
   throw new SystemError(
     'ERR_CHECKPOINT',
-    `${directory} holds ${fitted.model}, which no pipeline can use`,
+    `${source.name} holds ${fitted.model}, which no pipeline can use`,
   );
 }
 
-/** Undefined if the directory holds no pipeline. */
-async function loadPipeline(directory: string): Promise<PipelineModel | undefined> {
-  const card = readPipelineCard(directory);
+/** Undefined if the source holds no pipeline. */
+async function loadPipeline(source: ModelSource): Promise<PipelineModel | undefined> {
+  const card = source.readPipelineCard();
   if (card === undefined) return undefined;
-  const step = (await loadPart(join(directory, 'step'))) as PipelineModel['step'];
-  const model = (await loadPart(join(directory, 'model'))) as PipelineModel['model'];
+  const step = (await loadPart(source.selectPart('step'))) as PipelineModel['step'];
+  const model = (await loadPart(source.selectPart('model'))) as PipelineModel['model'];
   const estimator = createPipeline({ step: getEstimator(step), model: getEstimator(model) });
   return registerEstimator(new PipelineModel(step, model, card.target), estimator);
 }
+
+/** The path of a folder, or the result of `toBytes`. */
+type Saved = string | Uint8Array | ArrayBuffer;
 
 /** An estimator class whose `fit` returns a `Model`. */
 type EstimatorClass<Model> = new () => { fit(...data: never): Promise<Model> };
 
 /**
- * Reads a classifier or a regressor that `save` or `perpetuum train` wrote.
+ * Reads a classifier or a regressor that `save` or `perpetuum train` wrote, or that `toBytes` returned.
  * @example const model = await load('churn-model');
  * @throws ERR_CHECKPOINT if the directory holds no model, ERR_CONFIG if the model belongs to another class
  */
-export function load(directory: string): Promise<SupervisedModel>;
+export function load(directory: Saved): Promise<SupervisedModel>;
 /** Reads a saved model of the estimator class `type`, such as `KMeans`, with the type that its `fit` returns. */
 export function load<Model extends object>(
-  directory: string,
+  directory: Saved,
   type: EstimatorClass<Model>,
 ): Promise<Model>;
 /** Reads a model of several targets. */
-export function load(directory: string, type: typeof TargetsModel): Promise<TargetsModel>;
+export function load(directory: Saved, type: typeof TargetsModel): Promise<TargetsModel>;
+/** Reads the model of a two-dimensional `y`. */
+export function load<Output = number>(
+  directory: Saved,
+  type: typeof MultiOutputModel,
+): Promise<MultiOutputModel<Output>>;
 /** Reads a saved pipeline. */
 export function load(
-  directory: string,
+  directory: Saved,
   type: typeof PipelineModel | typeof Pipeline,
 ): Promise<PipelineModel>;
 /** Reads a model trained by a custom algorithm. Pass the program, or its module. */
 export function load(directory: string, program: ProgramOrModule): Promise<ProgramModel>;
-export async function load(directory: string, ...rest: unknown[]): Promise<object> {
+export async function load(saved: Saved, ...rest: unknown[]): Promise<object> {
   const hasType = typeof rest[0] !== 'object' || isProgram(rest[0]);
   const type = hasType ? rest.shift() : undefined;
   checkExtraArguments('load', rest);
-  if (isProgram(type)) return loadProgramModel(directory, type);
+  const isBytes = saved instanceof Uint8Array || saved instanceof ArrayBuffer;
+  if (isProgram(type) && !isBytes) return loadProgramModel(saved, type);
+  const source = isBytes ? await openBytes(saved) : openFolder(saved);
+  const { name: directory } = source;
   // Checked first, so that missing package files are not reported as an error in the options.
   await findPackageFiles();
-  const pipeline = await loadPipeline(directory);
+  const pipeline = await loadPipeline(source);
   if (pipeline !== undefined) {
     if (type === undefined || type === PipelineModel || type === Pipeline) return pipeline;
     throw new SystemError(
@@ -159,17 +190,20 @@ export async function load(directory: string, ...rest: unknown[]): Promise<objec
       `${directory} holds a pipeline: use load(…, PipelineModel)`,
     );
   }
-  const fitted = await loadFitted(
-    directory,
-    openLazily(findLoadSpec(type)?.of === 'mf' ? recommendsByRows : servesByRows),
+  const fitted = await source.readFitted(
+    findLoadSpec(type)?.of === 'mf' ? recommendsByRows : servesByRows,
   );
   if (fitted.facts.program !== undefined) {
     const rule = `${directory} contains ${fitted.model}, a custom algorithm`;
     throw new SystemError('ERR_CONFIG', `${rule}: use load(…, program), or pass its module`);
   }
-  const scaler = openScaler(fitted, type);
-  if (scaler !== undefined) return scaler;
-  if (listTargetNames(fitted.facts) !== undefined) return openTargets(directory, fitted, type);
+  const plain = openPlainModel(fitted, type);
+  if (plain !== undefined) return plain;
+  if (
+    listTargetNames(fitted.facts) ||
+    (type === MultiOutputModel && findEstimator(fitted)?.predicts)
+  )
+    return openTargets(directory, fitted, type);
   const estimator = findEstimator(fitted);
   if (estimator === undefined) {
     const remedy = 'use the command line: perpetuum predict';

@@ -164,7 +164,7 @@ export class Predictor<P> {
     { probabilities, checks }: { readonly probabilities: boolean; readonly checks: PredictOptions },
     read: PredictionReader<T>,
   ): Promise<T[]> {
-    return this.#mapParts(X, checks, async (session, trained, part) =>
+    return this.mapParts(X, checks, async (session, trained, part) =>
       read(await predictRows(session, this.#model, trained, part, { probabilities })),
     );
   }
@@ -175,7 +175,7 @@ export class Predictor<P> {
     checks: PredictOptions,
     compute: (row: SampleRow) => T,
   ): Promise<T[]> {
-    return this.#mapParts(X, checks, async ({ host }, _, part) => {
+    return this.mapParts(X, checks, async ({ host }, _, part) => {
       const rows = sampleRows(host.arena, part, { first: 0, last: part.rows })[Symbol.iterator]();
       const results: T[] = [];
       await forEachCooperatively(
@@ -187,7 +187,8 @@ export class Predictor<P> {
     });
   }
 
-  async #mapParts<T>(
+  /** Calls `compute` on a host for each part of the rows, and joins the results. */
+  async mapParts<T>(
     X: InputData['X'],
     checks: PredictOptions,
     compute: (session: Session, trained: TrainedModel, part: Samples) => Promise<T[]>,
@@ -230,12 +231,21 @@ export class Predictor<P> {
 
   /** Applies `checks` to the row, and returns the model that predicts single rows in the caller's thread. */
   prepareRowModel(row: object, checks: RowChecks): RowModel {
+    this.#checkRow(row, checks);
+    return (this.#rowModel ??= openModel(addRowReaders(dropDateLabel(this.fitted)), allModels));
+  }
+
+  /** Applies `checks` to the row, and returns the numbers that the model reads. */
+  encodeRow(row: object, checks: RowChecks): ArrayLike<number> {
+    this.#checkRow(row, checks);
+    return (this.#encode ??= createEncoder(this.fitted.facts))(row);
+  }
+
+  #checkRow(row: object, checks: RowChecks): void {
     this.#checkOptions(checks);
-    this.#rowModel ??= openModel(addRowReaders(dropDateLabel(this.fitted)), allModels);
     if (checks.strict === true && typeof row === 'object' && row !== null && !isNumberArray(row)) {
       (this.#check ??= createRowCheck(this.fitted, checks))?.(row as Row, 'row');
     }
-    return this.#rowModel;
   }
 
   /** The predicted number of a row with the ends of its interval. @throws ERR_CONFIG for a model without intervals */

@@ -31,6 +31,7 @@ import {
   readCoefficients,
   readFactors,
   readOobScore,
+  readSetting,
 } from './attributes.ts';
 import {
   toPublicResult,
@@ -115,6 +116,16 @@ export class RegressionModel {
   /** The regularization strength λ of a lasso or an elastic net. */
   get lambda(): number {
     return this.#predictor.fitted.facts['lambda'] as number;
+  }
+
+  /** The regularization strength of a lasso, an elastic net or a ridge regression, in the unit of its class. @throws ERR_CONFIG for other models */
+  get alpha(): number {
+    return readSetting(this.#predictor.fitted, 'alpha');
+  }
+
+  /** The share of L1 in their penalty. @throws ERR_CONFIG for other models */
+  get l1Ratio(): number {
+    return readSetting(this.#predictor.fitted, 'l1Ratio');
   }
 
   /** The regularization path of a lasso or an elastic net, the largest λ first. */

@@ -1,4 +1,5 @@
 // Copies the data for a user's program into a host's memory. The data is a file, or any input that `fit` accepts.
+import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import type { Row } from '../../../models/anywhere/cells.ts';
 import { configError } from '../../../base/errors.ts';
 import { createFileOnlySamples, type Dataset } from '../../../engine/dataset/dataset.ts';
@@ -75,7 +76,7 @@ function readFile(
     host,
     input: { label: target ?? 'last', table },
     labels: model.labels,
-    needsOrigin: model.needsOrigin,
+    needsOrigin: explainOrigin(model, {}),
   };
   const quiet = { signal, onEvent: () => undefined };
   return withRemote([path], quiet, (rename, hooks) => {
@@ -97,7 +98,7 @@ async function loadTable(
   { target: y, known, compared, from, table }: LoadRequest,
 ): Promise<LoadedProgramData> {
   const like = known && extractPreprocessing('samples', known.fitted);
-  const { labels = 'class', needsOrigin } = model;
+  const [{ labels = 'class' }, needsOrigin] = [model, explainOrigin(model, {})];
   const batch = from && {
     like: extractPreprocessing('samples', from),
     extend: true,

@@ -1,4 +1,4 @@
-// Loads a program's texts as a corpus. They are written as CSV in shared memory, which the readers of files tokenize.
+// Loads a program's texts as a corpus. They are written as CSV or Matrix Market in shared memory, for the readers of files.
 import { configError } from '../../../base/errors.ts';
 import { formatCsvRow } from '../../../data/convert/tables/cells.ts';
 import { loadCorpus, type LoadedCorpus } from '../../../data/load-corpus.ts';
@@ -9,17 +9,31 @@ import { forEachRow, isStream } from '../tables/sources.ts';
 import type { TextOptions } from '../../../data/corpus/options.ts';
 import type { OptionKeys } from '../options/resolve-options.ts';
 import { tableInternals, type DataTable } from '../tables/data-table.ts';
+import { findIndices, sumBy, upTo } from '../../../base/lists.ts';
+import {
+  checkShape,
+  countMatrixColumns,
+  countMatrixRows,
+  isSparse,
+  takeRows,
+  type Matrix,
+  type Numbers,
+} from './matrix.ts';
+import { isMatrix } from './rows.ts';
 import { isList } from '../../../data/cells/values.ts';
 
-/** Texts in a list, in a table with one column of strings, or in an iterable or async iterable, which is read once. Node also takes a dense matrix of word counts. */
+/** Texts in a list, in a table with one column of strings, or in an iterable or async iterable, which is read once. Node also takes a dense or sparse matrix of word counts. */
 export type Texts =
   | readonly string[]
-  | readonly ArrayLike<number>[]
+  | Numbers
   | Pick<DataTable, 'columns' | 'dtypes'>
   | (object & (Iterable<string> | AsyncIterable<string>));
 
+/** A row of word counts: the number of `words`, and the pairs of an index and a count that is not 0. */
+type Counts = { readonly words: number; readonly entries: readonly (readonly [number, number])[] };
+
 /** Texts, or rows of word counts. */
-export type Documents = readonly (string | readonly number[])[];
+export type Documents = readonly (string | Counts)[];
 
 export const textOptionKeys: OptionKeys<TextOptions, 'minDocuments' | 'maxShare'> = {
   stopWords: true,
@@ -41,20 +55,36 @@ function checkTexts(texts: readonly string[]): void {
 }
 
 /** @throws ERR_CONFIG unless the rows have one length, and only non-negative integers */
-const copyCounts = (rows: readonly number[][]): Documents =>
-  rows.map((row, i) => {
-    const { length } = rows[0]!;
-    if (
-      isList(row) &&
-      row.length === length &&
-      row.every((count) => Number.isInteger(count) && count >= 0)
-    )
-      return [...row];
-    throw configError(
-      `row ${i} must have ${length} word counts, which are non-negative integers`,
-      row,
-    );
+function copyCounts(X: Numbers): Documents {
+  const words = countMatrixColumns(X);
+  if (countMatrixRows(X) > 0) checkShape(X);
+  const readEntries = (row: number): [number, number][] | undefined => {
+    if (isSparse(X)) {
+      const [first, last] = [X.rowStart[row]!, X.rowStart[row + 1]!];
+      return upTo(last - first).map((i) => [X.index[first + i]!, X.value[first + i]!]);
+    }
+    const [cells] = takeRows(X, [row]) as Matrix;
+    if (!isList(cells) || cells.length !== words) return undefined;
+    return findIndices(cells, (count) => count !== 0).map((word) => [word, cells[word]!]);
+  };
+  const isEntry = ([word, count]: [number, number]) =>
+    Number.isInteger(word) && word >= 0 && word < words && Number.isInteger(count) && count >= 0;
+  return upTo(countMatrixRows(X)).map((row) => {
+    const entries = readEntries(row);
+    if (entries?.every(isEntry))
+      return { words, entries: entries.filter(([, count]) => count > 0) };
+    const found = entries?.find((entry) => !isEntry(entry));
+    const rule = `row ${row} must have ${words} word counts, which are non-negative integers`;
+    throw configError(rule, found ? `${found[1]} in column ${found[0]}` : 'another length');
   });
+}
+
+/** A document of the same kind with one known word. */
+export const createKnownDocument = (
+  [like]: Documents,
+  vocabulary: readonly string[],
+): Documents[number] =>
+  typeof like === 'object' ? { ...like, entries: [[0, 1]] } : (vocabulary[0] ?? '');
 
 /** Calls `use` with a copy of the texts as a list: at once, unless they are a stream. @throws ERR_CONFIG */
 export async function withTextList<T>(
@@ -62,8 +92,10 @@ export async function withTextList<T>(
   signal: AbortSignal | undefined,
   use: (list: Documents) => Promise<T>,
 ): Promise<T> {
-  if (Array.isArray(texts) && isList(texts[0]) && typeof texts[0][0] === 'number')
-    return use(copyCounts(texts as number[][]));
+  const areCounts = Array.isArray(texts)
+    ? isList(texts[0]) && typeof texts[0][0] === 'number'
+    : typeof texts === 'object' && !tableInternals.has(texts) && isMatrix(texts);
+  if (areCounts) return use(copyCounts(texts as Numbers));
   let list = tableInternals.get(texts)?.listTexts() ?? (texts as string[]);
   if (isStream(texts)) {
     list = [];
@@ -81,8 +113,12 @@ async function formatTexts(header: string, texts: Documents, signal: AbortSignal
   const chunks: Uint8Array[] = [];
   let chunk = `${header}\n`;
   await forEachInTurn(texts.length, (i) => {
-    const line = formatCsvRow([texts[i]].flat());
-    chunk += `${line}\n`;
+    const text = texts[i]!;
+    const line =
+      typeof text === 'string'
+        ? `${formatCsvRow([text])}\n`
+        : text.entries.map(([word, count]) => `${i + 1} ${word + 1} ${count}\n`).join('');
+    chunk += line;
     if (chunk.length >= CHUNK_CHARACTERS) {
       chunks.push(encoder.encode(chunk));
       chunk = '';
@@ -106,22 +142,28 @@ export async function loadTexts(
   texts: Documents,
   options: Parameters<typeof loadCorpus>[1],
 ): Promise<LoadedCorpus> {
-  const names = typeof texts[0] === 'object' ? texts[0].map((_, j) => `x${j}`).join() : undefined;
-  const known = options.like?.vocabulary;
-  if (names && known && names !== known.join())
+  const load = async (header: string, format: typeof options) => {
+    const given = new Map([[tableName, await formatTexts(header, texts, options.signal)]]);
+    return readOnHost(host, (reader) =>
+      loadCorpus([tableName], { ...options, ...format, given }, reader),
+    );
+  };
+  if (typeof texts[0] !== 'object')
+    return load('text', {
+      format: 'csv',
+      delimiter: ',',
+      header: true,
+      tidy: false,
+      textColumn: 'text',
+    });
+  const { words } = texts[0];
+  const vocabulary = upTo(words).map((word) => `x${word}`);
+  if (options.like && options.like.vocabulary.join() !== vocabulary.join())
     throw configError(
       'the documents must be like those of fit: texts, or as many word counts',
-      texts[0],
+      `${words} counts`,
     );
-  const given = new Map([[tableName, await formatTexts(names ?? 'text', texts, options.signal)]]);
-  const format = {
-    format: 'csv' as const,
-    delimiter: ',',
-    header: true,
-    tidy: false,
-    textColumn: names ? undefined : 'text',
-  };
-  return readOnHost(host, (reader) =>
-    loadCorpus([tableName], { ...options, ...format, given }, reader),
-  );
+  const entries = sumBy(texts as readonly Counts[], (row) => row.entries.length);
+  const header = `%%MatrixMarket matrix coordinate integer general\n${texts.length} ${words} ${entries}`;
+  return { ...(await load(header, { format: 'mtx', stopWords: 'none' })), vocabulary, base: 0 };
 }

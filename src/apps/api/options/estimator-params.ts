@@ -66,6 +66,10 @@ export type ClassSpec<Options = never> = {
   readonly toModelOptions?: (options: Options) => object;
   /** The inverse, for a loaded model. Keys that the class lacks are dropped. */
   readonly fromModelOptions?: (saved: Params, fitted: Fitted) => object;
+  /** Set if the class has `partialFit`: the options for its batch of this number, from 0. */
+  readonly batchOptions?: (options: Options, batch: number) => object;
+  /** For one of several classes of a model: true if it is the one for a saved model. */
+  readonly variant?: (fitted: Fitted) => boolean;
   /** Other models that the class trains, and that `load` therefore opens with it. */
   readonly otherModels?: readonly string[];
 };
@@ -169,6 +173,7 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
   }
   return {
     has,
+    listKeys: () => [...Object.keys(keys), ...listFixedOptions(model.name).keys()],
     toStandardName,
     /** The options for the model. @throws ERR_CONFIG */
     resolve(params: object): Params {
@@ -183,7 +188,8 @@ export function createParamRules(model: ModelSpec, spec: ClassSpec) {
       else checkKeys(model.name, upgraded, keys, advise);
       checkConflicts(spec, params as Params, otherNames);
       // JavaScript cannot tell the count 1 from the fraction 1.0.
-      if (upgraded['maxFeatures'] === 1 && spec.status !== 'deprecated' && !('tries' in params))
+      const isOne = upgraded['maxFeatures'] === 1 && !table['maxFeatures']?.words?.['1'];
+      if (isOne && spec.status !== 'deprecated' && !('tries' in params))
         warnOnce("maxFeatures: 1 is one feature; for scikit-learn's 1.0, write 'all'");
       const values = toOptionValues(specs, resolveSynonyms(upgraded), route);
       checkOptions(toOptionSpecs(own), toModelOptions(own, values));

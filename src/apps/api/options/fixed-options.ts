@@ -8,67 +8,90 @@ type Rules = Readonly<Record<string, Rule>>;
 
 const anyFlag = [[true, false]] as const;
 const anyNumber = [[Number]] as const;
-const limitForest = 'limit the trees with minSamplesLeaf or maxDepth';
+const limitForest =
+  'limit the trees with minSamplesLeaf, maxDepth, maxLeafNodes or minImpurityDecrease';
 const limitBoosting = 'limit the trees with minChildWeight, gamma, maxDepth or maxLeaves';
-const bootstrapped = 'every tree gets a full bootstrap sample';
-const sampleColumns = 'use colsampleBytree, a fraction of the features';
+const sampleColumns = 'use maxFeatures for each node, or colsampleBytree';
 const listCategories = 'strings are categorical already; list other columns in table.categorical';
-const euclidean = 'distances are Euclidean';
 const penalizeFactors = 'use lambda, which applies to both factors';
 
 const common = { warmStart: [[false]] } as const;
 
 const leastSquares = {
   copyX: anyFlag,
-  positive: [[false], 'coefficients cannot be constrained'],
   precompute: [[true, false, 'auto']],
   selection: [['cyclic', 'random']],
 } as const;
 
+const tree = {
+  ccpAlpha: [[0], limitForest],
+  minWeightFractionLeaf: [[0], limitForest],
+  monotonicCst: [[null], 'gradient boosting has monotoneConstraints'],
+} as const;
+
+const neighbours = {
+  algorithm: [['auto', 'ball_tree', 'kd_tree', 'brute']],
+  leafSize: anyNumber,
+  metricParams: [[null]],
+} as const;
+
+const randomizedSvd = {
+  nOversamples: anyNumber,
+  powerIterationNormalizer: [['auto', 'QR', 'LU', 'none']],
+} as const;
+
 const rulesByModel = {
-  'random-forest': {
-    bootstrap: [[true], bootstrapped],
-    ccpAlpha: [[0], limitForest],
-    criterion: [['gini', 'squared_error', 'friedman_mse']],
-    maxLeafNodes: [[null], limitForest],
-    maxSamples: [[null, 1], bootstrapped],
-    minImpurityDecrease: [[0], limitForest],
-    minWeightFractionLeaf: [[0], limitForest],
-    oobScore: anyFlag,
-  },
+  'decision-tree': tree,
+  'random-forest': { ...tree, oobScore: anyFlag },
+  'extra-trees': { ...tree, oobScore: anyFlag },
   boosting: {
     baseScore: [[null], 'the initial score is estimated from the labels'],
     booster: [['gbtree']],
     categoricalFeatures: [[null, 'from_dtype'], listCategories],
     ccpAlpha: [[0], limitBoosting],
     colsampleBylevel: [[1], sampleColumns],
-    colsampleBynode: [[1], sampleColumns],
     criterion: [['friedman_mse', 'squared_error']],
     device: [['cpu']],
     enableCategorical: anyFlag,
-    growPolicy: [['lossguide'], 'trees grow best first, up to maxDepth and maxLeaves'],
-    importanceType: [['total_gain']],
     maxBin: [[255, 256]],
     maxBins: [[255]],
     maxDeltaStep: [[0], 'shrink the leaves with regLambda'],
-    maxFeatures: [[null, 1], sampleColumns],
     minImpurityDecrease: [[0], limitBoosting],
     minSamplesSplit: [[2], limitBoosting],
     minWeightFractionLeaf: [[0], limitBoosting],
     missing: [[NaN, null], 'replace that value by NaN, or list it in table.missingValues'],
     numClass: anyNumber,
+    samplingMethod: [['uniform']],
+    scoring: [['loss'], 'use evalMetric'],
+    init: [[null], 'the initial score is estimated from the labels'],
     numParallelTree: [[1]],
     treeMethod: [['auto', 'hist', 'approx', 'exact']],
     useLabelEncoder: anyFlag,
     verbosity: anyNumber,
   },
-  neighbours: {
-    algorithm: [['auto', 'ball_tree', 'kd_tree', 'brute']],
-    leafSize: anyNumber,
-    metric: [['euclidean', 'minkowski', 'l2'], euclidean],
-    p: [[2], euclidean],
+  neighbours,
+  dnn: {
+    beta1: [[0.9]],
+    beta2: [[0.999]],
+    epsilon: [[1e-8]],
+    maxFun: anyNumber,
+    powerT: [[0.5]],
+    shuffle: [[true]],
   },
-  dnn: { beta1: [[0.9]], beta2: [[0.999]], epsilon: [[1e-8]], shuffle: [[true]] },
+  'neighbour-search': neighbours,
+  dbscan: neighbours,
+  'naive-bayes': { forceAlpha: anyFlag },
+  'gaussian-mixture': {
+    meansInit: [[null], 'use nInit, or warmStart'],
+    precisionsInit: [[null], 'use nInit, or warmStart'],
+    verboseInterval: anyNumber,
+    weightsInit: [[null], 'use nInit, or warmStart'],
+  },
+  'truncated-svd': {
+    ...randomizedSvd,
+    algorithm: [['arpack', 'randomized']],
+    nIter: anyNumber,
+  },
   lasso: leastSquares,
   'elastic-net': leastSquares,
   svm: {
@@ -82,7 +105,7 @@ const rulesByModel = {
   kmeans: { algorithm: [['lloyd', 'elkan', 'auto']], copyX: anyFlag },
   pca: {
     iteratedPower: [['auto', Number]],
-    nOversamples: anyNumber,
+    ...randomizedSvd,
     svdSolver: [['auto', 'full', 'covariance_eigh', 'arpack', 'randomized']],
   },
   nmf: { alphaH: [[0, 'same'], penalizeFactors], alphaW: [[0], penalizeFactors], shuffle: anyFlag },
@@ -95,6 +118,8 @@ const rulesByModel = {
     learningDecay: anyNumber,
     learningMethod: [['batch', 'online']],
     learningOffset: anyNumber,
+    evaluateEvery: anyNumber,
+    totalSamples: anyNumber,
   },
 } as const satisfies Record<string, Rules>;
 

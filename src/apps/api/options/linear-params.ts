@@ -73,7 +73,10 @@ export const convertRidgeAlpha = (data: Samples, { alpha = 1 }: ModelOptions): M
 });
 
 /** The loss for a Tweedie power. @throws ERR_CONFIG */
-export function resolvePower(power = 0) {
+export function resolvePower(power = 0, link = 'auto') {
+  const own = power === 0 ? 'identity' : 'log';
+  if (link !== 'auto' && link !== own)
+    throw configError(`with power: ${power}, link must be '${own}'`, link);
   const loss = ['squared_error', 'poisson', 'gamma'][power];
   if (loss !== undefined) return { loss, power: undefined };
   if (power > 1 && power < 2) return { loss: 'tweedie', power };

@@ -84,6 +84,17 @@ function dropInvalidAliases(
   return Object.fromEntries(Object.entries(params).filter(([name]) => !invalid.includes(name)));
 }
 
+function dropIgnoredValues(specs: readonly OptionSpec[], params: Params, caller: string): Params {
+  const isUsable = ([name, value]: readonly [string, unknown]) => {
+    const spec = specs.find((each) => each.wasIgnored && camelCase(each.name) === name);
+    const rule = spec && findViolatedRule(spec, value);
+    if (rule)
+      warnOnce(`${caller} ignores ${name}: it must be ${rule}, got ${formatExcerpt(value)}`);
+    return !rule;
+  };
+  return Object.fromEntries(Object.entries(params).filter(isUsable));
+}
+
 type Route = {
   /** The name of the class or model, for messages. */
   readonly caller: string;
@@ -117,7 +128,8 @@ export function toOptionValues(
     report,
     spell: (name, value) => (value === undefined ? name : `${name}: ${formatExcerpt(value)}`),
   });
-  return Object.fromEntries(convertAll(expanded));
+  const values = Object.fromEntries(convertAll(expanded));
+  return isStrict ? values : dropIgnoredValues(specs, values, caller);
 }
 
 /** The threads for scikit-learn's `nJobs`: -1 is all cores, -2 all but one, and so on. @throws ERR_CONFIG */

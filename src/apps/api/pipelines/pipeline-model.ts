@@ -44,9 +44,9 @@ export type FinalModel<Output, Y, P> = {
   score(X: Output, y?: Y): Promise<Metrics>;
 };
 
-type PipelineCard = { readonly format: number; readonly target?: string | undefined };
+export type PipelineCard = { readonly format: number; readonly target?: string | undefined };
 
-const cardName = 'pipeline.json';
+export const pipelineCardName = 'pipeline.json';
 const format = 1;
 /** The parts are written here first, so that a failed save leaves the previous pipeline as it was. */
 const stagingName = '.pipeline.partial';
@@ -59,13 +59,15 @@ type FittedSteps = readonly (readonly [name: string, model: object])[];
 /** The steps of the models that a pipeline of named steps has fitted. */
 export const fittedSteps = new WeakMap<object, FittedSteps>();
 
+/** The label column of each pipeline whose `fit` got its name. */
+const targets = new WeakMap<object, string>();
+
 /** A fitted pipeline. It transforms rows, and passes them to its final model. */
 export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   /** The fitted transformer. */
   readonly step: { transform(X: Input): Promise<unknown> };
   /** The fitted final model. `instanceof` gives its class, such as `ClassificationModel`. */
   readonly model: FinalModel<unknown, Y, P>;
-  readonly #target: string | undefined;
 
   constructor(
     step: PipelineModel<Input>['step'],
@@ -74,7 +76,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
   ) {
     this.step = step;
     this.model = model;
-    this.#target = target;
+    if (target !== undefined) targets.set(this, target);
   }
 
   /** The prediction of the final model for every row. */
@@ -85,7 +87,7 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
 
   /** Evaluates the pipeline. Without `y`, the labels are in the column that was named to `fit`. */
   readonly score = async (X: Input, y?: Y, options: WeightOptions = {}): Promise<Metrics> => {
-    const target = y === undefined || y === this.#target ? this.#target : undefined;
+    const target = y === undefined || y === targets.get(this) ? targets.get(this) : undefined;
     const { group } = (this.model as { readonly params?: RoleColumns }).params ?? {};
     const given = captureLabels(y);
     const scoreRows = (all: unknown) =>
@@ -189,17 +191,12 @@ export class PipelineModel<Input = unknown, Y = unknown, P = unknown> {
    * @throws ERR_CONFIG if a part is not a model of the library, or the directory holds other files
    */
   async save(directory: string): Promise<void> {
-    const parts = Object.entries({ step: this.step, model: this.model } as Record<string, object>);
-    for (const [name, part] of parts) {
-      if (findFitted(part) !== undefined || part instanceof PipelineModel) continue;
-      throw configError('save needs a pipeline of models of the library', `your own ${name}`);
-    }
+    const { parts, card } = listPipelineParts(this);
     const staging = prepareDirectory(directory);
     try {
       for (const [name, part] of parts) await (part as PipelineModel).save(join(staging, name));
-      const card: PipelineCard = { format, target: this.#target };
-      writeFileSync(join(staging, cardName), `${JSON.stringify(card)}\n`);
-      swapEntries(directory, staging, [...parts.map(([name]) => name), cardName]);
+      writeFileSync(join(staging, pipelineCardName), card);
+      swapEntries(directory, staging, [...parts.map(([name]) => name), pipelineCardName]);
     } finally {
       rmSync(staging, { recursive: true, force: true });
     }
@@ -215,6 +212,17 @@ declareNoOptions(PipelineModel, [
   'save',
 ]);
 addRenamedMembers(PipelineModel, renamedMembers.PipelineModel);
+
+/** The parts to save, and the text of the card. @throws ERR_CONFIG if a part is not a model of the library */
+export function listPipelineParts(pipeline: Pick<PipelineModel<never>, 'step' | 'model'>) {
+  const parts = Object.entries<object>({ step: pipeline.step, model: pipeline.model });
+  for (const [name, part] of parts) {
+    if (findFitted(part) !== undefined || part instanceof PipelineModel) continue;
+    throw configError('save needs a pipeline of models of the library', `your own ${name}`);
+  }
+  const card: PipelineCard = { format, target: targets.get(pipeline) };
+  return { parts, card: `${JSON.stringify(card)}\n` };
+}
 
 /** Moves the old entries out and the new ones in, or restores the old ones. The last name leaves first, and arrives last. */
 function swapEntries(directory: string, staging: string, names: readonly string[]): void {
@@ -247,10 +255,12 @@ function prepareDirectory(directory: string): string {
   const names = readdirSync(directory);
   // Invalid JSON may be a damaged card.
   const card = attempt(
-    () => JSON.parse(readFileSync(join(directory, cardName), 'utf8')) as Partial<PipelineCard>,
+    () =>
+      JSON.parse(readFileSync(join(directory, pipelineCardName), 'utf8')) as Partial<PipelineCard>,
   );
   const isOurs =
-    names.includes(cardName) && (card ? typeof card.format === 'number' : names.includes('step'));
+    names.includes(pipelineCardName) &&
+    (card ? typeof card.format === 'number' : names.includes('step'));
   if (names.length > 0 && !isOurs && !names.includes(stagingName)) {
     throw configError(`${directory} must be empty, or hold a pipeline to replace`, names[0]);
   }
@@ -261,14 +271,14 @@ function prepareDirectory(directory: string): string {
 
 /** The card of a saved pipeline; undefined if the directory holds none. @throws ERR_CHECKPOINT */
 export function readPipelineCard(directory: string): PipelineCard | undefined {
-  const path = join(directory, cardName);
-  if (!existsSync(path)) return undefined;
-  try {
-    const card = JSON.parse(readFileSync(path, 'utf8')) as PipelineCard;
-    if (card.format === format) return card;
-  } catch {
-    // Reported below.
-  }
+  const path = join(directory, pipelineCardName);
+  return existsSync(path) ? parsePipelineCard(path, () => readFileSync(path, 'utf8')) : undefined;
+}
+
+/** @throws ERR_CHECKPOINT */
+export function parsePipelineCard(path: string, read: () => string): PipelineCard {
+  const card = attempt(() => JSON.parse(read()) as PipelineCard);
+  if (card?.format === format) return card;
   const rule = `${path} is corrupt, or was written by a newer version`;
   throw new SystemError('ERR_CHECKPOINT', `${rule}\nsave the pipeline again, or update perpetuum`);
 }

@@ -1,12 +1,12 @@
 // A fitted scaler, and its saved form: a `pca` model whose components are the axes, so that any reader of saved models
 // computes the same map in float32. The card's free-form `training` has the exact statistics, for `load`.
-import { configError, throwConfigError } from '../../../base/errors.ts';
+import { throwConfigError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import { readDenseRows } from '../inputs/dense-rows.ts';
+import { readFittedColumns } from '../inputs/dense-rows.ts';
 import { registerFitted, saveFitted, type Fitted } from '../fitted/fitted.ts';
-import { checkColumns } from '../inputs/matrix.ts';
+import { trivialSummary } from '../fitted/plain-models.ts';
 import { withRowList } from '../inputs/row-list.ts';
-import { isMatrix, type AnyData } from '../inputs/rows.ts';
+import type { AnyData } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
 
 export type ColumnStatistics = Readonly<Record<'mean' | 'variance' | 'min' | 'max', number>>;
@@ -15,7 +15,7 @@ export type ColumnStatistics = Readonly<Record<'mean' | 'variance' | 'min' | 'ma
 export type ColumnMap = Readonly<Record<'origin' | 'unit' | 'shift' | 'scale', number>>;
 
 export type ScalerState = {
-  readonly name: 'StandardScaler' | 'MinMaxScaler';
+  readonly name: 'StandardScaler' | 'MinMaxScaler' | 'RobustScaler';
   readonly params: object;
   /** Undefined for a matrix. */
   readonly names: readonly string[] | undefined;
@@ -56,29 +56,20 @@ function toProjection(scaler: ScalerState): Fitted {
       ];
     },
     options: {},
-    summary: {
-      objective: 0,
-      metrics: {},
-      converged: true,
-      gap: 0,
-      tol: null,
-      tolerance: null,
-      nIter: 1,
-      passes: 1,
-      clocks: 0,
-      notes: [],
-    },
+    summary: trivialSummary,
     training: { scaler },
   };
 }
 
-/** A fitted `StandardScaler` or `MinMaxScaler`. Missing values stay missing, as NaN. */
+/** A fitted `StandardScaler`, `MinMaxScaler` or `RobustScaler`. Missing values stay missing, as NaN. */
 export class ScalerModel {
   /** The training mean of each column. */
   readonly mean: readonly number[];
   /** The population variance of each column. */
   readonly var: readonly number[];
-  /** What `StandardScaler` divides each column by, or `MinMaxScaler` multiplies it by. */
+  /** What is subtracted from each column: for `RobustScaler`, its median. */
+  readonly center: readonly number[];
+  /** What `StandardScaler` and `RobustScaler` divide each column by, or `MinMaxScaler` multiplies it by. */
   readonly scale: readonly number[];
   /** The training minimum of each column. */
   readonly dataMin: readonly number[];
@@ -95,6 +86,7 @@ export class ScalerModel {
     const { columns, names } = state;
     this.mean = columns.map(({ mean }) => mean);
     this.var = columns.map(({ variance }) => variance);
+    this.center = columns.map(({ origin }) => origin);
     this.scale = columns.map(({ scale }) => scale);
     this.dataMin = columns.map(({ min }) => min);
     this.dataMax = columns.map(({ max }) => max);
@@ -109,6 +101,11 @@ export class ScalerModel {
     return withRowList(X, undefined, (rows) => this.#mapCells(rows, scaleCell));
   }
 
+  /** Names for the columns of `transform`: those of the input. */
+  getFeatureNamesOut(): string[] {
+    return [...this.featureNamesIn];
+  }
+
   /** Scales one row synchronously. */
   transformOne(row: object): number[] {
     return this.#mapCells([row] as Data, scaleCell)[0]!;
@@ -121,13 +118,7 @@ export class ScalerModel {
 
   #mapCells(data: Data, map: typeof scaleCell): number[][] {
     const { name, names, columns } = this.#state;
-    if (names === undefined && !isMatrix(data))
-      throw configError(
-        `this ${name} was fitted to a matrix: X must be rows of numbers`,
-        'a table',
-      );
-    const rows = readDenseRows(name, data, names);
-    checkColumns(rows, columns.length);
+    const rows = readFittedColumns(name, data, { names, width: columns.length });
     return rows.map((row) => row.map((cell, j) => map(cell, columns[j]!)));
   }
 

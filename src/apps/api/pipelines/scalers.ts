@@ -1,27 +1,19 @@
-// StandardScaler and MinMaxScaler. They work in float64 on the calling thread.
-import { withCallerStack } from '../caller-stack.ts';
+// StandardScaler, MinMaxScaler and RobustScaler. They work in float64 on the calling thread.
 import { configError } from '../../../base/errors.ts';
 import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
-import { listColumnNames, readDenseRows } from '../inputs/dense-rows.ts';
-import { estimatorInfos, snapshotEstimator } from '../estimators/estimator-info.ts';
+import { interpolateQuantile } from '../../../base/weighted-quantile.ts';
 import type { UnsupervisedEstimator } from '../estimators/estimator-types.ts';
-import { fitAndApply } from '../estimators/fit-and-apply.ts';
-import { resolveWeightOptions } from '../estimators/fit-roles.ts';
-import { registerEstimator } from '../fitted/fitted-params.ts';
-import type { Fitted } from '../fitted/fitted.ts';
-import { checkShape, type Numbers } from '../inputs/matrix.ts';
-import { rejectUnknownOptions, type OptionKeys } from '../options/resolve-options.ts';
-import { withRowList } from '../inputs/row-list.ts';
+import { definePlainEstimator } from '../estimators/plain-estimator.ts';
+import { withFeatureRows } from '../inputs/dense-rows.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
-import type { AnyData, AnyRow } from '../inputs/rows.ts';
+import type { AnyData } from '../inputs/rows.ts';
+import type { OptionKeys } from '../options/resolve-options.ts';
 import {
   ScalerModel,
   type ColumnMap,
   type ColumnStatistics,
   type ScalerState,
 } from './scaler-model.ts';
-import { readRowValues } from '../inputs/selection.ts';
-import { unfittedPrototype } from '../estimators/unfitted.ts';
 
 /** Options of `StandardScaler`. */
 export type StandardScalerOptions = {
@@ -35,6 +27,16 @@ export type StandardScalerOptions = {
 export type MinMaxScalerOptions = {
   /** What the minimum and the maximum of a column become. Default: `[0, 1]`. */
   readonly featureRange?: readonly [min: number, max: number];
+};
+
+/** Options of `RobustScaler`. */
+export type RobustScalerOptions = {
+  /** Subtracts the median. Default: true. */
+  readonly withCentering?: boolean;
+  /** Divides by the range between two quantiles. Default: true. */
+  readonly withScaling?: boolean;
+  /** These quantiles, in percent. Default: `[25, 75]`. */
+  readonly quantileRange?: readonly [low: number, high: number];
 };
 
 /** An estimator that scales each column of a dense matrix, or of a table of numbers. */
@@ -64,81 +66,26 @@ function describeColumn(
   };
 }
 
-const describeColumns = (rows: readonly number[][], weights: Float64Array | undefined) =>
-  rows[0]!.map((_, j) =>
-    describeColumn(
-      rows.map((row) => row[j]!),
-      weights,
-    ),
-  );
-
-function defineScaler<Params extends object>(
+const defineScaler = <Params extends object>(
   name: ScalerState['name'],
   keys: OptionKeys<Params>,
-  createMap: (column: ColumnStatistics, params: Params) => ColumnMap,
-): new (options?: Params) => Scaler<Params> {
-  class Estimator {
-    params: Params;
-
-    constructor(options = {} as Params) {
-      // Cross-validations set these in every step of a pipeline.
-      const { threads: _threads, signal: _signal, ...params } = options as Record<string, unknown>;
-      rejectUnknownOptions(name, params, keys);
-      this.params = params as Params;
-      estimatorInfos.set(this, {
-        prefixes: [''],
-        columns: {},
-        positiveOption: undefined,
-        findOption: () => undefined,
-        snapshot: () => (this.constructor === Estimator ? this.clone() : this),
-      });
-    }
-
-    clone(changes?: Params): this {
-      return new Estimator({ ...this.params, ...changes }) as this;
-    }
-
-    setParams(changes: Params): this {
-      this.params = this.clone(changes).params;
-      return this;
-    }
-
-    getParams(): Params {
-      return { ...this.params };
-    }
-
-    fit(X: AnyData, y?: unknown, options?: WeightOptions): Promise<ScalerModel> {
-      const { params } = this;
-      const fitRows = (data: Numbers | readonly AnyRow[]) => {
-        const { sampleWeight } = {
-          ...resolveWeightOptions('fit', options ?? (y as WeightOptions | undefined)),
-        };
-        const { weights } = readRowValues(data, { sampleWeight });
-        const names = listColumnNames(data)?.filter(
-          (column) => column !== sampleWeight && column !== y,
-        );
-        const rows = readDenseRows(name, data, names);
-        checkShape(rows);
-        const columns = describeColumns(rows, weights).map((each) => ({
-          ...each,
-          ...createMap(each, params),
-        }));
-        return registerEstimator(
-          new ScalerModel({ name, params, names, columns }),
-          new Estimator(params),
-        );
-      };
-      return withCallerStack(() => withRowList(X, undefined, fitRows));
-    }
-
-    fitTransform(X: AnyData, y: never, options: never): Promise<number[][]> {
-      const fit = this.fit.bind(snapshotEstimator(this));
-      return fitAndApply(fit, 'transform', {})(X, y, options) as Promise<number[][]>;
-    }
-  }
-  Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
-  return Object.defineProperty(Estimator, 'name', { value: name }) as never;
-}
+  createMap: (column: ColumnStatistics, params: Params, cells: readonly number[]) => ColumnMap,
+) =>
+  definePlainEstimator<Scaler<Params>>({
+    name,
+    keys,
+    transforms: true,
+    fit: (params, X: AnyData, y: unknown, call: WeightOptions | undefined) =>
+      withFeatureRows(name, { X, y, call }, ({ rows, names, weights }) => {
+        const columns = rows[0]!.map((_, j) => {
+          const cells = rows.map((row) => row[j]!);
+          const statistics = describeColumn(cells, weights);
+          const counted = cells.filter((x, row) => !Number.isNaN(x) && weights?.[row] !== 0);
+          return { ...statistics, ...createMap(statistics, params, counted) };
+        });
+        return new ScalerModel({ name, params, names, columns });
+      }),
+  });
 
 /**
  * Scales each column to mean 0 and variance 1.
@@ -171,12 +118,24 @@ export const MinMaxScaler: new (options?: MinMaxScalerOptions) => Scaler<MinMaxS
     },
   );
 
-/** The scaler that a saved model holds; undefined for other models. @throws ERR_CONFIG if `type` is another class */
-export function openScaler({ training }: Fitted, type?: unknown): ScalerModel | undefined {
-  const state = training['scaler'] as ScalerState | undefined;
-  if (state === undefined) return undefined;
-  const Type = { StandardScaler, MinMaxScaler }[state.name];
-  if ((type ?? Type) === Type)
-    return registerEstimator(new ScalerModel(state), new Type(state.params));
-  throw configError(`this model needs load(…, ${state.name})`, 'another class');
-}
+/**
+ * Centers each column on its median, and divides it by its interquartile range, which outliers hardly change. Sample weights
+ * only exclude the rows of weight 0.
+ * @example const scaled = await new RobustScaler().fitTransform(X);
+ */
+export const RobustScaler: new (options?: RobustScalerOptions) => Scaler<RobustScalerOptions> =
+  defineScaler<RobustScalerOptions>(
+    'RobustScaler',
+    { withCentering: true, withScaling: true, quantileRange: true },
+    (_, { withCentering = true, withScaling = true, quantileRange: range = [25, 75] }, cells) => {
+      if (!(range?.[0] >= 0 && range[0] <= range[1] && range[1] <= 100))
+        throw configError(
+          'quantileRange must be [low, high], two percentages in ascending order',
+          range,
+        );
+      const sorted = Float64Array.from(cells.length > 0 ? cells : [0]).sort();
+      const at = (percent: number) => interpolateQuantile(sorted, percent / 100);
+      const unit = (withScaling && at(range[1]) - at(range[0])) || 1;
+      return { origin: withCentering ? at(50) : 0, unit, shift: 0, scale: unit };
+    },
+  );

@@ -1,4 +1,5 @@
 // The options that `trainTestSplit`, cross-validation and searches share.
+import { configError } from '../../../base/errors.ts';
 import { warnOnce, type CallKeys } from '../options/resolve-options.ts';
 import type { DependenceOptions, RowValues } from '../inputs/row-values.ts';
 
@@ -26,4 +27,28 @@ export const splitKeys: CallKeys<SplitRules> = {
 export function toSplitterOptions({ gap, shuffle, randomState }: SplitRules, { times }: RowValues) {
   if (gap && times === undefined) warnOnce('gap is ignored without the option time');
   return { gap, shuffle, seed: randomState ?? 1 };
+}
+
+/** @throws ERR_CONFIG unless it is a fraction or a number of rows */
+export function resolveTestShare(
+  options: { readonly testSize?: number; readonly trainSize?: number },
+  rows: number,
+): number {
+  const [testSize, trainSize] = [options.testSize, options.trainSize].map((size) =>
+    Number.isInteger(size) && size! > 1 && size! < rows ? size! / rows : size,
+  );
+  const isFraction = (size = NaN) => size > 0 && size < 1;
+  // 1 − 0.7 must give the split of 0.3.
+  const rest = isFraction(trainSize) ? Number((1 - trainSize!).toPrecision(14)) : undefined;
+  const share = testSize ?? rest ?? 0.2;
+  if (trainSize !== undefined && !(Math.abs(share - (rest ?? NaN)) < 1e-12)) {
+    warnOnce(
+      'trainTestSplit ignores trainSize: it must be a fraction or a number of rows, and complement testSize',
+    );
+  }
+  if (isFraction(share)) return share;
+  throw configError(
+    `testSize must be between 0 and 1, or a number of rows from 2 to ${rows - 1}`,
+    share,
+  );
 }

@@ -11,8 +11,8 @@ import {
   readRowValues,
 } from '../inputs/selection.ts';
 import { createHoldoutSplit } from '../../../models/splits/splitter.ts';
-import { splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
-import { resolveCallOptions, warnOnce, type CallKeys } from '../options/resolve-options.ts';
+import { resolveTestShare, splitKeys, toSplitterOptions, type SplitRules } from './split-rules.ts';
+import { resolveCallOptions, type CallKeys } from '../options/resolve-options.ts';
 import { isDataTable, type DataTable } from '../tables/data-table.ts';
 import { isList } from '../../../data/cells/values.ts';
 
@@ -45,27 +45,6 @@ const keys: CallKeys<SplitOptions> = {
   trainSize: true,
   stratify: true,
 };
-
-/** @throws ERR_CONFIG unless it is a fraction or a number of rows */
-function resolveTestShare(options: SplitOptions, rows: number): number {
-  const [testSize, trainSize] = [options.testSize, options.trainSize].map((size) =>
-    Number.isInteger(size) && size! > 1 && size! < rows ? size! / rows : size,
-  );
-  const isFraction = (size = NaN) => size > 0 && size < 1;
-  // 1 − 0.7 must give the split of 0.3.
-  const rest = isFraction(trainSize) ? Number((1 - trainSize!).toPrecision(14)) : undefined;
-  const share = testSize ?? rest ?? 0.2;
-  if (trainSize !== undefined && !(Math.abs(share - (rest ?? NaN)) < 1e-12)) {
-    warnOnce(
-      'trainTestSplit ignores trainSize: it must be a fraction or a number of rows, and complement testSize',
-    );
-  }
-  if (isFraction(share)) return share;
-  throw configError(
-    `testSize must be between 0 and 1, or a number of rows from 2 to ${rows - 1}`,
-    share,
-  );
-}
 
 /**
  * Splits rows at random into a training set and a test set. Both keep the order of the rows.

@@ -3,7 +3,12 @@ import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import { isList } from '../../../data/cells/values.ts';
 import type { Split } from '../../../models/splits/attributes.ts';
-import { createCrossValidationSplits } from '../../../models/splits/splitter.ts';
+import { resolveTestShare } from './split-rules.ts';
+import { mix } from '../../../base/mix.ts';
+import {
+  createCrossValidationSplits,
+  createHoldoutSplit,
+} from '../../../models/splits/splitter.ts';
 import { splitByTime } from '../../../models/splits/times.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import { rejectUnknownOptions, warnOnce, type KeyTree } from '../options/resolve-options.ts';
@@ -58,8 +63,16 @@ type SplitInput = {
   readonly folds: number;
 };
 
+type SplitterSpec = {
+  readonly name: string;
+  readonly keys: KeyTree;
+  readonly isGrouped?: boolean;
+  /** The least `nSplits`, and its default. */
+  readonly folds?: Readonly<Record<'min' | 'usual', number>>;
+};
+
 function defineSplitter<Options extends { readonly nSplits?: number }>(
-  { name, keys, isGrouped = false }: { name: string; keys: KeyTree; isGrouped?: boolean },
+  { name, keys, isGrouped = false, folds = { min: 2, usual: 5 } }: SplitterSpec,
   createSplits: (input: SplitInput, options: Options) => readonly Split[],
 ): SplitterClass<Options> {
   class NamedSplitter implements Splitter {
@@ -72,9 +85,12 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
         ...more,
       } as Options;
       rejectUnknownOptions(name, this.#options, { nSplits: true, ...keys });
-      this.nSplits = this.#options.nSplits ?? 5;
-      if (!Number.isInteger(this.nSplits) || this.nSplits < 2)
-        throw configError(`nSplits of ${name} must be an integer of at least 2`, this.nSplits);
+      this.nSplits = this.#options.nSplits ?? folds.usual;
+      if (!Number.isInteger(this.nSplits) || this.nSplits < folds.min)
+        throw configError(
+          `nSplits of ${name} must be an integer of at least ${folds.min}`,
+          this.nSplits,
+        );
     }
 
     getNSplits(): number {
@@ -200,6 +216,82 @@ export const TimeSeriesSplit: SplitterClass<TimeSeriesSplitOptions> =
       });
     },
   );
+
+/** Options of `ShuffleSplit` and `StratifiedShuffleSplit`. */
+export type ShuffleSplitOptions = {
+  /** Number of splits. Default: 10. */
+  readonly nSplits?: number;
+  /** Size of each test set: a fraction, or a number of rows from 2. Default: 0.1, or what `trainSize` leaves. */
+  readonly testSize?: number | null;
+  /** The same for each training set. Default: all other rows. */
+  readonly trainSize?: number | null;
+  /** Random seed. Default: 1. */
+  readonly randomState?: number | null;
+};
+
+const defineShuffleSplit = (name: string, { isStratified = false } = {}) =>
+  defineSplitter<ShuffleSplitOptions>(
+    {
+      name,
+      keys: { testSize: true, trainSize: true, randomState: true },
+      folds: { min: 1, usual: 10 },
+    },
+    (input, { testSize, trainSize, randomState }) => {
+      const rows = countRows(input.X);
+      const labels = isStratified ? readClasses(name, input) : undefined;
+      const [
+        trainShare,
+        share = trainShare ? resolveTestShare({ trainSize: trainShare }, rows) : 0.1,
+      ] = [trainSize, testSize].map((size) =>
+        typeof size === 'number' ? resolveTestShare({ testSize: size }, rows) : undefined,
+      );
+      const kept = Math.round((1e9 * (trainShare ?? 1 - share)) / (1 - share)) / 1e9;
+      if (kept > 1)
+        throw configError('testSize and trainSize must not exceed all rows', [testSize, trainSize]);
+      return upTo(input.folds).map((split) => {
+        const seed = mix(randomState ?? 1, split);
+        const { train, holdout } = createHoldoutSplit({ rows, labels }, { share, seed });
+        if (kept === 1) return { train, holdout };
+        const rest = {
+          rows: train.length,
+          labels: labels && Array.from(train, (row) => labels[row]!),
+        };
+        const sample = createHoldoutSplit(rest, { share: kept, seed }).holdout;
+        return { train: sample.map((i) => train[i]!), holdout };
+      });
+    },
+  );
+
+/**
+ * Independent random splits, whose test sets may overlap.
+ * @example await crossValScore(new Ridge(), X, y, { cv: new ShuffleSplit({ nSplits: 3, testSize: 0.25 }) });
+ */
+export const ShuffleSplit: SplitterClass<ShuffleSplitOptions> = defineShuffleSplit('ShuffleSplit');
+
+/**
+ * Like `ShuffleSplit`, and keeps the class proportions.
+ * @example const splits = new StratifiedShuffleSplit({ nSplits: 3 }).split(customers, 'churned');
+ */
+export const StratifiedShuffleSplit: SplitterClass<ShuffleSplitOptions> = defineShuffleSplit(
+  'StratifiedShuffleSplit',
+  { isStratified: true },
+);
+
+/**
+ * A fold for each row, which is its only test row. R² and AUC are undefined there, so choose another `scoring`.
+ * @example const folds = new LeaveOneOut().split(X);
+ */
+export class LeaveOneOut {
+  /** The number of rows. */
+  getNSplits(X: object): number {
+    return countRows(X as Data);
+  }
+
+  /** The row indices of each fold, ascending. */
+  split(X: object): [train: number[], test: number[]][] {
+    return new KFold(Math.max(2, this.getNSplits(X))).split(X);
+  }
+}
 
 /** Options of `RepeatedKFold` and `RepeatedStratifiedKFold`. */
 export type RepeatedKFoldOptions = Omit<KFoldOptions, 'shuffle'> & {

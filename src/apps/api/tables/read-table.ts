@@ -152,3 +152,12 @@ export async function readTable<R extends object = Row>(
   });
   return (options.columns ? table.select(options.columns) : table) as unknown as DataTable<R>;
 }
+
+/**
+ * `readTable` for a CSV file, whatever its name.
+ * @example const customers = await readCsv('customers.csv');
+ */
+export const readCsv = <R extends object = Row>(
+  source: Parameters<typeof readTable>[0],
+  options: Omit<ReadTableOptions, 'format' | 'sheet'> = {},
+): Promise<DataTable<NoInfer<R>>> => readTable<R>(source, { ...options, format: 'csv' });

@@ -32,6 +32,7 @@ const options = {
     text('with --rows: input columns to copy, comma-separated', { placeholder: 'COLUMNS' }),
   ),
   raw: switchFlag('with --rows: do not escape cells that a spreadsheet would run as formulas'),
+  tree: integer('tree models: print this tree as rules, numbered from 0', { min: 0 }),
   page: text('write an HTML report', { placeholder: 'FILE' }),
   title: {
     ...text('title of the HTML report', { placeholder: 'TEXT', defaultText: 'the target' }),
@@ -52,6 +53,7 @@ export const explain = defineCommand({
   everyday: ['row', 'rows', 'class', 'show', 'page', 'title', 'json'],
   examples: [
     'explain model',
+    'explain model --tree 0',
     'explain model test.csv --row 3',
     'explain model test.csv --page model.html',
   ],
@@ -60,7 +62,7 @@ export const explain = defineCommand({
   read({ words, given, context, line, options: { keep, raw } }) {
     const model = splitModelArgument(words, context);
     // Typed values only: the defaults of --title and --show depend on the model.
-    const { row, rows, show, page: file, title, class: label } = pickExplicit(options, given);
+    const { row, rows, tree, show, page: file, title, class: label } = pickExplicit(options, given);
     const rowOption = row === undefined ? rows && `--rows ${rows}` : `--row ${row}`;
     if (rowOption !== undefined && model.data.length === 0) {
       const example = `${context} ${model.modelDirectory} test.csv ${rowOption}`;
@@ -73,7 +75,14 @@ export const explain = defineCommand({
       input: parseInputOptions(given),
       ...(model.data.length > 0 && listExplicitInput(given)),
       ...(rows !== undefined && { keep: parseKeep(keep), raw }),
-      ask: { row, label, show, rows, page: file ? { file, title, command: line } : undefined },
+      ask: {
+        row,
+        label,
+        show,
+        rows,
+        tree,
+        page: file ? { file, title, command: line } : undefined,
+      },
     } as const;
     const ignored = [
       ...(file ? [] : listNoEffectWarnings(given, ['title'], 'without --page')),

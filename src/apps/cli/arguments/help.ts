@@ -154,11 +154,19 @@ const purposes = {
   media: 'Recommendation, text and images',
 } as const;
 
-/** Models grouped by purpose. */
-function modelSections(models: readonly ModelInfo[]): readonly Section[] {
+/** Models of each purpose that the basic help describes, so that it fits on one screen. */
+const commonModels = 7;
+
+/** Models grouped by purpose. After the first `described`, only their names follow. */
+function modelSections(models: readonly ModelInfo[], described = Infinity): readonly Section[] {
   return Object.entries(purposes).map(([purpose, title]) => {
     const matching = models.filter((model) => (model.purpose ?? 'column') === purpose);
-    return { title, list: matching.map(({ name, summary }) => [name, summary] as const) };
+    const list = matching.slice(0, described).map(({ name, summary }) => [name, summary] as const);
+    const others = matching.slice(described).map(({ name }) => name);
+    return {
+      title,
+      list: others.length > 0 ? [...list, ['and', others.join(', ')] as const] : list,
+    };
   });
 }
 
@@ -235,7 +243,10 @@ function formatTrainHelp({ models, all }: HelpTopic, width: number): string {
     'perpetuum train: trains a model\n',
     formatUsage(['train MODEL FILE… [options]'], width),
     formatSections(
-      [...modelSections(models), { list: all ? [] : describeOptions(train.everyday) }],
+      [
+        ...modelSections(models, all ? Infinity : commonModels),
+        { list: all ? [] : describeOptions(train.everyday) },
+      ],
       width,
     ),
     formatParagraphs(all ? [programNote, dataText] : [programNote], width),

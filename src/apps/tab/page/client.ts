@@ -18,7 +18,7 @@ import type { InspectedColumn, Inspection } from '../../../data/inspect.ts';
 import { readPositiveClass } from '../../../models/metrics/positive-class.ts';
 import type { Schema } from '../../../engine/dataset/schema.ts';
 import type { WorkerMessage, Outcome, PageData, Task } from './messages.ts';
-import { createZip } from './zip.ts';
+import { createZip } from '../../../base/zip.ts';
 import type { SharedFacts } from '../../../models/core/model/facts.ts';
 
 const { worker: script, sample } = JSON.parse(byId('data').textContent) as PageData;

@@ -2,7 +2,7 @@
 // either all, or the most important ones. The accumulator is a separate table next to the cache.
 import { concatArrays } from '../../../base/concat.ts';
 import { assert } from '../../../base/assert.ts';
-import type { Prng } from '../../../base/prng.ts';
+import { shuffle, type Prng } from '../../../base/prng.ts';
 import { rows_importance } from '../../memory/bindings/wire/rows.ts';
 import { recordKind, type DeltaRecord } from '../delta-log.ts';
 import { locateSparseRow } from '../sparse-rows.ts';
@@ -71,15 +71,6 @@ export type FlushOptions = {
   /** Random numbers for `random`. */
   readonly prng?: Prng | undefined;
 };
-
-function shuffle(rows: Int32Array, prng: Prng): void {
-  for (let i = rows.length - 1; i > 0; i--) {
-    const j = prng.below(i + 1);
-    const swapped = rows[i] ?? 0;
-    rows[i] = rows[j] ?? 0;
-    rows[j] = swapped;
-  }
-}
 
 /** Importance of a sparse row's delta: the delta's L1 norm divided by the row's L1 norm. */
 function sparseImportance(
@@ -176,7 +167,7 @@ function chooseRows(
     order.sort((a, b) => (scores[b] ?? 0) - (scores[a] ?? 0));
   } else if (options.order === 'random') {
     assert(options.prng !== undefined, 'a random order has a source of randomness');
-    shuffle(order, options.prng);
+    shuffle(options.prng, order);
   }
   let bytes = 0;
   let taken = 0;

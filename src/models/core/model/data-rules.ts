@@ -42,7 +42,9 @@ export type DataRules<Data extends Dataset> = {
   /** Set if the model takes sample weights. */
   readonly weightRules?: SamplesOptions['weightRules'];
   /** Why subtracting a constant from a column would change what the model means. Columns then get no offsets. */
-  readonly needsOrigin?: string;
+  readonly needsOrigin?:
+    | string
+    | ((options: Readonly<Record<string, unknown>>) => string | undefined);
   /** The model reads its files itself: its data consists of file names. */
   readonly readsFiles?: boolean;
   /** True if the training needs the names (ids) of the rows, too. */

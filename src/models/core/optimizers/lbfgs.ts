@@ -121,8 +121,8 @@ export function createOwlQn(
 }
 
 /** Chooses the orthant after u or g has changed. Returns the largest violation of optimality. */
-export const updateOrthant = (ctx: VectorContext, owlQn: OwlQn): number =>
-  callKernel(ctx, 'orthant_gradient', owlQn);
+export const updateOrthant = (ctx: VectorContext, owlQn: OwlQn, nonNegative = false): number =>
+  callKernel(ctx, 'orthant_gradient', { nonNegative }, owlQn);
 
 const maxHalvings = 30;
 

@@ -26,6 +26,10 @@ export const lockStepOnly = { consistency: lockStepReason, staleness: lockStepRe
 /** Like `lockStepOnly`, but also marks --audit as unused, for models that have no message of their own for it. */
 export const lockStepUnusedOptions = { ...lockStepOnly, audit: lockStepReason };
 
+/** Marks all run settings as unused, for a model that does not iterate. */
+export const singlePassOptions = (reason: string): Unused<never> =>
+  Object.fromEntries(runSettings.map((name) => [name, reason]));
+
 const tableOptions = [
   'drop',
   'columns',

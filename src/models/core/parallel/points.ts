@@ -8,8 +8,13 @@ import { Solver, type SolverSetup } from '../solver/solver.ts';
 
 /** Number of rows in a chunk. Rows are read, and compared with points, one chunk at a time. */
 export const chunkRows = 64;
-/** Addresses of the columns' centres and scales. */
-export type Scaling = { readonly centres: number; readonly scales: number };
+export type Scaling = {
+  /** Addresses of the columns' centres and scales. */
+  readonly centres: number;
+  readonly scales: number;
+  /** Rows are then scaled to length 1. */
+  readonly isNormalized?: boolean;
+};
 
 /** Writes the rows of a chunk to `to`, centred and scaled. */
 export function scaleRows(
@@ -20,6 +25,7 @@ export function scaleRows(
   for (let i = 0; i < count; i++)
     kernels.row_dense(storage, directory + i * 16, d, scale, to + i * d * 4, work);
   kernels.near_scale(count, d, options.centres, options.scales, to);
+  if (options.isNormalized) kernels.near_normalize(count, d, to);
 }
 
 /** Copies the labels of a chunk to `targets`, from index `first` on. Classes and numbers are both copied as bits. */

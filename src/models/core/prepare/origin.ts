@@ -2,12 +2,13 @@
 import type { LooseModel } from '../model.ts';
 
 /** Why the columns must keep their zero; undefined if they need not. `options`: those of the training. */
-export const explainOrigin = (
+export function explainOrigin(
   { needsOrigin }: Pick<LooseModel, 'needsOrigin'>,
   options: Readonly<Record<string, unknown>>,
-): string | undefined =>
-  options['fit-intercept'] === false || options['bias'] === false
-    ? 'a model without an intercept is not shift-invariant'
-    : options['intercept-scaling'] === undefined
-      ? needsOrigin
-      : 'a regularized intercept is not shift-invariant';
+): string | undefined {
+  if (options['fit-intercept'] === false || options['bias'] === false)
+    return 'a model without an intercept is not shift-invariant';
+  if (options['intercept-scaling'] !== undefined)
+    return 'a regularized intercept is not shift-invariant';
+  return typeof needsOrigin === 'function' ? needsOrigin(options) : needsOrigin;
+}

@@ -21,7 +21,7 @@ import {
 import { convergenceFields, resolveLimits, run, runLocal } from '../../core/train/run.ts';
 import { allocateDenseRows } from '../../explain/sample.ts';
 import { columnScales, computeMeanAndStdDev } from '../../core/parallel/moments.ts';
-import { computeNearestAccuracy } from '../../neighbours/search.ts';
+import { computeNearestAccuracy } from '../../neighbours/tuning.ts';
 import { pickSampleRows } from '../../core/holdout/row-sample.ts';
 import { takeSamples } from '../../core/holdout/subset.ts';
 import { project } from '../project.ts';

@@ -33,6 +33,8 @@ import { checkFmState, countOutputs, type FmFacts } from './stored.ts';
 import { trainFm } from './train.ts';
 import { msg } from '../../../base/message.ts';
 
+export type { FmFacts };
+
 function declareAxes({ facts }: TrainedModel<FmFacts>, options: FmOptions): Axes {
   const { classes, rank } = facts;
   if (rank !== options.nComponents)

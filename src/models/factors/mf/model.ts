@@ -57,6 +57,8 @@ import { findSavedGrid, mfSgd } from './sgd.ts';
 import type { MfBuffers } from './buffers.ts';
 import { viewCounts } from './prepare.ts';
 
+export type { MfFacts } from './packed.ts';
+
 /** Warns if all ratings are equal: there is no negative feedback, and all predictions would be this number. */
 function warnIfRatingsEqual(
   session: Session,

@@ -9,7 +9,7 @@ import { isLogarithmic, type RegressionLoss } from '../../metrics/losses.ts';
 import type { TrainedModel } from '../../core/model.ts';
 import { explainUncalibrated } from '../../linear/svm/calibrated.ts';
 import { readTreeValues } from '../../trees/one-row.ts';
-import type { TreesMetadata } from '../../trees/stored.ts';
+import { treeEnsembles, type TreesMetadata } from '../../trees/stored.ts';
 import { createColumnInputs, type InputMetadata, type Columns } from './columns.ts';
 import { describeTensor, encodeOnnxFile } from './file.ts';
 import { createGraph, type Graph } from './graph.ts';
@@ -203,10 +203,8 @@ function writeClusters(graph: Graph, { rows, names }: Columns, { features }: Met
   return [describeTensor(to, undefined, 'long')];
 }
 
-const ensembles = ['random-forest', 'boosting'];
-
 /** Models that can be written as ONNX, besides networks and linear models (recognised by their intercept). */
-const convertible: readonly string[] = [...ensembles, 'kmeans'];
+const convertible: readonly string[] = [...treeEnsembles, 'kmeans'];
 
 /** @throws ERR_CONFIG for a model whose columns ONNX cannot describe */
 export function writeTableModel(
@@ -224,7 +222,7 @@ export function writeTableModel(
   const { rows, inputs, about } = columns;
   const outputs = () => {
     if (model === 'kmeans') return writeClusters(graph, columns, facts, find);
-    const scored = ensembles.includes(model)
+    const scored = treeEnsembles.includes(model)
       ? scoreTrees(graph, rows, facts as Metadata & TreesMetadata, find)
       : scoreLinear(graph, rows, facts, find);
     const hasProbabilities = model !== 'svm' || explainUncalibrated(rawFacts) === undefined;

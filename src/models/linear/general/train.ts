@@ -36,7 +36,8 @@ const defaultTolerance = 1e-6;
 const defaultPasses = 10_000;
 
 /** @throws ERR_CONFIG for options that only the squared loss has */
-function checkOptions({ loss, cv, updates, alpha, l1Ratio, path }: Values): void {
+function checkOptions({ loss, cv, updates, alpha, l1Ratio, path, nonNegative }: Values): void {
+  if (nonNegative) throwConfigError(msg`--non-negative is for --loss squared_error, got ${loss}`);
   if (updates === 'independent')
     throwConfigError(msg`--updates independent is for --loss squared_error, got ${loss}`);
   if ((path > 0 || cv > 0) && alpha !== undefined) {

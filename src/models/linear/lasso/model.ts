@@ -102,12 +102,15 @@ function checkOptions(
       msg`--l1-ratio 0 has no λmax, because L2 never zeroes all coefficients: set --alpha`,
     );
   }
+  if (options.nonNegative && updates === 'independent')
+    throwConfigError(msg`--non-negative needs --updates joint`);
   if (lambda === 0 && updates === 'independent')
     throwConfigError(msg`--updates independent needs --alpha > 0: use --updates joint`);
 }
 
-/** Folds, scaled columns and other schedules of an L1 penalty exist only in the working-set solver. */
+/** Constraints exist only in the working-set solver, and so do folds, scaled columns and other schedules of an L1 penalty. */
 function usesNewton(data: Samples, options: LassoOptions, hosts: number): boolean {
+  if (options.nonNegative) return false;
   const { lambda, folds, standardize, schedule } = options;
   const alpha = lambda === 0 ? 0 : options.alpha;
   const isPlain = alpha === 0 || (folds === 0 && !standardize && schedule === 'dynamic');
@@ -193,7 +196,7 @@ async function solveJointly(
     session.warn('all features are constant: all coefficients are 0');
   }
   const { nonzeros } = chosen;
-  if (nonzeros < readCell(result.columns))
+  if (nonzeros < readCell(result.columns) && !options.nonNegative)
     warnAboutUnits(session, runResult.buffers.scales, { ...request, nonzeros });
   const maxGap = options.tolerance * readCell(result.scale);
   // Without --cv the user has not asked for a path, so the warning would not help.

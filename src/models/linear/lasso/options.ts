@@ -1,5 +1,12 @@
 // Options of lasso and elastic-net, and their translation for the solver.
-import { flag, integer, number, type OptionValues } from '../../core/options/options.ts';
+import {
+  dataDependent,
+  flag,
+  integer,
+  number,
+  withAliases,
+  type OptionValues,
+} from '../../core/options/options.ts';
 import { lockStepOnly, type Unused } from '../../core/options/unused.ts';
 import { intervalOption } from '../../core/options/regression-loss.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
@@ -45,6 +52,10 @@ export const lassoOptions = {
     false,
   ),
   fitIntercept: flag('fit an intercept, which is not regularized', true),
+  nonNegative: withAliases(
+    dataDependent(flag('constrain the coefficients to be at least 0', false), 'no'),
+    { positive: {} },
+  ),
   ...standardizeOption,
   ...weightsOption,
   ...intervalOption,
@@ -109,6 +120,8 @@ export function toLassoSolverOptions(
     ...options,
     // The solvers use glmnet's symbols: λ is the strength, and α the L1 fraction.
     lambda: alpha,
+    // Without a penalty, scaling changes only the measure of convergence.
+    ...(options.nonNegative && alpha === 0 && { standardize: true }),
     alpha: l1Ratio,
     lambdaRatio: alphaRatio,
     path: values,

@@ -27,6 +27,8 @@ export type Block = {
   readonly u: number;
   /** Per-variable scale in which violations are measured; 1 if absent. */
   readonly units?: number;
+  /** Constrains u ≥ 0. */
+  readonly nonNegative?: boolean | undefined;
   readonly work: number;
 };
 
@@ -73,13 +75,14 @@ function layOutWorkspace({ work, count }: Block) {
 export function solveBlock(ctx: KernelContext, block: Block, tolerance: number): BlockResult {
   const { kernels } = ctx;
   const { count, stride, G, l1, l2, g, u, units = 0 } = block;
+  const nonNegative = Number(block.nonNegative ?? false);
   const workspace = layOutWorkspace(block);
   let updates = 0;
   for (let round = 0; round < maxRounds; round++) {
-    const violation = kernels.block_violation(count, g, u, l1, units);
+    const violation = kernels.block_violation(count, nonNegative, g, u, l1, units);
     if (violation <= tolerance) return { violation, updates };
     ctx.poll();
-    const active = kernels.block_active(count, g, u, l1, workspace.list);
+    const active = kernels.block_active(count, nonNegative, g, u, l1, workspace.list);
     const width = padded(active);
     kernels.block_gather(active, workspace.list, stride, G, width, workspace.G);
     for (const [from, to] of [
@@ -94,7 +97,7 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
     }
     updates += solveActive(
       ctx,
-      { ...workspace, count: active, stride: width, ...(units === 0 && { units }) },
+      { ...workspace, count: active, stride: width, nonNegative, ...(units === 0 && { units }) },
       tolerance / 2,
     );
     kernels.f64_scatter(active, workspace.list, workspace.u, u);
@@ -102,18 +105,19 @@ export function solveBlock(ctx: KernelContext, block: Block, tolerance: number):
     const { list, u: d } = workspace;
     callKernel(ctx, 'block_apply', { n: count, count: active, list, stride, G, l2, d, g });
   }
-  return { violation: kernels.block_violation(count, g, u, l1, units), updates };
+  return { violation: kernels.block_violation(count, nonNegative, g, u, l1, units), updates };
 }
 
 type ActiveBlock = ReturnType<typeof layOutWorkspace> & {
   readonly count: number;
   readonly stride: number;
+  readonly nonNegative: number;
 };
 
 /** Solves the block for its active variables alone. */
 function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number): number {
   const { kernels } = ctx;
-  const { count, stride, G, l1, l2, g, u, units, direction, vectors } = active;
+  const { count, stride, nonNegative, G, l1, l2, g, u, units, direction, vectors } = active;
   let updates = 0;
   let limit: number = cgSteps.first;
   const sweepOnce = bindKernel(ctx, 'block_sweep', { fixed: active, varying: [] });
@@ -123,7 +127,7 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
       updates += count;
       if (sweepOnce() <= tolerance) break;
     }
-    if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;
+    if (kernels.block_violation(count, nonNegative, g, u, l1, units) <= tolerance) break;
     const matrix = { G, l1, l2, g, u, d: direction, work: vectors };
     updates +=
       count *
@@ -131,7 +135,7 @@ function solveActive(ctx: KernelContext, active: ActiveBlock, tolerance: number)
     // If many signs change, the set of nonzero variables has not settled yet, so a few steps are enough.
     const moved = callKernel(ctx, 'block_line', { ...matrix, count, stride });
     limit = moved === 1 ? Math.min(2 * limit, cgSteps.max) : cgSteps.first;
-    if (kernels.block_violation(count, g, u, l1, units) <= tolerance) break;
+    if (kernels.block_violation(count, nonNegative, g, u, l1, units) <= tolerance) break;
   }
   return updates;
 }

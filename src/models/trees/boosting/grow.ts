@@ -4,6 +4,7 @@
 // Several hosts reduce-scatter histograms by column, as in LightGBM's data-parallel learner: each host gets the sums
 // over all rows for its own columns, and searches them.
 import { upTo } from '../../../base/lists.ts';
+import { mix } from '../../../base/mix.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Range } from '../../../base/ranges.ts';
 import {
@@ -73,6 +74,7 @@ function createTreeStarter(ctx: GroupContext, capacity: Capacity, { state, host,
       gradientUnit: 1 / scales[0],
       hessianUnit: 1 / scales[1],
       noise,
+      seed: mix(seed, turn),
       minRows,
       rowMask: 2 ** bits - 1,
       sureHessian: minRows * maxHessian,

@@ -77,6 +77,8 @@ function describeTrees({ arena, options }: GroupContext): Fields {
     counters: countLeafCounters(loss),
     maxDepth: options.depth,
     maxLeaves: options.leaves,
+    nodeSample: options.nodeSample,
+    isDepthwise: options.isDepthwise,
     signs,
     interactions: groups ? allocateIntegers(arena, [...groups, 0]) : 0,
   };
@@ -89,7 +91,8 @@ export type GrowerPlan = Capacity &
 
 function allocateWorkers({ arena, data, options }: GroupContext, { workers, shards }: GrowerPlan) {
   const shardRows = Math.ceil(countLocalRows(data as Samples) / shards);
-  const filterBytes = options.together ? ALLOWED + 5 * options.offsets.length : 0;
+  const filterBytes =
+    options.together || options.nodeSample < 1 ? ALLOWED + 5 * options.offsets.length : 0;
   const states = allocateCleared(arena, workers * WORKER_BYTES);
   for (let worker = 0; worker < workers; worker++) {
     const scratch = arena.allocate(Math.max(FILL_WORK_BYTES, 5 * shardRows, filterBytes));

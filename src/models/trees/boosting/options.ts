@@ -9,6 +9,7 @@ import {
   dataDependent,
   choice,
   flag,
+  ignoredByReleases,
   integer,
   number,
   orAuto,
@@ -17,6 +18,7 @@ import {
 } from '../../core/options/options.ts';
 import { intervalOption, lossOptions } from '../../core/options/regression-loss.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
+import { maxFeaturesOption } from '../feature-count.ts';
 
 /**
  * Tables with at most this many rows are easily overfitted. For them, up to three trial trainings on part of the rows
@@ -166,6 +168,26 @@ export const options = {
       `${defaultShape.columnSample}; for classification on small data sets without ` +
       `--max-depth, about ${columnSampling.columns} features (a fraction of ` +
       `${columnSampling.least} to ${columnSampling.most}), or all if that validates better`,
+  }),
+  ...ignoredByReleases({
+    // 1 is the default of the histogram classes and of XGBoost, where it is a fraction.
+    maxFeatures: withAliases(maxFeaturesOption("all of the tree's", { '1': 'all' }), {
+      colsampleBynode: {},
+    }),
+    growPolicy: dataDependent(
+      choice('which leaf is split next, up to --max-leaves: the best one, or the shallowest', [
+        'lossguide',
+        'depthwise',
+      ]),
+      'lossguide',
+    ),
+    importanceType: dataDependent(
+      choice(
+        "what featureImportances measures: the gain or the Hessians (cover) of a feature's splits, in total or on average, or their number (weight)",
+        ['total_gain', 'gain', 'total_cover', 'cover', 'weight'],
+      ),
+      'total_gain',
+    ),
   }),
   interactionConstraints: withForm(
     text('interaction constraints: groups of features that can interact', {

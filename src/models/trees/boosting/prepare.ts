@@ -20,7 +20,7 @@ import { convertLeafRows, planLeafRows } from './leaf-rows.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
 import { chooseGroupWidth, usesSparseBins } from './memory.ts';
 import type { options, Options } from './options.ts';
-import { chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
+import { chooseGrowth, chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
 import { choosePatience, countMaxRounds, planTrials, tunesRounds } from './trials.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
 
@@ -132,6 +132,7 @@ export async function prepareBoosting(
     ...holdout,
     stopBy,
     columns: columns.length > 0 ? columns : [0],
+    ...chooseGrowth(given, columns.length),
     ...createHistogramLayout(arena, binned.kinds, data.columns),
     signs: resolveMonotone(data, given),
     together: resolveInteractions(data, given),

@@ -10,6 +10,7 @@ import {
   smallRows,
   type Options,
 } from './options.ts';
+import { toFeatureShare } from '../feature-count.ts';
 import type { BoostOptions } from './worker-group.ts';
 
 /** Gives how far a size is on its way from `limit` (0) to twice that (1). Defaults move with it, so none of them jumps. */
@@ -33,9 +34,12 @@ export const fitTreeSize = ({ rows }: Samples, leaves: number) => ({
 /** The size of the trees, and the share of the columns that each tree samples. */
 export function chooseShape(
   data: Samples,
-  { task, maxLeaves, maxDepth, colsampleBytree }: Options,
+  options: Options,
   ramp = rampLinearly,
 ): Pick<BoostOptions, 'depth' | 'leaves' | 'columnSample'> {
+  const { task, maxLeaves, maxDepth, maxFeatures } = options;
+  // Sampling by node replaces the default sampling by tree.
+  const { colsampleBytree = maxFeatures === undefined ? undefined : 1 } = options;
   if (task === 'ranking' || maxLeaves > 0 || maxDepth !== undefined) {
     const levels = maxDepth ?? defaultShape.depth;
     return {
@@ -77,3 +81,9 @@ export function chooseLeafLimits(
     ...(gamma !== undefined && { gamma: gamma / unit }),
   };
 }
+
+/** The share of so many columns that each node samples, and the order in which leaves are split. */
+export const chooseGrowth = ({ maxFeatures = 'all', growPolicy }: Options, columns: number) => ({
+  nodeSample: toFeatureShare(maxFeatures, columns),
+  isDepthwise: growPolicy === 'depthwise',
+});

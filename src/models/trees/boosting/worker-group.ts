@@ -42,6 +42,10 @@ export type BoostOptions = BinnedRows &
     readonly columns: readonly number[];
     /** Share of these columns that is drawn for each tree. */
     readonly columnSample: number;
+    /** Share of a tree's columns that is drawn for each node. */
+    readonly nodeSample: number;
+    /** With a limit on the leaves, they are split level by level. */
+    readonly isDepthwise: boolean;
     /** Groups of columns that may interact; undefined: all may. */
     readonly together: readonly (readonly number[])[] | undefined;
     readonly width: number;

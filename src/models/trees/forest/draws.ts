@@ -1,5 +1,5 @@
-// Bootstrap samples. As in scikit-learn, a tree draws as many rows as there are, with probabilities in proportion to their
-// weights. A sample depends on the seed and the tree's number alone, so a warm start can draw it again.
+// Bootstrap samples. As in scikit-learn, a tree draws rows with probabilities in proportion to their weights.
+// A sample depends on the seed and the tree's number alone, so a warm start can draw it again.
 import { mix } from '../../../base/mix.ts';
 import { createPrng, type Prng } from '../../../base/prng.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -10,7 +10,7 @@ import { bagBytes } from '../score.ts';
 
 export type BootstrapPlan = ReturnType<typeof planBootstrap>;
 
-/** `ends`: the address of the cumulative row weights (f64). `count`: the draws of a tree. */
+/** `ends`: the address of the cumulative row weights (f64). `count`: the rows with a weight. */
 export function planBootstrap({ f64, allocate }: Arena, weights: Float32Array) {
   const ends = allocate(weights.length * 8);
   let [sum, rows] = [0, 0];
@@ -34,6 +34,8 @@ export type GroupBags = {
 /** The rows of all hosts, and how they are drawn if they have weights or groups. */
 export type Sampling = BinnedRows & {
   readonly bootstrap: BootstrapPlan | undefined;
+  /** Of a tree. With 0, it takes every row once. */
+  readonly draws: number;
   readonly groupBags?: GroupBags | undefined;
 };
 
@@ -65,13 +67,13 @@ export function drawSample(
   { tree, bags, random, counts }: Readonly<Record<'tree' | 'bags' | 'random' | 'counts', number>>,
 ): Prng {
   const { rows } = data as Samples;
-  const { bootstrap, groupBags, weights } = options;
+  const { bootstrap, draws, groupBags, weights } = options;
   const bag = bags + tree * bagBytes(rows);
   arena.wipe(bag, bagBytes(rows));
   const prng = createPrng(seed, tree);
   arena.u32.set([prng.uint32(), prng.uint32()], random / 4);
   const ends = groupBags ? fillGroupBag(arena, groupBags, { tree, bag }) : (bootstrap?.ends ?? 0);
-  kernels.forest_draw(rows, bootstrap?.count ?? rows, random, ends, weights, counts, bag);
+  kernels.forest_draw(rows, draws, random, ends, weights, counts, bag);
   return prng;
 }
 
@@ -79,13 +81,22 @@ export function drawSample(
 export function hashSampling(
   { u32 }: Arena,
   { rows, columns }: Samples,
-  { directory, bins, sparse, bootstrap, groupBags, seed }: Sampling & { readonly seed: number },
+  {
+    directory,
+    bins,
+    sparse,
+    bootstrap,
+    draws,
+    groupBags,
+    seed,
+  }: Sampling & { readonly seed: number },
 ): number {
   let hash = mix(seed, rows);
   const add = (at: number, words: number) => {
     const step = Math.ceil(words / rows);
     for (let i = 0; i < words; i += step) hash = mix(hash, u32[at / 4 + i]!);
   };
+  if (draws !== (bootstrap?.count ?? rows)) hash = mix(hash, draws);
   add(directory + 12, 4 * rows);
   if (sparse) add(sparse.entries, u32[sparse.starts / 4 + rows]!);
   else add(bins, Math.floor((rows * columns) / 4));

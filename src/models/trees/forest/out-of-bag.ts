@@ -1,4 +1,5 @@
 // Out-of-bag evaluation: each row is predicted by the trees that did not see it, and counts by its weight.
+import { sumBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
 import type { Session, TrainedModel } from '../../core/model.ts';
@@ -58,6 +59,9 @@ export async function resampleBags(
   };
 }
 
+const toError = ({ accuracy, rmse = 0 }: Metrics) =>
+  accuracy === undefined ? rmse ** 2 : 1 - accuracy;
+
 /** Maximum number of rows that are resampled by their weights for out-of-bag scores. */
 const scoredRowsMax = 100_000;
 
@@ -85,6 +89,22 @@ export async function evaluateAllOutOfBag(
   };
 }
 
+/** The objective of trees that have seen all rows: the sum of the targets' training errors. */
+export async function evaluateAllInBag(session: Session, grown: readonly TargetForest[]) {
+  const all: Metrics[] = [];
+  for (const { trained, ...target } of grown) {
+    const mark = session.host.arena.mark();
+    const limits = { trees: 0, maxRows: scoredRowsMax };
+    const { data, trainingBins } = await resampleBags(session, { ...target, bags: 0 }, limits);
+    all.push(await evaluateTrees(session, trained, { data, trainingBins }));
+    session.host.arena.release(mark);
+  }
+  const { accuracy, rmse = 0 } = averageMetrics(all);
+  const metrics: Metrics =
+    accuracy === undefined ? { trainRmse: rmse } : { trainAccuracy: accuracy };
+  return { objective: sumBy(all, toError), metrics };
+}
+
 /** Predicts each row by the trees that were grown without it. If no row is out of bag, uses all trees. */
 async function evaluateOutOfBag(
   session: Session,
@@ -96,12 +116,11 @@ async function evaluateOutOfBag(
   const scores = hasOutOfBag
     ? outOfBag
     : await evaluateTrees(session, trained, { data: rows.data });
-  const { accuracy, rmse = 0 } = scores;
   const named = Object.entries(outOfBag).map(([name, value]) => {
     return [`outOfBag${name.charAt(0).toUpperCase()}${name.slice(1)}`, value] as const;
   });
   return {
-    error: accuracy === undefined ? rmse ** 2 : 1 - accuracy,
+    error: toError(scores),
     metrics: Object.fromEntries(named),
   };
 }

@@ -50,7 +50,11 @@ export type GrowOptions = Sampling & {
   readonly trees: number;
   readonly depth: number;
   readonly minLeaf: number;
-  readonly minSplit?: number;
+  readonly minSplit: number | undefined;
+  readonly maxLeaves: number | undefined;
+  readonly minDecrease: number | undefined;
+  readonly isEntropy: boolean;
+  readonly isRandom: boolean;
   readonly tries: number;
   /** True if splits may be sets of categories. */
   readonly hasSets: boolean;
@@ -108,14 +112,16 @@ const maxForestSize: TreeSize = { nodes: 40_000_000, words: 80_000_000 };
 /** Largest possible numbers of nodes and words of a tree. */
 function largestTree({ data, options }: Sizing): TreeSize {
   const { rows } = data as Samples;
-  const { depth, hasSets, several } = options;
+  const { depth, hasSets, several, maxLeaves } = options;
   const { outputs } = countOutputs({ data, options });
-  const leaves = depth === 0 ? rows : Math.min(rows, 2 ** Math.min(depth, 30));
+  const leaves = Math.min(rows, 2 ** Math.min(depth || 30, 30), maxLeaves ?? rows);
+  // Best first, a leaf may have had a split too.
+  const sets = hasSets ? (maxLeaves ? 2 : 1) * leaves : 0;
   const maxWords = several === undefined ? 3 * rows : leaves + 2 * several.count * rows;
   const mixtures = outputs === 0 ? 0 : Math.min(maxWords, leaves * (1 + 2 * outputs));
   return {
     nodes: 2 * leaves,
-    words: mixtures + (hasSets ? 8 * leaves : 0) + 16,
+    words: mixtures + 8 * sets + 16,
   };
 }
 
@@ -160,12 +166,28 @@ function shareOfForest({ data, options }: Setup<GrowOptions>, trees: number): Tr
   return { nodes: Math.ceil(share * nodes), words: Math.ceil(share * words) };
 }
 
+/** The job's fields that decide which splits a tree takes. */
+function describeLimits({ arena, options, data }: Worker): FieldValues<typeof ForestJob> {
+  const { tries, depth, minLeaf, minSplit = 0, minDecrease = 0, isEntropy, isRandom } = options;
+  const maxLeaves = Math.min(options.maxLeaves ?? 0, (data as Samples).rows);
+  return {
+    tries,
+    depth: depth === 0 ? -1 : depth,
+    minWeight: minLeaf,
+    minSplit,
+    minDecrease,
+    isEntropy,
+    isRandom,
+    maxLeaves,
+    queue: maxLeaves && arena.allocate(16 * maxLeaves),
+  };
+}
+
 /** Creates the kernels' job, and allocates the worker's memory for `trees` trees. */
 function createGrower(ctx: Worker, trees: number): Grower {
   const { arena, data, options } = ctx;
   const { rows } = data as Samples;
-  const { bins, kinds, cuts, directory, weights, columns, tries, depth, minLeaf, several } =
-    options;
+  const { bins, kinds, cuts, directory, weights, columns, several } = options;
   const { classes: K, outputs } = countOutputs(ctx);
   const allocate = (bytes: number) => arena.allocate(bytes + 16);
   const list = () => allocate(rows * 4);
@@ -176,8 +198,7 @@ function createGrower(ctx: Worker, trees: number): Grower {
     rows,
     columns: columns.length,
     classes: K,
-    tries,
-    depth: depth === 0 ? -1 : depth,
+    ...describeLimits(ctx),
     bins,
     kinds,
     cuts,
@@ -194,8 +215,6 @@ function createGrower(ctx: Worker, trees: number): Grower {
     sorted: list(),
     left: allocate(outputs * 8),
     totals: allocate(outputs * 8),
-    minWeight: minLeaf,
-    minSplit: options.minSplit ?? 0,
     targets: several?.place ?? 0,
     targetCount: several?.count ?? 0,
     ranks: options.hasSets ? allocate((data as Samples).columns * 256) : 0,

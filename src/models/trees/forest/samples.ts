@@ -66,17 +66,12 @@ const maxMatchedDraws = 2;
 function equalizeBags(
   arena: Arena,
   { data: { rows }, bags }: Bagged,
-  { trees, bootstrap, groupBags }: Pick<GrowOptions, 'trees' | 'bootstrap' | 'groupBags'>,
+  { trees, bootstrap, groupBags, draws: count }: GrowOptions,
 ): number {
   if (bootstrap === undefined || groupBags !== undefined) return bags;
   const ends = arena.f64.subarray(bootstrap.ends / 8, bootstrap.ends / 8 + rows);
-  const draws = ends.map(
-    (end, row) => ((end - (ends[row - 1] ?? 0)) * bootstrap.count) / ends.at(-1)!,
-  );
-  const typical = Math.min(
-    maxMatchedDraws,
-    draws.reduce((sum, d) => sum + d * d, 0) / bootstrap.count,
-  );
+  const draws = ends.map((end, row) => ((end - (ends[row - 1] ?? 0)) * count) / ends.at(-1)!);
+  const typical = Math.min(maxMatchedDraws, draws.reduce((sum, d) => sum + d * d, 0) / count);
   const bytes = bagBytes(rows);
   const equalized = arena.allocate(trees * bytes + 16);
   arena.copy(equalized, bags, trees * bytes);

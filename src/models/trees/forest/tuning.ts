@@ -5,7 +5,7 @@ import { countClassRows } from '../../core/prepare/label-values.ts';
 import { countWeights, weightOf } from '../../core/prepare/sample-weights.ts';
 import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
 import { sumBy } from '../../../base/lists.ts';
-import { planBootstrap, type BootstrapPlan } from './draws.ts';
+import { planBootstrap } from './draws.ts';
 import { evaluateAllOutOfBag, type OutOfBag, type TargetForest } from './out-of-bag.ts';
 import type { GrowOptions } from './program.ts';
 
@@ -38,15 +38,15 @@ export async function tuneShape(
   },
 ): Promise<Shape> {
   const { arena } = session.host;
-  const sampled = (): BootstrapPlan => {
-    const all = options.bootstrap ?? planBootstrap(arena, new Float32Array(rows).fill(1));
-    return { ...all, count: Math.min(all.count, maxTrialRows) };
-  };
+  const sampled = () => ({
+    bootstrap: options.bootstrap ?? planBootstrap(arena, new Float32Array(rows).fill(1)),
+    draws: Math.min(options.draws, maxTrialRows),
+  });
   const measure = async (own: Session, shape: Shape) => {
     const mark = arena.mark();
-    const bootstrap = rows > maxTrialRows ? sampled() : options.bootstrap;
+    const sample = rows > maxTrialRows && sampled();
     const grow = trainerFor(own);
-    const { grown, bags } = await grow({ ...options, ...shape, bootstrap, trees: trialTrees });
+    const { grown, bags } = await grow({ ...options, ...shape, ...sample, trees: trialTrees });
     let error = 0;
     for (const [t, target] of grown.entries()) {
       const scale = options.several?.scales[t] ?? 1;

@@ -81,6 +81,7 @@ function block(lab: KernelLab, entries: number) {
     g,
     u,
     units: 0,
+    nonNegative: 0,
     again: lab.snapshot([g, 8 * count], [u, 8 * count]),
   };
 }

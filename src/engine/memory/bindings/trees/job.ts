@@ -1,6 +1,6 @@
 // The build writes this file from assembly/trees/job.ts.
 export const ForestJob = {
-  bytes: 220,
+  bytes: 248,
   fields: {
     rows: { type: 'i32', offset: 0 },
     columns: { type: 'i32', offset: 4 },
@@ -54,6 +54,12 @@ export const ForestJob = {
     tallies: { type: 'u32', offset: 208 },
     varying: { type: 'u32', offset: 212 },
     listed: { type: 'u32', offset: 216 },
+    isEntropy: { type: 'i32', offset: 220 },
+    isRandom: { type: 'i32', offset: 224 },
+    queue: { type: 'u32', offset: 228 },
+    queued: { type: 'i32', offset: 232 },
+    maxLeaves: { type: 'i32', offset: 236 },
+    minDecrease: { type: 'f64', offset: 240 },
   },
 } as const;
 export function histogramBytes(classes: number): number {

@@ -90,7 +90,7 @@ function* solveOnGram(run: Run, features: readonly number[]): Steps<void> {
   solveBlock(
     ctx,
     block,
-    chooseAccuracy(run) * ctx.kernels.block_violation(count, block.g, block.u, block.l1, 0),
+    chooseAccuracy(run) * ctx.kernels.block_violation(count, 0, block.g, block.u, block.l1, 0),
   );
   clear(ctx, direction);
   features.forEach((j, slot) => (direction[j] = u[slot]! * scales[slot]! - weights[j]!));

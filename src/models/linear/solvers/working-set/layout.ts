@@ -22,6 +22,7 @@ export type LassoOptions = LambdaOptions & {
   readonly oneStandardError: boolean;
   readonly intercept: boolean;
   readonly standardize: boolean;
+  readonly nonNegative?: boolean | undefined;
   /** The solver ends when gap ≤ tolerance · ‖y‖²/2n. */
   readonly tolerance: number;
   /** Maximum number of block solves per λ. */
@@ -217,11 +218,12 @@ export const lassoSolver = new Solver({
 export type Driver = typeof lassoSolver.Driver;
 export type Worker = typeof lassoSolver.Worker;
 
-/** The per-column vectors, under their argument names in the kernels. */
+/** The per-column vectors and their constraint, under their argument names in the kernels. */
 export function columnVectors({
   buffers: { c, u, penaltyFactors, means, scales, slotOf },
+  options: { nonNegative = false },
 }: Driver) {
-  return { c, u, omega: penaltyFactors, means, t: scales, slotOf };
+  return { c, u, omega: penaltyFactors, means, t: scales, slotOf, nonNegative };
 }
 
 /** Variables that a kernel goes over: all, or the first ones in `survivors`. */

@@ -84,8 +84,9 @@ function* loadWarmStart(solver: SolverState, weights: number): Steps<void> {
   let count = 0;
   for (let j = 0; j < ctx.shape.columns; j++) {
     const beta = f32[weights / 4 + j]!;
+    const isFeasible = beta > 0 || (beta < 0 && !ctx.options.nonNegative);
     // The coefficient of a constant column stays 0.
-    if (beta === 0 || ctx.buffers.penaltyFactors[j] === 0) continue;
+    if (!isFeasible || ctx.buffers.penaltyFactors[j] === 0) continue;
     list[count] = j;
     next[count] = beta / ctx.buffers.scales[j]!;
     count += 1;

@@ -132,7 +132,7 @@ export function* takeQuasiNewtonStep(solver: SolverState, task: QuasiNewtonTask)
   const vectors = createOwlQn(count, historyLength, getAllocator(ctx));
   const { u, next } = vectors;
   gatherPoint(ctx, task, vectors);
-  const first = updateOrthant(ctx, vectors);
+  const first = updateOrthant(ctx, vectors, ctx.options.nonNegative);
   let violation = first;
   const final = Math.min(task.finalTolerance(count), first / 2);
   for (let i = 0; i < iterations.max && !ctx.ending; i++) {
@@ -143,7 +143,7 @@ export function* takeQuasiNewtonStep(solver: SolverState, task: QuasiNewtonTask)
     yield* moveActiveVariables(solver, next, i === 0);
     gatherPoint(ctx, task, { ...vectors, u: next, g: step.y });
     searchLine(ctx, vectors, step);
-    violation = updateOrthant(ctx, vectors);
+    violation = updateOrthant(ctx, vectors, ctx.options.nonNegative);
     solver.updates += count;
   }
   return recordChanges(ctx, { count, list: ctx.buffers.survivors, next: u });

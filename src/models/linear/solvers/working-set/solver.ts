@@ -129,6 +129,10 @@ function certify(solver: SolverState, { l1, l2 }: Penalty, survivors: Survivors)
   const s = maxSlope > l1 ? l1 / maxSlope : 1;
   let dual = (s * ry) / n - (s * s * (rr / n + l2 * squares)) / 2;
   if (l2 > 0) dual = Math.max(dual, ry / n - rr / (2 * n) - excess / (2 * l2));
+  // Non-negative least squares has a dual point only at its optimum u*. By convexity, the gap is at most g·u + maxSlope ‖u*‖₁,
+  // where that norm is taken as the current one plus the labels' deviation.
+  if (l1 + l2 === 0)
+    dual = objective - (rr - ry) / n - maxSlope * (l1Norm + Math.sqrt(2 * solver.scale));
   return { objective, gap: Math.max(0, objective - dual), nonzeros, maxSlope, s, l1Norm };
 }
 
@@ -163,7 +167,7 @@ function blockTolerance(
   { gap, l1Norm, maxSlope }: BlockTarget,
 ): number {
   const byRidge = Math.sqrt((2 * l2 * gap) / Math.max(1, variables));
-  if (l1 === 0) return byRidge;
+  if (l1 === 0 && l2 > 0) return byRidge;
   const reduced = 0.2 * Math.max(0, maxSlope - l1);
   if (l1Norm === 0) return Math.max(reduced, byRidge);
   return Math.max(byRidge, Math.min(gap / l1Norm, Math.max(reduced, (0.1 * gap) / l1Norm)));
@@ -203,7 +207,8 @@ function takeBlockStep(
   };
   callKernel(ctx, 'lasso_block', operands, columnVectors(ctx));
   // With coefficients near 0, `blockTolerance` allows almost any violation. So also require the violation to halve.
-  const violation = kernels.block_violation(used, g, u, slotL1, units);
+  const { nonNegative = false } = ctx.options;
+  const violation = kernels.block_violation(used, Number(nonNegative), g, u, slotL1, units);
   const tolerance = Math.min(blockTolerance(used, { l1, l2 }, target), violation / 2);
   const block = {
     count: used,
@@ -215,6 +220,7 @@ function takeBlockStep(
     g,
     u,
     units,
+    nonNegative,
   };
   const end = solveBlock(ctx, block, tolerance);
   solver.updates += end.updates;

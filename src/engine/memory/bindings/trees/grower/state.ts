@@ -1,6 +1,6 @@
 // The build writes this file from assembly/trees/grower/state.ts.
 export const Grower = {
-  bytes: 408,
+  bytes: 424,
   fields: {
     gradientUnit: { type: 'f64', offset: 0 },
     hessianUnit: { type: 'f64', offset: 8 },
@@ -86,6 +86,9 @@ export const Grower = {
     taskCount: { type: 'i32', offset: 388 },
     arrivals: { type: 'i32', offset: 392 },
     alpha: { type: 'f64', offset: 400 },
+    nodeSample: { type: 'f64', offset: 408 },
+    seed: { type: 'u32', offset: 416 },
+    isDepthwise: { type: 'i32', offset: 420 },
   },
 } as const;
 export const SparseRows = {
@@ -151,4 +154,4 @@ export const Segment = {
   },
 } as const;
 export const WORKER_BYTES = 128;
-export const NODE_BYTES = 152;
+export const NODE_BYTES = 160;

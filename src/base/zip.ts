@@ -1,5 +1,5 @@
-// Packs the files of a model into a zip file, for download.
-import { strToU8, zipSync } from 'fflate';
+// Packs the files of a model into a zip file, and back.
+import { strToU8, unzipSync, zipSync } from 'fflate';
 
 /** A fixed date, so that the same model gives the same file. */
 const mtime = new Date(1980, 0, 1);
@@ -13,3 +13,7 @@ export function createZip(
   );
   return Uint8Array.from(zipSync(Object.fromEntries(entries), { level: 0, mtime }));
 }
+
+/** The files of `createZip`. Compressed ones are left out, so the result is no larger than the input. @throws if it is no zip file */
+export const readZip = (bytes: Uint8Array): Readonly<Record<string, Uint8Array>> =>
+  unzipSync(bytes, { filter: ({ compression }) => compression === 0 });

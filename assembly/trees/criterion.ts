@@ -1,0 +1,44 @@
+// The score that a forest's split maximises. L_k: weight of class k on the left; L = Σ_k L_k; R_k and R likewise.
+//
+//   Gini      Σ_k φ(L_k) / L + Σ_k φ(R_k) / R                      φ(x) = x²
+//   entropy   L + R + Σ_k φ(L_k) − φ(L) + Σ_k φ(R_k) − φ(R)        φ(x) = x log₂ x
+//   numbers   (Σ_L w y)² / L + (Σ_R w y)² / R
+//
+// It is the weighted decrease of the impurity, plus a constant. For one target, pure children score L + R.
+import { log64x2 } from '../math';
+import { ForestJob } from './job';
+
+/** x log₂ x + sign · y log₂ y. Rounding errors may leave x and y below 0. */
+function addEntropyTerms(x: f64, sign: f64, y: f64): f64 {
+  const both = f64x2.pmax(f64x2.splat(f64.MIN_NORMAL_VALUE), f64x2(x, y)), logs = log64x2(both);
+  return Math.LOG2E * (max(x, 0) * f64x2.extract_lane(logs, 0) + sign * max(y, 0) * f64x2.extract_lane(logs, 1));
+}
+
+/** φ(sum + w) − φ(sum). */
+// @ts-ignore: decorator
+@inline
+export function termChange(isEntropy: i32, sum: f64, w: f64): f64 {
+  if (!isEntropy) return w * (sum + sum + w);
+  return w == 0 ? 0 : addEntropyTerms(sum + w, -1, sum);
+}
+
+/** The score of a split from a = Σ φ(L_k) and b = Σ φ(R_k), over all targets. */
+// @ts-ignore: decorator
+@inline
+export function scoreTerms(job: ForestJob, a: f64, b: f64, L: f64, R: f64): f64 {
+  return job.isEntropy ? L + R + a + b - <f64>max(job.targetCount, 1) * addEntropyTerms(L, 1, R) : a / L + b / R;
+}
+
+/** The score of a split for one target. For numbers, a is Σ_L w y, and `sum` is Σ w y over both sides. */
+// @ts-ignore: decorator
+@inline
+export function splitScore(job: ForestJob, K: i32, a: f64, b: f64, sum: f64, L: f64, R: f64): f64 {
+  return K > 0 ? scoreTerms(job, a, b, L, R) : a * a / L + (sum - a) * (sum - a) / R;
+}
+
+/** The decrease of the open node's weighted impurity by its best split. */
+export function computeGain(job: ForestJob): f64 {
+  const W = job.weight, terms = job.squares, isOneNumber = job.targetCount == 0 && job.classes == 0;
+  const unsplit = job.isEntropy ? scoreTerms(job, terms, 0, W, 0) : isOneNumber ? terms * terms / W : terms / W;
+  return max<f64>(0, job.score - unsplit);
+}

@@ -1,0 +1,255 @@
+// Random data sets for examples and tests. They have scikit-learn's options and distributions, but not its random numbers.
+import { configError } from '../../base/errors.ts';
+import { sumBy, upTo } from '../../base/lists.ts';
+import { createPrng, drawNormal, shuffle, type Prng } from '../../base/prng.ts';
+import { toNamedTuple } from './named-tuple.ts';
+import { rejectUnknownOptions, toKeyTree } from './options/resolve-options.ts';
+
+/** Rows and their labels; by name, or as a pair. */
+export type Dataset = { X: number[][]; y: number[] } & readonly [X: number[][], y: number[]];
+
+type CommonOptions = {
+  /** Number of rows. Default: 100. */
+  readonly nSamples?: number;
+  /** Number of columns. Default: 20 for classification, 100 for regression, and 2 for blobs. */
+  readonly nFeatures?: number;
+  /** `false` keeps the rows in the order of their clusters, and the informative columns first. Default: true. */
+  readonly shuffle?: boolean;
+  /** Random seed. Default: 1. */
+  readonly randomState?: number;
+};
+
+/** Options of `makeClassification`. */
+export type MakeClassificationOptions = CommonOptions & {
+  /** Columns in which the clusters differ. Default: 2. */
+  readonly nInformative?: number;
+  /** Linear combinations of these. Default: 2. */
+  readonly nRedundant?: number;
+  /** Copies of both kinds. The other columns are noise. Default: 0. */
+  readonly nRepeated?: number;
+  /** Default: 2. */
+  readonly nClasses?: number;
+  /** Default: 2. */
+  readonly nClustersPerClass?: number;
+  /** The share of each class; the last may be left out. Default: equal shares. */
+  readonly weights?: readonly number[];
+  /** The fraction of rows that get a random class. Default: 0.01. */
+  readonly flipY?: number;
+  /** Half the side of the hypercube at whose vertices the clusters lie. Default: 1. */
+  readonly classSep?: number;
+};
+
+/** Options of `makeRegression`. */
+export type MakeRegressionOptions = CommonOptions & {
+  /** Columns with a coefficient, which is between 0 and 100. Default: 10. */
+  readonly nInformative?: number;
+  /** The intercept. Default: 0. */
+  readonly bias?: number;
+  /** The standard deviation of the noise. Default: 0. */
+  readonly noise?: number;
+};
+
+/** Options of `makeBlobs`. */
+export type MakeBlobsOptions = Omit<CommonOptions, 'nSamples'> & {
+  /** Number of rows, or that of each blob. Default: 100. */
+  readonly nSamples?: number | readonly number[];
+  /** The centers, or their number. Default: 3. */
+  readonly centers?: number | readonly (readonly number[])[];
+  /** The standard deviation, or that of each blob. Default: 1. */
+  readonly clusterStd?: number | readonly number[];
+  /** The range from which centers are drawn. Default: `[-10, 10]`. */
+  readonly centerBox?: readonly [min: number, max: number];
+};
+
+type BlobSettings = Required<Omit<MakeBlobsOptions, 'shuffle' | 'randomState'>>;
+
+/** Most numbers of a data set. They are lists on the JavaScript heap. */
+const maxCells = 2 ** 28;
+
+/** Fills in the defaults. Options named `n…` are counts. @throws ERR_CONFIG */
+function resolve<
+  Defaults extends object,
+  Options extends Pick<CommonOptions, 'shuffle' | 'randomState'>,
+>(caller: string, options: Options, defaults: Defaults) {
+  if (typeof options !== 'object')
+    throw configError(`${caller} takes options, as in { nSamples: 100 }`, options);
+  const all = { shuffle: true, randomState: 1, ...defaults };
+  rejectUnknownOptions(caller, options, toKeyTree(Object.keys(all)));
+  for (const [name, value] of Object.entries(options)) {
+    if (value === undefined || value === null) continue;
+    const min = /^n(Redundant|Repeated|Informative)/.test(name) ? 0 : 1;
+    const isValid = (x: unknown) =>
+      /^n[A-Z]/.test(name) ? Number.isInteger(x) && Number(x) >= min : Number.isFinite(x);
+    if (name !== 'shuffle' && ![value].flat(2).every(isValid))
+      throw configError(
+        `${name} of ${caller} must be ${/^n[A-Z]/.test(name) ? `an integer from ${min}` : 'numeric'}`,
+        value,
+      );
+    Object.assign(all, { [name]: value });
+  }
+  const { nSamples, nFeatures } = all as MakeBlobsOptions;
+  const cells = sumBy([nSamples!].flat()) * nFeatures!;
+  if (cells > maxCells) throw configError(`${caller} makes at most ${maxCells} numbers`, cells);
+  return { ...all, prng: createPrng(all.randomState) };
+}
+
+const drawRow = (prng: Prng, length: number) => Array.from({ length }, () => drawNormal(prng));
+const drawMatrix = (prng: Prng, rows: number, length: number) =>
+  upTo(rows).map(() => Array.from({ length }, () => 2 * prng.uniform() - 1));
+const dot = (a: readonly number[], b: readonly number[]) =>
+  a.reduce((sum, x, j) => sum + x * b[j]!, 0);
+const order = (prng: Prng, count: number, isShuffled: boolean) =>
+  isShuffled ? shuffle(prng, upTo(count)) : upTo(count);
+
+/** The group of each of so many rows, in proportion to the groups' shares. */
+function assignGroups(rows: number, shares: readonly number[]): number[] {
+  const total = sumBy(shares);
+  let [sum, before] = [0, 0];
+  return shares.flatMap((share, group) => {
+    const count = Math.round((rows * (sum += share)) / total) - before;
+    before += count;
+    return new Array<number>(count).fill(group);
+  });
+}
+
+/** Distinct vertices of the hypercube from −1 to 1. */
+function drawVertices(prng: Prng, count: number, dimensions: number): number[][] {
+  const vertices = new Map<string, number[]>();
+  while (vertices.size < count) {
+    const vertex = upTo(dimensions).map(() => 2 * prng.below(2) - 1);
+    vertices.set(vertex.join(), vertex);
+  }
+  return [...vertices.values()];
+}
+
+/**
+ * A classification problem: normal clusters at the vertices of a hypercube, with redundant and useless columns (Guyon 2003).
+ * @example const { X, y } = makeClassification({ nSamples: 500, nClasses: 3, nInformative: 4 });
+ */
+export function makeClassification(options: MakeClassificationOptions = {}): Dataset {
+  const { prng, nFeatures, nInformative, nRedundant, nClasses, ...rest } = resolve(
+    'makeClassification',
+    options,
+    {
+      nSamples: 100,
+      nFeatures: 20,
+      nInformative: 2,
+      nRedundant: 2,
+      nRepeated: 0,
+      nClasses: 2,
+      nClustersPerClass: 2,
+      weights: [] as number[],
+      flipY: 0.01,
+      classSep: 1,
+    },
+  );
+  const [clusters, useful] = [nClasses * rest.nClustersPerClass, nInformative + nRedundant];
+  if (useful + rest.nRepeated > nFeatures)
+    throw configError(
+      `nFeatures must be at least nInformative + nRedundant + nRepeated, ${useful + rest.nRepeated}`,
+      nFeatures,
+    );
+  if (clusters > Math.min(2 ** nInformative, 2 ** 16))
+    throw configError(
+      `nClasses × nClustersPerClass, ${clusters}, must be at most 2 ** nInformative and 65536`,
+      nInformative,
+    );
+  const shares = options.weights
+    ? [...rest.weights, 1 - sumBy(rest.weights)].slice(0, nClasses)
+    : upTo(nClasses).fill(1);
+  if (
+    shares.length < nClasses ||
+    rest.weights.length > nClasses ||
+    shares.some((share) => share < 0)
+  )
+    throw configError(`weights must have the shares of the ${nClasses} classes`, rest.weights);
+  const centers = drawVertices(prng, clusters, nInformative);
+  const shapes = centers.map(() => drawMatrix(prng, nInformative, nInformative));
+  const mixes = drawMatrix(prng, nRedundant, nInformative);
+  const copied = upTo(rest.nRepeated).map(() => prng.below(useful));
+  const groups = assignGroups(
+    rest.nSamples,
+    centers.map((_, cluster) => shares[cluster % nClasses]!),
+  );
+  const columns = order(prng, nFeatures, rest.shuffle);
+  const drawn = order(prng, groups.length, rest.shuffle).map((row) => groups[row]!);
+  const X = drawn.map((cluster) => {
+    const noise = drawRow(prng, nInformative);
+    const informative = shapes[cluster]!.map(
+      (shape, j) => dot(shape, noise) + rest.classSep * centers[cluster]![j]!,
+    );
+    const known = [...informative, ...mixes.map((mix) => dot(mix, informative))];
+    const row = [...known, ...copied.map((j) => known[j]!)];
+    return columns.map((j) => row[j] ?? drawNormal(prng));
+  });
+  const y = drawn.map((cluster) =>
+    prng.uniform() < rest.flipY ? prng.below(nClasses) : cluster % nClasses,
+  );
+  return toNamedTuple({ X, y });
+}
+
+/**
+ * A linear regression problem on standard normal columns. The result also has the true coefficients, as `coef`.
+ * @example const { X, y, coef } = makeRegression({ nFeatures: 5, noise: 10 });
+ */
+export function makeRegression(options: MakeRegressionOptions = {}): Dataset & { coef: number[] } {
+  const defaults = { nSamples: 100, nFeatures: 100, nInformative: 10, bias: 0, noise: 0 };
+  const { prng, nSamples, nFeatures, nInformative, bias, noise, ...rest } = resolve(
+    'makeRegression',
+    options,
+    defaults,
+  );
+  const coef = order(prng, nFeatures, rest.shuffle).map((j) =>
+    j < nInformative ? 100 * prng.uniform() : 0,
+  );
+  const X = upTo(nSamples).map(() => drawRow(prng, nFeatures));
+  return toNamedTuple({
+    X,
+    y: X.map((row) => dot(row, coef) + bias + noise * drawNormal(prng)),
+    coef,
+  });
+}
+
+/**
+ * Round normal clusters, with the cluster of each row as its label. The result also has their `centers`.
+ * @example const { X, y } = makeBlobs({ nSamples: 300, centers: 4, clusterStd: 0.5 });
+ */
+export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: number[][] } {
+  const {
+    prng,
+    nSamples,
+    nFeatures,
+    centers: given,
+    clusterStd,
+    centerBox,
+    ...rest
+  } = resolve<BlobSettings, MakeBlobsOptions>('makeBlobs', options, {
+    nSamples: 100,
+    nFeatures: 2,
+    centers: Array.isArray(options.nSamples) ? options.nSamples.length : 3,
+    clusterStd: 1,
+    centerBox: [-10, 10] as const,
+  });
+  const drawCenter = () =>
+    upTo(nFeatures).map(() => centerBox[0] + (centerBox[1] - centerBox[0]) * prng.uniform());
+  const centers =
+    typeof given === 'number'
+      ? upTo(Math.max(0, given)).map(drawCenter)
+      : given.map((center) => [...center]);
+  const [sizes, deviations] = [nSamples, clusterStd].map((value): readonly number[] =>
+    typeof value === 'number' ? centers.map(() => value) : value,
+  );
+  if (
+    centers.length === 0 ||
+    sizes!.length !== centers.length ||
+    deviations!.length !== centers.length
+  )
+    throw configError(
+      'makeBlobs needs a center, and for each center one item in a list of nSamples or clusterStd',
+      centers.length,
+    );
+  const groups = assignGroups(sumBy([nSamples].flat()), sizes!);
+  const y = order(prng, groups.length, rest.shuffle).map((row) => groups[row]!);
+  const X = y.map((k) => centers[k]!.map((x) => x + deviations![k]! * drawNormal(prng)));
+  return toNamedTuple({ X, y, centers });
+}

@@ -1,0 +1,183 @@
+// Soft clusters and densities.
+//
+//     const model = await new GaussianMixture({ nComponents: 3 }).fit(rows);
+//     const shares = await model.predictProba(rows);
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
+import { assert } from '../../../base/assert.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { addOffsets } from '../../../data/offsets/saved.ts';
+import type { ClassPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
+import {
+  createMixtureScorer,
+  gaussianMixture,
+  invertFactor,
+  isFull,
+  type MixtureFacts,
+} from '../../../models/mixture/model.ts';
+import { createTensorLookup } from '../../../models/store/tensors.ts';
+import { cachePerModel } from '../fitted/attributes.ts';
+import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
+import type { Fitted } from '../fitted/fitted.ts';
+import { Predictor } from '../fitted/predictor.ts';
+import type { RowChecks } from '../fitted/strict.ts';
+import { splitRows } from '../inputs/matrix.ts';
+import type { AnyRow, Data } from '../inputs/rows.ts';
+import type { Explanation } from '../results.ts';
+import type { FixedOptions } from '../options/fixed-options.ts';
+import type { NaturalSettings } from '../options/option-values.ts';
+import type { PredictOptions } from '../options/predict-options.ts';
+import { declareNoOptions } from '../options/resolve-options.ts';
+import { defineUnsupervised } from './estimator-factories.ts';
+import type { Clusterer } from './estimator-types.ts';
+import type { CommonOptions, FitOptions } from './estimator.ts';
+
+/** Options of `GaussianMixture`. */
+export type GaussianMixtureOptions = CommonOptions &
+  NaturalSettings<typeof gaussianMixture> &
+  FixedOptions<'gaussian-mixture'>;
+
+/** The result of `GaussianMixtureModel.score`. */
+export type MixtureScores = {
+  /** The mean of `scoreSamples`. */
+  readonly logLikelihood: number;
+  /** Akaike's information criterion; lower is better. */
+  readonly aic: number;
+  /** The Bayesian information criterion; lower is better. */
+  readonly bic: number;
+};
+
+const createReader =
+  <T>(read: (found: ClassPredictions, row: number) => T) =>
+  (found: Predictions): T[] => {
+    assert(found.kind === 'classes', 'the model predicts components');
+    return Array.from(found.best, (_, row) => read(found, row));
+  };
+
+const getScorer = cachePerModel(({ facts, tensors }) =>
+  createMixtureScorer(facts as never, createTensorLookup(tensors)),
+);
+
+/** A fitted Gaussian mixture. */
+export class GaussianMixtureModel {
+  readonly #predictor: Predictor<number>;
+  readonly #facts: MixtureFacts;
+
+  constructor(fitted: Fitted, options: FitOptions) {
+    this.#facts = fitted.facts as MixtureFacts;
+    const read = createReader(({ best }, row) => best[row]!);
+    this.#predictor = new Predictor(this, fitted, options, { labels: 'none', read });
+  }
+
+  /** The likeliest component of every row, from 0. */
+  predict<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+    return this.#predictor.predict(X, checks);
+  }
+
+  /** For every row, the probability of each component. */
+  predictProba<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[][]> {
+    const read = createReader(({ probabilities, classes: { length } }, row) =>
+      Array.from(probabilities!.subarray(row * length, (row + 1) * length)),
+    );
+    return this.#predictor.predictWith(X, { probabilities: true, checks }, read);
+  }
+
+  /** The log density of every row. The lower, the more unusual the row. */
+  scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+    const read = createReader(({ beside }, row) => Number(beside![0]!.of(row)));
+    return this.#predictor.predictWith(X, { probabilities: false, checks }, read);
+  }
+
+  /** `predict` for one row, computed synchronously in the caller's thread. */
+  predictOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
+    return Number(this.#predictor.prepareRowModel(row, checks).predict(row));
+  }
+
+  /** `predictProba` for one row, computed synchronously in the caller's thread. */
+  predictProbaOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number[] {
+    return this.#predictor.prepareRowModel(row, checks).predictProba(row);
+  }
+
+  /** `scoreSamples` for one row, computed synchronously in the caller's thread. */
+  scoreSampleOne<R extends AnyRow>(row: R | ArrayLike<number>, checks: RowChecks = {}): number {
+    const scores = getScorer(this.#predictor.fitted)(this.#predictor.encodeRow(row, checks));
+    const highest = Math.max(...scores);
+    return highest + Math.log(sumBy(scores, (score) => Math.exp(score - highest)));
+  }
+
+  /** The mean log-likelihood of the rows, and both information criteria. */
+  async score<R extends AnyRow>(X: Data<R>): Promise<MixtureScores> {
+    return (await this.#predictor.evaluate(X)).metrics as MixtureScores;
+  }
+
+  /** The `aic` of `score`. */
+  async aic<R extends AnyRow>(X: Data<R>): Promise<number> {
+    return (await this.score(X)).aic;
+  }
+
+  /** The `bic` of `score`, by which to choose `nComponents`. */
+  async bic<R extends AnyRow>(X: Data<R>): Promise<number> {
+    return (await this.score(X)).bic;
+  }
+
+  /** Describes each component: its mean in the columns' units, and its size in `X` or in the training data. */
+  explain<R extends AnyRow>(X?: Data<R>): Promise<Explanation> {
+    return this.#predictor.explain(X, {});
+  }
+
+  /** The weight of each component; they sum to 1. */
+  get weights(): number[] {
+    return [...this.#facts.mixingWeights];
+  }
+
+  /** The mean of each component, with a number for each of `columns`. */
+  get means(): number[][] {
+    const [{ features }, { offsets }] = [this.#facts, this.#predictor];
+    const means = addOffsets(this.#predictor.findFloatTensor('means'), features, offsets);
+    return splitRows(means, features).map((mean) => Array.from(mean));
+  }
+
+  /** The covariance matrix of each component, whatever its `covarianceType`. */
+  get covariances(): number[][][] {
+    const { features: d, covarianceType: type } = this.#facts;
+    return splitRows(this.#predictor.findFloatTensor('factors'), isFull(type) ? d * d : d).map(
+      (factor) =>
+        isFull(type)
+          ? invertFactor(factor, d)
+          : Array.from(factor, (w, j) => new Array<number>(d).fill(0).with(j, w ** -2)),
+    );
+  }
+
+  /** Names of the features of `means`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */
+  get columns(): readonly string[] {
+    return this.#predictor.columns;
+  }
+
+  /** True if the last iteration changed the mean log-likelihood by at most `tol`. */
+  get converged(): boolean {
+    return this.summary.converged === true;
+  }
+
+  /** The mean log-likelihood of the training rows before the last iteration. */
+  get lowerBound(): number {
+    return -this.summary.objective;
+  }
+
+  /** Number of iterations of the best run. */
+  get nIter(): number {
+    return this.summary.nIter;
+  }
+}
+
+export interface GaussianMixtureModel extends FittedModel {}
+addFittedMembers(GaussianMixtureModel);
+
+declareNoOptions(GaussianMixtureModel, ['score', 'aic', 'bic']);
+
+/**
+ * A Gaussian mixture: soft clusters, and a density for the rows.
+ * @example const model = await new GaussianMixture({ nComponents: 3 }).fit(rows);
+ */
+export const GaussianMixture = defineUnsupervised<
+  Clusterer<GaussianMixtureOptions, GaussianMixtureModel>
+>(gaussianMixture, GaussianMixtureModel, { name: 'GaussianMixture' });
+export type GaussianMixture = InstanceType<typeof GaussianMixture>;

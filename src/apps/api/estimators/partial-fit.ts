@@ -1,0 +1,66 @@
+// `partialFit`: an estimator keeps the model of its batches so far, and each call is a warm start from it.
+import { configError } from '../../../base/errors.ts';
+import { mix } from '../../../base/mix.ts';
+import type { Arena } from '../../../engine/memory/arena.ts';
+import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
+import { findCategory, indexCategories } from '../../../data/cells/categories.ts';
+import { indexLabels, type ClassLabel } from '../inputs/labels.ts';
+import type { LoadedInput } from '../inputs/input-data.ts';
+import type { FitOptions } from './estimator.ts';
+
+/** A network takes one pass over a batch. There is no end of the training for a schedule to aim at. */
+export const trainOneEpoch = (options: FitOptions, batch: number) => ({
+  ...options,
+  maxIter: 1,
+  nIterNoChange: 0,
+  validationFraction: 0,
+  schedule: 'constant',
+  warmUp: 0,
+  randomState: mix(options.randomState ?? 1, batch) >>> 1,
+});
+
+/** What an estimator keeps between its calls, also when its options change. */
+export type Batches = { count: number; latest?: Promise<object | undefined> };
+
+/** Fits a batch after the earlier ones, even if the caller has not awaited them. One that fails is left out. */
+export function addBatch<Model extends object>(
+  batches: Batches,
+  fit: (previous: object | undefined, batch: number) => Promise<Model>,
+): Promise<Model> {
+  const previous = batches.latest ?? Promise.resolve(undefined);
+  const model = previous.then(async (before) => {
+    const fitted = await fit(before, batches.count);
+    batches.count += 1;
+    return fitted;
+  });
+  batches.latest = model.catch(() => previous);
+  return model;
+}
+
+/** Renumbers the labels of a first batch for all `declared` classes. @throws ERR_CONFIG if it has another label */
+export function declareClasses(
+  arena: Arena,
+  loaded: LoadedInput,
+  declared: ArrayLike<ClassLabel>,
+): LoadedInput {
+  const { data } = loaded;
+  const { classes } = indexLabels(declared);
+  const names = classes.map(String);
+  const indices = indexCategories(names);
+  const places = data.classes.map((name) => {
+    const index = findCategory(indices, name);
+    if (index !== undefined) return index;
+    throw configError(`each label must be one of classes: ${names.slice(0, 20).join(', ')}`, name);
+  });
+  const blocks = data.blocks.map((block) => {
+    const labels = arena.i32.subarray(block.target / 4, block.target / 4 + block.rows);
+    return {
+      ...block,
+      target: allocateIntegers(
+        arena,
+        labels.map((k) => places[k] ?? k),
+      ),
+    };
+  });
+  return { ...loaded, classes, data: { ...data, classes: names, blocks } };
+}

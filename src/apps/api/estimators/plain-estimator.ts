@@ -1,0 +1,71 @@
+// Makes the estimator classes that have no model in the registry: their `fit` is a function on the calling thread.
+import { withCallerStack } from '../caller-stack.ts';
+import { registerEstimator } from '../fitted/fitted-params.ts';
+import { rejectUnknownOptions, type KeyTree } from '../options/resolve-options.ts';
+import { estimatorInfos, snapshotEstimator, type EstimatorInfo } from './estimator-info.ts';
+import { fitAndApply } from './fit-and-apply.ts';
+import { unfittedPrototype } from './unfitted.ts';
+
+type PlainSpec<Params> = {
+  readonly name: string;
+  readonly keys: KeyTree;
+  readonly fit: (params: Params, X: never, y: never, call: never) => Promise<object>;
+  /** Its models have `transform`, so the class has `fitTransform`. */
+  readonly transforms?: boolean;
+  /** `fit` returns the model of another class, whose options it keeps. */
+  readonly delegates?: boolean;
+  readonly columns?: (params: Params) => EstimatorInfo['columns'];
+};
+
+export function definePlainEstimator<Instance extends { readonly params: object }>(
+  spec: PlainSpec<Instance['params']>,
+): new (options?: Instance['params']) => Instance {
+  type Params = Instance['params'];
+  const { name, keys, delegates = false } = spec;
+  class Estimator {
+    params: Params;
+
+    constructor(options = {} as Params) {
+      // Cross-validations set these in every step of a pipeline.
+      const { threads: _threads, signal: _signal, ...own } = options as Record<string, unknown>;
+      rejectUnknownOptions(name, own, keys);
+      this.params = delegates ? options : own;
+      estimatorInfos.set(this, {
+        prefixes: [''],
+        columns: spec.columns?.(this.params) ?? {},
+        positiveOption: undefined,
+        findOption: () => undefined,
+        snapshot: () => (this.constructor === Estimator ? this.clone() : this),
+      });
+    }
+
+    clone(changes?: Params): Estimator {
+      return new Estimator({ ...this.params, ...changes });
+    }
+
+    setParams(changes: Params): this {
+      this.params = this.clone(changes).params;
+      return this;
+    }
+
+    getParams(): Params {
+      return { ...this.params };
+    }
+
+    async fit(X: never, y: never, call: never): Promise<object> {
+      const { params } = this;
+      const model = await withCallerStack(() => spec.fit(params, X, y, call));
+      return delegates ? model : registerEstimator(model, new Estimator(params));
+    }
+  }
+  function fitTransform(this: Estimator, X: unknown, y: never, call: never) {
+    return fitAndApply(this.fit.bind(snapshotEstimator(this)), 'transform', {})(X, y, call);
+  }
+  if (spec.transforms)
+    Object.defineProperty(Estimator.prototype, 'fitTransform', {
+      value: fitTransform,
+      writable: true,
+    });
+  Object.setPrototypeOf(Estimator.prototype, unfittedPrototype);
+  return Object.defineProperty(Estimator, 'name', { value: name }) as never;
+}

@@ -1,0 +1,64 @@
+// The members that fitted models share. A class declares them by merging with `FittedModel`, and gets them from `addFittedMembers`.
+import { checkExtraArguments } from '../options/resolve-options.ts';
+import { listFeatureNames } from './attributes.ts';
+import {
+  copyParams,
+  getEstimator,
+  type EstimatorOf,
+  type Hyperparameters,
+} from './fitted-params.ts';
+import { findFitted, saveFitted, type FitSummary } from './fitted.ts';
+
+/** The members that fitted models share. */
+export interface FittedModel {
+  /** Results of the training: objective, metrics, convergence and notes. */
+  readonly summary: FitSummary;
+  /** Names of the input columns that the model uses; `x0`, `x1`, … for a matrix. */
+  readonly featureNamesIn: readonly string[];
+  /** Number of input columns that the model uses. */
+  readonly nFeaturesIn: number;
+  /** The hyperparameters that the model was fitted with. A loaded model has those that were saved with it. */
+  readonly params: Hyperparameters;
+  /** Returns the hyperparameters, as the class that fitted this model takes them. */
+  getParams(): Hyperparameters;
+  /** Returns an unfitted estimator with the same hyperparameters, except for `changes`. */
+  clone(changes?: Hyperparameters): EstimatorOf<this>;
+  /** Saves the model in a directory, from which `load` reads it. */
+  save(directory: string): Promise<void>;
+}
+
+const members: FittedModel = {
+  get summary() {
+    return findFitted(this)!.summary;
+  },
+  get featureNamesIn() {
+    return listFeatureNames(findFitted(this) as never);
+  },
+  get nFeaturesIn() {
+    return this.featureNamesIn.length;
+  },
+  get params() {
+    return getEstimator(this).params;
+  },
+  getParams() {
+    return copyParams(this);
+  },
+  clone(changes) {
+    return getEstimator(this).clone(changes);
+  },
+  save(directory, ...extra: unknown[]) {
+    checkExtraArguments('save', extra);
+    return saveFitted(directory, findFitted(this)!);
+  },
+};
+
+/** Gives `target` the getters and methods of `source` that it lacks. Like those of a class, they are not enumerable. */
+export function addMembers(target: object, source: object): void {
+  for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(source)))
+    if (!Object.hasOwn(target, name))
+      Object.defineProperty(target, name, { ...member, enumerable: false });
+}
+
+/** The constructor of the class must call `registerFitted`. */
+export const addFittedMembers = ({ prototype }: { readonly prototype: FittedModel }): void =>
+  addMembers(prototype, members);

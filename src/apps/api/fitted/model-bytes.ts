@@ -1,0 +1,105 @@
+// A model as bytes: its saved folder as a zip file without compression. Unpacked, it is a model for the command line.
+import { createHash } from 'node:crypto';
+import { attempt } from '../../../base/attempt.ts';
+import { configError, SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
+import { sumBy } from '../../../base/lists.ts';
+import { readTensors } from '../../../models/anywhere/tensors.ts';
+import { findModel } from '../../../models/registry.ts';
+import { parseCard, readCardMetadata } from '../../../models/store/card.ts';
+import { cardName, weightsName } from '../../../models/store/model-folder.ts';
+import {
+  listPipelineParts,
+  PipelineModel,
+  pipelineCardName,
+  parsePipelineCard,
+} from '../pipelines/pipeline-model.ts';
+import { findFitted, restoreFitted, serializeFitted, type Fitted } from './fitted.ts';
+import type { ModelSource } from './model-source.ts';
+
+type Files = Readonly<Record<string, string | Uint8Array>>;
+
+async function collectFiles(model: object): Promise<Files> {
+  if (model instanceof PipelineModel) {
+    const { parts, card } = listPipelineParts(model);
+    const files: Record<string, string | Uint8Array> = { [pipelineCardName]: card };
+    for (const [name, part] of parts) {
+      for (const [path, file] of Object.entries(await collectFiles(part)))
+        files[`${name}/${path}`] = file;
+    }
+    return files;
+  }
+  const fitted = findFitted(model);
+  if (fitted === undefined || 'program' in fitted.facts)
+    throw configError(
+      "toBytes takes a fitted model or pipeline of the library, or a search's bestEstimator",
+      'another value',
+    );
+  if (
+    sumBy(fitted.tensors, ({ shape }) => shape.reduce((all, size) => all * size, 4)) <=
+    limits.partBytes
+  )
+    return serializeFitted(fitted);
+  throw new SystemError(
+    'ERR_LIMIT',
+    `toBytes takes models of up to ${limits.partBytes} bytes: use model.save(directory)`,
+  );
+}
+
+/**
+ * A fitted model or pipeline as bytes, for a database or a cache. `load` opens them. Neither touches the disk.
+ * @example const copy = await load(await toBytes(model));
+ * @throws ERR_CONFIG for any other value, ERR_LIMIT above 1 GiB
+ */
+export async function toBytes(model: object): Promise<Uint8Array<ArrayBuffer>> {
+  const files = await collectFiles(model);
+  return (await import('../../../base/zip.ts')).createZip(files);
+}
+
+const name = 'the byte array';
+
+function throwDamaged(): never {
+  throw new SystemError(
+    'ERR_CHECKPOINT',
+    `${name} is damaged, or no model: pass the unchanged result of toBytes`,
+  );
+}
+
+const decode = (bytes: Uint8Array) => new TextDecoder().decode(bytes);
+
+async function readFitted(
+  text: Uint8Array | undefined,
+  weights: Uint8Array | undefined,
+): Promise<Fitted> {
+  if (text === undefined || weights === undefined) throwDamaged();
+  const { card, sealed } = parseCard(name, decode(text));
+  if (!sealed || createHash('sha256').update(weights).digest('hex') !== card.modelHash)
+    throwDamaged();
+  const tensors = readTensors(weights).map((tensor) => {
+    if (tensor.values instanceof Float32Array) return tensor;
+    return {
+      ...tensor,
+      type: tensor.values instanceof Int32Array ? ('I32' as const) : ('U8' as const),
+    };
+  });
+  const contents = { model: card.model, facts: readCardMetadata(card), tensors };
+  return restoreFitted(contents, card, await findModel(card.model));
+}
+
+/** @throws ERR_CHECKPOINT unless `toBytes` has made the bytes */
+export async function openBytes(bytes: Uint8Array | ArrayBuffer): Promise<ModelSource> {
+  // The caller may reuse its array once the call has returned.
+  const copy = new Uint8Array(bytes instanceof Uint8Array ? bytes : bytes.slice(0));
+  const { readZip } = await import('../../../base/zip.ts');
+  const files = attempt(() => readZip(copy)) ?? throwDamaged();
+  const open = (folder: string): ModelSource => ({
+    name,
+    readPipelineCard() {
+      const card = files[folder + pipelineCardName];
+      return card && parsePipelineCard(name, () => decode(card));
+    },
+    selectPart: (part) => open(`${folder}${part}/`),
+    readFitted: () => readFitted(files[folder + cardName], files[folder + weightsName]),
+  });
+  return open('');
+}

@@ -1,0 +1,28 @@
+// Where `load` reads from. model-bytes.ts has the other source.
+import { join } from 'node:path';
+import { attachCode, type servesByRows } from '../../../jobs/apply/saved-model.ts';
+import { loadModel } from '../../../models/store/saved.ts';
+import { readPipelineCard, type PipelineCard } from '../pipelines/pipeline-model.ts';
+import { loadFitted, type Fitted } from './fitted.ts';
+import { isPlainModel } from './plain-models.ts';
+
+/** A folder or bytes with a saved model or pipeline. */
+export type ModelSource = {
+  /** For messages. */
+  readonly name: string;
+  readPipelineCard(): PipelineCard | undefined;
+  selectPart(part: string): ModelSource;
+  /** `onDisk`: selects large tensors to leave there, since a request reads only a few of their rows. */
+  readFitted(onDisk?: typeof servesByRows): Promise<Fitted>;
+};
+
+export const openFolder = (directory: string): ModelSource => ({
+  name: directory,
+  readPipelineCard: () => readPipelineCard(directory),
+  selectPart: (part) => openFolder(join(directory, part)),
+  readFitted: (onDisk) =>
+    loadFitted(directory, async (_, arena) => {
+      const loaded = await loadModel(directory, arena, onDisk, onDisk !== undefined);
+      return isPlainModel(loaded.trained) ? loaded : attachCode(directory, arena, loaded);
+    }),
+});

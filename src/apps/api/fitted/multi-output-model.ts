@@ -1,0 +1,75 @@
+// The model of a two-dimensional `y`. It is a model of the targets y0, y1, …, whose predictions are lists.
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
+import { configError } from '../../../base/errors.ts';
+import { awaitAllSettled } from '../../../base/lists.ts';
+import type { Metrics } from '../../../models/core/options/options.ts';
+import { listTargetNames, splitTargets } from '../../../models/core/save/targets.ts';
+import { averageMetrics } from '../../../models/metrics/compare.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import type { Numbers } from '../inputs/matrix.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import { callMethod } from '../selection/scoring.ts';
+import { addFittedMembers, type FittedModel } from './fitted-model.ts';
+import { registerFitted, type Fitted } from './fitted.ts';
+import type { TargetModel } from './targets-model.ts';
+
+export type LabelMatrix = readonly ArrayLike<unknown>[];
+
+/** A Buffer is a driver's value, and no list. */
+const isRow = (value: unknown): value is ArrayLike<unknown> =>
+  Array.isArray(value) || value instanceof Float32Array || value instanceof Float64Array;
+
+export const isLabelMatrix = (y: unknown): y is LabelMatrix => Array.isArray(y) && isRow(y[0]);
+
+/** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
+export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<string, LabelList> {
+  const uneven = y.findIndex((row) => !isRow(row) || row.length !== width);
+  if (uneven >= 0) throw configError(`y[${uneven}] must be a list of ${width} targets`, y[uneven]);
+  const readColumn = (j: number) => y.map((row) => row[j]) as LabelList;
+  return Object.fromEntries(Array.from({ length: width }, (_, j) => [`y${j}`, readColumn(j)]));
+}
+
+/** A fitted model with several outputs for each row. */
+export class MultiOutputModel<Output = number> {
+  /** The model of each output, with its coefficients and explanations. `instanceof` gives its class. */
+  readonly estimators: readonly TargetModel[];
+
+  constructor(fitted: Fitted, open: (fitted: Fitted) => TargetModel) {
+    registerFitted(this, fitted);
+    const targets = listTargetNames(fitted.facts) ? splitTargets(fitted) : [{ trained: fitted }];
+    this.estimators = targets.map(({ trained }) => open({ ...fitted, ...trained }));
+  }
+
+  /** Rows × outputs. */
+  async predict(X: Numbers): Promise<Output[][]> {
+    const columns = await this.#callAll('predict', X);
+    return columns[0]!.map((_, row) => columns.map((column) => column[row] as Output));
+  }
+
+  /** The outputs of one row, computed synchronously in the caller's thread. */
+  predictOne(row: ArrayLike<number>): Output[] {
+    return this.estimators.map((model) => model.predictOne(row as never) as Output);
+  }
+
+  /** Outputs × rows × classes. @throws ERR_CONFIG for a regressor */
+  predictProba(X: Numbers): Promise<number[][][]> {
+    return this.#callAll('predictProba', X) as Promise<number[][][]>;
+  }
+
+  #callAll(method: string, X: Numbers) {
+    return awaitAllSettled(this.estimators.map((model) => callMethod(model, method, X)));
+  }
+
+  /** The mean of each metric over the outputs. */
+  async score(X: Numbers, y: LabelMatrix, options?: WeightOptions): Promise<Metrics> {
+    if (!isLabelMatrix(y)) throw configError('y must have a list of targets for each row', y);
+    const columns = Object.values(splitOutputs(y, this.estimators.length));
+    const score = (model: { score(...args: unknown[]): Promise<Metrics> }, j: number) =>
+      model.score(X, columns[j], options);
+    return averageMetrics(await awaitAllSettled(this.estimators.map(score)));
+  }
+}
+
+// oxlint-disable-next-line no-unused-vars -- merged declarations must have the same parameters
+export interface MultiOutputModel<Output = number> extends FittedModel {}
+addFittedMembers(MultiOutputModel);

@@ -1,0 +1,152 @@
+// PolynomialFeatures: the products of a row's numbers, in scikit-learn's order. It works in float64 on the calling thread.
+// oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
+import { configError, SystemError } from '../../../base/errors.ts';
+import { upTo } from '../../../base/lists.ts';
+import type { UnsupervisedEstimator } from '../estimators/estimator-types.ts';
+import { definePlainEstimator } from '../estimators/plain-estimator.ts';
+import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
+import { registerFitted } from '../fitted/fitted.ts';
+import { toPlainFitted } from '../fitted/plain-models.ts';
+import { readFittedColumns, withFeatureRows } from '../inputs/dense-rows.ts';
+import { withRowList } from '../inputs/row-list.ts';
+import type { WeightOptions } from '../inputs/row-values.ts';
+import type { AnyData } from '../inputs/rows.ts';
+import type { Data } from '../inputs/selection.ts';
+
+/** Options of `PolynomialFeatures`. */
+export type PolynomialFeaturesOptions = {
+  /** The highest degree, or the lowest and the highest. Default: 2. */
+  readonly degree?: number | readonly [min: number, max: number];
+  /** Leaves out the powers of a column, such as x0^2. Default: false. */
+  readonly interactionOnly?: boolean;
+  /** Begins with a column of ones. Default: true. */
+  readonly includeBias?: boolean;
+};
+
+type PolynomialState = {
+  readonly params: PolynomialFeaturesOptions;
+  /** Undefined for a matrix. */
+  readonly names: readonly string[] | undefined;
+  readonly width: number;
+};
+
+const name = 'PolynomialFeatures';
+/** Most products of a row, and of one call. They are lists on the JavaScript heap. */
+const [maxTerms, maxCells] = [2 ** 20, 2 ** 28];
+
+/** The columns whose product each output is. @throws ERR_CONFIG, ERR_LIMIT */
+function listTerms({ params, width }: PolynomialState): readonly (readonly number[])[] {
+  const { degree = 2, interactionOnly = false, includeBias = true } = params;
+  const [min, max] = typeof degree === 'number' ? [0, degree] : (degree ?? []);
+  if (!(Number.isInteger(min) && Number.isInteger(max) && min >= 0 && min <= max && max <= 100))
+    throw configError('degree must be an integer from 0 to 100, or [min, max]', degree);
+  let terms: number[][] = includeBias ? [[]] : [];
+  for (let [power, previous] = [1, [[]] as number[][]]; power <= max; power++) {
+    const products: number[][] = [];
+    for (const term of previous) {
+      const first = term.length === 0 ? 0 : term.at(-1)! + Number(interactionOnly);
+      for (let j = first; j < width; j++) products.push([...term, j]);
+      if (terms.length + products.length > maxTerms)
+        throw new SystemError(
+          'ERR_LIMIT',
+          `${name} makes at most ${maxTerms} columns: lower degree, or use FMRegressor`,
+        );
+    }
+    if (power >= min) terms = terms.concat(products);
+    previous = products;
+  }
+  if (terms.length > 0) return terms;
+  throw configError(
+    `${name} must make at least one column: raise degree, or set includeBias`,
+    degree,
+  );
+}
+
+/** A fitted `PolynomialFeatures`. A product with a missing value is missing, as NaN. */
+export class PolynomialFeaturesModel {
+  readonly #state: PolynomialState;
+  readonly #terms: readonly (readonly number[])[];
+
+  constructor(state: PolynomialState) {
+    registerFitted(this, toPlainFitted('polynomial-features', state));
+    this.#state = state;
+    this.#terms = listTerms(state);
+  }
+
+  /** The products of every row. @throws ERR_CONFIG unless the rows have the columns of the training data */
+  transform(X: AnyData): Promise<number[][]> {
+    return withRowList(X, undefined, (rows) => this.#expand(rows));
+  }
+
+  /** The products of one row, computed synchronously. */
+  transformOne(row: object): number[] {
+    return this.#expand([row] as Data)[0]!;
+  }
+
+  #expand(data: Data): number[][] {
+    const [rows, terms] = [readFittedColumns(name, data, this.#state), this.#terms];
+    if (rows.length * terms.length <= maxCells)
+      return rows.map((row) =>
+        terms.map((term) => term.reduce((product, j) => product * row[j]!, 1)),
+      );
+    const rule = `${name} makes at most ${maxCells} numbers at a time, got ${rows.length} rows of ${terms.length}`;
+    throw new SystemError('ERR_LIMIT', `${rule}: lower degree, or pass fewer rows`);
+  }
+
+  /** Names of the columns; `x0`, `x1`, … for a matrix. */
+  get featureNamesIn(): readonly string[] {
+    return this.#state.names ?? upTo(this.#state.width).map((j) => `x${j}`);
+  }
+
+  /** For each output, the exponent of each input. */
+  get powers(): number[][] {
+    const columns = upTo(this.#state.width);
+    return this.#terms.map((term) => columns.map((j) => term.filter((i) => i === j).length));
+  }
+
+  /** Number of columns of `transform`. */
+  get nOutputFeatures(): number {
+    return this.#terms.length;
+  }
+
+  /** Names for the columns of `transform`, such as `1`, `x0`, `x0^2` and `x0 x1`. */
+  getFeatureNamesOut(names: readonly string[] = this.featureNamesIn): string[] {
+    if (names.length !== this.#state.width)
+      throw configError(`getFeatureNamesOut needs ${this.#state.width} names`, names.length);
+    return this.#terms.map((term) => {
+      const format = (j: number) => {
+        const power = term.lastIndexOf(j) - term.indexOf(j) + 1;
+        return power > 1 ? `${names[j]}^${power}` : names[j];
+      };
+      return [...new Set(term)].map(format).join(' ') || '1';
+    });
+  }
+}
+
+export interface PolynomialFeaturesModel extends FittedModel {}
+addFittedMembers(PolynomialFeaturesModel);
+
+/** The type of a `PolynomialFeatures` estimator. */
+export interface PolynomialFeatures extends UnsupervisedEstimator<
+  PolynomialFeaturesOptions,
+  PolynomialFeaturesModel
+> {
+  /** Fits a model, and returns the products of the rows. To keep the model, call `fit`. */
+  fitTransform(X: AnyData, y?: unknown, options?: WeightOptions): Promise<number[][]>;
+}
+
+/**
+ * Adds the powers and products of the columns of a dense matrix, or of a table of numbers.
+ * @example const model = await makePipeline(new PolynomialFeatures({ degree: 2 }), new Ridge()).fit(X, y);
+ */
+export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
+  name,
+  keys: { degree: true, interactionOnly: true, includeBias: true },
+  transforms: true,
+  fit: (params, X: AnyData, y: unknown, call: WeightOptions | undefined) =>
+    withFeatureRows(
+      name,
+      { X, y, call },
+      ({ rows, names }) => new PolynomialFeaturesModel({ params, names, width: rows[0]!.length }),
+    ),
+});

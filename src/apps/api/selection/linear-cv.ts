@@ -1,0 +1,194 @@
+// Linear models that choose their penalty by cross-validation. `fit` returns the model of the best candidate, refitted to all
+// rows. Lasso and elastic net cross-validate a whole regularization path at once; lists of candidates are a grid search.
+import { configError } from '../../../base/errors.ts';
+import { minBy, upTo } from '../../../base/lists.ts';
+import { findLoadSpec } from '../estimators/estimator-class.ts';
+import type { Classifier, Regressor } from '../estimators/estimator-types.ts';
+import {
+  LogisticRegression,
+  Ridge,
+  type LogisticRegressionOptions,
+  type RidgeOptions,
+} from '../estimators/linear-models.ts';
+import { definePlainEstimator } from '../estimators/plain-estimator.ts';
+import {
+  ElasticNet,
+  Lasso,
+  type ElasticNetOptions,
+  type LassoOptions,
+} from '../estimators/predicting.ts';
+import type { FitCallOptions } from '../estimators/validation-rows.ts';
+import type { RegressionModel } from '../fitted/regression-model.ts';
+import { captureForEstimator } from '../inputs/capture-input.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import { withRowList } from '../inputs/row-list.ts';
+import { isLabelMatrix } from '../fitted/multi-output-model.ts';
+import { checkTarget, isMatrix } from '../inputs/rows.ts';
+import { toKeyTree } from '../options/resolve-options.ts';
+import type { FoldOptions } from './folds.ts';
+import { search } from './search.ts';
+
+type SearchOptions = Pick<FoldOptions, 'cv'> & {
+  /** The metric that compares the candidates. Default: the log loss for classes, and else the squared error. */
+  readonly scoring?: string;
+};
+
+type PathOptions = Pick<FoldOptions, 'cv'> & {
+  /** The candidates, or their number on a path down from the smallest value that zeroes all coefficients. Default: 100. */
+  readonly alphas?: number | readonly number[];
+  /** The last value of the path, as a fraction of the first. Default: 0.001. */
+  readonly eps?: number;
+};
+
+/** Options of `LassoCV`. */
+export type LassoCVOptions = Omit<LassoOptions, 'alpha' | 'cv'> & PathOptions;
+
+/** Options of `ElasticNetCV`. */
+export type ElasticNetCVOptions = Omit<ElasticNetOptions, 'alpha' | 'cv' | 'l1Ratio'> &
+  PathOptions & {
+    /** The share of L1, or a list of candidates. Default: 0.5. */
+    readonly l1Ratio?: number | readonly number[];
+  };
+
+/** Options of `RidgeCV`. */
+export type RidgeCVOptions = Omit<RidgeOptions, 'alpha'> &
+  SearchOptions & {
+    /** The candidates. Default: `[0.1, 1, 10]`. */
+    readonly alphas?: readonly number[];
+  };
+
+/** Options of `LogisticRegressionCV`. */
+export type LogisticRegressionCVOptions = Omit<LogisticRegressionOptions, 'C' | 'cv'> &
+  SearchOptions & {
+    /** The candidates for `C`, or their number between 1e-4 and 1e4. Default: 10. */
+    readonly Cs?: number | readonly number[];
+    /** Candidates for `l1Ratio`. */
+    readonly l1Ratios?: readonly number[];
+  };
+
+type Base = {
+  readonly params: object;
+  clone(changes: object): Base;
+  fit(...data: unknown[]): Promise<object>;
+};
+type Rows = {
+  readonly X: object;
+  readonly y: string | LabelList;
+  readonly call: FitCallOptions | undefined;
+};
+
+/** So many values from `first` to `last`, with equal ratios. */
+const spaceEvenly = (first: number, last: number, count: number) =>
+  upTo(count).map((i) => first * (last / first) ** (i / Math.max(1, count - 1)));
+
+async function searchGrid(
+  base: Base,
+  space: Readonly<Record<string, readonly number[]>>,
+  { X, y, call, ...options }: Rows & { readonly cv: FoldOptions['cv']; readonly scoring: string },
+) {
+  // A given penalty would otherwise leave the columns of a table unscaled.
+  const model = isMatrix(X) ? base : base.clone({ standardize: true, ...base.params });
+  const { cv = 5, scoring } = options;
+  const request = { model: model as never, space, X, y, isStrict: true };
+  return (await search('grid', request, { ...call, cv, scoring })).bestEstimator as object;
+}
+
+async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): Promise<object> {
+  const { alphas = 100, eps = 1e-3, cv = 5, l1Ratio } = params;
+  const mixes =
+    l1Ratio === undefined ? [{}] : [l1Ratio].flat().map((share) => ({ l1Ratio: share }));
+  if (mixes.length === 0) throw configError('l1Ratio must have a candidate', 'an empty list');
+  const isOwnCv = typeof alphas === 'number' && typeof cv === 'number';
+  const paths: RegressionModel[] = [];
+  for (const mix of typeof alphas === 'number' ? mixes : []) {
+    const path = base.clone({ ...mix, path: alphas, pathRatio: eps, cv: isOwnCv ? cv : 0 });
+    paths.push((await path.fit(rows.X, rows.y, rows.call)) as RegressionModel);
+  }
+  if (isOwnCv) {
+    const errors = paths.map(({ path }) => minBy(path, ({ error }) => error ?? Infinity));
+    return paths[errors.indexOf(Math.min(...errors))]!;
+  }
+  const alpha = typeof alphas === 'number' ? paths[0]!.path.map(({ lambda }) => lambda) : alphas;
+  const space = { alpha, ...(l1Ratio !== undefined && { l1Ratio: [l1Ratio].flat() }) };
+  return searchGrid(base, space, { ...rows, cv, scoring: 'neg_mean_squared_error' });
+}
+
+function defineSearching<Instance extends { readonly params: object }>(
+  Type: new (options: never) => object,
+  { own, chosen }: { readonly own: readonly string[]; readonly chosen: string },
+  choose: (base: Base, params: Instance['params'], rows: Rows) => Promise<object>,
+) {
+  const loading = findLoadSpec(Type)!;
+  const createBase = (params: object) =>
+    new Type(
+      Object.fromEntries(Object.entries(params).filter(([key]) => !own.includes(key))) as never,
+    ) as Base;
+  const Estimator = definePlainEstimator<Instance>({
+    name: `${Type.name}CV`,
+    keys: toKeyTree([...own, ...loading.listKeys().filter((key) => key !== chosen)]),
+    delegates: true,
+    columns: (params) => ({ weights: (params as FitCallOptions).sampleWeight }),
+    fit(params, given: object, labels: Rows['y'], call: Rows['call']) {
+      checkTarget(labels);
+      if (isLabelMatrix(labels))
+        throw configError(`${Type.name}CV takes one target: fit each target alone`, 'several');
+      const base = createBase(params);
+      const [data, y] = captureForEstimator(base, given, labels);
+      return withRowList(data, undefined, (X) => choose(base, params, { X, y, call }));
+    },
+  });
+  // `load` opens its models as those of `Type`.
+  return Object.defineProperty(Estimator, 'loading', { value: loading });
+}
+
+type SearchingRegressor<Params> = Omit<Regressor<Params>, 'fitTargets'>;
+
+/**
+ * A lasso whose `alpha` is chosen by cross-validation.
+ * @example const { alpha, coef } = await new LassoCV({ cv: 5 }).fit(houses, 'price');
+ */
+export const LassoCV = defineSearching<SearchingRegressor<LassoCVOptions>>(
+  Lasso,
+  { own: ['alphas', 'eps', 'cv'], chosen: 'alpha' },
+  searchPath,
+);
+
+/**
+ * An elastic net whose `alpha` and `l1Ratio` are chosen by cross-validation.
+ * @example const { alpha, l1Ratio } = await new ElasticNetCV({ l1Ratio: [0.5, 1] }).fit(houses, 'price');
+ */
+export const ElasticNetCV = defineSearching<SearchingRegressor<ElasticNetCVOptions>>(
+  ElasticNet,
+  { own: ['alphas', 'eps', 'cv', 'l1Ratio'], chosen: 'alpha' },
+  searchPath,
+);
+
+/**
+ * A ridge regression whose `alpha` is chosen by cross-validation, with five folds by default.
+ * @example const { alpha } = await new RidgeCV({ alphas: [0.1, 1, 10] }).fit(houses, 'price');
+ */
+export const RidgeCV = defineSearching<SearchingRegressor<RidgeCVOptions>>(
+  Ridge,
+  { own: ['alphas', 'cv', 'scoring'], chosen: 'alpha' },
+  (base, { alphas = [0.1, 1, 10], cv, scoring = 'neg_mean_squared_error' }, rows) =>
+    searchGrid(base, { alpha: alphas }, { ...rows, cv, scoring }),
+);
+
+/**
+ * A logistic regression whose `C` is chosen by cross-validation.
+ * @example const { C } = await new LogisticRegressionCV({ Cs: 5 }).fit(customers, 'churned');
+ */
+export const LogisticRegressionCV = defineSearching<
+  Omit<Classifier<LogisticRegressionCVOptions>, 'fitTargets'>
+>(
+  LogisticRegression,
+  { own: ['Cs', 'l1Ratios', 'cv', 'scoring'], chosen: 'C' },
+  (base, { Cs = 10, l1Ratios, cv, scoring = 'neg_log_loss' }, rows) => {
+    const C = typeof Cs === 'number' ? spaceEvenly(1e-4, 1e4, Cs) : Cs;
+    return searchGrid(
+      base,
+      { C, ...(l1Ratios && { l1Ratio: l1Ratios }) },
+      { ...rows, cv, scoring },
+    );
+  },
+);

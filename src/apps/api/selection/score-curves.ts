@@ -1,0 +1,135 @@
+// Cross-validated scores as a function of the number of training rows, or of one hyperparameter.
+import { configError } from '../../../base/errors.ts';
+import { minBy } from '../../../base/lists.ts';
+import { createPrng, shuffle } from '../../../base/prng.ts';
+import { snapshotEstimator } from '../estimators/estimator-info.ts';
+import { captureForEstimator } from '../inputs/capture-input.ts';
+import type { LabelList } from '../inputs/labels.ts';
+import { withRowList } from '../inputs/row-list.ts';
+import type { AnyData } from '../inputs/rows.ts';
+import { toNamedTuple } from '../named-tuple.ts';
+import { rejectUnknownOptions } from '../options/resolve-options.ts';
+import { crossValidate, type CrossValScoreOptions } from './cross-validation.ts';
+import { createFolds, foldKeys, type AnyEstimator, type FittedBy } from './folds.ts';
+
+/** Options of `learningCurve`. */
+export type LearningCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted> & {
+  /** Numbers of training rows, or fractions of them if none is above 1. Default: five from 0.1 to 1. */
+  readonly trainSizes?: readonly number[];
+};
+
+/** Options of `validationCurve`. */
+export type ValidationCurveOptions<Fitted = never> = CrossValScoreOptions<Fitted> & {
+  /** The hyperparameter that varies. */
+  readonly paramName: string;
+  /** Its values. */
+  readonly paramRange: readonly unknown[];
+};
+
+/** Points of a curve × folds. */
+export type CurveScores = { trainScores: number[][]; testScores: number[][] };
+
+type Pairs = readonly (readonly [train: ArrayLike<number>, test: ArrayLike<number>])[];
+type Point = { readonly changes?: object; readonly cv: Pairs };
+
+/** Cross-validates each of the points that `plan` derives from the folds. */
+function scorePoints(
+  {
+    model: given,
+    X,
+    y,
+  }: {
+    readonly model: AnyEstimator;
+    readonly X: AnyData;
+    readonly y: string | LabelList | undefined;
+  },
+  options: CrossValScoreOptions,
+  plan: (folds: Pairs) => readonly Point[],
+): Promise<CurveScores> {
+  const model = snapshotEstimator(given);
+  const [data, labels] = captureForEstimator(model, X, y);
+  const { time: _time, gap: _gap, shuffle: _shuffle, ...others } = options;
+  return withRowList(data, options.signal, async (rows) => {
+    const { splits } = createFolds(model, { X: rows, y: labels }, options);
+    const scores: CurveScores = { trainScores: [], testScores: [] };
+    for (const { changes, cv } of plan(splits.map(({ train, holdout }) => [train, holdout]))) {
+      const estimator = changes ? (model.clone(changes as never) as AnyEstimator) : model;
+      const folds = await crossValidate(estimator, rows, labels as never, {
+        ...others,
+        cv,
+        returnTrainScore: true,
+      });
+      scores.trainScores.push(folds.trainScore);
+      scores.testScores.push(folds.testScore);
+    }
+    return scores;
+  });
+}
+
+/** @throws ERR_CONFIG unless each size is within the smallest training set, of `rows` rows */
+function resolveSizes(sizes: readonly number[], rows: number): number[] {
+  const areShares = Array.isArray(sizes) && sizes.every((size) => size > 0 && size <= 1);
+  const counts = areShares
+    ? sizes.map((share) => Math.max(1, Math.floor(share * rows)))
+    : [sizes].flat();
+  if (
+    counts.length > 0 &&
+    counts.every((count) => Number.isInteger(count) && count >= 1 && count <= rows)
+  )
+    return [...new Set(counts)].sort((a, b) => a - b);
+  throw configError(`trainSizes must be fractions, or numbers of rows up to ${rows}`, sizes);
+}
+
+/**
+ * Scores an estimator on growing random subsets of each fold's training rows. If the test scores still rise, more rows would help.
+ * @example const { trainSizes, testScores } = await learningCurve(new Ridge(), houses, 'price', { trainSizes: [0.5, 1] });
+ */
+export async function learningCurve<Model>(
+  model: Model & AnyEstimator,
+  X: AnyData,
+  y?: string | LabelList,
+  options: LearningCurveOptions<FittedBy<Model>> = {},
+): Promise<CurveScores & { trainSizes: number[] } & readonly [number[], number[][], number[][]]> {
+  rejectUnknownOptions('learningCurve', options, { ...foldKeys, scoring: true, trainSizes: true });
+  const { trainSizes: sizes = [0.1, 0.325, 0.55, 0.775, 1], ...others } = options;
+  let trainSizes: number[] = [];
+  const scores = await scorePoints({ model, X, y }, others, (folds) => {
+    trainSizes = resolveSizes(
+      sizes,
+      minBy(folds, ([train]) => train.length),
+    );
+    const prng = createPrng(options.randomState ?? 1);
+    const shuffled = folds.map(([train]) => shuffle(prng, Int32Array.from(train)));
+    return trainSizes.map((size) => ({
+      cv: folds.map(([, test], fold) => [shuffled[fold]!.slice(0, size).sort(), test] as const),
+    }));
+  });
+  return toNamedTuple({ trainSizes, ...scores });
+}
+
+/**
+ * Scores an estimator for each value of one hyperparameter, on the same folds.
+ * @example const { testScores } = await validationCurve(new Ridge(), X, y, { paramName: 'alpha', paramRange: [0.1, 10] });
+ */
+export async function validationCurve<Model>(
+  model: Model & AnyEstimator,
+  X: AnyData,
+  y: string | LabelList | undefined,
+  options: ValidationCurveOptions<FittedBy<Model>>,
+): Promise<CurveScores & readonly [number[][], number[][]]> {
+  rejectUnknownOptions('validationCurve', options, {
+    ...foldKeys,
+    scoring: true,
+    paramName: true,
+    paramRange: true,
+  });
+  const { paramName, paramRange, ...others } = { ...options };
+  if (typeof paramName !== 'string' || !(paramRange?.length > 0))
+    throw configError(
+      "validationCurve needs options such as { paramName: 'alpha', paramRange: [0.1, 1] }",
+      options,
+    );
+  const plan = (cv: Pairs) =>
+    Array.from(paramRange, (value) => ({ changes: { [paramName]: value }, cv }));
+  return toNamedTuple(await scorePoints({ model, X, y }, others as never, plan));
+}

@@ -1,0 +1,241 @@
+// Naive Bayes: a classifier that takes the features to be independent within each class (Maron 1961; McCallum and Nigam 1998).
+//
+//   objective   `formula` below; without smoothing, the estimates minimize it
+//   update      one pass sums x and x² for each class. A warm start adds its sums to the model's, so batches give the same
+//               model as all their rows at once.
+import { SystemError } from '../../base/errors.ts';
+import { sumBy } from '../../base/lists.ts';
+import { msg } from '../../base/message.ts';
+import { defaultPartitionCount } from '../../base/world.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
+import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
+import { defineModel } from '../core/define.ts';
+import { readClassPredictions } from '../core/evaluate/scoring.ts';
+import type { Session, TrainedModel, TrainRequest } from '../core/model.ts';
+import { singlePassOptions } from '../core/options/unused.ts';
+import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
+import { countSumPartitions } from '../core/parallel/single-host.ts';
+import { rejectNumericLabels, requireClasses } from '../core/prepare/labels.ts';
+import { storeFloats } from '../core/prepare/row-columns.ts';
+import { weightsInMemory } from '../core/prepare/sample-weights.ts';
+import { allocateArray, f64 } from '../core/solver/buffers.ts';
+import type { FitResult } from '../core/train/fit-result.ts';
+import { countEntries, run, runLocal } from '../core/train/run.ts';
+import { estimateBufferBytes } from '../core/train/size-estimate.ts';
+import { findTensor, viewFloats } from '../core/warm-start/axes.ts';
+import { checkShape } from '../core/warm-start/warm-start-checks.ts';
+import {
+  listColumnKinds,
+  options,
+  resolveDistribution,
+  resolvePriors,
+  type Options,
+} from './options.ts';
+import { bayesScores, bayesSums, type Reading } from './program.ts';
+import {
+  columnKinds,
+  countTableCells,
+  distributions,
+  fillTable,
+  measureTable,
+  type BayesFacts,
+  type Statistics,
+} from './table.ts';
+
+export { readStatistics } from './one-row.ts';
+export { computeSmoothing, estimateProbabilities, type BayesFacts } from './table.ts';
+
+type Saved = TrainedModel<BayesFacts>;
+type Request = TrainRequest<Samples, Options, BayesFacts>;
+
+const toReading = (
+  { classes }: Pick<Samples, 'classes'>,
+  { distribution, binarize = NaN }: Pick<BayesFacts, 'distribution' | 'binarize'>,
+): Reading => ({
+  K: classes.length,
+  threshold: binarize,
+  hasSquares: Number(distribution === 'gaussian'),
+});
+
+function viewStatistics(arena: Arena, model: Saved): Statistics {
+  const [variances, kinds] = [findTensor(model, 'variances'), findTensor(model, 'kinds')!];
+  return {
+    sums: viewFloats(arena, findTensor(model, 'sums')!),
+    variances: variances ? viewFloats(arena, variances) : [],
+    kinds: arena.i32.subarray(kinds.at / 4, kinds.at / 4 + kinds.shape[0]!),
+  };
+}
+
+/** Each partition clears and adds the sums of all classes, so wide sparse data gets few. */
+const countWidePartitions = (data: Samples) =>
+  data.storage === 'csr'
+    ? countSumPartitions({ ...data, columns: data.columns * data.classes.length }, 1)
+    : undefined;
+
+/** Adds the statistics of a saved model to the kernel's sums. */
+function addSaved(cells: Float64Array, { facts }: Saved, { sums, variances }: Statistics): void {
+  const { features: d, classes, classCounts } = facts;
+  classCounts.forEach((count, k) => {
+    const first = (k * cells.length) / classes.length;
+    cells[first]! += count;
+    for (let j = 0; j < d; j++) {
+      const sum = sums[k * d + j]!;
+      cells[first + 1 + j]! += sum;
+      if (variances.length > 0 && count > 0)
+        cells[first + 1 + d + j]! += count * variances[k * d + j]! + sum ** 2 / count;
+    }
+  });
+}
+
+/** Splits the kernel's sums into the class counts and the tensors. */
+function splitSums(cells: Float64Array, { K, hasSquares }: Reading, d: number) {
+  const [sums, variances] = [new Float32Array(K * d), new Float32Array(hasSquares * K * d)];
+  const classCounts = Array.from({ length: K }, (_, k) => {
+    const first = (k * cells.length) / K;
+    const count = cells[first]!;
+    sums.set(cells.subarray(first + 1, first + 1 + d), k * d);
+    for (let j = 0; j < hasSquares * d && count > 0; j++) {
+      const mean = cells[first + 1 + j]! / count;
+      variances[k * d + j] = Math.max(0, cells[first + 1 + d + j]! / count - mean ** 2);
+    }
+    return count;
+  });
+  return { classCounts, sums, variances };
+}
+
+/** The score is linear in the kernel's sums, so the objective needs no pass over the rows. */
+function computeObjective(facts: BayesFacts, stats: Statistics, cells: Float64Array): number {
+  const { features: d, classCounts } = facts;
+  const { width, lines } = measureTable(facts);
+  const table = fillTable(facts, stats, new Float64Array(countTableCells(facts)));
+  let sum = 0;
+  classCounts.forEach((count, k) => {
+    const first = (k * cells.length) / classCounts.length + 1;
+    sum += count * table[k]!;
+    for (let line = 0; line < lines; line++)
+      for (let j = 0; j < d; j++)
+        sum += cells[first + line * d + j]! * table[width * (1 + lines * j + line) + k]!;
+  });
+  return -sum / sumBy(classCounts);
+}
+
+function refuseNegative({ columnNames, base }: Samples, column: number): never {
+  const rule = `multinomial naive Bayes takes counts, but column ${columnNames[column] ?? column + base} has a negative value`;
+  throw new SystemError(
+    'ERR_DATA',
+    msg`${rule}: use --distribution gaussian (GaussianNB), or drop the column`,
+  );
+}
+
+async function train(session: Session, request: Request): Promise<FitResult<BayesFacts>> {
+  const { data, options: values, from } = request;
+  const { arena } = session.host;
+  const { world } = session;
+  if (from === undefined) requireClasses('naive-bayes', data);
+  if (from === undefined) rejectNumericLabels(data, 'a regressor, such as a linear model');
+  const distribution =
+    values.distribution ?? from?.facts.distribution ?? resolveDistribution(values, data);
+  const kind = { distribution, ...(distribution === 'bernoulli' && { binarize: values.binarize }) };
+  for (const [name, value] of Object.entries(from ? kind : {})) checkShape(from!, name, value);
+  const reading = toReading(data, kind);
+  const wide = world.size === 1 ? countWidePartitions(data) : undefined;
+  const { partitions = wide ?? defaultPartitionCount(world) } = request;
+  const result = await run(session, bayesSums, { data, partitions, options: reading });
+  const { sums: cells, negativeColumn } = result.buffers;
+  if (negativeColumn[0]! >= 0) refuseNegative(data, negativeColumn[0]!);
+  if (from) addSaved(cells, from, viewStatistics(arena, from));
+  const { classCounts, sums, variances } = splitSums(cells, reading, data.columns);
+  const [kinds, shape] = [listColumnKinds(data, distribution), [reading.K, data.columns]];
+  const facts = {
+    classes: data.classes,
+    features: data.columns,
+    ...kind,
+    classCounts,
+    priors: resolvePriors(values, classCounts),
+    alpha: values.alpha,
+    varSmoothing: values.varSmoothing,
+    hasUnits: data.schema !== undefined,
+  };
+  return {
+    run: result,
+    facts,
+    tensors: [
+      { name: 'sums', shape, at: storeFloats(arena, sums) },
+      { name: 'kinds', shape: [data.columns], at: allocateIntegers(arena, kinds), type: 'I32' },
+      ...(reading.hasSquares
+        ? [{ name: 'variances', shape, at: storeFloats(arena, variances) }]
+        : []),
+    ],
+    passes: 1,
+    objective: computeObjective(facts, { sums, variances, kinds }, cells),
+  };
+}
+
+export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
+  name: 'naive-bayes',
+  summary: 'Gaussian, multinomial or Bernoulli naive Bayes',
+  traits: { duration: 'short', isBlackBox: true },
+  otherNames: ['bayes'],
+  formula: [
+    '−(1/W) Σ_i w_i (ln P(y_i) + Σ_j ln P(x_ij | y_i))',
+    'P(x_j | y): by --distribution for a number; multinomial for a category or a text',
+    'w_i: sample weight; W: their sum',
+  ].join('\n'),
+  purpose: 'column',
+  everyday: ['distribution', 'alpha', 'sampleWeight'],
+  input: 'samples',
+  options,
+  defaultPasses: 1,
+  needsOrigin: ({ distribution = 'gaussian' }) =>
+    distribution === 'gaussian' ? undefined : 'counts are not shift-invariant',
+  takesManyCategories: () => true,
+  unused(values, data) {
+    const distribution = resolveDistribution(values, data);
+    const reason = msg`with --distribution ${distribution}`;
+    return {
+      ...singlePassOptions('because it needs one pass'),
+      varSmoothing: distribution !== 'gaussian' && reason,
+      binarize: distribution !== 'bernoulli' && reason,
+      alpha: distribution === 'gaussian' && data.schema === undefined && reason,
+      fitPrior: values.priors !== undefined && msg`with --priors`,
+    };
+  },
+  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
+  countPartitions: countRowPartitions,
+  choosePartitions: countWidePartitions,
+  needs(estimate, values) {
+    const { data } = estimate;
+    const reading = toReading(data, { distribution: resolveDistribution(values, data) });
+    const partitions = countWidePartitions(data) ?? estimateRowPartitions(estimate);
+    const tensorBytes = 4 * reading.K * data.columns * (1 + reading.hasSquares);
+    return tensorBytes + estimateBufferBytes(bayesSums, estimate, { options: reading, partitions });
+  },
+  state(stored) {
+    const shape = [stored.texts('classes').length, stored.count('features', 1)];
+    stored.choice('distribution', distributions);
+    for (const name of ['classCounts', 'priors'])
+      stored.check(stored.numbers(name).length === shape[0], `"${name}" must match "classes"`);
+    stored.number('alpha');
+    stored.number('varSmoothing');
+    stored.floats('sums', shape);
+    stored.integers('kinds', shape[1]!, [columnKinds.unused, shape[1]!]);
+    if (stored.fact('distribution') === 'gaussian') stored.floats('variances', shape);
+  },
+  // New classes have no rows so far, and `addSaved` leaves them out.
+  axes: () => ({
+    tensors: { sums: { column: 1 }, variances: { column: 1 } },
+    learnsFromOneClass: true,
+  }),
+  sampleWeights: { scale: 'given' },
+  train,
+  async predict(session, trained, data) {
+    const { facts } = trained;
+    const table = allocateArray(session.host, f64(countTableCells(facts)));
+    fillTable(facts, viewStatistics(session.host.arena, trained), table);
+    const options = { ...toReading(facts, facts), table: table.byteOffset };
+    const stepNs = countEntries(data) * (2 + options.K / 2);
+    const result = await runLocal(session, bayesScores, { data, options, stepNs });
+    return readClassPredictions(result, facts.classes);
+  },
+});

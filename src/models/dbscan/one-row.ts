@@ -1,0 +1,27 @@
+// Finds the cluster of one row, in the caller's thread: that of the nearest core point, if it is within `eps`.
+import { createPointFinder } from '../neighbours/one-row.ts';
+import type { PointFacts } from '../neighbours/stored.ts';
+import type { Tensors } from '../store/tensors.ts';
+
+/** The points of the model are its core points, and their targets are their clusters. */
+export type DbscanFacts = PointFacts & {
+  readonly eps: number;
+  readonly clusters: number;
+};
+
+export const noise = -1;
+
+/** Distances are roots of squares in f32. */
+export const isWithin = (distance: number, eps: number): boolean =>
+  distance <= Math.sqrt(Math.fround(eps * eps));
+
+export function createDbscanPredictor(
+  facts: DbscanFacts & { readonly scale: number },
+  tensors: Tensors,
+): (row: ArrayLike<number>) => number[] {
+  const [find, clusters] = [createPointFinder(facts, tensors), tensors.integers('targets')];
+  return (row) => {
+    const { distances, indices } = find(row, 1);
+    return [isWithin(distances[0] ?? Infinity, facts.eps) ? clusters[indices[0]!]! : noise];
+  };
+}

@@ -1,0 +1,109 @@
+// Prints a tree as nested rules, in the names and units of the training data.
+import { throwConfigError } from '../../base/errors.ts';
+import { maxBy } from '../../base/lists.ts';
+import { printable } from '../../base/printable.ts';
+import type { SampleFacts } from '../core/model.ts';
+import { getLabelOffset } from '../core/prepare/label-offset.ts';
+import { formatValue, getOffset, listFields, type Field } from './fields.ts';
+import type { Tensors } from '../store/tensors.ts';
+import { listCategories, listDecodedTrees, type TreeView } from '../trees/nodes.ts';
+import { readTreeValues } from '../trees/one-row.ts';
+import type { TreesMetadata } from '../trees/stored.ts';
+
+type Facts = SampleFacts & TreesMetadata;
+
+export type RuleOptions = {
+  /** Index of the tree, from 0. */
+  readonly tree: number;
+  readonly maxDepth: number;
+  readonly showMissing: boolean;
+  /** Replace the names of the columns. */
+  readonly featureNames?: readonly string[] | undefined;
+};
+
+/** The shortest decimal number that is the same f32. */
+function shorten(x: number): number {
+  let digits = 1;
+  while (digits < 9 && Math.fround(Number(x.toPrecision(digits))) !== Math.fround(x)) digits++;
+  return Number(x.toPrecision(digits));
+}
+
+const formatShifted = (offset: number, x: number) =>
+  String(Number((offset + shorten(x)).toPrecision(15)));
+
+function formatThreshold(feature: Field['feature'], x: number): string {
+  const hasTimes = feature?.kind === 'date' && !feature.form?.calendar;
+  if (hasTimes) return new Date(Math.round((getOffset(feature) + x) * 86_400_000)).toISOString();
+  const isNamed = feature?.kind === 'date' || feature?.part?.of === 'month';
+  return isNamed ? formatValue(feature, Math.floor(x)) : formatShifted(getOffset(feature), x);
+}
+
+/** The conditions of a node's left and right child. */
+function describeSplit(tree: TreeView, node: number, { name, feature }: Field): [string, string] {
+  if (tree.has(node, 'category')) {
+    const names = listCategories(tree.set(node)).flatMap((code) =>
+      feature?.kind === 'code' ? (feature.categories[code] ?? []) : code,
+    );
+    return [`${name} in {${names.join(', ')}}`, `${name} not in {${names.join(', ')}}`];
+  }
+  const threshold = tree.value(node);
+  if (threshold > 3e38) return [`${name} is known`, `${name} is missing`];
+  if (feature?.kind === 'truth') return [`${name} is false`, `${name} is true`];
+  const value = formatThreshold(feature, threshold);
+  return [`${name} <= ${value}`, `${name} >  ${value}`];
+}
+
+function describeLeaf(tree: TreeView, node: number, facts: Facts): string {
+  const votes = tree.votes(node);
+  if (votes === undefined) {
+    if (facts.link !== 'votes') return `score: ${shorten(tree.value(node))}`;
+    return `value: ${formatShifted(getLabelOffset(facts), facts.offset + tree.value(node))}`;
+  }
+  const highest = maxBy(votes, ([, share]) => share);
+  const best = Math.min(...votes.filter(([, share]) => share === highest).map(([k]) => k));
+  return `class: ${facts.classes[best]} (${Number((100 * highest).toFixed(1))}%)`;
+}
+
+/** @throws ERR_CONFIG unless the model has this tree */
+export function formatRules(facts: Facts, tensors: Tensors, options: RuleOptions): string {
+  const { maxDepth, showMissing, featureNames } = options;
+  if (tensors.integers('nodes').length === 0 || 'scoreThreshold' in facts)
+    throwConfigError(
+      'only trees can be printed as rules: fit a decision tree, a forest or boosting',
+    );
+  const tree = listDecodedTrees(readTreeValues(facts, tensors), facts)[options.tree];
+  if (tree === undefined)
+    return throwConfigError(`the model has the trees 0 to ${facts.trees - 1}, got ${options.tree}`);
+  const isNamed = facts.schema?.named ?? facts.columnNames.length > 0;
+  const fields = new Map(
+    listFields(facts, true).map((field) => {
+      const column = field.columns[0]!;
+      const name =
+        featureNames?.[column] ?? (isNamed ? field.name : `x${field.feature?.at ?? column}`);
+      return [column, { ...field, name }];
+    }),
+  );
+  const lines: string[] = [];
+  // A deep tree would overflow the stack of a recursion.
+  const open: { node: number; depth: number; condition?: string }[] = [{ node: 0, depth: 0 }];
+  for (let next = open.pop(); next !== undefined; next = open.pop()) {
+    const { node, depth, condition } = next;
+    const add = (level: number, text: string) =>
+      lines.push(`${'|   '.repeat(level)}|--- ${printable(text)}\n`);
+    if (condition !== undefined) add(depth - 1, condition);
+    if (tree.column(node) < 0) add(depth, describeLeaf(tree, node, facts));
+    else if (depth >= maxDepth) add(depth, 'truncated branch');
+    else {
+      const conditions = describeSplit(tree, node, fields.get(tree.column(node))!);
+      if (showMissing && !(tree.value(node) > 3e38))
+        conditions[tree.has(node, 'missingLeft') ? 0 : 1] += ', or missing';
+      for (const side of [1, 0])
+        open.push({
+          node: tree.child(node) + side,
+          depth: depth + 1,
+          condition: conditions[side]!,
+        });
+    }
+  }
+  return lines.join('');
+}

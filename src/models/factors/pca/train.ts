@@ -1,0 +1,187 @@
+// Trains the components of PCA and of the truncated SVD, which differ only in whether the columns are centred.
+import { msg } from '../../../base/message.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import type { ColumnFacts, FittedFacts, Session, TrainRequest } from '../../core/model.ts';
+import {
+  columnScales,
+  computeMeanAndStdDev,
+  warnIfScalesDiffer,
+} from '../../core/parallel/moments.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
+import { convergenceFields, resolveLimits } from '../../core/train/run.ts';
+import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
+import { checkShape, tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
+import { resolvePartitions } from '../partitions.ts';
+import {
+  allocateDoubles,
+  allocateFloats,
+  findDirections,
+  resolveDirectionCount,
+} from './directions.ts';
+import { createWhitenFacts, type WhitenFacts } from './whiten.ts';
+
+export const defaultLimits = { passes: 100, tolerance: 1e-3 };
+
+export type PcaFacts = ColumnFacts &
+  WhitenFacts & {
+    readonly components: number;
+    readonly shares: readonly number[];
+    /** Number of training rows. Absent in models saved before version 1.0. */
+    readonly rows?: number;
+    /** Set in a truncated SVD, where they do not follow from the variances. */
+    readonly singularValues?: readonly number[];
+  };
+
+type Settings = {
+  readonly nComponents: number | undefined;
+  readonly defaultComponents: number;
+  readonly whiten: boolean;
+  readonly standardize: boolean;
+  readonly isCentred: boolean;
+};
+type Request = TrainRequest<Samples, Settings, PcaFacts>;
+
+type Moments = Readonly<Record<'means' | 'deviations', Float64Array>>;
+
+const takeAboutZero = ({ means, deviations }: Moments): Moments => ({
+  means: new Float64Array(means.length),
+  deviations: deviations.map((deviation, j) => Math.hypot(deviation, means[j]!)),
+});
+
+/** The facts of components that were found without centring. `squares`: the mean square of each one's codes. */
+function describeUncentred(
+  { means, deviations }: Moments,
+  vectors: Float32Array,
+  { squares, rows }: { readonly squares: readonly number[]; readonly rows: number },
+) {
+  const total = deviations.reduce((sum, deviation) => sum + deviation ** 2, 0);
+  const variances = squares.map((square, t) => {
+    const mean = means.reduce((sum, x, j) => sum + x * vectors[t * means.length + j]!, 0);
+    return Math.max(0, square - mean ** 2);
+  });
+  return {
+    variances,
+    shares: variances.map((variance) => (total > 0 ? variance / total : 0)),
+    singularValues: squares.map((square) => Math.sqrt(Math.max(0, square) * rows)),
+  };
+}
+
+/** Writes the column scales and means to the arena, and computes the total variance. */
+async function prepareColumns(session: Session, { data, from, options }: Request) {
+  const { standardize, isCentred } = options;
+  const { arena } = session.host;
+  const mark = arena.mark();
+  const moments = await computeMeanAndStdDev(session, data);
+  arena.release(mark);
+  const { means, deviations } = isCentred ? moments : takeAboutZero(moments);
+  const remedy = msg`--standardize puts all features on the same scale`;
+  if (isCentred && !standardize && from === undefined)
+    warnIfScalesDiffer(session, data, { deviations, remedy });
+  const scales = from
+    ? Float64Array.from(viewFloats(arena, findTensor(from, 'scales')!))
+    : columnScales(data, { deviations, standardize });
+  const columnVariances = deviations.map((x, j) => (x * scales[j]!) ** 2);
+  const total = columnVariances.reduce((sum, x) => sum + x, 0);
+  const magnitudes = allocateDoubles(
+    arena,
+    means.map((mean, j) => scales[j]! * Math.sqrt(mean ** 2 + deviations[j]! ** 2)),
+  );
+  // Floats with large offsets are centred before they are multiplied. Other rows are read in place, and zeros stay 0.
+  const hasOffsets =
+    data.storage === 'f32' && means.some((mean, j) => Math.abs(mean) > 4 * deviations[j]!);
+  const addresses = {
+    magnitudes,
+    scales: allocateFloats(arena, scales),
+    means: allocateFloats(arena, means),
+    origin: hasOffsets ? allocateFloats(arena, means) : 0,
+  };
+  return { total, columnVariances, addresses, moments, stats: { means, deviations, scales } };
+}
+
+/** Eigenvalues are exact up to about this share: they come from f32 sums over blocks of hundreds of rows. */
+const varianceError = 2e-5;
+
+/**
+ * The variance that the components leave. A small difference of the totals would be lost in the rounding of the largest
+ * variance, so it is added up by column.
+ */
+function residualVariance(
+  columnVariances: Float64Array,
+  vectors: Float32Array,
+  variances: readonly number[],
+): number {
+  const d = columnVariances.length;
+  return columnVariances.reduce((sum, columnVariance, j) => {
+    const residual = variances.reduce(
+      (rest, variance, t) => rest - variance * vectors[t * d + j]! ** 2,
+      columnVariance,
+    );
+    return residual > varianceError * columnVariance ? sum + residual : sum;
+  }, 0);
+}
+
+export async function trainComponents(
+  session: Session,
+  request: Request,
+): Promise<FitResult<FittedFacts<PcaFacts>>> {
+  const { data, options: modelOptions, seed, from } = request;
+  const { partitions: _, ...limits } = resolveLimits(session, request, defaultLimits);
+  const partitions = resolvePartitions(session, request);
+  const { nComponents: requested = from?.facts.components, defaultComponents: usual } =
+    modelOptions;
+  const isShare = requested !== undefined && requested < 1;
+  const componentCount = isShare
+    ? 0
+    : resolveDirectionCount(data, { option: 'n-components', requested, usual });
+  if (from !== undefined) checkShape(from, 'components', componentCount, 'n-components');
+  const { total, columnVariances, addresses, stats, moments } = await prepareColumns(
+    session,
+    request,
+  );
+  const initialVectors = from === undefined ? 0 : tensorAddress(from, 'components');
+  const search = { initialVectors, ...limits, seed, partitions, ...addresses };
+  const biasFactor = (data.rows - 1) / data.rows;
+  // The variances of the search are divided by rows − 1, but whole weights count rows too.
+  const effectiveRows = data.weights?.areWhole === true ? data.weights.sum : data.rows;
+  const correction =
+    effectiveRows === data.rows ? 1 : (biasFactor * effectiveRows) / (effectiveRows - 1);
+  const {
+    done: runResult,
+    gap,
+    count,
+    variances,
+  } = await findDirections(session, data, {
+    ...search,
+    components: isShare ? requested : componentCount,
+    total: total / biasFactor,
+    stats,
+  });
+  const components = variances.length;
+  const explained = biasFactor * variances.reduce((sum, x) => sum + x, 0);
+  const shares = variances.map((variance) => (total > 0 ? (biasFactor * variance) / total : 0));
+  const { vectors } = runResult.buffers;
+  const corrected = variances.map((variance) => correction * variance);
+  const squares = variances.map((variance) => biasFactor * variance);
+  const isPrecise = total - explained > 50 * varianceError * total;
+  return {
+    run: runResult,
+    facts: {
+      components,
+      variances: corrected,
+      shares,
+      rows: effectiveRows,
+      ...(modelOptions.whiten && createWhitenFacts(corrected)),
+      ...(!modelOptions.isCentred &&
+        describeUncentred(moments, vectors, { squares, rows: effectiveRows })),
+    },
+    tensors: {
+      components: vectors.byteOffset,
+      means: addresses.means,
+      scales: addresses.scales,
+    },
+    metrics: { explained: total > 0 ? Math.min(1, explained / total) : 1 },
+    objective: isPrecise ? total - explained : residualVariance(columnVariances, vectors, squares),
+    passes: count,
+    ...convergenceFields(gap, limits),
+  };
+}

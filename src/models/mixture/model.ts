@@ -1,0 +1,270 @@
+// A Gaussian mixture: soft clusters, and a density for the rows.
+//
+//   objective   `formula` below, as it was before the last update
+//   update      expectation–maximization (Dempster, Laird and Rubin 1977), from the clusters of k-means
+//
+// A warm start begins with the model's components.
+import { roundToDigits } from '../../base/decimal.ts';
+import { SystemError, throwConfigError } from '../../base/errors.ts';
+import { msg } from '../../base/message.ts';
+import { mix } from '../../base/mix.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import { sumOverParts } from '../../engine/dataset/rows/parts.ts';
+import { describeClusters } from '../clusters/describe.ts';
+import { kmeansProgram } from '../clusters/lloyd.ts';
+import { defineModel } from '../core/define.ts';
+import type {
+  ColumnFacts,
+  FittedFacts,
+  Session,
+  TrainedModel,
+  TrainRequest,
+} from '../core/model.ts';
+import {
+  choice,
+  integer,
+  number,
+  standardizeFlag,
+  type OptionValues,
+} from '../core/options/options.ts';
+import { lockStepUnusedOptions } from '../core/options/unused.ts';
+import { sumOverHosts } from '../core/parallel/host-sums.ts';
+import { computeScales, momentBytes } from '../core/parallel/moments.ts';
+import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
+import { withFeatureStats } from '../core/prepare/feature-stats.ts';
+import { weightsInMemory, weightsOption } from '../core/prepare/sample-weights.ts';
+import { allocateArray, f64 } from '../core/solver/buffers.ts';
+import type { FitResult } from '../core/train/fit-result.ts';
+import {
+  convergenceFields,
+  hasEndedEarly,
+  resolveLimits,
+  run,
+  runLocal,
+} from '../core/train/run.ts';
+import { estimateBufferBytes } from '../core/train/size-estimate.ts';
+import { findTensor, viewFloats } from '../core/warm-start/axes.ts';
+import { checkShape, tensorAddress } from '../core/warm-start/warm-start-checks.ts';
+import {
+  countFactorCells,
+  countParameters,
+  covarianceTypes,
+  isFull,
+  listConstants,
+  type CovarianceType,
+  type MixtureFacts,
+} from './components.ts';
+import { mixtureScores } from './expectation.ts';
+import { mixtureProgram } from './program.ts';
+
+export { invertFactor, isFull, type MixtureFacts } from './components.ts';
+export { createMixtureScorer } from './one-row.ts';
+
+const defaultLimits = { passes: 100, tolerance: 1e-3 };
+
+const options = {
+  nComponents: integer('number of components', { default: 1, min: 1, max: 10_000 }),
+  covarianceType: choice(
+    'covariance of a component; diag: only variances; tied: the same for all; spherical: one variance',
+    covarianceTypes,
+  ),
+  regCovar: number('added to the variances', { default: 1e-6, min: 0, max: 1e18 }),
+  nInit: integer('number of runs with different initial means; the best is kept', {
+    default: 1,
+    min: 1,
+    max: 999,
+  }),
+  initParams: choice('initial means: the centers of k-means, its seeds, or random rows', [
+    'kmeans',
+    'k-means++',
+    'random_from_data',
+  ]),
+  standardize: standardizeFlag('measure k-means and --reg-covar in standard deviations'),
+  ...weightsOption,
+};
+type Facts = ColumnFacts & MixtureFacts;
+type Request = TrainRequest<Samples, OptionValues<typeof options>, Facts>;
+
+/** The options of k-means for each of --init-params. */
+const initializations = {
+  kmeans: { init: 'parallel', passes: 300 },
+  'k-means++': { init: 'k-means++', passes: 0 },
+  random_from_data: { init: 'random', passes: 0 },
+} as const;
+
+function toLloydOptions(
+  { nComponents: clusters, initParams }: Request['options'],
+  [scales, means, density]: readonly [number, number, number],
+) {
+  const run = { restarts: 1, tolerance: 1e-4, batchSize: 0, keepsEmpty: false };
+  const addresses = { scales, means, centres: 0 };
+  return { ...initializations[initParams], ...run, clusters, density, addresses };
+}
+
+const estimateStepNs = ({ rows, columns }: Samples, K: number, type: CovarianceType) =>
+  rows * K * (16 + countFactorCells(columns, type) / (isFull(type) ? 4 : 1));
+
+/** One run of EM, with its initialization. @throws ERR_DATA if a covariance is singular */
+async function runOnce(
+  session: Session,
+  request: Request,
+  { seed, scaling }: { readonly seed: number; readonly scaling: readonly [number, number, number] },
+) {
+  const { data, options: values, from } = request;
+  const { nComponents: K, covarianceType, regCovar } = values;
+  const { partitions, ...limits } = resolveLimits(session, request, defaultLimits);
+  const common = { data, seed, partitions };
+  const cluster = () => {
+    const stepNs = estimateStepNs(data, K, 'diag') / 8;
+    const lloyd = { ...common, options: toLloydOptions(values, scaling), stepNs, onEvent() {} };
+    return run(session, kmeansProgram, lloyd);
+  };
+  const start = from
+    ? {
+        means: tensorAddress(from, 'means'),
+        saved: { factors: tensorAddress(from, 'factors'), weights: from.facts.mixingWeights },
+      }
+    : { means: (await cluster()).buffers.best.byteOffset };
+  const result = await run(session, mixtureProgram, {
+    ...common,
+    options: { K, covarianceType, regCovar, ...limits, scales: scaling[0], ...start },
+    stepNs: estimateStepNs(data, K, covarianceType),
+  });
+  const [logLikelihood = NaN, change = NaN, passes = 0, singular = 0] = result.buffers.results;
+  if (singular === 0)
+    return { run: result, objective: -logLikelihood, passes, ...convergenceFields(change, limits) };
+  const column = data.columnNames[singular - 1] ?? singular - 1 + data.base;
+  const what = `a component has no variance left in column ${column}`;
+  throw new SystemError('ERR_DATA', msg`${what}: raise --reg-covar, or lower --n-components`);
+}
+
+async function train(session: Session, request: Request): Promise<FitResult<FittedFacts<Facts>>> {
+  const { data, options: values, seed, from } = request;
+  const { nComponents, covarianceType, nInit } = values;
+  if (from !== undefined) {
+    const saved = { ...from.facts, components: from.facts.mixingWeights.length };
+    checkShape({ facts: saved }, 'components', nComponents, 'n-components');
+    checkShape(from, 'covarianceType', covarianceType, 'covariance-type');
+  } else if (nComponents > data.rows) {
+    const rule = msg`--n-components must be at most the number of rows, ${data.rows}`;
+    throwConfigError(msg`${rule}, got ${nComponents}`);
+  }
+  const scaling = await computeScales(session, data, values.standardize);
+  let best = await runOnce(session, request, { seed, scaling });
+  for (let i = 1; i < nInit && !from && !(await hasEndedEarly(session)); i++) {
+    const mark = session.host.arena.mark();
+    const other = await runOnce(session, request, { seed: mix(seed, i), scaling });
+    if (other.objective < best.objective) best = other;
+    else session.host.arena.release(mark);
+  }
+  const { means, factors, weights } = best.run.buffers;
+  return {
+    ...best,
+    facts: { covarianceType, mixingWeights: Array.from(weights), rows: data.rows },
+    tensors: { means: means.byteOffset, factors: factors.byteOffset },
+  };
+}
+
+async function scoreRows(
+  session: Session,
+  trained: TrainedModel<Facts>,
+  {
+    data,
+    hasProbabilities = false,
+  }: { readonly data: Samples; readonly hasProbabilities?: boolean },
+) {
+  const { mixingWeights, covarianceType } = trained.facts;
+  const [K, factors] = [mixingWeights.length, findTensor(trained, 'factors')!];
+  const constants = allocateArray(session.host, f64(K));
+  constants.set(listConstants(trained.facts, viewFloats(session.host.arena, factors)));
+  const addresses = {
+    means: tensorAddress(trained, 'means'),
+    factors: factors.at,
+    constants: constants.byteOffset,
+  };
+  const { buffers } = await runLocal(session, mixtureScores, {
+    data,
+    options: { K, isFull: Number(isFull(covarianceType)), hasProbabilities, ...addresses },
+    stepNs: estimateStepNs(data, K, covarianceType),
+  });
+  return buffers;
+}
+
+export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
+  name: 'gaussian-mixture',
+  summary: 'Gaussian mixture: soft clusters and a density',
+  otherNames: ['gmm'],
+  nextSteps: [
+    ['explain', '', 'component means'],
+    ['predict', 'FILE', 'component and log density of each row'],
+  ],
+  rebalancing: 'exact',
+  formula: [
+    '−(1/n) Σ_i w_i ln Σ_k π_k N(x_i | μ_k, Σ_k)',
+    'π_k: weight of component k; w_i: sample weight, with mean 1',
+  ].join('\n'),
+  purpose: 'patterns',
+  everyday: ['nComponents', 'covarianceType', 'nInit', 'sampleWeight'],
+  input: 'samples',
+  labels: 'none',
+  options,
+  defaultPasses: defaultLimits.passes,
+  tolerance: number('stop when an iteration changes the mean log-likelihood by at most this', {
+    default: defaultLimits.tolerance,
+    min: 0,
+  }),
+  unused: () => lockStepUnusedOptions,
+  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
+  countPartitions: countRowPartitions,
+  needs(estimate, values) {
+    const partitions = estimateRowPartitions(estimate);
+    const lloyd = { options: toLloydOptions(values, [0, 0, 1]), partitions };
+    const mixture = { options: { ...values, K: values.nComponents }, partitions };
+    const runBytes =
+      estimateBufferBytes(kmeansProgram, estimate, lloyd) +
+      estimateBufferBytes(mixtureProgram, estimate, mixture);
+    return momentBytes(estimate) + Math.min(values.nInit, 2) * runBytes;
+  },
+  state(stored) {
+    stored.choice('covarianceType', covarianceTypes);
+    const [weights, d] = [stored.numbers('mixingWeights'), stored.count('features', 1)];
+    const arePositive = weights.length > 0 && weights.every((weight) => weight > 0);
+    stored.check(arePositive, '"mixingWeights" must be positive');
+    const cells = countFactorCells(d, stored.fact('covarianceType') as CovarianceType);
+    stored.floats('means', [weights.length, d]);
+    stored.floats('factors', [weights.length, cells]);
+  },
+  axes: () => ({ fixedColumns: true }),
+  train: withFeatureStats(train),
+  async clusters(session, trained, { data, most: maxClusters }) {
+    const { facts } = trained;
+    const sizes = facts.mixingWeights.map((weight) => (data ? 0 : Math.round(weight * facts.rows)));
+    if (data) for (const k of (await scoreRows(session, trained, { data })).best) sizes[k]! += 1;
+    const means = viewFloats(session.host.arena, findTensor(trained, 'means')!);
+    return describeClusters(facts, means, { sizes, areRows: true, maxClusters });
+  },
+  async predict(session, trained, data, { probabilities: hasProbabilities }) {
+    const scored = await scoreRows(session, trained, { data, hasProbabilities });
+    return {
+      kind: 'classes',
+      classes: trained.facts.mixingWeights.map((_, k) => `${k}`),
+      best: scored.best,
+      ...(hasProbabilities && { probabilities: scored.probabilities }),
+      beside: [{ name: 'log_density', of: (row) => roundToDigits(scored.densities[row]!, 8) }],
+    };
+  },
+  async evaluate(session, trained, data) {
+    const [local = 0] = await sumOverParts(session, data, async (part) => {
+      const { densities } = await scoreRows(session, trained, { data: part });
+      return [densities.reduce((sum, density) => sum + density, 0)];
+    });
+    const sums = allocateArray(session.host, f64(1)).fill(local);
+    await sumOverHosts(session, data, sums);
+    const [deviance, parameters] = [-2 * sums[0]!, countParameters(trained.facts)];
+    return {
+      logLikelihood: sums[0]! / data.rows,
+      aic: deviance + 2 * parameters,
+      bic: deviance + Math.log(data.rows) * parameters,
+    };
+  },
+});

@@ -1,0 +1,26 @@
+// Scores one row in the caller's thread, as the kernel mixture_expect does for many.
+import type { Tensors } from '../store/tensors.ts';
+import { isFull, listConstants, type MixtureFacts } from './components.ts';
+
+/** Returns a function for ln (π_k N(x | μ_k, Σ_k)) of each component. */
+export function createMixtureScorer(
+  facts: MixtureFacts & { readonly scale: number },
+  { floats }: Tensors,
+): (row: ArrayLike<number>) => number[] {
+  const { features: d, scale } = facts;
+  const [means, factors] = [floats('means', d), floats('factors', d)];
+  const [constants, hasRows] = [listConstants(facts, factors), isFull(facts.covarianceType)];
+  const differences = new Float64Array(d);
+  return (row) =>
+    constants.map((constant, k) => {
+      let squares = 0;
+      for (let i = 0; i < d; i++) {
+        differences[i] = Math.fround(row[i]! * scale) - means[k * d + i]!;
+        const first = hasRows ? (k * d + i) * d : k * d;
+        let product = 0;
+        for (let j = hasRows ? 0 : i; j <= i; j++) product += factors[first + j]! * differences[j]!;
+        squares += product ** 2;
+      }
+      return constant - squares / 2;
+    });
+}

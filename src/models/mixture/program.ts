@@ -1,0 +1,178 @@
+// Expectation–maximization for a Gaussian mixture. The partitions do the E-step and sum the moments of each component; the
+// driver does the M-step.
+import { sumBy, upTo } from '../../base/lists.ts';
+import { countMomentCells, MIXTURE_ROWS } from '../../engine/memory/bindings/models/mixture.ts';
+import { walkPasses } from '../../engine/program/passes.ts';
+import { callKernel, f32, f64, viewRecord } from '../core/solver/buffers.ts';
+import { Solver, type SolverSetup, type Steps, type TaskCall } from '../core/solver/solver.ts';
+import { axpy, clear } from '../core/solver/vectors.ts';
+import { computeConstant, countFactorCells, isFull, type CovarianceType } from './components.ts';
+import { getScratch } from './expectation.ts';
+
+export type MixtureOptions = {
+  readonly K: number;
+  readonly covarianceType: CovarianceType;
+  readonly regCovar: number;
+  readonly passes: number;
+  readonly tolerance: number;
+  /** Addresses of the column scales and the initial means (f32). */
+  readonly scales: number;
+  readonly means: number;
+  /** For a warm start: the address of the factors, and the weights. Otherwise the means are those of clusters. */
+  readonly saved?: { readonly factors: number; readonly weights: readonly number[] };
+};
+
+const solver = new Solver({
+  name: 'mixture',
+  shape({ data: { columns: d }, options: { K, covarianceType } }: SolverSetup<MixtureOptions>) {
+    const full = Number(isFull(covarianceType));
+    const [factorCells, momentCells] = [
+      countFactorCells(d, covarianceType),
+      countMomentCells(d, full),
+    ];
+    return { K, d, isFull: full, factorCells, momentCells };
+  },
+  buffers: ({ K, d, factorCells, momentCells }) => ({
+    means: f32(K * d),
+    factors: f32(K * factorCells),
+    constants: f64(K),
+    weights: f64(K),
+    moments: f64(K * momentCells),
+    covariance: f64(factorCells),
+    pooled: f64(factorCells),
+    ridge: f64(d),
+    work: f64(2 * factorCells),
+    // The mean log-likelihood, its last change, the passes, and 1 + a column at which a covariance is singular.
+    results: f64(4),
+  }),
+  chunkRows: () => MIXTURE_ROWS,
+  hasPlainTasks: () => true,
+});
+type Driver = typeof solver.Driver;
+
+const sumMoments = solver.task(
+  'expect',
+  { reads: ['means', 'factors', 'constants'], sums: 'moments' },
+  (ctx, { scan, term }, isHard: boolean) => {
+    const { means, factors, constants } = ctx.buffers;
+    const operands = { ...getScratch(ctx), means, factors, constants, moments: term };
+    let logLikelihood = 0;
+    scan((chunk) => {
+      callKernel(ctx, 'mixture_expect', operands, chunk);
+      if (isHard) callKernel(ctx, 'mixture_harden', operands, chunk);
+      logLikelihood += callKernel(ctx, 'mixture_sum_densities', operands, chunk);
+      callKernel(ctx, 'mixture_add_moments', operands, chunk);
+    });
+    return { logLikelihood };
+  },
+);
+
+/** The scale of each column; 1 for a constant one. */
+const readScales = ({ arena, options: { scales }, shape }: Driver) =>
+  Array.from(arena.f32.subarray(scales / 4, scales / 4 + shape.d), (scale) => scale || 1);
+
+/** The weight of a component without rows, as a share of all. It keeps its mean. */
+const minWeight = 1e-15;
+
+/** Gives all columns the same variance, in units of their scales. */
+function averageVariances(ctx: Driver, variances: Float64Array): void {
+  const scales = readScales(ctx);
+  const mean = sumBy(upTo(scales.length), (j) => variances[j]! * scales[j]! ** 2) / scales.length;
+  scales.forEach((scale, j) => (variances[j] = mean / scale ** 2));
+}
+
+/** The M-step. Returns the weight of all rows, and the result of the first mixture_factor that fails. */
+function maximize(ctx: Driver) {
+  const { shape, buffers, options } = ctx;
+  const { K, d, factorCells, momentCells } = shape;
+  const { covariance, pooled, weights, moments, ridge, work } = buffers;
+  const total = sumBy(upTo(K), (k) => moments[k * momentCells]!);
+  const isTied = options.covarianceType === 'tied';
+  const getFactor = (k: number) => viewRecord(buffers.factors, k, factorCells);
+  const factorize = (k: number, from: Float64Array) =>
+    callKernel(
+      ctx,
+      'mixture_factor',
+      { covariance: from, ridge, factor: getFactor(k), work },
+      shape,
+    );
+  let singular = 0;
+  clear(ctx, pooled);
+  for (let k = 0; k < K; k++) {
+    const own = {
+      moments: viewRecord(moments, k, momentCells),
+      mean: viewRecord(buffers.means, k, d),
+    };
+    const weight = own.moments[0]!;
+    weights[k] = Math.max(minWeight, weight / total);
+    if (weight > 0) callKernel(ctx, 'mixture_covariance', { ...own, weight, covariance }, shape);
+    else clear(ctx, covariance);
+    if (options.covarianceType === 'spherical') averageVariances(ctx, covariance);
+    if (isTied) axpy(ctx, weight / total, covariance, pooled);
+    else singular ||= factorize(k, covariance);
+  }
+  if (isTied) singular = factorize(0, pooled);
+  for (let k = 1; isTied && k < K; k++) getFactor(k).set(getFactor(0));
+  updateConstants(ctx);
+  return { total, singular };
+}
+
+function updateConstants({ buffers, shape: { d, factorCells } }: Driver): void {
+  buffers.weights.forEach((weight, k) => {
+    buffers.constants[k] = computeConstant(weight, viewRecord(buffers.factors, k, factorCells), d);
+  });
+}
+
+/** Starts from a saved model, or from the rows that are nearest to each mean. Returns `singular` of `maximize`. */
+function* initialize(ctx: Driver): Steps<number> {
+  const { arena, options, buffers, shape } = ctx;
+  const { means, factors } = buffers;
+  arena.copy(means.byteOffset, options.means, means.byteLength);
+  if (options.saved) {
+    arena.copy(factors.byteOffset, options.saved.factors, factors.byteLength);
+    buffers.weights.set(options.saved.weights);
+    updateConstants(ctx);
+    return 0;
+  }
+  const [scales, step] = [readScales(ctx), shape.isFull ? shape.d + 1 : 1];
+  factors.fill(0);
+  for (let k = 0; k < shape.K; k++)
+    scales.forEach((scale, j) => (factors[k * shape.factorCells + j * step] = scale));
+  buffers.constants.fill(0);
+  yield* sumMoments(ctx, true);
+  return maximize(ctx).singular;
+}
+
+type State = Record<'pass' | 'logLikelihood' | 'change' | 'singular', number>;
+
+export const mixtureProgram = solver.program(
+  ['means', 'factors', 'weights', 'results'],
+  function* (ctx) {
+    const { passes, tolerance, regCovar } = ctx.options;
+    const { means, factors, constants, weights, ridge, results } = ctx.buffers;
+    ridge.set(readScales(ctx).map((scale) => regCovar / scale ** 2));
+    const last = yield* walkPasses<MixtureOptions, TaskCall, unknown, State>(ctx, {
+      *begin() {
+        const singular = yield* initialize(ctx);
+        return { pass: 0, logLikelihood: -Number.MAX_VALUE, change: 0, singular };
+      },
+      *pass(state) {
+        if (state.singular > 0) return true;
+        const sums = yield* sumMoments(ctx, false);
+        const { total, singular } = maximize(ctx);
+        const logLikelihood = sums.logLikelihood / total;
+        const change = Math.abs(logLikelihood - state.logLikelihood);
+        Object.assign(state, { pass: state.pass + 1, logLikelihood, change, singular });
+        ctx.report({ pass: state.pass, objective: -logLikelihood });
+        return singular > 0 || change <= tolerance || state.pass >= passes || ctx.ending;
+      },
+      checkpoint: () => ({
+        means: means.byteLength,
+        factors: factors.byteLength,
+        constants: constants.byteLength,
+        weights: weights.byteLength,
+      }),
+    });
+    results.set([last.logLikelihood, last.change, last.pass, last.singular]);
+  },
+);

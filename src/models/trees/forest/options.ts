@@ -1,0 +1,155 @@
+// The options of the three models that forest's code trains, and what they mean for the trees.
+import { msg } from '../../../base/message.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import {
+  choice,
+  dataDependent,
+  flag,
+  ignoredByReleases,
+  integer,
+  number,
+  orShare,
+  withWords,
+  type OptionValues,
+} from '../../core/options/options.ts';
+import { intervalOption } from '../../core/options/regression-loss.ts';
+import { lockStepUnusedOptions, type Unused } from '../../core/options/unused.ts';
+import { classWeightOption } from '../../core/prepare/class-weights.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
+import { allWords, maxFeaturesOption } from '../feature-count.ts';
+
+const treeCountOption = {
+  nEstimators: integer('number of trees: more are slower, but do not overfit', {
+    default: 100,
+    min: 1,
+    max: 10_000,
+  }),
+};
+
+const defineTreeOptions = (defaultTexts: Readonly<Record<'leaf' | 'features', string>>) => ({
+  task: choice('task type; auto: inferred from the labels', [
+    'auto',
+    'classification',
+    'regression',
+  ]),
+  maxDepth: withWords(
+    integer('maximum tree depth; 0: no limit', { default: 0, min: 0, max: 1000 }),
+    { none: 0 },
+  ),
+  minSamplesLeaf: number('minimum number of rows in a leaf, or sum of their weights', {
+    above: 0,
+    max: 1e9,
+    defaultText: defaultTexts.leaf,
+  }),
+  minSamplesSplit: integer('minimum number of distinct rows in a node that is split', {
+    min: 2,
+    max: 1e9,
+  }),
+  maxFeatures: maxFeaturesOption(defaultTexts.features),
+  ...ignoredByReleases({
+    maxLeafNodes: integer('maximum number of leaves per tree, grown best first', {
+      min: 2,
+      max: 1e9,
+    }),
+    minImpurityDecrease: number(
+      "minimum decrease of the impurity by a split, times the node's share of the rows",
+      { min: 0, max: 1e30 },
+    ),
+    criterion: withWords(
+      dataDependent(
+        choice('impurity measure', ['gini', 'entropy', 'squared_error']),
+        'gini; squared_error for regression',
+      ),
+      { log_loss: 'entropy', friedman_mse: 'squared_error' },
+    ),
+  }),
+  ...classWeightOption,
+});
+
+const defineSamplingOptions = (bootstrap: boolean) => ({
+  ...ignoredByReleases({
+    bootstrap: dataDependent(
+      flag('grow each tree on rows drawn with replacement, not on all rows', bootstrap),
+      bootstrap ? 'yes' : 'no',
+    ),
+    maxSamples: withWords(
+      orShare(integer('rows drawn for each tree: a count or a fraction', { min: 2, max: 1e9 })),
+      // JavaScript cannot tell 1 from 1.0, and a tree of one row is useless.
+      { ...allWords, '1': 'all' },
+    ),
+  }),
+  ...intervalOption,
+});
+
+export const randomForestOptions = {
+  ...treeCountOption,
+  ...defineTreeOptions({
+    leaf: '1; for regression 5 or 2, whichever validates better; more if the forest would lose to a constant',
+    features:
+      'the square root of the number of features; for regression a third or all, whichever validates better',
+  }),
+  ...defineSamplingOptions(true),
+  ...weightsOption,
+};
+
+export const extraTreesOptions = {
+  ...treeCountOption,
+  ...defineTreeOptions({ leaf: 'one row', features: 'sqrt; all for regression' }),
+  ...defineSamplingOptions(false),
+  ...weightsOption,
+};
+
+export const decisionTreeOptions = {
+  ...defineTreeOptions({ leaf: 'one row', features: 'all' }),
+  splitter: choice('best: the best threshold of each feature; random: a random one', [
+    'best',
+    'random',
+  ]),
+  ...weightsOption,
+};
+
+/** The options of any of the three, completed by its fixed settings. */
+export type ForestOptions = OptionValues<typeof randomForestOptions> &
+  Pick<OptionValues<typeof decisionTreeOptions>, 'splitter'> & {
+    readonly model: string;
+    /** The default of `maxFeatures` for regression, if it is not tuned. */
+    readonly regressionFeatures?: 'all';
+  };
+
+/** Intervals come from out-of-bag rows. */
+export const isBootstrapped = ({
+  bootstrap = false,
+  interval,
+}: Partial<Pick<ForestOptions, 'bootstrap' | 'interval'>>): boolean =>
+  bootstrap || interval !== undefined;
+
+/** The draws of a tree from so many rows; 0 if it takes each row once. */
+export function countDraws(options: ForestOptions, rows: number): number {
+  const { maxSamples = 'all' } = options;
+  if (!isBootstrapped(options)) return 0;
+  if (maxSamples === 'all') return rows;
+  return maxSamples < 1 ? Math.max(1, Math.round(maxSamples * rows)) : maxSamples;
+}
+
+export function listUnusedForestOptions(
+  options: Partial<ForestOptions>,
+  { rows, weights, labels }: Samples,
+): Unused<keyof ForestOptions> {
+  const { task, minSamplesLeaf = 1, classWeight, criterion, bootstrap, interval } = options;
+  const countsRows = weights === undefined && classWeight === 'none';
+  const isNumber = labels === 'number';
+  return {
+    ...lockStepUnusedOptions,
+    tol: 'because it grows a fixed number of trees',
+    classWeight: task === 'regression' && msg`with --task regression`,
+    minSamplesLeaf:
+      countsRows &&
+      minSamplesLeaf < 1 &&
+      `below 1, because it is a number of rows: for that fraction, pass ${Math.ceil(minSamplesLeaf * rows)}`,
+    criterion:
+      isNumber !== (criterion === 'squared_error') &&
+      `${criterion} for ${isNumber ? 'regression' : 'classification'}`,
+    bootstrap: bootstrap === false && interval !== undefined && msg`with --interval`,
+    maxSamples: !isBootstrapped(options) && msg`without --bootstrap`,
+  };
+}

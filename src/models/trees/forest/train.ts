@@ -1,0 +1,288 @@
+// Trains a forest (model.ts): bins the rows, grows the trees, and tunes the defaults that out-of-bag rows decide.
+import { toOptionText } from '../../../base/option-text.ts';
+import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
+import { defaultPartitionCount } from '../../../base/world.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { withTarget } from '../../../engine/dataset/targets.ts';
+import { requireClasses, resolveTask } from '../../core/prepare/labels.ts';
+import { classMetadata } from '../../core/define.ts';
+import type {
+  Session,
+  TrainedModel,
+  TrainRequest,
+  ColumnFacts,
+  TargetsFacts,
+} from '../../core/model.ts';
+import { hasEndedEarly, run } from '../../core/train/run.ts';
+import { countSplitFeatures } from '../feature-count.ts';
+import { checkInterval } from '../../core/options/regression-loss.ts';
+import { concatHosts } from '../../core/parallel/host-scan.ts';
+import { countWeights, sumGivenWeights } from '../../core/prepare/sample-weights.ts';
+import { treeTensors, type TreesMetadata } from '../stored.ts';
+import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
+import { createTargetEncoder, type EncodedColumns } from '../target-encoding/encoder.ts';
+import { forestGrow, largestForest, type GrowOptions } from './program.ts';
+import { hashSampling, planBootstrap } from './draws.ts';
+import {
+  evaluateAllOutOfBag,
+  evaluateAllInBag,
+  type OutOfBag,
+  type TargetForest,
+} from './out-of-bag.ts';
+import { losesToBaseline, tuneShape, tuningMinTrees } from './tuning.ts';
+import { agreeOnBudget, usesSparseRows } from './memory.ts';
+import { replicateBins } from '#node/models/trees/forest/replicate';
+import { addIntervals } from './samples.ts';
+import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
+import { mergeTargets } from '../../core/save/targets.ts';
+import { countDraws, isBootstrapped, type ForestOptions } from './options.ts';
+import { planGroupBags } from './group-bags.ts';
+import type { FitResult } from '../../core/train/fit-result.ts';
+
+export type ForestFacts = ColumnFacts &
+  TreesMetadata & {
+    readonly outOfBag?: OutOfBag;
+    /** See `hashSampling`. Absent if the trees were grown on different rows. */
+    readonly samplingHash?: number;
+  };
+
+type Request = TrainRequest<Samples, ForestOptions, ForestFacts>;
+
+/** Metadata of the trees that predict the label of `data`. */
+const targetMetadata = (data: Samples) => ({
+  ...classMetadata(data),
+  outputs: Math.max(data.classes.length, 1),
+});
+
+/** Returns a function that grows a forest with the given options. */
+const createTrainer =
+  <Facts extends Omit<TreesMetadata, 'classes' | 'outputs' | 'trees'>>(
+    session: Session,
+    {
+      data,
+      seed,
+      partitions = defaultPartitionCount(session.world),
+      options: { model: name },
+    }: Request,
+    { facts, encoded }: { readonly facts: Facts; readonly encoded: EncodedColumns | undefined },
+  ) =>
+  async (options: GrowOptions) => {
+    const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
+    const stepNs = (treeNs * options.trees) / partitions;
+    const result = await run(session, forestGrow, { data, seed, partitions, options, stepNs });
+    const [trees = 0, nodes = 0, words = 0] = result.buffers.results;
+    const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
+    const encodings = encoded?.redirectSplits(tensors) ?? [];
+    const { several } = options;
+    const tensorsByTarget = several
+      ? separateTrees(session.host.arena, tensors, several)
+      : [tensors];
+    const grown = tensorsByTarget.map((trained, t): TargetForest => {
+      const target = data.targets?.[t];
+      const rows = target === undefined ? data : withTarget(data, target);
+      const metadata = { ...facts, ...targetMetadata(rows), trees };
+      const model = {
+        model: name,
+        facts: metadata,
+        tensors: [...trained, ...encodings],
+      };
+      return { data: rows, trained: model, trainingBins: encoded?.trainingBins };
+    });
+    return { run: result, grown, trees, nodes, bags: result.buffers.bags.byteOffset };
+  };
+
+/** The number of trees after the training. `--n-estimators` includes those of a warm start's model, `before`. */
+function countTrees(
+  session: Session,
+  { before, trees, passes }: Readonly<Record<'before' | 'trees' | 'passes', number>>,
+): number {
+  if (before < trees) return Math.min(trees, before + passes);
+  const what = `the model already has ${before} trees, so none are added for these rows`;
+  session.warn(msg`${what}: use --n-estimators ${2 * before} to add as many`);
+  return before;
+}
+
+/** The minimum size of a leaf, in draws. With weights above 1, the option is a sum of weights as they were given. */
+function countLeafDraws(data: Samples, minLeaf: number | undefined, isNumber: boolean): number {
+  if (minLeaf === undefined) return isNumber ? 5 : 1;
+  return minLeaf / Math.max(1, sumGivenWeights(data) / data.rows);
+}
+
+/** The minimum weight of a leaf without a bootstrap. By default any row suffices: half the lightest allows for rounding. */
+function weighLeafRows(
+  { host: { arena } }: Session,
+  data: Samples,
+  { weights, minSamplesLeaf }: Pick<GrowOptions, 'weights'> & Pick<ForestOptions, 'minSamplesLeaf'>,
+): number {
+  if (minSamplesLeaf !== undefined) return minSamplesLeaf / (data.weights?.unit ?? 1);
+  const all = arena.f32.subarray(weights / 4, weights / 4 + data.rows);
+  return all.reduce((min, weight) => (weight > 0 && weight < min ? weight : min), 1) / 2;
+}
+
+function describeSplits(
+  options: ForestOptions,
+  { columns, isNumber }: { readonly columns: number; readonly isNumber: boolean },
+) {
+  const forRegression = options.regressionFeatures ?? Math.max(1, Math.round(columns / 3));
+  const { maxFeatures = isNumber ? forRegression : 'sqrt' } = options;
+  return {
+    depth: options.maxDepth,
+    tries: countSplitFeatures(maxFeatures, columns),
+    minSplit: options.minSamplesSplit,
+    maxLeaves: options.maxLeafNodes,
+    minDecrease: options.minImpurityDecrease,
+    isEntropy: !isNumber && options.criterion === 'entropy',
+    isRandom: options.splitter === 'random',
+  };
+}
+
+/** Bins this host's rows, and gathers those of all hosts. `draws`: how rows with weights or groups are drawn. */
+async function buildForestTable(session: Session, { data, options, seed, from }: Request) {
+  const { arena } = session.host;
+  const isDrawn = isBootstrapped(options);
+  const counts = isDrawn ? countWeights(arena, data) : undefined;
+  const weights = counts && (await concatHosts(session.world, Float32Array.from(counts)));
+  const bootstrap = weights && planBootstrap(arena, weights);
+  const draws = {
+    bootstrap,
+    draws: countDraws(options, bootstrap?.count ?? data.rows),
+    groupBags: isDrawn ? await planGroupBags(session, data, { weights, seed }) : undefined,
+  };
+  const { binned, columns } = await buildBinnedTable(session, data, {
+    classWeight: options.classWeight,
+    width: 1,
+    sparse: usesSparseRows(data),
+    // Rows that are drawn by their weights must not count by them as well.
+    ...(isDrawn && { weigh: (local) => local.map((weight) => Number(weight > 0)) }),
+  });
+  const encoder = await createTargetEncoder(session, data, { binned, width: 1, seed, from });
+  const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
+  return { binned: await replicateBins(session, data, binned), columns, draws, encoded };
+}
+
+/** Checks the request and bins its rows. Returns the options for growing the trees, and a function that grows them. */
+async function prepareForest(session: Session, request: Request) {
+  const { data, options: userOptions, seed, from, passes = Infinity } = request;
+  const { targets } = data;
+  const several = targets && (await writeTargets(session, data, targets));
+  const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
+  for (const target of targets ?? [undefined]) {
+    const targetData = target === undefined ? data : withTarget(data, target);
+    if (task === 'classification') requireClasses(userOptions.model, targetData);
+  }
+  if (targets) checkSingleTarget(userOptions);
+  checkInterval({ ...userOptions, task });
+  const isNumber = task === 'regression';
+  const { binned, columns, draws, encoded } = await buildForestTable(session, request);
+  const first = locateWarmStartTrees(from);
+  const before = first?.trees ?? 0;
+  const samplingHash = hashSampling(session.host.arena, data, { ...binned, ...draws, seed });
+  const hasSameRows = from === undefined || from.facts.samplingHash === samplingHash;
+  const facts = {
+    task,
+    features: data.columns,
+    link: 'votes',
+    offset: 0,
+    ...encoded?.facts,
+    ...(hasSameRows && { samplingHash }),
+  } as const;
+  const unsized: Omit<GrowOptions, 'room'> = {
+    ...binned,
+    columns,
+    ...describeSplits(userOptions, { columns: columns.length, isNumber }),
+    ...draws,
+    first,
+    hasSameRows,
+    hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
+    ...(session.checkpointer?.hasLegacyTrees === true && { ranksByTopClass: true }),
+    minLeaf: isBootstrapped(userOptions)
+      ? countLeafDraws(data, userOptions.minSamplesLeaf, isNumber)
+      : weighLeafRows(session, data, { ...binned, ...userOptions }),
+    several,
+    trees: countTrees(session, { before, trees: userOptions.nEstimators, passes }),
+  };
+  const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
+  const trainerFor = (trialSession: Session) =>
+    createTrainer(trialSession, request, { facts, encoded });
+  return { options: { ...unsized, room }, trainerFor, isNumber };
+}
+
+/** The factor by which the leaves grow while a forest loses to the baseline. */
+const leafGrowth = 4;
+
+/** Grows the forest, with the defaults that its out-of-bag error decides. `outOfBag`: absent if that was not needed. */
+async function growForest(session: Session, request: Request) {
+  const { data, options: requested, from } = request;
+  const { options: usual, trainerFor, isNumber } = await prepareForest(session, request);
+  const isTuned =
+    requested.splitter === 'best' &&
+    usual.draws > 0 &&
+    usual.trees > tuningMinTrees &&
+    from === undefined;
+  const isOpen = {
+    minLeaf: requested.minSamplesLeaf === undefined,
+    tries: requested.maxFeatures === undefined,
+  };
+  const tuning = { isOpen, options: usual, rows: data.rows };
+  const shape = isTuned && isNumber ? await tuneShape(session, trainerFor, tuning) : {};
+  const options = { ...usual, ...shape };
+  const canGrowLeaves =
+    isTuned && isOpen.minLeaf && requested.classWeight === 'none' && data.targets === undefined;
+  const mark = session.host.arena.mark();
+  for (let { minLeaf } = options; ; minLeaf *= leafGrowth) {
+    const forest = { ...(await trainerFor(session)({ ...options, minLeaf })), options };
+    const isLast = !canGrowLeaves || 2 * leafGrowth * minLeaf > data.rows;
+    if (isLast || (await hasEndedEarly(session))) return { ...forest, outOfBag: undefined };
+    const outOfBag = await evaluateAllOutOfBag(session, forest.grown, forest.bags);
+    if (!(await losesToBaseline(session, data, outOfBag))) return { ...forest, outOfBag };
+    session.host.arena.release(mark);
+  }
+}
+
+export async function trainForest(
+  session: Session,
+  request: Request,
+): Promise<FitResult<TreesMetadata | TargetsFacts>> {
+  const {
+    data: { targets },
+    options: { interval: percent },
+    seed,
+    from,
+  } = request;
+  const { run, grown, trees, nodes, bags, options, ...known } = await growForest(session, request);
+  const models: TrainedModel<TreesMetadata>[] = [];
+  for (const { trained, ...rows } of grown) {
+    const forest = { ...rows, nodes, bags, seed, options };
+    models.push(
+      percent === undefined
+        ? trained
+        : await addIntervals(session, trained, { ...forest, percent }),
+    );
+  }
+  const passes = trees - (options.first?.trees ?? 0);
+  const combined =
+    targets && mergeTargets(models.map((trained, t) => ({ ...targets[t]!, trained })));
+  if (!options.hasSameRows && passes > 0 && options.draws > 0)
+    session.say?.(
+      `warm start: the rows or the seed differ, so out-of-bag scores cover only the ${passes} added trees`,
+    );
+  const measure = async () => known.outOfBag ?? evaluateAllOutOfBag(session, grown, bags);
+  return {
+    run,
+    ...(combined ?? models[0]!),
+    passes,
+    async evaluate() {
+      if (options.draws === 0) return evaluateAllInBag(session, grown);
+      const outOfBag = (passes === 0 && from?.facts.outOfBag) || (await measure());
+      return { facts: { outOfBag }, objective: outOfBag.error, metrics: outOfBag.metrics };
+    },
+  };
+}
+
+/** @throws ERR_CONFIG for options that need a single target */
+function checkSingleTarget({ classWeight }: Pick<ForestOptions, 'classWeight'>): void {
+  if (classWeight === 'none') return;
+  const rule = msg`--class-weight ${toOptionText(classWeight)} supports only one target`;
+  throw new SystemError('ERR_CONFIG', msg`${rule}: remove it, or choose one with --label`);
+}

@@ -1,0 +1,256 @@
+// The classes and functions around the models: transformers, baselines, splitters, curves and random data.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
+import * as P from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { allClose, close } from '../../helpers/lab.ts';
+import { assertRefused } from '../../helpers/refused-calls.ts';
+
+test.after(P.close);
+
+const one = { threads: 1 };
+const line = P.makeRegression({ nSamples: 80, nFeatures: 6, nInformative: 2, noise: 20, bias: 5 });
+const labelled = P.makeClassification({ nSamples: 120, nFeatures: 5, weights: [0.75], flipY: 0 });
+const mean = (values: readonly number[]) => sumBy(values) / values.length;
+
+test("PolynomialFeatures has scikit-learn's order of products", async () => {
+  const expand = async (options: P.PolynomialFeaturesOptions) =>
+    (await new P.PolynomialFeatures(options).fitTransform([[2, 3, 5]]))[0];
+  assert.equal(await expand({}), [1, 2, 3, 5, 4, 6, 10, 9, 15, 25]);
+  assert.equal(await expand({ degree: 3, interactionOnly: true }), [1, 2, 3, 5, 6, 10, 15, 30]);
+  assert.equal(await expand({ degree: [2, 2], includeBias: false }), [4, 6, 10, 9, 15, 25]);
+  const model = await new P.PolynomialFeatures().fit([{ a: 1, b: 2 }]);
+  assert.equal(model.getFeatureNamesOut(), ['1', 'a', 'b', 'a^2', 'a b', 'b^2']);
+  assert.equal(model.transformOne({ b: 3, a: null }), [1, NaN, 3, NaN, NaN, 9]);
+  await assertRefused(() => expand({ degree: -1 }), 'degree must be');
+  await assertRefused(
+    () => new P.PolynomialFeatures({ degree: 9 }).fit([upTo(99)]),
+    'at most',
+    'ERR_LIMIT',
+  );
+});
+
+test('RobustScaler uses the median and the quartiles of the known values', async () => {
+  const X = [
+    [1, 7],
+    [2, 7],
+    [NaN, 7],
+    [4, 7],
+    [1000, 7],
+  ];
+  const model = await new P.RobustScaler().fit(X);
+  assert.equal(
+    [model.center, model.scale],
+    [
+      [3, 7],
+      [253 - 1.75, 1],
+    ],
+  );
+  assert.equal(model.transformOne([3, 9]), [0, 2]);
+  await assertRefused(
+    () => new P.RobustScaler({ quantileRange: [80, 20] }).fit(X),
+    'quantileRange',
+  );
+});
+
+test('DummyClassifier predicts by each strategy, and is scored like a model', async () => {
+  const { X, y } = labelled;
+  const fit = (options: P.DummyClassifierOptions) => new P.DummyClassifier(options).fit(X, y);
+  const prior = await fit({});
+  assert.equal([prior.predictOne(X[0]), prior.predictProbaOne(X[0])], [0, [0.75, 0.25]]);
+  const { accuracy, auc, logLoss } = await prior.score(X, y);
+  allClose(
+    [accuracy, auc, logLoss],
+    [0.75, 0.5, -0.75 * Math.log(0.75) - 0.25 * Math.log(0.25)],
+    1e-6,
+    'scores',
+  );
+  assert.equal((await fit({ strategy: 'most_frequent' })).predictProbaOne(), [1, 0]);
+  assert.is((await fit({ strategy: 'constant', constant: 1 })).predictOne(), 1);
+  const many = upTo(4000).map(() => [0]);
+  close(
+    mean((await (await fit({ strategy: 'stratified' })).predict(many)) as number[]),
+    0.25,
+    0.03,
+    'stratified',
+  );
+  close(
+    mean((await (await fit({ strategy: 'uniform' })).predict(many)) as number[]),
+    0.5,
+    0.03,
+    'uniform',
+  );
+  const weighted = await new P.DummyClassifier().fit(X, y, {
+    sampleWeight: y.map((label) => 1 + 8 * label),
+  });
+  assert.equal(weighted.classPrior, [0.25, 0.75]);
+  const rows = y.map((label, i) => ({ i, kind: `k${label}` }));
+  assert.equal(
+    await P.crossValScore(new P.DummyClassifier(), rows, 'kind', { cv: 3 }),
+    [0.75, 0.75, 0.75],
+  );
+  await assertRefused(() => fit({ strategy: 'constant', constant: 7 }), 'one of the labels');
+  const twoOutputs = y.map((label) => [label, label]) as never;
+  await assertRefused(() => new P.DummyClassifier().fit(X, twoOutputs), 'one label for each row');
+});
+
+test('the shuffle splitters keep their sizes, and LeaveOneOut tests every row', () => {
+  const { X, y } = labelled;
+  const sizes = (options: P.ShuffleSplitOptions) =>
+    new P.ShuffleSplit(options).split(X)[0]!.map(({ length }) => length);
+  assert.equal(
+    [{}, { testSize: 30 }, { trainSize: 0.75 }, { trainSize: 0.5, testSize: 0.25 }].map(sizes),
+    [
+      [108, 12],
+      [90, 30],
+      [90, 30],
+      [60, 30],
+    ],
+  );
+  assert.throws(() => sizes({ trainSize: 0.9, testSize: 0.2 }), /must not exceed/);
+  const splits = new P.StratifiedShuffleSplit({ testSize: 20, trainSize: 40 }).split(X, y);
+  assert.is(new Set(splits.map(String)).size, 10);
+  for (const [train, held] of splits) {
+    assert.equal(
+      [train, held].map((side) => sumBy(side, (row) => y[row]!)),
+      [10, 5],
+    );
+    assert.is(new Set([...train, ...held]).size, 60);
+  }
+  assert.equal(new P.LeaveOneOut().split(X.slice(0, 3)), [
+    [[1, 2], [0]],
+    [[0, 2], [1]],
+    [[0, 1], [2]],
+  ]);
+});
+
+test('the …CV classes return the model of the best candidate', async () => {
+  const { X, y } = line;
+  const [alphas, cv] = [[0.01, 3, 300], new P.KFold(4)];
+  const scoring = 'neg_mean_squared_error';
+  for (const [Searching, Base] of [
+    [P.RidgeCV, P.Ridge],
+    [P.LassoCV, P.Lasso],
+  ] as const) {
+    const { testScores } = await P.validationCurve(new Base(one), X, y, {
+      paramName: 'alpha',
+      paramRange: alphas,
+      cv,
+      scoring,
+    });
+    const means = testScores.map(mean);
+    const best = alphas[means.indexOf(Math.max(...means))]!;
+    const model = await new Searching({ ...one, alphas, cv }).fit(X, y);
+    assert.is(model.alpha, best);
+    assert.equal(model.coef, (await new Base({ ...one, alpha: best }).fit(X, y)).coef);
+    assert.is((await P.load(await P.toBytes(model), Searching)).alpha, best);
+  }
+  const net = await new P.ElasticNetCV({ ...one, l1Ratio: [0.01, 1], alphas: 20 }).fit(X, y);
+  assert.is(net.l1Ratio, 1);
+  assert.is(net.alpha, net.path.toSorted((a, b) => a.error! - b.error!)[0]!.alpha);
+  const logistic = await new P.LogisticRegressionCV({ ...one, Cs: [1e-5, 1], cv: 3 }).fit(
+    labelled.X,
+    labelled.y,
+  );
+  assert.is(logistic.C, 1);
+  await assertRefused(() => new P.RidgeCV({ alpha: 1 } as never), 'no option alpha');
+});
+
+test('learningCurve trains on growing subsets of the same folds', async () => {
+  const { X, y } = line;
+  const estimator = new P.LinearRegression(one);
+  const [sizes, train, held] = await P.learningCurve(estimator, X, y, {
+    trainSizes: [0.125, 1],
+    cv: 5,
+  });
+  assert.equal(sizes, [8, 64]);
+  assert.equal(held[1], await P.crossValScore(estimator, X, y));
+  assert.ok(mean(train[0]!) > mean(train[1]!) && mean(held[0]!) < mean(held[1]!));
+  await assertRefused(() => P.learningCurve(estimator, X, y, { trainSizes: [65] }), 'up to 64');
+});
+
+test('partialDependence of a linear model is its line, for numbers, pairs and categories', async () => {
+  const { X, y } = line;
+  const model = await new P.LinearRegression(one).fit(X, y);
+  const shift = (j: number, x: number) => model.coef[j]! * (x - mean(X.map((row) => row[j]!)));
+  const single = await P.partialDependence(model, X, 1, {
+    gridResolution: 4,
+    percentiles: [0, 1],
+    kind: 'both',
+  });
+  const grid = single.gridValues[0] as number[];
+  allClose(
+    [grid[0]!, grid[3]!],
+    [Math.min(...X.map((row) => row[1]!)), Math.max(...X.map((row) => row[1]!))],
+    1e-12,
+    'grid',
+  );
+  allClose(
+    single.average[0]!,
+    grid.map((x) => mean(y) + shift(1, x)),
+    1e-3,
+    'curve',
+  );
+  close(single.individual[0]![7]![2]!, model.predictOne(X[7]!.with(1, grid[2]!)), 1e-3, 'row');
+  const pair = await P.partialDependence(model, X, [0, 2], {
+    customValues: { 0: [1, 2], 2: [0, 1, 5] },
+  });
+  close(pair.average[0]![1]![2]!, mean(y) + shift(0, 2) + shift(2, 5), 1e-3, 'pair');
+  const rows = upTo(60).map((i) => ({ plan: 'abc'[i % 3]!, age: i % 7, left: i % 3 === 1 }));
+  const tree = await new P.DecisionTreeClassifier(one).fit(rows, 'left');
+  const { gridValues, average } = await P.partialDependence(tree, rows, 'plan');
+  assert.equal([gridValues, average], [[['a', 'b', 'c']], [[0, 1, 0]]]);
+  await assertRefused(() => P.partialDependence(tree, rows, 'plans'), 'name of a column');
+});
+
+test('random data sets have the requested structure, and depend only on the seed', async () => {
+  const { X, y, coef } = P.makeRegression({ nFeatures: 7, nInformative: 3, bias: 2 });
+  assert.is(coef.filter(Boolean).length, 3);
+  allClose((await new P.LinearRegression(one).fit(X, y)).coef, coef, 1e-3, 'coefficients');
+  const blobs = P.makeBlobs({ nSamples: [300, 900], clusterStd: [0.5, 2] });
+  for (const [k, [count, deviation]] of (
+    [
+      [300, 0.5],
+      [900, 2],
+    ] as const
+  ).entries()) {
+    const own = blobs.X.filter((_, i) => blobs.y[i] === k).map(
+      ([x]) => (x! - blobs.centers[k]![0]!) ** 2,
+    );
+    assert.is(own.length, count);
+    close(Math.sqrt(mean(own)), deviation, 0.15 * deviation, 'deviation');
+  }
+  const [rows, labels] = P.makeClassification({
+    nFeatures: 6,
+    nRepeated: 1,
+    classSep: 9,
+    flipY: 0,
+  });
+  const { explainedVariance } = await new P.PCA({ ...one, nComponents: 6, tol: 1e-6 }).fit(rows);
+  assert.is(explainedVariance.filter((variance) => variance > 1e-3).length, 3);
+  assert.is(
+    (await (await new P.KNeighborsClassifier(one).fit(rows, labels)).score(rows, labels)).accuracy,
+    1,
+  );
+  assert.equal(P.makeBlobs().X, P.makeBlobs({ randomState: 1 }).X);
+  assert.not.equal(P.makeBlobs().X, P.makeBlobs({ randomState: 2 }).X);
+  assert.throws(() => P.makeClassification({ nClasses: 3 }), /2 \*\* nInformative/);
+  assert.throws(() => P.makeBlobs({ nSamples: 1.5 }), /nSamples of makeBlobs must be an integer/);
+});
+
+test('readCsv reads a file of any name', () =>
+  withFolder(async (folder) => {
+    writeFileSync(join(folder, 'export.dat'), 'a,b\n1,x\n2,y\n');
+    assert.equal(
+      [...(await P.readCsv(join(folder, 'export.dat')))],
+      [
+        { a: 1, b: 'x' },
+        { a: 2, b: 'y' },
+      ],
+    );
+  }));
+
+test.run();

@@ -1,0 +1,214 @@
+// assembly/models/bayes.ts and mixture.ts: the sums and scores of naive Bayes, and both steps of EM.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { sumBy, upTo } from '../../src/base/lists.ts';
+import { rowWorkBytes, STORAGE_F32 } from '../../src/engine/memory/bindings/data.ts';
+import { countClassCells } from '../../src/engine/memory/bindings/models/bayes.ts';
+import {
+  countMomentCells,
+  mixtureResultBytes,
+  mixtureScratchBytes,
+} from '../../src/engine/memory/bindings/models/mixture.ts';
+import { callKernel } from '../../src/models/core/solver/buffers.ts';
+import { invertFactor } from '../../src/models/mixture/components.ts';
+import { allClose, close, noise, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
+import { estimate, expect } from '../oracle/mixture.ts';
+
+/** Eight classes are scored at a time, and then two. */
+const [K, width] = [11, 12];
+
+/** Rows with some zeros. The class of row i is i mod K. */
+function placeRows(lab: Lab, count: number, d: number) {
+  const X = upTo(count).map((i) =>
+    Array.from(noise(d, i + d), (x) => (x > 0.6 ? 0 : Math.fround(x))),
+  );
+  const x = lab.input(Float32Array.from([...X.flat(), 0, 0, 0]));
+  const directory = lab.input(
+    Int32Array.from(upTo(count).flatMap((i) => [x + 4 * d * i, 0, d, i % K])),
+  );
+  const w = upTo(count).map((i) => 1 + (i % 4));
+  const weights = lab.input(Float64Array.from(w));
+  return {
+    X,
+    w,
+    chunk: {
+      storage: STORAGE_F32,
+      count,
+      directory,
+      d,
+      scale: 1,
+      weights,
+      work: lab.output(rowWorkBytes(d)),
+    },
+  };
+}
+
+const readings = [
+  { threshold: NaN, hasSquares: 1 },
+  { threshold: NaN, hasSquares: 0 },
+  { threshold: 0.25, hasSquares: 0 },
+];
+
+onEveryBuild('bayes_sums and bayes_scores are the sums of their definitions', (lab) => {
+  for (const d of [1, 4, 9]) {
+    for (const { threshold, hasSquares } of readings) {
+      const { X, w, chunk } = placeRows(lab, 25, d);
+      const rows = X.map((x) =>
+        x.map((value) => (Number.isNaN(threshold) ? value : Number(value > threshold))),
+      );
+      const cells = K * countClassCells(d, hasSquares);
+      const sums = lab.output(new Float64Array(cells));
+      const negative = callKernel(lab, 'bayes_sums', { threshold, hasSquares, sums }, chunk);
+      assert.is(
+        rows.some((x) => x[negative]! < 0),
+        !hasSquares && Number.isNaN(threshold),
+      );
+      const terms = rows.map((x) => [1, ...x, ...(hasSquares ? x.map((value) => value ** 2) : [])]);
+      const expected = upTo(K).flatMap((k) =>
+        terms[0]!.map((_, j) => sumBy(upTo(25), (i) => (i % K === k ? w[i]! * terms[i]![j]! : 0))),
+      );
+      allClose(lab.f64(sums, cells), expected, 1e-13, 'sums');
+      const table = noise(width * (1 + (1 + hasSquares) * d), 5);
+      const scores = lab.output(4 * 25 * (K + 1));
+      const operands = {
+        K,
+        threshold,
+        hasSquares,
+        table: lab.input(table),
+        totals: lab.output(8 * width),
+        scores,
+      };
+      callKernel(lab, 'bayes_scores', operands, chunk);
+      const wanted = rows.flatMap((x) => {
+        const coefficient = (j: number, line: number, k: number) =>
+          table[width * (1 + (1 + hasSquares) * j + line) + k]!;
+        const own = upTo(K).map(
+          (k) =>
+            table[k]! +
+            sumBy(
+              upTo(d),
+              (j) => x[j]! * (coefficient(j, 0, k) + (hasSquares && x[j]! * coefficient(j, 1, k))),
+            ),
+        );
+        return [...own.map((score) => score - Math.max(...own)), 1];
+      });
+      allClose(lab.f32(scores, wanted.length), wanted, 1e-6, 'scores');
+      lab.check(`d=${d}`);
+    }
+  }
+});
+
+function placeComponents(lab: Lab, d: number, isFull: number) {
+  const components = upTo(K).map((k) => {
+    const entries = noise(d * d, 90 + k, 0.3);
+    const W = Float32Array.from(entries, (x, at) => {
+      const [i, j] = [Math.floor(at / d), at % d];
+      return i === j ? 1 + x : isFull * Number(j < i) * x;
+    });
+    const [weight, diagonal] = [(k + 1) / 66, upTo(d).map((j) => W[j * (d + 1)]!)];
+    const constant = Math.log(weight) + sumBy(diagonal, Math.log) - (d / 2) * Math.log(2 * Math.PI);
+    const mean = Array.from(noise(d, 80 + k), Math.fround);
+    return {
+      weight,
+      mean,
+      covariance: invertFactor(W, d),
+      factor: isFull ? [...W] : diagonal,
+      constant,
+    };
+  });
+  const operands = {
+    K,
+    isFull,
+    means: lab.output(Float32Array.from(components.flatMap(({ mean }) => mean))),
+    factors: lab.input(Float32Array.from(components.flatMap(({ factor }) => factor))),
+    constants: lab.input(Float64Array.from(components, ({ constant }) => constant)),
+    lines: lab.output(mixtureResultBytes(K)),
+    scratch: lab.output(new Uint8Array(mixtureScratchBytes(d))),
+  };
+  return { components, operands };
+}
+
+for (const isFull of [0, 1]) {
+  onEveryBuild(
+    `the kernels of a mixture do a step of EM, ${isFull ? 'full' : 'diagonal'}`,
+    (lab) => {
+      for (const [count, d] of [
+        [1, 1],
+        [13, 3],
+        [64, 4],
+        [41, 9],
+      ] as const) {
+        lab.reset();
+        const { X, w, chunk } = placeRows(lab, count, d);
+        const { components, operands } = placeComponents(lab, d, isFull);
+        const [steps, common] = [X.map((x) => expect(x, components)), { ...chunk, ...operands }];
+        callKernel(lab, 'mixture_expect', {}, common);
+        const outputs = {
+          best: lab.output(4 * count),
+          probabilities: lab.output(4 * count * K),
+          densities: lab.output(8 * count),
+        };
+        callKernel(lab, 'mixture_read_lines', outputs, common);
+        allClose(
+          lab.f64(outputs.densities, count),
+          steps.map(({ density }) => density),
+          1e-11,
+          'densities',
+        );
+        allClose(
+          lab.f32(outputs.probabilities, count * K),
+          steps.flatMap(({ shares }) => shares),
+          1e-7,
+          'shares',
+        );
+        const best = steps.map(({ shares }) => shares.indexOf(Math.max(...shares)));
+        same(lab.i32(outputs.best, count), best, 'best');
+        close(
+          callKernel(lab, 'mixture_sum_densities', {}, common),
+          sumBy(upTo(count), (i) => w[i]! * steps[i]!.density),
+          1e-9,
+          'sum',
+        );
+        const moments = lab.output(new Float64Array(K * countMomentCells(d, isFull)));
+        callKernel(lab, 'mixture_add_moments', { moments }, common);
+        const wanted = estimate(
+          X,
+          steps.map(({ shares }, i) => w[i]! * shares[0]!),
+        );
+        const cells = isFull ? d * d : d;
+        const [covariance, factor] = [lab.output(8 * cells), lab.output(4 * cells)];
+        const step = { weight: lab.f64(moments, 1)[0]!, moments, mean: operands.means, covariance };
+        callKernel(lab, 'mixture_covariance', step, common);
+        allClose(lab.f32(operands.means, d), wanted.mean, 1e-6, 'mean');
+        const factorize = (added: number) => {
+          const [ridge, work] = [
+            lab.input(new Float64Array(d).fill(added)),
+            lab.output(16 * cells),
+          ];
+          return callKernel(lab, 'mixture_factor', { covariance, factor, ridge, work }, common);
+        };
+        assert.is(factorize(0.1), 0);
+        const found = lab.f32(factor, cells);
+        const ridged = wanted.covariance.map((row, i) => row.with(i, row[i]! + 0.1));
+        if (isFull) allClose(invertFactor(found, d).flat(), ridged.flat(), 1e-6, 'covariance');
+        else
+          allClose(
+            found.map((x) => x ** -2),
+            ridged.map((row, i) => row[i]!),
+            1e-6,
+            'variances',
+          );
+        assert.is(factorize(-9), 1);
+        callKernel(lab, 'mixture_harden', {}, common);
+        same(
+          lab.f64(operands.lines, count),
+          best.map((k) => Number(k === 0)),
+          'hard',
+        );
+        lab.check(`${count} × ${d}`);
+      }
+    },
+  );
+}
+
+test.run();

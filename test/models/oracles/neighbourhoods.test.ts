@@ -1,0 +1,123 @@
+// Neighbour search and DBSCAN against all pairs of rows, on drawn data for each kernel: trees, products and sparse lists.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import { createPrng } from '../../../src/base/prng.ts';
+import { close as closeHosts, DBSCAN, NearestNeighbors } from '../../../src/index.ts';
+import { allClose } from '../../helpers/lab.ts';
+import { all } from '../../helpers/long.ts';
+import { cluster, distances } from '../../oracle/neighbourhoods.ts';
+import { defineFamily } from './families.ts';
+
+const oracleTest = defineFamily('neighbourhoods');
+test.after(closeHosts);
+
+/** Small integers around a few centres, so that many rows and distances are equal. No row is all zeros. */
+function drawRows(seed: number, columns: number, density: number): number[][] {
+  const { below, uniform } = createPrng(seed, columns);
+  const centres = upTo(6).map(() =>
+    upTo(columns).map(() => (uniform() < density ? below(41) - 20 : 0)),
+  );
+  return upTo(130 + below(200)).map(() => {
+    const row = centres[below(6)]!.map((x) => (x === 0 ? 0 : x + below(5) - 2));
+    return row.some(Boolean) ? row : row.with(0, 1);
+  });
+}
+
+function toSparse(rows: readonly number[][]) {
+  const entries = rows.map((row) => [...row.entries()].filter(([, x]) => x !== 0));
+  const rowStart = entries.reduce((starts, { length }) => [...starts, starts.at(-1) + length], [0]);
+  const [index, value] = [0, 1].map((side) => entries.flat().map((entry) => entry[side]!));
+  return { columns: rows[0]!.length, rowStart, index: index!, value: value! };
+}
+
+const layouts = [
+  { columns: 3, density: 1 },
+  { columns: 20, density: 1 },
+  { columns: 60, density: 0.08 },
+];
+
+for (const metric of ['euclidean', 'manhattan', 'cosine'] as const) {
+  for (const { columns, density } of layouts) {
+    const draws = upTo(all ? 20 : 2).map((seed) => {
+      const rows = drawRows(seed, columns, density);
+      const matrix = rows.map((a) => rows.map((b) => distances[metric](a, b)));
+      return {
+        seed,
+        rows,
+        matrix,
+        X: density < 1 ? toSparse(rows) : rows,
+        threads: 1 + (seed % 2),
+      };
+    });
+
+    oracleTest(
+      `neighbour-search ${metric}, ${columns} columns: finds the nearest rows`,
+      async () => {
+        for (const { seed, rows, matrix, X, threads } of draws) {
+          const model = await new NearestNeighbors({ metric, threads }).fit(X);
+          const k = 1 + 11 * (seed % 3);
+          const found = await model.kneighbors(X, k);
+          matrix.forEach((row, i) => {
+            const nearest = row.toSorted((a, b) => a - b).slice(0, k);
+            allClose(found.distances[i]!, nearest, 1e-5, `seed ${seed}, row ${i}`);
+            allClose(
+              found.indices[i]!.map((j) => row[j]!),
+              nearest,
+              1e-5,
+              'indices',
+            );
+            assert.is(new Set(found.indices[i]).size, k);
+            if (i % 9 === 0)
+              assert.equal(
+                [...model.kneighborsOne(rows[i]!, k)],
+                [found.distances[i], found.indices[i]],
+              );
+          });
+        }
+      },
+    );
+
+    oracleTest(
+      `dbscan ${metric}, ${columns} columns: finds the connected core points`,
+      async () => {
+        for (const { seed, rows, matrix, X, threads } of draws) {
+          const sixth = matrix
+            .map((row) => row.toSorted((a, b) => a - b)[6]!)
+            .sort((a, b) => a - b);
+          const radius = sixth[sixth.length >> 1]!;
+          // Rounding must not decide, so the radius lies between two distances.
+          const eps =
+            (radius +
+              matrix
+                .flat()
+                .reduce((min, x) => (x > radius + 1e-5 ? Math.min(min, x) : min), Infinity)) /
+            2;
+          const weights = rows.map((_, i) => (seed % 2 ? 0.5 + (i % 2) : 1));
+          const { core, count, allowed } = cluster(matrix, { eps, minWeight: 7, weights });
+          const estimator = new DBSCAN({ metric, eps, minSamples: 7, threads });
+          const model = await estimator.fit(
+            X,
+            undefined,
+            seed % 2 ? { sampleWeight: weights } : {},
+          );
+          assert.equal([model.coreSampleIndices, model.nClusters], [core, count], `seed ${seed}`);
+          assert.ok(
+            core.length > 0 && core.length < rows.length,
+            'the case has both kinds of rows',
+          );
+          model.labels.forEach((label, i) =>
+            assert.ok(allowed[i]!.includes(label), `seed ${seed}, row ${i}`),
+          );
+          assert.equal(await model.predict(X), model.labels);
+          assert.equal(
+            rows.map((row) => model.predictOne(row)),
+            model.labels,
+          );
+        }
+      },
+    );
+  }
+}
+
+test.run();

@@ -1,0 +1,93 @@
+// Decision trees grow the tree of an exhaustive search, and extra trees draw their thresholds.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../../src/base/lists.ts';
+import { allClose, close } from '../../helpers/lab.ts';
+import { growCart, type CartOptions } from '../../oracle/cart.ts';
+import { defineFamily } from './families.ts';
+import { average, drawRows, fit, fitFile, toClasses, writeLines } from './fit.ts';
+
+const oracleTest = defineFamily('splits');
+
+/** Distinct weights prevent tied splits. */
+const numbers = drawRows(70, 3).map((row, i) => ({ ...row, w: Math.fround(1 + Math.sin(i) ** 2) }));
+const classes = toClasses(numbers, 3);
+
+const cases: readonly (readonly [string, CartOptions])[] = [
+  ['--max-depth 2', { criterion: 'gini', maxDepth: 2 }],
+  ['--max-depth 2 --criterion entropy', { criterion: 'entropy', maxDepth: 2 }],
+  ['--max-leaf-nodes 5', { criterion: 'gini', maxLeaves: 5 }],
+  ['--max-leaf-nodes 6 --criterion log_loss', { criterion: 'entropy', maxLeaves: 6 }],
+  ['--min-impurity-decrease 0.03', { criterion: 'gini', minDecrease: 0.03 }],
+  ['--min-impurity-decrease 0.08 --criterion entropy', { criterion: 'entropy', minDecrease: 0.08 }],
+  ['--max-depth 3', { criterion: 'squared_error', maxDepth: 3 }],
+  ['--max-leaf-nodes 9 --max-depth 4', { criterion: 'squared_error', maxLeaves: 9, maxDepth: 4 }],
+  ['--min-impurity-decrease 0.02', { criterion: 'squared_error', minDecrease: 0.02 }],
+];
+
+for (const [flags, options] of cases) {
+  oracleTest(
+    `decision-tree ${flags}: has the leaves of an exhaustive search (${options.criterion})`,
+    async () => {
+      const isNumber = options.criterion === 'squared_error';
+      const rows = isNumber ? numbers : classes;
+      const task = isNumber ? 'regression' : 'classification';
+      const model = await fit(`decision-tree --task ${task} ${flags}`, rows);
+      const [leaves, predictions] = [growCart(rows, options), await model.predict()];
+      assert.is(model.tensor('nodes').length / 4, 2 * leaves.length - 1);
+      for (const members of leaves) {
+        const expected = isNumber
+          ? [average(members, ({ y }) => y)]
+          : upTo(3).map((k) => average(members, ({ y }) => Number(y === k)));
+        for (const row of members)
+          allClose(predictions[rows.indexOf(row)]!, expected, 2e-5, 'leaf');
+      }
+    },
+  );
+}
+
+oracleTest(
+  'decision-tree: a forest without its random choices has the same predictions',
+  async () => {
+    const common = '--task regression --max-depth 3';
+    const forest = `random-forest ${common} --n-estimators 2 --no-bootstrap --max-features all --min-samples-leaf 1`;
+    const [tree, trees] = [
+      await fit(`decision-tree ${common}`, numbers),
+      await fit(forest, numbers),
+    ];
+    allClose((await trees.predict()).flat(), (await tree.predict()).flat(), 2e-5, 'predictions');
+  },
+);
+
+for (const format of ['csv', 'svm']) {
+  oracleTest(
+    `extra-trees: stumps average over all thresholds, and full trees fit every row (${format})`,
+    async () => {
+      const ys = [0, 1, 5, 2, 9, 4, 4, 8];
+      const lines = ys.map((y, x) =>
+        format === 'csv' ? `${x},${y}` : `${y}${x ? ` 1:${x}` : ''}`,
+      );
+      const path = writeLines(format === 'csv' ? ['x,y', ...lines] : lines, format);
+      const common = `extra-trees --task regression ${format === 'csv' ? '--label y --numeric x' : ''}`;
+      const stumps = await (
+        await fitFile(`${common} --max-depth 1 --n-estimators 4000`, path)
+      ).predict();
+      const mean = (values: readonly number[]) => values.reduce((a, b) => a + b) / values.length;
+      ys.forEach((_, x) => {
+        const expected = mean(
+          upTo(7).map((cut) => mean(x <= cut ? ys.slice(0, cut + 1) : ys.slice(cut + 1))),
+        );
+        // A stump's deviation is below 2, so this is four standard errors.
+        close(stumps[x]![0]!, expected, (4 * 2) / Math.sqrt(4000), `row ${x}`);
+      });
+      allClose(
+        (await (await fitFile(`${common} --n-estimators 3`, path)).predict()).flat(),
+        ys,
+        1e-5,
+        'full',
+      );
+    },
+  );
+}
+
+test.run();
