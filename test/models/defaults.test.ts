@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
+import { close, NearestNeighbors, XGBRegressor } from '../../src/index.ts';
 import type { ModelOptions } from '../../src/models/core/options/options.ts';
 import { models, trainable } from '../helpers/registry.ts';
 import { toPageRequest } from '../../src/models/topics/shared/report/report.ts';
@@ -14,6 +15,7 @@ import { trainThreadless } from '../helpers/threadless.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-defaults-'));
 test.after(() => rmSync(folder, { recursive: true }));
+test.after(close);
 
 const prng = createPrng(5);
 const draw = (rows: number, columns: number) =>
@@ -122,6 +124,7 @@ type Case = {
   readonly passes?: number;
 };
 
+const [fewTrees, shallow] = [{ 'n-estimators': 5 }, { 'max-depth': 2 }];
 const net = { 'hidden-layer-sizes': '4' };
 const images = { layers: 'conv 2, mean' };
 const stated: Readonly<Record<string, readonly Case[]>> = {
@@ -142,6 +145,49 @@ const stated: Readonly<Record<string, readonly Case[]>> = {
   'random-forest max-features': [
     { file: 'class', stated: 3, other: 1, beside: { 'n-estimators': 5 } },
     { file: 'number', stated: 3, other: 1, beside: { 'n-estimators': 5 } },
+  ],
+  'random-forest bootstrap': [{ file: 'class', stated: true, other: false, beside: fewTrees }],
+  'extra-trees bootstrap': [{ file: 'class', stated: false, other: true, beside: fewTrees }],
+  ...Object.fromEntries(
+    Object.entries({ 'random-forest': fewTrees, 'extra-trees': fewTrees, 'decision-tree': {} }).map(
+      ([model, trees]) => [
+        `${model} criterion`,
+        [
+          {
+            file: 'letters',
+            stated: 'gini',
+            other: 'entropy',
+            beside: { ...trees, 'max-depth': 5, 'max-features': 2 },
+          },
+        ],
+      ],
+    ),
+  ),
+  'extra-trees max-features': [
+    { file: 'class', stated: 3, other: 1, beside: { ...fewTrees, ...shallow } },
+    { file: 'number', stated: 'all', other: 3, beside: { ...fewTrees, ...shallow } },
+  ],
+  'extra-trees min-samples-leaf': [{ file: 'noise', stated: 1, other: 5, beside: fewTrees }],
+  'decision-tree max-features': [{ file: 'number', stated: 'all', other: 1, beside: shallow }],
+  'decision-tree min-samples-leaf': [{ file: 'noise', stated: 1, other: 5 }],
+  'boosting max-features': [{ file: 'number', stated: 'all', other: 2, beside: fewTrees }],
+  'boosting grow-policy': [
+    {
+      file: 'line',
+      stated: 'lossguide',
+      other: 'depthwise',
+      beside: { ...fewTrees, 'max-leaves': 9 },
+    },
+  ],
+  'lasso non-negative': [{ file: 'number', stated: false, other: true, beside: { alpha: 0.01 } }],
+  'elastic-net non-negative': [
+    { file: 'number', stated: false, other: true, beside: { alpha: 0.01 } },
+  ],
+  'naive-bayes distribution': [{ file: 'class', stated: 'gaussian', other: 'multinomial' }],
+  'truncated-svd n-components': [{ file: 'number', stated: 2, other: 3 }],
+  'neighbours metric': [{ file: 'number', stated: 'euclidean', other: 'manhattan' }],
+  'dbscan metric': [
+    { file: 'number', stated: 'euclidean', other: 'manhattan', beside: { eps: 1.2 } },
   ],
   'boosting group': [
     {
@@ -331,6 +377,8 @@ const apart = [
   'auto budget',
   'auto scoring',
   'mf implicit',
+  'boosting importance-type',
+  'neighbour-search metric',
 ];
 
 test('every computed default that the help describes has a test', () => {
@@ -397,6 +445,15 @@ test('a saved model records the default penalty, neighbor count and code sparsit
     (await trainForMetadata('sparse-coding', 'class', { 'n-components': 30 }))['nonzeros'],
     3,
   );
+});
+
+test('importances default to the total gain, and a search to the Euclidean distance', async () => {
+  const measure = async (options: object) =>
+    (await new XGBRegressor({ nEstimators: 5, ...options }).fit(table, numbers)).featureImportances;
+  assert.equal(await measure({}), await measure({ importanceType: 'total_gain' }));
+  assert.not.equal(await measure({}), await measure({ importanceType: 'gain' }));
+  const index = await new NearestNeighbors({ nNeighbors: 1 }).fit([[3, 4]]);
+  assert.equal(index.kneighborsOne([0, 0]).distances, [5]);
 });
 
 test('pairs without ratings default to implicit feedback with ALS', async () => {

@@ -80,7 +80,8 @@ type RowFacts = PointFacts & { readonly scale: number };
 function createSearch(facts: RowFacts, { floats, integers }: Tensors) {
   const { rows, features, scale, metric = 'euclidean' } = facts;
   const stored = {
-    points: floats('points', facts.entries || rows === 0 ? 1 : features),
+    // A DBSCAN model may have no core point.
+    points: floats('points', rows === 0 ? undefined : facts.entries ? 1 : features),
     starts: integers('starts'),
     columns: integers('columns'),
   };

@@ -28,12 +28,12 @@ test('a value that states the behavior is accepted; another is refused, or a war
     await boost({ treeMethod: 'hist', missing: NaN, verbose: 0, gamma: 0, regAlpha: 0 }),
     await boost({}),
   );
-  assert.throws(() => new RandomForestClassifier({ bootstrap: false }), /must be true.*remove it/);
+  assert.throws(() => new RandomForestClassifier({ ccpAlpha: 0.1 }), /must be 0.*remove it/);
   assert.throws(() => new XGBClassifier({ objective: 'reg:gamma' }), /binary:logistic/);
   assert.throws(() => new library.XGBRanker({ objective: 'reg:gamma' }), /rank:ndcg/);
   assert.throws(() => new XGBRegressor({ alpha: 2 }), /regAlpha/);
   const warnings = await captureWarnings(() => [
-    new RandomForestRegressor({ oobScore: true, bootstrap: false }),
+    new RandomForestRegressor({ oobScore: true, ccpAlpha: 0.1 }),
     new library.Boosting({ objective: 'binary:logitraw' } as never),
   ]);
   assert.is(warnings.length, 2);
@@ -140,24 +140,12 @@ test('reconstructionErr is the norm of the residuals', async () => {
 
 test('a class that the library lacks names its replacement', () => {
   const types = [
-    library.DecisionTreeClassifier,
-    library.ExtraTreesClassifier,
     library.BaggingClassifier,
-    library.DecisionTreeRegressor,
-    library.ExtraTreesRegressor,
     library.AdaBoostClassifier,
-    library.GaussianNB,
-    library.MultinomialNB,
-    library.BernoulliNB,
     library.SGDClassifier,
     library.SGDRegressor,
     library.SVR,
-    library.LassoCV,
-    library.RidgeCV,
-    library.DBSCAN,
     library.AgglomerativeClustering,
-    library.GaussianMixture,
-    library.TruncatedSVD,
     library.TSNE,
     library.TfidfVectorizer,
     library.CountVectorizer,
@@ -167,24 +155,9 @@ test('a class that the library lacks names its replacement', () => {
     library.SimpleImputer,
     library.VotingClassifier,
     library.StackingClassifier,
-    library.RobustScaler,
-    library.PolynomialFeatures,
     library.OneVsRestClassifier,
     library.MultiOutputRegressor,
-    library.LogisticRegressionCV,
-    library.ElasticNetCV,
-    library.DummyClassifier,
-    library.learningCurve,
-    library.validationCurve,
-    library.partialDependence,
-    library.makeClassification,
-    library.makeRegression,
-    library.makeBlobs,
     library.loadIris,
-    library.readCsv,
-    library.ShuffleSplit,
-    library.StratifiedShuffleSplit,
-    library.LeaveOneOut,
     library.ColumnTransformer,
   ];
   for (const type of types) {

@@ -27,6 +27,19 @@ export const exemptions: readonly Entry[] = [
     reason: 'a row is a sum of parts without a constant term',
   },
   {
+    cells:
+      /^(truncated-svd|naive-bayes .*(sparse|multinomial|bernoulli)|.* --metric cosine).*: column \+/,
+    reason: 'counts, angles and uncentered projections depend on the origin',
+  },
+  {
+    cells: /^naive-bayes \w+ sparse: weight 2/,
+    reason: 'in the file without weights their column is empty, and smoothing counts it',
+  },
+  {
+    cells: /^(naive-bayes|dbscan) .*: weights ×/,
+    reason: 'weights are counts of rows, which --alpha and --min-samples are relative to',
+  },
+  {
     cells: /^mf .*--implicit.*: labels \+/,
     reason: 'the labels are counts, and a missing pair counts 0',
   },
@@ -35,7 +48,7 @@ export const exemptions: readonly Entry[] = [
     reason: 'the option is kept for the command lines of earlier releases',
   },
   {
-    cells: /^(dnn|random-forest) .*: several targets/,
+    cells: /^(dnn|random-forest|extra-trees|decision-tree) .*: several targets/,
     reason: 'one network, or one set of trees, learns all targets together',
   },
   {
@@ -79,6 +92,10 @@ export const refusals: readonly Entry[] = [
     cells:
       /^((lasso|elastic-net|svr) .*--interval|elastic-net .*--loss .*--cv|[cd]nn .*--eval-metric).*: (hosts [23]|.* three hosts)/,
     reason: 'the held-out rows must be on one host',
+  },
+  {
+    cells: /^gaussian-mixture \w+ (table|mixed).*: warm start with more categories/,
+    reason: 'the components have no variance for a new column',
   },
   {
     cells: /^boosting .*: warm start with more classes/,

@@ -195,4 +195,4 @@ export const canSpill = (variant: Variant): boolean =>
 
 /** The options that update a model. A forest counts the model's trees in --n-estimators. */
 export const formatWarmStart = ({ variant, directory }: Fit): string =>
-  `--warm-start ${directory}${variant.model.name.endsWith('-forest') ? ' --n-estimators 40' : ''}`;
+  `--warm-start ${directory}${/-(forest|trees)$/.test(variant.model.name) ? ' --n-estimators 40' : ''}`;

@@ -83,6 +83,14 @@ async function predictInLibrary(
   const loaded: object = await (isPredictor ? load(directory) : load(directory, type as never));
   const model = loaded as Partial<Record<'transform' | 'predict' | 'predictProbabilities', Method>>;
   if ('score' in like) return (loaded as Record<'scoreSamples', Method>).scoreSamples(inputs);
+  if (name === 'neighbour-search') {
+    const { distances } = await (
+      await load(directory, estimators.NearestNeighbors)
+    ).kneighbors(inputs as never);
+    return distances.map((own) => own.reduce((sum, distance) => sum + distance) / own.length);
+  }
+  if (name === 'gaussian-mixture')
+    return (loaded as Record<'predictProba', Method>).predictProba(inputs);
   if (!isPredictor) return model.predict ? model.predict(inputs) : model.transform!(inputs);
   if (hasProbabilities(like)) return model.predictProbabilities!(inputs);
   return model.predict!(inputs, 'low' in like ? { interval: true } : {});
@@ -104,6 +112,12 @@ async function checkPredictionPaths(variant: Variant): Promise<void> {
   const codes = predictsCodes(variant) && inLibrary && convert(inLibrary);
   if (inLibrary)
     assertIdentical(codes ? codes.map(roundAsPrinted) : convert(inLibrary), expected, 'library');
+  if (variant.model.name === 'neighbour-search') {
+    const { indices } = await (
+      await load(model.directory, estimators.NearestNeighbors)
+    ).kneighbors(inputs as never);
+    return assert.equal(predictAnywhere(model, inputs, like), indices, 'anywhere');
+  }
   const anywhere = convert(predictAnywhere(model, inputs, like));
   if (variant.layout !== 'corpus') {
     // The manual promises three digits for codes that are found by iteration.

@@ -27,6 +27,7 @@ const sizes: Readonly<Record<string, string>> = {
   'decision-tree': '--max-depth 4',
   'gaussian-mixture': '--n-components 3',
   dbscan: '--eps 1 --standardize',
+  'dbscan mixed': '--eps 2 --standardize',
   boosting: '--n-estimators 20 --learning-rate 0.3',
   dnn: '--hidden-layer-sizes 12 --max-iter 20 --batch-size 30 --learning-rate 0.04',
   cnn: '--layers "conv 4, pool, 8" --max-iter 10 --batch-size 30 --learning-rate 0.03',
@@ -96,6 +97,7 @@ const prerequisites: readonly (readonly [RegExp, string])[] = [
   [/^logistic --(priority|no-damping)/, '--l1-ratio 1 --updates independent'],
   [/^(lasso|elastic-net) --(priority|no-damping)/, '--updates independent'],
   [/^boosting --early-stopping/, '--early-stopping-rounds 5'],
+  [/^dbscan --metric cosine/, '--eps 0.05'],
   [/^boosting --grow-policy/, '--max-leaves 6'],
   [/ --one-standard-error/, '--cv 3'],
   [/^boosting --loss quantile/, '--quantile 0.5'],
@@ -143,7 +145,8 @@ function listSettings({ name, type, choices = [], default: usual, defaultText }:
 /** Joins command-line options. An option in a later part replaces the same option in an earlier one. */
 export function mergeOptions(...parts: readonly string[]): string {
   const options = parts.flatMap((part) => part.split(/(?:^| )(?=--)/)).map((one) => one.trim());
-  const byName = new Map(options.map((option) => [option.split(' ')[0], option]));
+  const toName = (option: string) => option.split(' ')[0]!.replace('--no-', '--');
+  const byName = new Map(options.map((option) => [toName(option), option]));
   return [...byName.values()].filter(Boolean).join(' ');
 }
 
@@ -154,7 +157,7 @@ function listVariants(model: AnyModel): readonly Variant[] {
     model,
     task,
     layout,
-    options: mergeOptions(sizes[model.name] ?? '', setting),
+    options: mergeOptions(sizes[`${model.name} ${layout}`] ?? sizes[model.name] ?? '', setting),
   });
   const settings = [...model.options.flatMap(listSettings), ...(numericOptions[model.name] ?? [])];
   const withOptions = settings.map((setting) => {

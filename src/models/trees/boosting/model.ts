@@ -87,10 +87,6 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
 
       evalMetric:
         resolveEarlyStopping(userOptions) === false && !hasHoldout && 'without a validation set',
-      growPolicy:
-        userOptions.maxLeaves === 0 &&
-        userOptions.maxDepth !== undefined &&
-        msg`without --max-leaves`,
       power: loss !== 'tweedie' && msg`without --loss tweedie`,
       delta: loss !== 'huber' && msg`without --loss huber`,
     };
