@@ -1,4 +1,4 @@
-// Prints a tree as nested rules, in the names and units of the training data.
+// Describes a tree: its size, and its nested rules in the names and units of the training data.
 import { throwConfigError } from '../../base/errors.ts';
 import { maxBy } from '../../base/lists.ts';
 import { printable } from '../../base/printable.ts';
@@ -62,6 +62,18 @@ function describeLeaf(tree: TreeView, node: number, facts: Facts): string {
   const highest = maxBy(votes, ([, share]) => share);
   const best = Math.min(...votes.filter(([, share]) => share === highest).map(([k]) => k));
   return `class: ${facts.classes[best]} (${Number((100 * highest).toFixed(1))}%)`;
+}
+
+/** The depth of the first tree, and its number of leaves. */
+export function measureTree(facts: Facts, tensors: Tensors) {
+  const tree = listDecodedTrees(readTreeValues(facts, tensors), facts)[0]!;
+  let [depth, leaves] = [-1, 0];
+  for (let level = [0]; level.length > 0; depth++) {
+    const splits = level.filter((node) => tree.column(node) >= 0);
+    leaves += level.length - splits.length;
+    level = splits.flatMap((node) => [tree.child(node), tree.child(node) + 1]);
+  }
+  return { depth, leaves };
 }
 
 /** @throws ERR_CONFIG unless the model has this tree */

@@ -113,6 +113,7 @@ test('the shuffle splitters keep their sizes, and LeaveOneOut tests every row', 
   assert.throws(() => sizes({ trainSize: 0.9, testSize: 0.2 }), /must not exceed/);
   const splits = new P.StratifiedShuffleSplit({ testSize: 20, trainSize: 40 }).split(X, y);
   assert.is(new Set(splits.map(String)).size, 10);
+  assert.equal([splits[0].train, splits[0].test], splits[0]);
   for (const [train, held] of splits) {
     assert.equal(
       [train, held].map((side) => sumBy(side, (row) => y[row]!)),

@@ -159,6 +159,18 @@ test('LDA learns the same from dense and sparse counts', async () => {
   await assertRefused(() => a.transform([[1, 2]]), 'like those of fit');
 });
 
+test('a decision tree knows its depth and its leaves, also after loading', async () => {
+  const rows = upTo(8).map((i) => [i]);
+  const steps = await new P.DecisionTreeRegressor(one).fit(rows, [0, 0, 0, 0, 100, 100, 110, 111]);
+  assert.equal([steps.getDepth(), steps.getNLeaves()], [3, 4]);
+  const stump = await new P.DecisionTreeClassifier(one).fit(
+    rows,
+    rows.map(([i]) => i > 2),
+  );
+  const loaded = await P.load(await P.toBytes(stump), P.DecisionTreeClassifier);
+  assert.equal([loaded.getDepth(), loaded.getNLeaves()], [1, 2]);
+});
+
 test('a two-dimensional y gives a list of outputs for each row', async () => {
   const Y = numbers.map((value, i) => [value, y[i]!]);
   const model = await new P.Ridge(one).fit(X, Y);
@@ -168,6 +180,12 @@ test('a two-dimensional y gives a list of outputs for each row', async () => {
     await alone.predict(X),
     1e-4,
     'second output',
+  );
+  allClose(
+    [...model.coef[1]!, model.intercept[1]!],
+    [...alone.coef, alone.intercept],
+    1e-4,
+    'coef',
   );
   allClose(model.predictOne(X[3]!), (await model.predict(X))[3]!, 1e-4, 'one row');
   const first = await (await new P.Ridge(one).fit(X, numbers)).score(X, numbers);
@@ -181,6 +199,8 @@ test('a two-dimensional y gives a list of outputs for each row', async () => {
   const tags = y.map((label) => [label === 0, label > 1]);
   const tree = await new P.DecisionTreeClassifier(one).fit(X, tags);
   assert.equal(await tree.predict(X), tags);
+  assert.equal(await (await new P.ExtraTreesClassifier(one).fit(X, tags)).predict(X), tags);
+  assert.throws(() => tree.coef, /estimators\[i\]\.coef/);
   assert.equal(
     (
       await new P.Ridge(one).fit(

@@ -115,15 +115,11 @@ export const defineClassifier = <
 >(
   model: Learner | Chooser,
   spec: ClassSpec<Params>,
-  /** Getters that its models have beyond those of `ClassificationModel`. */
-  attributes: object = {},
+  /** What its models have beyond `ClassificationModel`. */
+  members: object = {},
 ): new (options?: Params) => Instance =>
   defineSupervised<Instance>(model, 'class', {
-    create(fitted, options) {
-      const created = new ClassificationModel(fitted, options);
-      addMembers(created, attributes);
-      return created;
-    },
+    create: (fitted, options) => addMembers(new ClassificationModel(fitted, options), members),
     spec,
   });
 
@@ -134,9 +130,11 @@ export const defineRegressor = <
 >(
   model: Learner | Chooser,
   spec: ClassSpec<Params>,
+  /** What its models have beyond `RegressionModel`. */
+  members: object = {},
 ): new (options?: Params) => Instance =>
   defineSupervised<Instance>(model, 'number', {
-    create: (fitted, options) => new RegressionModel(fitted, options),
+    create: (fitted, options) => addMembers(new RegressionModel(fitted, options), members),
     spec: { task: 'task' in model.table ? 'regression' : undefined, ...spec },
   });
 

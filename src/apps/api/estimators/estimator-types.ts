@@ -51,7 +51,8 @@ export interface Classifier<Params, Extra = unknown>
 }
 
 /** A regression estimator. */
-export interface Regressor<Params> extends BuiltInEstimator<Params>, FitTargets<RegressionModel> {
+export interface Regressor<Params, Extra = unknown>
+  extends BuiltInEstimator<Params>, FitTargets<RegressionModel> {
   /**
    * Fits a regressor and returns it as a new object. `y` is the name of the target column, or a number for each row.
    * Rows without a target are skipped. With a list of numbers for each row, the result is a `MultiOutputModel`.
@@ -62,7 +63,7 @@ export interface Regressor<Params> extends BuiltInEstimator<Params>, FitTargets<
     X: Data<R>,
     y: ColumnOf<R, T> | Y | readonly (readonly Cell[])[],
     options?: FitCallOptions,
-  ): Promise<ByShape<Cell, RegressionModel, MultiOutputModel>>;
+  ): Promise<ByShape<Cell, RegressionModel & Extra, MultiOutputModel>>;
 }
 
 /** An estimator that learns a transformation from labelled rows. */

@@ -16,8 +16,14 @@ import { boosting } from '../../../models/trees/boosting/model.ts';
 import { decisionTree, extraTrees, randomForest } from '../../../models/trees/forest/model.ts';
 import type { CommonOptions } from './estimator.ts';
 import { defineClassifier, defineRegressor } from './estimator-factories.ts';
-import type { IncrementalClassifier, IncrementalRegressor } from './estimator-types.ts';
+import type {
+  Classifier,
+  IncrementalClassifier,
+  IncrementalRegressor,
+  Regressor,
+} from './estimator-types.ts';
 import { trainOneEpoch } from './partial-fit.ts';
+import { treeMembers, type TreeMembers } from '../fitted/tree-members.ts';
 import type { ThresholdOptions } from '../options/threshold.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { WithReleased } from '../../../base/compat/option-types.ts';
@@ -146,18 +152,20 @@ export type ExtraTreesRegressor = InstanceType<typeof ExtraTreesRegressor>;
  * A decision tree for classification. `exportText` prints it as rules.
  * @example const model = await new DecisionTreeClassifier({ maxDepth: 3 }).fit(customers, 'churned');
  */
-export const DecisionTreeClassifier = defineClassifier<DecisionTreeOptions>(decisionTree, {
-  name: 'DecisionTreeClassifier',
-});
+export const DecisionTreeClassifier = defineClassifier<
+  DecisionTreeOptions,
+  Classifier<DecisionTreeOptions, TreeMembers>
+>(decisionTree, { name: 'DecisionTreeClassifier' }, treeMembers);
 export type DecisionTreeClassifier = InstanceType<typeof DecisionTreeClassifier>;
 
 /**
  * A decision tree for regression. `exportText` prints it as rules.
  * @example const model = await new DecisionTreeRegressor({ maxDepth: 3 }).fit(houses, 'price');
  */
-export const DecisionTreeRegressor = defineRegressor<DecisionTreeOptions>(decisionTree, {
-  name: 'DecisionTreeRegressor',
-});
+export const DecisionTreeRegressor = defineRegressor<
+  DecisionTreeOptions,
+  Regressor<DecisionTreeOptions, TreeMembers>
+>(decisionTree, { name: 'DecisionTreeRegressor' }, treeMembers);
 export type DecisionTreeRegressor = InstanceType<typeof DecisionTreeRegressor>;
 
 /**

@@ -53,12 +53,13 @@ const members: FittedModel = {
 };
 
 /** Gives `target` the getters and methods of `source` that it lacks. Like those of a class, they are not enumerable. */
-export function addMembers(target: object, source: object): void {
+export function addMembers<Target extends object>(target: Target, source: object): Target {
   for (const [name, member] of Object.entries(Object.getOwnPropertyDescriptors(source)))
     if (!Object.hasOwn(target, name))
       Object.defineProperty(target, name, { ...member, enumerable: false });
+  return target;
 }
 
 /** The constructor of the class must call `registerFitted`. */
 export const addFittedMembers = ({ prototype }: { readonly prototype: FittedModel }): void =>
-  addMembers(prototype, members);
+  void addMembers(prototype, members);

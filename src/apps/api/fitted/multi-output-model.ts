@@ -11,6 +11,7 @@ import type { WeightOptions } from '../inputs/row-values.ts';
 import { callMethod } from '../selection/scoring.ts';
 import { addFittedMembers, type FittedModel } from './fitted-model.ts';
 import { registerFitted, type Fitted } from './fitted.ts';
+import { RegressionModel } from './regression-model.ts';
 import type { TargetModel } from './targets-model.ts';
 
 export type LabelMatrix = readonly ArrayLike<unknown>[];
@@ -38,6 +39,22 @@ export class MultiOutputModel<Output = number> {
     registerFitted(this, fitted);
     const targets = listTargetNames(fitted.facts) ? splitTargets(fitted) : [{ trained: fitted }];
     this.estimators = targets.map(({ trained }) => open({ ...fitted, ...trained }));
+  }
+
+  /** Outputs × columns: the coefficients of a linear regressor. @throws ERR_CONFIG for another model */
+  get coef(): number[][] {
+    return this.#listRegressors('coef').map(({ coef }) => coef);
+  }
+
+  /** The intercept of each output of a linear regressor. @throws ERR_CONFIG for a classifier */
+  get intercept(): number[] {
+    return this.#listRegressors('intercept').map(({ intercept }) => intercept);
+  }
+
+  #listRegressors(member: string): readonly RegressionModel[] {
+    const { estimators } = this;
+    if (estimators.every((model) => model instanceof RegressionModel)) return estimators;
+    throw configError(`${member} needs a regressor: use estimators[i].${member}`, 'a classifier');
   }
 
   /** Rows × outputs. */

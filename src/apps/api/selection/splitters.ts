@@ -41,6 +41,12 @@ export type TimeSeriesSplitOptions = {
 type Labels = string | ArrayLike<unknown> | null | undefined;
 type Groups = DependenceOptions['groups'];
 
+/** The row indices of a fold; as a pair, or by name. */
+export type Fold = [train: number[], test: number[]] & {
+  readonly train: number[];
+  readonly test: number[];
+};
+
 /** Divides rows into folds. Pass it as `cv`, or loop over `split`. */
 export interface Splitter {
   /** Number of folds. */
@@ -48,11 +54,7 @@ export interface Splitter {
   /** Returns `nSplits`. */
   getNSplits(): number;
   /** The row indices of each fold, ascending. `y` and `groups` are lists, or names of columns. */
-  split(
-    X: object,
-    y?: Labels,
-    groups?: Groups | { readonly groups: Groups },
-  ): [train: number[], test: number[]][];
+  split(X: object, y?: Labels, groups?: Groups | { readonly groups: Groups }): Fold[];
 }
 
 type SplitterClass<Options> = new (options?: Options | number) => Splitter;
@@ -97,7 +99,7 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
       return this.nSplits;
     }
 
-    split(...[rows, y, third]: Parameters<Splitter['split']>): [number[], number[]][] {
+    split(...[rows, y, third]: Parameters<Splitter['split']>): Fold[] {
       const X = rows as Data;
       if (typeof X !== 'object' || X === null || !(countRows(X) >= 0))
         throw configError(
@@ -114,10 +116,11 @@ function defineSplitter<Options extends { readonly nSplits?: number }>(
       if (groups && !isGrouped)
         warnOnce(`${name} ignores groups: use GroupKFold to keep them intact`);
       const input = { X, y, groups: isGrouped ? groups : undefined, folds: this.nSplits };
-      return createSplits(input, this.#options).map(({ train, holdout }) => [
-        [...train],
-        [...holdout],
-      ]);
+      return createSplits(input, this.#options).map(({ train, holdout }) => {
+        const pair = [[...train], [...holdout]];
+        const names = { train: { value: pair[0] }, test: { value: pair[1] } };
+        return Object.defineProperties(pair, names) as Fold;
+      });
     }
   }
   return Object.defineProperty(NamedSplitter, 'name', { value: name });
@@ -324,7 +327,7 @@ function defineRepeated(
       return this.nSplits;
     }
 
-    split(...data: Parameters<Splitter['split']>): [number[], number[]][] {
+    split(...data: Parameters<Splitter['split']>): Fold[] {
       return this.#repeats.flatMap((splitter) => splitter.split(...data));
     }
   }
