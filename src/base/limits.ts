@@ -77,6 +77,8 @@ export const limits = {
   capturedNumbers: 2 * MiB,
   /** A stream must have the column to predict within this many rows. */
   targetSearchRows: 100_000,
+  /** Columns of a two-dimensional `y`. Most models train once for each. */
+  outputsMax: 10_000,
   /** Time that a failed or aborted call waits for its stream to close. */
   streamCloseMs: 2000,
   /** Maximum size of a zip file's directory: enough for about a million files. */

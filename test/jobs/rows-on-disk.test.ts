@@ -296,7 +296,7 @@ test('rows on disk: in-memory-only models report the memory needed and alternati
     () => few('neighbours'),
     'ERR_LIMIT',
     // Others learn numbers, or groups, or have too little room as well.
-    /would need .* MB .*\nlogistic, mlr, .*dnn, fm can train out of core, reading rows from disk$/,
+    /would need .* MB .*\nlogistic, mlr, .*dnn, .*fm.* can train out of core, reading rows from disk$/,
   );
   await refused(
     () => few('kmeans', { 'batch-size': 100 }),

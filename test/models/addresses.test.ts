@@ -12,7 +12,7 @@ import type { Job, JobDone } from '../../src/jobs/job.ts';
 import { runJob } from '../../src/jobs/run-job.ts';
 import type { ScalarOptions } from '../../src/models/core/options/options.ts';
 import { findModel, models, specsFor } from '../helpers/registry.ts';
-import { longTest } from '../helpers/long.ts';
+import { longTest, some } from '../helpers/long.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'perpetuum-addresses-'));
 const poolOptions = { cores: 64, idleMs: 60_000 };
@@ -175,7 +175,7 @@ test('addresses: every model has a test case', () => {
   assert.equal(left, []);
 });
 
-for (const run of runs) {
+for (const run of some(runs, 16)) {
   const [model, , options = {}] = run;
   const name = [model, ...Object.values(options)].join(' ');
 

@@ -11,7 +11,7 @@ import { upTo } from '../../src/base/lists.ts';
 import { Host } from '../../src/engine/supervisor/host.ts';
 import { createInlineHost } from '../../src/jobs/host/inline-host.ts';
 import type { JobEvent } from '../../src/jobs/job.ts';
-import { all } from '../helpers/long.ts';
+import { all, some } from '../helpers/long.ts';
 import { parseTrainJob, trainOnSite, type TrainingSite } from '../helpers/resumed.ts';
 import { writeSmallJobs } from '../helpers/small-jobs.ts';
 
@@ -61,7 +61,10 @@ async function checkRepeatable(line: string) {
   }
 }
 
-for (const [name, line] of [...jobs].filter(([model]) => model !== 'mf')) {
+for (const [name, line] of some(
+  [...jobs].filter(([model]) => model !== 'mf'),
+  12,
+)) {
   test(`fewer threads: ${name} gives the same model after running out of memory at any stage`, async () => {
     await checkRepeatable(line);
     if (!all) return;

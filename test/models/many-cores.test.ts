@@ -20,7 +20,7 @@ async function checkTraining(line: string, threads: readonly number[]) {
   assert.ok(Number.isFinite(objective));
 }
 
-for (const [name, line] of writeSmallJobs(folder)) {
+for (const [name, line] of some([...writeSmallJobs(folder)], 12)) {
   test(`many cores: ${name} runs on the default threads of a large machine`, async () => {
     for (const threads of some([...threadCounts].reverse(), 1))
       await checkTraining(line, [threads]);

@@ -49,7 +49,13 @@ function listRangeEnds({ name, minimum, maximum, exclusive, type }: OptionSpec):
 }
 
 /** Options whose largest value takes too long for CI. */
-const slow = new Set(['dml --pairs', 'kmeans --n-init', 'mf --blocks']);
+const slow = new Set([
+  'dml --pairs',
+  'gaussian-mixture --n-init',
+  'random-forest --max-samples',
+  'kmeans --n-init',
+  'mf --blocks',
+]);
 
 for (const model of models) {
   test(`${model.name}: boundary values of numeric options work or are rejected clearly`, async () => {

@@ -120,6 +120,9 @@ function computeObjective(facts: BayesFacts, stats: Statistics, cells: Float64Ar
   return -sum / sumBy(classCounts);
 }
 
+const needsNoCounts = (kind: number) =>
+  kind === columnKinds.gaussian || kind === columnKinds.unused;
+
 function refuseNegative({ columnNames, base }: Samples, column: number): never {
   const rule = `multinomial naive Bayes takes counts, but column ${columnNames[column] ?? column + base} has a negative value`;
   throw new SystemError(
@@ -197,7 +200,10 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
       ...singlePassOptions('because it needs one pass'),
       varSmoothing: distribution !== 'gaussian' && reason,
       binarize: distribution !== 'bernoulli' && reason,
-      alpha: distribution === 'gaussian' && data.schema === undefined && reason,
+      alpha:
+        distribution === 'gaussian' &&
+        listColumnKinds(data, distribution).every(needsNoCounts) &&
+        reason,
       fitPrior: values.priors !== undefined && msg`with --priors`,
     };
   },

@@ -119,7 +119,7 @@ test('errors show a short excerpt of a value', async () => {
     () => new Mlr({ passes: many as never }).fit(X, xs),
     () => new Mf().fit([{ user: many as never, item: 1, rating: 1 }]),
     () => new Mf().fit([{ user: 1, item: 1, rating: many as never }]),
-    () => new Lasso().fit([[1]], [many as never]),
+    () => new Lasso().fit([[1], [2]], [1, many as never]),
   ];
   for (const call of calls) {
     assert.match(await captureRefusal(call), /, got \[ (\{ id: … \}, ){5}… \]$/);

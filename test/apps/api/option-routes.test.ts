@@ -10,7 +10,7 @@ import { parseCommandLine } from '../../../src/apps/cli/arguments/parse.ts';
 import { toOptionText } from '../../../src/base/option-text.ts';
 import * as library from '../../../src/index.ts';
 import { catalogue } from '../../../src/models/catalogue.ts';
-import { listAliasSpecs } from '../../../src/models/core/options/aliases.ts';
+import { listAliasSpecs, omitLibraryAliases } from '../../../src/models/core/options/aliases.ts';
 import { parseForm } from '../../../src/models/core/options/forms.ts';
 import { camelCase, resolveOptions } from '../../../src/models/core/options/options.ts';
 import { packageFolder } from '../../helpers/command.ts';
@@ -47,7 +47,7 @@ function listRoutes(model, spec, written) {
 
 for (const model of models) {
   test(`${model.name}: every option has the same value by each route`, async () => {
-    const specs = [...model.options, ...listAliasSpecs(model.options)];
+    const specs = [...model.options, ...listAliasSpecs(omitLibraryAliases(model.options))];
     const defaults = resolveOptions(model.table, {});
     for (const spec of specs.filter(
       ({ name }) => !releasedMeanings.includes(`${model.name} ${name}`),

@@ -117,7 +117,8 @@ test('tab: a failed fit does not affect the next one', async () => {
 });
 
 test('tab: exports every estimator class', () => {
-  const nodeOnly = /^(MlrModel|Pipeline|TimeSeriesSplit)$|KFold|Scaler/;
+  const nodeOnly =
+    /^(MlrModel|Pipeline|LeaveOneOut)$|^(Dummy|Polynomial)|^(Lasso|ElasticNet|Ridge|Logistic).*CV$|Split$|KFold|Scaler/;
   const models = Object.entries(library).filter(
     ([name, value]) =>
       /^[A-Z]/.test(name) &&

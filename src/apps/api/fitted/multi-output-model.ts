@@ -1,6 +1,7 @@
 // The model of a two-dimensional `y`. It is a model of the targets y0, y1, …, whose predictions are lists.
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { configError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
 import type { Metrics } from '../../../models/core/options/options.ts';
 import { listTargetNames, splitTargets } from '../../../models/core/save/targets.ts';
@@ -24,6 +25,8 @@ export const isLabelMatrix = (y: unknown): y is LabelMatrix => Array.isArray(y) 
 
 /** The columns of `y`, by the names of their targets. @throws ERR_CONFIG unless all rows have the same length */
 export function splitOutputs(y: LabelMatrix, width = y[0]?.length || 1): Record<string, LabelList> {
+  if (width > limits.outputsMax)
+    throw configError(`a row of y must have at most ${limits.outputsMax} targets`, y[0]);
   const uneven = y.findIndex((row) => !isRow(row) || row.length !== width);
   if (uneven >= 0) throw configError(`y[${uneven}] must be a list of ${width} targets`, y[uneven]);
   const readColumn = (j: number) => y.map((row) => row[j]) as LabelList;

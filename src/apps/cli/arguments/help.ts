@@ -68,7 +68,9 @@ export function specializeOption(model: ModelInfo, option: CommandOption): Comma
 
 /** The other names of an option, as a note. */
 export function describeAliases({ aliases }: CommandOption): readonly string[] {
-  const flags = Object.keys(aliases ?? {}).map((name) => `--${kebabCase(name)}`);
+  const flags = Object.entries(aliases ?? {}).flatMap(([name, { isLibraryOnly }]) =>
+    isLibraryOnly ? [] : `--${kebabCase(name)}`,
+  );
   return flags.length === 0 ? [] : [`also ${flags.join(', ')}`];
 }
 

@@ -1,6 +1,6 @@
 // Reads the options of a built-in model (from its option table) or of a user's program.
 import { assert } from '../../../base/assert.ts';
-import { expandAliases } from '../../../models/core/options/aliases.ts';
+import { expandAliases, omitLibraryAliases } from '../../../models/core/options/aliases.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
   camelCase,
@@ -67,7 +67,7 @@ const renameKeys = (flags: object, rename: (name: string) => string) =>
 /** Replaces the aliases and shorthands of a model's options. @throws ERR_CONFIG */
 export function expandFlags({ options }: ModelInfo, flags: Flags, context: string): Flags {
   if (!options.some(({ aliases, shorthands }) => aliases ?? shorthands)) return flags;
-  const expanded = expandAliases(options, renameKeys(flags, camelCase), {
+  const expanded = expandAliases(omitLibraryAliases(options), renameKeys(flags, camelCase), {
     report(problem) {
       throw usageError(problem, `${context} --help all explains all options`);
     },

@@ -1,7 +1,7 @@
 // perpetuum train. Its options depend on MODEL, but options may come before MODEL. So a first pass finds MODEL, using
 // the options of all models. A second pass parses the line with that model's options.
 import { kebabCase } from '../../../models/core/options/options.ts';
-import { listAliasSpecs } from '../../../models/core/options/aliases.ts';
+import { listAliasSpecs, omitLibraryAliases } from '../../../models/core/options/aliases.ts';
 import { assert } from '../../../base/assert.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
@@ -99,7 +99,7 @@ function listModelOptions(model: ModelInfo): readonly CommandOption[] {
     const clash = [...reserved, ...commonOptions].some((option) => option.name === name);
     assert(!clash, `option --${name} of ${model.name} is not an option of train`);
   }
-  return [...model.options, ...listAliasSpecs(model.options)];
+  return [...model.options, ...listAliasSpecs(omitLibraryAliases(model.options))];
 }
 
 /** All options of a training, the model's first. A general option that the model overrides keeps its released name. */

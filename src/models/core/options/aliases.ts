@@ -30,10 +30,17 @@ export const listAliases = (specs: readonly OptionSpec[]) =>
     }),
   );
 
+/** The options with only those aliases that are also flags. */
+export const omitLibraryAliases = (specs: readonly OptionSpec[]): readonly OptionSpec[] =>
+  specs.map((spec) => {
+    const flags = Object.entries(spec.aliases ?? {}).filter(([, alias]) => !alias.isLibraryOnly);
+    return spec.aliases ? { ...spec, aliases: Object.fromEntries(flags) } : spec;
+  });
+
 function describeAliasValues({ values }: Alias): Partial<OptionSpec> | undefined {
   if (values === undefined) return undefined;
   const choices = Object.keys(values);
-  return { type: choices.includes('true') ? 'boolean' : 'choice', choices };
+  return { type: choices.includes('true') ? 'boolean' : 'choice', choices, words: {} };
 }
 
 /** The aliases as options without defaults, for parsing and checking their values. */

@@ -26,6 +26,8 @@ export type Alias = Omit<Expansion, 'sets'> & {
   /** Values that other options must have, and advice if they do not. */
   readonly requires?: ScalarOptions;
   readonly hint?: string;
+  /** On the command line, the name has another meaning. */
+  readonly isLibraryOnly?: boolean;
 };
 
 /** An option of a model: how the command line reads, checks and explains it. */

@@ -54,7 +54,7 @@ export const lassoOptions = {
   fitIntercept: flag('fit an intercept, which is not regularized', true),
   nonNegative: withAliases(
     dataDependent(flag('constrain the coefficients to be at least 0', false), 'no'),
-    { positive: {} },
+    { positive: { isLibraryOnly: true } },
   ),
   ...standardizeOption,
   ...weightsOption,
