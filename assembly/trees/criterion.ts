@@ -8,6 +8,15 @@
 import { log64x2 } from '../math';
 import { ForestJob } from './job';
 
+/** Type arguments that compile a loop once for each criterion. A call in a loop costs it its registers, even if it never runs. */
+export type Squares = i32;
+export type Entropy = f32;
+
+@inline
+export function usesEntropy<Criterion>(): i32 {
+  return i32(isFloat<Criterion>());
+}
+
 /** x log₂ x + sign · y log₂ y. Rounding errors may leave x and y below 0. */
 function addEntropyTerms(x: f64, sign: f64, y: f64): f64 {
   const both = f64x2.pmax(f64x2.splat(f64.MIN_NORMAL_VALUE), f64x2(x, y)), logs = log64x2(both);
@@ -25,20 +34,20 @@ export function termChange(isEntropy: i32, sum: f64, w: f64): f64 {
 /** The score of a split from a = Σ φ(L_k) and b = Σ φ(R_k), over all targets. */
 // @ts-ignore: decorator
 @inline
-export function scoreTerms(job: ForestJob, a: f64, b: f64, L: f64, R: f64): f64 {
-  return job.isEntropy ? L + R + a + b - <f64>max(job.targetCount, 1) * addEntropyTerms(L, 1, R) : a / L + b / R;
+export function scoreTerms(job: ForestJob, isEntropy: i32, a: f64, b: f64, L: f64, R: f64): f64 {
+  return isEntropy ? L + R + a + b - <f64>max(job.targetCount, 1) * addEntropyTerms(L, 1, R) : a / L + b / R;
 }
 
 /** The score of a split for one target. For numbers, a is Σ_L w y, and `sum` is Σ w y over both sides. */
 // @ts-ignore: decorator
 @inline
-export function splitScore(job: ForestJob, K: i32, a: f64, b: f64, sum: f64, L: f64, R: f64): f64 {
-  return K > 0 ? scoreTerms(job, a, b, L, R) : a * a / L + (sum - a) * (sum - a) / R;
+export function splitScore(job: ForestJob, isEntropy: i32, K: i32, a: f64, b: f64, sum: f64, L: f64, R: f64): f64 {
+  return K > 0 ? scoreTerms(job, isEntropy, a, b, L, R) : a * a / L + (sum - a) * (sum - a) / R;
 }
 
 /** The decrease of the open node's weighted impurity by its best split. */
 export function computeGain(job: ForestJob): f64 {
   const W = job.weight, terms = job.squares, isOneNumber = job.targetCount == 0 && job.classes == 0;
-  const unsplit = job.isEntropy ? scoreTerms(job, terms, 0, W, 0) : isOneNumber ? terms * terms / W : terms / W;
+  const unsplit = job.isEntropy ? scoreTerms(job, 1, terms, 0, W, 0) : isOneNumber ? terms * terms / W : terms / W;
   return max<f64>(0, job.score - unsplit);
 }

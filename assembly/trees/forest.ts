@@ -5,7 +5,7 @@
 import { uniform } from '../random';
 import { MISSING } from './bins';
 import { isCategory, columnRanks, readBins, readCodes, tryCodes } from './codes';
-import { computeGain, termChange } from './criterion';
+import { computeGain, Entropy, Squares, termChange, usesEntropy } from './criterion';
 import { ForestJob } from './job';
 import { hasMissing, partitionSparse, searchSparse } from './sparse-split';
 import { writeMultiTargetLeaf, sumMultiTarget } from './multi-target';
@@ -82,7 +82,8 @@ export function forest_begin(state: usize, counts: usize, classSeed: u32): void 
 }
 
 /** Computes a node's totals. Returns true if its rows do not all have the same target. */
-function sumNode(job: ForestJob, lo: i32, m: i32): bool {
+function sumNodeBy<Criterion>(job: ForestJob, lo: i32, m: i32): bool {
+  const isEntropy = usesEntropy<Criterion>();
   const K = job.classes, totals = job.totals;
   const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const end = <usize>m << 2, first = m > 0 ? load<i32>(targets) : 0;
@@ -100,7 +101,7 @@ function sumNode(job: ForestJob, lo: i32, m: i32): bool {
       const y = load<i32>(targets + i), w = <f64>load<f32>(weights + i), cell = totals + (<usize>y << 3), classWeight = load<f64>(cell);
       changedBits |= y ^ first;
       W += w;
-      squares += termChange(job.isEntropy, classWeight, w);
+      squares += termChange(isEntropy, classWeight, w);
       store<f64>(cell, classWeight + w);
     }
   }
@@ -108,6 +109,10 @@ function sumNode(job: ForestJob, lo: i32, m: i32): bool {
   job.squares = squares;
   job.top = first;
   return changedBits != 0;
+}
+
+function sumNode(job: ForestJob, lo: i32, m: i32): bool {
+  return job.isEntropy ? sumNodeBy<Entropy>(job, lo, m) : sumNodeBy<Squares>(job, lo, m);
 }
 
 /** Computes the totals of the root's m rows, and their most frequent class. */

@@ -6,7 +6,7 @@
 //   `totals`, `left`  Σ weight · value for each numeric target, or Σ weight for each class
 import { ForestJob } from './job';
 import { MISSING } from './bins';
-import { scoreTerms, termChange } from './criterion';
+import { Entropy, scoreTerms, Squares, termChange, usesEntropy } from './criterion';
 import { LAST_BIN, offerSplit, sortRows } from './split';
 import { MIXTURE } from './walk';
 
@@ -79,11 +79,12 @@ export function writeMultiTargetLeaf(job: ForestJob, node: usize, lo: i32, m: i3
 }
 
 /** Tries the splits between rows in the order of their codes. Rows from `present` on have missing values. */
-function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
+function scanRowsBy<Criterion>(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
+  const isEntropy = usesEntropy<Criterion>();
   const K = job.classes, T = <usize>job.targetCount, table = job.targets;
   const rows = job.treeRows + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const codes = job.codes, sorted = job.sorted, left = job.left, totals = job.totals;
-  const W = job.weight, minWeight = <f64>job.minWeight, isEntropy = job.isEntropy;
+  const W = job.weight, minWeight = <f64>job.minWeight;
   let a: f64 = 0, b = job.squares, L: f64 = 0;
   clear(job, left, rows, m);
   // If missing values go left, their rows come first.
@@ -101,12 +102,17 @@ function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, mi
     const R = W - L;
     if (i < 0 || L < minWeight || R < minWeight) continue;
     if (i == present - 1) {
-      if (present < m && !missingLeft) offerSplit(job, column, scoreTerms(job, a, b, L, R), LAST_BIN, 0);
+      if (present < m && !missingLeft) offerSplit(job, column, scoreTerms(job, isEntropy, a, b, L, R), LAST_BIN, 0);
       return;
     }
     const code = <i32>load<u8>(codes + at), next = <i32>load<u8>(codes + load<u32>(sorted + (<usize>(i + 1) << 2)));
-    if (next != code) offerSplit(job, column, scoreTerms(job, a, b, L, R), (code + next - 1) >> 1, missingLeft);
+    if (next != code) offerSplit(job, column, scoreTerms(job, isEntropy, a, b, L, R), (code + next - 1) >> 1, missingLeft);
   }
+}
+
+function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
+  if (job.isEntropy) scanRowsBy<Entropy>(job, column, lo, m, present, missingLeft);
+  else scanRowsBy<Squares>(job, column, lo, m, present, missingLeft);
 }
 
 /** Tries the splits by a column. `codes` has the node's bins, which are between `minCode` and `maxCode`. */

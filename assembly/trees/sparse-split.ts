@@ -9,7 +9,7 @@
 import { uniform } from '../random';
 import { MISSING } from './bins';
 import { drawCut, isCategory, tryCodes } from './codes';
-import { splitScore, termChange } from './criterion';
+import { Entropy, splitScore, Squares, termChange, usesEntropy } from './criterion';
 import { ForestJob } from './job';
 import { offerSplit, sortRows } from './split';
 
@@ -17,8 +17,9 @@ import { offerSplit, sortRows } from './split';
  * Tries the splits on one side of the zero bin: from the lowest bin upwards if `up`, else from the highest down.
  * `drawn`: the last left bin of the only split to try, or −1.
  */
-function scanEnd(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, zeroBin: i32, up: bool, drawn: i32): void {
-  const K = job.classes, isEntropy = job.isEntropy, left = job.left, totals = job.totals, sorted = job.sorted;
+function scanEndBy<Criterion>(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, zeroBin: i32, up: bool, drawn: i32): void {
+  const isEntropy = usesEntropy<Criterion>();
+  const K = job.classes, left = job.left, totals = job.totals, sorted = job.sorted;
   const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const W = job.weight, sum = job.squares, minWeight = <f64>job.minWeight;
   const step = up ? 1 : -1;
@@ -42,8 +43,13 @@ function scanEnd(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, 
     }
     if (next == bin || L < minWeight || W - L < minWeight) continue;
     if (drawn >= 0 && (bin <= drawn) == (next <= drawn)) continue;
-    offerSplit(job, column, splitScore(job, K, a, b, sum, L, W - L), drawn >= 0 ? drawn : (bin + next - 1) >> 1, 0);
+    offerSplit(job, column, splitScore(job, isEntropy, K, a, b, sum, L, W - L), drawn >= 0 ? drawn : (bin + next - 1) >> 1, 0);
   }
+}
+
+function scanEnd(job: ForestJob, column: i32, lo: i32, list: usize, count: i32, zeroBin: i32, up: bool, drawn: i32): void {
+  if (job.isEntropy) scanEndBy<Entropy>(job, column, lo, list, count, zeroBin, up, drawn);
+  else scanEndBy<Squares>(job, column, lo, list, count, zeroBin, up, drawn);
 }
 
 /** Tries a node's splits on a column. `list` has the rows with an entry in it. False if all rows share one bin. */

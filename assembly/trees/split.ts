@@ -2,7 +2,7 @@
 // left bin by bin. Small nodes sort their rows; large ones fill a histogram. Missing values are tried on both sides.
 import { mix } from '../math';
 import { MISSING } from './bins';
-import { splitScore, termChange } from './criterion';
+import { Entropy, splitScore, Squares, termChange, usesEntropy } from './criterion';
 import { ForestJob } from './job';
 
 /** The last bin. After a split at this bin, all values that are not missing go left. */
@@ -67,10 +67,11 @@ export function sortRows(job: ForestJob, m: i32, minCode: i32, maxCode: i32): vo
 }
 
 /** Tries the splits between rows in the order of their codes. Rows from `present` on have missing values. */
-function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
+function scanRowsBy<Criterion>(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
+  const isEntropy = usesEntropy<Criterion>();
   const codes = job.codes, sorted = job.sorted, left = job.left, totals = job.totals;
   const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
-  const W = job.weight, minWeight = <f64>job.minWeight, K = job.classes, isEntropy = job.isEntropy;
+  const W = job.weight, minWeight = <f64>job.minWeight, K = job.classes;
   const sum = job.squares, last = present - 1;
   if (K > 0) for (let i: usize = 0; i < <usize>m << 2; i += 4) store<f64>(left + (<usize>load<i32>(targets + i) << 3), 0);
   let a: f64 = 0, b = sum, L: f64 = 0;
@@ -87,12 +88,17 @@ function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, mi
     const R = W - L;
     if (i < 0 || L < minWeight || R < minWeight) continue;
     if (i == last) {
-      if (present < m && !missingLeft) offerSplit(job, column, splitScore(job, K, a, b, sum, L, R), LAST_BIN, 0);
+      if (present < m && !missingLeft) offerSplit(job, column, splitScore(job, isEntropy, K, a, b, sum, L, R), LAST_BIN, 0);
       return;
     }
     const code = <i32>load<u8>(codes + at), next = <i32>load<u8>(codes + load<u32>(sorted + (<usize>(i + 1) << 2)));
-    if (next != code) offerSplit(job, column, splitScore(job, K, a, b, sum, L, R), (code + next - 1) >> 1, missingLeft);
+    if (next != code) offerSplit(job, column, splitScore(job, isEntropy, K, a, b, sum, L, R), (code + next - 1) >> 1, missingLeft);
   }
+}
+
+function scanRows(job: ForestJob, column: i32, lo: i32, m: i32, present: i32, missingLeft: i32): void {
+  if (job.isEntropy) scanRowsBy<Entropy>(job, column, lo, m, present, missingLeft);
+  else scanRowsBy<Squares>(job, column, lo, m, present, missingLeft);
 }
 
 /**
@@ -121,8 +127,9 @@ function fillCells(job: ForestJob, lo: i32, m: i32, minCode: i32, maxCode: i32):
 }
 
 /** Tries the splits between the cells of a histogram. `missing`: address of the cell for missing values, or 0. */
-function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
-  const left = job.left, totals = job.totals, K = job.classes, sum = job.squares, isEntropy = job.isEntropy;
+function scanCellsBy<Criterion>(job: ForestJob, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
+  const isEntropy = usesEntropy<Criterion>();
+  const left = job.left, totals = job.totals, K = job.classes, sum = job.squares;
   const W = job.weight, minWeight = <f64>job.minWeight, cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
   if (K > 0) memory.fill(left, 0, <usize>K << 3);
   let a: f64 = 0, b = sum, L: f64 = 0, before = -1;
@@ -145,13 +152,18 @@ function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing
     // Splits are only between bins that have rows.
     if (code < minCode || L == wasL) continue;
     if (before >= 0 && wasL >= minWeight && W - wasL >= minWeight) {
-      offerSplit(job, column, splitScore(job, K, wasA, wasB, sum, wasL, W - wasL), (before + code - 1) >> 1, missingLeft);
+      offerSplit(job, column, splitScore(job, isEntropy, K, wasA, wasB, sum, wasL, W - wasL), (before + code - 1) >> 1, missingLeft);
     }
     before = code;
   }
   if (missing && !missingLeft && L >= minWeight && W - L >= minWeight) {
-    offerSplit(job, column, splitScore(job, K, a, b, sum, L, W - L), LAST_BIN, 0);
+    offerSplit(job, column, splitScore(job, isEntropy, K, a, b, sum, L, W - L), LAST_BIN, 0);
   }
+}
+
+function scanCells(job: ForestJob, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
+  if (job.isEntropy) scanCellsBy<Entropy>(job, column, minCode, last, missing, missingLeft);
+  else scanCellsBy<Squares>(job, column, minCode, last, missing, missingLeft);
 }
 
 /**
