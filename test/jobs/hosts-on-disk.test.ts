@@ -3,6 +3,7 @@
 import { basename, join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { some } from '../helpers/long.ts';
 import { createDiskFixture, writeRatings, writeSparse, writeTable } from '../helpers/on-disk.ts';
 import { takeAllCheckpoints } from '../helpers/resumed.ts';
 
@@ -12,19 +13,22 @@ const two = writeSparse(join(folder, 'two.libsvm'), { classes: 2, base: 1 });
 const cells = writeTable(join(folder, 'cells.csv'));
 const ratings = writeRatings(join(folder, 'ratings.csv'), 'names');
 
-for (const asked of [
-  `kmeans ${cells} --clusters 3 --restarts 1 --passes 3`,
-  `pca ${cells} --components 2 --passes 3`,
-  `nmf ${two} --rank 2 --passes 2`,
-  `logistic ${two} --passes 3`,
-  `mlr ${three} --passes 3`,
-  `svm ${three} --loss squared --passes 3`,
-  `svr ${two} --loss squared --passes 3`,
-  `lasso ${two} --lambda-ratio 0.1`,
-  `mf ${ratings} --passes 3 --test ${ratings}`,
-  `mf ${ratings} --solver als --rank 6 --passes 2 --test ${ratings}`,
-  `mf ${ratings} --solver ccd --rank 6 --subspace 4 --passes 2`,
-]) {
+for (const asked of some(
+  [
+    `kmeans ${cells} --clusters 3 --restarts 1 --passes 3`,
+    `pca ${cells} --components 2 --passes 3`,
+    `nmf ${two} --rank 2 --passes 2`,
+    `logistic ${two} --passes 3`,
+    `mlr ${three} --passes 3`,
+    `svm ${three} --loss squared --passes 3`,
+    `svr ${two} --loss squared --passes 3`,
+    `lasso ${two} --lambda-ratio 0.1`,
+    `mf ${ratings} --passes 3 --test ${ratings}`,
+    `mf ${ratings} --solver als --rank 6 --passes 2 --test ${ratings}`,
+    `mf ${ratings} --solver ccd --rank 6 --subspace 4 --passes 2`,
+  ],
+  6,
+)) {
   const [model, path, ...rest] = asked.split(' ');
   test(`distributed out-of-core training matches in-memory training: ${[model, basename(path!), ...rest].join(' ')}`, async () => {
     const line = `${asked} --consistency bsp`;

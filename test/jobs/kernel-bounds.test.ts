@@ -11,6 +11,7 @@ import { SystemError } from '../../src/base/errors.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train/train.ts';
 import { packageFolder } from '../helpers/command.ts';
+import { some } from '../helpers/long.ts';
 import { exampleData } from '../helpers/models.ts';
 import { a9aJob, policies, simulate } from '../helpers/simulate.ts';
 
@@ -156,7 +157,7 @@ const validPrograms = [
   ['nmf', { model: 'nmf', options: {}, data: digits }],
   ['mf', { model: 'mf', options: {}, data: [ratings] }],
 ] as const;
-for (const [name, job] of validPrograms) {
+for (const [name, job] of some(validPrograms, 4)) {
   test(`bounds: ${name} passes the check with an unchanged model`, async () => {
     const run = { ...job, consistency: 'bsp' as const, staleness: 0, passes: 2 };
     const [checked, free] = [await train(run), await train({ ...run, check: false })];

@@ -4,6 +4,7 @@ import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { some } from '../helpers/long.ts';
 import { Host } from '../../src/engine/supervisor/host.ts';
 import { resumeTraining, takeAllCheckpoints, type TrainingSite } from '../helpers/resumed.ts';
 import { smallData } from '../helpers/small-data.ts';
@@ -58,7 +59,7 @@ const lines: readonly (readonly [least: number, line: string])[] = [
   [5, `elastic-net ${numbers} --folds 3 --path 9 --schedule random --partitions 3`],
 ];
 
-for (const [least, line] of lines) {
+for (const [least, line] of some(lines, Math.ceil(lines.length / 2))) {
   const [model, , ...rest] = line.split(' ');
   test(`a resumed run gives a bit-identical model: ${[basename(model!), ...rest].join(' ')}`, async () => {
     const { done, states } = await takeAllCheckpoints(line, { threads: [2] });

@@ -1,7 +1,7 @@
 // Trains just below and just above each threshold of table.ts, and compares the losses.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { longTest } from '../../helpers/long.ts';
+import { longTest, some } from '../../helpers/long.ts';
 import { thresholds } from './table.ts';
 import type { Threshold } from './threshold.ts';
 
@@ -15,9 +15,11 @@ async function averageLoss(threshold: Threshold, size: number): Promise<number> 
   return sum / seeds;
 }
 
+const sampled = some(thresholds, Math.ceil(thresholds.length / 2));
+
 for (const threshold of thresholds.filter(({ name }) => name.includes(word ?? ''))) {
   const { name, limit, step = 1, tolerance = 0.03, isLong, knownJump } = threshold;
-  const register = isLong && word === undefined ? longTest : test;
+  const register = (isLong || !sampled.includes(threshold)) && word === undefined ? longTest : test;
   register(`threshold: ${name}`, async () => {
     const below = await averageLoss(threshold, limit - step);
     const above = await averageLoss(threshold, limit + step);
