@@ -47,6 +47,8 @@ export type MakeRegressionOptions = CommonOptions & {
   readonly bias?: number;
   /** The standard deviation of the noise. Default: 0. */
   readonly noise?: number;
+  /** Has no effect: the result always has `coef`. */
+  readonly coef?: boolean;
 };
 
 /** Options of `makeBlobs`. */
@@ -80,7 +82,7 @@ function resolve<
     const min = /^n(Redundant|Repeated|Informative)/.test(name) ? 0 : 1;
     const isValid = (x: unknown) =>
       /^n[A-Z]/.test(name) ? Number.isInteger(x) && Number(x) >= min : Number.isFinite(x);
-    if (name !== 'shuffle' && ![value].flat(2).every(isValid))
+    if (name !== 'shuffle' && name !== 'coef' && ![value].flat(2).every(isValid))
       throw configError(
         `${name} of ${caller} must be ${/^n[A-Z]/.test(name) ? `an integer from ${min}` : 'numeric'}`,
         value,
@@ -193,7 +195,14 @@ export function makeClassification(options: MakeClassificationOptions = {}): Dat
  * @example const { X, y, coef } = makeRegression({ nFeatures: 5, noise: 10 });
  */
 export function makeRegression(options: MakeRegressionOptions = {}): Dataset & { coef: number[] } {
-  const defaults = { nSamples: 100, nFeatures: 100, nInformative: 10, bias: 0, noise: 0 };
+  const defaults = {
+    nSamples: 100,
+    nFeatures: 100,
+    nInformative: 10,
+    bias: 0,
+    noise: 0,
+    coef: true,
+  };
   const { prng, nSamples, nFeatures, nInformative, bias, noise, ...rest } = resolve(
     'makeRegression',
     options,

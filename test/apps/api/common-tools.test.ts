@@ -208,7 +208,7 @@ test('partialDependence of a linear model is its line, for numbers, pairs and ca
 });
 
 test('random data sets have the requested structure, and depend only on the seed', async () => {
-  const { X, y, coef } = P.makeRegression({ nFeatures: 7, nInformative: 3, bias: 2 });
+  const { X, y, coef } = P.makeRegression({ nFeatures: 7, nInformative: 3, bias: 2, coef: true });
   assert.is(coef.filter(Boolean).length, 3);
   allClose((await new P.LinearRegression(one).fit(X, y)).coef, coef, 1e-3, 'coefficients');
   const blobs = P.makeBlobs({ nSamples: [300, 900], clusterStd: [0.5, 2] });
