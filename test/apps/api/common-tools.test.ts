@@ -97,6 +97,17 @@ test('DummyClassifier predicts by each strategy, and is scored like a model', as
   await assertRefused(() => new P.DummyClassifier().fit(X, twoOutputs), 'one label for each row');
 });
 
+test('a fold of TimeSeriesSplit names its earlier training rows and its test rows', () => {
+  const [{ train, test: later }] = new P.TimeSeriesSplit(2).split(labelled.X.slice(0, 6));
+  assert.equal(
+    [train, later],
+    [
+      [0, 1],
+      [2, 3],
+    ],
+  );
+});
+
 test('the shuffle splitters keep their sizes, and LeaveOneOut tests every row', () => {
   const { X, y } = labelled;
   const sizes = (options: P.ShuffleSplitOptions) =>
