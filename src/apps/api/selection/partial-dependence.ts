@@ -23,7 +23,7 @@ export type PartialDependenceOptions = WeightOptions & {
   readonly gridResolution?: number;
   /** The quantiles at which a grid begins and ends. Default: `[0.05, 0.95]`. */
   readonly percentiles?: readonly [low: number, high: number];
-  /** Grids of your own, by feature. */
+  /** Custom grids, by feature. */
   readonly customValues?: Readonly<Record<Feature, readonly GridValue[]>>;
   /** Any other value also returns the curve of each row. Default: `'average'`. */
   readonly kind?: 'average' | 'individual' | 'both';
