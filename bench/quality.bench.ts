@@ -9,7 +9,8 @@ import { isInstalled } from './peers/programs.ts';
 import { python, pythonHint } from './peers/python.ts';
 import { qualityChecks, type Result } from './quality/checks.ts';
 import { describeJob, drawJob } from './quality/job.ts';
-import { fit, importLibrary, predict, type Trial } from './quality/library.ts';
+import { fit, importLibrary, type Trial } from './quality/library.ts';
+import { predict } from './quality/outputs.ts';
 import { startPeer } from './quality/peer.ts';
 import { readPublicTables } from './quality/public-tables.ts';
 import { routeChecks } from './quality/routes.ts';
@@ -72,6 +73,8 @@ const all: Verdicts[] = [];
 const findings: string[][] = [];
 for (const number of numbers) {
   const job = drawJob({ seed, number, maxRows: smoke ? 200 : Infinity }, publicTables);
+  // What fits into a time budget depends on the machine's load, and a test must not.
+  if (smoke && 'budget' in job.options) continue;
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-quality-'));
   const verdicts = await judge({ ...job, library, folder }).finally(() =>
     rmSync(folder, { recursive: true }),

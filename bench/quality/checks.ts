@@ -1,9 +1,10 @@
 // The checks of a job's quality. A difference counts only if it exceeds three standard errors.
 import { sumBy } from '../../src/base/lists.ts';
 import { digits } from '../bench.ts';
-import { createEstimator, fit, predict, readsFiles, trainOnFile } from './library.ts';
+import { createEstimator, fit, readsFiles, trainOnFile } from './library.ts';
 import type { Fitted, Trial } from './library.ts';
 import { losses, mean, standardError, type Loss, type Prediction } from './losses.ts';
+import { predict } from './outputs.ts';
 import { labelColumn, listNumeric, mapNumbers, weightColumn, type Row } from './table.ts';
 
 /** A fitted job. `predictions` are those of its test rows, and `peer` is absent if the peer is. */
@@ -20,42 +21,41 @@ export type Check = (
 
 const standardErrors = 3;
 
-const score = ({ spec, table }: Trial, predictions: readonly Prediction[]) =>
-  losses[spec.loss].ofRows(table.test, predictions);
+const getLoss = ({ spec }: Trial): Loss => losses[spec.loss];
 
-function scoreConstant(trial: Trial): number[] {
-  const { train, test } = trial.table;
-  const constant = losses[trial.spec.loss].fitConstant(train.map((row) => row[labelColumn]!));
-  return score(
-    trial,
-    test.map(() => constant),
-  );
-}
+const score = (trial: Trial, predictions: readonly Prediction[]) =>
+  getLoss(trial).ofRows(trial, predictions);
 
 /** Says so if the mean of `own` is above `factor` times that of `reference`, on the same rows. */
-function findExcess(own: readonly number[], reference: readonly number[], factor: number) {
-  const differences = own.map((loss, i) => loss - factor * reference[i]!);
+function findExcess(trial: Trial, [own, reference]: readonly [number[], number[]], factor: number) {
+  const allow = (loss: number) =>
+    getLoss(trial).isLogarithmic ? loss + Math.log(factor) : loss * factor;
+  const differences = own.map((loss, i) => loss - allow(reference[i]!));
   const isWithin = mean(differences) <= standardErrors * standardError(differences);
   return !isWithin && `${digits(mean(own))} against ${digits(mean(reference))}`;
 }
 
 const checkConstant: Check = (result) => {
   const { hasDefaults, peer, predictions } = result;
-  const constant = scoreConstant(result);
+  const constant = score(result, getLoss(result).predictBaseline(result));
   if (!hasDefaults && (!peer || mean(score(result, peer)) > mean(constant))) return undefined;
-  return findExcess(score(result, predictions), constant, 1.03);
+  return findExcess(result, [score(result, predictions), constant], 1.03);
 };
 
 const checkPeer: Check = (result) =>
-  result.peer && findExcess(score(result, result.predictions), score(result, result.peer), 1.15);
+  result.peer &&
+  findExcess(result, [score(result, result.predictions), score(result, result.peer)], 1.15);
 
 const checkUnit: Check = async (result) => {
   const names = listNumeric(result.table);
-  if (!result.hasDefaults || names.length === 0) return undefined;
-  const { train, test } = mapNumbers(result.table, names, (x) => 100 * x);
-  const scaled = score(result, await predict(result, await fit(result, train), test));
+  if (!result.hasDefaults || result.spec.takesCounts || names.length === 0) return undefined;
+  const table = mapNumbers(result.table, names, (x) => 100 * x);
+  const scaled = score(
+    { ...result, table },
+    await predict(result, await fit(result, table.train), table.test),
+  );
   const plain = score(result, result.predictions);
-  return findExcess(scaled, plain, 1.03) || findExcess(plain, scaled, 1.03);
+  return findExcess(result, [scaled, plain], 1.03) || findExcess(result, [plain, scaled], 1.03);
 };
 
 /** The trees of a forest that has been grown further. */
@@ -74,7 +74,7 @@ const checkWarmStart: Check = async (result) => {
   const more = spec.isForest ? grownForest : {};
   const updated = await fit({ ...result, options: others }, rows, result.model, more);
   const after = score(result, await predict(result, updated, table.test));
-  return findExcess(after, score(result, result.predictions), 1.05);
+  return findExcess(result, [after, score(result, result.predictions)], 1.05);
 };
 
 /** The number of unweighted rows whose mean would be as precise as that of these. */
@@ -88,9 +88,8 @@ const pessimism = 1.25;
 
 /** Compares a reported mean loss with that of the test set. `share`: of the training rows that it was measured on. */
 function compareReported(result: Result, reported: number, loss: Loss, share = 1) {
-  const { train, test } = result.table;
-  const fresh = loss.ofRows(test, result.predictions);
-  const rows = share * countEffectiveRows(train);
+  const fresh = loss.ofRows(result, result.predictions);
+  const rows = share * countEffectiveRows(result.table.train);
   // An error rate of 0 has no spread, but says little.
   const floor = loss === losses.error ? 1 / rows : 0;
   const error = Math.hypot(standardError(fresh), standardError(fresh, rows), floor);

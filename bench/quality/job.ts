@@ -4,7 +4,14 @@ import { models, type Choice, type ModelSpec, type Options } from './models.ts';
 import { drawPublicTable, type PublicTable } from './public-tables.ts';
 import { createRandom } from './random.ts';
 import { drawSyntheticTable } from './synthetic.ts';
-import { labelColumn, mapRows, weightColumn, type Table } from './table.ts';
+import {
+  labelColumn,
+  listNumeric,
+  mapNumbers,
+  mapRows,
+  weightColumn,
+  type Table,
+} from './table.ts';
 
 export type Job = {
   readonly spec: ModelSpec;
@@ -32,16 +39,21 @@ export function drawJob(
       ? drawPublicTable(random, publicTables, request)
       : drawSyntheticTable(random, request);
   const changed = drawChanges(source, random, spec.target);
+  const valid = spec.takesCounts
+    ? mapNumbers(changed, listNumeric(changed), (x) => Math.max(0, x))
+    : changed;
   const isSupervised = spec.target !== 'none';
   const table = isSupervised
-    ? changed
-    : mapRows(changed, ({ [labelColumn]: _, [weightColumn]: _weight, ...row }) => row);
+    ? valid
+    : mapRows(valid, ({ [labelColumn]: _, [weightColumn]: _weight, ...row }) => row);
   const choices = [spec.fixed ?? { ours: {} }, ...drawn];
+  const options = mergeChoices(choices, ({ ours }) => ours);
+  const derived = spec.deriveOptions?.({ table, options });
   return {
     spec,
     table,
-    options: mergeChoices(choices, ({ ours }) => ours),
-    peerOptions: mergeChoices(choices, ({ ours, peer = ours }) => peer),
+    options: { ...options, ...derived },
+    peerOptions: { ...mergeChoices(choices, ({ ours, peer = ours }) => peer), ...derived },
     hasDefaults: drawn.length === 0,
     isWeighted: weightColumn in table.train[0]!,
   };

@@ -4,24 +4,26 @@ import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import type * as perpetuum from '../../src/index.ts';
 import type { Job } from './job.ts';
-import type { Prediction } from './losses.ts';
 import type { Options } from './models.ts';
 import { labelColumn, weightColumn, type Row } from './table.ts';
 
 export type Library = typeof perpetuum;
 
-/** What the sweep uses of classifiers, regressors and k-means. */
+/** What the sweep uses of the models. */
 export type Fitted = Pick<
   perpetuum.RegressionModel,
   'oobScore' | 'predictIntervals' | 'featureNamesIn' | 'save'
-> & {
-  readonly classes?: readonly string[];
-  predict(rows: readonly Row[]): Promise<ArrayLike<number | string>>;
-  predictOne(row: Row): number | string;
-  predictProba(rows: readonly Row[]): Promise<number[][]>;
-  predictProbaOne(row: Row): number[];
-  shapValues(rows: readonly Row[], options?: object): Promise<perpetuum.ShapValues>;
-};
+> &
+  Pick<perpetuum.GaussianMixtureModel, 'scoreSamples' | 'scoreSampleOne'> &
+  Pick<perpetuum.FactorModel, 'transform' | 'transformOne' | 'inverseTransform'> &
+  Pick<perpetuum.NearestNeighborsModel, 'kneighbors' | 'kneighborsOne'> & {
+    readonly classes?: readonly string[];
+    predict(rows: readonly Row[]): Promise<ArrayLike<number | string>>;
+    predictOne(row: Row): number | string;
+    predictProba(rows: readonly Row[]): Promise<number[][]>;
+    predictProbaOne(row: Row): number[];
+    shapValues(rows: readonly Row[], options?: object): Promise<perpetuum.ShapValues>;
+  };
 
 type Estimator = { fit(rows: readonly Row[], label?: string): Promise<Fitted> };
 
@@ -95,19 +97,8 @@ export async function fit(
 
 export async function loadModel({ library, spec }: Trial, folder: string): Promise<Fitted> {
   const loading =
-    spec.target === 'none' ? library.load(folder, library.KMeans) : library.load(folder);
+    spec.target === 'none'
+      ? library.load(folder, library[spec.name as 'KMeans'])
+      : library.load(folder);
   return (await loading) as unknown as Fitted;
-}
-
-export const predictsProbabilities = ({ spec }: Job): boolean =>
-  spec.loss === 'log' || spec.loss === 'brier';
-
-export async function predict(
-  job: Job,
-  model: Fitted,
-  rows: readonly Row[],
-): Promise<Prediction[]> {
-  if (!predictsProbabilities(job)) return Array.from(await model.predict(rows));
-  const all = await model.predictProba(rows);
-  return all.map((p) => Object.fromEntries(model.classes!.map((name, k) => [name, p[k]!])));
 }

@@ -1,14 +1,33 @@
-// Test losses by row, each with the best constant prediction. Every model is judged by the loss that it is trained for.
+// Test losses by row, each with a baseline. Every model is judged by the loss that it is trained for.
 import { countOccurrences, groupBy, sumBy, upTo } from '../../src/base/lists.ts';
-import { labelColumn, type Cell, type Row } from './table.ts';
+import {
+  findDenseClusters,
+  measureDistances,
+  toPoints,
+  type Point,
+  type Problem,
+} from './points.ts';
+import { labelColumn, type Cell } from './table.ts';
 
-/** A number, a cluster, a class, or the probabilities of the classes by their names. */
-export type Prediction = number | string | Readonly<Record<string, number>>;
+/** By the names of the classes. */
+export type Probabilities = Readonly<Record<string, number>>;
+
+/** A number, a cluster or a class; or a list: a reconstructed row, or the indices of neighbours. */
+export type Prediction = number | string | Probabilities | readonly number[];
 
 export type Loss = {
-  ofRows(rows: readonly Row[], predictions: readonly Prediction[]): number[];
-  fitConstant(labels: readonly Cell[]): Prediction;
+  /** The losses of the test rows. They do not depend on the unit of the features. */
+  ofRows(problem: Problem, predictions: readonly Prediction[]): number[];
+  /** For a model with labels, the best constant. */
+  predictBaseline(problem: Problem): Prediction[];
+  /** A ratio of such losses means nothing, so a factor counts as a difference of its logarithm. */
+  readonly isLogarithmic?: true;
 };
+
+const repeat = ({ table }: Problem, prediction: Prediction) => table.test.map(() => prediction);
+
+const fitConstant = (fit: (labels: readonly Cell[]) => Prediction) => (problem: Problem) =>
+  repeat(problem, fit(problem.table.train.map((row) => row[labelColumn]!)));
 
 export const mean = (values: readonly number[]): number => sumBy(values) / values.length;
 
@@ -23,40 +42,97 @@ const findQuantile = (labels: readonly Cell[], level: number) =>
 
 function defineRegressionLoss(loss: (y: number, p: number) => number, level?: number): Loss {
   return {
-    ofRows: (rows, all) => rows.map((row, i) => loss(Number(row[labelColumn]), Number(all[i]))),
-    fitConstant: (labels) => (level ? findQuantile(labels, level) : mean(labels.map(Number))),
+    ofRows: ({ table }, all) =>
+      table.test.map((row, i) => loss(Number(row[labelColumn]), Number(all[i]))),
+    predictBaseline: fitConstant((labels) =>
+      level ? findQuantile(labels, level) : mean(labels.map(Number)),
+    ),
   };
 }
 
-type Probabilities = Exclude<Prediction, number | string>;
-
 function defineClassLoss(loss: (y: string, p: Probabilities) => number): Loss {
-  const toProbabilities = (p: Prediction) => (typeof p === 'object' ? p : { [p]: 1 });
+  const toProbabilities = (p: Prediction) =>
+    typeof p === 'object' ? (p as Probabilities) : { [p]: 1 };
   return {
-    ofRows: (rows, all) =>
-      rows.map((row, i) => loss(String(row[labelColumn]), toProbabilities(all[i]!))),
-    fitConstant: (labels) =>
+    ofRows: ({ table }, all) =>
+      table.test.map((row, i) => loss(String(row[labelColumn]), toProbabilities(all[i]!))),
+    predictBaseline: fitConstant((labels) =>
       Object.fromEntries(
         [...countOccurrences(labels)].map(([y, n]) => [String(y), n / labels.length]),
       ),
+    ),
   };
 }
 
 const findLikeliest = (p: Probabilities) =>
   Object.keys(p).reduce((best, name) => (p[name]! > p[best]! ? name : best));
 
-/** The squared distance of each row from the mean of the rows in its cluster. Missing values add nothing. */
-function measureInertia(rows: readonly Row[], clusters: readonly Prediction[]): number[] {
+/** The squared distance of each row from the mean of the rows in its cluster, over the total variance. Missing values add nothing. */
+function measureInertia(problem: Problem, clusters: readonly Prediction[]): number[] {
+  const [rows, variance] = [problem.table.test, sumBy(toPoints(problem).variances)];
   const losses = rows.map(() => 0);
   for (const members of groupBy(upTo(rows.length), (i) => clusters[i]).values()) {
     for (const name of Object.keys(rows[0]!)) {
       const known = members.filter((i) => rows[i]![name] !== null);
       const center = mean(known.map((i) => Number(rows[i]![name])));
-      for (const i of known) losses[i]! += (Number(rows[i]![name]) - center) ** 2;
+      for (const i of known) losses[i]! += (Number(rows[i]![name]) - center) ** 2 / variance;
     }
   }
   return losses;
 }
+
+/** Twice the negative log density of the standardized row, per feature: the scale of a log variance. The baseline has independent normal features. */
+const density: Loss = {
+  isLogarithmic: true,
+  ofRows(problem, logDensities) {
+    const { variances } = toPoints(problem);
+    const logVolume = sumBy(variances, (variance) => Math.log(variance || 1));
+    return logDensities.map((value) => (-2 * Number(value) - logVolume) / variances.length);
+  },
+  predictBaseline(problem) {
+    const { test, means, variances } = toPoints(problem);
+    const measure = (x: number, j: number) =>
+      (x - means[j]!) ** 2 / (variances[j] || 1) + Math.log(2 * Math.PI * (variances[j] || 1));
+    return test.map((point) => -sumBy(point.map(measure)) / 2);
+  },
+};
+
+/** A relative error that a few roundings in float32 explain. */
+const rounding = 1e-6;
+
+/** The squared error of a reconstructed row, over the total variance. */
+const reconstruction: Loss = {
+  ofRows(problem, restored) {
+    const { test, variances } = toPoints(problem);
+    return test.map((point, i) => {
+      const errors = point.map((x, j) => (x - (restored[i] as Point)[j]!) ** 2);
+      return Math.max(sumBy(errors), (rounding * Math.hypot(...point)) ** 2) / sumBy(variances);
+    });
+  },
+  predictBaseline: (problem) => repeat(problem, toPoints(problem).means),
+};
+
+const countNeighbours = ({ options }: Problem) => Number(options['nNeighbors'] ?? 5);
+
+/** One minus the recall of the nearest training rows. A row that ties with the last of them counts as one. */
+const missedNeighbours: Loss = {
+  ofRows(problem, found) {
+    const [{ test }, count] = [measureDistances(problem), countNeighbours(problem)];
+    return test.map((distances, i) => {
+      const radius = distances.toSorted()[count - 1]! * (1 + rounding);
+      const hits = (found[i] as readonly number[]).filter((row) => distances[row]! <= radius);
+      return 1 - new Set(hits).size / count;
+    });
+  },
+  predictBaseline: (problem) => repeat(problem, upTo(countNeighbours(problem))),
+};
+
+/** DBSCAN has no objective, so this is the error rate against its definition. The baseline calls every row noise. */
+const wrongCluster: Loss = {
+  ofRows: (problem, found) =>
+    findDenseClusters(problem).map((cluster, i) => Number(cluster !== found[i])),
+  predictBaseline: (problem) => repeat(problem, -1),
+};
 
 export const quantileLevel = 0.8;
 
@@ -72,5 +148,9 @@ export const losses = {
   /** For models whose probabilities are votes, and often 0. */
   brier: defineClassLoss((y, p) => 1 - 2 * (p[y] ?? 0) + sumBy(Object.values(p), (q) => q * q)),
   error: defineClassLoss((y, p) => Number(findLikeliest(p) !== y)),
-  inertia: { ofRows: measureInertia, fitConstant: () => 0 },
+  inertia: { ofRows: measureInertia, predictBaseline: (problem) => repeat(problem, 0) },
+  density,
+  reconstruction,
+  missedNeighbours,
+  wrongCluster,
 } satisfies Record<string, Loss>;

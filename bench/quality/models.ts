@@ -1,5 +1,6 @@
 // The models that are drawn, each with its peer in peer.py, its loss, and options that mean the same to both.
 import { quantileLevel, type losses } from './losses.ts';
+import { chooseEps, type Problem } from './points.ts';
 import type { TableRequest } from './table.ts';
 
 export type Options = Readonly<Record<string, unknown>>;
@@ -14,12 +15,16 @@ export type ModelSpec = TableRequest & {
   readonly loss: keyof typeof losses;
   /** Options that select the loss or bound the time. With only these, a job counts as one with defaults. */
   readonly fixed?: Choice;
+  /** Options that a user would choose for the table. They count as fixed, and the peer gets them too. */
+  readonly deriveOptions?: (problem: Problem) => Options;
   readonly choices: readonly Choice[];
   /** The rows of a warm start: the new ones, or all for a convex model, which would forget the others. */
   readonly updatesOn?: 'new' | 'all';
   readonly hasShap?: true;
   /** It drops text and tags, with a note that names the option which keeps them. The job passes that option. */
   readonly isToldColumns?: true;
+  /** Negative numbers become 0, and the unit matters. */
+  readonly takesCounts?: true;
   readonly isForest?: boolean;
 };
 
@@ -191,6 +196,89 @@ const small = { maxRows: 3000, updatesOn: 'new', isToldColumns: true } as const;
 const networkChoices = [same({ hiddenLayerSizes: [32] }), same({ activation: 'tanh' })];
 const neighbourChoices = [same({ nNeighbors: 15 }), same({ weights: 'distance' })];
 
+const bayes = {
+  target: 'classes',
+  loss: 'error',
+  maxRows: 50_000,
+  updatesOn: 'new',
+  isToldColumns: true,
+} as const;
+const countChoices = [same({ alpha: 0.1 }), same({ fitPrior: false })];
+
+const bayesModels: readonly ModelSpec[] = [
+  { ...bayes, name: 'GaussianNB', peer: 'GaussianNB', choices: [same({ varSmoothing: 1e-3 })] },
+  {
+    ...bayes,
+    name: 'MultinomialNB',
+    peer: 'MultinomialNB',
+    takesCounts: true,
+    choices: countChoices,
+  },
+  {
+    ...bayes,
+    name: 'BernoulliNB',
+    peer: 'BernoulliNB',
+    choices: [...countChoices, same({ binarize: 0.5 })],
+  },
+];
+
+const manhattan = same({ metric: 'manhattan' });
+
+const unsupervisedModels: readonly ModelSpec[] = [
+  {
+    name: 'KMeans',
+    peer: 'KMeans',
+    target: 'none',
+    loss: 'inertia',
+    fixed: { ours: { standardize: false }, peer: {} },
+    choices: [same({ nClusters: 3 }), same({ nInit: 3 })],
+    maxRows: 50_000,
+  },
+  {
+    name: 'GaussianMixture',
+    peer: 'GaussianMixture',
+    target: 'none',
+    loss: 'density',
+    // Each component gets ten rows per feature, or else no full covariance.
+    deriveOptions: ({ table: { train, columns }, options }) => ({
+      nComponents: 3,
+      covarianceType:
+        train.length < 30 * columns.length ? 'diag' : (options['covarianceType'] ?? 'full'),
+    }),
+    choices: [same({ covarianceType: 'tied' }), same({ nInit: 3 }), same({ regCovar: 1e-3 })],
+    maxRows: 10_000,
+  },
+  {
+    name: 'TruncatedSVD',
+    peer: 'TruncatedSVD',
+    target: 'none',
+    loss: 'reconstruction',
+    deriveOptions: ({ table }) => ({
+      nComponents: Math.min(20, Math.ceil(table.columns.length / 2)),
+    }),
+    choices: [],
+    maxRows: 50_000,
+  },
+  {
+    name: 'NearestNeighbors',
+    peer: 'NearestNeighbors',
+    target: 'none',
+    loss: 'missedNeighbours',
+    choices: [same({ nNeighbors: 15 }), manhattan],
+    maxRows: 1000,
+  },
+  {
+    name: 'DBSCAN',
+    peer: 'DBSCAN',
+    target: 'none',
+    loss: 'wrongCluster',
+    fixed: { ours: { standardize: true }, peer: {} },
+    deriveOptions: (problem) => ({ eps: chooseEps(problem) }),
+    choices: [same({ minSamples: 10 }), manhattan],
+    maxRows: 1000,
+  },
+];
+
 export const models: readonly ModelSpec[] = [
   ...linearModels,
   ...treeModels,
@@ -220,23 +308,6 @@ export const models: readonly ModelSpec[] = [
     },
     'brier',
   ),
-  {
-    name: 'GaussianNB',
-    peer: 'GaussianNB',
-    target: 'classes',
-    loss: 'error',
-    maxRows: 50_000,
-    updatesOn: 'new',
-    isToldColumns: true,
-    choices: [same({ varSmoothing: 1e-3 })],
-  },
-  {
-    name: 'KMeans',
-    peer: 'KMeans',
-    target: 'none',
-    loss: 'inertia',
-    fixed: { ours: { standardize: false }, peer: {} },
-    choices: [same({ nClusters: 3 }), same({ nInit: 3 })],
-    maxRows: 50_000,
-  },
+  ...bayesModels,
+  ...unsupervisedModels,
 ];

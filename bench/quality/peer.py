@@ -8,7 +8,7 @@ import warnings
 import lightgbm
 import numpy
 import pandas
-from sklearn import cluster, ensemble, linear_model, naive_bayes, neighbors, neural_network, svm, tree
+from sklearn import cluster, decomposition, ensemble, linear_model, mixture, naive_bayes, neighbors, neural_network, svm, tree
 from sklearn.base import is_regressor
 from sklearn.compose import make_column_transformer
 from sklearn.feature_extraction.text import CountVectorizer, TfidfVectorizer
@@ -18,9 +18,10 @@ from sklearn.preprocessing import OneHotEncoder, StandardScaler
 from sklearn.utils.validation import has_fit_parameter
 
 warnings.filterwarnings('ignore')
-modules = [cluster, ensemble, linear_model, naive_bayes, neighbors, neural_network, svm, tree, lightgbm]
+modules = [cluster, decomposition, ensemble, linear_model, mixture, naive_bayes, neighbors, neural_network, svm, tree, lightgbm]
 aliases = {'LinearClassifier': 'LogisticRegression', 'LinearRegressor': 'RidgeCV'}
 log_links = ('Poisson', 'Gamma', 'Tweedie')
+unscaled = ('KMeans', 'TruncatedSVD', 'MultinomialNB', 'BernoulliNB')
 
 
 def encode(columns, scales):
@@ -56,10 +57,16 @@ def to_frame(rows, columns):
     return frame
 
 
+def extend_clusters(model, X):
+    """scikit-learn's DBSCAN has no `predict`: a row joins the nearest core point within `eps`."""
+    distances, nearest = neighbors.NearestNeighbors(n_neighbors=1, metric=model.metric).fit(model.components_).kneighbors(X)
+    return numpy.where(distances <= model.eps, model.labels_[model.core_sample_indices_][nearest], -1).ravel()
+
+
 def predict(job):
     train, test = (to_frame(job[part], job['columns']) for part in ('train', 'test'))
     model = create(job['name'], job['options'])
-    encoder = encode(job['columns'], scales=job['name'] != 'KMeans')
+    encoder = encode(job['columns'], scales=job['name'] not in unscaled)
     X, X_test = encoder.fit_transform(train), encoder.transform(test)
     weighted = 'repeats' in train and has_fit_parameter(model, 'sample_weight')
     weights = {'sample_weight': train['repeats'].to_numpy()} if weighted else {}
@@ -70,9 +77,14 @@ def predict(job):
         offset, unit = (0, y.mean()) if has_log_link else (y.mean(), y.std() or 1)
         return (offset + unit * model.fit(X, (y - offset) / unit, **weights).predict(X_test)).tolist()
     model.fit(X, train.get('outcome'), **weights)
-    if not job['probabilities']:
-        return numpy.asarray(model.predict(X_test)).tolist()
-    return [dict(zip(model.classes_, row)) for row in model.predict_proba(X_test).tolist()]
+    outputs = {
+        'prediction': lambda: extend_clusters(model, X_test) if job['name'] == 'DBSCAN' else model.predict(X_test),
+        'probabilities': lambda: [dict(zip(model.classes_, row)) for row in model.predict_proba(X_test).tolist()],
+        'density': lambda: model.score_samples(X_test) - numpy.log(encoder['pipeline'][-1].scale_).sum(),
+        'reconstruction': lambda: model.inverse_transform(model.transform(X_test)),
+        'neighbours': lambda: model.kneighbors(X_test, return_distance=False),
+    }
+    return numpy.asarray(outputs[job['output']]()).tolist()
 
 
 for line in sys.stdin:

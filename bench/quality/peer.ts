@@ -4,8 +4,8 @@ import { createInterface } from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { python } from '../peers/python.ts';
 import type { Job } from './job.ts';
-import { predictsProbabilities } from './library.ts';
 import type { Prediction } from './losses.ts';
+import { chooseOutput } from './outputs.ts';
 
 export type Peer = ReturnType<typeof startPeer>;
 
@@ -18,8 +18,8 @@ export function startPeer() {
     /** The predictions for the test rows, or the reason why the peer failed. */
     async predict(job: Job): Promise<Prediction[] | string> {
       const { spec, table, peerOptions: options } = job;
-      const probabilities = predictsProbabilities(job);
-      const request = { ...table, more: undefined, name: spec.peer, options, probabilities };
+      const output = chooseOutput(job);
+      const request = { ...table, more: undefined, name: spec.peer, options, output };
       child.stdin.write(`${JSON.stringify(request)}\n`);
       const answer = await answers.next();
       if (answer.done === true) throw new Error('the peer has exited');

@@ -6,7 +6,9 @@ import type { ShapValues } from '../../src/index.ts';
 import { listOnnxInputs, runOnnx, type Cells } from '../../test/helpers/onnx-runtimes.ts';
 import { digits } from '../bench.ts';
 import type { Check, Result } from './checks.ts';
-import { loadModel, predictsProbabilities } from './library.ts';
+import { loadModel } from './library.ts';
+import type { Prediction, Probabilities } from './losses.ts';
+import { chooseOutput, outputs } from './outputs.ts';
 import type { Cell, Row } from './table.ts';
 
 type Output = number | string;
@@ -18,13 +20,11 @@ const tolerance = 2e-3;
 
 const takeRows = ({ table }: Result) => table.test.slice(0, comparedRows);
 
-/** The outputs of `predict` or `predictProba` for the compared rows, one after the other. */
-const listExpected = ({ predictions, model }: Result): Output[] =>
-  predictions
-    .slice(0, comparedRows)
-    .flatMap((p): Output[] =>
-      typeof p === 'object' ? model.classes!.map((name) => p[name]!) : [p],
-    );
+const flatten = (predictions: readonly Prediction[]) =>
+  predictions.flatMap((p): Output[] => (typeof p === 'object' ? Object.values(p) : [p]));
+
+/** The batch outputs for the compared rows, one after the other. */
+const listExpected = ({ predictions }: Result) => flatten(predictions.slice(0, comparedRows));
 
 function findDifference(expected: readonly Output[], actual: readonly Output[]): string | false {
   if (actual.length !== expected.length) return `${actual.length} outputs for ${expected.length}`;
@@ -45,10 +45,10 @@ async function save({ model, folder }: Result): Promise<string> {
 
 const checkPredictOne: Check = async (result) => {
   const loaded = await loadModel(result, await save(result));
-  const actual = takeRows(result).flatMap((row): Output[] =>
-    predictsProbabilities(result) ? loaded.predictProbaOne(row) : [loaded.predictOne(row)],
-  );
-  return findDifference(listExpected(result), actual);
+  const actual: Prediction[] = [];
+  for (const row of takeRows(result))
+    actual.push(await outputs[chooseOutput(result)].ofRow(loaded, row));
+  return findDifference(listExpected(result), flatten(actual));
 };
 
 /** A graph takes a column of yes and no as numbers. */
@@ -82,7 +82,7 @@ const checkOnnx: Check = async (result) => {
     return [name, toInput(type, takeRows(result), names)] as const;
   });
   const { probabilities, prediction, label } = await runOnnx(file, Object.fromEntries(feeds));
-  const actual = predictsProbabilities(result) ? probabilities : (prediction ?? label);
+  const actual = chooseOutput(result) === 'probabilities' ? probabilities : (prediction ?? label);
   return findDifference(listExpected(result), actual as readonly Output[]);
 };
 
@@ -103,7 +103,7 @@ const checkShap: Check = async (result) => {
   const sums = values.map((row) => row.reduce((sum, value) => sum + value, baseValue));
   const expected = predictions
     .slice(0, comparedRows)
-    .map((p) => (typeof p === 'object' ? p[label!]! : p));
+    .map((p) => (typeof p === 'object' ? (p as Probabilities)[label!]! : p));
   return findDifference(expected, sums.map(inverseLinks[scale] ?? Number));
 };
 

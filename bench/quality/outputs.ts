@@ -1,0 +1,54 @@
+// What a model is asked for, which depends on its loss. peer.py has the same outputs.
+import type { Job } from './job.ts';
+import type { Fitted } from './library.ts';
+import type { Prediction } from './losses.ts';
+import type { Row } from './table.ts';
+
+type Output = {
+  ofRows(model: Fitted, rows: readonly Row[]): Promise<Prediction[]>;
+  /** By the method for a single row. */
+  ofRow(model: Fitted, row: Row): Promise<Prediction> | Prediction;
+};
+
+const nameClasses = ({ classes }: Fitted, probabilities: readonly number[]) =>
+  Object.fromEntries(classes!.map((name, k) => [name, probabilities[k]!]));
+
+const restore = async (model: Fitted, codes: Float32Array[]) =>
+  (await model.inverseTransform(codes, { dtype: 'float64' })).map((row) => Array.from(row));
+
+export const outputs = {
+  prediction: {
+    ofRows: async (model, rows) => Array.from(await model.predict(rows)),
+    ofRow: (model, row) => model.predictOne(row),
+  },
+  probabilities: {
+    ofRows: async (model, rows) =>
+      (await model.predictProba(rows)).map((p) => nameClasses(model, p)),
+    ofRow: (model, row) => nameClasses(model, model.predictProbaOne(row)),
+  },
+  density: {
+    ofRows: (model, rows) => model.scoreSamples(rows),
+    ofRow: (model, row) => model.scoreSampleOne(row),
+  },
+  reconstruction: {
+    ofRows: async (model, rows) => restore(model, await model.transform(rows)),
+    ofRow: async (model, row) => (await restore(model, [model.transformOne(row)]))[0]!,
+  },
+  neighbours: {
+    ofRows: async (model, rows) => (await model.kneighbors(rows)).indices,
+    ofRow: (model, row) => model.kneighborsOne(row).indices,
+  },
+} satisfies Record<string, Output>;
+
+const outputsByLoss: Partial<Record<Job['spec']['loss'], keyof typeof outputs>> = {
+  log: 'probabilities',
+  brier: 'probabilities',
+  density: 'density',
+  reconstruction: 'reconstruction',
+  missedNeighbours: 'neighbours',
+};
+
+export const chooseOutput = ({ spec }: Job) => outputsByLoss[spec.loss] ?? 'prediction';
+
+export const predict = (job: Job, model: Fitted, rows: readonly Row[]): Promise<Prediction[]> =>
+  outputs[chooseOutput(job)].ofRows(model, rows);
