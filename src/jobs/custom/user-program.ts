@@ -50,7 +50,10 @@ async function compile(path: string): Promise<string> {
   const compiler = findProjectFile(folder, 'esbuild/lib/main.js');
   if (compiler === undefined) {
     const rule = `${path}: Node.js runs TypeScript from version 22.18 on, and this is ${process.version}`;
-    throw new SystemError('ERR_CONFIG', `${rule}\nrun npm install --save-dev esbuild in ${folder}`);
+    throw new SystemError(
+      'ERR_CONFIG',
+      `${rule}\nrun npm install --save-dev esbuild in the project that contains ${folder}`,
+    );
   }
   const { default: esbuild } = (await import(toFileUrl(compiler))) as { readonly default: Esbuild };
   const contents = bundleProgram(esbuild, path);

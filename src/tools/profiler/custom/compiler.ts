@@ -16,7 +16,7 @@ export function findCompiler(folder: string): string {
   const asc = findProjectFile(folder, 'assemblyscript/bin/asc.js');
   if (asc !== undefined) return asc;
   const what = 'the AssemblyScript compiler is not installed';
-  const next = `run npm install --save-dev assemblyscript in ${folder}`;
+  const next = `run npm install --save-dev assemblyscript in the project that contains ${folder}`;
   throw new SystemError('ERR_CONFIG', `${what}\n${next}`);
 }
 
