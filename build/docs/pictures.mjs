@@ -4,8 +4,9 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { gunzipSync } from 'node:zlib';
-import { Boosting, BoostingRegressor, Cnn, Kmeans, Lda, Mf, Pca, close } from 'perpetuum';
+import { BoostingRegressor, Cnn, Kmeans, Lda, LogisticRegression, Mf, Pca, close } from 'perpetuum';
 import { dashboard } from './dashboard-picture.mjs';
+import { profile } from './profile-picture.mjs';
 import { benchmarks } from './benchmarks-picture.mjs';
 import { scaleOut } from './scale-out-picture.mjs';
 import { root } from '../setup.mjs';
@@ -44,10 +45,7 @@ function groupBy(items, getKey) {
 
 /** Share of customers who left, by the probability that the model predicted. */
 async function leaving() {
-  const model = await new Boosting({ trees: 60, depth: 3 }).fit(
-    readTable('customers.csv'),
-    'churned',
-  );
+  const model = await new LogisticRegression().fit(readTable('customers.csv'), 'churned');
   const later = readTable('customers-later.csv');
   const yes = model.classes.indexOf('yes');
   const probabilities = (await model.predictProba(later)).map((row) => row[yes]);
@@ -396,7 +394,18 @@ function stalenessMap(file) {
 
 try {
   const numbers = process.argv.find((word) => word.endsWith('.csv'));
-  const all = [leaving, prices, books, topics, clusters, digits, dashboard, scaleOut, benchmarks];
+  const all = [
+    leaving,
+    prices,
+    books,
+    topics,
+    clusters,
+    digits,
+    dashboard,
+    profile,
+    scaleOut,
+    benchmarks,
+  ];
   const requested = all.filter(({ name }) => process.argv.includes(name));
   if (numbers !== undefined) stalenessMap(numbers);
   else
