@@ -3,6 +3,7 @@
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
 import { GEMM_WORK_BYTES, panelBytes } from '../src/engine/memory/bindings/linalg/gemm.ts';
+import { gemm64WorkBytes } from '../src/engine/memory/bindings/linalg/gemm64.ts';
 import { setWideTiles, usesWideTiles } from '../src/engine/memory/wide-tiles.ts';
 import { digits, parameter, table } from './bench.ts';
 import { allocate, kernels, memory, series } from './kernels/memory.ts';
@@ -35,9 +36,10 @@ function startPeer() {
   };
 }
 
-const { gemm, gemm_pack, f64_gemm_strided } = kernels.get(series[0]!)!;
+const { gemm, gemm_pack, f64_gemm } = kernels.get(series[0]!)!;
 const [A, B, C] = [allocate(8 * n * n), allocate(8 * n * n), allocate(8 * n * n)];
 const [panels, work] = [allocate(panelBytes(n, n)), allocate(GEMM_WORK_BYTES)];
+const work64 = allocate(gemm64WorkBytes(n));
 
 const products = {
   float32: {
@@ -49,7 +51,7 @@ const products = {
   },
   float64: {
     view: (at: number) => new Float64Array(memory.buffer, at, n * n),
-    run: () => f64_gemm_strided(0, n, n, n, 8 * n, 8, A, 8 * n, B, 8 * n, C),
+    run: () => f64_gemm(0, n, n, n, 8 * n, 8, A, 8 * n, B, 8 * n, C, work64),
   },
 };
 

@@ -24,15 +24,3 @@ export function f32_gemm_strided(
     multiplyStrided<f32>(add, m, n << 2, min(k, DEPTH), across, along, A, bBytes, B, cBytes, C);
   }
 }
-
-/** Products of f64 summed at once: few enough that the rows of a transposed A stay in the L1 cache. */
-const DEPTH_64: i32 = 64;
-
-/** The product in f64. n is even, and k > 0. */
-export function f64_gemm_strided(
-  add: i32, m: i32, n: i32, k: i32, across: i32, along: i32, A: usize, bBytes: i32, B: usize, cBytes: i32, C: usize,
-): void {
-  for (; k > 0; k -= DEPTH_64, A += DEPTH_64 * along, B += DEPTH_64 * bBytes, add = 1) {
-    multiplyStrided<f64>(add, m, n << 3, min(k, DEPTH_64), across, along, A, bBytes, B, cBytes, C);
-  }
-}

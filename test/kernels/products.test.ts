@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { GEMM_WORK_BYTES, panelBytes } from '../../src/engine/memory/bindings/linalg/gemm.ts';
+import { gemm64WorkBytes } from '../../src/engine/memory/bindings/linalg/gemm64.ts';
 import {
   allClose,
   close,
@@ -125,7 +126,8 @@ onEveryTile('basis kernels compute Aᵀ B, A U and row scaling for any number of
     const [A, B, U] = [noise(d * 12, 1), noise(d * 12, 2), noise(m * n, 3)];
     const [a, b] = [lab.input(A), lab.output(B)];
     const out = lab.output(m * n * 8);
-    lab.kernels.f64_gemm_strided(0, m, n, d, 8, 96, a, 96, b, n * 8, out);
+    const work = lab.output(gemm64WorkBytes(n));
+    lab.kernels.f64_gemm(0, m, n, d, 8, 96, a, 96, b, n * 8, out, work);
     const cross = Array.from({ length: m * n }, (_, at) => {
       const [i, t] = [Math.floor(at / n), at % n];
       return Array.from({ length: d }, (_, j) => A[j * 12 + i]! * B[j * 12 + t]!);
@@ -138,7 +140,7 @@ onEveryTile('basis kernels compute Aᵀ B, A U and row scaling for any number of
     );
     for (const add of [0, 1]) {
       const C = lab.output(B);
-      lab.kernels.f64_gemm_strided(add, d, n, m, 96, 8, a, n * 8, lab.input(U), 96, C);
+      lab.kernels.f64_gemm(add, d, n, m, 96, 8, a, n * 8, lab.input(U), 96, C, work);
       const want = B.map((old, at) => {
         const [j, t] = [Math.floor(at / 12), at % 12];
         if (t >= n) return old;
@@ -224,6 +226,36 @@ onEveryTile('symmetric_eigen terminates on NaN input', (lab) => {
   const at = lab.output(Float64Array.of(1, NaN, NaN, 2));
   lab.kernels.symmetric_eigen(2, at, lab.output(16), lab.output(32));
   assert.ok(lab.f64(at, 4).some(Number.isNaN));
+});
+
+onEveryTile('f64_gemm is exact on integers, across the edges of its blocks', (lab) => {
+  const drawIntegers = (length, seed) => noise(length, seed).map((x) => Math.round(1e6 * x));
+  for (const [m, n, k] of [
+    [5, 8, 129],
+    [3, 14, 128],
+    [6, 258, 131],
+    [9, 284, 257],
+  ]) {
+    const [A, B, C] = [drawIntegers(m * k, 1), drawIntegers(k * n, 2), drawIntegers(m * n, 3)];
+    for (const [add, across, along] of [
+      [0, k, 1],
+      [1, k, 1],
+      [0, 1, m],
+    ]) {
+      lab.reset();
+      const [a, b, c] = [lab.input(A), lab.input(B), lab.output(C)];
+      const work = lab.output(gemm64WorkBytes(n));
+      lab.kernels.f64_gemm(add, m, n, k, 8 * across, 8 * along, a, 8 * n, b, 8 * n, c, work);
+      const want = C.map((old, at) => {
+        const [i, j] = [Math.floor(at / n), at % n];
+        let sum = add * old;
+        for (let t = 0; t < k; t++) sum += A[i * across + t * along] * B[t * n + j];
+        return sum;
+      });
+      same(lab.f64(c, m * n), want, `${m} × ${n} × ${k}`);
+      lab.check('f64_gemm');
+    }
+  }
 });
 
 onEveryTile('f32_gemm_strided is bit-identical to gemm, including for a transposed A', (lab) => {

@@ -1,7 +1,8 @@
 // Products of tall f64 matrices (d rows, few columns) with small matrices, for use in a schedule. See
-// assembly/linalg/gemm-strided.ts and eigen.ts.
+// assembly/linalg/gemm64.ts and eigen.ts.
 import type { Context } from '../../engine/program/program.ts';
 import { align } from '../../engine/memory/address.ts';
+import { gemm64WorkBytes } from '../../engine/memory/bindings/linalg/gemm64.ts';
 import { callKernel } from '../core/solver/buffers.ts';
 
 /** Address of a matrix, and its row stride in bytes. */
@@ -29,9 +30,13 @@ const blockRows = 64;
 
 const roundUpToEven = (count: number) => align(count, 2);
 
+/** Bytes of a small matrix and a block of rows. The kernel's work memory follows them. */
+const operandBytes = (maxColumns: number): number =>
+  align((roundUpToEven(maxColumns) * (maxColumns + blockRows) + 64) * 8, 64);
+
 /** Bytes of work memory for products of matrices with up to `maxColumns` columns. */
 export const tallWorkBytes = (maxColumns: number): number =>
-  (roundUpToEven(maxColumns) * (maxColumns + blockRows) + 64) * 8;
+  operandBytes(maxColumns) + gemm64WorkBytes(maxColumns);
 
 export function createTallOps(
   { arena: { f64 }, kernels }: Pick<Context<unknown>, 'arena' | 'kernels'>,
@@ -42,13 +47,14 @@ export function createTallOps(
   }: { readonly d: number; readonly maxColumns: number; readonly work: number },
 ) {
   const auxiliary = work + roundUpToEven(maxColumns) * maxColumns * 8;
+  const packed = work + operandBytes(maxColumns);
   return {
     /** Aᵀ B, where A has m columns and B has n. */
     cross(A: TallMatrix, m: number, B: TallMatrix, n: number): CellReader {
       const columns = roundUpToEven(n);
-      const left = { add: 0, m, k: d, across: 8, along: A.rowBytes, A: A.at };
+      const left = { add: 0, m, k: d, across: 8, along: A.rowBytes, A: A.at, work: packed };
       const right = { n: columns, bBytes: B.rowBytes, B: B.at, cBytes: columns * 8, C: work };
-      callKernel({ kernels }, 'f64_gemm_strided', left, right);
+      callKernel({ kernels }, 'f64_gemm', left, right);
       const cells = f64.slice(work / 8, work / 8 + m * columns);
       return (i, j) => cells[i * columns + j]!;
     },
@@ -73,8 +79,8 @@ export function createTallOps(
         const rows = Math.min(blockRows, d - first);
         const [from, C] = [isInPlace ? auxiliary : A.at + first * across, to.at + first * rowBytes];
         if (isInPlace) kernels.basis_copy(rows, m, rowBytes, C, across, from);
-        const operands = { m: rows, A: from, cBytes: rowBytes, C };
-        callKernel({ kernels }, 'f64_gemm_strided', operands, common);
+        const operands = { m: rows, A: from, cBytes: rowBytes, C, work: packed };
+        callKernel({ kernels }, 'f64_gemm', operands, common);
       }
     },
     copy: (A: TallMatrix, n: number, to: TallMatrix) =>

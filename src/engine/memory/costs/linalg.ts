@@ -43,7 +43,7 @@ export const linalgCosts: Costs = {
     bytes: 4 * (m * k + k * n + m * n),
     operations: 2 * m * n * k,
   }),
-  f64_gemm_strided: ({ m, n, k }) => ({
+  f64_gemm: ({ m, n, k }) => ({
     bytes: 8 * (m * k + k * n + m * n),
     operations: 2 * m * n * k,
   }),
