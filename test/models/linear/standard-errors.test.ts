@@ -5,12 +5,13 @@ import { close, ElasticNet, Lasso, Logistic, Mlr } from '../../../src/index.ts';
 import type { Explanation } from '../../../src/index.ts';
 import { createPrng } from '../../../src/base/prng.ts';
 import {
-  addSandwichMoments,
   computeCovariances,
   computeQuasiErrors,
-  createSandwichMoments,
+  countPaddedColumns,
   computeRegressionDerivatives,
 } from '../../../src/models/linear/shared/standard-errors.ts';
+import { sumSandwichMoments } from '../../../src/models/linear/shared/sandwich-moments.ts';
+import { withHost } from '../../helpers/hosts.ts';
 
 test.after(close);
 
@@ -20,30 +21,52 @@ const normal = () =>
 const near = (found: number, wanted: number, share: number, what: string) =>
   assert.ok(Math.abs(found / wanted - 1) < share, `${what}: ${found}, not ${wanted}`);
 
-test('standard errors: the variance of a slope is σ² / Σ (x − x̄)², even with a large offset', () => {
-  const moments = createSandwichMoments(2);
-  const xs = Array.from({ length: 4000 }, () => 2000 + 5 * normal());
-  for (const x of xs)
-    addSandwichMoments(moments, Float64Array.of(x, 1), { gradient: 3 * normal(), hessian: 1 });
-  const mean = xs.reduce((sum, x) => sum + x, 0) / xs.length;
-  const squares = xs.reduce((sum, x) => sum + (x - mean) ** 2, 0);
-  near(computeCovariances(moments)[0]![0]!, 9 / squares, 0.1, 'variance');
-});
+/** The covariances of a least-squares model that predicts 0, so that the targets are its residuals. */
+function estimateCovariances(host, rows, targets, active) {
+  const columns = rows[0].length;
+  const stride = countPaddedColumns(columns);
+  const cells = new Float64Array(rows.length * stride);
+  rows.forEach((row, i) => cells.set([...row, 1], i * stride));
+  const ones = new Float64Array(rows.length).fill(1);
+  const sample = {
+    columns,
+    cells,
+    targets,
+    weights: ones,
+    counts: ones,
+    offsets: ones.map(() => 0),
+  };
+  const model = { outputs: 1, unit: 'number', getWeight: () => 0, getIntercept: () => 0 };
+  return computeCovariances(host, sumSandwichMoments(host, model, sample)[0], active);
+}
 
-test('standard errors: the quasi-standard error of a category is 1 / √count', () => {
-  const moments = createSandwichMoments(4);
-  const counts = [50, 200, 800];
-  counts.forEach((count, k) => {
-    for (let i = 0; i < count; i++) {
-      const x = Float64Array.from({ length: 4 }, (_, column) =>
-        Number(column === k || column === 3),
-      );
-      addSandwichMoments(moments, x, { gradient: i % 2 === 0 ? 1 : -1, hessian: 1 });
-    }
-  });
-  const errors = computeQuasiErrors(computeCovariances(moments), [0, 1, 2]);
-  counts.forEach((count, k) => near(errors[k]!, 1 / Math.sqrt(count), 0.01, `category ${k}`));
-});
+test('standard errors: a slope has the variance of the closed form, even with a large offset', () =>
+  withHost(1, (host) => {
+    const xs = Array.from({ length: 4000 }, () => 2000 + 5 * normal());
+    const residuals = xs.map(() => 3 * normal());
+    const mean = xs.reduce((sum, x) => sum + x, 0) / xs.length;
+    const squares = xs.reduce((sum, x) => sum + (x - mean) ** 2, 0);
+    const weighted = xs.reduce((sum, x, i) => sum + ((x - mean) * residuals[i]) ** 2, 0);
+    // The first column has no weight, so its correlation with the second does not count.
+    const rows = xs.map((x) => [x + normal(), x]);
+    const variance = estimateCovariances(host, rows, residuals, [1])(0, 0);
+    // The ridge of 1e-6 enters twice.
+    near(variance, weighted / squares ** 2, 3e-6, 'variance');
+  }));
+
+test('standard errors: the quasi-standard error of a category is 1 / √count', () =>
+  withHost(1, (host) => {
+    const [counts, columns] = [
+      [50, 200, 800],
+      [0, 1, 2],
+    ];
+    const rows = counts.flatMap((count, k) =>
+      Array(count).fill(columns.map((j) => Number(j === k))),
+    );
+    const residuals = rows.map((_, i) => (-1) ** i);
+    const errors = computeQuasiErrors(estimateCovariances(host, rows, residuals, columns), columns);
+    counts.forEach((count, k) => near(errors[k]!, 1 / Math.sqrt(count), 0.01, `category ${k}`));
+  }));
 
 test('standard errors: the Poisson, gamma and Huber derivatives are correct', () => {
   const [y, z] = [3, 0.7];

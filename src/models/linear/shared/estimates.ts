@@ -2,41 +2,22 @@
 // mean prediction.
 import { collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
-import type { RegressionLoss } from '../../metrics/losses.ts';
 import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session } from '../../core/model.ts';
 import { listFields, type Estimate } from '../../explain/fields.ts';
-import { visitSample } from '../../core/holdout/visit-sample.ts';
+import { visitSample, type SampledRow } from '../../core/holdout/visit-sample.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import { toDisplayValue } from '../../explain/units.ts';
-import {
-  selectExplainedScore,
-  createRegressionModel,
-  createClassifierModel,
-  computeLinearScores,
-  type LinearModel,
-} from './linear-model.ts';
+import { createRegressionModel, createClassifierModel, type LinearModel } from './linear-model.ts';
 import { countWeights, weightOf } from '../../core/prepare/sample-weights.ts';
-import {
-  addSandwichMoments,
-  computeCovariances,
-  computeQuasiErrors,
-  createSandwichMoments,
-  computeClassDerivatives,
-  computeRegressionDerivatives,
-  type SandwichMoments,
-} from './standard-errors.ts';
+import { sumSandwichMoments, type OutputSums, type SampledRows } from './sandwich-moments.ts';
+import { computeCovariances, computeQuasiErrors, countPaddedColumns } from './standard-errors.ts';
 import type { LinearFacts } from './facts.ts';
 
-/** Maximum number of multiplications for the second moments: about 20 ms. */
+/** Maximum number of multiplications for the second moments: a few milliseconds. */
 const maxProducts = 1e7;
 const maxSampleRows = 5_000;
 /** Minimum number of sampled rows per column: with fewer, the estimates are too noisy. */
 const minRowsPerColumn = 10;
-
-type SampledRows = Readonly<
-  Record<'cells' | 'targets' | 'weights' | 'counts' | 'offsets', Float64Array>
->;
 
 /** Two classes need only one output: the second class. */
 const countOutputs = ({ classes }: Samples) => (classes.length > 2 ? classes.length : 1);
@@ -50,13 +31,21 @@ function chooseSampleStep(data: Samples): number | undefined {
   return Math.ceil(rows / maxRows);
 }
 
+function copyRow({ cells, columns, from, count, scale }: SampledRow, to: Float64Array, at: number) {
+  for (let i = 0; i < count; i++)
+    to[at + (columns === undefined ? i : columns[from + i]!)] = cells[from + i]! * scale;
+}
+
 /** Copies every n-th row. */
 async function sampleRows(session: Session, data: Samples, step: number): Promise<SampledRows> {
   const { f32, f64, i32 } = session.host.arena;
   const { columns, labels, weights, offsets } = data;
   const maxRows = Math.ceil(countLocalRows(data) / step);
+  const stride = countPaddedColumns(columns);
   const sample: SampledRows = {
-    cells: new Float64Array(maxRows * columns),
+    columns,
+    areWeightsWhole: weights?.areWhole === true,
+    cells: new Float64Array(maxRows * stride),
     targets: new Float64Array(maxRows),
     weights: new Float64Array(maxRows).fill(1),
     counts: new Float64Array(maxRows).fill(1),
@@ -64,11 +53,10 @@ async function sampleRows(session: Session, data: Samples, step: number): Promis
   };
   const counts = weights?.byClass ? undefined : countWeights(session.host.arena, data);
   let n = 0;
-  const rows = await visitSample(session, data, step, ({ localIndex, target, ...row }) => {
-    for (let i = 0; i < row.count; i++) {
-      const column = row.columns === undefined ? i : row.columns[row.from + i]!;
-      sample.cells[n * columns + column] = row.cells[row.from + i]! * row.scale;
-    }
+  const rows = await visitSample(session, data, step, (row) => {
+    const { localIndex, target } = row;
+    copyRow(row, sample.cells, n * stride);
+    sample.cells[n * stride + columns] = 1;
     sample.targets[n] = labels === 'number' ? f32[target]! : i32[target]!;
     if (weights !== undefined) sample.weights[n] = f64[weights.at / 8 + localIndex]!;
     if (counts !== undefined) sample.counts[n] = counts[localIndex]!;
@@ -93,51 +81,6 @@ function createLinearModel(
   return createClassifierModel(session, addresses, { scoreLabel: '', unit: 'log odds' });
 }
 
-/** Sums over the rows of this host, for one output: a number, or a class against all others. */
-type OutputSums = SandwichMoments & { predicted: number; rows: number };
-
-function addRows(
-  {
-    linear,
-    columns,
-    loss,
-    areWhole,
-  }: {
-    linear: LinearModel;
-    columns: readonly number[];
-    loss: RegressionLoss | undefined;
-    areWhole: boolean;
-  },
-  { cells, targets, weights, counts, offsets }: SampledRows,
-  outputSums: readonly OutputSums[],
-): void {
-  // The last column belongs to the intercept.
-  const x = new Float64Array(columns.length + 1).fill(1);
-  const width = cells.length / weights.length;
-  for (const [row, target] of targets.entries()) {
-    const rowCells = cells.subarray(row * width, (row + 1) * width);
-    const scores = computeLinearScores(linear, rowCells);
-    for (let i = 0; i < columns.length; i++) x[i] = rowCells[columns[i]!]!;
-    const [weight, count] = [weights[row]!, counts[row]!];
-    // Integer weights are frequencies, of rows with independent errors. Others are sampling weights.
-    const gradientWeight = areWhole ? weight / Math.sqrt(count) : weight;
-    for (const [k, sums] of outputSums.entries()) {
-      const classIndex = outputSums.length === 1 ? 1 : k;
-      const score = selectExplainedScore(scores, classIndex);
-      const { gradient, hessian } =
-        linear.outputs > 1
-          ? computeClassDerivatives(score, target === classIndex)
-          : computeRegressionDerivatives(loss, target, score + offsets[row]!);
-      addSandwichMoments(sums, x, {
-        gradient: gradientWeight * gradient,
-        hessian: weight * hessian,
-      });
-      sums.predicted += count * toDisplayValue(linear.unit, score);
-      sums.rows += count;
-    }
-  }
-}
-
 async function allReduceSums({ world }: Session, outputSums: readonly OutputSums[]): Promise<void> {
   if (world.size === 1) return;
   const local = outputSums.map(({ hessians, gradientSquares, predicted, rows }) => {
@@ -160,8 +103,13 @@ async function allReduceSums({ world }: Session, outputSums: readonly OutputSums
 const roundEstimate = (x: number) => Number(x.toPrecision(4));
 
 /** Computes one output's estimate from its sums. `columns`: the columns that have weights. */
-function computeEstimate(sums: OutputSums, data: Samples, columns: readonly number[]): Estimate {
-  const covariances = computeCovariances(sums);
+function computeEstimate(
+  { host }: Session,
+  sums: OutputSums,
+  { data, columns }: { readonly data: Samples; readonly columns: readonly number[] },
+): Estimate {
+  const mark = host.arena.mark();
+  const covariances = computeCovariances(host, sums, columns);
   // Scale the variances from the sample to all rows, and correct for the degrees of freedom.
   const totalWeight = data.weights?.byClass ? data.rows : weightOf(data);
   const rows = data.weights?.areWhole ? totalWeight : data.rows;
@@ -170,7 +118,7 @@ function computeEstimate(sums: OutputSums, data: Samples, columns: readonly numb
   const setError = (column: number, error: number) => {
     errors[column] = roundEstimate(Math.sqrt(factor) * error);
   };
-  columns.forEach((column, i) => setError(column, Math.sqrt(Math.max(0, covariances[i]![i]!))));
+  columns.forEach((column, i) => setError(column, Math.sqrt(Math.max(0, covariances(i, i)))));
   for (const { columns: fieldColumns, feature } of listFields(
     { ...data, features: data.columns },
     true,
@@ -183,6 +131,7 @@ function computeEstimate(sums: OutputSums, data: Samples, columns: readonly numb
     );
     weighted.forEach((column, i) => setError(column, contrastErrors[i]!));
   }
+  host.arena.release(mark);
   return { mean: roundEstimate(sums.predicted / sums.rows), errors };
 }
 
@@ -205,21 +154,12 @@ export function addEstimates<Values, Facts extends LinearFacts>(
     const columns = [...Array(data.columns).keys()].filter((column) =>
       outputs.some((output) => model.getWeight(column, output) !== 0),
     );
-    const outputSums = Array.from({ length: countOutputs(data) }, (): OutputSums => {
-      return { ...createSandwichMoments(columns.length + 1), predicted: 0, rows: 0 };
-    });
-    addRows(
-      {
-        linear: model,
-        columns,
-        loss: fitResult.facts.loss,
-        areWhole: data.weights?.areWhole === true,
-      },
-      sample,
-      outputSums,
-    );
+    const { host } = session;
+    const mark = host.arena.mark();
+    const outputSums = sumSandwichMoments(host, { ...model, loss: fitResult.facts.loss }, sample);
     await allReduceSums(session, outputSums);
-    const estimates = outputSums.map((sums) => computeEstimate(sums, data, columns));
+    const estimates = outputSums.map((sums) => computeEstimate(session, sums, { data, columns }));
+    host.arena.release(mark);
     // A training that diverged has no estimates: its scores are not finite.
     const isFinite = estimates.every(({ mean, errors }) =>
       [mean, ...errors].every(Number.isFinite),
