@@ -1,9 +1,17 @@
-// Small data gets few partitions, and the linear solvers then call their tasks directly.
+// Small data gets few partitions, and solvers then call their tasks directly.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { countSmallPartitions } from '../../src/models/core/parallel/small-data.ts';
 import { callDirectly } from '../../src/models/core/solver/direct.ts';
-import { LogisticRegression, Ridge, Lasso } from '../../src/index.ts';
+import {
+  LogisticRegression,
+  Ridge,
+  Lasso,
+  KMeans,
+  NMF,
+  PCA,
+  DictionaryLearning,
+} from '../../src/index.ts';
 import { createPrng } from '../../src/base/prng.ts';
 
 test('small fits: partitions double with the data, as long as they are fewer than 16', () => {
@@ -35,18 +43,24 @@ test('small fits: only every 32nd step and unknown work go through the scheduler
   );
 });
 
-for (const [Estimator, options] of [
+for (const [Estimator, options, member = 'coef'] of [
   [LogisticRegression, { C: 1 }],
   [Ridge, { alpha: 1 }],
   [Lasso, { alpha: 0.01 }],
+  [KMeans, { nClusters: 7 }, 'clusterCenters'],
+  [PCA, { nComponents: 3 }, 'components'],
+  [NMF, { nComponents: 3 }, 'components'],
+  [DictionaryLearning, { nComponents: 3, maxIter: 5 }, 'components'],
 ] as const) {
   test(`small fits: ${Estimator.name} gives the same model and clocks by plain calls as on two threads`, async () => {
     const prng = createPrng(3);
     const X = Array.from({ length: 2000 }, () => Array.from({ length: 10 }, () => prng.uniform()));
     const y = X.map(([a, b]) => Number(a! - b! + prng.uniform() > 0.5));
-    const fit = (threads: number) => new Estimator({ ...options, threads }).fit(X, y);
+    const fit = (threads: number) =>
+      new Estimator({ ...options, threads }).fit(X, member === 'coef' ? y : undefined);
     const [direct, clocked] = [await fit(1), await fit(2)];
-    assert.equal(direct.coef, clocked.coef);
+    assert.ok(direct[member].length > 0);
+    assert.equal(direct[member], clocked[member]);
     assert.is(direct.summary.clocks, clocked.summary.clocks);
   });
 }

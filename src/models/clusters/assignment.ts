@@ -127,6 +127,8 @@ export const solver = new Solver({
   local: ({ drawn, columns }) => ({ candidates: f32(drawn * columns) }),
   perRow: ({ groups }) => ({ norms: f64(1), near: f32(1), lower: f32(groups), nearest: i32(1) }),
   workBytes: (shape) => shape.workBytes,
+  // Sparse rows may be summed by cluster, after a barrier.
+  hasPlainTasks: ({ isDense }) => isDense,
   // The dense kernel reads its rows three times, so they should stay in the cache.
   chunkRows: ({ isDense, columns }) =>
     isDense ? Math.min(4096, 32 * Math.ceil(2 ** 11 / columns)) : 512,

@@ -29,6 +29,7 @@ export const solver = new Solver({
     parts: f32(k * d),
     results: f64(k + 6),
   }),
+  hasPlainTasks: () => true,
   constants: ['origin', 'unitScales'],
   local: ({ d, k, isDrawn }) => ({ drawn: f32(isDrawn ? k * d : 0) }),
   perRow: ({ width, isDrawn, hasMomentum }) => ({

@@ -105,6 +105,7 @@ const solver = new Solver({
     vectors: f32(k * d),
     values: f64(k + 2),
   }),
+  hasPlainTasks: () => true,
   workBytes: ({ d }) => covarianceWorkBytes(d),
 });
 type Driver = typeof solver.Driver;

@@ -92,6 +92,7 @@ export const solver = new Solver({
     gram: f32(hasGram ? n * n : 0),
     batch: f32(hasGram ? gramBatch * d : 0),
   }),
+  hasPlainTasks: () => true,
   constants: ['scales'],
   workBytes: ({ data, blockSize, hasGram }) =>
     productBytes(data, Math.max(blockSize, hasGram ? gramBatch : 0)),
