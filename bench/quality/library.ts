@@ -15,7 +15,7 @@ export type Fitted = Pick<
   'oobScore' | 'predictIntervals' | 'featureNamesIn' | 'save'
 > &
   Pick<perpetuum.GaussianMixtureModel, 'scoreSamples' | 'scoreSampleOne'> &
-  Pick<perpetuum.FactorModel, 'transform' | 'transformOne' | 'inverseTransform'> &
+  Pick<perpetuum.FactorModel, 'columns' | 'transform' | 'transformOne' | 'inverseTransform'> &
   Pick<perpetuum.NearestNeighborsModel, 'kneighbors' | 'kneighborsOne'> & {
     readonly classes?: readonly string[];
     predict(rows: readonly Row[]): Promise<ArrayLike<number | string>>;

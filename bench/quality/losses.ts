@@ -1,19 +1,13 @@
 // Test losses by row, each with a baseline. Every model is judged by the loss that it is trained for.
 import { countOccurrences, groupBy, sumBy, upTo } from '../../src/base/lists.ts';
-import {
-  findDenseClusters,
-  measureDistances,
-  toPoints,
-  type Point,
-  type Problem,
-} from './points.ts';
-import { labelColumn, type Cell } from './table.ts';
+import { findDenseClusters, measureDistances, toPoints, type Problem } from './points.ts';
+import { labelColumn, listNumeric, type Cell } from './table.ts';
 
-/** By the names of the classes. */
-export type Probabilities = Readonly<Record<string, number>>;
+/** The probabilities of the classes, or the cells of a reconstructed row. */
+export type NamedValues = Readonly<Record<string, number>>;
 
-/** A number, a cluster or a class; or a list: a reconstructed row, or the indices of neighbours. */
-export type Prediction = number | string | Probabilities | readonly number[];
+/** A number, a cluster or a class; named values; or the indices of neighbours. */
+export type Prediction = number | string | NamedValues | readonly number[];
 
 export type Loss = {
   /** The losses of the test rows. They do not depend on the unit of the features. */
@@ -50,9 +44,9 @@ function defineRegressionLoss(loss: (y: number, p: number) => number, level?: nu
   };
 }
 
-function defineClassLoss(loss: (y: string, p: Probabilities) => number): Loss {
+function defineClassLoss(loss: (y: string, p: NamedValues) => number): Loss {
   const toProbabilities = (p: Prediction) =>
-    typeof p === 'object' ? (p as Probabilities) : { [p]: 1 };
+    typeof p === 'object' ? (p as NamedValues) : { [p]: 1 };
   return {
     ofRows: ({ table }, all) =>
       table.test.map((row, i) => loss(String(row[labelColumn]), toProbabilities(all[i]!))),
@@ -64,7 +58,7 @@ function defineClassLoss(loss: (y: string, p: Probabilities) => number): Loss {
   };
 }
 
-const findLikeliest = (p: Probabilities) =>
+const findLikeliest = (p: NamedValues) =>
   Object.keys(p).reduce((best, name) => (p[name]! > p[best]! ? name : best));
 
 /** The squared distance of each row from the mean of the rows in its cluster, over the total variance. Missing values add nothing. */
@@ -100,16 +94,19 @@ const density: Loss = {
 /** A relative error that a few roundings in float32 explain. */
 const rounding = 1e-6;
 
-/** The squared error of a reconstructed row, over the total variance. */
+/** The squared error of a reconstructed row, over the total variance. An absent column counts as its mean. */
 const reconstruction: Loss = {
   ofRows(problem, restored) {
-    const { test, variances } = toPoints(problem);
+    const { test, means, variances } = toPoints(problem);
+    const names = listNumeric(problem.table);
     return test.map((point, i) => {
-      const errors = point.map((x, j) => (x - (restored[i] as Point)[j]!) ** 2);
+      const errors = point.map(
+        (x, j) => (x - ((restored[i] as NamedValues)[names[j]!] ?? means[j]!)) ** 2,
+      );
       return Math.max(sumBy(errors), (rounding * Math.hypot(...point)) ** 2) / sumBy(variances);
     });
   },
-  predictBaseline: (problem) => repeat(problem, toPoints(problem).means),
+  predictBaseline: (problem) => repeat(problem, {}),
 };
 
 const countNeighbours = ({ options }: Problem) => Number(options['nNeighbors'] ?? 5);

@@ -10,11 +10,13 @@ type Output = {
   ofRow(model: Fitted, row: Row): Promise<Prediction> | Prediction;
 };
 
-const nameClasses = ({ classes }: Fitted, probabilities: readonly number[]) =>
-  Object.fromEntries(classes!.map((name, k) => [name, probabilities[k]!]));
+const nameValues = (names: readonly string[], values: ArrayLike<number>) =>
+  Object.fromEntries(names.map((name, k) => [name, values[k]!]));
 
 const restore = async (model: Fitted, codes: Float32Array[]) =>
-  (await model.inverseTransform(codes, { dtype: 'float64' })).map((row) => Array.from(row));
+  (await model.inverseTransform(codes, { dtype: 'float64' })).map((row) =>
+    nameValues(model.columns, row),
+  );
 
 export const outputs = {
   prediction: {
@@ -23,8 +25,8 @@ export const outputs = {
   },
   probabilities: {
     ofRows: async (model, rows) =>
-      (await model.predictProba(rows)).map((p) => nameClasses(model, p)),
-    ofRow: (model, row) => nameClasses(model, model.predictProbaOne(row)),
+      (await model.predictProba(rows)).map((p) => nameValues(model.classes!, p)),
+    ofRow: (model, row) => nameValues(model.classes!, model.predictProbaOne(row)),
   },
   density: {
     ofRows: (model, rows) => model.scoreSamples(rows),

@@ -63,6 +63,10 @@ def extend_clusters(model, X):
     return numpy.where(distances <= model.eps, model.labels_[model.core_sample_indices_][nearest], -1).ravel()
 
 
+def name_values(names, rows):
+    return [dict(zip(names, row)) for row in rows.tolist()]
+
+
 def predict(job):
     train, test = (to_frame(job[part], job['columns']) for part in ('train', 'test'))
     model = create(job['name'], job['options'])
@@ -79,9 +83,9 @@ def predict(job):
     model.fit(X, train.get('outcome'), **weights)
     outputs = {
         'prediction': lambda: extend_clusters(model, X_test) if job['name'] == 'DBSCAN' else model.predict(X_test),
-        'probabilities': lambda: [dict(zip(model.classes_, row)) for row in model.predict_proba(X_test).tolist()],
+        'probabilities': lambda: name_values(model.classes_, model.predict_proba(X_test)),
         'density': lambda: model.score_samples(X_test) - numpy.log(encoder['pipeline'][-1].scale_).sum(),
-        'reconstruction': lambda: model.inverse_transform(model.transform(X_test)),
+        'reconstruction': lambda: name_values([column['name'] for column in job['columns']], model.inverse_transform(model.transform(X_test))),
         'neighbours': lambda: model.kneighbors(X_test, return_distance=False),
     }
     return numpy.asarray(outputs[job['output']]()).tolist()

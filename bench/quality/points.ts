@@ -2,7 +2,7 @@
 import { findIndices, sumBy, upTo } from '../../src/base/lists.ts';
 import { listNumeric, type Row, type Table } from './table.ts';
 
-export type Point = readonly number[];
+type Point = readonly number[];
 
 /** What the models without labels are judged on. The options have the library's names. */
 export type Problem = {

@@ -7,7 +7,7 @@ import { listOnnxInputs, runOnnx, type Cells } from '../../test/helpers/onnx-run
 import { digits } from '../bench.ts';
 import type { Check, Result } from './checks.ts';
 import { loadModel } from './library.ts';
-import type { Prediction, Probabilities } from './losses.ts';
+import type { Prediction, NamedValues } from './losses.ts';
 import { chooseOutput, outputs } from './outputs.ts';
 import type { Cell, Row } from './table.ts';
 
@@ -103,7 +103,7 @@ const checkShap: Check = async (result) => {
   const sums = values.map((row) => row.reduce((sum, value) => sum + value, baseValue));
   const expected = predictions
     .slice(0, comparedRows)
-    .map((p) => (typeof p === 'object' ? (p as Probabilities)[label!]! : p));
+    .map((p) => (typeof p === 'object' ? (p as NamedValues)[label!]! : p));
   return findDifference(expected, sums.map(inverseLinks[scale] ?? Number));
 };
 
