@@ -2,11 +2,13 @@
 // the median of the turns. Wide tiles need Node.js 24 or later, and PERPETUUM_WIDE_TILES=on.
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { createMemory } from '../src/engine/memory/arena.ts';
 import { GEMM_WORK_BYTES, panelBytes } from '../src/engine/memory/bindings/linalg/gemm.ts';
 import { gemm64WorkBytes } from '../src/engine/memory/bindings/linalg/gemm64.ts';
+import { chooseVariant, compileKernels, instantiateKernels } from '../src/engine/memory/kernels.ts';
 import { setWideTiles, usesWideTiles } from '../src/engine/memory/wide-tiles.ts';
 import { digits, parameter, table } from './bench.ts';
-import { allocate, kernels, memory, series } from './kernels/memory.ts';
+import { openJournal } from './journal.ts';
 import { isInstalled } from './peers/programs.ts';
 import { python, pythonHint } from './peers/python.ts';
 
@@ -36,7 +38,18 @@ function startPeer() {
   };
 }
 
-const { gemm, gemm_pack, f64_gemm } = kernels.get(series[0]!)!;
+let next = 65536;
+
+/** Leaves a cache line free, as malloc does: arrays a multiple of 4 KiB apart would make loads wait for unrelated stores. */
+function allocate(size: number): number {
+  const at = next;
+  next = (at + size + 127) & ~63;
+  return at;
+}
+
+const memory = createMemory(256 * 2 ** 20);
+const compiled = compileKernels(chooseVariant({ reproducible: false }));
+const { gemm, gemm_pack, f64_gemm } = instantiateKernels(compiled, memory);
 const [A, B, C] = [allocate(8 * n * n), allocate(8 * n * n), allocate(8 * n * n)];
 const [panels, work] = [allocate(panelBytes(n, n)), allocate(GEMM_WORK_BYTES)];
 const work64 = allocate(gemm64WorkBytes(n));
@@ -64,28 +77,29 @@ function timeOurs(run: () => void, isWide: boolean): number {
 }
 
 const median = (values: readonly number[]) => values.toSorted((a, b) => a - b)[values.length >> 1]!;
-const formatRate = (seconds: readonly number[]) =>
-  digits((2 * n ** 3 * callsPerTurn) / median(seconds) / 1e9);
+const toRate = (seconds: number) => (2 * n ** 3 * callsPerTurn) / seconds / 1e9;
 
-const rows: string[][] = [];
+/** GFLOP/s by turn. */
+const journal = openJournal<{ ours: number[]; theirs: number[]; isWide: boolean }>();
 if (isInstalled('OpenBLAS', [python, '-c', 'import numpy'], pythonHint)) {
   const [peer, isWide] = [startPeer(), usesWideTiles()];
   for (const [type, { view, run }] of Object.entries(products)) {
     for (const at of [A, B]) view(at).forEach((_, i, all) => (all[i] = 1 + (i % 7)));
-    const [ours, theirs]: [number[], number[]] = [[], []];
-    for (let turn = 0; turn < turns; turn++) {
-      ours.push(timeOurs(run, isWide));
-      theirs.push(await peer.time(type));
-    }
-    const ratio = median(ours.map((seconds, turn) => theirs[turn]! / seconds));
-    rows.push([
-      type,
-      isWide ? 'wide' : 'narrow',
-      formatRate(ours),
-      formatRate(theirs),
-      ratio.toFixed(2),
-    ]);
+    await journal.measure(type, async () => {
+      const [ours, theirs]: [number[], number[]] = [[], []];
+      for (let turn = 0; turn < turns; turn++) {
+        ours.push(toRate(timeOurs(run, isWide)));
+        theirs.push(toRate(await peer.time(type)));
+      }
+      return { ours, theirs, isWide };
+    });
   }
   peer.close();
 }
+const rows = journal.records.map(({ id, ours, theirs, isWide }) => [
+  id,
+  isWide ? 'wide' : 'narrow',
+  ...[ours, theirs].map(median).map(digits),
+  median(ours.map((rate, turn) => rate / theirs[turn]!)).toFixed(2),
+]);
 table(`Products of order ${n}, GFLOP/s`, ['type', 'tiles', 'Perpetuum', 'OpenBLAS', 'ratio'], rows);

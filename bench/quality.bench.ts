@@ -5,9 +5,10 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { upTo } from '../src/base/lists.ts';
 import { smoke, table } from './bench.ts';
-import { isInstalled } from './peers/programs.ts';
+import { openJournal } from './journal.ts';
+import { isInstalled, skipsPeers } from './peers/programs.ts';
 import { python, pythonHint } from './peers/python.ts';
-import { qualityChecks, type Result } from './quality/checks.ts';
+import { compareLosses, qualityChecks, type Result } from './quality/checks.ts';
 import { describeJob, drawJob } from './quality/job.ts';
 import { fit, importLibrary, type Trial } from './quality/library.ts';
 import { predict } from './quality/outputs.ts';
@@ -44,58 +45,75 @@ const publicTables = hasTables ? await readPublicTables(library) : [];
 const checks = { ...qualityChecks, ...routeChecks };
 
 /** By check: what is wrong, or false. Checks that do not apply are absent. */
-type Verdicts = Map<string, string | false>;
+type Verdicts = Record<string, string | false>;
+type Judgement = {
+  readonly verdicts: Verdicts;
+  readonly losses?: ReturnType<typeof compareLosses>;
+};
 
 const describeError = (error: unknown) => `error: ${String(error).split('\n')[0]!.slice(0, 200)}`;
 
-async function judge(trial: Trial): Promise<Verdicts> {
+async function judge(trial: Trial): Promise<Judgement> {
   const asked = peer?.predict(trial);
   const fitted = await fit(trial, trial.table.train)
     .then(async (model) => ({ model, predictions: await predict(trial, model, trial.table.test) }))
     .catch(describeError);
   const answer = await asked;
-  if (typeof fitted === 'string') return new Map([['fit', fitted]]);
+  if (typeof fitted === 'string') return { verdicts: { fit: fitted } };
   if (typeof answer === 'string') process.stderr.write(`the peer failed: ${answer}\n`);
   const result: Result = {
     ...trial,
     ...fitted,
     peer: typeof answer === 'string' ? undefined : answer,
   };
-  const verdicts: Verdicts = new Map([['fit', false]]);
+  const verdicts: Verdicts = { fit: false };
   for (const [name, check] of Object.entries(checks)) {
     const verdict = await Promise.resolve(result).then(check).catch(describeError);
-    if (verdict !== undefined) verdicts.set(name, verdict);
+    if (verdict !== undefined) verdicts[name] = verdict;
   }
-  return verdicts;
+  return { verdicts, losses: compareLosses(result) };
 }
 
-const all: Verdicts[] = [];
-const findings: string[][] = [];
+const listFindings = ({ verdicts }: Judgement) =>
+  Object.entries(verdicts)
+    .flatMap(([name, verdict]) => (verdict ? `${name}: ${verdict}` : []))
+    .join('; ')
+    .replaceAll('|', '\\|');
+
+const journal = openJournal<Judgement & { readonly name: string }>();
 for (const number of numbers) {
   const job = drawJob({ seed, number, maxRows: smoke ? 200 : Infinity }, publicTables);
   // What fits into a time budget depends on the machine's load, and a test must not.
   if (smoke && 'budget' in job.options) continue;
-  const folder = mkdtempSync(join(tmpdir(), 'perpetuum-quality-'));
-  const verdicts = await judge({ ...job, library, folder }).finally(() =>
-    rmSync(folder, { recursive: true }),
-  );
-  const wrong = [...verdicts].flatMap(([name, verdict]) => (verdict ? `${name}: ${verdict}` : []));
-  const line = [`${seed}.${number}`, describeJob(job), wrong.join('; ').replaceAll('|', '\\|')];
-  process.stderr.write(`${line.join(' | ')}\n`);
-  all.push(verdicts);
-  if (wrong.length > 0) findings.push(line);
+  const [id, name] = [`${seed}.${number}`, describeJob(job)];
+  await journal.measure(id, async () => {
+    const folder = mkdtempSync(join(tmpdir(), 'perpetuum-quality-'));
+    const judgement = await judge({ ...job, library, folder }).finally(() =>
+      rmSync(folder, { recursive: true }),
+    );
+    process.stderr.write(`${id} | ${name} | ${listFindings(judgement)}\n`);
+    const isPublic = publicTables.some((one) => one.name === job.table.traits[0]);
+    return {
+      name,
+      source: isPublic ? 'public' : 'synthetic',
+      hasDefaults: job.hasDefaults,
+      ...judgement,
+    };
+  });
 }
 peer?.close();
 await library.close();
 
+const all = journal.records;
+const findings = all.filter(listFindings).map((job) => [job.id, job.name, listFindings(job)]);
 table(
   `Seed ${seed}: ${findings.length} of ${all.length} jobs fail a check`,
   ['check', 'jobs', 'failed'],
   ['fit', ...Object.keys(checks)].map((name) => {
-    const verdicts = all.flatMap((verdicts) => (verdicts.has(name) ? [verdicts.get(name)] : []));
+    const verdicts = all.flatMap(({ verdicts }) => verdicts[name] ?? []);
     return [name, `${verdicts.length}`, `${verdicts.filter(Boolean).length}`];
   }),
 );
 if (findings.length > 0) table('Failed jobs', ['job', 'model and table', 'findings'], findings);
 // The smoke size is the sweep's quick part, which the tests run.
-if (findings.length > 0 && smoke) process.exitCode = 1;
+if (findings.length > 0 && skipsPeers) process.exitCode = 1;

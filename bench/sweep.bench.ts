@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { isRevectorizing, revectorizerFlag } from '../src/base/revectorizer.ts';
 import { smoke, table } from './bench.ts';
+import { journalPath } from './journal.ts';
 import { python, pythonHint } from './peers/python.ts';
 
 const root = fileURLToPath(new URL('../../', import.meta.url));
@@ -11,7 +12,11 @@ const imports = 'import sklearn, pandas, lightgbm, xgboost';
 if (process.platform === 'linux' && spawnSync(python, ['-c', imports]).status === 0) {
   const script = [`${root}bench/sweep/sweep.py`, root, '--node', process.execPath];
   if (isRevectorizing()) script.push(`--node-option=${revectorizerFlag}`);
-  const options = process.argv.slice(2).filter((word) => word !== '--smoke');
+  if (journalPath !== undefined) script.push('--out', journalPath);
+  const options = process.argv
+    .slice(2)
+    .filter((word) => word !== '--smoke')
+    .map((word) => (word === '--wide' ? `--wide=${revectorizerFlag}` : word));
   const size = smoke ? ['--count', '2', '--max-rows', '200'] : [];
   const { status } = spawnSync(python, ['-B', ...script, ...size, ...options], {
     stdio: 'inherit',

@@ -1,91 +1,108 @@
-// npm run bench [-- --only NAME] [--smoke]: runs each *.bench.ts in bench/, one at a time, in its own process. Prints
-// the tables and saves them, with a description of the machine, in bench/results/. Other options go to the benchmarks.
-// --no-build keeps the build of the previous run, even if sources have changed.
-import { spawnSync } from 'node:child_process';
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { arch, cpus, platform } from 'node:os';
-import { dirname, join, parse } from 'node:path';
+// npm run bench -- --seed N [--minutes N] [--smoke]
+//   Measures all steps, or resumes them, and generates the manual's figures.
+// npm run bench -- --only NAME [--save] [--no-build] …
+//   Runs one benchmark, which gets the other options. --save writes its tables to bench/results. --no-build keeps the previous build.
+import { cpSync } from 'node:fs';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { resultPath } from './docs/bench-results.mjs';
+import { writeReport, writeRun } from './benchmarks/results.mjs';
+import { listMeasuredFiles, runNode, runSteps } from './benchmarks/run.mjs';
+import { listSteps } from './benchmarks/steps.mjs';
+import { writePages } from './docs/benchmarks/pages.mjs';
 import { nodeOptions, root, setup, setupTests } from './setup.mjs';
 
 setup();
 setupTests();
+const { describeCommit, describeMachine, findPeers } = await import('./benchmarks/environment.mjs');
 const { buildKernels } = await import('./kernels/modules.mjs');
 const { bundlePackage } = await import('./bundles/dist.mjs');
 const { bundleTests } = await import('./tests/bundle.mjs');
 const { listBenchmarks } = await import('./tests/files.mjs');
-
 const { importSource } = await import('./bundles/import-source.mjs');
-const { listRevectorizerFlags } = await importSource(join(root, 'src/base/revectorizer.ts'));
-// With PERPETUUM_WIDE_TILES=on, the benchmarks' own processes get wide tiles too.
-const wideFlags = listRevectorizerFlags(false);
+const tiles = await importSource(join(root, 'src/base/revectorizer.ts'));
 
-const onlyAt = process.argv.indexOf('--only');
-const only = (onlyAt > 0 && process.argv[onlyAt + 1]) || '';
-const smoke = process.argv.includes('--smoke');
-
-const options = process.argv.filter(
-  (word, i) => word !== '--no-build' && i > 1 && i !== onlyAt && i !== onlyAt + 1,
-);
-
-/** Results and docs do not make the tree dirty. */
-function describeCommit() {
-  const git = (...args) => spawnSync('git', args, { cwd: root, encoding: 'utf8' }).stdout?.trim();
-  const changes = git('diff', '--name-only', 'HEAD', '--', ':!bench/results', ':!docs');
-  return (git('rev-parse', '--short', 'HEAD') || 'unknown') + (changes ? '-dirty' : '');
+function refuse(message) {
+  console.error(message);
+  process.exit(2);
 }
 
-/** Each list of the sweep has its own results. */
-function nameResults(benchmark) {
-  if (benchmark !== 'sweep') return benchmark;
-  const known = { list: { type: 'string' }, jobs: { type: 'string' } };
-  const { jobs, list = 'first' } = parseArgs({ options: known, strict: false }).values;
-  return `sweep/${parse(jobs ?? list).name}`;
-}
-
-function describeMachine() {
-  const compiler = spawnSync('cc', ['--version'], { encoding: 'utf8' });
-  return [
-    `- machine: ${cpus()[0]?.model.trim() ?? arch()}, ${cpus().length} cores, ${platform()} ${arch()}`,
-    `- Node ${[process.versions.node, ...wideFlags].join(' ')}`,
-    `- C compiler: ${compiler.stdout?.split('\n')[0] || 'none'}`,
-    `- date: ${new Date().toISOString().slice(0, 10)}`,
-    `- commit: ${describeCommit()}`,
-    ...(options.length > 0 ? [`- options: \`${options.join(' ')}\``] : []),
-  ].join('\n');
-}
-
-const machine = describeMachine();
-const benchmarks = listBenchmarks().filter(({ path }) =>
-  path.slice('bench/'.length).includes(only),
-);
-if (benchmarks.length === 0) console.error(`no benchmark's name has "${only}" in it`);
-else if (!process.argv.includes('--no-build')) {
+async function build(benchmarks) {
   await buildKernels();
   await bundlePackage();
   await bundleTests({ benchmarks });
 }
-let failed = benchmarks.length === 0;
-for (const benchmark of benchmarks) {
-  const name = nameResults(benchmark.path.slice('bench/'.length, -'.bench.ts'.length));
-  console.error(`${name} …`);
-  const flags = [...nodeOptions, ...wideFlags, join(root, 'build/test', `${benchmark.name}.js`)];
-  const result = spawnSync(process.execPath, [...flags, ...options], {
-    cwd: root,
-    encoding: 'utf8',
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  process.stdout.write(result.stdout);
-  if (result.status !== 0) {
-    console.error(`${name}: failed, exit ${result.status ?? result.signal}`);
-    failed = true;
-  } else if (!smoke) {
-    // Results mirror the folder layout of the benchmarks.
-    const results = resultPath(name);
-    mkdirSync(dirname(results), { recursive: true });
-    const head = `# ${name}\n\n${machine}\n\n`;
-    writeFileSync(results, head + result.stdout.trimEnd() + '\n');
+
+const listArguments = (name, flags) => [
+  ...nodeOptions,
+  ...flags,
+  join(root, 'build/test', `${name}.bench.js`),
+];
+
+async function runOne(name, words) {
+  const benchmark = listBenchmarks().find((found) => found.name === `${name}.bench`);
+  if (benchmark === undefined) refuse(`There is no benchmark "${name}": see bench/README.md.`);
+  if (!words.includes('--no-build')) await build([benchmark]);
+  const origin = { ...describeMachine(), ...describeCommit(listMeasuredFiles(name)) };
+  const options = words.filter((word) => !['--no-build', '--save'].includes(word));
+  // With PERPETUUM_WIDE_TILES=on, the benchmark's own process gets wide tiles too.
+  const args = [...listArguments(name, tiles.listRevectorizerFlags(false)), ...options];
+  const { report, failure } = await runNode(args, process.env);
+  if (!failure && words.includes('--save')) {
+    writeReport(root, { name, report }, origin);
+    writePages(root);
   }
+  return [{ name, failure }];
 }
-process.exitCode = failed ? 1 : 0;
+
+/** Returns the peers' versions, or exits with all that is missing. */
+async function checkRequirements() {
+  const { peers, missing } = findPeers();
+  const lts = tiles.testedNodeVersions.at(-1);
+  if (parseInt(process.versions.node) !== lts || !tiles.canRevectorize())
+    missing.push(`Node.js ${lts} with wide tiles`);
+  if (missing.length > 0) refuse(`Missing: ${missing.join(', ')}. See bench/README.md.`);
+  const network = await importSource(join(root, 'test/helpers/namespaces.ts'));
+  const reason = network.whyNoNamespaces() ?? network.whyNoRates();
+  if (reason) console.error(`The 1 Gbit/s link will be left out: ${reason}.`);
+  return peers;
+}
+
+async function runAll() {
+  const options = {
+    seed: { type: 'string' },
+    minutes: { type: 'string' },
+    smoke: { type: 'boolean' },
+  };
+  const { smoke, seed = smoke && '1', minutes = Infinity } = parseArgs({ options }).values;
+  if (!/^\d+$/.test(seed)) refuse('Pass --seed N, with an integer that nobody has tuned on.');
+  if (!(minutes > 0)) refuse('--minutes takes a positive number.');
+  const conditions = { ...describeMachine(), peers: await checkRequirements(), seed, smoke };
+  const steps = listSteps(seed, smoke).map((step) => {
+    const program = listArguments(
+      step.benchmark,
+      step.hasWideTiles ? [tiles.revectorizerFlag] : [],
+    );
+    return { ...step, args: [...program, ...step.options, ...(smoke ? ['--smoke'] : [])] };
+  });
+  await build(listBenchmarks());
+  const origin = describeCommit(steps.flatMap(({ benchmark }) => listMeasuredFiles(benchmark)));
+  if (!smoke && origin.commit.endsWith('-dirty')) refuse('Commit the measured code first.');
+  const outcomes = await runSteps(steps, { conditions, minutes: Number(minutes) });
+  const folder = smoke ? join(root, 'build/bench/preview') : root;
+  if (smoke)
+    cpSync(join(root, 'bench/results'), join(folder, 'bench/results'), { recursive: true });
+  writeRun(folder, outcomes, { ...origin, ...conditions });
+  writePages(folder);
+  console.error(`Wrote ${join(folder, 'docs/benchmarks.md')}`);
+  return outcomes;
+}
+
+const words = process.argv.slice(2);
+const onlyAt = words.indexOf('--only');
+const outcomes = await (onlyAt < 0
+  ? runAll()
+  : runOne(words[onlyAt + 1], words.toSpliced(onlyAt, 2)));
+for (const { name, failure } of outcomes.filter((outcome) => outcome.failure)) {
+  console.error(`${name} is incomplete: ${failure}`);
+  process.exitCode = 1;
+}

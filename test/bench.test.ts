@@ -1,13 +1,13 @@
-// Every benchmark runs at its smoke size: benchmarks of a single process always, the others with the long suites.
+// Every benchmark runs at its smoke size: the quickest always, the others with the long suites.
 import { spawnSync } from 'node:child_process';
-import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { all } from './helpers/long.ts';
 
 const here = fileURLToPath(new URL('./', import.meta.url));
-const quick = ['parse', 'transport', 'wire'].map((name) => `${name}.bench.js`);
+const quick = ['blas.bench.js'];
 const benches = readdirSync(here).filter(
   (file) => file.endsWith('.bench.js') && (all || quick.includes(file)),
 );
@@ -25,10 +25,10 @@ test('benchmarks: the benchmark files are found', () => {
   assert.ok(benches.length >= quick.length, benches.join());
 });
 
-test('benchmark results: each file names its commit', () => {
+test('benchmark results: each report names its commit', () => {
   const folder = `${here}../../bench/results/`;
   const unnamed = readdirSync(folder, { recursive: true, encoding: 'utf8' })
-    .filter((file) => statSync(folder + file).isFile())
+    .filter((file) => file.endsWith('.md'))
     .filter(
       (file) => !/^- commit: [\da-f]{7,}\b(?!-dirty)/m.test(readFileSync(folder + file, 'utf8')),
     );

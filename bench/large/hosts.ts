@@ -2,7 +2,8 @@
 import { mkdtempSync, readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath, pathToFileURL } from 'node:url';
-import { run, type Done } from '../command.ts';
+import type { TrainDone } from '../../src/jobs/job.ts';
+import { run } from '../command.ts';
 import type { Usage } from '../programs/usage.ts';
 
 /** A file of the build. */
@@ -10,7 +11,7 @@ export const built = (file: string) => fileURLToPath(new URL(`./${file}`, import
 
 export type ResourceUsage = {
   /** Undefined: the hosts had no memory for it. */
-  readonly done: Done | undefined;
+  readonly done: TrainDone | undefined;
   /** Peak memory of each host, the largest first. */
   readonly bytes: readonly number[];
   /** User and system time of all processes. */
@@ -38,7 +39,7 @@ export function trainOn(hosts: number, args: readonly string[], folder: string):
   // The launcher takes less than any host.
   const bytes = all.map((own) => own.bytes).sort((a, b) => b - a);
   return {
-    done: last === undefined ? undefined : (JSON.parse(last) as Done),
+    done: last === undefined ? undefined : (JSON.parse(last) as TrainDone),
     bytes: bytes.slice(0, hosts),
     seconds: all.reduce((sum, own) => sum + own.seconds, 0),
   };

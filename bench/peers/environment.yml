@@ -6,8 +6,6 @@ dependencies:
   - scikit-learn=1.9
   - lightgbm=4.7
   - py-xgboost=3.4=cpu*
-  - catboost=1.2
-  - faiss-cpu=1.10
   - polars=1.44
   - pandas
   - threadpoolctl

@@ -26,6 +26,12 @@ const getLoss = ({ spec }: Trial): Loss => losses[spec.loss];
 const score = (trial: Trial, predictions: readonly Prediction[]) =>
   getLoss(trial).ofRows(trial, predictions);
 
+/** The mean test losses of a classifier or regressor, and of its peer. */
+export function compareLosses(result: Result) {
+  if (result.peer === undefined || result.spec.target === 'none') return undefined;
+  return { ours: mean(score(result, result.predictions)), peer: mean(score(result, result.peer)) };
+}
+
 /** Says so if the mean of `own` is above `factor` times that of `reference`, on the same rows. */
 function findExcess(trial: Trial, [own, reference]: readonly [number[], number[]], factor: number) {
   const allow = (loss: number) =>

@@ -1,4 +1,4 @@
-// The public tables of the defaults benchmark, each split at random.
+// The public tables of R packages, each split at random.
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { work } from '../peers/data.ts';

@@ -30,9 +30,6 @@ export type Probe = {
   readonly onSpawn: (child: ChildProcess) => void;
 };
 
-/** Seconds on the critical path, and of all threads. */
-export type PathTimes = Readonly<Record<'path' | 'work', number>>;
-
 function sampleProcessTree(pid: string, seconds: Sample['seconds'] = {}): Sample['seconds'] {
   const read = (path: string) => readFileSync(`/proc/${pid}/task/${path}`, 'utf8');
   try {
@@ -46,7 +43,7 @@ function sampleProcessTree(pid: string, seconds: Sample['seconds'] = {}): Sample
   return seconds;
 }
 
-function sumWindows(samples: readonly Sample[], findRole: (id: string) => Role): PathTimes {
+function sumWindows(samples: readonly Sample[], findRole: (id: string) => Role): number {
   const latest = new Map<string, number>();
   let start = new Map(latest);
   let [path, inProgram] = [0, false];
@@ -66,14 +63,14 @@ function sumWindows(samples: readonly Sample[], findRole: (id: string) => Role):
     start = new Map(latest);
     inProgram = sample.inProgram ?? inProgram;
   }
-  return { path, work: sumBy([...latest.values()]) };
+  return path;
 }
 
-/** `run` must pin the command to one core. In a command without the preload, every thread counts as a worker. */
+/** `run` must pin the command to one core. */
 export async function measurePath<Run>(
   cores: number,
   run: (probe: Probe) => Promise<Run>,
-): Promise<Run & PathTimes> {
+): Promise<Run & { readonly path: number }> {
   const folder = mkdtempSync(join(tmpdir(), 'perpetuum-path-'));
   const log = join(folder, 'log');
   writeFileSync(log, '');
@@ -99,7 +96,7 @@ export async function measurePath<Run>(
     samples.sort((a, b) => a.at - b.at);
     return {
       ...result,
-      ...sumWindows(samples, (id) => roles.get(id) ?? (roles.size > 0 ? 'pool' : 'worker')),
+      path: sumWindows(samples, (id) => roles.get(id) ?? 'pool'),
     };
   } finally {
     rmSync(folder, { recursive: true });

@@ -51,7 +51,7 @@ class TextFile {
   }
 }
 
-export function createRandom({ uniform, below }: Prng) {
+function createRandom({ uniform, below }: Prng) {
   /** Nearly normal: three uniform numbers, scaled to variance 1. */
   const normal = () => 2 * (uniform() + uniform() + uniform()) - 3;
   return {
@@ -62,69 +62,11 @@ export function createRandom({ uniform, below }: Prng) {
     zipf: (count: number, shift = 1) =>
       Math.min(count - 1, Math.floor(shift * Math.expm1(uniform() * Math.log1p(count / shift)))),
     coin: (logit: number) => (uniform() * (1 + Math.exp(-logit)) < 1 ? 1 : 0),
-    /** A vocabulary of `size` random words for each of `count` topics. */
-    topics: (count: number, size: number, words: number) =>
-      Array.from({ length: count }, () => Int32Array.from({ length: size }, () => below(words))),
   };
 }
-export type Random = ReturnType<typeof createRandom>;
+type Random = ReturnType<typeof createRandom>;
 /** Returns a function that writes one row. */
 type Generator = (random: Random, file: TextFile) => (row: number) => void;
-
-/** Calls `visit` with each distinct word, in ascending order, and its count. */
-function countWords(words: Int32Array, visit: (word: number, count: number) => void): void {
-  words.sort();
-  for (let first = 0, last = 1; first < words.length; last++) {
-    if (words[last] === words[first]) continue;
-    visit(words[first]!, last - first);
-    first = last;
-  }
-}
-
-/** Normalized tf-idf vectors of documents that lean towards the words of their class. */
-const createDocuments =
-  (columns: number, classes: number, target: 'class' | 'number'): Generator =>
-  (random, file) => {
-    const vocabularies = random.topics(classes, 3000, columns);
-    const effects = Float32Array.from({ length: columns }, () =>
-      random.below(20) === 0 ? 10 * random.uniform() - 5 : 0,
-    );
-    const [drawn, words, values] = [
-      new Int32Array(150),
-      new Int32Array(150),
-      new Float64Array(150),
-    ];
-    return () => {
-      const [main, other, length] = [
-        random.zipf(classes, 5),
-        random.below(classes),
-        30 + random.below(120),
-      ];
-      for (let i = 0; i < length; i++) {
-        const share = random.uniform();
-        const vocabulary = vocabularies[share < 0.1 ? main : other]!;
-        drawn[i] = share < 0.15 ? vocabulary[random.zipf(3000, 10)]! : random.zipf(columns, 3);
-      }
-      let [count, squares, signal] = [0, 0, 0];
-      countWords(drawn.subarray(0, length), (word, times) => {
-        const value = Math.sqrt(times) * Math.log(2 + word / 8);
-        words[count] = word;
-        values[count++] = value;
-        squares += value * value;
-        signal += value * effects[word]!;
-      });
-      const norm = Math.sqrt(squares);
-      if (target === 'class') file.integer(main);
-      else file.decimal(signal / norm + 0.3 * random.normal());
-      for (let i = 0; i < count; i++)
-        file
-          .text(' ')
-          .integer(words[i]! + 1)
-          .text(':')
-          .decimal(values[i]! / norm);
-      file.endLine();
-    };
-  };
 
 /** The sum, over all pairs of `columns`, of the dot product of their factors. */
 function sumInteractions(factors: Float32Array, rank: number, columns: Int32Array): number {
@@ -215,40 +157,12 @@ const ratings: Generator = (random, file) => {
   };
 };
 
-/** Like the NYTimes corpus: word counts of documents that mix five of 100 topics. */
-const corpus: Generator = (random, file) => {
-  const words = 50_000;
-  const vocabularies = random.topics(100, 4000, words);
-  return () => {
-    const topics = Array.from({ length: 5 }, () => vocabularies[random.zipf(100, 30)]!);
-    const tokens = Int32Array.from({ length: 50 + random.below(300) }, () =>
-      random.uniform() < 0.15
-        ? random.zipf(words, 20)
-        : topics[random.zipf(5)]![random.zipf(4000, 5)]!,
-    );
-    file.integer(0);
-    countWords(
-      tokens,
-      (word, count) =>
-        void file
-          .text(' ')
-          .integer(word + 1)
-          .text(':')
-          .integer(count),
-    );
-    file.endLine();
-  };
-};
-
 const generators = {
   'clicks.svm': createClicks(0, 'train'),
   'pairwise-clicks.svm': createClicks(4, 'train'),
   'pairwise-clicks-test.svm': createClicks(4, 'test'),
-  'news.svm': createDocuments(47_236, 20, 'class'),
-  'prices.svm': createDocuments(500_000, 200, 'number'),
   'particles.csv': particles,
   'ratings.txt': ratings,
-  'corpus.svm': corpus,
 } as const;
 
 export type DataName = keyof typeof generators;

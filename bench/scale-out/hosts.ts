@@ -1,5 +1,5 @@
 // Runs a whole training on hosts that are pinned to cores, and returns its times.
-import { spawn, type ChildProcess } from 'node:child_process';
+import { spawn } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
@@ -15,8 +15,8 @@ import {
   withNet,
   type NetHost,
 } from '../../test/helpers/namespaces.ts';
-import { smoke } from '../bench.ts';
 import { built } from '../large/hosts.ts';
+import { skipsPeers } from '../peers/programs.ts';
 import type { Usage } from '../programs/usage.ts';
 import type { Probe } from './critical-path.ts';
 
@@ -24,25 +24,16 @@ export type HostsRun = {
   readonly wall: number;
   /** Processor seconds by rank. */
   readonly cpu: readonly number[];
-  /** The part of `cpu` that was spent in the model's training. */
-  readonly trainingCpu: readonly number[];
-  /** Peak memory by rank. */
-  readonly bytes: readonly number[];
   readonly done: TrainDone;
 };
 
-export type HostsOptions = {
+type HostsOptions = {
   /** The namespaces of the hosts; by default they use the loopback interface. */
   readonly network?: readonly NetHost[];
-  readonly firstCore?: number;
   /** Threads, and cores, of each host; default 1. */
   readonly threads?: number;
   /** Measures the critical path of a single host, whose threads then share one core. */
   readonly probe?: Probe;
-  /** Whether the command saves the model; default true. */
-  readonly save?: boolean;
-  /** Receives each host's process, in the order of their ranks. */
-  readonly onSpawn?: (child: ChildProcess) => void;
 };
 
 export async function findFreePort(): Promise<number> {
@@ -64,16 +55,23 @@ export async function warmFiles(words: readonly string[]): Promise<void> {
   }
 }
 
+/** Several times the longest run: a command that hangs must not hold up the others. */
+const timeoutMs = 180_000;
+
+/** Like `Promise.all`, but a failure waits for the other processes, which would disturb the next run. */
+export const awaitAll = (runs: readonly Promise<string>[]) =>
+  Promise.allSettled(runs).then(() => Promise.all(runs));
+
 /** Runs a command on `cores` cores from `firstCore` on, and returns its standard output. @throws if it fails */
 export async function runPinned(
   firstCore: number,
   command: readonly string[],
   env: NodeJS.ProcessEnv = {},
-  { cores = 1, onSpawn }: { cores?: number; onSpawn?: HostsOptions['onSpawn'] } = {},
+  { cores = 1, onSpawn }: { cores?: number; onSpawn?: Probe['onSpawn'] | undefined } = {},
 ): Promise<string> {
   const list = Array.from({ length: cores }, (_, i) => (firstCore + i) % availableParallelism());
   const words = ['-c', list.join(), ...command];
-  const child = spawn('taskset', words, { env: { ...process.env, ...env } });
+  const child = spawn('taskset', words, { env: { ...process.env, ...env }, timeout: timeoutMs });
   onSpawn?.(child);
   let [out, err] = ['', ''];
   child.stdout.on('data', (chunk) => (out += chunk));
@@ -87,22 +85,15 @@ export function parseDone<Done>(output: string): Done {
   return JSON.parse(output.split('\n').find((line) => line.includes('"event":"done"'))!) as Done;
 }
 
-const sumUsage = (folder: string, name: keyof Usage) =>
+const sumSeconds = (folder: string) =>
   readdirSync(folder)
     .map((file) => JSON.parse(readFileSync(join(folder, file), 'utf8')) as Usage)
-    .reduce((sum, usage) => sum + usage[name], 0);
+    .reduce((sum, usage) => sum + usage.seconds, 0);
 
 export async function trainPinned(
   hosts: number,
   args: readonly string[],
-  {
-    network,
-    firstCore = 0,
-    threads = 1,
-    save = true,
-    probe,
-    onSpawn = probe?.onSpawn,
-  }: HostsOptions = {},
+  { network, threads = 1, probe }: HostsOptions = {},
 ): Promise<HostsRun> {
   process.stderr.write(
     `${args.join(' ')} on ${hosts} × ${threads}${network ? ', over the link' : ''} …\n`,
@@ -119,33 +110,30 @@ export async function trainPinned(
     pathToFileURL(built('usage.js')).href,
     built('cli.js'),
   ];
-  const out = save ? ['--out', join(folder, 'model')] : [];
+  const out = ['--out', join(folder, 'model')];
   const train = ['train', ...args, '--threads', `${threads}`, ...out, '--json', '--quiet'];
   await warmFiles(args);
   const startMs = performance.now();
   try {
-    const outputs = await Promise.all(
+    const outputs = await awaitAll(
       usage.map((PERPETUUM_BENCH_USAGE, rank) => {
         const master = `${address}:${port}`;
         const place = ['--host-rank', `${rank}`, '--world-size', `${hosts}`, '--master', master];
         const options = [...(hosts > 1 ? place : []), ...(network ? ['--secret', secret] : [])];
         const command = [...(network?.[rank]!.within ?? []), ...node, ...train, ...options];
         return runPinned(
-          firstCore + rank * threads,
+          rank * threads,
           command,
           { ...probe?.env, PERPETUUM_BENCH_USAGE },
-          { cores: probe ? 1 : threads, onSpawn },
+          { cores: probe ? 1 : threads, onSpawn: probe?.onSpawn },
         );
       }),
     );
     const wall = (performance.now() - startMs) / 1000;
     process.stderr.write(`  ${args[0]}: ${wall.toFixed(1)} s\n`);
-    const sum = (name: keyof Usage) => usage.map((path) => sumUsage(path, name));
     return {
       wall,
-      cpu: sum('seconds'),
-      trainingCpu: sum('trainingSeconds'),
-      bytes: sum('bytes'),
+      cpu: usage.map(sumSeconds),
       done: parseDone(outputs[0]!),
     };
   } finally {
@@ -155,14 +143,14 @@ export async function trainPinned(
 
 /** Whether `trainOverLink` can run. Prints the reason if not. */
 export function canShapeLink(): boolean {
-  const reason = smoke ? 'a smoke run' : (whyNoNamespaces() ?? whyNoRates());
+  const reason = skipsPeers ? 'a smoke run' : (whyNoNamespaces() ?? whyNoRates());
   if (reason !== undefined) console.log(`LEFT OUT: the 1 Gbit/s link (${reason})\n`);
   return reason === undefined;
 }
 
 /** Trains on two hosts, over a 1 Gbit/s link with TLS between network namespaces. */
-export const trainOverLink = (args: readonly string[], options: HostsOptions = {}) =>
+export const trainOverLink = (args: readonly string[]) =>
   withNet(2, (network) => {
     for (const host of network) host.rate(1000);
-    return trainPinned(2, args, { ...options, network });
+    return trainPinned(2, args, { network });
   });

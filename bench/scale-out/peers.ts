@@ -1,22 +1,14 @@
-// Distributed LightGBM and XGBoost on pinned workers.
-// Each worker reads a file of its own rows; splitting the data is not timed.
-import { existsSync, readFileSync, writeFileSync } from 'node:fs';
+// The peers of the scale-out jobs, on pinned cores. Their times include startup and reading the files.
+import { existsSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { work } from '../peers/data.ts';
 import { isInstalled } from '../peers/programs.ts';
 import { python, pythonHint } from '../peers/python.ts';
-import { findFreePort, parseDone, runPinned, warmFiles, type HostsOptions } from './hosts.ts';
+import { awaitAll, findFreePort, parseDone, runPinned, warmFiles } from './hosts.ts';
+import type { Run, Setups } from './setups.ts';
 
-const script = fileURLToPath(new URL('../../bench/scale-out/boosting.py', import.meta.url));
-
-type PeerOptions = Pick<HostsOptions, 'firstCore' | 'threads' | 'onSpawn'> & {
-  readonly trees: number;
-  readonly workers: 1 | 2;
-};
-
-export const listBoostingPeers = (): readonly string[] =>
-  ['LightGBM', 'XGBoost'].filter((peer) =>
-    isInstalled(peer, [python, '-c', `import polars, ${peer.toLowerCase()}`], pythonHint),
-  );
+const sources = fileURLToPath(new URL('../../bench/scale-out/', import.meta.url));
 
 function splitInHalves(path: string): readonly string[] {
   const halves = [0, 1].map((half) => path.replace(/\.csv$/, `.${half}.csv`));
@@ -24,37 +16,38 @@ function splitInHalves(path: string): readonly string[] {
   const bytes = readFileSync(path);
   const [header, middle] = [bytes.indexOf('\n') + 1, bytes.indexOf('\n', bytes.length >> 1) + 1];
   writeFileSync(halves[0]!, bytes.subarray(0, middle));
-  writeFileSync(halves[1]!, Buffer.concat([bytes.subarray(0, header), bytes.subarray(middle)]));
+  writeFileSync(`${path}.part`, Buffer.concat([bytes.subarray(0, header), bytes.subarray(middle)]));
+  renameSync(`${path}.part`, halves[1]!);
   return halves;
 }
 
-export async function trainPeer(
-  peer: string,
-  path: string,
-  { trees, workers, firstCore = 0, threads = 1, onSpawn }: PeerOptions,
-) {
-  // The threads of a worker share its core, so they must not spin.
-  const env = {
-    OMP_NUM_THREADS: `${threads}`,
-    POLARS_MAX_THREADS: `${threads}`,
-    OMP_WAIT_POLICY: 'passive',
-    OPENBLAS_NUM_THREADS: '1',
-  };
-  process.stderr.write(`${peer} on ${workers} × ${threads} …\n`);
-  const files = workers === 1 ? [path] : splitInHalves(path);
-  const ports = (await Promise.all(files.map(findFreePort))).join();
-  await warmFiles(files);
+async function runWorkers(commands: readonly (readonly string[])[]): Promise<Run> {
+  const env = { OMP_NUM_THREADS: '1', POLARS_MAX_THREADS: '1', OPENBLAS_NUM_THREADS: '1' };
+  await warmFiles(commands.flat());
   const startMs = performance.now();
-  const [output] = await Promise.all(
-    files.map((file, rank) =>
-      runPinned(
-        firstCore + rank,
-        [python, script, peer.toLowerCase(), file, `${trees}`, `${rank}`, ports],
-        env,
-        { onSpawn },
-      ),
-    ),
-  );
-  const wall = (performance.now() - startMs) / 1000;
-  return { wall, ...parseDone<{ version: string; loss: number }>(output!) };
+  const [output] = await awaitAll(commands.map((command, core) => runPinned(core, command, env)));
+  const seconds = (performance.now() - startMs) / 1000;
+  return { seconds, loss: parseDone<{ loss: number }>(output!).loss };
+}
+
+/** Each worker reads a file of its own rows; splitting the data is not timed. */
+export function prepareLightGbm(path: string, trees: number): Setups {
+  if (!isInstalled('LightGBM', [python, '-c', 'import polars, lightgbm'], pythonHint)) return {};
+  const files = splitInHalves(path);
+  return {
+    async LightGBM() {
+      const ports = (await Promise.all(files.map(findFreePort))).join();
+      const script = [python, `${sources}boosting.py`];
+      return runWorkers(files.map((file, rank) => [...script, file, `${trees}`, `${rank}`, ports]));
+    },
+  };
+}
+
+/** One epoch of fm.c, with WebAssembly's vector width. */
+export function prepareCLoop(train: string, test: string): Setups {
+  const program = join(work, 'fm');
+  const flags = ['-O3', '-ffast-math', ...(process.arch === 'x64' ? ['-msse4.2'] : [])];
+  const compile = ['cc', ...flags, '-o', program, `${sources}fm.c`, '-lm'];
+  if (!isInstalled('the C loop', compile, 'it needs a C compiler')) return {};
+  return { 'C loop': () => runWorkers([[program, train, test, '1']]) };
 }

@@ -12,25 +12,30 @@ def line_of(record):
     seconds = lambda r: '>' * bool(r.get('capped') or r.get('missed')) + f"{r.get('seconds', np.nan):.{4 if 'repeats' in record['job'] else 2}f}"
     both = lambda key, form: ' / '.join(format(r[key], form) if key in r else '–' for r in (ours, peer))
     state = ours.get('error') or f"{ours.get('passes', '')}" + ', not converged' * (ours.get('converged') is False)
-    ratio = ours.get('seconds', np.nan) / peer.get('seconds', np.nan)
-    cells = [jobs.name_of(record['job']), seconds(ours), f"{seconds(peer)} {peer.get('name', '')}", f'{ratio:.3f}',
+    ratio = ', wide '.join(f'{value:.3f}' for value in record['ratios'].values()) or '–'
+    cells = [jobs.name_of(record['job']), seconds(ours), f"{seconds(peer)} {peer.get('name', '')}", ratio,
              both('megabytes', '.0f'), both('loss', '.6g') + ', worse' * has_worse_loss(record), state]
     return '| ' + ' | '.join(cells).replace('nan', '–') + ' |'
 
 
-def our_seconds(record):
+def our_seconds(record, side='ours'):
     """A job that failed or reached its limit counts as infinitely slow."""
-    return np.inf if record['ours'].get('capped') else record['ours'].get('seconds', np.inf)
+    return np.inf if record[side].get('capped') else record[side].get('seconds', np.inf)
+
+
+def ratio_of(record, side):
+    """The CPU clock can miss a peer's very short run, which then counts as a millisecond."""
+    return our_seconds(record, side) / (record['peer']['seconds'] or 0.001)
 
 
 def has_worse_loss(record):
     ours, peer = record['ours'].get('loss'), record['peer'].get('loss')
-    return None not in (ours, peer) and not ours <= peer + (record['slack'] or 0.01) * abs(peer)
+    return None not in (ours, peer) and not np.isnan(peer) and not ours <= peer + (record['slack'] or 0.01) * abs(peer)
 
 
 def summary_of(records):
-    def median_row(name, limit, chosen):
-        ratios = [our_seconds(r) / r['peer']['seconds'] for r in chosen if 'seconds' in r['peer']] or [np.nan]
+    def median_row(name, limit, chosen, side='ours'):
+        ratios = [r['ratios'][side] for r in chosen if side in r['ratios']] or [np.nan]
         result = f'{np.median(ratios):.2f} (worst {max(ratios):.2f})'.replace('nan', '–')
         return f'median ratio, {name}', f'at most {limit}', result, np.median(ratios) <= limit
 
@@ -39,6 +44,8 @@ def summary_of(records):
         return name, '0', f"{len(ids)}: {', '.join(ids)}" if ids else '0', not ids
 
     rows = [median_row('all jobs', 0.8, records)]
+    if any('wide' in r for r in records):
+        rows.append(median_row('all jobs, wide tiles', 0.6, records, 'wide'))
     for model in dict.fromkeys(r['job']['model'] for r in records):
         rows.append(median_row(model, 2.0 if model in ('pca', 'dnn') else 1.0 if model in lists.THIRD else 1.3, [r for r in records if r['job']['model'] == model]))
     rows += [

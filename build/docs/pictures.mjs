@@ -7,8 +7,7 @@ import { gunzipSync } from 'node:zlib';
 import { BoostingRegressor, Cnn, Kmeans, Lda, LogisticRegression, Mf, Pca, close } from 'perpetuum';
 import { dashboard } from './dashboard-picture.mjs';
 import { profile } from './profile-picture.mjs';
-import { benchmarks } from './benchmarks-picture.mjs';
-import { scaleOut } from './scale-out-picture.mjs';
+import { writePages } from './benchmarks/pages.mjs';
 import { root } from '../setup.mjs';
 import { dots, draw, lines, median, round, text, width } from './svg.mjs';
 
@@ -392,6 +391,8 @@ function stalenessMap(file) {
   ]);
 }
 
+const benchmarks = () => writePages(root);
+
 try {
   const numbers = process.argv.find((word) => word.endsWith('.csv'));
   const all = [
@@ -403,7 +404,7 @@ try {
     digits,
     dashboard,
     profile,
-    scaleOut,
+
     benchmarks,
   ];
   const requested = all.filter(({ name }) => process.argv.includes(name));

@@ -36,12 +36,15 @@ export const dots = (points, { fill, size = 5, opacity = 0.75 }) =>
 export const lines = (strokes, { fill, size = 1, opacity = 1 }) =>
   `<path d="${strokes.map(([x, y, u, v]) => `M${round(x)} ${round(y)}L${round(u)} ${round(v)}`).join('')}" stroke="${fill}" stroke-opacity="${opacity}" stroke-width="${size}" fill="none"/>`;
 
-/** Writes a picture of `height` pixels for each theme. */
-export function draw(name, height, paint) {
-  for (const theme of themes) {
+/** A picture of `height` pixels for each theme, as pairs of a path and its contents. */
+export const renderPicture = (name, height, paint) =>
+  themes.map((theme) => {
     const body = paint(theme).flat(Infinity).join('\n');
     const head = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 ${width} ${height}" font-family="system-ui, sans-serif">`;
-    const path = join(root, 'docs/images', `${name}${theme.name}.svg`);
-    writeFileSync(path, `${head}\n${body}\n</svg>\n`);
-  }
+    return [`docs/images/${name}${theme.name}.svg`, `${head}\n${body}\n</svg>\n`];
+  });
+
+export function draw(name, height, paint) {
+  for (const [path, svg] of renderPicture(name, height, paint))
+    writeFileSync(join(root, path), svg);
 }

@@ -1,4 +1,4 @@
-// On many hosts, no host sends and receives much more than the others. bench/scale-out measures jobs of full size.
+// On many hosts, no host sends and receives much more than the others.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';

@@ -31,7 +31,7 @@ export const largeRows = 100_000;
 export const rounds = { usual: 200, found: 500 };
 /** Default shape of trees. Regression trees use all columns: a sample would often lack the decisive column. */
 export const defaultShape = { depth: 6, columnSample: 1 };
-/** Depth for small tables, tuned on half of the public data sets in bench/peers/defaults. */
+/** Depth for small tables, tuned on half of the public data sets in bench/peers/scripts/tables.R. */
 export const smallDepth = 5;
 /** Columns sampled per tree for classification on small tables. `least` and `most` bound their share of all columns. */
 export const columnSampling = { columns: 6, least: 0.2, most: 0.6 };

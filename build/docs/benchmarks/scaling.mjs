@@ -1,0 +1,108 @@
+// The sections on threads and hosts, from `scale-out`. A ratio compares two runs of the same turn.
+import { median } from '../svg.mjs';
+import {
+  code,
+  formatMedian,
+  formatRatio,
+  formatRatios,
+  formatTable,
+  groupByModel,
+} from './format.mjs';
+
+const baseline = '1 thread';
+export const measuredSetups = ['2 threads', '2 hosts', '2 hosts, 1 Gbit/s'];
+const setups = [...measuredSetups, '16 threads, bound', '8 hosts, bound'];
+
+/** The turns of each model. */
+export const readTurns = (results) => new Map(groupByModel(results.readJobs('scale-out')));
+
+const listValues = (turns, setup, field) => turns.flatMap(({ runs }) => runs[setup]?.[field] ?? []);
+const formatSeconds = (turns, setup) => formatMedian(listValues(turns, setup, 'seconds'));
+const formatLoss = (turns, setup) => formatMedian(listValues(turns, setup, 'loss'), 4);
+
+const divideTimes = (turns, a, b) =>
+  turns.flatMap(({ runs }) => (runs[a] && runs[b] ? runs[a].seconds / runs[b].seconds : []));
+
+export const listSpeedups = (turns, setup) => divideTimes(turns, baseline, setup);
+
+function compareWithPeer(turns = [], setup, peer) {
+  const ratios = divideTimes(turns, setup, peer);
+  return ratios.length > 0 && formatRatios(ratios);
+}
+
+export function describeScaling(results) {
+  const jobs = readTurns(results);
+  const speedups = [...jobs].map(([model, turns]) => [
+    code(model),
+    formatSeconds(turns, baseline),
+    ...setups.map((setup) => formatRatios(listSpeedups(turns, setup))),
+  ]);
+  const inputs = [...jobs].map(([model, turns]) => [
+    code(`${model} ${turns[0].options}`),
+    turns[0].data,
+    turns.length,
+  ]);
+  const boosting = jobs.get('boosting');
+  const ratio = compareWithPeer(boosting, '2 hosts', 'LightGBM');
+  return [
+    formatTable(['job', `${baseline}, s`, ...setups], speedups),
+    formatTable(['job', 'data', 'turns'], inputs),
+    ratio &&
+      `On two hosts, boosting takes ${ratio} of the time of distributed LightGBM. The training log loss is ${formatLoss(boosting, '2 hosts')}, and that of LightGBM's first host ${formatLoss(boosting, 'LightGBM')}.`,
+  ];
+}
+
+export function describeParameterServer(results) {
+  const jobs = readTurns(results);
+  const columns = [baseline, ...setups.filter((setup) => !setup.includes('Gbit'))];
+  const rows = [...jobs]
+    .filter(([model]) => ['fm', 'dnn'].includes(model))
+    .map(([model, turns]) => [
+      code(model),
+      ...columns.map((setup) => formatLoss(turns, setup)),
+      formatMedian(listValues(turns, '2 hosts', 'trafficBytes').map((bytes) => bytes / 1e6)),
+    ]);
+  const ratio = compareWithPeer(jobs.get('fm'), baseline, 'C loop');
+  return [
+    formatTable(
+      ['job', ...columns.map((setup) => setup.split(',')[0]), 'traffic of 2 hosts, MB'],
+      rows,
+    ),
+    ratio &&
+      `On one thread, \`fm\` takes ${ratio} times as long as a plain C loop of the same vector width, which saves no model and reaches a loss of ${formatLoss(jobs.get('fm'), 'C loop')}. Both were tuned on the test set.`,
+  ];
+}
+
+export function describeScalingLosses(results) {
+  const slower = [...readTurns(results)].flatMap(([model, turns]) =>
+    setups
+      .filter((setup) => median(listSpeedups(turns, setup)) < 1)
+      .map((setup) => `${code(model)} on ${setup}`),
+  );
+  const failed = results
+    .readJobs('scale-out')
+    .flatMap(({ model, runs }) =>
+      [baseline, ...setups]
+        .filter((setup) => runs[setup] === null)
+        .map((setup) => `${code(model)} on ${setup}`),
+    );
+  return [
+    slower.length > 0 && `**Slower than one thread:** ${slower.join('; ')}.`,
+    failed.length > 0 && `**Failed runs**, which the speedups leave out: ${failed.join('; ')}.`,
+  ];
+}
+
+/** For the README. */
+export function describeTwoHosts(results) {
+  const jobs = [...readTurns(results)]
+    .map(([model, turns]) => ({ model, turns, speedups: listSpeedups(turns, '2 hosts') }))
+    .filter(({ speedups }) => speedups.length > 0);
+  if (jobs.length === 0) return [];
+  const [{ model, turns, speedups }] = jobs;
+  const medians = jobs.map((job) => median(job.speedups));
+  const range = [Math.min(...medians), Math.max(...medians)].map(formatRatio).join(' to ');
+  return [
+    `On ${turns[0].data}, ${code(model)} takes ${formatSeconds(turns, baseline)} s on one host, and two hosts are ${formatRatios(speedups)} times as fast.\n` +
+      `The speedups of all [${jobs.length} measured jobs](docs/benchmarks.md#threads-and-hosts) range from ${range}. Each host is a process on its own core of one ${results.run.machine.split(',')[0]} machine.`,
+  ];
+}

@@ -1,0 +1,52 @@
+// The sections on the runs of sheer size, which have their own commits.
+import { code, formatDigits, formatOrigin, formatTable, groupByModel } from './format.mjs';
+
+/** A cell lists the megabytes of each host. */
+const formatPeak = (cell) => `${formatDigits(Math.max(...cell.split(', ').map(Number)), 5)} MB`;
+
+const cite = (name, report) =>
+  `From [${code(name)}](../bench/results/${name}.md): ${formatOrigin(report)}.`;
+
+export function describeModelSize(results) {
+  const report = results.readReport('large');
+  const findRows = (start) => report.tables.find(({ title }) => title.startsWith(start)).rows;
+  const runs = findRows('Models that').map(([name, , memory]) => {
+    const [, model, size, unit] = /^(\w+): (\S+) (.*)/.exec(name);
+    return { model, unit, cell: memory === 'refused' ? `${size}: too large` : size };
+  });
+  const rows = groupByModel(runs).map(([model, own]) => [
+    model === 'program' ? 'custom algorithm' : code(model),
+    own[0].unit,
+    ...own.map(({ cell }) => cell),
+  ]);
+  const [[, , , memory, seconds]] = findRows('A million topics');
+  const [cold, warm] = findRows('A service');
+  return [
+    formatTable(['model', 'unit', '1 host', 'trained on 2 hosts', 'trained on 4 hosts'], rows),
+    `The \`lda\` with [a trillion counts](petuum-claims.md#a-trillion-counts) takes up to ${formatPeak(memory)} on each of four hosts, and ${seconds} s of CPU time in all.\n` +
+      `A process that serves recommendations from an \`mf\` model of ${formatPeak(warm[0])} uses ${formatPeak(warm[2])}. It takes ${cold[3]} ms per user at first, and ${warm[3]} ms when warm.`,
+    cite('large', report),
+  ];
+}
+
+export function describeDataSize(results) {
+  const report = results.readReport('data-lake');
+  const rows = report.tables.map(({ title, rows: [train, predict] }) => [
+    title,
+    train[1],
+    ...[train[2], train[3], predict[3]].map(formatPeak),
+  ]);
+  return [
+    formatTable(
+      [
+        'Parquet data',
+        'hosts',
+        'read per host',
+        'peak per host, training',
+        'peak per host, prediction',
+      ],
+      rows,
+    ),
+    cite('data-lake', report),
+  ];
+}

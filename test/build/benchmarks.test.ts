@@ -1,0 +1,166 @@
+// `npm run bench`: a run resumes without mixing results, and the manual shows exactly what was measured.
+import { execFileSync, spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { packageFolder, withFolder } from '../helpers/command.ts';
+
+const read = (folder: string, path: string) => readFileSync(join(folder, path), 'utf8');
+
+function write(folder: string, path: string, text: string): void {
+  mkdirSync(dirname(join(folder, path)), { recursive: true });
+  writeFileSync(join(folder, path), text);
+}
+
+const copy = (folder: string, path: string) =>
+  cpSync(join(packageFolder, path), join(folder, path), { recursive: true });
+
+const evaluate = (code: string) =>
+  execFileSync(process.execPath, ['--eval', `(async () => {${code}})()`], { cwd: packageFolder });
+
+/** Three jobs. The second can hang, or die in the middle of its line, alone or with the runner. */
+const benchmark = `
+  const journal = require('./journal.cjs').openJournal();
+  const [name, fault] = process.argv.slice(2);
+  (async () => {
+    for (const id of [name + 1, name + 2, name + 3]) await journal.measure(id, async () => {
+      if (fault === 'hang') await new Promise((resolve) => setTimeout(resolve, 60000));
+      else if (fault && id.endsWith(2)) {
+        require('node:fs').appendFileSync(process.env.PERPETUUM_BENCH_JOURNAL, '{"id":');
+        if (fault === 'interrupt') process.kill(process.ppid, 'SIGKILL');
+        process.exit(1);
+      }
+      console.log('ran ' + id);
+      return {};
+    });
+  })();`;
+
+const runner = `
+  const { runSteps } = await import('./build/benchmarks/run.mjs');
+  const { fault = '', node = 26 } = JSON.parse(process.argv[2]);
+  const steps = [
+    { name: 'a', benchmark: 'a', args: ['step.cjs', 'a', fault], minutes: fault === 'hang' ? 0.001 : 1 },
+    { name: 'b', benchmark: 'b', args: ['step.cjs', 'b'], minutes: 1 },
+  ];
+  for (const { journal, failure } of await runSteps(steps, { conditions: { node }, minutes: 5 })) {
+    for (const line of journal.split('\\n').filter(Boolean)) console.log('has ' + JSON.parse(line).id);
+    if (failure) console.log('failure ' + failure);
+  }`;
+
+/** A project with the real runner and journal, and two steps. Returns a function that runs them. */
+function createProject(folder: string) {
+  for (const name of [
+    'setup.mjs',
+    'incremental.mjs',
+    'imports.mjs',
+    'benchmarks',
+    '../package.json',
+  ])
+    copy(folder, `build/${name}`);
+  const outfile = join(folder, 'journal.cjs');
+  const options = { entryPoints: ['bench/journal.ts'], bundle: true, platform: 'node', outfile };
+  evaluate(`await require('esbuild').build(${JSON.stringify(options)});`);
+  for (const name of ['a', 'b']) write(folder, join('bench', `${name}.bench.ts`), '');
+  write(folder, 'step.cjs', benchmark);
+  write(folder, 'runner.mjs', runner);
+  return (settings = {}) => {
+    const args = ['runner.mjs', JSON.stringify(settings)];
+    const { stdout } = spawnSync(process.execPath, args, { cwd: folder, encoding: 'utf8' });
+    const list = (word: string) =>
+      stdout.match(new RegExp(`(?<=^${word} ).*`, 'gm'))?.join(' ') ?? '';
+    return { ran: list('ran'), has: list('has'), failure: list('failure') };
+  };
+}
+
+const [first, second] = ['a1 a2 a3', 'b1 b2 b3'];
+const both = `${first} ${second}`;
+
+test('npm run bench: an interrupted run resumes, unless what it measures has changed', () =>
+  withFolder((folder) => {
+    const run = createProject(folder);
+    assert.is(run({ fault: 'interrupt' }).has, '');
+    assert.equal(run(), { ran: `a2 a3 ${second}`, has: both, failure: '' });
+    for (const path of [
+      'README.md',
+      'src/data/README.md',
+      'test/bench.test.ts',
+      'build/docs/svg.mjs',
+    ])
+      write(folder, path, 'changed');
+    assert.equal(run(), { ran: '', has: both, failure: '' });
+    write(folder, join('bench', 'b', 'peer.py'), 'changed');
+    assert.equal(run(), { ran: second, has: both, failure: '' });
+    assert.equal(run({ node: 28 }), { ran: both, has: both, failure: '' });
+    write(folder, 'src/index.ts', 'changed');
+    assert.equal(run(), { ran: both, has: both, failure: '' });
+  }));
+
+test('npm run bench: a step that hangs or fails does not stop the next', () =>
+  withFolder((folder) => {
+    const run = createProject(folder);
+    assert.equal(run({ fault: 'hang' }), { ran: second, has: second, failure: 'out of time' });
+    assert.equal(run({ fault: 'crash' }), { ran: 'a1', has: `a1 ${second}`, failure: 'exit 1' });
+  }));
+
+/** Generates the pages in `folder` from the committed results, with these steps' jobs replaced. */
+function generatePages(folder: string, steps: Record<string, object[]> = {}): void {
+  copy(folder, 'bench/results');
+  const results = join(folder, 'bench/results');
+  for (const [step, jobs] of Object.entries(steps)) {
+    write(results, `${step}.jsonl`, jobs.map((job) => JSON.stringify(job)).join('\n'));
+    write(results, 'run.json', JSON.stringify({ machine: 'Z80', peers: {}, incomplete: [] }));
+  }
+  evaluate(
+    `(await import('./build/docs/benchmarks/pages.mjs')).writePages(${JSON.stringify(folder)});`,
+  );
+}
+
+test('benchmarks page: a speedup compares the runs of one turn, and a failed job counts as slowest', () =>
+  withFolder((folder) => {
+    const turn = (one: number, two: number) => ({
+      model: 'mf',
+      runs: { '1 thread': { seconds: one }, '2 hosts': { seconds: two } },
+    });
+    const job = (ratio: number | string) => ({
+      job: { model: 'pca' },
+      ours: {},
+      peer: { missed: ratio === 2 },
+      ratios: { ours: ratio },
+    });
+    generatePages(folder, {
+      'scale-out': [turn(10, 8), turn(20, 10), turn(30, 20)],
+      'sweep-first': [0.5, 2, 'Infinity'].map(job),
+    });
+    const page = read(folder, 'docs/benchmarks.md');
+    assert.match(page, '| `mf` | 20 | – | 1.50 (1.25 to 2.00) |');
+    assert.match(page, '| 3 | 2.00 (0.50 to failed) | failed | 1 | 1 |');
+  }));
+
+test('benchmarks page: it, its charts and the README agree with the committed results', () =>
+  withFolder((folder) => {
+    generatePages(folder);
+    const charts = readdirSync(join(folder, 'docs/images')).map((file) => `docs/images/${file}`);
+    const stale = ['README.md', 'docs/benchmarks.md', ...charts].filter(
+      (path) => read(folder, path) !== read(packageFolder, path),
+    );
+    assert.equal(stale, [], 'run node build/docs/pictures.mjs benchmarks');
+  }));
+
+test('benchmarks page: no figure is outside the generated blocks', () => {
+  const prose = read(packageFolder, 'docs/benchmarks.md').replaceAll(
+    /<!-- measured [^]*?<!-- end -->/g,
+    '',
+  );
+  assert.equal(prose.match(/.*\b\d.*/g), null);
+});
+
+test('benchmarks page: every block has results of full size', () => {
+  for (const path of ['README.md', 'docs/benchmarks.md']) {
+    const page = read(packageFolder, path);
+    assert.ok(page.includes('<!-- measured '), path);
+    assert.equal(page.match(/Not measured\.|--smoke|NaN|undefined/g), null, path);
+  }
+});
+
+test.run();
