@@ -14,9 +14,9 @@
 //
 // A is packed in strips of 4 rows. A strip leaves out columns in which all 4 values are 0. So sparse rows, pixels and
 // categories cost only their nonzero values. In a skipped column, 0 · ∞ counts as 0.
-import { multiplyRows, PACKED, tileRowBytes } from './tile';
+import { multiplyRows, PACKED } from './tile';
 
-/** Rows of op(B) multiplied at once, chosen so that this part of a panel and a strip fit into the L1 cache. */
+/** Rows of op(B) multiplied at once, chosen so that a strip stays in the L1 cache. */
 @binding export const DEPTH: i32 = 512;
 /** Rows of op(A) packed at once, chosen so that their strips fit into the L2 cache. */
 @binding export const ROWS: i32 = 64;
@@ -214,13 +214,16 @@ export function packStrips(transposed: i32, top: i32, rows: i32, first: i32, dep
   }
 }
 
+/** Bytes of a row of C that a strip computes at once, chosen so that their panels stay in the L2 cache. */
+const BLOCK_BYTES: usize = 512;
+
 /** Multiplies the strips in `work` (some rows of op(A), from column `first` on) by the panels of op(B), k × n. */
 export function multiplyStrips(
   rows: i32, n: i32, k: i32, first: i32, add: i32, panels: usize, cBytes: usize, C: usize, work: usize,
 ): void {
   const panelBytes = <usize>k << 5, rowBytes = <usize>n << 2, wholePanels = rowBytes & ~31;
   for (let j: usize = 0, bytes: usize = 0; j < rowBytes; j += bytes) {
-    bytes = j < wholePanels ? min(tileRowBytes(), wholePanels - j) : rowBytes - j;
+    bytes = j < wholePanels ? min(BLOCK_BYTES, wholePanels - j) : rowBytes - j;
     const panel = panels + j * <usize>k + (<usize>first << 5);
     let c = C + j, strip = work + TILE;
     for (let i = 0; i < rows; i += 4, strip += STRIP, c += cBytes << 2) {
