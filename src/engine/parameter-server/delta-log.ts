@@ -79,6 +79,13 @@ export function listSegments(i32: Int32Array, at: number): readonly number[] {
   return segments;
 }
 
+/** True if the log at `at` has no record. */
+export function isLogEmpty(i32: Int32Array, at: number): boolean {
+  for (let segment = at; segment !== 0; segment = findNextSegment(i32, segment))
+    if (i32[segment / 4]! > HEADER_BYTES) return false;
+  return true;
+}
+
 /** The records of the log at `at`, in order. */
 function* readRecords(
   i32: Int32Array,
@@ -165,7 +172,7 @@ export function openDeltaLog(arena: Arena, at: number, bytes: number, grows = fa
   };
 
   return {
-    isEmpty: () => listSegments(i32, at).every((segment) => i32[segment / 4]! <= HEADER_BYTES),
+    isEmpty: () => isLogEmpty(i32, at),
     clear,
     range(table, first, count) {
       checkChangedRows(table, first, count);

@@ -50,7 +50,7 @@ export type Report<Partial = unknown> = {
  */
 export type SharedBytes = {
   readonly kind: 'shared';
-  /** Rank of the receiver; −1: all other hosts. */
+  /** Rank of the receiver, or `allHosts`. */
   readonly to: number;
   readonly ranges: readonly number[];
 };

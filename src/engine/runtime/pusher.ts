@@ -2,7 +2,7 @@
 import { assert } from '../../base/assert.ts';
 import { requireSync } from '../program/module.ts';
 import type { Reads } from '../program/program.ts';
-import { openDeltaLog, type DeltaLog } from '../parameter-server/delta-log.ts';
+import { isLogEmpty, openDeltaLog, type DeltaLog } from '../parameter-server/delta-log.ts';
 import type { BoundsChecker } from './bounds.ts';
 import { createBoundsChecker } from '#node/engine/runtime/bounds';
 import { createViews, type ProgramActorContext } from './context.ts';
@@ -152,8 +152,8 @@ export function createPusher(actor: ProgramActorContext, sendEarly?: SendEarly):
     takeShared() {
       sharePartitionState(actor, sharing);
       const at = logAddress(plan, worker, ctx.clock);
-      const used = plan.cluster === undefined ? 0 : (arena.i32[at / 4] ?? 0);
-      return sharing.take({ worker, clock: ctx.clock, used });
+      if (isLogEmpty(arena.i32, at)) return sharing.take();
+      return sharing.take({ worker, clock: ctx.clock, used: arena.i32[at / 4]! });
     },
   };
 }

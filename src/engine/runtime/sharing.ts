@@ -12,8 +12,8 @@ import { createSpaces, type SpaceRange, type Spaces } from './spaces.ts';
 /** Maximum parts per message. A part takes up to 20 bytes (four numbers of 5 bytes); allowing 32 leaves a margin. */
 const partsMax = Math.floor(limits.messageBytesMax / 32);
 
-/** Value of `to` that sends to all other hosts. */
-export const allHosts = -1;
+/** Value of `to` that sends to all other hosts. No host has this rank. */
+export const allHosts = limits.hostsMax;
 
 type PushLog = { readonly worker: number; readonly clock: number; readonly used: number };
 

@@ -29,6 +29,7 @@ const layouts: readonly Layout[] = [
     float: 'pushMs',
     bytes: 'partial',
   },
+  { kind: 'shared', numbers: ['run', 'to'], lists: ['ranges'] },
 ];
 
 const noBytes = new Uint8Array(0);
@@ -57,7 +58,11 @@ export function packMessage(message: unknown): Uint8Array | undefined {
   for (let i = 0; i < lists.length; i++) {
     const list = fields[lists[i]!] as readonly number[];
     writeVarint(bytes, list.length);
-    for (let k = 0; k < list.length; k++) writeVarint(bytes, list[k]!);
+    for (let k = 0; k < list.length; k++) {
+      // A program's invalid range must arrive unchanged, to be reported.
+      if (list[k] !== list[k]! >>> 0) return undefined;
+      writeVarint(bytes, list[k]!);
+    }
   }
   if (float !== undefined) {
     floatCell[0] = fields[float] as number;

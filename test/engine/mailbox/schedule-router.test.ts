@@ -1,6 +1,7 @@
 // The schedule router in isolation, over rings and links of this test: the messages that it passes on, their order, and its waits.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { allHosts } from '../../../src/engine/runtime/sharing.ts';
 import { encodeForwarded } from '../../../src/engine/runtime/messages.ts';
 import { limits } from '../../../src/base/limits.ts';
 import type { RouterMessage, RouterMessageBody } from '../../../src/engine/mailbox/messages.ts';
@@ -110,7 +111,7 @@ test('router: never sends a row that the scheduler has half folded', () => {
   const finishFold = (memory: Uint8Array) => void memory.fill(2, 0, 4);
   const { relay, memory, orders, sent } = open(0, 2, finishFold);
   memory.set([2, 2, 1, 1]);
-  orders.push({ kind: 'shared', to: -1, ranges: [0, 0, 0, 4] });
+  orders.push({ kind: 'shared', to: allHosts, ranges: [0, 0, 0, 4] });
   relay.pump();
   assert.equal([...sent[0]!.payload], [2, 2, 2, 2]);
 });
@@ -118,7 +119,11 @@ test('router: never sends a row that the scheduler has half folded', () => {
 test('router: splits a row between packets only if it is longer than a packet', () => {
   const listPacketBytes = (rowBytes: number, rows: number) => {
     const { relay, orders, sent } = open(0, 2, undefined, rowBytes);
-    orders.push({ kind: 'shared', to: -1, ranges: [1000, 1, 0, 8, 0, 0, 0, rows * rowBytes] });
+    orders.push({
+      kind: 'shared',
+      to: allHosts,
+      ranges: [1000, 1, 0, 8, 0, 0, 0, rows * rowBytes],
+    });
     relay.pump();
     return sent.map(({ payload }) => payload.length);
   };
@@ -131,7 +136,7 @@ test('router: splits a row between packets only if it is longer than a packet', 
 test('router: sends shared data before the work, to the host of the worker', () => {
   const { relay, memory, orders, handed, sent, news } = open(0);
   memory.set([1, 2, 3, 4, 5, 6], 1000);
-  orders.push({ kind: 'shared', to: -1, ranges: [1004, 1, 4, 2, 1000, 1, 0, 1] });
+  orders.push({ kind: 'shared', to: allHosts, ranges: [1004, 1, 4, 2, 1000, 1, 0, 1] });
   for (let worker = 0; worker < 4; worker++) {
     orders.push({ kind: 'work', worker, clock: 2, work: encodeForwarded(worker * 10) });
   }

@@ -21,8 +21,9 @@ const exchange: Required<ExchangeRequest> = {
   sends: [1, 2 ** 32 - 16, 0],
   receives: [],
 };
+const shared = { kind: 'shared', to: 0, ranges: [2 ** 31, 3, 0, 512] };
 
-for (const message of [segment, exchange]) {
+for (const message of [segment, exchange, shared]) {
   test(`packed messages: a message round-trips, and a truncated one is rejected (${message.kind})`, () => {
     const bytes = encodeHeader(message);
     assert.ok(bytes.length <= 20, `${bytes.length} bytes`);
@@ -64,6 +65,13 @@ test('packed messages: work and reports keep their bytes, their time and absent 
 test('packed messages: a user value that resembles an internal message is unchanged', () => {
   const value = { kind: 'work', work: { kind: 'segment', from: -0.5 } };
   assert.equal(decodeHeader(encodeHeader(value)), { value });
+});
+
+test('packed messages: a negative or fractional range is unchanged', () => {
+  for (const offset of [-8, 0.5]) {
+    const value = { ...shared, ranges: [64, 3, offset, 512] };
+    assert.equal(decodeHeader(encodeHeader(value)), { value });
+  }
 });
 
 test.run();

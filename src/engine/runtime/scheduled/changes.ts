@@ -1,6 +1,6 @@
 // The scheduler's access to tables, which it reads and writes in place. It folds both its own deltas and the workers'
 // deltas: no other thread folds.
-import { allocateLogs, openDeltaLog } from '../../parameter-server/delta-log.ts';
+import { allocateLogs, isLogEmpty, openDeltaLog } from '../../parameter-server/delta-log.ts';
 import { foldLog, wholeTable } from '../../parameter-server/fold.ts';
 import type { BoundsChecker } from '../bounds.ts';
 import { createFoldContext, createViews, type ProgramActorContext } from '../context.ts';
@@ -26,6 +26,7 @@ export function createSchedulerTables(
     views,
     /** Folds the changes of `schedule` or `pull`. */
     foldLocal(clock: number): void {
+      if (schedulerLog.isEmpty()) return;
       exclusively(() => foldLog(foldContext, tables, schedulerLog, { share: wholeTable, clock }));
       sharing.shareFolded(schedulerLog);
       schedulerLog.clear();
@@ -34,9 +35,13 @@ export function createSchedulerTables(
     foldWorkers(workers: number, clock: number): void {
       exclusively(() => {
         for (let worker = 0; worker < workers; worker++) {
-          const log = openDeltaLog(arena, logAddress(plan, worker, clock), logs.bytes);
+          const at = logAddress(plan, worker, clock);
+          if (isLogEmpty(arena.i32, at)) continue;
+          const log = openDeltaLog(arena, at, logs.bytes);
           foldLog(foldContext, tables, log, { share: wholeTable, clock });
           sharing.shareFolded(log);
+          // A remote worker sends nothing for a push without deltas.
+          log.clear();
         }
       });
     },
