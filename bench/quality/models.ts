@@ -222,6 +222,8 @@ const bayesModels: readonly ModelSpec[] = [
   },
 ];
 
+/** As in points.ts. By default, pixels are not standardized, nor is any table with a given `eps`. */
+const standardized: Choice = { ours: { standardize: true }, peer: {} };
 const manhattan = same({ metric: 'manhattan' });
 
 const unsupervisedModels: readonly ModelSpec[] = [
@@ -264,6 +266,7 @@ const unsupervisedModels: readonly ModelSpec[] = [
     peer: 'NearestNeighbors',
     target: 'none',
     loss: 'missedNeighbours',
+    fixed: standardized,
     choices: [same({ nNeighbors: 15 }), manhattan],
     maxRows: 1000,
   },
@@ -272,7 +275,7 @@ const unsupervisedModels: readonly ModelSpec[] = [
     peer: 'DBSCAN',
     target: 'none',
     loss: 'wrongCluster',
-    fixed: { ours: { standardize: true }, peer: {} },
+    fixed: standardized,
     deriveOptions: (problem) => ({ eps: chooseEps(problem) }),
     choices: [same({ minSamples: 10 }), manhattan],
     maxRows: 1000,
