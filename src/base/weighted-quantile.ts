@@ -39,9 +39,9 @@ export function sortWeighted(
   };
 }
 
-/** The quantile of sorted values without weights, interpolated linearly between the two nearest. */
-export function interpolateQuantile(sorted: ArrayLike<number>, level: number): number {
-  const place = level * (sorted.length - 1);
-  const [below, above] = [sorted[Math.floor(place)]!, sorted[Math.ceil(place)]!];
+/** The quantile at `level`, interpolated linearly between the two nearest ranks. */
+export function interpolateQuantile({ count, at }: OrderStatistics, level: number): number {
+  const place = level * (count - 1);
+  const [below, above] = [at(Math.floor(place)), at(Math.ceil(place))];
   return below + (place - Math.floor(place)) * (above - below);
 }

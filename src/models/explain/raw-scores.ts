@@ -1,8 +1,9 @@
-// The scores behind a prediction, for one loaded row: a classifier's margins, and the distances to cluster centers.
+// The scores behind a prediction, for one loaded row: a classifier's margins, the leaves of trees, and the distances to cluster centers.
 import { upTo } from '../../base/lists.ts';
 import type { SampleRow } from '../../engine/dataset/rows/samples.ts';
 import { createKernelScorer } from '../linear/svm/kernel/one-row.ts';
 import { createTensorLookup, type Tensors } from '../store/tensors.ts';
+import { listDecodedTrees } from '../trees/nodes.ts';
 import { createTreeScorer, readTreeValues } from '../trees/one-row.ts';
 import type { TrainedModel, ColumnFacts } from '../core/model.ts';
 
@@ -37,6 +38,19 @@ export function createMarginScorer({ model, facts, tensors }: SavedModel): RowSc
   if (scoreDense) return ({ x }) => scoreDense(x);
   if (!['logistic', 'mlr', 'svm'].includes(model)) return undefined;
   return createSparseScorer(facts.features, lookup);
+}
+
+/** The number of the leaf that a row reaches, among the nodes of each tree. */
+export function createLeafIndexer({ facts, tensors }: SavedModel): RowScorer {
+  const values = readTreeValues(facts as never, createTensorLookup(tensors));
+  const trees = listDecodedTrees(values, facts as never);
+  return ({ x }) =>
+    trees.map((tree) => {
+      let node = 0;
+      while (tree.column(node) >= 0)
+        node = tree.child(node) + Number(!tree.goesLeft(node, x[tree.column(node)]!));
+      return node;
+    });
 }
 
 /** The Euclidean distance to each k-means center, in the scaled columns that the model clusters. */

@@ -50,6 +50,12 @@ test('RobustScaler uses the median and the quartiles of the known values', async
     ],
   );
   assert.equal(model.transformOne([3, 9]), [0, 2]);
+  const repeated = await new P.RobustScaler().fit([0, 0, 0, 1, 3].map((row) => X[row]!));
+  for (const unit of [1, 1 / 8]) {
+    const sampleWeight = [3, 1, 1, 1, 0].map((weight) => unit * weight);
+    const { center, scale } = await new P.RobustScaler().fit(X, { sampleWeight });
+    assert.equal([center, scale], [repeated.center, repeated.scale]);
+  }
   await assertRefused(
     () => new P.RobustScaler({ quantileRange: [80, 20] }).fit(X),
     'quantileRange',

@@ -37,6 +37,7 @@ test('a value that states the behavior is accepted; another is refused, or a war
     new library.Boosting({ objective: 'binary:logitraw' } as never),
   ]);
   assert.is(warnings.length, 2);
+  assert.match(warnings[0]!, /RandomForestRegressor ignores ccpAlpha: it must be 0 .*got 0.1/);
 });
 
 test('synonyms of boosting set their options', async () => {

@@ -307,4 +307,76 @@ test('a network learns from batches of partialFit', async () => {
   assert.ok(accuracy > peer.accuracy - 0.05 && r2 > 0.9, `${accuracy}, ${r2}`);
 });
 
+test('apply gives the leaves whose means a tree predicts, and one for each of nEstimators', async () => {
+  const rows = X.map(([a, b], i) => ({
+    a: i % 7 ? 1e9 + a! : null,
+    b,
+    kind: `k${i % 3}`,
+    z: numbers[i]! + 4 * (i % 3),
+  }));
+  const tree = await new P.DecisionTreeRegressor({ ...one, maxDepth: 4 }).fit(rows, 'z');
+  const leaves = await tree.apply<number>(rows);
+  const means = leaves.map((leaf) => {
+    const members = rows.filter((_, i) => leaves[i] === leaf);
+    return sumBy(members, ({ z }) => z) / members.length;
+  });
+  allClose(await tree.predict(rows), means, 1e-3, 'leaf means');
+  for (const [Type, trees] of [
+    [P.RandomForestClassifier, 4],
+    [P.XGBClassifier, 12],
+  ] as const) {
+    const model = await new Type({ ...one, nEstimators: 4 }).fit(X, y);
+    assert.equal([model.nEstimators, (await model.apply(X))[0]!.length], [4, trees]);
+  }
+  await assertRefused(async () => (await new P.Ridge(one).fit(X, numbers)).apply(X), 'tree models');
+});
+
+test('dualGap bounds the distance from the optimum, in the unit of the objective', async () => {
+  const wide = P.makeRegression({ nSamples: 30, nFeatures: 200 });
+  const fit = (tol: number) => new P.Lasso({ ...one, alpha: 0.5, tol }).fit(wide.X, wide.y);
+  const [rough, exact] = [await fit(0.3), await fit(1e-7)];
+  const excess = rough.summary.objective - exact.summary.objective;
+  assert.ok(excess > 0 && excess <= rough.dualGap && exact.dualGap < rough.dualGap);
+  const poisson = await new P.PoissonRegressor(one).fit(X, numbers);
+  await assertRefused(() => poisson.dualGap, 'summary.gap');
+});
+
+test('noiseVariance is the mean variance of the components that are left out', async () => {
+  const fit = (nComponents: number) => new P.PCA({ ...one, nComponents }).fit(X);
+  const [first, all] = [await fit(1), await fit(3)];
+  close(first.noiseVariance, sumBy(all.explainedVariance.slice(1)) / 2, 1e-3, 'noise');
+  assert.is(all.noiseVariance, 0);
+});
+
+test('k-means names its outputs', async () => {
+  const model = await new P.KMeans({ ...one, nClusters: 2 }).fit(X);
+  assert.equal(model.getFeatureNamesOut(), ['kmeans0', 'kmeans1']);
+});
+
+test('PolynomialFeatures keeps a sparse matrix sparse, also in a pipeline', async () => {
+  const sparse = { columns: 3, rowStart: [0, 2, 2, 3], index: [0, 2, 1], value: [2, 3, 5] };
+  const { columns, rowStart, index, value } = await new P.PolynomialFeatures().fitTransform(sparse);
+  assert.is(columns, 10);
+  assert.equal(Array.from(rowStart), [0, 6, 7, 10]);
+  assert.equal(Array.from(index), [0, 1, 3, 4, 6, 9, 0, 0, 2, 7]);
+  assert.equal(Array.from(value), [1, 2, 3, 4, 6, 9, 1, 1, 5, 25]);
+  const pipeline = P.makePipeline(new P.PolynomialFeatures(), new P.LinearRegression(one));
+  allClose(await (await pipeline.fit(sparse, [1, 2, 4])).predict(sparse), [1, 2, 4], 1e-2, 'fit');
+  await assertRefused(
+    () => new P.PolynomialFeatures().fitTransform({ ...sparse, index: [2, 0, 1] }),
+    'index[1]',
+  );
+});
+
+test('weights that are all 0, and a later batch with a label outside classes, are refused', async () => {
+  await assertRefused(
+    () => new P.RobustScaler().fit(X, { sampleWeight: y.map(() => 0) }),
+    'above 0',
+  );
+  const [estimator, classes] = [new P.GaussianNB(one), [0, 1, 2]];
+  await estimator.partialFit(X, y, { classes });
+  await estimator.partialFit(X, y, { classes });
+  await assertRefused(() => estimator.partialFit(X, y.with(0, 7), { classes }), 'one of classes');
+});
+
 test.run();

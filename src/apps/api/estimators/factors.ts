@@ -15,6 +15,7 @@ import { fitRows } from './fit-rows.ts';
 import {
   copyParams,
   getEstimator,
+  nameOutputs,
   type EstimatorOf,
   type Hyperparameters,
 } from '../fitted/fitted-params.ts';
@@ -106,10 +107,18 @@ export class FactorModel {
 
   /** The training mean of each column. @throws ERR_CONFIG unless this is a PCA */
   get mean(): number[] {
-    const { features } = this.#readPca('mean');
+    const { features } = this.#readPca('mean', true);
     return Array.from(
       addOffsets(this.#predictor.findFloatTensor('means'), features, this.#predictor.offsets),
     );
+  }
+
+  /** The mean variance along the directions that the components leave out; 0 if there are none. @throws ERR_CONFIG unless this is a PCA */
+  get noiseVariance(): number {
+    const { features, components, rows = Infinity } = this.#readPca('noiseVariance', true);
+    const others = Math.min(features, rows) - components;
+    // The objective is the remaining variance, without Bessel's correction.
+    return others > 0 ? this.summary.objective / (1 - 1 / rows) / others : 0;
   }
 
   /** ‖X − W H‖ of the training rows, or the root of twice their divergence. @throws ERR_CONFIG unless this is an NMF without `lambda` */
@@ -124,9 +133,9 @@ export class FactorModel {
     );
   }
 
-  #readPca(member: string): PcaFacts {
+  #readPca(member: string, needsCentering = false): PcaFacts {
     const { fitted } = this.#predictor;
-    if (fitted.model === pca.name || (fitted.model === truncatedSvd.name && member !== 'mean'))
+    if (fitted.model === pca.name || (fitted.model === truncatedSvd.name && !needsCentering))
       return fitted.facts as PcaFacts;
     return throwMissingMember(
       fitted,
@@ -142,8 +151,7 @@ export class FactorModel {
 
   /** Names for the columns of `transform`, such as `pca0` and `pca1`. */
   getFeatureNamesOut(): string[] {
-    const prefix = this.clone().constructor.name.toLowerCase();
-    return this.components.map((_, k) => `${prefix}${k}`);
+    return nameOutputs(this, this.nComponents);
   }
 
   /** Number of input columns that the model uses. */

@@ -28,7 +28,7 @@ import { tableName } from '../tables/load-table.ts';
 import { createLabelMetadata, restoreClassTypes, type ClassLabel } from '../inputs/labels.ts';
 import { isMatrix } from '../inputs/rows.ts';
 import { fitInMemory } from './fit-in-memory.ts';
-import { declareClasses } from './partial-fit.ts';
+import { declareClasses, placeClasses } from './partial-fit.ts';
 import { recordHistory } from './history.ts';
 import { toThresholdSpec, type ThresholdOptions } from '../options/threshold.ts';
 import { checkTakesValidation, loadValidationSet } from './validation-rows.ts';
@@ -216,6 +216,7 @@ export async function fitRows(
   };
   const call = { job: 'fit', options: fit } as const;
   return withCachedInput(call, { ...input, values }, loadOptions, async (session, read, reload) => {
+    if (saved && fit.classes) placeClasses(read.data.classes, fit.classes);
     const declared = saved ? undefined : fit.classes;
     const loaded = declared ? declareClasses(session.host.arena, read, declared) : read;
     const { data, classes } = loaded;

@@ -8,6 +8,7 @@ import type { ExplainOptions } from '../fitted/explain-request.ts';
 import {
   copyParams,
   getEstimator,
+  nameOutputs,
   type EstimatorOf,
   type Hyperparameters,
 } from '../fitted/fitted-params.ts';
@@ -115,6 +116,11 @@ export class KMeansModel {
   /** Number of input columns that the model uses. */
   get nFeaturesIn(): number {
     return this.featureNamesIn.length;
+  }
+
+  /** Names for the columns of `transform`, such as `kmeans0`. */
+  getFeatureNamesOut(): string[] {
+    return nameOutputs(this, this.clusterCenters.length);
   }
 
   /** Number of iterations, epochs or boosting rounds of the fit. */

@@ -19,6 +19,7 @@ import { fitInMemory } from './fit-in-memory.ts';
 import {
   copyParams,
   getEstimator,
+  nameOutputs,
   type EstimatorOf,
   type Hyperparameters,
 } from '../fitted/fitted-params.ts';
@@ -161,6 +162,11 @@ export class TopicModel {
   /** The words that the model knows. */
   get vocabulary(): readonly string[] {
     return this.#fitted.facts.vocabulary;
+  }
+
+  /** Names for the columns of `transform`, such as `latentdirichletallocation0`. */
+  getFeatureNamesOut(): string[] {
+    return nameOutputs(this, this.topics.length);
   }
 
   /** Number of iterations, epochs or boosting rounds of the fit. */

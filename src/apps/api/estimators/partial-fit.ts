@@ -37,6 +37,19 @@ export function addBatch<Model extends object>(
   return model;
 }
 
+/** Finds each of `labels` among the `declared` classes. @throws ERR_CONFIG if one is absent */
+export function placeClasses(labels: readonly string[], declared: ArrayLike<ClassLabel>) {
+  const { classes } = indexLabels(declared);
+  const names = classes.map(String);
+  const indices = indexCategories(names);
+  const places = labels.map((name) => {
+    const index = findCategory(indices, name);
+    if (index !== undefined) return index;
+    throw configError(`each label must be one of classes: ${names.slice(0, 20).join(', ')}`, name);
+  });
+  return { classes, names, places };
+}
+
 /** Renumbers the labels of a first batch for all `declared` classes. @throws ERR_CONFIG if it has another label */
 export function declareClasses(
   arena: Arena,
@@ -44,14 +57,7 @@ export function declareClasses(
   declared: ArrayLike<ClassLabel>,
 ): LoadedInput {
   const { data } = loaded;
-  const { classes } = indexLabels(declared);
-  const names = classes.map(String);
-  const indices = indexCategories(names);
-  const places = data.classes.map((name) => {
-    const index = findCategory(indices, name);
-    if (index !== undefined) return index;
-    throw configError(`each label must be one of classes: ${names.slice(0, 20).join(', ')}`, name);
-  });
+  const { classes, names, places } = placeClasses(data.classes, declared);
   const blocks = data.blocks.map((block) => {
     const labels = arena.i32.subarray(block.target / 4, block.target / 4 + block.rows);
     return {

@@ -2,8 +2,10 @@
 // them as getters of their prototypes, so one that throws does not affect console.log or spreading.
 import { SystemError } from '../../../base/errors.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
+import type { SampleRow } from '../../../engine/dataset/rows/samples.ts';
 import { sourceColumnName } from '../../../engine/dataset/schema.ts';
 import { listFields } from '../../../models/explain/fields.ts';
+import { createLeafIndexer } from '../../../models/explain/raw-scores.ts';
 import { sumSplits, type SplitMeasure } from '../../../models/explain/split-gains.ts';
 import type { FmFacts } from '../../../models/factors/fm/model.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
@@ -123,6 +125,29 @@ export function findBestIteration(fitted: Fitted): number {
     );
   const { trees, outputs } = fitted.facts as Readonly<Record<'trees' | 'outputs', number>>;
   return trees / outputs - 1;
+}
+
+/** The trees of a forest, or the rounds of boosting. */
+export function countEstimators(fitted: Fitted): number {
+  if (!hasTrees(fitted)) throwMissingMember(fitted, 'nEstimators', 'it is for tree models');
+  return fitted.model === 'boosting'
+    ? findBestIteration(fitted) + 1
+    : (fitted.facts['trees'] as number);
+}
+
+/** Returns a function for a row's leaf in each tree, or its one leaf in a decision tree. */
+export function createLeafFinder(fitted: Fitted): (row: SampleRow) => number | number[] {
+  if (!hasTrees(fitted)) throwMissingMember(fitted, 'leaves for apply', 'it is for tree models');
+  const find = createLeafIndexer(fitted as never);
+  return fitted.model === 'decision-tree' ? (row) => find(row)[0]! : find;
+}
+
+/** The gap of other losses is relative to the objective. */
+export function readDualGap(fitted: Fitted): number {
+  const { model, facts, summary } = fitted;
+  const isSquared = ['lasso', 'elastic-net'].includes(model) && facts['loss'] === undefined;
+  if (isSquared && typeof summary.gap === 'number') return summary.gap;
+  return throwMissingMember(fitted, 'dualGap', 'it is for least squares; use summary.gap');
 }
 
 export function readOobScore(fitted: Fitted): number {

@@ -29,7 +29,9 @@ import { declareNoOptions } from '../options/resolve-options.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
 import {
   computeFeatureImportances,
+  countEstimators,
   countIterations,
+  createLeafFinder,
   findBestIteration,
   isLinear,
   listFeatureNames,
@@ -318,6 +320,26 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /** Number of iterations, epochs or boosting rounds of the fit. */
   get nIter(): number {
     return countIterations(this.#predictor.fitted);
+  }
+
+  /** The number of trees of a forest, or of boosting rounds after early stopping. @throws ERR_CONFIG unless this is a tree model */
+  get nEstimators(): number {
+    return countEstimators(this.#predictor.fitted);
+  }
+
+  /**
+   * For every row, the index of its leaf in each tree. A decision tree gives one number per row: call `apply<number>` for that type.
+   * @throws ERR_CONFIG unless this is a tree model
+   */
+  async apply<Leaves extends number | number[] = number[]>(
+    X: AnyData,
+    checks: PredictOptions = {},
+  ): Promise<Leaves[]> {
+    return (await this.#predictor.mapRows(
+      X,
+      checks,
+      createLeafFinder(this.#predictor.fitted),
+    )) as Leaves[];
   }
 
   /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */

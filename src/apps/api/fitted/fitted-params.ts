@@ -48,3 +48,9 @@ export function copyParams(model: { readonly params: Hyperparameters }): Hyperpa
     if (!Object.hasOwn(copy, name)) Object.defineProperty(copy, name, { value, writable: true });
   return copy;
 }
+
+/** Names for the outputs of a transformer, after its class: `pca0`, `pca1`, … */
+export function nameOutputs(model: { clone(): object }, length: number): string[] {
+  const prefix = model.clone().constructor.name.toLowerCase();
+  return Array.from({ length }, (_, k) => `${prefix}${k}`);
+}

@@ -76,6 +76,11 @@ export class MultiOutputModel<Output = number> {
     return this.#callAll('predictProba', X) as Promise<number[][][]>;
   }
 
+  /** The logarithms of `predictProba`. */
+  predictLogProba(X: Numbers): Promise<number[][][]> {
+    return this.#callAll('predictLogProba', X) as Promise<number[][][]>;
+  }
+
   #callAll(method: string, X: Numbers) {
     return awaitAllSettled(this.estimators.map((model) => callMethod(model, method, X)));
   }

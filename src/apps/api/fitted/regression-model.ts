@@ -16,7 +16,7 @@ import { emptyHistory, type TrainingHistory } from '../estimators/history.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import type { Answer, OneRow } from './single-image.ts';
 import { Predictor, missingIntervalRule } from './predictor.ts';
-import type { AnyRow, Data } from '../inputs/rows.ts';
+import type { AnyData, AnyRow, Data } from '../inputs/rows.ts';
 import type { RowChecks } from './strict.ts';
 import type { RegressionScores } from '../metrics/scores.ts';
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
@@ -25,10 +25,13 @@ import { declareNoOptions, type OptionKeys } from '../options/resolve-options.ts
 import { predictOptionKeys, type PredictOptions } from '../options/predict-options.ts';
 import {
   computeFeatureImportances,
+  countEstimators,
   countIterations,
+  createLeafFinder,
   findBestIteration,
   listFeatureNames,
   readCoefficients,
+  readDualGap,
   readFactors,
   readOobScore,
   readSetting,
@@ -126,6 +129,11 @@ export class RegressionModel {
   /** The share of L1 in their penalty. @throws ERR_CONFIG for other models */
   get l1Ratio(): number {
     return readSetting(this.#predictor.fitted, 'l1Ratio');
+  }
+
+  /** The duality gap, which bounds how far `summary.objective` is above its minimum. @throws ERR_CONFIG unless this is a linear model with the squared loss */
+  get dualGap(): number {
+    return readDualGap(this.#predictor.fitted);
   }
 
   /** The regularization path of a lasso or an elastic net, the largest λ first. */
@@ -263,6 +271,26 @@ export class RegressionModel {
   /** Number of iterations, epochs or boosting rounds of the fit. */
   get nIter(): number {
     return countIterations(this.#predictor.fitted);
+  }
+
+  /** The number of trees of a forest, or of boosting rounds after early stopping. @throws ERR_CONFIG unless this is a tree model */
+  get nEstimators(): number {
+    return countEstimators(this.#predictor.fitted);
+  }
+
+  /**
+   * For every row, the index of its leaf in each tree. A decision tree gives one number per row: call `apply<number>` for that type.
+   * @throws ERR_CONFIG unless this is a tree model
+   */
+  async apply<Leaves extends number | number[] = number[]>(
+    X: AnyData,
+    checks: PredictOptions = {},
+  ): Promise<Leaves[]> {
+    return (await this.#predictor.mapRows(
+      X,
+      checks,
+      createLeafFinder(this.#predictor.fitted),
+    )) as Leaves[];
   }
 
   /** The last boosting round in the model, from 0: with early stopping, the best one. @throws ERR_CONFIG for other models */

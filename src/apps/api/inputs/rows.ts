@@ -84,7 +84,7 @@ export function isMatrix(data: unknown): data is Numbers {
 /** Run-time check for callers without types. @throws ERR_CONFIG if `fit` gets nothing to predict */
 export function checkTarget(y: unknown): void {
   if (typeof y === 'string' || (typeof y === 'object' && y !== null)) return;
-  const rule = 'the second argument must be the target: a column name or the labels';
+  const rule = 'the second argument must be the target: y should be a 1d array or a column name';
   throw configError(rule, y);
 }
 

@@ -26,6 +26,7 @@ import {
   copyOptions,
   rejectUnknownOptions,
   checkKeys,
+  hasStrictKeys,
   toKeyTree,
   warnOnce,
   type KeyTree,
@@ -33,7 +34,7 @@ import {
 import { findAdvice } from './option-advice.ts';
 import { configError, SystemError } from '../../../base/errors.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
-import { describeFix, fixedOptionError, isAccepted, listFixedOptions } from './fixed-options.ts';
+import { describeFix, describeRule, isAccepted, listFixedOptions } from './fixed-options.ts';
 
 type Params = Readonly<Record<string, unknown>>;
 
@@ -131,7 +132,7 @@ function checkConflicts(
   }
 }
 
-/** Drops the accepted values of `listFixedOptions`. A released class warns about the others, as unknown options. */
+/** Drops the accepted values of `listFixedOptions`. A released class warns about the others. */
 function dropFixedOptions(
   model: ModelSpec,
   spec: ClassSpec,
@@ -142,8 +143,13 @@ function dropFixedOptions(
   return filterKeys(params, (name) => {
     const rule = rules.get(name);
     if (rule && isAccepted(rule, params[name])) return false;
-    if (!rule || spec.status !== undefined || name in keys) return true;
-    throw fixedOptionError(`${name} of ${spec.name}`, rule, params[name]);
+    if (!rule || name in keys) return true;
+    if (spec.status === undefined || hasStrictKeys())
+      throw configError(`${name} of ${spec.name} ${describeRule(rule)}`, params[name]);
+    warnOnce(
+      configError(`${spec.name} ignores ${name}: it ${describeRule(rule)}`, params[name]).message,
+    );
+    return false;
   });
 }
 

@@ -1,6 +1,5 @@
 // Parameters of scikit-learn and XGBoost that are not options here. An estimator accepts, and ignores, the values that state
 // what it does anyway, or that only select an implementation. For any other value, the table has the fix.
-import { configError } from '../../../base/errors.ts';
 
 /** `Number` stands for every number. */
 type Rule = readonly [accepted: readonly unknown[], fix?: string];
@@ -95,6 +94,7 @@ const rulesByModel = {
   lasso: leastSquares,
   'elastic-net': leastSquares,
   svm: {
+    breakTies: anyFlag,
     cacheSize: anyNumber,
     coef0: [[0], 'the kernels are linear and rbf'],
     decisionFunctionShape: [['ovr']],
@@ -102,7 +102,7 @@ const rulesByModel = {
     maxIter: [[-1]],
     shrinking: anyFlag,
   },
-  kmeans: { algorithm: [['lloyd', 'elkan', 'auto']], copyX: anyFlag },
+  kmeans: { algorithm: [['lloyd', 'elkan', 'auto']], computeLabels: anyFlag, copyX: anyFlag },
   pca: {
     iteratedPower: [['auto', Number]],
     ...randomizedSvd,
@@ -147,8 +147,8 @@ export const isAccepted = ([accepted]: Rule, value: unknown): boolean =>
 
 export const describeFix = ([, fix]: Rule): string => (fix ? `remove it; ${fix}` : 'remove it');
 
-/** The error for a value that is not accepted. */
-export function fixedOptionError(name: string, rule: Rule, value: unknown): Error {
+/** What a value must be, and the fix for another one. */
+export function describeRule(rule: Rule): string {
   const values = rule[0].map((each) => (each === Number ? 'a number' : String(each)));
-  return configError(`${name} must be ${values.join(' or ')} (${describeFix(rule)})`, value);
+  return `must be ${values.join(' or ')} (${describeFix(rule)})`;
 }

@@ -63,6 +63,8 @@ function listUnknownKeys(
 
 let isStrict = false;
 
+export const hasStrictKeys = (): boolean => isStrict;
+
 /** Runs a synchronous action in which unknown keys are errors, even in released classes. */
 export function withStrictKeys<Result>(action: () => Result): Result {
   isStrict = true;

@@ -8,9 +8,17 @@ import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { registerFitted } from '../fitted/fitted.ts';
 import { toPlainFitted } from '../fitted/plain-models.ts';
 import { readFittedColumns, withFeatureRows } from '../inputs/dense-rows.ts';
+import { checkSparseRow } from '../inputs/matrix-copy.ts';
+import {
+  checkColumns,
+  checkShape,
+  countMatrixRows,
+  isSparse,
+  type SparseMatrix,
+} from '../inputs/matrix.ts';
 import { withRowList } from '../inputs/row-list.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
-import type { AnyData } from '../inputs/rows.ts';
+import { isMatrix, type AnyData } from '../inputs/rows.ts';
 import type { Data } from '../inputs/selection.ts';
 
 /** Options of `PolynomialFeatures`. */
@@ -55,27 +63,74 @@ function listTerms({ params, width }: PolynomialState): readonly (readonly numbe
     if (power >= min) terms = terms.concat(products);
     previous = products;
   }
-  if (terms.length > 0) return terms;
-  throw configError(
-    `${name} must make at least one column: raise degree, or set includeBias`,
-    degree,
-  );
+  return terms;
+}
+
+const isSparseInput = (X: unknown): X is SparseMatrix => isMatrix(X) && isSparse(X);
+
+/** @throws ERR_LIMIT */
+function checkCellCount(cells: number): void {
+  if (cells <= maxCells) return;
+  const rule = `${name} makes at most ${maxCells} numbers at a time, got ${cells}`;
+  throw new SystemError('ERR_LIMIT', `${rule}: lower degree, or pass fewer rows`);
+}
+
+/** Multiplies only the stored entries of each row. `outputs`: the column of each term, by its joined inputs. */
+function expandSparse(
+  X: SparseMatrix,
+  state: PolynomialState,
+  outputs: ReadonlyMap<string, number>,
+): SparseMatrix {
+  const rows = countMatrixRows(X);
+  if (rows !== 0) checkShape(X);
+  checkColumns(X, state.width);
+  const termsByWidth: ReturnType<typeof listTerms>[] = [];
+  const rowStart = new Int32Array(rows + 1);
+  const termsByRow = upTo(rows).map((row) => {
+    checkSparseRow(X, row, true);
+    const width = X.rowStart[row + 1]! - X.rowStart[row]!;
+    const terms = (termsByWidth[width] ??= listTerms({ ...state, width }));
+    checkCellCount((rowStart[row + 1] = rowStart[row]! + terms.length));
+    return terms;
+  });
+  const [index, value] = [new Int32Array(rowStart[rows]!), new Float64Array(rowStart[rows]!)];
+  termsByRow.forEach((terms, row) => {
+    const [from, to] = [X.rowStart[row]!, rowStart[row]!];
+    terms.forEach((term, t) => {
+      index[to + t] = outputs.get(term.map((i) => X.index[from + i]).join())!;
+      value[to + t] = term.reduce((product, i) => product * X.value[from + i]!, 1);
+    });
+  });
+  return { columns: outputs.size, rowStart, index, value };
 }
 
 /** A fitted `PolynomialFeatures`. A product with a missing value is missing, as NaN. */
 export class PolynomialFeaturesModel {
   readonly #state: PolynomialState;
   readonly #terms: readonly (readonly number[])[];
+  #outputs: ReadonlyMap<string, number> | undefined;
 
   constructor(state: PolynomialState) {
     registerFitted(this, toPlainFitted('polynomial-features', state));
     this.#state = state;
     this.#terms = listTerms(state);
+    if (this.#terms.length === 0)
+      throw configError(
+        `${name} must make at least one column: raise degree, or set includeBias`,
+        state.params.degree,
+      );
   }
 
+  /** A sparse matrix stays sparse. */
+  transform(X: SparseMatrix): Promise<SparseMatrix>;
   /** The products of every row. @throws ERR_CONFIG unless the rows have the columns of the training data */
-  transform(X: AnyData): Promise<number[][]> {
-    return withRowList(X, undefined, (rows) => this.#expand(rows));
+  transform(X: AnyData): Promise<number[][]>;
+  transform(X: AnyData): Promise<number[][] | SparseMatrix> {
+    return withRowList(X, undefined, (rows) => {
+      if (!isSparseInput(rows)) return this.#expand(rows);
+      this.#outputs ??= new Map(this.#terms.map((term, column) => [term.join(), column]));
+      return expandSparse(rows, this.#state, this.#outputs);
+    });
   }
 
   /** The products of one row, computed synchronously. */
@@ -85,12 +140,10 @@ export class PolynomialFeaturesModel {
 
   #expand(data: Data): number[][] {
     const [rows, terms] = [readFittedColumns(name, data, this.#state), this.#terms];
-    if (rows.length * terms.length <= maxCells)
-      return rows.map((row) =>
-        terms.map((term) => term.reduce((product, j) => product * row[j]!, 1)),
-      );
-    const rule = `${name} makes at most ${maxCells} numbers at a time, got ${rows.length} rows of ${terms.length}`;
-    throw new SystemError('ERR_LIMIT', `${rule}: lower degree, or pass fewer rows`);
+    checkCellCount(rows.length * terms.length);
+    return rows.map((row) =>
+      terms.map((term) => term.reduce((product, j) => product * row[j]!, 1)),
+    );
   }
 
   /** Names of the columns; `x0`, `x1`, … for a matrix. */
@@ -131,12 +184,14 @@ export interface PolynomialFeatures extends UnsupervisedEstimator<
   PolynomialFeaturesOptions,
   PolynomialFeaturesModel
 > {
+  /** A sparse matrix stays sparse. */
+  fitTransform(X: SparseMatrix, y?: unknown, options?: WeightOptions): Promise<SparseMatrix>;
   /** Fits a model, and returns the products of the rows. To keep the model, call `fit`. */
   fitTransform(X: AnyData, y?: unknown, options?: WeightOptions): Promise<number[][]>;
 }
 
 /**
- * Adds the powers and products of the columns of a dense matrix, or of a table of numbers.
+ * Adds the powers and products of the columns of a dense or sparse matrix, or of a table of numbers.
  * @example const model = await makePipeline(new PolynomialFeatures({ degree: 2 }), new Ridge()).fit(X, y);
  */
 export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
@@ -144,9 +199,15 @@ export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
   keys: { degree: true, interactionOnly: true, includeBias: true },
   transforms: true,
   fit: (params, X: AnyData, y: unknown, call: WeightOptions | undefined) =>
-    withFeatureRows(
-      name,
-      { X, y, call },
-      ({ rows, names }) => new PolynomialFeaturesModel({ params, names, width: rows[0]!.length }),
-    ),
+    withRowList(X, undefined, (data) => {
+      if (isSparseInput(data)) {
+        checkShape(data);
+        return new PolynomialFeaturesModel({ params, names: undefined, width: data.columns });
+      }
+      return withFeatureRows(
+        name,
+        { X: data, y, call },
+        ({ rows, names }) => new PolynomialFeaturesModel({ params, names, width: rows[0]!.length }),
+      );
+    }),
 });

@@ -1,7 +1,11 @@
 // StandardScaler, MinMaxScaler and RobustScaler. They work in float64 on the calling thread.
 import { configError } from '../../../base/errors.ts';
 import { maxBy, minBy, sumBy, upTo } from '../../../base/lists.ts';
-import { interpolateQuantile } from '../../../base/weighted-quantile.ts';
+import {
+  interpolateQuantile,
+  sortWeighted,
+  type OrderStatistics,
+} from '../../../base/weighted-quantile.ts';
 import type { UnsupervisedEstimator } from '../estimators/estimator-types.ts';
 import { definePlainEstimator } from '../estimators/plain-estimator.ts';
 import { withFeatureRows } from '../inputs/dense-rows.ts';
@@ -66,10 +70,28 @@ function describeColumn(
   };
 }
 
+/** Skips missing values. Weights below 1 are scaled up, so that every row has a rank. @throws ERR_CONFIG */
+function sortColumn(cells: readonly number[], weights: Float64Array | undefined): OrderStatistics {
+  if (weights?.every((weight) => weight === 0))
+    throw configError('at least one sample weight must be above 0', 'only zeros');
+  const rows = upTo(cells.length).filter(
+    (row) => !Number.isNaN(cells[row]) && weights?.[row] !== 0,
+  );
+  if (rows.length === 0) return sortWeighted([0]);
+  const unit = Math.min(
+    1,
+    minBy(rows, (row) => weights?.[row] ?? 1),
+  );
+  return sortWeighted(
+    rows.map((row) => cells[row]!),
+    weights && rows.map((row) => weights[row]! / unit),
+  );
+}
+
 const defineScaler = <Params extends object>(
   name: ScalerState['name'],
   keys: OptionKeys<Params>,
-  createMap: (column: ColumnStatistics, params: Params, cells: readonly number[]) => ColumnMap,
+  createMap: (column: ColumnStatistics, params: Params, sort: () => OrderStatistics) => ColumnMap,
 ) =>
   definePlainEstimator<Scaler<Params>>({
     name,
@@ -80,8 +102,10 @@ const defineScaler = <Params extends object>(
         const columns = rows[0]!.map((_, j) => {
           const cells = rows.map((row) => row[j]!);
           const statistics = describeColumn(cells, weights);
-          const counted = cells.filter((x, row) => !Number.isNaN(x) && weights?.[row] !== 0);
-          return { ...statistics, ...createMap(statistics, params, counted) };
+          return {
+            ...statistics,
+            ...createMap(statistics, params, () => sortColumn(cells, weights)),
+          };
         });
         return new ScalerModel({ name, params, names, columns });
       }),
@@ -119,21 +143,21 @@ export const MinMaxScaler: new (options?: MinMaxScalerOptions) => Scaler<MinMaxS
   );
 
 /**
- * Centers each column on its median, and divides it by its interquartile range, which outliers hardly change. Sample weights
- * only exclude the rows of weight 0.
+ * Centers each column on its median, and divides it by its interquartile range, which outliers hardly change. A row of
+ * weight 2 counts as two rows.
  * @example const scaled = await new RobustScaler().fitTransform(X);
  */
 export const RobustScaler: new (options?: RobustScalerOptions) => Scaler<RobustScalerOptions> =
   defineScaler<RobustScalerOptions>(
     'RobustScaler',
     { withCentering: true, withScaling: true, quantileRange: true },
-    (_, { withCentering = true, withScaling = true, quantileRange: range = [25, 75] }, cells) => {
+    (_, { withCentering = true, withScaling = true, quantileRange: range = [25, 75] }, sort) => {
       if (!(range?.[0] >= 0 && range[0] <= range[1] && range[1] <= 100))
         throw configError(
           'quantileRange must be [low, high], two percentages in ascending order',
           range,
         );
-      const sorted = Float64Array.from(cells.length > 0 ? cells : [0]).sort();
+      const sorted = sort();
       const at = (percent: number) => interpolateQuantile(sorted, percent / 100);
       const unit = (withScaling && at(range[1]) - at(range[0])) || 1;
       return { origin: withCentering ? at(50) : 0, unit, shift: 0, scale: unit };

@@ -1,7 +1,7 @@
 // Partial dependence of any fitted model or pipeline: its mean response when one or two features are set to the values of a grid.
 import { configError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
-import { interpolateQuantile } from '../../../base/weighted-quantile.ts';
+import { interpolateQuantile, sortWeighted } from '../../../base/weighted-quantile.ts';
 import { toRecord } from '../../../data/cells/records.ts';
 import { checkCount } from '../fitted/explain-request.ts';
 import { captureForEstimator } from '../inputs/capture-input.ts';
@@ -66,7 +66,8 @@ function createGrid(cells: readonly unknown[], options: PartialDependenceOptions
   }
   const sorted = Float64Array.from(known, Number).sort();
   const distinct = [...new Set(sorted)];
-  const [first, last] = [interpolateQuantile(sorted, low), interpolateQuantile(sorted, high)];
+  const ranks = sortWeighted(sorted);
+  const [first, last] = [interpolateQuantile(ranks, low), interpolateQuantile(ranks, high)];
   const grid =
     distinct.length < count
       ? distinct
