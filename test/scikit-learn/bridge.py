@@ -2,6 +2,7 @@
 import inspect, re, warnings
 
 import numpy as np
+import scipy.sparse as sp
 from sklearn import base
 from sklearn.exceptions import ConvergenceWarning, NotFittedError
 from sklearn.utils import all_estimators, check_array, column_or_1d
@@ -47,6 +48,9 @@ class Bridged(base.BaseEstimator):
         if options.pop("warmStart", False) and "_model" in vars(self):
             options["warmStart"] = self._model
         options.pop("nJobs", None)
+        # It selects the shapes of Python's attributes, and the library has only the new ones.
+        if options.get("useLegacyAttributes") is False:
+            del options["useLegacyAttributes"]
         if repr(options.get("maxFeatures")) == "1.0":
             options["maxFeatures"] = "all"
         if name.startswith(("KNeighbors", "MLP")):
@@ -94,9 +98,11 @@ class Bridged(base.BaseEstimator):
 
     def _predict(self, name, X):
         result = self._call(name, to_matrix(X))
-        if self._outputs and name == "predict_proba":
+        if isinstance(result, dict):
+            return sp.csr_array((result["value"], result["index"], result["rowStart"]), (len(result["rowStart"]) - 1, result["columns"]), float)
+        if self._outputs and name.endswith("proba"):
             return [np.array(each, float) for each in result]
-        return np.array(result, None if name == "predict" and not base.is_regressor(self) else float)
+        return np.array(result, None if name == "apply" or name == "predict" and not base.is_regressor(self) else float)
 
     def __getattr__(self, name):
         if name.startswith("_") or name == "feature_names_in_":
@@ -108,7 +114,7 @@ class Bridged(base.BaseEstimator):
             values = [self._model.get(key, output) for output in self._outputs or [None]]
         except Refusal as error:
             raise Missing(str(error)) from None
-        value = values if self._outputs and name in ("coef_", "intercept_", "classes_") else values[0]
+        value = values if self._outputs and name in ("coef_", "intercept_", "classes_", "dual_gap_") else values[0]
         is_float = not re.match("n_|classes_|labels_|core_sample|converged", name)
         return np.array(value, dtype=float if is_float else None)[()]
 
@@ -154,7 +160,6 @@ SPECIAL = {
         "score": lambda self, X, y=None: self._call("score", to_matrix(X))["logLikelihood"],
         "fit_predict": lambda self, X, y=None: self.fit(X).predict(X),
     },
-    **{name: {"get_feature_names_out": get_feature_names_out} for name in ("PCA", "NMF", "TruncatedSVD", "PolynomialFeatures")},
 }
 
 
@@ -167,11 +172,15 @@ def define(name, original):
         vars(self).update(list(bound.arguments.items())[1:])
 
     __init__.__signature__ = signature
-    methods = ("predict", "predict_proba", "predict_log_proba", "decision_function", "transform", "inverse_transform")
+    methods = ("predict", "predict_proba", "predict_log_proba", "decision_function", "transform", "inverse_transform", "apply")
     members = {method: forward(method) for method in methods if hasattr(original, method)}
     mixins = (base.ClassifierMixin, base.RegressorMixin, base.ClusterMixin, base.TransformerMixin)
     if "KMeans" in name:
         members["score"] = lambda self, X, y=None: -self._model.call("score", to_matrix(X))["inertia"]
+    if hasattr(original, "get_feature_names_out"):
+        members["get_feature_names_out"] = get_feature_names_out
+    if name.startswith("DecisionTree"):
+        members.update(get_depth=lambda self: self._call("get_depth"), get_n_leaves=lambda self: self._call("get_n_leaves"))
     members.update(SPECIAL.get(name, {}))
     if re.fullmatch(r"\w+NB|MLP\w+", name):
         members["partial_fit"] = partial_fit
