@@ -3,8 +3,9 @@ import { uniform } from '../random';
 import { MISSING } from './bins';
 import { ForestJob } from './job';
 import { tryMultiTarget } from './multi-target';
+import { tryCut } from './side-sums';
 import { findSparseBin } from './sparse';
-import { tryColumn } from './split';
+import { LAST_BIN, tryColumn } from './split';
 
 // @ts-ignore: decorator
 @inline
@@ -36,42 +37,39 @@ function readSparseBins(job: ForestJob, column: i32, lo: i32, m: i32): void {
   }
 }
 
-/** Writes the node's bins of a column to `codes`. Returns minimum << 8 | maximum. */
-export function readBins(job: ForestJob, column: i32, lo: i32, m: i32): i32 {
-  const codes = job.codes;
-  let minCode: u8 = 255, maxCode: u8 = 0;
-  if (job.starts) {
-    readSparseBins(job, column, lo, m);
-    for (let i = 0; i < m; i++) {
-      const bin = load<u8>(codes + i);
-      minCode = min(minCode, bin);
-      maxCode = max(maxCode, bin);
-    }
-    return (<i32>minCode << 8) | maxCode;
-  }
-  const bins = job.bins + <usize>column * <usize>job.rows, rows = job.treeRows + (<usize>lo << 2);
-  for (let i = 0; i < m; i++) {
-    const bin = load<u8>(bins + load<u32>(rows + (<usize>i << 2)));
-    store<u8>(codes + i, bin);
-    minCode = min(minCode, bin);
-    maxCode = max(maxCode, bin);
-  }
-  return (<i32>minCode << 8) | maxCode;
+/** The largest of 16 bytes. */
+@inline
+function findMaxByte(x: v128): i32 {
+  const eight = i8x16.max_u(x, i64x2.shuffle(x, x, 1, 0)), four = i8x16.max_u(eight, i64x2.shr_u(eight, 32));
+  const two = i8x16.max_u(four, i64x2.shr_u(four, 16));
+  return i8x16.extract_lane_u(i8x16.max_u(two, i64x2.shr_u(two, 8)), 0);
 }
 
-/** Like readBins, but with the ranks of categories. */
-export function readCodes(job: ForestJob, column: i32, lo: i32, m: i32): i32 {
-  const range = readBins(job, column, lo, m);
-  if (!isCategory(job, column)) return range;
-  const ranks = columnRanks(job, column), codes = job.codes;
-  let minCode: u8 = 255, maxCode: u8 = 0;
-  for (let i = 0; i < m; i++) {
-    const rank = load<u8>(ranks + load<u8>(codes + i));
-    store<u8>(codes + i, rank);
-    minCode = min(minCode, rank);
-    maxCode = max(maxCode, rank);
+/** Minimum << 8 | maximum of m codes, after `shift` is added to each, modulo 256. It reads up to 15 more. */
+function measureCodes(codes: usize, m: i32, shift: i8): i32 {
+  let highest = i8x16.splat(0), inverted = highest;
+  for (; m > 0; m -= 16, codes += 16) {
+    const isRow = i8x16.gt_s(i8x16.splat(<i8>min(m, 16)), i8x16(0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15));
+    const values = i8x16.add(v128.load(codes), i8x16.splat(shift));
+    highest = i8x16.max_u(highest, v128.and(isRow, values));
+    inverted = i8x16.max_u(inverted, v128.andnot(isRow, values));
   }
-  return (<i32>minCode << 8) | maxCode;
+  return 255 - findMaxByte(inverted) << 8 | findMaxByte(highest);
+}
+
+/** Writes the node's bins of a column to `codes`. */
+export function readBins(job: ForestJob, column: i32, lo: i32, m: i32): void {
+  if (job.starts) return readSparseBins(job, column, lo, m);
+  const codes = job.codes, bins = job.bins + <usize>column * <usize>job.rows, rows = job.treeRows + (<usize>lo << 2);
+  for (let i: usize = 0; i < <usize>m; i++) store<u8>(codes + i, load<u8>(bins + load<u32>(rows + (i << 2))));
+}
+
+/** Like readBins, but with the ranks of categories. Returns minimum << 8 | maximum. */
+export function readCodes(job: ForestJob, column: i32, lo: i32, m: i32): i32 {
+  readBins(job, column, lo, m);
+  const ranks = columnRanks(job, column), codes = job.codes;
+  if (isCategory(job, column)) for (let i = 0; i < m; i++) store<u8>(codes + i, load<u8>(ranks + load<u8>(codes + i)));
+  return measureCodes(codes, m, 0);
 }
 
 /** The last left code of a random split (Geurts, Ernst and Wehenkel 2006). Needs minCode < maxCode. */
@@ -79,27 +77,34 @@ export function drawCut(job: ForestJob, minCode: i32, maxCode: i32): i32 {
   return minCode + <i32>(uniform(job.random) * <f64>(maxCode - minCode));
 }
 
-/** Merges the codes on each side of a random cut, which leaves only that split to try. Returns minimum << 8 | maximum. */
-function mergeAroundCut(job: ForestJob, m: i32, minCode: i32, maxCode: i32): i32 {
-  const codes = job.codes, end = codes + <usize>m, hasMissing = maxCode == MISSING;
-  let last = hasMissing ? minCode : maxCode;
-  for (let at = codes; hasMissing && at < end; at++) if (load<u8>(at) != MISSING) last = max(last, <i32>load<u8>(at));
-  if (last == minCode) return minCode << 8 | maxCode;
-  const cut = drawCut(job, minCode, last), low = i8x16.splat(<i8>cut), high = i8x16.splat(<i8>(cut + 1));
-  for (let at = codes; at < end; at += 16) {
+/** Merges the codes on each side of a cut, which leaves only that split to try. */
+function mergeAroundCut(codes: usize, m: i32, cut: i32): void {
+  const low = i8x16.splat(<i8>cut), high = i8x16.splat(<i8>(cut + 1));
+  for (let at = codes, end = codes + <usize>m; at < end; at += 16) {
     const values = v128.load(at), isMissing = i8x16.eq(values, i8x16.splat(<i8>MISSING));
     v128.store(at, v128.or(i8x16.min_u(i8x16.max_u(values, low), high), isMissing));
   }
-  return cut << 8 | (hasMissing ? MISSING : cut + 1);
+}
+
+/** Tries a random cut with the missing values on either side, and the split between them and all other values. */
+function tryRandomCut(job: ForestJob, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
+  const hasMissing = maxCode == MISSING, last = hasMissing ? (measureCodes(job.codes, m, 1) & 255) - 1 : maxCode;
+  const varies = last > minCode, cut = varies ? drawCut(job, minCode, last) : minCode;
+  if (job.targetCount > 0) {
+    mergeAroundCut(job.codes, m, cut);
+    return tryMultiTarget(job, column, lo, m, cut, hasMissing ? MISSING : cut + 1);
+  }
+  if (varies) tryCut(job, column, lo, m, cut, 0);
+  if (hasMissing) tryCut(job, column, lo, m, LAST_BIN, 0);
+  if (varies && hasMissing) tryCut(job, column, lo, m, cut, 1);
 }
 
 /** Tries the splits of a node by a column, row by row. Returns false if all rows have the same bin. */
 export function tryCodes(job: ForestJob, column: i32, lo: i32, m: i32): bool {
-  let range = readCodes(job, column, lo, m);
-  if (range >> 8 == (range & 255)) return false;
-  if (job.isRandom) range = mergeAroundCut(job, m, range >> 8, range & 255);
-  const minCode = range >> 8, maxCode = range & 255;
-  if (job.targetCount > 0) tryMultiTarget(job, column, lo, m, minCode, maxCode);
+  const range = readCodes(job, column, lo, m), minCode = range >> 8, maxCode = range & 255;
+  if (minCode == maxCode) return false;
+  if (job.isRandom) tryRandomCut(job, column, lo, m, minCode, maxCode);
+  else if (job.targetCount > 0) tryMultiTarget(job, column, lo, m, minCode, maxCode);
   else tryColumn(job, column, lo, m, minCode, maxCode);
   return true;
 }

@@ -5,10 +5,11 @@
 import { uniform } from '../random';
 import { MISSING } from './bins';
 import { isCategory, columnRanks, readBins, readCodes, tryCodes } from './codes';
-import { computeGain, Entropy, Squares, termChange, usesEntropy } from './criterion';
+import { computeGain } from './criterion';
 import { ForestJob } from './job';
 import { hasMissing, partitionSparse, searchSparse } from './sparse-split';
 import { writeMultiTargetLeaf, sumMultiTarget } from './multi-target';
+import { sumClassNode } from './side-sums';
 import { rankCategories } from './split';
 import { dequeueSplit, enqueueSplit } from './split-queue';
 import { CATEGORY, CLASS, MISSING_LEFT, MIXTURE } from './walk';
@@ -82,37 +83,20 @@ export function forest_begin(state: usize, counts: usize, classSeed: u32): void 
 }
 
 /** Computes a node's totals. Returns true if its rows do not all have the same target. */
-function sumNodeBy<Criterion>(job: ForestJob, lo: i32, m: i32): bool {
-  const isEntropy = usesEntropy<Criterion>();
-  const K = job.classes, totals = job.totals;
+function sumNode(job: ForestJob, lo: i32, m: i32): bool {
+  if (job.classes > 0) return sumClassNode(job, lo, m);
   const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
-  const end = <usize>m << 2, first = m > 0 ? load<i32>(targets) : 0;
-  let W: f64 = 0, squares: f64 = 0, changedBits = 0;
-  if (K == 0) {
-    for (let i: usize = 0; i < end; i += 4) {
-      const w = <f64>load<f32>(weights + i);
-      changedBits |= load<i32>(targets + i) ^ first;
-      W += w;
-      squares += w * <f64>load<f32>(targets + i);
-    }
-  } else {
-    for (let i = 0; i < min(K, m); i++) store<f64>(totals + (<usize>(K <= m ? i : load<i32>(targets + (<usize>i << 2))) << 3), 0);
-    for (let i: usize = 0; i < end; i += 4) {
-      const y = load<i32>(targets + i), w = <f64>load<f32>(weights + i), cell = totals + (<usize>y << 3), classWeight = load<f64>(cell);
-      changedBits |= y ^ first;
-      W += w;
-      squares += termChange(isEntropy, classWeight, w);
-      store<f64>(cell, classWeight + w);
-    }
+  const first = m > 0 ? load<i32>(targets) : 0;
+  let W: f64 = 0, sum: f64 = 0, changedBits = 0;
+  for (let i: usize = 0; i < <usize>m << 2; i += 4) {
+    const w = <f64>load<f32>(weights + i);
+    changedBits |= load<i32>(targets + i) ^ first;
+    W += w;
+    sum += w * <f64>load<f32>(targets + i);
   }
   job.weight = W;
-  job.squares = squares;
-  job.top = first;
+  job.squares = sum;
   return changedBits != 0;
-}
-
-function sumNode(job: ForestJob, lo: i32, m: i32): bool {
-  return job.isEntropy ? sumNodeBy<Entropy>(job, lo, m) : sumNodeBy<Squares>(job, lo, m);
 }
 
 /** Computes the totals of the root's m rows, and their most frequent class. */
@@ -121,7 +105,7 @@ function sumRoot(job: ForestJob, m: i32): void {
   const totals = job.totals, targets = job.treeTargets;
   for (let i = 0; i < m && job.classes > 0; i++) {
     const y = load<i32>(targets + (<usize>i << 2));
-    if (load<f64>(totals + (<usize>y << 3)) > load<f64>(totals + (<usize>job.top << 3))) job.top = y;
+    if (i == 0 || load<f64>(totals + (<usize>y << 3)) > load<f64>(totals + (<usize>job.top << 3))) job.top = y;
   }
 }
 
@@ -227,7 +211,8 @@ function partitionRows(job: ForestJob, lo: i32, m: i32, bin: i32): i32 {
   for (let i = 0; i < m; i++) {
     const code = <i32>load<u8>(codes + i), at = <usize>i << 2;
     const row = load<i32>(rows + at), target = load<i32>(targets + at), weight = load<i32>(weights + at);
-    const goesLeft = code == MISSING ? missingLeft : code <= bin;
+    // Adding 1 wraps MISSING around to 0.
+    const leftBytes = usize((code + i32(missingLeft) & 255) <= bin + i32(missingLeft)) << 2;
     // Branchless: each row is written to both sides, but only one side's cursor advances.
     store<i32>(rows + left, row);
     store<i32>(targets + left, target);
@@ -235,12 +220,15 @@ function partitionRows(job: ForestJob, lo: i32, m: i32, bin: i32): i32 {
     store<i32>(spare + right, row);
     store<i32>(spare + size + right, target);
     store<i32>(spare + size + size + right, weight);
-    left += select<usize>(4, 0, goesLeft);
-    right += select<usize>(0, 4, goesLeft);
+    left += leftBytes;
+    right += 4 - leftBytes;
   }
-  memory.copy(rows + left, spare, right);
-  memory.copy(targets + left, spare + size, right);
-  memory.copy(weights + left, spare + size + size, right);
+  // Most nodes have too few rows to pay for three calls of memory.copy.
+  for (let from = spare, to = left; to < size; from += 4, to += 4) {
+    store<i32>(rows + to, load<i32>(from));
+    store<i32>(targets + to, load<i32>(from + size));
+    store<i32>(weights + to, load<i32>(from + size + size));
+  }
   const positions = job.positions;
   for (let i = 0; i < m && job.hasPositions != 0; i++) store<i32>(positions + (<usize>load<u32>(rows + (<usize>i << 2)) << 2), lo + i);
   return <i32>(left >>> 2);

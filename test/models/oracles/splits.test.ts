@@ -2,12 +2,19 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
+import {
+  close as closeHosts,
+  DecisionTreeClassifier,
+  DecisionTreeRegressor,
+  ExtraTreesClassifier,
+} from '../../../src/index.ts';
 import { allClose, close } from '../../helpers/lab.ts';
 import { growCart, type CartOptions } from '../../oracle/cart.ts';
 import { defineFamily } from './families.ts';
 import { average, drawRows, fit, fitFile, toClasses, writeLines } from './fit.ts';
 
 const oracleTest = defineFamily('splits');
+test.after(closeHosts);
 
 /** Distinct weights prevent tied splits. */
 const numbers = drawRows(70, 3).map((row, i) => ({ ...row, w: Math.fround(1 + Math.sin(i) ** 2) }));
@@ -89,5 +96,59 @@ for (const format of ['csv', 'svm']) {
     },
   );
 }
+
+/** Columns of 0, 1 and missing values. */
+const binary = upTo(203).map((i) =>
+  upTo(6).map((j) => [0, 1, NaN][Math.floor(3000 * Math.sin(7 * i + j) ** 2) % 3]!),
+);
+const sampleWeight = binary.map((_, i) => 1 + Math.sin(i) ** 2);
+
+for (const [criterion, count] of [
+  ['gini', 2],
+  ['entropy', 2],
+  ['gini', 40],
+  ['entropy', 3],
+  ['squared_error', 9],
+] as const) {
+  oracleTest(
+    `decision-tree: where a column has one cut, a random split is the best (${criterion}, ${count} labels)`,
+    async () => {
+      const y = binary.map((_, i) => i % count);
+      const predict = async (splitter: 'best' | 'random') => {
+        const options = { splitter, criterion, maxDepth: 4, minSamplesLeaf: 6 };
+        if (criterion === 'squared_error')
+          return (
+            await new DecisionTreeRegressor(options).fit(binary, y, { sampleWeight })
+          ).predict(binary);
+        const model = await new DecisionTreeClassifier(options).fit(
+          binary,
+          y.map((k) => `c${k}`),
+          { sampleWeight },
+        );
+        return (await model.predictProba(binary)).flatMap((row) => [...row]);
+      };
+      allClose(await predict('random'), await predict('best'), 2e-5, 'predictions');
+    },
+  );
+}
+
+oracleTest(
+  'extra-trees: the objective is the training error, with pure leaves or not',
+  async () => {
+    const [X, y] = [
+      upTo(60).map((i) => [Math.sin(i), Math.cos(5 * i)]),
+      upTo(60).map((i) => i % 3),
+    ];
+    for (const options of [{}, { maxDepth: 2 }, { classWeight: { 0: 0, 1: 1, 2: 1 } }]) {
+      const model = await new ExtraTreesClassifier({ nEstimators: 3, ...options }).fit(X, y);
+      close(
+        model.summary.objective,
+        (await model.predict(X)).filter((label, i) => label !== y[i]).length / 60,
+        1e-12,
+        JSON.stringify(options),
+      );
+    }
+  },
+);
 
 test.run();

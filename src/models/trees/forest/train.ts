@@ -89,7 +89,7 @@ const createTrainer =
       };
       return { data: rows, trained: model, trainingBins: encoded?.trainingBins };
     });
-    return { run: result, grown, trees, nodes, bags: result.buffers.bags.byteOffset };
+    return { run: result, grown, trees, nodes, words, bags: result.buffers.bags.byteOffset };
   };
 
 /** The number of trees after the training. `--n-estimators` includes those of a warm start's model, `before`. */
@@ -245,8 +245,9 @@ export async function trainForest(
   request: Request,
 ): Promise<FitResult<TreesMetadata | TargetsFacts>> {
   const {
+    data,
     data: { targets },
-    options: { interval: percent },
+    options: { interval: percent, classWeight },
     seed,
     from,
   } = request;
@@ -273,7 +274,13 @@ export async function trainForest(
     ...(combined ?? models[0]!),
     passes,
     async evaluate() {
-      if (options.draws === 0) return evaluateAllInBag(session, grown);
+      if (options.draws === 0) {
+        // A leaf with several classes has words. If there is none, each tree predicts the rows that it has seen.
+        const isPure = data.classes.length > 0 && !targets && trees > 0 && known.words === 0;
+        const hasSeenAll = from === undefined && classWeight === 'none';
+        if (isPure && hasSeenAll) return { objective: 0, metrics: { trainAccuracy: 1 } };
+        return evaluateAllInBag(session, grown);
+      }
       const outOfBag = (passes === 0 && from?.facts.outOfBag) || (await measure());
       return { facts: { outOfBag }, objective: outOfBag.error, metrics: outOfBag.metrics };
     },
