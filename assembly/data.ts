@@ -112,8 +112,15 @@ function unpackU8(d: i32, x: usize, scale: f32, columns: usize, values: usize): 
 // @ts-ignore: decorator
 @inline
 function unpackF32(d: i32, x: usize, scale: f32, columns: usize, values: usize): i32 {
-  let n: usize = 0;
-  for (let j = 0; j < d; j++) {
+  let n: usize = 0, j = 0;
+  for (let four = i32x4(0, 1, 2, 3); j + 4 <= d; j += 4, four = i32x4.add(four, i32x4.splat(4))) {
+    const floats = v128.load(x + (<usize>j << 2)), mask = i32x4.bitmask(f32x4.ne(floats, f32x4.splat(0)));
+    const order = v128.load(TO_FRONT + (<usize>mask << 4));
+    v128.store(columns + n, i8x16.swizzle(four, order));
+    v128.store(values + n, i8x16.swizzle(f32x4.mul(f32x4.splat(scale), floats), order));
+    n += <usize>popcnt(mask) << 2;
+  }
+  for (; j < d; j++) {
     const value = load<f32>(x + (<usize>j << 2));
     store<i32>(columns + n, j);
     store<f32>(values + n, scale * value);

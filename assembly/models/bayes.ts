@@ -4,12 +4,18 @@
 //   scores   b_k + Σ_j (l_jk x_j + q_jk x_j²), the joint log-likelihood of a row and class k
 //
 // Zeros add nothing to either, so only the other values are read. All sums are f64.
-import { openRow, rowColumns, rowValues } from '../data';
+import { openRow, pairArrayBytes, rowColumns, rowValues } from '../data';
+import { high64, low64, madd64 } from '../simd';
 
-// @ts-ignore: decorator
+/** The x of an open row's `bytes` of values. With a threshold they are written to the values of `work`. */
 @inline
-function readValue(at: usize, threshold: f32): f64 {
-  return isNaN(threshold) ? <f64>load<f32>(at) : f64(load<f32>(at) > threshold);
+function readValues(storage: i32, entry: usize, d: i32, bytes: usize, threshold: f32, work: usize): usize {
+  const values = rowValues(storage, entry, d, work), to = work + pairArrayBytes(d);
+  if (isNaN(threshold)) return values;
+  for (let at: usize = 0; at < bytes; at += 16) {
+    v128.store(to + at, v128.and(f32x4.splat(1), f32x4.gt(v128.load(values + at), f32x4.splat(threshold))));
+  }
+  return to;
 }
 
 /** Cells of a class's sums. */
@@ -29,10 +35,24 @@ export function bayes_sums(
     const weight: f64 = weights ? load<f64>(weights + (i << 3)) : 1;
     const own = sums + load<usize>(directory, 12) * (<usize>countClassCells(d, hasSquares) << 3), squares = <usize>d << 3;
     const end = <usize>openRow(storage, directory, d, scale, work) << 2;
-    const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
+    const columns = rowColumns(storage, directory, work), values = readValues(storage, directory, d, end, threshold, work);
     store<f64>(own, load<f64>(own) + weight);
-    for (let at: usize = 0; at < end; at += 4) {
-      const cell = own + 8 + (load<usize>(columns + at) << 3), x = readValue(values + at, threshold);
+    let at: usize = 0;
+    // The cells of a row without zeros are adjacent.
+    for (const body = end == <usize>d << 2 ? end & ~15 : 0, w = f64x2.splat(weight); at < body; at += 16) {
+      const cell = own + 8 + (at << 1), x = v128.load(values + at), low = f64x2.mul(w, low64(x)), high = f64x2.mul(w, high64(x));
+      v128.store(cell, f64x2.add(v128.load(cell), low));
+      v128.store(cell, f64x2.add(v128.load(cell, 16), high), 16);
+      if (hasSquares) {
+        v128.store(cell + squares, madd64(low, low64(x), v128.load(cell + squares)));
+        v128.store(cell + squares, madd64(high, high64(x), v128.load(cell + squares, 16)), 16);
+        continue;
+      }
+      const signs = i32x4.bitmask(f32x4.lt(x, f32x4.splat(0)));
+      if (signs) negative = <i32>(at >> 2) + 31 - clz(signs);
+    }
+    for (; at < end; at += 4) {
+      const cell = own + 8 + (load<usize>(columns + at) << 3), x = <f64>load<f32>(values + at);
       store<f64>(cell, load<f64>(cell) + weight * x);
       if (hasSquares) store<f64>(cell + squares, load<f64>(cell + squares) + weight * x * x);
       else if (x < 0) negative = load<i32>(columns + at);
@@ -59,12 +79,12 @@ export function bayes_scores(
   const bytes = <usize>(K + 1 & ~1) << 3, squares = hasSquares ? bytes : 0, columnBytes = bytes + squares;
   for (; count > 0; count--, directory += 16, scores += <usize>(K + 1) << 2) {
     const end = <usize>openRow(storage, directory, d, scale, work) << 2;
-    const columns = rowColumns(storage, directory, work), values = rowValues(storage, directory, d, work);
+    const columns = rowColumns(storage, directory, work), values = readValues(storage, directory, d, end, threshold, work);
     let k: usize = 0;
     for (; k + 64 <= bytes; k += 64) {
       let a = v128.load(table + k), b = v128.load(table + k, 16), c = v128.load(table + k, 32), e = v128.load(table + k, 48);
       for (let at: usize = 0; at < end; at += 4) {
-        const cell = table + bytes + k + load<usize>(columns + at) * columnBytes, x = f64x2.splat(readValue(values + at, threshold));
+        const cell = table + bytes + k + load<usize>(columns + at) * columnBytes, x = low64(v128.load32_splat(values + at));
         a = addTerm(a, x, cell, squares), b = addTerm(b, x, cell + 16, squares);
         c = addTerm(c, x, cell + 32, squares), e = addTerm(e, x, cell + 48, squares);
       }
@@ -74,7 +94,7 @@ export function bayes_scores(
       let sum = v128.load(table + k);
       for (let at: usize = 0; at < end; at += 4) {
         const cell = table + bytes + k + load<usize>(columns + at) * columnBytes;
-        sum = addTerm(sum, f64x2.splat(readValue(values + at, threshold)), cell, squares);
+        sum = addTerm(sum, low64(v128.load32_splat(values + at)), cell, squares);
       }
       v128.store(totals + k, sum);
     }

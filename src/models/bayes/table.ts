@@ -30,24 +30,29 @@ const impossible = -1e30;
 /** Without any smoothing, an unseen value would rule out every class. */
 const minAlpha = 1e-10;
 
-/** The variance of a column over all classes. */
-function poolVariance({ classCounts, features }: BayesFacts, stats: Statistics, j: number): number {
-  const total = sumBy(classCounts);
-  const mean = classCounts.reduce((sum, _, k) => sum + stats.sums[k * features + j]!, 0) / total;
-  return classCounts.reduce((sum, count, k) => {
-    const shift = stats.sums[k * features + j]! / (count || 1) - mean;
-    return sum + (count / total) * (stats.variances[k * features + j]! + shift ** 2);
-  }, 0);
+/** The variance of each Gaussian column over all classes; 0 for the other columns. */
+function poolVariances({ classCounts, features }: BayesFacts, stats: Statistics): Float64Array {
+  const { sums, variances, kinds } = stats;
+  const [total, pooled] = [sumBy(classCounts), new Float64Array(features)];
+  for (let j = 0; j < features; j++) {
+    if (kinds[j] !== columnKinds.gaussian) continue;
+    let sum = 0;
+    for (let k = 0; k < classCounts.length; k++) sum += sums[k * features + j]!;
+    for (let k = 0; k < classCounts.length; k++) {
+      const shift = sums[k * features + j]! / (classCounts[k]! || 1) - sum / total;
+      pooled[j]! += (classCounts[k]! / total) * (variances[k * features + j]! + shift * shift);
+    }
+  }
+  return pooled;
 }
 
 /** What is added to the variances of each Gaussian column; 0 if the column is constant, and says nothing. */
 export function computeSmoothing(facts: BayesFacts, stats: Statistics): Float64Array {
-  const { features, varSmoothing, hasUnits } = facts;
-  const pooled = new Float64Array(facts.distribution === 'gaussian' ? features : 0).map((_, j) =>
-    stats.kinds[j] === columnKinds.gaussian ? poolVariance(facts, stats, j) : 0,
-  );
-  const largest = pooled.reduce((max, variance) => Math.max(max, variance), 0);
-  return pooled.map((variance) => varSmoothing * (hasUnits ? variance : largest));
+  const { distribution, varSmoothing, hasUnits } = facts;
+  if (distribution !== 'gaussian') return new Float64Array();
+  const pooled = poolVariances(facts, stats);
+  if (hasUnits) return pooled.map((variance) => varSmoothing * variance);
+  return pooled.fill(varSmoothing * pooled.reduce((max, variance) => Math.max(max, variance), 0));
 }
 
 /** For each column of a discrete distribution, the smoothed probability that it has in class `k`. */
@@ -85,17 +90,18 @@ export function fillTable(facts: BayesFacts, stats: Statistics, table: Float64Ar
   classCounts.forEach((count, k) => {
     const isPossible = priors[k]! > 0 && (count > 0 || facts.distribution !== 'gaussian');
     table[k] = isPossible ? Math.log(priors[k]!) : impossible;
-    const probabilities = estimateProbabilities(facts, stats, k);
+    let probabilities: Float64Array | undefined;
     for (let j = 0, at = width + k; j < features && isPossible; j++, at += lines * width) {
-      const [kind, p] = [stats.kinds[j]!, probabilities[j]!];
-      if (kind >= 0) table[at] = Math.log(p);
-      else if (kind === columnKinds.bernoulli) {
-        table[k] += Math.log1p(-p);
-        table[at] = Math.log(p) - Math.log1p(-p);
+      const kind = stats.kinds[j]!;
+      if (kind >= 0 || kind === columnKinds.bernoulli) {
+        const p = (probabilities ??= estimateProbabilities(facts, stats, k))[j]!;
+        const absent = kind >= 0 ? 0 : Math.log1p(-p);
+        table[k] += absent;
+        table[at] = Math.log(p) - absent;
       } else if (smoothing[j]! > 0 && kind === columnKinds.gaussian) {
         const mean = stats.sums[k * features + j]! / count;
         const variance = stats.variances[k * features + j]! + smoothing[j]!;
-        table[k] -= (Math.log(2 * Math.PI * variance) + mean ** 2 / variance) / 2;
+        table[k] -= (Math.log(2 * Math.PI * variance) + (mean * mean) / variance) / 2;
         table[at] = mean / variance;
         table[at + width] = -0.5 / variance;
       }
