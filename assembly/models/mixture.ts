@@ -6,11 +6,13 @@
 // so that little cancels in the M-step (mixture-update.ts). With δ = x − μ_k, and rows padded to `paddedColumns`:
 //
 //   moments   Σ w r │ padding │ Σ w r δ │ Σ w r δ δᵀ, of which the lower triangle counts; or Σ w r δ²
-import { row_dense } from '../data';
-import { multiplyStrided } from '../linalg/gemm-strided';
-import { multiplyRows, SEPARATE } from '../linalg/tile';
+//
+// Products read their operands as panels, which are contiguous: four rows, column after column, or four columns, row
+// after row.
+import { row_dense, STORAGE_F32 } from '../data';
+import { ADJACENT, multiplyRows } from '../linalg/tile';
 import { exp64x2, log64x2 } from '../math';
-import { madd64 } from '../simd';
+import { low64, madd64 } from '../simd';
 
 /** The most rows of a call. */
 @binding const MIXTURE_ROWS: i32 = 64;
@@ -32,10 +34,10 @@ export function countMomentCells(d: i32, isFull: i32): i32 {
   return 2 + 2 * paddedColumns(d);
 }
 
-/** The rows; their transpose; their differences from a mean; 4 lines of products; a mean and a row. */
+/** The rows; their panels; their differences from a mean; 4 lines of products; a row, a mean or a panel of W. */
 @binding
 function mixtureScratchBytes(d: i32): usize {
-  return LINE * <usize>(3 * paddedColumns(d) + 4) + 16 * <usize>paddedColumns(d);
+  return LINE * <usize>(3 * paddedColumns(d) + 4) + 32 * <usize>paddedColumns(d);
 }
 
 /** Bytes of the results of mixture_expect: a line for each component, and one for the log densities. */
@@ -44,14 +46,14 @@ function mixtureResultBytes(K: i32): usize {
   return LINE * <usize>(K + 1);
 }
 
-/** out ← ‖w (x − μ)‖² for `bytes` of rows, whose columns are lines. */
-function measureDiagonal(bytes: usize, d: i32, columns: usize, mean: usize, factor: usize, out: usize): void {
-  for (let at: usize = 0; at < bytes; at += 64) {
+/** out ← ‖w (x − μ)‖², for as many rows as fill `bytes` of it. */
+function measureDiagonal(bytes: usize, d: i32, panels: usize, mean: usize, factor: usize, out: usize): void {
+  for (let at: usize = 0, panelBytes = <usize>d << 5; at < bytes; at += 64) {
     let a = f64x2.splat(0), b = a, c = a, e = a;
-    for (let j: usize = 0, x = columns + at; j < <usize>d << 2; j += 4, x += LINE) {
-      const centre = f64x2.splat(<f64>load<f32>(mean + j)), w = f64x2.splat(<f64>load<f32>(factor + j));
+    for (let j: usize = 0, x = panels + at * <usize>d; j < <usize>d << 2; j += 4, x += 32) {
+      const centre = low64(v128.load32_splat(mean + j)), w = low64(v128.load32_splat(factor + j)), y = x + panelBytes;
       const p = f64x2.mul(w, f64x2.sub(v128.load(x), centre)), q = f64x2.mul(w, f64x2.sub(v128.load(x, 16), centre));
-      const r = f64x2.mul(w, f64x2.sub(v128.load(x, 32), centre)), s = f64x2.mul(w, f64x2.sub(v128.load(x, 48), centre));
+      const r = f64x2.mul(w, f64x2.sub(v128.load(y), centre)), s = f64x2.mul(w, f64x2.sub(v128.load(y, 16), centre));
       a = madd64(p, p, a), b = madd64(q, q, b), c = madd64(r, r, c), e = madd64(s, s, e);
     }
     v128.store(out + at, a), v128.store(out + at, b, 16), v128.store(out + at, c, 32), v128.store(out + at, e, 48);
@@ -59,20 +61,25 @@ function measureDiagonal(bytes: usize, d: i32, columns: usize, mean: usize, fact
 }
 
 /** out ← ‖W (x − μ)‖², four rows of W at a time, each up to its diagonal. */
-function measureFull(bytes: usize, d: i32, columns: usize, mean: usize, factor: usize, differences: usize, products: usize, out: usize): void {
-  for (let j: usize = 0; j < <usize>d; j++) {
-    const centre = f64x2.splat(<f64>load<f32>(mean + (j << 2))), from = columns + j * LINE, to = differences + j * LINE;
-    for (let at: usize = 0; at < bytes; at += 32) {
-      v128.store(to + at, f64x2.sub(v128.load(from + at), centre));
-      v128.store(to + at, f64x2.sub(v128.load(from + at, 16), centre), 16);
+function measureFull(bytes: usize, d: i32, panels: usize, mean: usize, factor: usize, differences: usize, products: usize, out: usize): void {
+  for (let at: usize = 0; at < bytes * <usize>d; ) {
+    for (let j: usize = 0; j < <usize>d << 2; j += 4, at += 32) {
+      const centre = low64(v128.load32_splat(mean + j));
+      v128.store(differences + at, f64x2.sub(v128.load(panels + at), centre));
+      v128.store(differences + at, f64x2.sub(v128.load(panels + at, 16), centre), 16);
     }
   }
-  memory.fill(out, 0, bytes);
+  const panel = products + 4 * LINE;
   for (let top = 0, across = <usize>d << 2; top < d; top += 4, factor += across << 2) {
     const rows = min(4, d - top), b = rows > 1 ? factor + across : factor, c = rows > 2 ? b + across : b, e = rows > 3 ? c + across : c;
-    multiplyRows<f32, f64>(SEPARATE, 0, rows, bytes, factor, b, c, e, 0, 4, <usize>(top + rows) << 2, differences, LINE, 32, LINE, products);
+    const panelEnd = panel + (<usize>(top + rows) << 5);
+    for (let j: usize = 0, to = panel; to < panelEnd; j += 4, to += 32) {
+      v128.store(to, low64(v128.load32_lane(b + j, v128.load32_zero(factor + j), 1)));
+      v128.store(to, low64(v128.load32_lane(e + j, v128.load32_zero(c + j), 1)), 16);
+    }
+    multiplyRows<f64, f64>(ADJACENT, 0, rows, bytes, 0, 0, 0, 0, panel, 32, panelEnd, differences, 32, <usize>d << 5, LINE, products);
     for (let at: usize = 0; at < bytes; at += 16) {
-      let sum = v128.load(out + at);
+      let sum = top ? v128.load(out + at) : f64x2.splat(0);
       for (let y = products + at, end = y + <usize>rows * LINE; y < end; y += LINE) sum = madd64(v128.load(y), v128.load(y), sum);
       v128.store(out + at, sum);
     }
@@ -109,18 +116,22 @@ export function mixture_expect(
   constants: usize, lines: usize, scratch: usize, work: usize,
 ): void {
   const padded = <usize>paddedColumns(d), block = padded * LINE, bytes = <usize>(count + 7 & ~7) << 3;
-  const columns = scratch + block, differences = columns + block, products = differences + block, row = products + 4 * LINE;
-  for (let i: usize = 0; i < bytes >> 3; i++, directory += 16) {
-    if (i < <usize>count) row_dense(storage, directory, d, scale, row, work);
-    for (let j: usize = 0, to = scratch + (i * padded << 3); j < padded; j++) {
-      const x: f64 = j < <usize>d ? <f64>load<f32>(row + (j << 2)) : 0;
+  const panels = scratch + block, differences = panels + block, products = differences + block;
+  for (let i: usize = 0, row = products + 4 * LINE; i < bytes >> 3; i++) {
+    const entry = directory + (min(i, <usize>count - 1) << 4);
+    if (storage == STORAGE_F32 && scale == 1) row = load<usize>(entry);
+    else row_dense(storage, entry, d, scale, row, work);
+    const to = scratch + (i * padded << 3), lane = panels + ((i & ~3) * <usize>d + (i & 3) << 3);
+    for (let j: usize = 0; j < <usize>d; j++) {
+      const x = <f64>load<f32>(row + (j << 2));
       store<f64>(to + (j << 3), x);
-      store<f64>(columns + j * LINE + (i << 3), x);
+      store<f64>(lane + (j << 5), x);
     }
+    for (let j = <usize>d; j < padded; j++) store<f64>(to + (j << 3), 0);
   }
   for (let k: usize = 0, meanBytes = <usize>d << 2; k < <usize>K; k++, means += meanBytes) {
-    if (isFull) measureFull(bytes, d, columns, means, factors + k * meanBytes * <usize>d, differences, products, lines + k * LINE);
-    else measureDiagonal(bytes, d, columns, means, factors + k * meanBytes, lines + k * LINE);
+    if (isFull) measureFull(bytes, d, panels, means, factors + k * meanBytes * <usize>d, differences, products, lines + k * LINE);
+    else measureDiagonal(bytes, d, panels, means, factors + k * meanBytes, lines + k * LINE);
   }
   normalizeLines(bytes, K, constants, lines);
 }
@@ -163,7 +174,7 @@ export function mixture_add_moments(
   count: i32, d: i32, K: i32, isFull: i32, weights: usize, means: usize, lines: usize, scratch: usize, moments: usize,
 ): void {
   const padded = paddedColumns(d), rowBytes = <usize>padded << 3, block = <usize>padded * LINE;
-  const scaled = scratch + 2 * block, mean = scaled + block + 4 * LINE + rowBytes;
+  const scaled = scratch + 2 * block, mean = scaled + block + 4 * LINE, panelBytes = <usize>count << 5;
   for (; K > 0; K--, means += <usize>d << 2, lines += LINE, moments += <usize>countMomentCells(d, isFull) << 3) {
     for (let j = 0; j < padded; j++) store<f64>(mean + (<usize>j << 3), j < d ? <f64>load<f32>(means + (<usize>j << 2)) : 0);
     const first = moments + 16, second = first + rowBytes;
@@ -172,17 +183,24 @@ export function mixture_add_moments(
       if (load<f64>(lines + i) < MIN_RESPONSIBILITY) continue;
       const weight = load<f64>(lines + i) * (weights ? load<f64>(weights + i) : 1), w = f64x2.splat(weight), root = f64x2.sqrt(w);
       store<f64>(moments, load<f64>(moments) + weight);
-      const to = scaled + <usize>kept * rowBytes;
-      kept++;
-      for (let at: usize = 0; at < rowBytes; at += 16) {
-        const difference = f64x2.sub(v128.load(x + at), v128.load(mean + at)), weighted = f64x2.mul(w, difference);
-        v128.store(first + at, f64x2.add(v128.load(first + at), weighted));
-        if (isFull) v128.store(to + at, f64x2.mul(root, difference));
-        else v128.store(second + at, madd64(weighted, difference, v128.load(second + at)));
+      for (let at: usize = 0, to = scaled + (<usize>kept << 5); at < rowBytes; at += 32, to += panelBytes) {
+        const low = f64x2.sub(v128.load(x + at), v128.load(mean + at)), high = f64x2.sub(v128.load(x + at, 16), v128.load(mean + at, 16));
+        const weightedLow = f64x2.mul(w, low), weightedHigh = f64x2.mul(w, high);
+        v128.store(first + at, f64x2.add(v128.load(first + at), weightedLow));
+        v128.store(first + at, f64x2.add(v128.load(first + at, 16), weightedHigh), 16);
+        if (isFull) {
+          v128.store(to, f64x2.mul(root, low));
+          v128.store(to, f64x2.mul(root, high), 16);
+        } else {
+          v128.store(second + at, madd64(weightedLow, low, v128.load(second + at)));
+          v128.store(second + at, madd64(weightedHigh, high, v128.load(second + at, 16)), 16);
+        }
       }
+      kept++;
     }
-    for (let top: usize = 0; isFull && kept > 0 && top < rowBytes; top += 32) {
-      multiplyStrided<f64>(1, 4, top + 32, kept, 8, rowBytes, scaled + top, rowBytes, scaled, rowBytes, second + top * <usize>padded);
+    for (let top: usize = 0, panel = scaled; isFull && kept > 0 && top < rowBytes; top += 32, panel += panelBytes) {
+      const end = panel + (<usize>kept << 5), sums = second + top * <usize>padded;
+      multiplyRows<f64, f64>(ADJACENT, 1, 4, top + 32, 0, 0, 0, 0, panel, 32, end, scaled, 32, panelBytes, rowBytes, sums);
     }
   }
 }

@@ -123,7 +123,7 @@ function placeComponents(lab: Lab, d: number, isFull: number) {
     factors: lab.input(Float32Array.from(components.flatMap(({ factor }) => factor))),
     constants: lab.input(Float64Array.from(components, ({ constant }) => constant)),
     lines: lab.output(mixtureResultBytes(K)),
-    scratch: lab.output(new Uint8Array(mixtureScratchBytes(d))),
+    scratch: lab.output(new Uint8Array(mixtureScratchBytes(d)).fill(255)),
   };
   return { components, operands };
 }

@@ -15,7 +15,7 @@ export const getScratch = defineState(
   (ctx: Pick<Context<unknown>, 'arena'> & { readonly shape: MixtureShape }) => {
     const { K, d, isFull } = ctx.shape;
     const lines = allocateArray(ctx, u8(mixtureResultBytes(K)));
-    return { K, isFull, lines, scratch: allocateArray(ctx, u8(mixtureScratchBytes(d))).fill(0) };
+    return { K, isFull, lines, scratch: allocateArray(ctx, u8(mixtureScratchBytes(d))) };
   },
 );
 

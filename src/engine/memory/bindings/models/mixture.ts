@@ -8,7 +8,7 @@ export function countMomentCells(d: number, isFull: number): number {
   return 2 + 2 * paddedColumns(d);
 }
 export function mixtureScratchBytes(d: number): number {
-  return 512 * (3 * paddedColumns(d) + 4) + 16 * paddedColumns(d);
+  return 512 * (3 * paddedColumns(d) + 4) + 32 * paddedColumns(d);
 }
 export function mixtureResultBytes(K: number): number {
   return 512 * (K + 1);
