@@ -20,6 +20,12 @@ export function isBall(list: usize, k: i32): bool {
   return load<i32>(list + (<usize>(k - 1) << 3), 4) == BALL_MARKER;
 }
 
+/** True for a ball that has found enough points. */
+@inline
+export function isFinished(list: usize, k: i32): bool {
+  return worstDistance(list, k) < 0;
+}
+
 /** Inserts a point into a list, and returns false if it is too far. Ties go to the lower index. */
 export function insertNeighbour(list: usize, k: i32, distance: f32, point: i32): bool {
   const key = <u64>reinterpret<u32>(distance) << 32 | <u64>point;

@@ -9,7 +9,7 @@ import {
   storeInPanels, sumError, padToPanels,
 } from '../linalg/quantized';
 import { addCandidate, Candidates, locateCandidates, markMeasured } from './near-candidates';
-import { addSquare, insertNeighbour } from './near-distance';
+import { addSquare, insertNeighbour, isBall, isFinished } from './near-distance';
 
 /** Writes the median of three points, column by column. Unlike a mean, it is not moved by one outlier. */
 function writeMedian(d: i32, a: usize, b: usize, c: usize, to: usize): void {
@@ -112,23 +112,37 @@ function listHits(width: usize, terms: usize, products: usize, steps: usize, lim
   return hits;
 }
 
+/** Writes the indices of the rows that need more points, and returns their number. */
+function listOpenRows(count: i32, d: i32, rows: usize, points: usize, k: i32, candidates: usize, to: usize): i32 {
+  let open = 0;
+  for (let i: usize = 0; i < <usize>count; i++, rows += <usize>d << 2) {
+    const row = locateCandidates(candidates, k, i);
+    // Later points cannot rule out a ball's candidates, so waiting saves nothing.
+    if (isBall(row.list, k)) measureCandidates(d, rows, points, row);
+    if (!isFinished(row.list, k)) store<usize>(to + (<usize>(open++) << 2), i);
+  }
+  return open;
+}
+
 @binding
 export function quantizedWorkBytes(count: i32, d: i32): usize {
   const bytes = quantizedBytes(d);
-  return 8 * bytes + 48 + <usize>padToPanels(count) * (36 + bytes);
+  return 8 * bytes + 48 + <usize>padToPanels(count) * (40 + bytes);
 }
 
 /**
  * Adds points to the rows' candidates. The rows are quantized once, as panels; the points four at a time. `work` holds
- * the centre, a centred vector, 4 quantized points and their terms; then the rows' terms, limits, hits and products;
- * and the panels.
+ * the indices of the open rows, the centre, a centred vector, 4 quantized points and their terms; then the rows' terms,
+ * limits, hits and products; and the panels.
  */
 export function findByQuantizedProducts(
   count: i32, d: i32, rows: usize, first: i32, last: i32, points: usize, own: usize, k: i32, candidates: usize, work: usize,
 ): void {
-  if (first >= last) return;
+  const open = work, centre = open + (<usize>padToPanels(count) << 2);
+  count = listOpenRows(count, d, rows, points, k, candidates, open);
+  if (first >= last || count == 0) return;
   const bytes = quantizedBytes(d), usedBytes = <usize>(d + 1 & -2) << 1, rowBytes = <usize>d << 2, width = <usize>(count + 7 & -8) << 2;
-  const centre = work, vectors = centre + 4 * bytes, terms = vectors + 4 * bytes;
+  const vectors = centre + 4 * bytes, terms = vectors + 4 * bytes;
   const steps = terms + 48, margins = steps + width, norms = margins + width, limits = norms + width, hits = limits + width;
   const products = hits + width, panels = products + 4 * width;
   const middle = points + <usize>(first + (last - first >> 1)) * rowBytes;
@@ -137,9 +151,10 @@ export function findByQuantizedProducts(
     store<f32>(steps + at, 0);
     store<f32>(limits + at, -Infinity);
     if (i >= <usize>count) continue;
-    quantizeCentred(d, rows + i * rowBytes, centre, vectors, steps + at, width);
+    const index = load<usize>(open + at);
+    quantizeCentred(d, rows + index * rowBytes, centre, vectors, steps + at, width);
     storeInPanels(usedBytes, vectors, <i32>i, panels);
-    store<f32>(limits + at, locateCandidates(candidates, k, i).limit - load<f32>(norms + at));
+    store<f32>(limits + at, locateCandidates(candidates, k, index).limit - load<f32>(norms + at));
   }
   for (; first < last; first += 4) {
     for (let p: usize = 0; p < 4; p++) {
@@ -150,8 +165,8 @@ export function findByQuantizedProducts(
     for (let hit = hits, end = listHits(width, terms, products, steps, limits, hits); hit < end; hit += 8) {
       for (let mask = load<u32>(hit, 4); mask; mask &= mask - 1) {
         const p = <usize>ctz(mask) >> 2, at = load<usize>(hit) + (<usize>(ctz(mask) & 3) << 2);
-        const i = at >> 2, point = first + <i32>p, term = terms + (p << 2);
-        if (i >= <usize>count || point >= last || (own && load<i32>(own + at) == point)) continue;
+        const i = load<usize>(open + at), point = first + <i32>p, term = terms + (p << 2);
+        if (at >= <usize>count << 2 || point >= last || (own && load<i32>(own + (i << 2)) == point)) continue;
         const product = <f32>load<i32>(products + p * width + at) * load<f32>(steps + at) * (2 * load<f32>(term));
         const lower = load<f32>(term, 32) - product + load<f32>(norms + at), row = locateCandidates(candidates, k, i);
         const margin = load<f32>(term, 16) + load<f32>(margins + at);

@@ -12,7 +12,7 @@ import { padToPanels } from '../linalg/quantized';
 import { openRow, rowColumns, rowValues } from '../data';
 import { madd } from '../simd';
 import { Candidates, clearCandidates, tightenLimit } from './near-candidates';
-import { insertNeighbour, ROUNDING, squaredNorm, worstDistance } from './near-distance';
+import { insertNeighbour, isFinished, ROUNDING, squaredNorm, worstDistance } from './near-distance';
 import { COSINE, MANHATTAN, NO_DIRECTION, normalize } from './near-metric';
 
 /** Added to upper bounds, to cover squares that underflow. */
@@ -190,6 +190,7 @@ export function near_search_sparse(
   }
   store<u32>(xStarts, 0);
   for (let i: usize = 0; i < <usize>count; i++, directory += 16, lists += <usize>k << 3) {
+    if (isFinished(lists, k)) continue;
     near_entries(storage, 1, directory, d, scale, scales, metric, xStarts, xColumns, xValues, pairs);
     const entries = load<usize>(xStarts, 4), norm = computeNorm(isManhattan, entries, xValues), margin = computeMargin(entries, norm);
     memory.copy(sums, norms, width);

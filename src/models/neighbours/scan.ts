@@ -11,7 +11,7 @@ import type { Chunk } from '../core/solver/partition.ts';
 import { metricCodes, type Metric } from './metric.ts';
 import type { SparseLists } from './sparse-points.ts';
 
-/** Up to this many columns, a k-d tree is faster than products. */
+/** Up to this many columns, a k-d tree is used. Products and scans catch up about here, for any metric or search. */
 export const maxTreeColumns = 11;
 /** Points of one kernel call. */
 const chunkPoints = { products: 4096, tree: 65_536, sparse: 32_768 } as const;

@@ -120,4 +120,17 @@ for (const metric of ['euclidean', 'manhattan', 'cosine'] as const) {
   }
 }
 
+oracleTest('dbscan: rows that still lack neighbours meet the later chunks of points', async () => {
+  // Equal rows are 2,000 apart, and a chunk has 4,096 points. The last 1,000 positions have only two rows.
+  const positions = upTo(5000).map((i) => i % 2000);
+  const rows = positions.map((x) => upTo(20).map((j) => 1 + ((x >> j) & 1)));
+  const model = await new DBSCAN({ eps: 0.5, minSamples: 3, threads: 1 }).fit(rows);
+  allClose(
+    model.labels,
+    positions.map((x) => (x < 1000 ? x : -1)),
+    0,
+    'labels',
+  );
+});
+
 test.run();
