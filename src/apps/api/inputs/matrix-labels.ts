@@ -16,9 +16,9 @@ import {
 import { isNumberArray } from './caller-arrays.ts';
 import { openList } from '../tables/sources.ts';
 
-/** `values`: for each row its number, or the index of its label in `distinct`; NaN if it is missing. */
+/** `values`: for each row its number, NaN if it is missing; or the index of its label in `distinct`, −1 if it is missing. */
 type ScannedLabels = {
-  readonly values: Float64Array;
+  readonly values: Float64Array | Int32Array;
   readonly distinct: readonly ClassLabel[];
   readonly hasMissing: boolean;
 };
@@ -26,24 +26,46 @@ type ScannedLabels = {
 /** Converting a label takes as long as copying this many numbers. */
 export const labelCost = 16;
 
-function areFiniteFloats(values: Float64Array): boolean {
+function areFiniteFloats(values: ArrayLike<number>): boolean {
   for (let i = 0; i < values.length; i++)
     if (!Number.isFinite(Math.fround(values[i]!))) return false;
   return true;
+}
+
+const isByte = (x: number) => (x & 255) === x;
+
+/** Writes the codes of the rows from `row` on. Returns the first row that has none in `byteCodes`, or `last`. */
+function copyKnownCodes(
+  {
+    numbers,
+    byteCodes,
+    values,
+  }: Record<'numbers' | 'byteCodes' | 'values', ScannedLabels['values']>,
+  row: number,
+  last: number,
+): number {
+  for (; row < last; row++) {
+    const code = byteCodes[numbers[row]! & 255]!;
+    if (code < 0 || !isByte(numbers[row]!)) break;
+    values[row] = code;
+  }
+  return row;
 }
 
 /** @throws ERR_CONFIG for an invalid label */
 export function* scanLabels(y: Labels, kind: 'class' | 'number'): Steps<ScannedLabels> {
   const { read } = openList(y);
   const numbers = isNumberArray(y) ? y : undefined;
-  const values = new Float64Array(y.length);
+  const values = new (kind === 'class' ? Int32Array : Float64Array)(y.length);
+  // Most classes are small integers, which an array looks up much faster than a map.
+  const byteCodes = new Int32Array(256).fill(-1);
   const codes = new Map<unknown, number>();
   const distinct: ClassLabel[] = [];
   let hasMissing = false;
   const convert = (label: unknown, row: number) => {
     if (isMissing(label)) {
       hasMissing = true;
-      return NaN;
+      return kind === 'class' ? -1 : NaN;
     }
     checkLabel(label, row, kind);
     return kind === 'number' ? toNumber(label) : distinct.push(label as ClassLabel) - 1;
@@ -54,10 +76,14 @@ export function* scanLabels(y: Labels, kind: 'class' | 'number'): Steps<ScannedL
       if (areFiniteFloats(values.subarray(first, last))) return;
     }
     for (let row = first; row < last; row++) {
+      if (numbers && kind === 'class')
+        row = copyKnownCodes({ numbers, byteCodes, values }, row, last - 1);
       const label = numbers ? numbers[row] : toCell(read(row));
       const known = kind === 'class' ? codes.get(label) : undefined;
       values[row] = known ?? convert(label, row);
-      if (kind === 'class' && known === undefined) codes.set(label, values[row]!);
+      if (kind === 'number' || known !== undefined) continue;
+      codes.set(label, values[row]!);
+      if (numbers && isByte(numbers[row]!)) byteCodes[numbers[row]!] = values[row]!;
     }
   });
   return { values, distinct, hasMissing };
@@ -71,7 +97,9 @@ export function* findLabelledRows(lists: readonly ScannedLabels[], count: number
   yield* forEachRange(count, 4 * lists.length, (first, last) => {
     for (let row = first; row < last; row++) {
       let isLabelled = true;
-      for (const { values } of lists) isLabelled &&= !Number.isNaN(values[row]);
+      for (const { values } of lists)
+        isLabelled &&=
+          values instanceof Int32Array ? values[row]! >= 0 : !Number.isNaN(values[row]);
       if (isLabelled) rows[kept++] = row;
     }
   });
@@ -99,7 +127,7 @@ export type Targets = {
   readonly unknownClasses?: readonly string[];
 };
 
-/** The targets of the rows that are kept. */
+/** The targets of the rows that are kept. It may overwrite `values`. */
 export function* selectTargets(
   { values, distinct }: ScannedLabels,
   kept: Int32Array | undefined,
@@ -107,7 +135,7 @@ export function* selectTargets(
 ): Steps<Targets> {
   const count = kept?.length ?? values.length;
   const isClass = distinct.length > 0;
-  const selected = kept === undefined ? values : new Float64Array(count);
+  const selected = kept === undefined ? values : values.slice(0, count);
   // A class may occur only in rows that lack another target.
   const isUsed = new Uint8Array(distinct.length).fill(kept === undefined ? 1 : 0);
   yield* forEachRange(kept?.length ?? 0, 4, (first, last) => {
@@ -124,9 +152,8 @@ export function* selectTargets(
   );
   const targetByCode = new Int32Array(distinct.length);
   used.forEach((code, i) => (targetByCode[code] = targets[i]!));
-  const indices = new Int32Array(count);
   yield* forEachRange(count, 4, (first, last) => {
-    for (let i = first; i < last; i++) indices[i] = targetByCode[selected[i]!]!;
+    for (let i = first; i < last; i++) selected[i] = targetByCode[selected[i]!]!;
   });
-  return { ...classes, targets: indices };
+  return { ...classes, targets: selected };
 }
