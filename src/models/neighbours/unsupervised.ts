@@ -22,7 +22,7 @@ const options = {
 export const neighbourSearch = defineModel<'samples', typeof options, NeighboursFacts>({
   name: 'neighbour-search',
   summary: 'nearest neighbour search, without labels',
-  traits: { containsRows: true, duration: 'short' },
+  traits: { containsRows: true, duration: 'short', hasNoObjective: true },
   otherNames: ['nearest-neighbors'],
   nextSteps: [['predict', 'FILE', 'the nearest rows of each row']],
   noWeights: 'a distance does not depend on weights',

@@ -26,5 +26,5 @@ export const traits: Readonly<Record<string, Traits>> = {
   'naive-bayes': { duration: 'short', isBlackBox: true },
   dbscan: { containsRows: true },
   'truncated-svd': { duration: 'short' },
-  'neighbour-search': { containsRows: true, duration: 'short' },
+  'neighbour-search': { containsRows: true, duration: 'short', hasNoObjective: true },
 };

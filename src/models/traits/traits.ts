@@ -9,6 +9,8 @@ export type Traits = {
   readonly isDense?: true;
   /** The saved model contains rows of its training data. */
   readonly containsRows?: true;
+  /** It has no loss to report. Its objective is 0 in results, and is not shown to people. */
+  readonly hasNoObjective?: true;
   /** A prediction uses each parameter many times, so their number understates its work. */
   readonly reusesParameters?: true;
   /** Only predictions for rows can show which features matter. */

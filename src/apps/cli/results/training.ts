@@ -101,10 +101,12 @@ function formatDetails(done: TrainDone): string {
   const { seconds, threads, consistency, staleness, clocks } = done;
   const times = `load ${formatSeconds(seconds.load)}, train ${formatSeconds(seconds.train)}`;
   const plural = threads === 1 ? 'thread' : 'threads';
-  const isReported = !Number.isNaN(done.objective);
+  // A user's program need not have an objective.
+  const objective = Number.isNaN(done.objective)
+    ? 'none: the program reports no loss'
+    : formatNumber(done.objective);
   const rows: (readonly [string, string])[] = [
-    // A user's program need not have an objective.
-    ['objective', isReported ? formatNumber(done.objective) : 'none: the program reports no loss'],
+    ...(traits[done.model]?.hasNoObjective ? [] : [['objective', objective] as const]),
     ...metricRows(done.metrics),
     ...(done.stoppedEarly === undefined ? [] : [['stopped early', formatEarlyStop(done)] as const]),
     ['converged', formatConvergence(done)],
@@ -163,7 +165,8 @@ function formatTrainMetrics(done: TrainDone, job: TrainJob): string {
   );
   const others = [test, topics, clusters, factors];
   const isOnlyResult = rows.length === 0 && others.every((other) => other === undefined);
-  const showsObjective = !Number.isNaN(objective) && (isCustom(job) || isOnlyResult);
+  const hasObjective = !Number.isNaN(objective) && !traits[done.model]?.hasNoObjective;
+  const showsObjective = hasObjective && (isCustom(job) || isOnlyResult);
   const all = showsObjective ? [['objective', formatNumber(objective)] as const, ...rows] : rows;
   return joinBlocks([all.length === 0 ? '' : formatPairs(all), formatRanking(metrics)]);
 }

@@ -1,5 +1,6 @@
 // The top of the page for several runs: the best one, the differences between their settings, and their results.
 // Selecting a run shows it below.
+import { traits } from '../../../models/traits/by-model.ts';
 import { commonScore, describeComparison, findDifferences } from '../reading/compare.ts';
 import { metricName } from '../../../models/metrics/progress.ts';
 import { listScores, formatScore } from '../reading/result.ts';
@@ -33,7 +34,10 @@ function listColumns(runs: readonly NamedRun[]): readonly Column[] {
         ]),
     {
       name: 'objective',
-      format: ({ end }) => (end?.done ? formatNumber(end.done.objective) : 'unfinished'),
+      format({ end }) {
+        if (!end?.done) return 'unfinished';
+        return traits[end.done.model]?.hasNoObjective ? 'none' : formatNumber(end.done.objective);
+      },
     },
     { name: 'time', format: ({ at }) => formatTimeSpan(at) },
     { name: 'passes completed', format: (run) => text(passes(run), formatInteger) },

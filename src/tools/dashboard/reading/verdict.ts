@@ -1,4 +1,5 @@
 // The sentences at the top of the page: whether the run converges, the cause of delays, and which host is slow.
+import { traits } from '../../../models/traits/by-model.ts';
 import type { TrainDone } from '../../../jobs/job.ts';
 import type { RunEndLine } from '../log-line.ts';
 import { msPerClock, waitShare, type TimeAccounts } from './accounts.ts';
@@ -85,7 +86,9 @@ function endSentence(done: TrainDone, at: number, trend: Trend | undefined): Sen
   const [count, noun] =
     passes > 0 ? [passes, getStepUnit(done.bestModel?.model ?? done.model)] : [clocks, 'clock'];
   const after = `after ${formatInteger(count)} ${noun}${count === 1 ? '' : 's'}`;
-  const summary = `: objective ${formatNumber(done.objective)} ${after}`;
+  const summary = traits[done.model]?.hasNoObjective
+    ? ` ${after}`
+    : `: objective ${formatNumber(done.objective)} ${after}`;
   const time = `, in ${formatTimeSpan(at)}.`;
   if (converged === true) return [good('Converged'), summary + time];
   const isImproving =
