@@ -137,9 +137,9 @@ oracleTest(
   async () => {
     const [X, y] = [
       upTo(60).map((i) => [Math.sin(i), Math.cos(5 * i)]),
-      upTo(60).map((i) => i % 3),
+      upTo(60).map((i) => i % 2),
     ];
-    for (const options of [{}, { maxDepth: 2 }, { classWeight: { 0: 0, 1: 1, 2: 1 } }]) {
+    for (const options of [{}, { maxDepth: 2 }, { classWeight: { 0: 1e-9, 1: 1e9 } }]) {
       const model = await new ExtraTreesClassifier({ nEstimators: 3, ...options }).fit(X, y);
       close(
         model.summary.objective,

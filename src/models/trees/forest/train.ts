@@ -277,6 +277,7 @@ export async function trainForest(
       if (options.draws === 0) {
         // A leaf with several classes has words. If there is none, each tree predicts the rows that it has seen.
         const isPure = data.classes.length > 0 && !targets && trees > 0 && known.words === 0;
+        // Rounding can hide a class with a tiny weight from a tree, but its rows count fully in the error.
         const hasSeenAll = from === undefined && classWeight === 'none';
         if (isPure && hasSeenAll) return { objective: 0, metrics: { trainAccuracy: 1 } };
         return evaluateAllInBag(session, grown);
