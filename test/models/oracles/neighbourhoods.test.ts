@@ -125,6 +125,7 @@ oracleTest('dbscan: rows that still lack neighbours meet the later chunks of poi
   const positions = upTo(5000).map((i) => i % 2000);
   const rows = positions.map((x) => upTo(20).map((j) => 1 + ((x >> j) & 1)));
   const model = await new DBSCAN({ eps: 0.5, minSamples: 3, threads: 1 }).fit(rows);
+  assert.is(model.coreSampleIndices.length, 3000);
   allClose(
     model.labels,
     positions.map((x) => (x < 1000 ? x : -1)),
