@@ -360,6 +360,8 @@ test('PolynomialFeatures keeps a sparse matrix sparse, also in a pipeline', asyn
   assert.equal(Array.from(rowStart), [0, 6, 7, 10]);
   assert.equal(Array.from(index), [0, 1, 3, 4, 6, 9, 0, 0, 2, 7]);
   assert.equal(Array.from(value), [1, 2, 3, 4, 6, 9, 1, 1, 5, 25]);
+  const wide = { ...sparse, columns: 2 ** 40 };
+  await assertRefused(() => new P.PolynomialFeatures().fit(wide), 'at most', 'ERR_LIMIT');
   const pipeline = P.makePipeline(new P.PolynomialFeatures(), new P.LinearRegression(one));
   allClose(await (await pipeline.fit(sparse, [1, 2, 4])).predict(sparse), [1, 2, 4], 1e-2, 'fit');
   await assertRefused(

@@ -53,12 +53,12 @@ function listTerms({ params, width }: PolynomialState): readonly (readonly numbe
     const products: number[][] = [];
     for (const term of previous) {
       const first = term.length === 0 ? 0 : term.at(-1)! + Number(interactionOnly);
-      for (let j = first; j < width; j++) products.push([...term, j]);
-      if (terms.length + products.length > maxTerms)
+      if (terms.length + products.length + width - first > maxTerms)
         throw new SystemError(
           'ERR_LIMIT',
           `${name} makes at most ${maxTerms} columns: lower degree, or use FMRegressor`,
         );
+      for (let j = first; j < width; j++) products.push([...term, j]);
     }
     if (power >= min) terms = terms.concat(products);
     previous = products;
