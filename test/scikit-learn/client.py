@@ -61,7 +61,7 @@ class Server:
         answer = json.loads(line, object_hook=lambda o: float(o["$number"]) if "$number" in o else o)
         self.warnings = answer["warnings"]
         if error := answer.get("error"):
-            kind = {"MISSING": Missing, "ERR_CONFIG": Refusal, "ERR_DATA": Refusal}.get(error["code"], Crash)
+            kind = {"MISSING": Missing, "ERR_CONFIG": Refusal, "ERR_DATA": Refusal, "ERR_LIMIT": Refusal}.get(error["code"], Crash)
             raise kind(f"{error['code']}: {error['message']}")
         return answer.get("value")
 
