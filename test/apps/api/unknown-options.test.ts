@@ -134,7 +134,9 @@ test('fit and all fitted-model methods report unknown options', () =>
         if (model instanceof library.RegressionModel && /Proba|decision/.test(name)) continue;
         // The program is a regressor, so a classifier stands in for it.
         const isRegressor = fit === 'run' && name.startsWith('predictProba');
-        const target = isRegressor ? await library.run(coin, { data: X, target: y }) : model;
+        let target = isRegressor ? await library.run(coin, { data: X, target: y }) : model;
+        // Only trees have leaves.
+        if (name === 'apply') target = await new library.DecisionTreeRegressor(one).fit(X, y);
         const args = argumentsByMethod[name] ?? [/(One|Of)$/.test(name) ? X[0] : data[0]];
         await assertWarns(`${index} ${name}`, (options) =>
           invoke(target, name, [...args, options]),
