@@ -1,4 +1,6 @@
 // Small data gets few partitions, and solvers then call their tasks directly.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { countSmallPartitions } from '../../src/models/core/parallel/small-data.ts';
@@ -13,6 +15,9 @@ import {
   DictionaryLearning,
 } from '../../src/index.ts';
 import { createPrng } from '../../src/base/prng.ts';
+import { Host } from '../../src/engine/supervisor/host.ts';
+import { withFolder } from '../helpers/command.ts';
+import { trainOn } from '../helpers/models.ts';
 
 test('small fits: partitions double with the data, as long as they are fewer than 16', () => {
   const entries = [0, 16_383, 16_384, 131_071, 131_072];
@@ -64,5 +69,19 @@ for (const [Estimator, options, member = 'coef'] of [
     assert.is(direct.summary.clocks, clocked.summary.clocks);
   });
 }
+
+test('small fits: a long plain call that makes progress does not time out', () =>
+  withFolder(async (folder) => {
+    const [data, prng] = [join(folder, 'noise.csv'), createPrng(3)];
+    const rows = Array.from({ length: 100 }, () => [0, 1, 2].map(() => prng.uniform()));
+    writeFileSync(data, rows.join('\n'));
+    // No fold reaches this tolerance, so only the signal ends their task.
+    const endless = { tolerance: 1e-15, passes: 1e6, options: { path: 20, cv: 5 } };
+    const job = { data, ...endless, threads: 1, signal: AbortSignal.timeout(4000) };
+    const create = () =>
+      new Host({ threads: 1, loaders: 1, variant: 'release', pushTimeoutMs: 1500 });
+    const error = await trainOn('lasso', job, undefined, create).catch((thrown) => thrown);
+    assert.is(error.code, 'ERR_ABORTED', error.message);
+  }));
 
 test.run();

@@ -220,7 +220,7 @@ export class Solver<
     const visit: RowVisitor = (range, use) => {
       if (reader === undefined) return (visitor ??= createRowVisitor(ctx, data, grain))(range, use);
       visitRows(reader, range, (rows) => {
-        ctx.poll();
+        worker.poll();
         use(rows);
       });
     };
@@ -396,13 +396,23 @@ export class Solver<
     const isSmall = countSmallPartitions(countEntries(ctx.data)) !== undefined;
     if (!worker || ctx.workers > 1 || !isSmall || !this.#definition.hasPlainTasks?.(ctx.shape))
       return steps;
-    Object.defineProperty(worker, 'allReduce', { value: createLocalAllReduce(ctx.arena) });
+    const { poll: pollWorker } = worker;
+    // During a plain call, the watchdog expects progress from the scheduler.
+    const poll = () => {
+      ctx.poll();
+      pollWorker();
+    };
+    const allReduce = createLocalAllReduce(ctx.arena);
+    Object.defineProperties(worker, { allReduce: { value: allReduce }, poll: { value: poll } });
     return callDirectly(steps, {
       findTask: (call) => {
         const task = this.#tasks.get(call.task);
         return task && (() => task(worker as never, call));
       },
-      skipClock: () => skipClock(ctx),
+      skipClock() {
+        ctx.poll();
+        skipClock(ctx);
+      },
     });
   }
 
