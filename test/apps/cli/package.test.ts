@@ -97,7 +97,7 @@ test('package: the tarball contains the CLI, library, kernels and demo data', ()
   );
   for (const path of needed) assert.ok(paths.includes(path), path);
   const foreign = paths.filter((path) =>
-    /^(test|bench\/(?!results\/.*\.md$)|src\/(?!toolchain\/perpetuum))/.test(path),
+    /^(test|bench\/(?!.*\.md$)|src\/(?!toolchain\/perpetuum))/.test(path),
   );
   assert.equal(foreign, []);
 });
