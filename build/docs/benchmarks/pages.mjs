@@ -28,7 +28,7 @@ function describeRun({ run }) {
   if (run === null) return [];
   const peers = Object.entries(run.peers).map((peer) => peer.join(' '));
   return [
-    `Measured by \`npm run bench -- --seed ${run.seed}${run.smoke ? ' --smoke' : ''}\` on ${run.date}: ${formatOrigin(run)}.\nPeers: ${peers.join(', ')}.`,
+    `Measured by \`npm run bench${run.smoke ? ' -- --smoke' : ''}\` with seed ${run.seed}, on ${run.date}: ${formatOrigin(run)}.\nPeers: ${peers.join(', ')}.`,
     run.incomplete.length > 0 &&
       `Incomplete steps: ${run.incomplete.join(', ')}. The tables count their finished jobs.`,
   ];
