@@ -1,5 +1,6 @@
 // Eigenvalues and eigenvectors of a symmetric matrix. Householder reflections make the matrix tridiagonal, then QL
 // steps with implicit shifts make it diagonal (Golub and Van Loan, Matrix Computations, 8.3).
+import { hsum64 } from '../simd';
 
 /** Σ x y over elements [from, n). */
 // @ts-ignore: decorator
@@ -41,7 +42,7 @@ export function rotate(n: i32, c: f64, s: f64, a: usize, b: usize): void {
 /**
  * Replaces elements [first, n) of u by the vector of the reflection I − u uᵀ that maps them to (x, 0, …, 0). Returns x.
  */
-export function createReflection(first: i32, n: i32, u: usize): f64 {
+function createReflection(first: i32, n: i32, u: usize): f64 {
   const head = u + (<usize>first << 3), length = sqrt(dot(first, n, u, u)), x = load<f64>(head);
   const to = x > 0 ? -length : length;
   if (!(length > 0)) return to;
@@ -53,25 +54,55 @@ export function createReflection(first: i32, n: i32, u: usize): f64 {
 }
 
 /**
- * Makes A tridiagonal by reflections H = I − u uᵀ. Row k of A gets the vector u of reflection k, from column k + 1
- * on. The diagonal goes to `diagonal`, the off-diagonal to `offDiagonal`.
+ * Subtracts u wᵀ + w uᵀ from row i of the upper triangle. Then adds to p what this row, and the column that mirrors it,
+ * contribute to A v. It has two callers and so is not inlined, which matters: V8 optimizes a function only between calls.
  */
-function tridiagonalize(n: i32, A: usize, diagonal: usize, offDiagonal: usize, work: usize): void {
+function updateRow(i: i32, n: i32, row: usize, u: usize, w: usize, v: usize, p: usize): void {
+  const head = <usize>i << 3, end = <usize>n << 3;
+  const ui = load<f64>(u + head), wi = load<f64>(w + head), vi = load<f64>(v + head);
+  const us = f64x2.splat(ui), ws = f64x2.splat(wi), vs = f64x2.splat(vi);
+  const diagonal = load<f64>(row + head) - 2 * ui * wi;
+  store<f64>(row + head, diagonal);
+  let sums = f64x2.splat(0), sum = diagonal * vi, at = head + 8;
+  if ((end - at) & 8) {
+    const a = load<f64>(row + at) - (ui * load<f64>(w + at) + wi * load<f64>(u + at));
+    store<f64>(row + at, a);
+    store<f64>(p + at, load<f64>(p + at) + a * vi);
+    sum += a * load<f64>(v + at);
+    at += 8;
+  }
+  for (; at < end; at += 16) {
+    const a = f64x2.sub(v128.load(row + at), f64x2.add(f64x2.mul(us, v128.load(w + at)), f64x2.mul(ws, v128.load(u + at))));
+    sums = f64x2.add(sums, f64x2.mul(a, v128.load(v + at)));
+    const product = f64x2.add(v128.load(p + at), f64x2.mul(a, vs));
+    v128.store(row + at, a);
+    v128.store(p + at, product);
+  }
+  store<f64>(p + head, load<f64>(p + head) + sum + hsum64(sums));
+}
+
+/**
+ * Makes A tridiagonal by reflections I − u uᵀ. It reads only the upper triangle, once for each reflection. Row k of A gets
+ * the vector u of reflection k, from column k + 1 on. work: 2 n f64.
+ */
+export function tridiagonalize(n: i32, A: usize, diagonal: usize, offDiagonal: usize, work: usize): void {
   const bytes = <usize>n << 3;
+  // The update of a reflection, u wᵀ + w uᵀ, is applied while the next one is multiplied. The first has none.
+  let u = work, w = work, p = work + bytes;
+  memory.fill(w, 0, bytes);
   for (let k = 0; k < n; k++) {
-    const u = A + <usize>k * bytes, first = k + 1;
-    store<f64>(diagonal + (<usize>k << 3), load<f64>(u + (<usize>k << 3)));
-    if (first >= n) break;
-    const to = createReflection(first, n, u);
-    store<f64>(offDiagonal + (<usize>k << 3), to);
-    if (!(abs(to) > 0)) continue;
-    for (let i = first; i < n; i++) store<f64>(work + (<usize>i << 3), dot(first, n, A + <usize>i * bytes, u));
-    axpy(first, n, -0.5 * dot(first, n, work, u), u, work);
-    for (let i = first; i < n; i++) {
-      const row = A + <usize>i * bytes, cell = <usize>i << 3;
-      axpy(first, n, -load<f64>(u + cell), work, row);
-      axpy(first, n, -load<f64>(work + cell), u, row);
-    }
+    const v = A + <usize>k * bytes, cell = <usize>k << 3, first = k + 1;
+    updateRow(k, n, v, u, w, u, p);
+    store<f64>(diagonal + cell, load<f64>(v + cell));
+    if (first == n) break;
+    store<f64>(offDiagonal + cell, createReflection(first, n, v));
+    memory.fill(p, 0, bytes);
+    for (let i = first; i < n; i++) updateRow(i, n, A + <usize>i * bytes, u, w, v, p);
+    axpy(first, n, -0.5 * dot(first, n, p, v), v, p);
+    const unused = w;
+    u = v;
+    w = p;
+    p = unused;
   }
 }
 
@@ -143,10 +174,10 @@ export function findBlockEnd(n: i32, first: i32, diagonal: usize, offDiagonal: u
 
 /**
  * Replaces the rows of A (n × n, symmetric) by its unit eigenvectors; `values` gets the eigenvalues.
- * work: 16 n bytes.
+ * work: 24 n bytes.
  */
 export function symmetric_eigen(n: i32, A: usize, values: usize, work: usize): void {
-  const offDiagonal = work + (<usize>n << 3);
+  const offDiagonal = work + (<usize>n << 4);
   tridiagonalize(n, A, values, offDiagonal, work);
   accumulate(n, A);
   for (let first = 0; first < n; first++) {

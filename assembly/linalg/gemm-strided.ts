@@ -20,7 +20,10 @@ export function multiplyStrided<T>(
 export function f32_gemm_strided(
   add: i32, m: i32, n: i32, k: i32, across: i32, along: i32, A: usize, bBytes: i32, B: usize, cBytes: i32, C: usize,
 ): void {
-  for (; k > 0; k -= DEPTH, A += DEPTH * along, B += DEPTH * bBytes, add = 1) {
-    multiplyStrided<f32>(add, m, n << 2, min(k, DEPTH), across, along, A, bBytes, B, cBytes, C);
+  // Long rows are read to their end, four at a time, so that the processor prefetches them.
+  for (const rows = k > DEPTH ? 4 : m; m > 0; m -= rows, A += rows * across, C += rows * cBytes) {
+    for (let j = 0; j < k; j += DEPTH) {
+      multiplyStrided<f32>(add | j, min(m, rows), n << 2, min(k - j, DEPTH), across, along, A + j * along, bBytes, B + j * bBytes, cBytes, C);
+    }
   }
 }

@@ -194,7 +194,7 @@ onEveryTile(
       };
       const A = Array.from({ length: n }, (_, i) => Array.from({ length: n }, (_, j) => of(i, j)));
       const [at, values] = [lab.output(Float64Array.from(A.flat())), lab.output(n * 8)];
-      lab.kernels.symmetric_eigen(n, at, values, lab.output(16 * n));
+      lab.kernels.symmetric_eigen(n, at, values, lab.output(24 * n));
       const [V, own] = [lab.f64(at, n * n), lab.f64(values, n)];
       const want = eigenpairs(A).map(({ value }) => value);
       allClose(
@@ -224,7 +224,7 @@ onEveryTile(
 
 onEveryTile('symmetric_eigen terminates on NaN input', (lab) => {
   const at = lab.output(Float64Array.of(1, NaN, NaN, 2));
-  lab.kernels.symmetric_eigen(2, at, lab.output(16), lab.output(32));
+  lab.kernels.symmetric_eigen(2, at, lab.output(16), lab.output(48));
   assert.ok(lab.f64(at, 4).some(Number.isNaN));
 });
 

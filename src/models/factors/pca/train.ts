@@ -50,13 +50,15 @@ const takeAboutZero = ({ means, deviations }: Moments): Moments => ({
 
 /** The facts of components that were found without centring. `squares`: the mean square of each one's codes. */
 function describeUncentred(
+  { host: { arena, kernels } }: Session,
   { means, deviations }: Moments,
   vectors: Float32Array,
   { squares, rows }: { readonly squares: readonly number[]; readonly rows: number },
 ) {
   const total = deviations.reduce((sum, deviation) => sum + deviation ** 2, 0);
+  const [d, meansAt] = [means.length, allocateFloats(arena, means)];
   const variances = squares.map((square, t) => {
-    const mean = means.reduce((sum, x, j) => sum + x * vectors[t * means.length + j]!, 0);
+    const mean = kernels.f32_dot_wide(d, meansAt, vectors.byteOffset + t * d * 4);
     return Math.max(0, square - mean ** 2);
   });
   return {
@@ -172,7 +174,7 @@ export async function trainComponents(
       rows: effectiveRows,
       ...(modelOptions.whiten && createWhitenFacts(corrected)),
       ...(!modelOptions.isCentred &&
-        describeUncentred(moments, vectors, { squares, rows: effectiveRows })),
+        describeUncentred(session, moments, vectors, { squares, rows: effectiveRows })),
     },
     tensors: {
       components: vectors.byteOffset,

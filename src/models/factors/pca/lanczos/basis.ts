@@ -136,11 +136,13 @@ export function fillBand(basis: Basis): void {
   }
 }
 
+/** The first vector whose product can have coordinates in the pending vectors. */
+const findFirstCoupled = ({ m, band, kept }: State): number => (m - band < kept ? 0 : m - band);
+
 /** Records the products of the next `count` pending vectors, which are in the block. */
 export function appendProducts(basis: Basis, count: number): void {
   const { ctx, state } = basis;
-  const coupled = state.m - state.band;
-  for (const x of appendBlock(basis, count, coupled < state.kept ? 0 : coupled)) {
+  for (const x of appendBlock(basis, count, findFirstCoupled(state))) {
     clear(ctx, basis.coordinates(state.m++)).set(x);
   }
   fillBand(basis);
@@ -151,7 +153,7 @@ export function computeResidual(basis: Basis, { vectors }: Eigen, t: number): Fl
   const { m, size, capacity } = basis.state;
   const { projected } = basis.ctx.buffers;
   const residual = new Float64Array(size - m);
-  for (let j = 0; j < m; j++) {
+  for (let j = findFirstCoupled(basis.state); j < m; j++) {
     const weight = vectors(j, t);
     for (let i = m; i < size; i++) residual[i - m]! += weight * projected[j * capacity + i]!;
   }
