@@ -177,6 +177,15 @@ test('the …CV classes return the model of the best candidate', async () => {
   await assertRefused(() => new P.RidgeCV({ alpha: 1 } as never), 'no option alpha');
 });
 
+test('RidgeCV chooses one alpha for all targets of a two-dimensional y', async () => {
+  const { X, y } = line;
+  const [Y, alphas] = [y.map((value, i) => [value, X[i]![0]! + Math.sin(i)]), [1e4, 0.1, 300]];
+  const model = await new P.RidgeCV({ ...one, alphas }).fit(X, Y);
+  assert.equal(model.coef, (await new P.Ridge({ ...one, alpha: 0.1 }).fit(X, Y)).coef);
+  assert.is(model.getParams().alpha, 0.1);
+  await assertRefused(() => new P.LassoCV(one).fit(X, Y), 'takes one target');
+});
+
 test('learningCurve trains on growing subsets of the same folds', async () => {
   const { X, y } = line;
   const estimator = new P.LinearRegression(one);

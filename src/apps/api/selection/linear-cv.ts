@@ -115,7 +115,11 @@ async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): 
 
 function defineSearching<Instance extends { readonly params: object }>(
   Type: new (options: never) => object,
-  { own, chosen }: { readonly own: readonly string[]; readonly chosen: string },
+  {
+    own,
+    chosen,
+    isMultiOutput = false,
+  }: { readonly own: readonly string[]; readonly chosen: string; readonly isMultiOutput?: boolean },
   choose: (base: Base, params: Instance['params'], rows: Rows) => Promise<object>,
 ) {
   const loading = findLoadSpec(Type)!;
@@ -130,7 +134,7 @@ function defineSearching<Instance extends { readonly params: object }>(
     columns: (params) => ({ weights: (params as FitCallOptions).sampleWeight }),
     fit(params, given: object, labels: Rows['y'], call: Rows['call']) {
       checkTarget(labels);
-      if (isLabelMatrix(labels))
+      if (!isMultiOutput && isLabelMatrix(labels))
         throw configError(`${Type.name}CV takes one target: fit each target alone`, 'several');
       const base = createBase(params);
       const [data, y] = captureForEstimator(base, given, labels);
@@ -164,12 +168,13 @@ export const ElasticNetCV = defineSearching<SearchingRegressor<ElasticNetCVOptio
 );
 
 /**
- * A ridge regression whose `alpha` is chosen by cross-validation, with five folds by default.
+ * A ridge regression whose `alpha` is chosen by cross-validation, with five folds by default. The targets of a
+ * two-dimensional `y` share it.
  * @example const { alpha } = await new RidgeCV({ alphas: [0.1, 1, 10] }).fit(houses, 'price');
  */
 export const RidgeCV = defineSearching<SearchingRegressor<RidgeCVOptions>>(
   Ridge,
-  { own: ['alphas', 'cv', 'scoring'], chosen: 'alpha' },
+  { own: ['alphas', 'cv', 'scoring'], chosen: 'alpha', isMultiOutput: true },
   (base, { alphas = [0.1, 1, 10], cv, scoring = 'neg_mean_squared_error' }, rows) =>
     searchGrid(base, { alpha: alphas }, { ...rows, cv, scoring }),
 );
