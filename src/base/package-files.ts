@@ -7,12 +7,15 @@ import { SystemError } from './errors.ts';
 let embedded: Readonly<Record<string, string>> | undefined;
 let isInPackage: boolean | undefined;
 
-/** URL of a file of the package. Undefined if it is missing, or if this code is part of another program's bundle. */
-function findSibling(path: string): URL | undefined {
-  // A CommonJS bundle has no import.meta.
+/** False if this code is part of another program's bundle. A CommonJS bundle has no import.meta. */
+function hasSiblings(): boolean {
   const here = import.meta.url as string | undefined;
-  isInPackage ??= here !== undefined && existsSync(new URL('./worker-actor.cjs', here));
-  const url = isInPackage ? new URL(path, here) : undefined;
+  return (isInPackage ??= here !== undefined && existsSync(new URL('./worker-actor.cjs', here)));
+}
+
+/** URL of a file of the package. Undefined if it is not on disk. */
+function findSibling(path: string): URL | undefined {
+  const url = hasSiblings() ? new URL(path, import.meta.url) : undefined;
   return url !== undefined && existsSync(url) ? url : undefined;
 }
 
@@ -25,7 +28,7 @@ function missingFileError(path: string, cause?: unknown): SystemError {
 
 /** Loads embedded.js if the files are not on disk; else returns undefined. @throws ERR_CONFIG if both are missing */
 export function findPackageFiles(): Promise<void> | undefined {
-  if (embedded !== undefined || findSibling('./worker-actor.cjs') !== undefined) return undefined;
+  if (embedded !== undefined || hasSiblings()) return undefined;
   return import('./embedded.js').then(
     ({ files }) => {
       embedded = files;

@@ -28,11 +28,14 @@ export function chooseThreadCount({ cores, bytes, fileBytes = Infinity }: Resour
   return Math.max(1, Math.min(cores, maxByMemory, maxByData, limits.workersMax));
 }
 
+/** Read once: every fit and prediction needs it. */
+let memoryBytes: number | undefined;
+
 /** Default thread count for a job that reads `files`. If the list is empty, the data size counts as unknown. */
 export function defaultThreads(files: readonly string[] = []): number {
   return chooseThreadCount({
     cores: usefulCores(),
-    bytes: Math.min(totalmem(), getResourceLimits().bytes),
+    bytes: (memoryBytes ??= Math.min(totalmem(), getResourceLimits().bytes)),
     ...(files.length > 0 && { fileBytes: estimateInputBytes(files) }),
   });
 }

@@ -1,5 +1,6 @@
 // Operations on the shared control words of a host: clocks, counters and activities. waits.ts has the waits on them.
 import { limits } from '../../base/limits.ts';
+import { upTo } from '../../base/lists.ts';
 import type { Arena } from '../memory/arena.ts';
 import { actorsMax, controlIndex, controlLine, lockCells } from '../memory/layout.ts';
 import { callCell, createWaits, listeningCell, stopCell, Stopped, type Waits } from './waits.ts';
@@ -32,27 +33,32 @@ const [arrivalsCell, generationCell, unreportedCell] = [0, 1, 2].map((cell) =>
   controlIndex(controlLine.arrivals, cell),
 ) as [number, number, number];
 
-/** Clears clocks and the stop word. Only between runs. */
-function reset(i32: Int32Array): void {
-  const clear = (cell: number) => void Atomics.store(i32, cell, 0);
-  const { clocks, pushed, state, granted } = controlLine;
-  for (let actor = 0; actor < actorsMax; actor++) {
-    for (const line of [clocks, pushed, state, granted]) {
-      clear(wordIndex(line, actor));
-      clear(wordIndex(line, actor, 1));
-    }
-    for (const cell of Object.values(lockCells)) clear(wordIndex(granted, actor, cell));
-  }
-  for (let table = 0; table < limits.tablesMax; table++)
-    clear(wordIndex(controlLine.tableClocks, table));
+/** The clocks, the stop word, and the other words that are 0 at the start of a run. */
+function listRunCells(): readonly number[] {
+  const { clocks, pushed, state, granted, tableClocks } = controlLine;
   const { shardClock, initialized, lock, bounds, awaited, met } = controlLine;
-  for (const line of [shardClock, initialized, lock, bounds, awaited, met])
-    clear(controlIndex(line));
-  clear(controlIndex(met, 1));
-  for (const cell of [1, 2]) clear(controlIndex(shardClock, cell));
-  for (const cell of [stopCell, endingCell, lastClockCell, endedCell]) clear(cell);
-  for (const cell of [listeningCell, reportedCell, dueCell, arrivalsCell, unreportedCell])
-    clear(cell);
+  const listActorCells = (actor: number) => [
+    ...[clocks, pushed, state, granted].flatMap((line) => [
+      wordIndex(line, actor),
+      wordIndex(line, actor, 1),
+    ]),
+    ...Object.values(lockCells).map((cell) => wordIndex(granted, actor, cell)),
+  ];
+  return [
+    upTo(actorsMax).flatMap(listActorCells),
+    upTo(limits.tablesMax).map((table) => wordIndex(tableClocks, table)),
+    [shardClock, initialized, lock, bounds, awaited, met].map((line) => controlIndex(line)),
+    [controlIndex(met, 1), controlIndex(shardClock, 1), controlIndex(shardClock, 2)],
+    [stopCell, endingCell, lastClockCell, endedCell],
+    [listeningCell, reportedCell, dueCell, arrivalsCell, unreportedCell],
+  ].flat();
+}
+
+let runCells: readonly number[] | undefined;
+
+/** Only between runs. */
+function reset(i32: Int32Array): void {
+  (runCells ??= listRunCells()).forEach((cell) => Atomics.store(i32, cell, 0));
 }
 
 /** Control words for ending a run before its last clock. */

@@ -16,11 +16,14 @@ const extraPairs = 'ja/nee waar/onwaar verdadeiro/falso j/n o/n s/n v/f w/f 1/0 
 const normalizeLabel = (label: string) =>
   label.normalize('NFKD').replace(/\p{M}/gu, '').trim().toLowerCase();
 
+let answers: readonly (readonly string[])[] | undefined;
+
 /** True if `label` means yes or `other` means no, in any of the languages supported for dates. */
 function isYes(label: string, other: string): boolean {
-  const answers = [...booleanWordPairs, ...extraPairs.split(' ').map((pair) => pair.split('/'))];
-  return answers.some((pair) => {
-    const [yes = '', no = ''] = pair.map(normalizeLabel);
+  answers ??= [...booleanWordPairs, ...extraPairs.split(' ').map((pair) => pair.split('/'))].map(
+    (pair) => pair.map(normalizeLabel),
+  );
+  return answers.some(([yes = '', no = '']) => {
     if (label === yes && other === no) return true;
     // A word such as "yes" counts on its own. A single letter or a number counts only in its pair: y/n, 1/0.
     return (label === yes || other === no) && /^\p{L}{2}/u.test(label === yes ? yes : no);

@@ -88,7 +88,8 @@ export function findViolatedRule(option: OptionSpec, value: unknown): string | u
 /** Checks the options listed in `specs`, and ignores others. @throws ERR_CONFIG for the first invalid value */
 export function checkOptions(specs: readonly OptionSpec[], options: object): void {
   for (const [name, value] of Object.entries(options as Partial<ModelOptions>)) {
-    const spec = specs.find((option) => option.name === name || option.name === kebabCase(name));
+    const flagName = kebabCase(name);
+    const spec = specs.find((option) => option.name === name || option.name === flagName);
     if (spec === undefined || value === undefined) continue;
     const rule = findViolatedRule(spec, value);
     if (rule === undefined) continue;
