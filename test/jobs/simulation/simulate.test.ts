@@ -132,8 +132,10 @@ longTest(
   async () => {
     const data = exampleData('digits.csv.gz');
     const options = { solver: 'batch', lambda: 0.01, method: 'descent' };
-    const train = a9aJob({ data: [data], options, passes: 10 });
-    const real = await trainOn('mlr', { data, options, passes: 10, threads: 2, audit: false });
+    // By default, a single host takes fewer partitions of such small data.
+    const common = { options, passes: 10, partitions: 16 };
+    const train = a9aJob({ data: [data], ...common });
+    const real = await trainOn('mlr', { data, ...common, threads: 2, audit: false });
     const times: number[] = [];
     for (const network of [
       {},
