@@ -7,6 +7,7 @@ import { checkCount } from '../fitted/explain-request.ts';
 import { captureForEstimator } from '../inputs/capture-input.ts';
 import { listColumnNames, readDenseRows } from '../inputs/dense-rows.ts';
 import { isMissing } from '../inputs/labels.ts';
+import type { Numbers } from '../inputs/matrix.ts';
 import { withRowList } from '../inputs/row-list.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import type { AnyData, AnyRow } from '../inputs/rows.ts';
@@ -32,9 +33,9 @@ export type PartialDependenceOptions = WeightOptions & {
 };
 
 /** `Curve` has a number for each value of the grid, or for two features a list for each value of the first. */
-export type PartialDependence<Curve = number[]> = {
-  /** The grid of each feature. */
-  readonly gridValues: GridValue[][];
+export type PartialDependence<Curve = number[], Value = GridValue> = {
+  /** The grid of each feature: numbers, and for a table also strings, booleans or dates. */
+  readonly gridValues: Value[][];
   /** A curve for each class. There is one for a regressor, and for the second class of two. */
   readonly average: Curve[];
   /** For each of these, a curve for each row; empty with `kind: 'average'`. */
@@ -111,13 +112,19 @@ function openFeatures(X: Data, features: readonly Feature[]) {
  * @example const { gridValues, average } = await partialDependence(model, X, [0], { gridResolution: 20 });
  * @throws ERR_CONFIG for an unknown option or feature, or a sparse matrix
  */
-export function partialDependence<const Features extends Feature | readonly Feature[]>(
+export function partialDependence<
+  const Features extends Feature | readonly Feature[],
+  Rows extends AnyData,
+>(
   model: { predict(X: never): Promise<unknown> },
-  X: AnyData,
+  X: Rows,
   features: Features,
   options: PartialDependenceOptions = {},
 ): Promise<
-  PartialDependence<Features extends readonly [Feature, Feature] ? number[][] : number[]>
+  PartialDependence<
+    Features extends readonly [Feature, Feature] ? number[][] : number[],
+    Rows extends Numbers ? number : GridValue
+  >
 > {
   return withRowList(captureForEstimator({}, X, undefined)[0], undefined, async (data) => {
     const { customValues = {}, ...named } = options;
