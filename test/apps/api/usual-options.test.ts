@@ -157,6 +157,8 @@ test('LDA learns the same from dense and sparse counts', async () => {
     '0.5 in column 1',
   );
   await assertRefused(() => a.transform([[1, 2]]), 'like those of fit');
+  const outside = { columns: 3, rowStart: [0, 1], index: [3], value: [4] };
+  await assertRefused(() => a.transform(outside), 'a column from 0 to 2, got 3');
 });
 
 test('a decision tree knows its depth and its leaves, also after loading', async () => {

@@ -197,7 +197,7 @@ export class TopicModel {
 
 declareNoOptions(TopicModel, ['transform', 'score', 'perplexity', 'save']);
 
-/** @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words */
+/** @throws ERR_CONFIG for documents that are neither strings nor word counts, ERR_DATA for texts without words */
 async function fitLda(
   fit: LatentDirichletAllocationOptions,
   texts: Documents,
@@ -231,9 +231,9 @@ export interface TopicEstimator<
   Params = LatentDirichletAllocationOptions,
 > extends BuiltInEstimator<Params> {
   /**
-   * Fits a topic model to the texts and returns it as a new object.
+   * Fits a topic model to texts, or to a dense or sparse matrix of word counts, and returns it as a new object.
    * @example const model = await new LatentDirichletAllocation({ nComponents: 20 }).fit(texts);
-   * @throws ERR_CONFIG for values that are not strings, ERR_DATA for texts without words
+   * @throws ERR_CONFIG for documents that are neither strings nor word counts, ERR_DATA for texts without words
    */
   fit(texts: Texts): Promise<TopicModel>;
   /** Fits a topic model, and returns the topic distribution of each text. */

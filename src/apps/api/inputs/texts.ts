@@ -67,13 +67,19 @@ function copyCounts(X: Numbers): Documents {
     if (!isList(cells) || cells.length !== words) return undefined;
     return findIndices(cells, (count) => count !== 0).map((word) => [word, cells[word]!]);
   };
+  const isWord = (word: number) => Number.isInteger(word) && word >= 0 && word < words;
   const isEntry = ([word, count]: [number, number]) =>
-    Number.isInteger(word) && word >= 0 && word < words && Number.isInteger(count) && count >= 0;
+    isWord(word) && Number.isInteger(count) && count >= 0;
   return upTo(countMatrixRows(X)).map((row) => {
     const entries = readEntries(row);
     if (entries?.every(isEntry))
       return { words, entries: entries.filter(([, count]) => count > 0) };
     const found = entries?.find((entry) => !isEntry(entry));
+    if (found && !isWord(found[0]))
+      throw configError(
+        `each index of row ${row} must be a column from 0 to ${words - 1}`,
+        found[0],
+      );
     const rule = `row ${row} must have ${words} word counts, which are non-negative integers`;
     throw configError(rule, found ? `${found[1]} in column ${found[0]}` : 'another length');
   });
@@ -160,7 +166,7 @@ export async function loadTexts(
   const vocabulary = upTo(words).map((word) => `x${word}`);
   if (options.like && options.like.vocabulary.join() !== vocabulary.join())
     throw configError(
-      'the documents must be like those of fit: texts, or as many word counts',
+      `the documents must be like those of fit: texts, or ${options.like.vocabulary.length} word counts`,
       `${words} counts`,
     );
   const entries = sumBy(texts as readonly Counts[], (row) => row.entries.length);
