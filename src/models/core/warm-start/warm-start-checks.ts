@@ -25,8 +25,7 @@ export function checkWarmStart(
     throwWarmStartError(rule, msg`remove --warm-start, or use one model per target`);
   }
   const why = refuseWarmStart?.(options);
-  if (why !== undefined)
-    throwWarmStartError(why, msg`use the same setting, or remove --warm-start`);
+  if (why !== undefined) throwWarmStartError(why, msg`remove --warm-start to train from scratch`);
   if (from.model !== name) {
     const rule = `${name} can only continue from a ${name} model, got ${from.model}`;
     throwWarmStartError(rule, `train ${from.model}, or pass a ${name} model`);
