@@ -102,7 +102,13 @@ export const isQuick = (name) =>
   (durations[name] ?? 0) <= unitSeconds || essential.some((entry) => matches(name, entry));
 
 /** Files that are quick without their long cases, and take many minutes with them. */
-const longest = ['jobs-larger-than-memory', 'bench', 'apps-api-installed', 'docs-start'];
+const longest = [
+  'scikit-learn-bridge',
+  'jobs-larger-than-memory',
+  'bench',
+  'apps-api-installed',
+  'docs-start',
+];
 
 /** The longest files start first, so that all processes end at about the same time. */
 export function sortByDuration(tests) {
