@@ -132,7 +132,7 @@ longTest(
   async () => {
     const data = exampleData('digits.csv.gz');
     const options = { solver: 'batch', lambda: 0.01, method: 'descent' };
-    // By default, a single host takes fewer partitions of such small data.
+    // With a given method, one host and several have different default partitions.
     const common = { options, passes: 10, partitions: 16 };
     const train = a9aJob({ data: [data], ...common });
     const real = await trainOn('mlr', { data, ...common, threads: 2, audit: false });

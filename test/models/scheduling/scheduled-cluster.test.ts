@@ -66,16 +66,13 @@ function wideText(rows: number): string {
 longTest('mlr batch: results are bit-identical on one host and on several (digits)', async () => {
   const data = exampleData('digits.csv.gz');
   const options = { lambda: 0.001, method: 'descent' };
-  const alone = await fitSamples(mlr, [2], { data, test: data, options });
+  const asked = { data, test: data, options, partitions: 16 };
+  const alone = await fitSamples(mlr, [2], asked);
   for (const threads of [
     [1, 1],
     [1, 1, 2],
   ]) {
-    assert.equal(
-      await fitSamples(mlr, threads, { data, test: data, options }),
-      alone,
-      threads.join('+'),
-    );
+    assert.equal(await fitSamples(mlr, threads, asked), alone, threads.join('+'));
   }
   assert.is(alone.objective.toFixed(4), '0.0139');
 });
