@@ -120,6 +120,14 @@ for (const [format, text] of Object.entries(seeds)) {
   });
 }
 
+test('every text of one or two tokens loads or fails with a position', async () => {
+  const tokens = ['', '#', '%', '//', '"', ',', ':', '\n', ' ', '1', 'a', 'sep=;', '\uFEFF'];
+  for (const text of tokens.flatMap((first) => tokens.map((second) => first + second))) {
+    for (const format of ['csv', 'libsvm', 'ratings'])
+      await check(Buffer.from(text), format, 64, false);
+  }
+});
+
 test('plain and gzip give the same data or the same error, at any chunk size', async () => {
   await assertAsyncProperty(
     fc.asyncProperty(edits, chunk, chunk, async (changes, one, other) => {

@@ -35,7 +35,8 @@ const MAX_RESULT_BYTES = 256 * 2 ** 20;
 
 /** Number of chunks per task. Wide tables get more, because each task's result is large. */
 export function countChunksPerTask(bytes: number, chunkBytes: number, fields: number): number {
-  const stats = fields * STATS_BYTES;
+  // A file of only comments has no fields.
+  const stats = Math.max(1, fields) * STATS_BYTES;
   const tasks = Math.min(MAX_RESULT_BYTES, bytes / TEXT_PER_RESULT_BYTE) / stats;
   return Math.ceil(bytes / chunkBytes / Math.max(TASKS_MIN, tasks));
 }
