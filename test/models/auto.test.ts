@@ -60,8 +60,10 @@ test('auto: subsampling returns the requested rows in every storage format', asy
 });
 
 longTest('auto: selects and saves the best model for XOR data', async () => {
+  // A separate generator, so that the later tests have the same data in every tier.
+  const own = createTestPrng(2);
   const lines = Array.from({ length: 300 }, () => {
-    const [x = 0, z = 0] = draw(2);
+    const [x, z] = [own.uniform(), own.uniform()];
     return `${x},${z},${x > 0.5 === z > 0.5 ? 'same' : 'other'}`;
   });
   const data = join(folder, 'squares.csv');
@@ -174,7 +176,7 @@ test('auto: selects a linear model for linear classification and regression data
   const kinds = rows.map((row) => (score(row) > 0 ? 'up' : 'down'));
   const classes = await new Auto({ folds: 3, onMessage }).fit(rows, kinds);
   assert.ok((classes.summary.metrics['heldOutAccuracy'] ?? 0) > 0.93, messages.join('\n'));
-  assert.match(messages.at(-1) ?? '', /^selected: (logistic|svm)/);
+  assert.match(messages.at(-1) ?? '', /^selected: (logistic|svm)/, messages.join('\n'));
   if (!all) return;
   const numbers = await new AutoRegressor({ folds: 3, onMessage }).fit(rows, rows.map(score));
   assert.match(messages.at(-1) ?? '', /^selected: (elastic-net|svr)/);

@@ -94,6 +94,8 @@ function chooseTable(name: string): Table {
 for (const [name, Class] of Object.entries(estimators)) {
   // Each model and task has exactly one released class; standard classes such as Ridge select further options.
   if (findLoadSpec(Class)?.spec.status === undefined || needOptions.has(name)) continue;
+  // LassoCV and its like load as the class whose penalty they search.
+  if (findLoadSpec(Class)!.spec.name !== name) continue;
   (quick.has(name) ? test : longTest)(
     `defaults: ${name} gives one model from any source`,
     async () => {

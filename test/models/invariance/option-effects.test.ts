@@ -13,7 +13,7 @@ const invisible: Readonly<Record<string, RegExp>> = {
   'it only chooses the way to the same optimum':
     /^(logistic|lasso|elastic-net) (schedule|working-set)$/,
   'it needs more rounds or rows than these':
-    /^(boosting early-stopping|dnn n-iter-no-change|kmeans n-init|lda window)$/,
+    /^(boosting early-stopping|dnn n-iter-no-change|(kmeans|gaussian-mixture) n-init|lda window)$/,
   'it concerns reports or evaluation':
     /^((med)?lda (page|title|evaluate-interval|particles)|boosting importance-type)$/,
   'without a limit on the leaves, both values describe the same trees': /^boosting grow-policy$/,

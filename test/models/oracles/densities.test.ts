@@ -183,4 +183,15 @@ oracleTest('gaussian-mixture: BIC finds the number of blobs', async () => {
   assert.is(bics.indexOf(Math.min(...bics)), 2);
 });
 
+oracleTest('gaussian-mixture: nInit keeps the best of its runs', async () => {
+  const { X } = makeBlobs({ nSamples: 300, centers: 12 });
+  const gains = [];
+  for (const randomState of [1, 2, 3]) {
+    const fit = (nInit) =>
+      new GaussianMixture({ nComponents: 6, nInit, randomState, threads: 1 }).fit(X);
+    gains.push((await fit(4)).lowerBound - (await fit(1)).lowerBound);
+  }
+  assert.ok(Math.min(...gains) >= 0 && Math.max(...gains) > 0.01, gains.join());
+});
+
 test.run();
