@@ -104,6 +104,8 @@ export const isQuick = (name) =>
 /** Files that are quick without their long cases, and take many minutes with them. */
 const longest = [
   'scikit-learn-bridge',
+  'kernels-revectorized',
+  'apps-api-memory',
   'jobs-larger-than-memory',
   'bench',
   'apps-api-installed',

@@ -23,9 +23,9 @@ const files = readdirSync('test/kernels')
 
 async function listHashes(node: string, file: string, flags: readonly string[]) {
   const words = ['--no-liftoff', ...flags, process.argv[1]!, file];
-  return (
-    (await run(node, words, { TEST_HASHES: '1', TEST_ALL: undefined })).match(/^HASH .*/gm) ?? []
-  );
+  // Both runs must use the same seeds.
+  const variables = { TEST_HASHES: '1', TEST_ALL: undefined, PERPETUUM_FUZZ_SECONDS: '0' };
+  return (await run(node, words, variables)).match(/^HASH .*/gm) ?? [];
 }
 
 for (const version of testedNodeVersions) {

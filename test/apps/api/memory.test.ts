@@ -81,7 +81,8 @@ longTest('memory levels off over 10,000 small fits', async () => {
   const rows = createRows(50);
   const fits = async (count: number) => {
     for (let i = 0; i < count; i++) {
-      const model = await new Logistic({ threads: 2, passes: 2 }).fit(rows, 'old');
+      // Without a given penalty, each fit would be a search of several.
+      const model = await new Logistic({ threads: 2, passes: 2, lambda: 0.02 }).fit(rows, 'old');
       model.predictOne(rows[0]!);
     }
     return process.memoryUsage().rss / 2 ** 20;
