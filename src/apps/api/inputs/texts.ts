@@ -164,11 +164,13 @@ export async function loadTexts(
     });
   const { words } = texts[0];
   const vocabulary = upTo(words).map((word) => `x${word}`);
-  if (options.like && options.like.vocabulary.join() !== vocabulary.join())
-    throw configError(
-      `the documents must be like those of fit: texts, or ${options.like.vocabulary.length} word counts`,
-      `${words} counts`,
-    );
+  const known = options.like?.vocabulary;
+  if (known && known.join() !== vocabulary.join()) {
+    const kind = known.every((word, j) => word === `x${j}`)
+      ? `${known.length} word counts`
+      : 'texts';
+    throw configError(`the documents must be like those of fit: ${kind}`, `${words} counts`);
+  }
   const entries = sumBy(texts as readonly Counts[], (row) => row.entries.length);
   const header = `%%MatrixMarket matrix coordinate integer general\n${texts.length} ${words} ${entries}`;
   return { ...(await load(header, { format: 'mtx', stopWords: 'none' })), vocabulary, base: 0 };
