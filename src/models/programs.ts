@@ -23,6 +23,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'mf-recommend': async () => (await import('./factors/mf/top-items.ts')).mfRecommend,
   'covariance': async () => (await import('./factors/pca/covariance.ts')).covarianceProgram,
   'lanczos': async () => (await import('./factors/pca/lanczos/program.ts')).lanczosProgram,
+  'code-variance': async () => (await import('./factors/pca/uncentred.ts')).codeVarianceProgram,
   'project-rows': async () => (await import('./factors/project.ts')).projectRows,
   'isolation-grow': async () => (await import('./isolation/grow.ts')).isolationGrow,
   'isolation-score': async () => (await import('./isolation/score.ts')).isolationScore,

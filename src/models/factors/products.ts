@@ -26,7 +26,7 @@ const paddedLength = (columns: number) => align(columns, 4);
 /** Floats in a dense block: half a megabyte. */
 const blockFloats = 1 << 17;
 /** Maximum number of rows in a chunk. */
-const rowsPerCall = 512;
+export const rowsPerCall = 512;
 
 /** Up to this width, packing dense rows for gemm costs more than it saves. Both kernels give the same bits. */
 const maxStridedWidth = 16;

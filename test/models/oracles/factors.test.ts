@@ -421,4 +421,20 @@ for (const count of [40, minRows]) {
   });
 }
 
+for (const offset of [2000, 1e5]) {
+  oracleTest(
+    `truncated-svd: the explained variance is that of the codes, for columns near ${offset}`,
+    async () => {
+      const rows = drawRows(300, 3).map((row) => ({
+        ...row,
+        x: row.x.map((x) => Math.fround(offset + 4 * x)),
+      }));
+      const model = await fit('truncated-svd --n-components 1', rows);
+      const vector = [...model.tensor('components')];
+      const { deviation } = measure(rows, ({ x }) => dot(x, vector));
+      close((model.facts['variances'] as number[])[0] / deviation ** 2, 1, 1e-3, 'variance');
+    },
+  );
+}
+
 test.run();

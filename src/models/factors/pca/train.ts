@@ -18,6 +18,7 @@ import {
   findDirections,
   resolveDirectionCount,
 } from './directions.ts';
+import { describeUncentred } from './uncentred.ts';
 import { createWhitenFacts, type WhitenFacts } from './whiten.ts';
 
 export const defaultLimits = { passes: 100, tolerance: 1e-3 };
@@ -47,26 +48,6 @@ const takeAboutZero = ({ means, deviations }: Moments): Moments => ({
   means: new Float64Array(means.length),
   deviations: deviations.map((deviation, j) => Math.hypot(deviation, means[j]!)),
 });
-
-/** The facts of components that were found without centring. `squares`: the mean square of each one's codes. */
-function describeUncentred(
-  { host: { arena, kernels } }: Session,
-  { means, deviations }: Moments,
-  vectors: Float32Array,
-  { squares, rows }: { readonly squares: readonly number[]; readonly rows: number },
-) {
-  const total = deviations.reduce((sum, deviation) => sum + deviation ** 2, 0);
-  const [d, meansAt] = [means.length, allocateFloats(arena, means)];
-  const variances = squares.map((square, t) => {
-    const mean = kernels.f32_dot_wide(d, meansAt, vectors.byteOffset + t * d * 4);
-    return Math.max(0, square - mean ** 2);
-  });
-  return {
-    variances,
-    shares: variances.map((variance) => (total > 0 ? variance / total : 0)),
-    singularValues: squares.map((square) => Math.sqrt(Math.max(0, square) * rows)),
-  };
-}
 
 /** Writes the column scales and means to the arena, and computes the total variance. */
 async function prepareColumns(session: Session, { data, from, options }: Request) {
@@ -174,7 +155,14 @@ export async function trainComponents(
       rows: effectiveRows,
       ...(modelOptions.whiten && createWhitenFacts(corrected)),
       ...(!modelOptions.isCentred &&
-        describeUncentred(session, moments, vectors, { squares, rows: effectiveRows })),
+        (await describeUncentred(session, data, {
+          ...moments,
+          vectors: vectors.byteOffset,
+          scales: addresses.scales,
+          squares,
+          rows: effectiveRows,
+          partitions,
+        }))),
     },
     tensors: {
       components: vectors.byteOffset,
