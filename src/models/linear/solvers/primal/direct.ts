@@ -139,6 +139,8 @@ function findNullSpace(ctx: Driver): readonly Float64Array[] {
 function countSampleRows(run: Run): number {
   const { rows, columns, rowEntries } = run.ctx.shape;
   if (getPenalty(run).l2 === 0) return Infinity;
+  const whole = estimateGramCost(run.ctx, { order: columns, rows, precision: 'f64' });
+  if (whole <= estimateProductCost(run)) return Infinity;
   // A sparse row tells about few of the features.
   const sample = Math.max((8 * columns ** 2) / rowEntries, (8 * rows) / (rowEntries + 16));
   return sample < run.point.active ? sample : Infinity;
