@@ -146,6 +146,12 @@ export async function trainComponents(
   const corrected = variances.map((variance) => correction * variance);
   const squares = variances.map((variance) => biasFactor * variance);
   const isPrecise = total - explained > 50 * varianceError * total;
+  const tensors = {
+    components: vectors.byteOffset,
+    means: addresses.means,
+    scales: addresses.scales,
+  };
+  const uncentred = { ...moments, tensors, squares, rows: effectiveRows, partitions };
   return {
     run: runResult,
     facts: {
@@ -154,21 +160,9 @@ export async function trainComponents(
       shares,
       rows: effectiveRows,
       ...(modelOptions.whiten && createWhitenFacts(corrected)),
-      ...(!modelOptions.isCentred &&
-        (await describeUncentred(session, data, {
-          ...moments,
-          vectors: vectors.byteOffset,
-          scales: addresses.scales,
-          squares,
-          rows: effectiveRows,
-          partitions,
-        }))),
+      ...(!modelOptions.isCentred && (await describeUncentred(session, data, uncentred))),
     },
-    tensors: {
-      components: vectors.byteOffset,
-      means: addresses.means,
-      scales: addresses.scales,
-    },
+    tensors,
     metrics: { explained: total > 0 ? Math.min(1, explained / total) : 1 },
     objective: isPrecise ? total - explained : residualVariance(columnVariances, vectors, squares),
     passes: count,

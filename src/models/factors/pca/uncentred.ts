@@ -69,8 +69,7 @@ export const codeVarianceProgram = solver.program([], function* (ctx) {
 
 type Components = Omit<ColumnStats, 'scales'> & {
   /** Addresses of the components and of the column scales, which are 1. */
-  readonly vectors: number;
-  readonly scales: number;
+  readonly tensors: Readonly<Record<'components' | 'scales', number>>;
   /** The mean square of each code. */
   readonly squares: readonly number[];
   /** The number of rows, by their weights if these are counts. */
@@ -80,15 +79,15 @@ type Components = Omit<ColumnStats, 'scales'> & {
 
 /** The facts of components that were found without centring. All hosts must call it. */
 export async function describeUncentred(session: Session, data: Samples, components: Components) {
-  const { means, deviations, vectors, scales, squares, rows, partitions } = components;
+  const { means, deviations, tensors, squares, rows, partitions } = components;
   const { arena, kernels } = session.host;
   const meansAt = allocateFloats(arena, means);
-  const locate = (t: number) => vectors + t * data.columns * 4;
+  const locate = (t: number) => tensors.components + t * data.columns * 4;
   const codeMeans = squares.map((_, t) => kernels.f32_dot_wide(data.columns, meansAt, locate(t)));
   const variances = squares.map((square, t) => Math.max(0, square - codeMeans[t]! ** 2));
   const inexact = codeMeans.findIndex((mean, t) => mean ** 2 > variances[t]!);
   if (inexact >= 0) {
-    const options = { vector: locate(inexact), scales, mean: codeMeans[inexact]! };
+    const options = { vector: locate(inexact), scales: tensors.scales, mean: codeMeans[inexact]! };
     const unsaved = { ...session, checkpointer: undefined };
     const { buffers } = await run(unsaved, codeVarianceProgram, { data, partitions, options });
     variances[inexact] = buffers.sums[0]! / (data.weights?.total ?? data.rows);
