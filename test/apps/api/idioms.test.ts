@@ -135,7 +135,7 @@ test('LatentDirichletAllocation takes word counts', async () => {
   const shares = await model.transform(counts);
   assert.ok(shares.length === 60 && Math.abs(shares[4]![0]! - shares[5]![0]!) > 0.7);
   assert.is((await model.transform([counts[2]!])).length, 1);
-  assert.match(String(await model.transform([[1, 2]]).catch(String)), 'as many word counts');
+  assert.match(String(await model.transform([[1, 2]]).catch(String)), 'fit: 5 word counts');
 });
 
 test('trainTestSplit splits further lists, and repeated folds differ', () => {
