@@ -47,7 +47,6 @@ export const linearThresholds: readonly Threshold[] = [
   {
     name: 'logistic, rows of 400 columns: λ by a trial or fixed',
     limit: maxPenaltyTrialValues / 400,
-    knownJump: 'the trial lowers the loss, but its many fits are too slow for a large table',
     measure: (rows) => measureLoss('logistic', 'logLoss', drawDense({ rows, columns: 400 })),
     isLong: true,
   },
