@@ -3,11 +3,13 @@
 import { broadcast } from '../../base/collective.ts';
 import { countEntries } from '../../models/core/train/run.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
-import { maxPenaltyTrialValues } from './penalty.ts';
+import { needsPenaltyTrial } from './penalty.ts';
 import { suitsTrial, unlessRefused, type WithData } from './trial.ts';
 
 /** A larger table may be on several hosts because it is too large for one. */
 const maxRows = 50_000;
+/** With more values, only the penalty is worth a second reading of the table. */
+export const maxSharedTrialValues = 2e6;
 
 type Resolve<Read> = (
   context: DefaultsContext<Read>,
@@ -26,7 +28,8 @@ export async function runTrialsOnRankZero<Read extends WithData>(
   if (!readAlone || !isSmall) return undefined;
   const { arena } = session.host;
   const chosen = await broadcast(session.world, async () => {
-    if (countEntries(data) > maxPenaltyTrialValues) return null;
+    const isLarge = countEntries(data) > maxSharedTrialValues;
+    if (isLarge && !needsPenaltyTrial(context, data, initial.options)) return null;
     const mark = arena.mark();
     const alone = await unlessRefused(readAlone());
     const setup = alone && (await resolve(alone.context, { ...initial, read: alone.read }));

@@ -2,7 +2,6 @@
 import { msg } from '../../base/message.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { formatOptionFlags, type ModelOptions } from '../../models/core/options/options.ts';
-import { countEntries } from '../../models/core/train/run.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import {
   canRunTrial,
@@ -21,8 +20,6 @@ import {
 const [stepFactor, maxSteps] = [4, 10];
 /** The steps are too coarse to gain from more. */
 const folds = 3;
-/** The most values, times outputs, for which the trials take no more than seconds. */
-export const maxPenaltyTrialValues = 2e6;
 
 /** The losses of the default options, and the best change of them. Undefined if the model refuses the data. */
 export async function tunePenalty(
@@ -50,13 +47,16 @@ function scalePenalty(
   training: { readonly data: Samples; readonly options: ModelOptions },
   factor: number,
 ): ModelOptions | undefined {
-  const { data } = training;
-  const outputs = data.classes.length > 2 ? data.classes.length : 1;
-  if (outputs * countEntries(data) > maxPenaltyTrialValues) return undefined;
   const rule = classRules?.scalePenalty ?? model.scalePenalty;
   const change = rule?.({ ...training, isWarmStart: request.from !== undefined }, factor);
   return typed.some((name) => change?.[name] !== undefined) ? undefined : change;
 }
+
+export const needsPenaltyTrial = (
+  context: DefaultsContext<unknown>,
+  data: Samples,
+  options: ModelOptions,
+): boolean => scalePenalty(context, { data, options }, 1) !== undefined;
 
 export async function choosePenalty<Read extends WithData>(
   context: DefaultsContext<Read>,
@@ -67,7 +67,7 @@ export async function choosePenalty<Read extends WithData>(
     notes = [],
     read: { data },
   } = setup;
-  if (!canRunTrial(context, data) || !scalePenalty(context, { data, options }, 1)) return setup;
+  if (!canRunTrial(context, data) || !needsPenaltyTrial(context, data, options)) return setup;
   const trial = createTrial(context, data, { folds });
   const { losses, best } = (await tunePenalty(context, trial, { data, options })) ?? {};
   if (best === undefined) return setup;

@@ -1,5 +1,5 @@
 // Thresholds of the linear models.
-import { maxPenaltyTrialValues } from '../../../src/jobs/adapt/penalty.ts';
+import { maxSharedTrialValues } from '../../../src/jobs/adapt/hosts.ts';
 import { columnsMin } from '../../../src/models/core/prepare/non-empty-columns.ts';
 import { maxAutoCvCells, minRowsPerColumn } from '../../../src/models/linear/lasso/options.ts';
 import { safeRowsPerColumn } from '../../../src/models/linear/shared/default-penalty.ts';
@@ -44,12 +44,13 @@ export const linearThresholds: readonly Threshold[] = [
     limit: safeRowsPerColumn * 30,
     measure: (rows) => measureLoss('logistic', 'logLoss', drawDense({ rows, columns: 30 })),
   },
-  {
-    name: 'logistic, rows of 400 columns: λ by a trial or fixed',
-    limit: maxPenaltyTrialValues / 400,
-    measure: (rows) => measureLoss('logistic', 'logLoss', drawDense({ rows, columns: 400 })),
+  ...[1, 2].map((hosts) => ({
+    name: `logistic with --hosts ${hosts}, rows of 400 columns: λ by a trial on both sides`,
+    limit: maxSharedTrialValues / 400,
+    measure: (rows: number) =>
+      measureLoss('logistic', 'logLoss', drawDense({ rows, columns: 400 }), hosts),
     isLong: true,
-  },
+  })),
   {
     name: 'lasso, rows of 30 columns: λ by cross-validation or from the training error',
     limit: minRowsPerColumn * 30,
