@@ -280,4 +280,22 @@ test('readCsv reads a file of any name', () =>
     );
   }));
 
+test('scalers and baselines refuse sample weights that are all 0', async () => {
+  const { X, y } = labelled;
+  const types = [P.StandardScaler, P.MinMaxScaler, P.RobustScaler, P.DummyClassifier];
+  for (const Type of types) {
+    const fit = () => new Type().fit(X, y, { sampleWeight: y.map(() => 0) });
+    await assertRefused(fit, 'must have a positive weight');
+  }
+});
+
+test('LogisticRegressionCV refuses a regression target', async () => {
+  const search = new P.LogisticRegressionCV({ ...one, Cs: 2 });
+  const rows = line.X.map(([x], i) => ({ x, y: i > 0 ? line.y[i] : null }));
+  await assertRefused(() => search.fit(line.X, line.y), 'use RidgeCV');
+  await assertRefused(() => search.fit(rows, 'y'), 'use RidgeCV');
+  const smallClasses = upTo(120).map((i) => i % 24);
+  assert.is((await search.fit(labelled.X, smallClasses)).classes.length, 24);
+});
+
 test.run();

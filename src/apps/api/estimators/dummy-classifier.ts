@@ -19,7 +19,7 @@ import {
   type LabelList,
 } from '../inputs/labels.ts';
 import { withRowList } from '../inputs/row-list.ts';
-import type { WeightOptions } from '../inputs/row-values.ts';
+import { requirePositiveWeight, type WeightOptions } from '../inputs/row-values.ts';
 import { checkTarget, type AnyData } from '../inputs/rows.ts';
 import { countRows, readRowValues, readValues, type Data } from '../inputs/selection.ts';
 import type { ClassificationScores } from '../metrics/scores.ts';
@@ -60,7 +60,7 @@ function readLabelled(X: Data, y: string | LabelList | undefined, call: WeightOp
   if (rows.length === 0) throw configError('at least one row must have a label', 'none');
   return {
     labels: rows.map((row) => cells[row]) as LabelList,
-    weights: Float64Array.from(rows, (row) => weights?.[row] ?? 1),
+    weights: requirePositiveWeight(Float64Array.from(rows, (row) => weights?.[row] ?? 1)),
   };
 }
 

@@ -6,7 +6,7 @@ import { toNumber } from '../../../data/cells/values.ts';
 import { isMissing } from './labels.ts';
 import { resolveWeightOptions } from '../estimators/fit-roles.ts';
 import { withRowList } from './row-list.ts';
-import type { WeightOptions } from './row-values.ts';
+import { requirePositiveWeight, type WeightOptions } from './row-values.ts';
 import {
   checkColumns,
   checkShape,
@@ -79,7 +79,7 @@ export function withFeatureRows<T>(
     const names = listColumnNames(data)?.filter((name) => name !== sampleWeight && name !== y);
     const rows = readDenseRows(caller, data, names);
     checkShape(rows);
-    return use({ rows, names, weights });
+    return use({ rows, names, weights: weights && requirePositiveWeight(weights) });
   });
 }
 

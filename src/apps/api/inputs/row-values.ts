@@ -61,6 +61,12 @@ export function parseWeights(list: ArrayLike<unknown>): Float64Array {
   return weights;
 }
 
+/** @throws ERR_CONFIG if all weights are 0 */
+export function requirePositiveWeight(weights: Float64Array): Float64Array {
+  if (weights.some((weight) => weight > 0)) return weights;
+  throw configError('sampleWeight must have a positive weight', 'only zeros');
+}
+
 /** Numbers the groups in order of appearance. @throws ERR_CONFIG for a row without one */
 function parseGroups(list: ArrayLike<unknown>): Int32Array {
   const numbers = new Map<string, number>();

@@ -19,7 +19,7 @@ import {
   type KeyTree,
   type OptionKeys,
 } from '../options/resolve-options.ts';
-import { parseWeights, type WeightList } from '../inputs/row-values.ts';
+import { parseWeights, requirePositiveWeight, type WeightList } from '../inputs/row-values.ts';
 
 /** Options of all metric functions. */
 export type MetricOptions = {
@@ -98,9 +98,7 @@ export function listLabelledRows(
     throw configError(`sampleWeight must be a list of ${actual.length} numbers`, sampleWeight);
   }
   const all = parseWeights(sampleWeight);
-  const weights = Float64Array.from(rows, (row) => all[row]!);
-  if (weights.some((weight) => weight > 0)) return { rows, weights };
-  throw configError('sampleWeight must have a positive weight', 'only 0');
+  return { rows, weights: requirePositiveWeight(Float64Array.from(rows, (row) => all[row]!)) };
 }
 
 function selectLabels(list: Labels, rows: readonly number[]) {

@@ -70,10 +70,8 @@ function describeColumn(
   };
 }
 
-/** Skips missing values. Weights below 1 are scaled up, so that every row has a rank. @throws ERR_CONFIG */
+/** Skips missing values. Weights below 1 are scaled up, so that every row has a rank. */
 function sortColumn(cells: readonly number[], weights: Float64Array | undefined): OrderStatistics {
-  if (weights?.every((weight) => weight === 0))
-    throw configError('at least one sample weight must be above 0', 'only zeros');
   const rows = upTo(cells.length).filter(
     (row) => !Number.isNaN(cells[row]) && weights?.[row] !== 0,
   );

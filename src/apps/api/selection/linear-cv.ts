@@ -2,6 +2,7 @@
 // rows. Lasso and elastic net cross-validate a whole regularization path at once; lists of candidates are a grid search.
 import { configError } from '../../../base/errors.ts';
 import { minBy, upTo } from '../../../base/lists.ts';
+import { rejectNumericLabels } from '../../../models/core/prepare/labels.ts';
 import { findLoadSpec } from '../estimators/estimator-class.ts';
 import type { Classifier, Regressor } from '../estimators/estimator-types.ts';
 import {
@@ -20,10 +21,11 @@ import {
 import type { FitCallOptions } from '../estimators/validation-rows.ts';
 import type { RegressionModel } from '../fitted/regression-model.ts';
 import { captureForEstimator } from '../inputs/capture-input.ts';
-import type { LabelList } from '../inputs/labels.ts';
+import { isMissing, type LabelList } from '../inputs/labels.ts';
 import { withRowList } from '../inputs/row-list.ts';
 import { isLabelMatrix } from '../fitted/multi-output-model.ts';
 import { checkTarget, isMatrix } from '../inputs/rows.ts';
+import { readValues, type Data } from '../inputs/selection.ts';
 import { toKeyTree } from '../options/resolve-options.ts';
 import type { FoldOptions } from './folds.ts';
 import { search } from './search.ts';
@@ -113,6 +115,14 @@ async function searchPath(base: Base, params: ElasticNetCVOptions, rows: Rows): 
   return searchGrid(base, space, { ...rows, cv, scoring: 'neg_mean_squared_error' });
 }
 
+/** @throws ERR_CONFIG for a continuous target, before every candidate is fitted with a class for each row */
+function checkClassLabels({ X, y }: Rows): void {
+  const labels = typeof y === 'string' ? readValues(X as Data, y, 'y') : Array.from<unknown>(y);
+  const classes = [...new Set(labels)].filter((label) => !isMissing(label)).map(String);
+  if (classes.every((name) => Number.isInteger(Number(name)))) return;
+  rejectNumericLabels({ classes, rows: labels.length }, 'RidgeCV or LassoCV');
+}
+
 function defineSearching<Instance extends { readonly params: object }>(
   Type: new (options: never) => object,
   {
@@ -189,6 +199,7 @@ export const LogisticRegressionCV = defineSearching<
   LogisticRegression,
   { own: ['Cs', 'l1Ratios', 'cv', 'scoring'], chosen: 'C' },
   (base, { Cs = 10, l1Ratios, cv, scoring = 'neg_log_loss' }, rows) => {
+    checkClassLabels(rows);
     const C = typeof Cs === 'number' ? spaceEvenly(1e-4, 1e4, Cs) : Cs;
     return searchGrid(
       base,

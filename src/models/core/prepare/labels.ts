@@ -126,7 +126,7 @@ export function labellingForTask(task: string): Labelling | 'either' {
 }
 
 /** `remedy`: the option or model that predicts numbers. @throws ERR_CONFIG if numbers were read as classes */
-export function rejectNumericLabels(data: Samples, remedy: Message): void {
+export function rejectNumericLabels(data: Labelled, remedy: Message): void {
   if (!hasNumericClasses(data)) return;
   const what = `the labels are ${data.classes.length} distinct numbers, each treated as a class`;
   throw new SystemError('ERR_CONFIG', msg`${what}: for regression, use ${remedy}`);
