@@ -271,7 +271,8 @@ function visitNode(job: ForestJob): i64 {
   const T = job.targetCount, differs = T > 0 ? sumMultiTarget(job, lo, m) : sumNode(job, lo, m), W = job.weight;
   store<f32>(stats, 0);
   store<f32>(stats, <f32>W, 4);
-  const isLeaf = !differs || level == job.depth || m < job.minSplit || W < 2 * <f64>job.minWeight || hasAllLeaves(job);
+  if (node == 0) job.treeMinWeight = max(job.minWeight, <f32>(job.minWeightFraction * W));
+  const isLeaf = !differs || level == job.depth || m < job.minSplit || W < 2 * <f64>job.treeMinWeight || hasAllLeaves(job);
   const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : job.starts ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
   const gain = isLeaf || job.score == -Infinity ? -1 : computeGain(job);
   if (gain < job.minDecrease * <f64>max(T, 1) * <f64>load<f32>(job.nodeStats, 4)) {

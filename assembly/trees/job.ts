@@ -87,6 +87,10 @@ export class ForestJob {
   maxLeaves: i32;
   /** Minimum decrease of the impurity by a split, weighted by the node's share of the tree's rows. */
   minDecrease: f64;
+  /** Minimum weight of a leaf, as a fraction of the root's. */
+  minWeightFraction: f64;
+  /** The larger of the two minimum weights, set at the root. */
+  treeMinWeight: f32;
 
   @inline get random(): usize {
     return changetype<usize>(this) + offsetof<ForestJob>('randomLow');

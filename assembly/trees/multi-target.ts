@@ -84,7 +84,7 @@ function scanRowsBy<Criterion>(job: ForestJob, column: i32, lo: i32, m: i32, pre
   const K = job.classes, T = <usize>job.targetCount, table = job.targets;
   const rows = job.treeRows + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
   const codes = job.codes, sorted = job.sorted, left = job.left, totals = job.totals;
-  const W = job.weight, minWeight = <f64>job.minWeight;
+  const W = job.weight, minWeight = <f64>job.treeMinWeight;
   let a: f64 = 0, b = job.squares, L: f64 = 0;
   clear(job, left, rows, m);
   // If missing values go left, their rows come first.

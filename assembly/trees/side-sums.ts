@@ -87,6 +87,6 @@ export function tryCut(job: ForestJob, column: i32, lo: i32, m: i32, cut: i32, m
     b += termChange(isEntropy, load<f64>(job.totals + k), -w);
     L += w;
   }
-  const R = job.weight - L, minWeight = <f64>job.minWeight;
+  const R = job.weight - L, minWeight = <f64>job.treeMinWeight;
   if (L >= minWeight && R >= minWeight) offerSplit(job, column, splitScore(job, isEntropy, K, a, b, job.squares, L, R), cut, missingLeft);
 }

@@ -21,7 +21,7 @@ function scanEndBy<Criterion>(job: ForestJob, column: i32, lo: i32, list: usize,
   const isEntropy = usesEntropy<Criterion>();
   const K = job.classes, left = job.left, totals = job.totals, sorted = job.sorted;
   const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
-  const W = job.weight, sum = job.squares, minWeight = <f64>job.minWeight;
+  const W = job.weight, sum = job.squares, minWeight = <f64>job.treeMinWeight;
   const step = up ? 1 : -1;
   let a: f64 = 0, b = sum, L: f64 = 0;
   for (let s = up ? 0 : count - 1; <u32>s < <u32>count; s += step) {

@@ -71,7 +71,7 @@ function scanRowsBy<Criterion>(job: ForestJob, column: i32, lo: i32, m: i32, pre
   const isEntropy = usesEntropy<Criterion>();
   const codes = job.codes, sorted = job.sorted, left = job.left, totals = job.totals;
   const targets = job.treeTargets + (<usize>lo << 2), weights = job.treeWeights + (<usize>lo << 2);
-  const W = job.weight, minWeight = <f64>job.minWeight, K = job.classes;
+  const W = job.weight, minWeight = <f64>job.treeMinWeight, K = job.classes;
   const sum = job.squares, last = present - 1;
   if (K > 0) for (let i: usize = 0; i < <usize>m << 2; i += 4) store<f64>(left + (<usize>load<i32>(targets + i) << 3), 0);
   let a: f64 = 0, b = sum, L: f64 = 0;
@@ -130,7 +130,7 @@ function fillCells(job: ForestJob, lo: i32, m: i32, minCode: i32, maxCode: i32):
 function scanCellsBy<Criterion>(job: ForestJob, column: i32, minCode: i32, last: i32, missing: usize, missingLeft: i32): void {
   const isEntropy = usesEntropy<Criterion>();
   const left = job.left, totals = job.totals, K = job.classes, sum = job.squares;
-  const W = job.weight, minWeight = <f64>job.minWeight, cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
+  const W = job.weight, minWeight = <f64>job.treeMinWeight, cellBytes: usize = K > 0 ? <usize>K << 2 : 16;
   if (K > 0) memory.fill(left, 0, <usize>K << 3);
   let a: f64 = 0, b = sum, L: f64 = 0, before = -1;
   for (let code = missingLeft ? minCode - 1 : minCode; code <= last; code++) {

@@ -2,6 +2,7 @@
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { createPrng } from '../../src/base/prng.ts';
+import { ForestJob } from '../../src/engine/memory/bindings/trees/job.ts';
 import { onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 const [n, d, width, csr] = [90, 21, 24, 2];
@@ -151,7 +152,7 @@ function grow(
   kernels.trees_bins(csr, n, directory, d, 1, kinds, cuts, n, 0, 1, bytes, lab.output(256));
   const list = () => lab.output(4 * n);
   const [nodes, notes, words] = [lab.output(32 * n), lab.output(16 * n), lab.output(4 * 20 * n)];
-  const job = new Int32Array(64);
+  const job = new Int32Array(ForestJob.bytes / 4);
   job.set([
     n,
     d,

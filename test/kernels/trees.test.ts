@@ -2,6 +2,7 @@
 import * as assert from 'uvu/assert';
 import { test } from 'uvu';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
+import { ForestJob } from '../../src/engine/memory/bindings/trees/job.ts';
 import { close, onEveryBuild, type Lab } from '../helpers/lab.ts';
 
 const missing = 255;
@@ -177,7 +178,7 @@ function placeJob(
     notes: lab.output(8 * 2 * n),
     words: lab.output(4 * 20 * n),
   };
-  const job = new Int32Array(64);
+  const job = new Int32Array(ForestJob.bytes / 4);
   job.set([
     n,
     columns,

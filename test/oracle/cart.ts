@@ -8,6 +8,7 @@ export type CartOptions = {
   readonly maxDepth?: number;
   readonly maxLeaves?: number;
   readonly minDecrease?: number;
+  readonly minWeightFraction?: number;
 };
 
 const weigh = (rows: readonly Row[], term = (_: Row) => 1) =>
@@ -26,14 +27,15 @@ function measure(rows: readonly Row[], criterion: CartOptions['criterion']): num
 /** Returns the rows of each leaf. */
 export function growCart(rows: readonly Row[], options: CartOptions): readonly (readonly Row[])[] {
   const { criterion, maxDepth = Infinity, maxLeaves = Infinity, minDecrease = 0 } = options;
+  const minWeight = (options.minWeightFraction ?? 0) * weigh(rows);
   const open = (members: readonly Row[], depth: number) => {
     const splits = rows[0]!.x.flatMap((_, j) =>
       [...new Set(members.map(({ x }) => x[j]!))].map((threshold) => {
         const sides = [true, false].map((isLeft) =>
           members.filter(({ x }) => x[j]! <= threshold === isLeft),
         );
-        const after =
-          sides[1]!.length > 0 ? sum(sides.map((side) => measure(side, criterion))) : Infinity;
+        const isAllowed = sides.every((side) => side.length > 0 && weigh(side) >= minWeight);
+        const after = isAllowed ? sum(sides.map((side) => measure(side, criterion))) : Infinity;
         return { sides, gain: measure(members, criterion) - after };
       }),
     );

@@ -43,7 +43,7 @@ test('a standard class rejects an unknown option and names the fix', async () =>
     trees: 'nEstimators?',
     seed: 'randomState?',
     ccpAlpha: 'with minSamplesLeaf',
-    minWeightFractionLeaf: 'remove it',
+    monotonicCst: 'remove it',
   };
   for (const [name, fix] of Object.entries(fixes)) {
     await assertRejects(() => new RandomForestClassifier({ [name]: 2 }), fix);

@@ -59,7 +59,7 @@ const numericOptions: Readonly<Record<string, readonly string[]>> = {
     '--max-samples 50%',
     '--min-impurity-decrease 0.01',
   ],
-  'decision-tree': ['--max-leaf-nodes 6'],
+  'decision-tree': ['--max-leaf-nodes 6', '--min-weight-fraction-leaf 0.1'],
   'extra-trees': ['--interval 80'],
   'gaussian-mixture': ['--n-init 3'],
   boosting: [

@@ -30,6 +30,8 @@ const cases: readonly (readonly [string, CartOptions])[] = [
   ['--max-depth 3', { criterion: 'squared_error', maxDepth: 3 }],
   ['--max-leaf-nodes 9 --max-depth 4', { criterion: 'squared_error', maxLeaves: 9, maxDepth: 4 }],
   ['--min-impurity-decrease 0.02', { criterion: 'squared_error', minDecrease: 0.02 }],
+  ['--min-weight-fraction-leaf 0.15', { criterion: 'gini', minWeightFraction: 0.15 }],
+  ['--min-weight-fraction-leaf 0.1', { criterion: 'squared_error', minWeightFraction: 0.1 }],
 ];
 
 for (const [flags, options] of cases) {

@@ -24,7 +24,6 @@ const leastSquares = {
 
 const tree = {
   ccpAlpha: [[0], limitForest],
-  minWeightFractionLeaf: [[0], limitForest],
   monotonicCst: [[null], 'gradient boosting has monotoneConstraints'],
 } as const;
 

@@ -51,6 +51,10 @@ const defineTreeOptions = (defaultTexts: Readonly<Record<'leaf' | 'features', st
       min: 2,
       max: 1e9,
     }),
+    minWeightFractionLeaf: number("minimum weight of a leaf, as a fraction of the tree's total", {
+      min: 0,
+      max: 0.5,
+    }),
     minImpurityDecrease: number(
       "minimum decrease of the impurity by a split, times the node's share of the rows",
       { min: 0, max: 1e30 },

@@ -50,6 +50,7 @@ export type GrowOptions = Sampling & {
   readonly trees: number;
   readonly depth: number;
   readonly minLeaf: number;
+  readonly minWeightFraction: number | undefined;
   readonly minSplit: number | undefined;
   readonly maxLeaves: number | undefined;
   readonly minDecrease: number | undefined;
@@ -174,6 +175,7 @@ function describeLimits({ arena, options, data }: Worker): FieldValues<typeof Fo
     tries,
     depth: depth === 0 ? -1 : depth,
     minWeight: minLeaf,
+    minWeightFraction: options.minWeightFraction ?? 0,
     minSplit,
     minDecrease,
     isEntropy,

@@ -129,6 +129,7 @@ function describeSplits(
   return {
     depth: options.maxDepth,
     tries: countSplitFeatures(maxFeatures, columns),
+    minWeightFraction: options.minWeightFractionLeaf,
     minSplit: options.minSamplesSplit,
     maxLeaves: options.maxLeafNodes,
     minDecrease: options.minImpurityDecrease,

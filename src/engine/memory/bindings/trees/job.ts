@@ -1,6 +1,6 @@
 // The build writes this file from assembly/trees/job.ts.
 export const ForestJob = {
-  bytes: 248,
+  bytes: 260,
   fields: {
     rows: { type: 'i32', offset: 0 },
     columns: { type: 'i32', offset: 4 },
@@ -60,6 +60,8 @@ export const ForestJob = {
     queued: { type: 'i32', offset: 232 },
     maxLeaves: { type: 'i32', offset: 236 },
     minDecrease: { type: 'f64', offset: 240 },
+    minWeightFraction: { type: 'f64', offset: 248 },
+    treeMinWeight: { type: 'f32', offset: 256 },
   },
 } as const;
 export function histogramBytes(classes: number): number {
