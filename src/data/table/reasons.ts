@@ -4,7 +4,12 @@ import { toAscii } from '../cells/to-ascii.ts';
 import { estimateDistinctNumbers, listExamples, type ColumnStats } from './column-stats.ts';
 import { formatColumnArgument } from './names.ts';
 import { mayHaveTags } from './tags.ts';
-import type { Encoding, IgnoredColumn, IgnoreReason } from '../../engine/dataset/schema.ts';
+import {
+  hasRecurringValues,
+  type Encoding,
+  type IgnoredColumn,
+  type IgnoreReason,
+} from '../../engine/dataset/schema.ts';
 import { CATEGORIES_MAX, DEFAULT_MAX_CATEGORIES, MIN_ROWS_PER_VALUE } from './infer-column.ts';
 import type { ColumnType } from './column-type.ts';
 import { joinMessages, msg, type Message } from '../../base/message.ts';
@@ -65,8 +70,9 @@ export function suggestEncoding(column: ColumnStats, type: ColumnType): Encoding
     return undefined;
   if (mayHaveTags(column, WORDS)) return 'tags';
   if (areMostlyLong(listExamples(column))) return 'text';
-  const maxDistinct = Math.min(CATEGORIES_MAX, (column.rows - column.missing) / 1.5);
-  return estimateDistinct(column) <= maxDistinct ? 'categorical' : undefined;
+  const distinct = estimateDistinct(column);
+  const recurs = hasRecurringValues(distinct, column.rows - column.missing);
+  return recurs && distinct <= CATEGORIES_MAX ? 'categorical' : undefined;
 }
 
 /** True if a column has too many values to list, but several rows for each. */

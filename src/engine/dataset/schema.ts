@@ -90,6 +90,10 @@ export type NumberColumn = FeatureBase & {
   readonly form?: CellFormat;
 };
 
+/** True if enough of a column's cells repeat a value for categories to predict new rows. */
+export const hasRecurringValues = (distinct: number, cells: number): boolean =>
+  distinct <= cells / 1.5;
+
 /** A one-hot encoded column: each category is a column of the data, from `to` on. */
 export type CategoryColumn = FeatureBase & {
   readonly kind: 'category';

@@ -4,7 +4,12 @@ import { msg } from '../../base/message.ts';
 import { findUserAndItem } from '../../data/load/rating-options.ts';
 import { formatColumnArgument } from '../../data/table/names.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import type { ColumnRef, Encoding, Schema } from '../../engine/dataset/schema.ts';
+import {
+  hasRecurringValues,
+  type ColumnRef,
+  type Encoding,
+  type Schema,
+} from '../../engine/dataset/schema.ts';
 import type { DefaultsContext, TrainingSetup } from './data-defaults-types.ts';
 import { tunePenalty } from './penalty.ts';
 import { withScaling } from './standardize.ts';
@@ -38,6 +43,15 @@ function listCandidates({ features, leftOut }: Schema, numeric: readonly string[
   ].slice(0, maxColumns);
 }
 
+/** The reader only estimates the distinct values of a dropped column. Its categories give their exact number. */
+const isUniqueId = ({ schema, rows }: Samples, at: number): boolean =>
+  schema!.features.some(
+    (feature) =>
+      feature.at === at &&
+      feature.kind === 'category' &&
+      !hasRecurringValues(feature.categories.length, rows),
+  );
+
 /** `context.model` judges the columns. */
 export async function chooseColumns<Read extends WithData>(
   context: DefaultsContext<Read>,
@@ -65,8 +79,9 @@ export async function chooseColumns<Read extends WithData>(
       [usableAs]: [...(best.table?.[usableAs] ?? []), name || `${at}`],
     };
     const read = await unlessRefused(context.reload({ table, options: best.options }));
-    const hasSameRows = read?.data.kind === 'samples' && read.data.rows === data.rows;
-    const losses = hasSameRows ? await measure({ ...best, table, read }) : undefined;
+    const isUsable =
+      read?.data.kind === 'samples' && read.data.rows === data.rows && !isUniqueId(read.data, at);
+    const losses = isUsable ? await measure({ ...best, table, read }) : undefined;
     if (losses === undefined || !(measureGain(losses, bestLosses) > minGain)) {
       arena.release(mark);
       continue;

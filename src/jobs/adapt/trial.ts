@@ -9,6 +9,8 @@ import { takeSamples } from '../../models/core/holdout/subset.ts';
 import type { Model } from '../../models/core/model.ts';
 import type { ModelOptions } from '../../models/core/options/options.ts';
 import { joinPredictions } from '../../models/core/predict/predictions.ts';
+import { resolveClassWeights, type ClassWeight } from '../../models/core/prepare/class-weights.ts';
+import { balancedWeights } from '../../models/core/prepare/row-columns.ts';
 import { computeRowLoss } from '../../models/metrics/losses.ts';
 import { predictFolds, type FoldPredictions } from '../evaluate/holdout.ts';
 import type { DefaultsContext } from './data-defaults-types.ts';
@@ -61,6 +63,26 @@ function createRowLoss({ predictions: batches, truth }: FoldPredictions, isMedia
   return { name: 'log loss', of: (i: number) => -Math.log(Math.max(1e-7, getProbability(i))) };
 }
 
+/** Held-out rows get the class weights of the training. Otherwise any setting that undoes these would seem to help. */
+function weighHeldOutRows(
+  parts: readonly FoldPredictions[],
+  data: Samples,
+  options: ModelOptions,
+): readonly FoldPredictions[] {
+  if (data.labels !== 'class') return parts;
+  const classWeight = (options['class-weight'] ?? 'none') as ClassWeight;
+  const positiveWeight = Number(options['positive-weight'] ?? 1);
+  const given = resolveClassWeights({ classWeight, positiveWeight }, data);
+  const totals = data.classes.map(() => 0);
+  for (const { truth, weights } of parts)
+    truth.forEach((k, i) => (totals[k]! += weights?.[i] ?? 1));
+  const factors = given === 'balanced' ? balancedWeights(totals) : given;
+  return parts.map((part) => ({
+    ...part,
+    weights: Float64Array.from(part.truth, (k, i) => factors[k]! * (part.weights?.[i] ?? 1)),
+  }));
+}
+
 function listLosses(parts: readonly FoldPredictions[], isMedian: boolean): Losses {
   const total = sumBy(
     parts,
@@ -108,13 +130,9 @@ export function createTrial(
       }),
     );
     arena.release(mark);
-    return (
-      parts &&
-      listLosses(
-        parts.map(([part]) => part!),
-        context.model.predictsMedian?.(options) === true,
-      )
-    );
+    if (parts === undefined) return undefined;
+    const isMedian = context.model.predictsMedian?.(options) === true;
+    return listLosses(weighHeldOutRows(parts.flat(), data, derived), isMedian);
   };
 }
 

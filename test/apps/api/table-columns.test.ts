@@ -6,7 +6,7 @@ import * as assert from 'uvu/assert';
 import { upTo } from '../../../src/base/lists.ts';
 import { createRandom } from '../../../bench/quality/random.ts';
 import * as P from '../../../src/index.ts';
-import { perpetuum, withFolder } from '../../helpers/command.ts';
+import { packageFolder, perpetuum, withFolder } from '../../helpers/command.ts';
 import { parseTrainJob, trainOnSite } from '../../helpers/resumed.ts';
 import { writeCsv } from '../../helpers/rows-csv.ts';
 
@@ -117,6 +117,32 @@ for (const [form, encode] of Object.entries({
         assert.ok(Math.abs(loaded.predictOne(row) - predicted[i]!) < 1e-5, `row ${i} alone`);
       });
     }));
+}
+
+test('a unique id is never kept, though it shifts the other coefficients', async () => {
+  const table = await P.readTable(join(packageFolder, 'examples/data/customers.csv'));
+  const model = await new P.LogisticRegression({ threads, C: 0.5 }).fit(table, 'churned');
+  assert.equal(model.featureNamesIn, ['plan', 'months', 'tickets', 'last_login_days']);
+});
+
+for (const options of [
+  { classWeight: 'balanced' },
+  { classWeight: { 1: 8 } },
+  { positiveWeight: 8 },
+] as const) {
+  test(`with ${JSON.stringify(options)}, a recurring id is kept only if it predicts the class`, async () => {
+    const random = createRandom(5, 0);
+    const rows = upTo(3000).map(() => {
+      const [x, shop, till] = [random.normal(), random.below(1100), random.below(1100)];
+      const y = Number(x + random.normal() > 1.7);
+      return { x, till_id: `T${till}`, shop_id: `S${shop}`, y, z: Number(shop % 8 === 0) };
+    });
+    const listFeatures = async (label: string, drop: string[]) =>
+      (await new P.LogisticRegression({ threads, ...options, table: { drop } }).fit(rows, label))
+        .featureNamesIn;
+    assert.equal(await listFeatures('y', ['z']), ['x']);
+    assert.equal(await listFeatures('z', ['y', 'till_id']), ['x', 'shop_id']);
+  });
 }
 
 test.run();

@@ -1,7 +1,9 @@
-// The option --class-weight: none, balanced, or a weight for each listed class.
+// The option --class-weight: none, balanced, or a weight for each listed class; and --positive-weight.
 import { SystemError } from '../../../base/errors.ts';
-import { msg } from '../../../base/message.ts';
-import { choice, withForm } from '../options/options.ts';
+import { msg, type Message } from '../../../base/message.ts';
+import { toOptionText } from '../../../base/option-text.ts';
+import type { Samples } from '../../../engine/dataset/dataset.ts';
+import { choice, number, withForm, type OptionValues } from '../options/options.ts';
 
 export const classWeightOption = {
   classWeight: withForm(
@@ -49,4 +51,34 @@ export function listClassWeights(
       `names "${unknown}", which is not a class: choose from ${classes.slice(0, 20).join(', ')}`,
     );
   return weights.map((weight) => weight ?? 1);
+}
+
+export const classWeightOptions = {
+  ...classWeightOption,
+  positiveWeight: number('weight of the second class; the first has weight 1', {
+    default: 1,
+    above: 0,
+    max: 1e9,
+  }),
+};
+
+/** Weight of a row of each class, or 'balanced' to give all classes the same total weight. */
+export type ClassWeights = readonly [number, number, ...number[]] | 'balanced';
+
+/** @throws ERR_CONFIG */
+export function resolveClassWeights(
+  { classWeight, positiveWeight: positive }: OptionValues<typeof classWeightOptions>,
+  { classes }: Pick<Samples, 'classes'>,
+): ClassWeights {
+  const fail = (rule: Message) => {
+    throw new SystemError('ERR_CONFIG', msg`${rule}: leave --positive-weight ${positive} out`);
+  };
+  if (positive !== 1 && classWeight !== 'none') {
+    fail(msg`--class-weight ${toOptionText(classWeight)} sets the weights of all classes`);
+  }
+  if (positive !== 1 && classes.length !== 2)
+    fail(msg`--positive-weight needs 2 classes, got ${classes.length}`);
+  if (classWeight === 'balanced') return 'balanced';
+  const [first = 1, second = 1, ...others] = listClassWeights(classWeight, classes);
+  return [first, second * positive, ...others];
 }

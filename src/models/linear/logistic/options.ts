@@ -1,7 +1,7 @@
 // The options of logistic.
 import { flag, number } from '../../core/options/options.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
-import { classWeightOptions } from '../shared/class-weights.ts';
+import { classWeightOptions } from '../../core/prepare/class-weights.ts';
 import { maxAllowedLambda, pathOptions } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 import { independentOptions, scheduleOption } from '../shared/independent.ts';

@@ -9,7 +9,7 @@ import {
 } from '../../core/options/options.ts';
 import { intervalOption } from '../../core/options/regression-loss.ts';
 import { weightsOption } from '../../core/prepare/sample-weights.ts';
-import { classWeightOptions } from '../shared/class-weights.ts';
+import { classWeightOptions } from '../../core/prepare/class-weights.ts';
 import { maxAllowedLambda } from '../shared/lambdas.ts';
 import { standardizeOption } from '../shared/standardize.ts';
 import { inversePenaltyOption } from '../shared/inverse-penalty.ts';

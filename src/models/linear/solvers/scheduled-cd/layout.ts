@@ -1,6 +1,6 @@
 // Options, shapes and shared buffers of coordinate descent by phases (program.ts).
 import type { InitialWeights } from '../../../core/warm-start/warm-start-checks.ts';
-import type { ClassWeights } from '../../shared/class-weights.ts';
+import type { ClassWeights } from '../../../core/prepare/class-weights.ts';
 import type { LambdaOptions } from '../../shared/lambdas.ts';
 import { defineResultTable } from '../../shared/results.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
