@@ -63,6 +63,10 @@ export type MakeBlobsOptions = Omit<CommonOptions, 'nSamples'> & {
   readonly centerBox?: readonly [min: number, max: number];
 };
 
+/** Options of `makeMoons`. */
+export type MakeMoonsOptions = Omit<CommonOptions, 'nFeatures'> &
+  Pick<MakeRegressionOptions, 'noise'>;
+
 type BlobSettings = Required<Omit<MakeBlobsOptions, 'shuffle' | 'randomState'>>;
 
 /** Most numbers of a data set. They are lists on the JavaScript heap. */
@@ -89,8 +93,8 @@ function resolve<
       );
     Object.assign(all, { [name]: value });
   }
-  const { nSamples, nFeatures } = all as MakeBlobsOptions;
-  const cells = sumBy([nSamples!].flat()) * nFeatures!;
+  const { nSamples, nFeatures = 2 } = all as MakeBlobsOptions;
+  const cells = sumBy([nSamples!].flat()) * nFeatures;
   if (cells > maxCells) throw configError(`${caller} makes at most ${maxCells} numbers`, cells);
   return { ...all, prng: createPrng(all.randomState) };
 }
@@ -261,4 +265,27 @@ export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: 
   const y = order(prng, groups.length, rest.shuffle).map((row) => groups[row]!);
   const X = y.map((k) => centers[k]!.map((x) => x + deviations![k]! * drawNormal(prng)));
   return toNamedTuple({ X, y, centers });
+}
+
+/**
+ * Two interleaving half circles in the plane, which no line separates.
+ * @example const { X, y } = makeMoons({ nSamples: 200, noise: 0.05 });
+ */
+export function makeMoons(options: MakeMoonsOptions = {}): Dataset {
+  const defaults = { nSamples: 100, noise: 0 };
+  const { prng, nSamples, noise, ...rest } = resolve('makeMoons', options, defaults);
+  if (typeof nSamples !== 'number')
+    throw configError('nSamples of makeMoons must be one number', nSamples);
+  const traceArc = (count: number) =>
+    upTo(count).map((i) => {
+      const angle = (Math.PI * i) / Math.max(1, count - 1);
+      return [Math.cos(angle), Math.sin(angle)] as const;
+    });
+  const upper = traceArc(Math.floor(nSamples / 2));
+  const points = [...upper, ...traceArc(nSamples - upper.length).map(([x, y]) => [1 - x, 0.5 - y])];
+  const rows = order(prng, nSamples, rest.shuffle);
+  return toNamedTuple({
+    X: rows.map((row) => points[row]!.map((x) => x + noise * drawNormal(prng))),
+    y: rows.map((row) => Number(row >= upper.length)),
+  });
 }

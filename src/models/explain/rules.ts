@@ -17,6 +17,8 @@ export type RuleOptions = {
   readonly tree: number;
   readonly maxDepth: number;
   readonly showMissing: boolean;
+  /** Rounds thresholds and values to so many decimal places. */
+  readonly decimals?: number | undefined;
   /** Replace the names of the columns. */
   readonly featureNames?: readonly string[] | undefined;
 };
@@ -28,18 +30,27 @@ function shorten(x: number): number {
   return Number(x.toPrecision(digits));
 }
 
-const formatShifted = (offset: number, x: number) =>
-  String(Number((offset + shorten(x)).toPrecision(15)));
+function formatShifted(offset: number, x: number, decimals?: number): string {
+  const value = Number((offset + shorten(x)).toPrecision(15));
+  return decimals === undefined ? String(value) : value.toFixed(decimals);
+}
 
-function formatThreshold(feature: Field['feature'], x: number): string {
+function formatThreshold(feature: Field['feature'], x: number, decimals?: number): string {
   const hasTimes = feature?.kind === 'date' && !feature.form?.calendar;
   if (hasTimes) return new Date(Math.round((getOffset(feature) + x) * 86_400_000)).toISOString();
   const isNamed = feature?.kind === 'date' || feature?.part?.of === 'month';
-  return isNamed ? formatValue(feature, Math.floor(x)) : formatShifted(getOffset(feature), x);
+  return isNamed
+    ? formatValue(feature, Math.floor(x))
+    : formatShifted(getOffset(feature), x, decimals);
 }
 
 /** The conditions of a node's left and right child. */
-function describeSplit(tree: TreeView, node: number, { name, feature }: Field): [string, string] {
+function describeSplit(
+  tree: TreeView,
+  node: number,
+  { name, feature }: Field,
+  decimals?: number,
+): [string, string] {
   if (tree.has(node, 'category')) {
     const names = listCategories(tree.set(node)).flatMap((code) =>
       feature?.kind === 'code' ? (feature.categories[code] ?? []) : code,
@@ -49,15 +60,15 @@ function describeSplit(tree: TreeView, node: number, { name, feature }: Field): 
   const threshold = tree.value(node);
   if (threshold > 3e38) return [`${name} is known`, `${name} is missing`];
   if (feature?.kind === 'truth') return [`${name} is false`, `${name} is true`];
-  const value = formatThreshold(feature, threshold);
+  const value = formatThreshold(feature, threshold, decimals);
   return [`${name} <= ${value}`, `${name} >  ${value}`];
 }
 
-function describeLeaf(tree: TreeView, node: number, facts: Facts): string {
+function describeLeaf(tree: TreeView, node: number, facts: Facts, decimals?: number): string {
   const votes = tree.votes(node);
   if (votes === undefined) {
-    if (facts.link !== 'votes') return `score: ${shorten(tree.value(node))}`;
-    return `value: ${formatShifted(getLabelOffset(facts), facts.offset + tree.value(node))}`;
+    if (facts.link !== 'votes') return `score: ${formatShifted(0, tree.value(node), decimals)}`;
+    return `value: ${formatShifted(getLabelOffset(facts), facts.offset + tree.value(node), decimals)}`;
   }
   const highest = maxBy(votes, ([, share]) => share);
   const best = Math.min(...votes.filter(([, share]) => share === highest).map(([k]) => k));
@@ -78,7 +89,7 @@ export function measureTree(facts: Facts, tensors: Tensors) {
 
 /** @throws ERR_CONFIG unless the model has this tree */
 export function formatRules(facts: Facts, tensors: Tensors, options: RuleOptions): string {
-  const { maxDepth, showMissing, featureNames } = options;
+  const { maxDepth, showMissing, featureNames, decimals } = options;
   if (tensors.integers('nodes').length === 0 || 'scoreThreshold' in facts)
     throwConfigError(
       'only trees can be printed as rules: fit a decision tree, a forest or boosting',
@@ -103,10 +114,10 @@ export function formatRules(facts: Facts, tensors: Tensors, options: RuleOptions
     const add = (level: number, text: string) =>
       lines.push(`${'|   '.repeat(level)}|--- ${printable(text)}\n`);
     if (condition !== undefined) add(depth - 1, condition);
-    if (tree.column(node) < 0) add(depth, describeLeaf(tree, node, facts));
+    if (tree.column(node) < 0) add(depth, describeLeaf(tree, node, facts, decimals));
     else if (depth >= maxDepth) add(depth, 'truncated branch');
     else {
-      const conditions = describeSplit(tree, node, fields.get(tree.column(node))!);
+      const conditions = describeSplit(tree, node, fields.get(tree.column(node))!, decimals);
       if (showMissing && !(tree.value(node) > 3e38))
         conditions[tree.has(node, 'missingLeft') ? 0 : 1] += ', or missing';
       for (const side of [1, 0])

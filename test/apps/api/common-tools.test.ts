@@ -298,4 +298,14 @@ test('LogisticRegressionCV refuses a regression target', async () => {
   assert.is((await search.fit(labelled.X, smallClasses)).classes.length, 24);
 });
 
+test('makeMoons traces two half circles, which DBSCAN separates', async () => {
+  const exact = P.makeMoons({ nSamples: 5, shuffle: false });
+  allClose(exact.X.flat(), [1, 0, -1, 0, 0, 0.5, 1, -0.5, 2, 0.5], 1e-12, 'points');
+  assert.equal(exact.y, [0, 0, 1, 1, 1]);
+  const { X, y } = P.makeMoons({ nSamples: 400, noise: 0.04 });
+  const errors = X.filter((_, i) => y[i] === 0).map((x) => (Math.hypot(...x) - 1) ** 2);
+  close(Math.sqrt(mean(errors)), 0.04, 0.008, 'noise');
+  assert.is(P.adjustedRandScore(y, await new P.DBSCAN({ ...one, eps: 0.2 }).fitPredict(X)), 1);
+});
+
 test.run();

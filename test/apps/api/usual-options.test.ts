@@ -43,6 +43,8 @@ test('exportText prints the rules in the names and units of the table', async ()
     P.exportText(stump, { featureNames: ['size'] }),
     /^\|--- size <= [12]\n.*value: 1000000000\n.*\n.*value: 1000000000.5\n$/,
   );
+  assert.match(P.exportText(stump, { decimals: 2 }), /<= [12]\.00\n[^]*value: 1000000000\.50\n$/);
+  await assertRefused(() => P.exportText(stump, { decimals: -1 }), 'from 0 to 20');
   await assertRefused(() => P.exportText(stump, { tree: 1 }), 'trees 0 to 0');
   await assertRefused(async () => P.exportText(await new P.Ridge(one).fit(X, y)), 'only trees');
 });
@@ -375,7 +377,7 @@ test('PolynomialFeatures keeps a sparse matrix sparse, also in a pipeline', asyn
 test('weights that are all 0, and a later batch with a label outside classes, are refused', async () => {
   await assertRefused(
     () => new P.RobustScaler().fit(X, { sampleWeight: y.map(() => 0) }),
-    'above 0',
+    'must have a positive weight',
   );
   const [estimator, classes] = [new P.GaussianNB(one), [0, 1, 2]];
   await estimator.partialFit(X, y, { classes });

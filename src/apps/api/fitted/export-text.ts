@@ -9,6 +9,8 @@ import { findFitted } from './fitted.ts';
 
 /** Options of `exportText`. */
 export type ExportTextOptions = {
+  /** Decimal places of thresholds and values, up to 20. Default: as many as they have. */
+  readonly decimals?: number;
   /** Names for the columns of a matrix. Default: `x0`, `x1`, … */
   readonly featureNames?: readonly string[];
   /** Deeper branches are cut off. Default: 10. */
@@ -20,6 +22,7 @@ export type ExportTextOptions = {
 };
 
 const keys: OptionKeys<ExportTextOptions> = {
+  decimals: true,
   featureNames: true,
   maxDepth: true,
   showMissing: true,
@@ -33,8 +36,10 @@ const keys: OptionKeys<ExportTextOptions> = {
  */
 export function exportText(model: object, options: ExportTextOptions = {}): string {
   rejectUnknownOptions('exportText', options, keys);
-  const { featureNames, maxDepth = 10, showMissing = false, tree = 0 } = options;
+  const { decimals, featureNames, maxDepth = 10, showMissing = false, tree = 0 } = options;
   checkCount('maxDepth', maxDepth);
+  if (decimals !== undefined && !(Number.isInteger(decimals) && decimals >= 0 && decimals <= 20))
+    throw configError('decimals must be an integer from 0 to 20', decimals);
   const fitted = findFitted(model);
   if (fitted === undefined)
     throw configError('exportText takes the model that fit returns', 'another value');
@@ -43,6 +48,7 @@ export function exportText(model: object, options: ExportTextOptions = {}): stri
   if (featureNames !== undefined && featureNames.length !== facts.features)
     throw configError(`featureNames must have ${facts.features} names`, featureNames.length);
   return formatRules(facts as never, createTensorLookup(tensors), {
+    decimals,
     featureNames,
     maxDepth,
     showMissing,
