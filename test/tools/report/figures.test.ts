@@ -7,6 +7,7 @@ import { formatReportData } from '../../../src/tools/report/data.ts';
 import type { SimulatedPolicy } from '../../../src/jobs/job.ts';
 import type { ReportSettings } from '../../../src/tools/report/figure.ts';
 import { findConvergencePoint } from '../../../src/tools/report/figures/reached.ts';
+import { listTrainings } from '../../../src/tools/report/figures/trainings.ts';
 import {
   formatOutcomeCounts,
   reportPage,
@@ -159,6 +160,14 @@ longTest('report: an in-process run matches the equivalent command', async () =>
     assert.equal(listProgress(results.of(run)), listProgress(results.of(typed)));
   }
 });
+
+for (const { name, job } of listTrainings(extent)) {
+  test(`report: the command line accepts the job of ${name}`, async () => {
+    const args = job({ ...extent, data: findExampleData, program: findExampleProgram });
+    const { code, err } = await perpetuum(['train', ...args, '--max-iter', '1', '--threads', '1']);
+    assert.is(code, 0, err);
+  });
+}
 
 test('report: a fault-injection run resolves relative paths and leaves no checkpoint', async () => {
   const data = relative(process.cwd(), findExampleData('digits.csv.gz'));
