@@ -43,7 +43,7 @@ const lines = [
   `sparse-coding ${digits} --atoms 20 --tolerance 0 --passes 60`,
   `mf ratings.csv --solver als --rank 8 --passes 150 --tolerance 0`,
   `dml ${digits} --rank 4 --tolerance 0 --passes 300`,
-  `mlr ${digits} --lambda 1e-5 --tolerance 1e-9 --method descent`,
+  `mlr ${digits} --lambda 1e-5 --tolerance 1e-9 --method descent --partitions 8`,
   `logistic ${a9a} --lambda 1e-6 --tolerance 1e-12 --partitions 8`,
   `svr ${digits} --tolerance 1e-7 --partitions 8`,
   `pca ${digits} --components 8 --tolerance 0`,

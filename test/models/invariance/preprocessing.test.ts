@@ -224,7 +224,9 @@ registerProperties([
       const rows = drawRows(variant, { seed: 1, secondTarget: true });
       const testRows = drawRows(variant, { seed: 2, secondTarget: true });
       // With several targets, no trial tunes the default regularization.
-      const isTuned = hasOption(variant, 'C') && !/--(C|lambda|kernel) /.test(variant.options);
+      const isTuned =
+        hasOption(variant, 'C') &&
+        !/--(C|lambda|lambda-ratio|path|cv|kernel) /.test(variant.options);
       const fixed = isTuned ? '--C 1 --standardize ' : '';
       const both = await fit(variant, { rows, options: `${fixed}--label y,z` });
       for (const [target, other] of ['yz', 'zy']) {
