@@ -308,17 +308,18 @@ function stalenessMap(file) {
       ({ chart, series }) => `${series}|${chart}`,
     ).values(),
   ];
-  const [side, gap, left, top] = [150, 28, 42, 44];
+  const [side, gap, left, top] = [126, 20, 42, 44];
   const step = side / 4;
   const named = ['0.01', '0.1', '1', '10', '100'];
   const seedCount = new Set(rows.flatMap(({ seed }) => seed || [])).size;
-  draw('staleness-map', 268, ({ ink, soft, line, hues }) => [
+  draw('staleness-map', 244, ({ ink, soft, line, hues }) => [
     maps.map((mapRows, i) => {
       const x = left + (side + gap) * i;
       const [kind, data] = mapRows[0].series.split(', ');
       const stalls = mapRows[0].chart !== 'no stragglers';
-      const ratios = [...groupBy(mapRows, ({ ratio }) => ratio)].sort(([a], [b]) => a - b);
-      const bands = ratios.map(([ratio, seeds], at) => {
+      const ratios = named.map(Number);
+      const bands = ratios.map((ratio, at) => {
+        const seeds = mapRows.filter((row) => row.ratio === ratio);
         // The file has no number for a seed that never came near the optimum.
         const never = new Array(seedCount - seeds.length).fill(Infinity);
         const share = median([...seeds.map((seed) => seed.share), ...never]);
@@ -348,7 +349,7 @@ function stalenessMap(file) {
           text(
             x + (2 - power / 2) * step,
             top + side - (2 + power / 2) * step + 4,
-            share.toFixed(2),
+            Number.isFinite(share) ? share.toFixed(2) : 'missed',
             {
               fill: ink,
               anchor: 'middle',
