@@ -7,9 +7,12 @@ import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import { pickSampleRows } from '../../models/core/holdout/row-sample.ts';
 import { takeSamples } from '../../models/core/holdout/subset.ts';
 import type { Model } from '../../models/core/model.ts';
-import type { ModelOptions } from '../../models/core/options/options.ts';
+import { resolveOptions, type ModelOptions } from '../../models/core/options/options.ts';
 import { joinPredictions } from '../../models/core/predict/predictions.ts';
-import { resolveClassWeights, type ClassWeight } from '../../models/core/prepare/class-weights.ts';
+import {
+  classWeightOptions,
+  resolveClassWeights,
+} from '../../models/core/prepare/class-weights.ts';
 import { balancedWeights } from '../../models/core/prepare/row-columns.ts';
 import { computeRowLoss } from '../../models/metrics/losses.ts';
 import { predictFolds, type FoldPredictions } from '../evaluate/holdout.ts';
@@ -70,9 +73,7 @@ function weighHeldOutRows(
   options: ModelOptions,
 ): readonly FoldPredictions[] {
   if (data.labels !== 'class') return parts;
-  const classWeight = (options['class-weight'] ?? 'none') as ClassWeight;
-  const positiveWeight = Number(options['positive-weight'] ?? 1);
-  const given = resolveClassWeights({ classWeight, positiveWeight }, data);
+  const given = resolveClassWeights(resolveOptions(classWeightOptions, options), data);
   const totals = data.classes.map(() => 0);
   for (const { truth, weights } of parts)
     truth.forEach((k, i) => (totals[k]! += weights?.[i] ?? 1));

@@ -48,6 +48,15 @@ test('several hosts make the same choices as one', () =>
     assert.is(two.modelHash, one.modelHash);
   }));
 
+test('a trial takes the class weights of the command line', () =>
+  withFolder(async (folder) => {
+    writeCsv(join(folder, 'reviews.csv'), reviews.slice(0, 100));
+    const line = 'train logistic reviews.csv --label y --threads 1 --class-weight 1=4';
+    const { code, err } = await perpetuum(line.split(' '), folder);
+    assert.is(code, 0, err);
+    assert.match(err, 'using --text review');
+  }));
+
 test('a recording replays the trials', () =>
   withFolder(async (folder) => {
     writeCsv(join(folder, 'reviews.csv'), reviews.slice(0, 100));
