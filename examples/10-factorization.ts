@@ -42,19 +42,21 @@ export const program = defineSamples({
   maxIter: 20,
   batch: 64,
   options: {
-    rank: { default: 8, type: 'integer', minimum: 1, help: 'number of factors' },
+    nComponents: { default: 8, type: 'integer', minimum: 1, help: 'number of factors' },
+    rank: { default: 0, type: 'integer', minimum: 0, help: 'if not 0, replaces --n-components' },
     rate: { default: 0.5, help: 'size of the first steps; later ones are smaller' },
   },
   tables: ({ data: { columns }, options }) => [
     {
       name: 'factors',
-      rows: options.rank,
+      rows: options.rank || options.nComponents,
       columns,
       initial: (_, prng) => Array.from({ length: columns }, () => prng.uniform() - 0.5),
     },
   ],
   push(ctx, { clock }) {
-    const { rank, rate } = ctx.options;
+    const { nComponents, rate } = ctx.options;
+    const rank = ctx.options.rank || nComponents;
     const table = ctx.table('factors');
     const factors = Array.from({ length: rank }, (_, k) => table.get(k));
     const inverse = inverseOf(factors.map((v) => factors.map((other) => dot(v, other))));

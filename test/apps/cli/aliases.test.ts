@@ -201,8 +201,7 @@ test('no message in src shows a deprecated flag', () => {
   assert.ok(sources.length > 100);
   assert.equal(
     sources.flatMap(({ path, text }) => find(text).map((flag) => `${path} ${flag}`)),
-    // Not the deprecated flag of `mf`, but an option of examples/10-factorization.ts.
-    ['src/tools/report/figures/trainings.ts --rank'],
+    [],
   );
 });
 

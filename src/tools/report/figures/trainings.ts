@@ -46,7 +46,7 @@ const factors: Training = {
   job: ({ data, program }) => [
     program('10-factorization.js'),
     data('digits.csv.gz'),
-    ...splitArgs('--drop 64 --rank 4'),
+    ...splitArgs('--drop 64 --n-components 4'),
   ],
   steps: splitArgs('--max-iter 20 --partitions 4'),
   optimumOptions: splitArgs('--max-iter 200 --partitions 4 --consistency bsp'),
