@@ -77,7 +77,7 @@ export class ForestJob {
   tallies: usize;
   varying: usize;
   listed: usize;
-  /** 1: the criterion is the entropy (criterion.ts). */
+  /** 1: the criterion is the entropy, or for numbers the Poisson deviance (criterion.ts). */
   isEntropy: i32;
   /** 1: each column offers one random split. */
   isRandom: i32;

@@ -19,6 +19,8 @@ test.after(closeHosts);
 /** Distinct weights prevent tied splits. */
 const numbers = drawRows(70, 3).map((row, i) => ({ ...row, w: Math.fround(1 + Math.sin(i) ** 2) }));
 const classes = toClasses(numbers, 3);
+/** Skewed, and often 0. */
+const counts = numbers.map((row) => ({ ...row, y: Math.floor(Math.exp(row.y - 2.3)) }));
 
 const cases: readonly (readonly [string, CartOptions])[] = [
   ['--max-depth 2', { criterion: 'gini', maxDepth: 2 }],
@@ -32,14 +34,20 @@ const cases: readonly (readonly [string, CartOptions])[] = [
   ['--min-impurity-decrease 0.02', { criterion: 'squared_error', minDecrease: 0.02 }],
   ['--min-weight-fraction-leaf 0.15', { criterion: 'gini', minWeightFraction: 0.15 }],
   ['--min-weight-fraction-leaf 0.1', { criterion: 'squared_error', minWeightFraction: 0.1 }],
+  ['--min-samples-split 30%', { criterion: 'squared_error', minSplitRows: 21 }],
+  ['--max-depth 3 --criterion poisson', { criterion: 'poisson', maxDepth: 3 }],
+  ['--max-leaf-nodes 7 --criterion poisson', { criterion: 'poisson', maxLeaves: 7 }],
+  ['--min-impurity-decrease 0.02 --criterion poisson', { criterion: 'poisson', minDecrease: 0.02 }],
 ];
 
 for (const [flags, options] of cases) {
   oracleTest(
     `decision-tree ${flags}: has the leaves of an exhaustive search (${options.criterion})`,
     async () => {
-      const isNumber = options.criterion === 'squared_error';
-      const rows = isNumber ? numbers : classes;
+      const rows = { gini: classes, entropy: classes, squared_error: numbers, poisson: counts }[
+        options.criterion
+      ];
+      const isNumber = rows !== classes;
       const task = isNumber ? 'regression' : 'classification';
       const model = await fit(`decision-tree --task ${task} ${flags}`, rows);
       const [leaves, predictions] = [growCart(rows, options), await model.predict()];
@@ -111,6 +119,7 @@ for (const [criterion, count] of [
   ['gini', 40],
   ['entropy', 3],
   ['squared_error', 9],
+  ['poisson', 9],
 ] as const) {
   oracleTest(
     `decision-tree: where a column has one cut, a random split is the best (${criterion}, ${count} labels)`,
@@ -118,7 +127,7 @@ for (const [criterion, count] of [
       const y = binary.map((_, i) => i % count);
       const predict = async (splitter: 'best' | 'random') => {
         const options = { splitter, criterion, maxDepth: 4, minSamplesLeaf: 6 };
-        if (criterion === 'squared_error')
+        if (criterion === 'squared_error' || criterion === 'poisson')
           return (
             await new DecisionTreeRegressor(options).fit(binary, y, { sampleWeight })
           ).predict(binary);
@@ -133,6 +142,27 @@ for (const [criterion, count] of [
     },
   );
 }
+
+oracleTest(
+  'decision-tree: the Poisson criterion has the same leaves on sparse rows, and none predicts 0',
+  async () => {
+    const X = counts.map(({ x }) => x.map((value) => (value > 1 ? value : 0)));
+    const [y, tree] = [
+      counts.map(({ y }) => y),
+      new DecisionTreeRegressor({ criterion: 'poisson', minSamplesLeaf: 4 }),
+    ];
+    const lines = X.map((x, i) =>
+      [y[i], ...x.flatMap((value, j) => (value ? `${997 * j + 1}:${value}` : []))].join(' '),
+    );
+    const sparse = await fitFile(
+      'decision-tree --task regression --criterion poisson --min-samples-leaf 4',
+      writeLines(lines, 'svm'),
+    );
+    const predictions = await (await tree.fit(X, y)).predict(X);
+    allClose((await sparse.predict()).flat(), predictions, 2e-5, 'predictions');
+    assert.ok(y.filter((count) => count === 0).length > 8 && Math.min(...predictions) > 0);
+  },
+);
 
 oracleTest(
   'extra-trees: the objective is the training error, with pure leaves or not',

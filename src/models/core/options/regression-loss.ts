@@ -82,14 +82,18 @@ export function checkExposure({ loss, exposure }: LossOptions): void {
   throw new SystemError('ERR_CONFIG', msg`${rule}, got --loss ${loss}`);
 }
 
-/** @throws ERR_DATA for the first label outside the domain of the loss */
-export function checkTargets(arena: Arena, data: Samples, loss: LossOptions['loss']): void {
+/** @throws ERR_DATA for the first label outside the domain of the loss, which `option` has selected */
+export function checkTargets(
+  arena: Arena,
+  data: Samples,
+  { loss, option = 'loss' }: Pick<LossOptions, 'loss'> & { readonly option?: 'loss' | 'criterion' },
+): void {
   if (!logLinkLosses.includes(loss)) return;
   const allowsZero = loss !== 'gamma';
   const row = readLabels(arena, data).findIndex((y: number) => !(allowsZero ? y >= 0 : y > 0));
   if (row < 0) return;
   const actual = `row ${data.first + row + 1} has ${readLabels(arena, data)[row]}`;
-  const rule = msg`--loss ${loss} needs ${allowsZero ? 'non-negative' : 'positive'} targets`;
+  const rule = msg`--${option} ${loss} needs ${allowsZero ? 'non-negative' : 'positive'} targets`;
   throw new SystemError('ERR_DATA', msg`${rule}; ${actual}`);
 }
 

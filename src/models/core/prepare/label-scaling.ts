@@ -69,6 +69,7 @@ function findFixedOffset({ checkpointer }: Session, { options, from }: TrainRequ
     return { offset: 0, cause: msg`--intercept-scaling` };
   if (task === 'ranking') return { offset: 0, cause: msg`--task ranking` };
   if (from !== undefined) return { offset: getLabelOffset(from.facts), cause: msg`--warm-start` };
+  if (options['criterion'] === 'poisson') return { offset: 0, cause: msg`--criterion poisson` };
   return checkpointer?.hasRawLabels === true
     ? { offset: 0, cause: msg`this --checkpoint` }
     : undefined;

@@ -109,7 +109,7 @@ export async function trainGeneralLoss(
 ): Promise<FitResult<RegressionFacts>> {
   const { data, options, from } = request;
   checkOptions(options);
-  checkTargets(session.host.arena, data, options.loss);
+  checkTargets(session.host.arena, data, options);
   if (from !== undefined && options.path > 0) session.warn(pathIgnoresWarmStart);
   const loss = resolveLoss(request);
   const train = addStandardization(

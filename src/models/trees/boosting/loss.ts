@@ -134,7 +134,9 @@ export async function chooseLoss(
   if (length > 0) return { kind: length > 2 ? 'softmax' : 'logistic', shape: 0 };
   const loss = resolveLossName(options);
   const { host, world } = session;
-  await collective(world, 'targets', () => Promise.resolve(checkTargets(host.arena, data, loss)));
+  await collective(world, 'targets', () =>
+    Promise.resolve(checkTargets(host.arena, data, { loss })),
+  );
   const resample = () => resampleLabels(session, data, weights);
   switch (loss) {
     case 'squared_error':

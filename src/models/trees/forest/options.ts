@@ -41,10 +41,12 @@ const defineTreeOptions = (defaultTexts: Readonly<Record<'leaf' | 'features', st
     max: 1e9,
     defaultText: defaultTexts.leaf,
   }),
-  minSamplesSplit: integer('minimum number of distinct rows in a node that is split', {
-    min: 2,
-    max: 1e9,
-  }),
+  minSamplesSplit: orShare(
+    integer('minimum number of distinct rows in a node that is split: a count or a fraction', {
+      min: 2,
+      max: 1e9,
+    }),
+  ),
   maxFeatures: maxFeaturesOption(defaultTexts.features),
   ...ignoredByReleases({
     maxLeafNodes: integer('maximum number of leaves per tree, grown best first', {
@@ -61,7 +63,7 @@ const defineTreeOptions = (defaultTexts: Readonly<Record<'leaf' | 'features', st
     ),
     criterion: withWords(
       dataDependent(
-        choice('impurity measure', ['gini', 'entropy', 'squared_error']),
+        choice('impurity measure', ['gini', 'entropy', 'squared_error', 'poisson']),
         'gini; squared_error for regression',
       ),
       { log_loss: 'entropy', friedman_mse: 'squared_error' },
@@ -137,11 +139,11 @@ export function countDraws(options: ForestOptions, rows: number): number {
 
 export function listUnusedForestOptions(
   options: Partial<ForestOptions>,
-  { rows, weights, labels }: Samples,
+  { rows, weights, labels, targets }: Samples,
 ): Unused<keyof ForestOptions> {
   const { task, minSamplesLeaf = 1, classWeight, criterion, bootstrap, interval } = options;
   const countsRows = weights === undefined && classWeight === 'none';
-  const isNumber = labels === 'number';
+  const isNumber = (targets?.[0]?.labels ?? labels) === 'number';
   return {
     ...lockStepUnusedOptions,
     tol: 'because it grows a fixed number of trees',
@@ -151,7 +153,7 @@ export function listUnusedForestOptions(
       minSamplesLeaf < 1 &&
       `below 1, because it is a number of rows: for that fraction, pass ${Math.ceil(minSamplesLeaf * rows)}`,
     criterion:
-      isNumber !== (criterion === 'squared_error') &&
+      isNumber !== (criterion === 'squared_error' || criterion === 'poisson') &&
       `${criterion} for ${isNumber ? 'regression' : 'classification'}`,
     bootstrap: bootstrap === false && interval !== undefined && msg`with --interval`,
     maxSamples: !isBootstrapped(options) && msg`without --bootstrap`,

@@ -54,6 +54,7 @@ export type GrowOptions = Sampling & {
   readonly minSplit: number | undefined;
   readonly maxLeaves: number | undefined;
   readonly minDecrease: number | undefined;
+  /** For numbers, it selects the Poisson deviance. */
   readonly isEntropy: boolean;
   readonly isRandom: boolean;
   readonly tries: number;

@@ -1,6 +1,7 @@
 // Trains a forest (model.ts): bins the rows, grows the trees, and tunes the defaults that out-of-bag rows decide.
 import { toOptionText } from '../../../base/option-text.ts';
-import { SystemError } from '../../../base/errors.ts';
+import { collective } from '../../../base/collective.ts';
+import { SystemError, throwConfigError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
@@ -16,7 +17,7 @@ import type {
 } from '../../core/model.ts';
 import { hasEndedEarly, run } from '../../core/train/run.ts';
 import { countSplitFeatures } from '../feature-count.ts';
-import { checkInterval } from '../../core/options/regression-loss.ts';
+import { checkInterval, checkTargets } from '../../core/options/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { countWeights, sumGivenWeights } from '../../core/prepare/sample-weights.ts';
 import { treeTensors, type TreesMetadata } from '../stored.ts';
@@ -122,18 +123,22 @@ function weighLeafRows(
 
 function describeSplits(
   options: ForestOptions,
-  { columns, isNumber }: { readonly columns: number; readonly isNumber: boolean },
+  {
+    rows,
+    columns,
+    isNumber,
+  }: Readonly<Record<'rows' | 'columns', number>> & { readonly isNumber: boolean },
 ) {
   const forRegression = options.regressionFeatures ?? Math.max(1, Math.round(columns / 3));
-  const { maxFeatures = isNumber ? forRegression : 'sqrt' } = options;
+  const { maxFeatures = isNumber ? forRegression : 'sqrt', minSamplesSplit: minSplit } = options;
   return {
     depth: options.maxDepth,
     tries: countSplitFeatures(maxFeatures, columns),
     minWeightFraction: options.minWeightFractionLeaf,
-    minSplit: options.minSamplesSplit,
+    minSplit: minSplit !== undefined && minSplit < 1 ? Math.ceil(minSplit * rows) : minSplit,
     maxLeaves: options.maxLeafNodes,
     minDecrease: options.minImpurityDecrease,
-    isEntropy: !isNumber && options.criterion === 'entropy',
+    isEntropy: options.criterion === (isNumber ? 'poisson' : 'entropy'),
     isRandom: options.splitter === 'random',
   };
 }
@@ -172,9 +177,10 @@ async function prepareForest(session: Session, request: Request) {
     const targetData = target === undefined ? data : withTarget(data, target);
     if (task === 'classification') requireClasses(userOptions.model, targetData);
   }
-  if (targets) checkSingleTarget(userOptions);
-  checkInterval({ ...userOptions, task });
   const isNumber = task === 'regression';
+  if (targets) checkSingleTarget(userOptions, isNumber);
+  checkInterval({ ...userOptions, task });
+  if (isNumber && userOptions.criterion === 'poisson') await checkCounts(session, request);
   const { binned, columns, draws, encoded } = await buildForestTable(session, request);
   const first = locateWarmStartTrees(from);
   const before = first?.trees ?? 0;
@@ -191,7 +197,7 @@ async function prepareForest(session: Session, request: Request) {
   const unsized: Omit<GrowOptions, 'room'> = {
     ...binned,
     columns,
-    ...describeSplits(userOptions, { columns: columns.length, isNumber }),
+    ...describeSplits(userOptions, { rows: data.rows, columns: columns.length, isNumber }),
     ...draws,
     first,
     hasSameRows,
@@ -290,8 +296,22 @@ export async function trainForest(
 }
 
 /** @throws ERR_CONFIG for options that need a single target */
-function checkSingleTarget({ classWeight }: Pick<ForestOptions, 'classWeight'>): void {
-  if (classWeight === 'none') return;
-  const rule = msg`--class-weight ${toOptionText(classWeight)} supports only one target`;
+function checkSingleTarget({ classWeight, criterion }: ForestOptions, isNumber: boolean): void {
+  const isPoisson = isNumber && criterion === 'poisson';
+  if (classWeight === 'none' && !isPoisson) return;
+  const option = isPoisson
+    ? msg`--criterion poisson`
+    : msg`--class-weight ${toOptionText(classWeight)}`;
+  const rule = msg`${option} supports only one target`;
   throw new SystemError('ERR_CONFIG', msg`${rule}: remove it, or choose one with --label`);
+}
+
+/** All hosts must call this. @throws ERR_DATA for a negative target, ERR_CONFIG if a warm start's model has shifted them */
+async function checkCounts({ host, world }: Session, { data }: Request): Promise<void> {
+  if (data.labelOffset !== undefined)
+    throwConfigError(
+      msg`--criterion poisson cannot continue this model, whose targets are far from 0: remove it`,
+    );
+  const check = () => checkTargets(host.arena, data, { loss: 'poisson', option: 'criterion' });
+  await collective(world, 'targets', () => Promise.resolve(check()));
 }
