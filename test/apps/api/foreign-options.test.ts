@@ -32,6 +32,8 @@ test('a value that states the behavior is accepted; another is refused, or a war
   assert.throws(() => new XGBClassifier({ objective: 'reg:gamma' }), /binary:logistic/);
   assert.throws(() => new library.XGBRanker({ objective: 'reg:gamma' }), /rank:ndcg/);
   assert.throws(() => new XGBRegressor({ alpha: 2 }), /regAlpha/);
+  assert.throws(() => new XGBRegressor({ alpha: 0.1 }), /regAlpha/);
+  assert.equal(await boost({ alpha: 0.9 }), await boost({}));
   const warnings = await captureWarnings(() => [
     new RandomForestRegressor({ oobScore: true, ccpAlpha: 0.1 }),
     new library.Boosting({ objective: 'binary:logitraw' } as never),

@@ -79,8 +79,9 @@ function resolveAlias(
   { task, spell }: Pick<AliasRoute, 'spell'> & { readonly task: unknown },
 ): Expansion | string {
   const value = settings[name];
-  const { values, requires = {}, hint } = alias;
+  const { values, requires = {}, hint, peerDefault } = alias;
   const unmet = Object.entries(requires).find(([other, needed]) => settings[other] !== needed);
+  if (unmet && value === peerDefault) return {};
   if (unmet) return [`${spell(name)} needs ${spell(...unmet)}`, ...(hint ? [hint] : [])].join('; ');
   const valid = values && selectForTask(values, task);
   const expansion = valid ? valid.get(String(value)) : { ...alias, sets: { [target]: value } };

@@ -26,6 +26,8 @@ export type Alias = Omit<Expansion, 'sets'> & {
   /** Values that other options must have, and advice if they do not. */
   readonly requires?: ScalarOptions;
   readonly hint?: string;
+  /** The other library's default, which is accepted, without effect, even if `requires` does not hold. */
+  readonly peerDefault?: number;
   /** On the command line, the name has another meaning. */
   readonly isLibraryOnly?: boolean;
 };

@@ -93,6 +93,7 @@ export const options = {
       quantileAlpha: {},
       alpha: {
         requires: { loss: 'quantile' },
+        peerDefault: 0.9,
         hint: 'use regAlpha for L1 regularization, or delta for the Huber loss',
       },
     },
