@@ -83,6 +83,7 @@ export type {
   TrainResult,
 } from './apps/api/results.ts';
 export type { RowCounts } from './base/row-counts.ts';
+export type { Tree } from './models/explain/tree-structure.ts';
 export type { ShapValues } from './models/explain/shap-values.ts';
 export type { FlatMatrix, Matrix, Numbers, SparseMatrix } from './apps/api/inputs/matrix.ts';
 export type { ArrowTable, Columns, Data, Table } from './apps/api/inputs/rows.ts';

@@ -1,9 +1,9 @@
 // Random data sets for examples and tests. They have scikit-learn's options and distributions, but not its random numbers.
 import { configError } from '../../base/errors.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
-import { createPrng, drawNormal, shuffle, type Prng } from '../../base/prng.ts';
+import { drawNormal, shuffle, type Prng } from '../../base/prng.ts';
 import { toNamedTuple } from './named-tuple.ts';
-import { rejectUnknownOptions, toKeyTree } from './options/resolve-options.ts';
+import { resolveDatasetOptions } from './options/dataset-options.ts';
 
 /** Rows and their labels; by name, or as a pair. */
 export type Dataset = { X: number[][]; y: number[] } & readonly [X: number[][], y: number[]];
@@ -69,36 +69,6 @@ export type MakeMoonsOptions = Omit<CommonOptions, 'nFeatures'> &
 
 type BlobSettings = Required<Omit<MakeBlobsOptions, 'shuffle' | 'randomState'>>;
 
-/** Most numbers of a data set. They are lists on the JavaScript heap. */
-const maxCells = 2 ** 28;
-
-/** Fills in the defaults. Options named `n…` are counts. @throws ERR_CONFIG */
-function resolve<
-  Defaults extends object,
-  Options extends Pick<CommonOptions, 'shuffle' | 'randomState'>,
->(caller: string, options: Options, defaults: Defaults) {
-  if (typeof options !== 'object')
-    throw configError(`${caller} takes options, as in { nSamples: 100 }`, options);
-  const all = { shuffle: true, randomState: 1, ...defaults };
-  rejectUnknownOptions(caller, options, toKeyTree(Object.keys(all)));
-  for (const [name, value] of Object.entries(options)) {
-    if (value === undefined || value === null) continue;
-    const min = /^n(Redundant|Repeated|Informative)/.test(name) ? 0 : 1;
-    const isValid = (x: unknown) =>
-      /^n[A-Z]/.test(name) ? Number.isInteger(x) && Number(x) >= min : Number.isFinite(x);
-    if (name !== 'shuffle' && name !== 'coef' && ![value].flat(2).every(isValid))
-      throw configError(
-        `${name} of ${caller} must be ${/^n[A-Z]/.test(name) ? `an integer from ${min}` : 'numeric'}`,
-        value,
-      );
-    Object.assign(all, { [name]: value });
-  }
-  const { nSamples, nFeatures = 2 } = all as MakeBlobsOptions;
-  const cells = sumBy([nSamples!].flat()) * nFeatures;
-  if (cells > maxCells) throw configError(`${caller} makes at most ${maxCells} numbers`, cells);
-  return { ...all, prng: createPrng(all.randomState) };
-}
-
 const drawRow = (prng: Prng, length: number) => Array.from({ length }, () => drawNormal(prng));
 const drawMatrix = (prng: Prng, rows: number, length: number) =>
   upTo(rows).map(() => Array.from({ length }, () => 2 * prng.uniform() - 1));
@@ -133,7 +103,7 @@ function drawVertices(prng: Prng, count: number, dimensions: number): number[][]
  * @example const { X, y } = makeClassification({ nSamples: 500, nClasses: 3, nInformative: 4 });
  */
 export function makeClassification(options: MakeClassificationOptions = {}): Dataset {
-  const { prng, nFeatures, nInformative, nRedundant, nClasses, ...rest } = resolve(
+  const { prng, nFeatures, nInformative, nRedundant, nClasses, ...rest } = resolveDatasetOptions(
     'makeClassification',
     options,
     {
@@ -207,7 +177,7 @@ export function makeRegression(options: MakeRegressionOptions = {}): Dataset & {
     noise: 0,
     coef: true,
   };
-  const { prng, nSamples, nFeatures, nInformative, bias, noise, ...rest } = resolve(
+  const { prng, nSamples, nFeatures, nInformative, bias, noise, ...rest } = resolveDatasetOptions(
     'makeRegression',
     options,
     defaults,
@@ -236,7 +206,7 @@ export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: 
     clusterStd,
     centerBox,
     ...rest
-  } = resolve<BlobSettings, MakeBlobsOptions>('makeBlobs', options, {
+  } = resolveDatasetOptions<BlobSettings, MakeBlobsOptions>('makeBlobs', options, {
     nSamples: 100,
     nFeatures: 2,
     centers: Array.isArray(options.nSamples) ? options.nSamples.length : 3,
@@ -273,7 +243,7 @@ export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: 
  */
 export function makeMoons(options: MakeMoonsOptions = {}): Dataset {
   const defaults = { nSamples: 100, noise: 0 };
-  const { prng, nSamples, noise, ...rest } = resolve('makeMoons', options, defaults);
+  const { prng, nSamples, noise, ...rest } = resolveDatasetOptions('makeMoons', options, defaults);
   if (typeof nSamples !== 'number')
     throw configError('nSamples of makeMoons must be one number', nSamples);
   const traceArc = (count: number) =>

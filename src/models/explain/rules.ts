@@ -1,4 +1,4 @@
-// Describes a tree: its size, and its nested rules in the names and units of the training data.
+// Describes a tree as nested rules, in the names and units of the training data.
 import { throwConfigError } from '../../base/errors.ts';
 import { maxBy } from '../../base/lists.ts';
 import { printable } from '../../base/printable.ts';
@@ -44,6 +44,11 @@ function formatThreshold(feature: Field['feature'], x: number, decimals?: number
     : formatShifted(getOffset(feature), x, decimals);
 }
 
+export const nameLeftCategories = (tree: TreeView, node: number, feature: Field['feature']) =>
+  listCategories(tree.set(node)).flatMap((code) =>
+    feature?.kind === 'code' ? (feature.categories[code] ?? []) : String(code),
+  );
+
 /** The conditions of a node's left and right child. */
 function describeSplit(
   tree: TreeView,
@@ -52,9 +57,7 @@ function describeSplit(
   decimals?: number,
 ): [string, string] {
   if (tree.has(node, 'category')) {
-    const names = listCategories(tree.set(node)).flatMap((code) =>
-      feature?.kind === 'code' ? (feature.categories[code] ?? []) : code,
-    );
+    const names = nameLeftCategories(tree, node, feature);
     return [`${name} in {${names.join(', ')}}`, `${name} not in {${names.join(', ')}}`];
   }
   const threshold = tree.value(node);
@@ -75,16 +78,17 @@ function describeLeaf(tree: TreeView, node: number, facts: Facts, decimals?: num
   return `class: ${facts.classes[best]} (${Number((100 * highest).toFixed(1))}%)`;
 }
 
-/** The depth of the first tree, and its number of leaves. */
-export function measureTree(facts: Facts, tensors: Tensors) {
-  const tree = listDecodedTrees(readTreeValues(facts, tensors), facts)[0]!;
-  let [depth, leaves] = [-1, 0];
-  for (let level = [0]; level.length > 0; depth++) {
-    const splits = level.filter((node) => tree.column(node) >= 0);
-    leaves += level.length - splits.length;
-    level = splits.flatMap((node) => [tree.child(node), tree.child(node) + 1]);
-  }
-  return { depth, leaves };
+/** The field of each data column, with the name that rules give it. */
+export function nameColumns(facts: Facts, featureNames?: readonly string[]): Map<number, Field> {
+  const isNamed = facts.schema?.named ?? facts.columnNames.length > 0;
+  return new Map(
+    listFields(facts, true).map((field) => {
+      const column = field.columns[0]!;
+      const name =
+        featureNames?.[column] ?? (isNamed ? field.name : `x${field.feature?.at ?? column}`);
+      return [column, { ...field, name }];
+    }),
+  );
 }
 
 /** @throws ERR_CONFIG unless the model has this tree */
@@ -97,15 +101,7 @@ export function formatRules(facts: Facts, tensors: Tensors, options: RuleOptions
   const tree = listDecodedTrees(readTreeValues(facts, tensors), facts)[options.tree];
   if (tree === undefined)
     return throwConfigError(`the model has the trees 0 to ${facts.trees - 1}, got ${options.tree}`);
-  const isNamed = facts.schema?.named ?? facts.columnNames.length > 0;
-  const fields = new Map(
-    listFields(facts, true).map((field) => {
-      const column = field.columns[0]!;
-      const name =
-        featureNames?.[column] ?? (isNamed ? field.name : `x${field.feature?.at ?? column}`);
-      return [column, { ...field, name }];
-    }),
-  );
+  const fields = nameColumns(facts, featureNames);
   const lines: string[] = [];
   // A deep tree would overflow the stack of a recursion.
   const open: { node: number; depth: number; condition?: string }[] = [{ node: 0, depth: 0 }];

@@ -1,5 +1,7 @@
 // The components of a Gaussian mixture as they are saved: weights, means, and factors W with WᵀW = Σ⁻¹.
 // A factor is lower triangular, or only its diagonal.
+import { upTo } from '../../base/lists.ts';
+import { drawNormal, type Prng } from '../../base/prng.ts';
 
 export const covarianceTypes = ['full', 'diag', 'tied', 'spherical'] as const;
 export type CovarianceType = (typeof covarianceTypes)[number];
@@ -53,4 +55,25 @@ export function invertFactor(factor: Float32Array, d: number): number[][] {
     );
   }
   return lower.map((a) => lower.map((b) => a.reduce((sum, x, t) => sum + x * (b[t] ?? 0), 0)));
+}
+
+/** Σ⁻¹ = Wᵀ W of a full factor. */
+export function squareFactor(factor: Float32Array, d: number): number[][] {
+  const multiplyColumns = (i: number, j: number) => {
+    let sum = 0;
+    for (let t = Math.max(i, j); t < d; t++) sum += factor[t * d + i]! * factor[t * d + j]!;
+    return sum;
+  };
+  return upTo(d).map((i) => upTo(d).map((j) => multiplyColumns(i, j)));
+}
+
+/** A draw from N(0, Σ): the solution of W x = z, for a standard normal z. */
+export function drawDeviation(prng: Prng, factor: Float32Array, d: number): number[] {
+  const [x, hasRows]: [number[], boolean] = [[], factor.length > d];
+  for (let i = 0; i < d; i++) {
+    let rest = drawNormal(prng);
+    for (let j = 0; hasRows && j < i; j++) rest -= factor[i * d + j]! * x[j]!;
+    x.push(rest / factor[hasRows ? i * d + i : i]!);
+  }
+  return x;
 }

@@ -57,7 +57,13 @@ import {
 import { mixtureScores } from './expectation.ts';
 import { mixtureProgram } from './program.ts';
 
-export { invertFactor, isFull, type MixtureFacts } from './components.ts';
+export {
+  drawDeviation,
+  invertFactor,
+  isFull,
+  squareFactor,
+  type MixtureFacts,
+} from './components.ts';
 export { createMixtureScorer } from './one-row.ts';
 
 const defaultLimits = { passes: 100, tolerance: 1e-3 };

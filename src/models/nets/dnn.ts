@@ -19,6 +19,8 @@ import { evaluateNet, predictNet } from './predict.ts';
 import { describeCodes, restoreNet } from './restore.ts';
 import { netState, type NetFacts } from './stored.ts';
 
+export { readDenseLayers } from './dense-layers.ts';
+
 type DnnValues = OptionValues<typeof dnnOptions>;
 
 const dnnLayerKinds = new Set<LayerDescription['kind']>(['dense', 'dropout', 'own']);

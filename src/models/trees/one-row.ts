@@ -61,7 +61,7 @@ type Metadata = TreesMetadata & { readonly scale: number };
 type Row = ArrayLike<number>;
 
 /** Sums of the trees for a row, one for each output, rounded to f32 after each tree as in assembly/trees/walk.ts. */
-function createTreeSummer(
+export function createTreeSummer(
   { trees, outputs, scale, features }: Metadata,
   { nodes, starts, words, encodings = [] }: EncodedTrees,
 ): (row: Row) => number[] {
@@ -125,20 +125,24 @@ function equalizeTies(scores: readonly number[], link: TreesMetadata['link']): n
   return scores.map((score, k) => (shares[k] === largest ? maxScore : score));
 }
 
+/** Returns a function that converts the sums of a row's trees, and its exposure, to what `createTreeScorer` gives. */
+export function createSumConverter({ trees, link, offset, classes }: TreesMetadata) {
+  const inverseLink = getInverseLink(link);
+  return (sums: readonly number[], exposure = 1): number[] => {
+    if (classes.length === 0) {
+      const factor = exposure > 0 ? exposure : 1;
+      return [factor * inverseLink(offset + sums[0]! / (link === 'votes' ? trees : 1))];
+    }
+    if (link === 'votes') return sums.map((votes) => Math.log(votes / trees));
+    return equalizeTies(link === 'logistic' ? [0, ...sums] : sums.map(inverseLink), link);
+  };
+}
+
 /** Returns a function that scores a row: the predicted number, or for each class a score before the softmax. */
 export function createTreeScorer(facts: Metadata, values: EncodedTrees): (row: Row) => number[] {
-  const { trees, link, offset, classes, exposure = -1 } = facts;
-  const sumTrees = createTreeSummer(facts, values);
-  const inverseLink = getInverseLink(link);
-  return (row) => {
-    const scores = sumTrees(row);
-    if (classes.length === 0) {
-      const factor = row[exposure]! > 0 ? row[exposure]! : 1;
-      return [factor * inverseLink(offset + scores[0]! / (link === 'votes' ? trees : 1))];
-    }
-    if (link === 'votes') return scores.map((votes) => Math.log(votes / trees));
-    return equalizeTies(link === 'logistic' ? [0, ...scores] : scores.map(inverseLink), link);
-  };
+  const { exposure = -1 } = facts;
+  const [sumTrees, convert] = [createTreeSummer(facts, values), createSumConverter(facts)];
+  return (row) => convert(sumTrees(row), row[exposure]);
 }
 
 /** Returns a function for the interval around the prediction for a row; undefined if the model has no intervals. */

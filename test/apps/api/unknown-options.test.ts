@@ -85,6 +85,8 @@ const lookups = [
   'tensor',
   'of',
   'getFeatureNamesOut',
+  'getCovariance',
+  'getPrecision',
 ];
 
 test('fit and all fitted-model methods report unknown options', () =>
@@ -137,6 +139,13 @@ test('fit and all fitted-model methods report unknown options', () =>
         let target = isRegressor ? await library.run(coin, { data: X, target: y }) : model;
         // Only trees have leaves.
         if (name === 'apply') target = await new library.DecisionTreeRegressor(one).fit(X, y);
+        if (name.startsWith('staged'))
+          target = await new library.GradientBoostingClassifier({ ...one, nEstimators: 2 }).fit(
+            X,
+            y,
+          );
+        // Only a PCA has a density.
+        if (name === 'scoreSamples' && !(owner instanceof Pca)) continue;
         const args = argumentsByMethod[name] ?? [/(One|Of)$/.test(name) ? X[0] : data[0]];
         await assertWarns(`${index} ${name}`, (options) =>
           invoke(target, name, [...args, options]),

@@ -8,7 +8,15 @@ import type { Predictions } from '../../../models/core/predict/predictions.ts';
 import { dml } from '../../../models/factors/dml/model.ts';
 import { sparseCoding } from '../../../models/factors/dictionary/model.ts';
 import { nmf } from '../../../models/factors/nmf/model.ts';
-import { pca, truncatedSvd, type PcaFacts } from '../../../models/factors/pca/model.ts';
+import {
+  createDensityScorer,
+  isSingular,
+  pca,
+  raiseCovariance,
+  truncatedSvd,
+  type PcaFacts,
+} from '../../../models/factors/pca/model.ts';
+import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { createEstimatorClass } from './estimator-class.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
 import { fitRows } from './fit-rows.ts';
@@ -35,6 +43,7 @@ import { fitAndApply } from './fit-and-apply.ts';
 import { countIterations, listFeatureNames, throwMissingMember } from '../fitted/attributes.ts';
 import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
+import type { PredictOptions } from '../options/predict-options.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 
 /** Options of `MetricLearning`. */
@@ -119,6 +128,33 @@ export class FactorModel {
     const others = Math.min(features, rows) - components;
     // The objective is the remaining variance, without Bessel's correction.
     return others > 0 ? this.summary.objective / (1 - 1 / rows) / others : 0;
+  }
+
+  /** The covariance matrix of `columns` that the components and `noiseVariance` imply. @throws ERR_CONFIG unless this is a PCA */
+  getCovariance(): number[][] {
+    return raiseCovariance(this.#readDistribution('getCovariance', false), 1);
+  }
+
+  /** The inverse of `getCovariance`. @throws ERR_CONFIG unless this is a PCA with variance in every direction */
+  getPrecision(): number[][] {
+    return raiseCovariance(this.#readDistribution('getPrecision', true), -1);
+  }
+
+  /**
+   * The log density of every row under probabilistic PCA. The lower, the more unusual the row; on a test set, the best
+   * `nComponents` has the highest mean. @throws ERR_CONFIG as `getPrecision` does
+   */
+  async scoreSamples<R extends AnyRow>(X: Data<R>, checks: PredictOptions = {}): Promise<number[]> {
+    const score = createDensityScorer(this.#readDistribution('scoreSamples', true));
+    return this.#predictor.mapRows(X, checks, ({ x }) => score(x));
+  }
+
+  #readDistribution(member: string, needsInverse: boolean) {
+    const [{ variances }, { fitted }] = [this.#readPca(member, true), this.#predictor];
+    const tensors = createTensorLookup(fitted.tensors);
+    const distribution = { variances, noiseVariance: this.noiseVariance, tensors };
+    if (!needsInverse || !isSingular(distribution)) return distribution;
+    return throwMissingMember(fitted, member, 'a direction has no variance; lower nComponents');
   }
 
   /** ‖X − W H‖ of the training rows, or the root of twice their divergence. @throws ERR_CONFIG unless this is an NMF without `lambda` */

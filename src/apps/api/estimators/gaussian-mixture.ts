@@ -4,17 +4,24 @@
 //     const shares = await model.predictProba(rows);
 // oxlint-disable typescript/no-unsafe-declaration-merging -- addFittedMembers adds the merged members
 import { assert } from '../../../base/assert.ts';
+import { configError } from '../../../base/errors.ts';
 import { sumBy } from '../../../base/lists.ts';
+import { drawIndex } from '../../../base/prng.ts';
 import { addOffsets } from '../../../data/offsets/saved.ts';
 import type { ClassPredictions, Predictions } from '../../../models/core/predict/predictions.ts';
 import {
   createMixtureScorer,
+  drawDeviation,
   gaussianMixture,
   invertFactor,
   isFull,
+  squareFactor,
   type MixtureFacts,
 } from '../../../models/mixture/model.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
+import type { Dataset } from '../datasets.ts';
+import { resolveDatasetOptions } from '../options/dataset-options.ts';
+import { toNamedTuple } from '../named-tuple.ts';
 import { cachePerModel } from '../fitted/attributes.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import type { Fitted } from '../fitted/fitted.ts';
@@ -26,7 +33,7 @@ import type { Explanation } from '../results.ts';
 import type { FixedOptions } from '../options/fixed-options.ts';
 import type { NaturalSettings } from '../options/option-values.ts';
 import type { PredictOptions } from '../options/predict-options.ts';
-import { declareNoOptions } from '../options/resolve-options.ts';
+import { declareNoOptions, rejectUnknownOptions } from '../options/resolve-options.ts';
 import { defineUnsupervised } from './estimator-factories.ts';
 import type { Clusterer } from './estimator-types.ts';
 import type { CommonOptions, FitOptions } from './estimator.ts';
@@ -138,13 +145,51 @@ export class GaussianMixtureModel {
 
   /** The covariance matrix of each component, whatever its `covarianceType`. */
   get covariances(): number[][][] {
+    return this.#listMatrices(invertFactor, -2);
+  }
+
+  /** The inverses of `covariances`. */
+  get precisions(): number[][][] {
+    return this.#listMatrices(squareFactor, 2);
+  }
+
+  #listFactors(): Float32Array[] {
     const { features: d, covarianceType: type } = this.#facts;
-    return splitRows(this.#predictor.findFloatTensor('factors'), isFull(type) ? d * d : d).map(
-      (factor) =>
-        isFull(type)
-          ? invertFactor(factor, d)
-          : Array.from(factor, (w, j) => new Array<number>(d).fill(0).with(j, w ** -2)),
+    return splitRows(this.#predictor.findFloatTensor('factors'), isFull(type) ? d * d : d);
+  }
+
+  /** `fromFull` converts a full factor, and a diagonal one is raised to `power`. */
+  #listMatrices(fromFull: typeof invertFactor, power: number): number[][][] {
+    const { features: d, covarianceType: type } = this.#facts;
+    return this.#listFactors().map((factor) =>
+      isFull(type)
+        ? fromFull(factor, d)
+        : Array.from(factor, (w, j) => new Array<number>(d).fill(0).with(j, w ** power)),
     );
+  }
+
+  /** Draws rows from the mixture, with a number for each of `columns`. `y` is the component of each. The default seed is 1. */
+  sample(nSamples = 1, options: { readonly randomState?: number } = {}): Dataset {
+    const { features: d, mixingWeights } = this.#facts;
+    if (typeof nSamples !== 'number' || typeof options !== 'object')
+      throw configError('sample takes a number of rows, and then { randomState }', [
+        nSamples,
+        options,
+      ]);
+    rejectUnknownOptions('sample', options, { randomState: true });
+    const { prng } = resolveDatasetOptions(
+      'sample',
+      { ...options, nSamples },
+      { nSamples, nFeatures: d },
+    );
+    const [weights, means, factors] = [
+      Float64Array.from(mixingWeights),
+      this.means,
+      this.#listFactors(),
+    ];
+    const y = Array.from({ length: nSamples }, () => drawIndex(prng, weights));
+    const X = y.map((k) => drawDeviation(prng, factors[k]!, d).map((x, j) => means[k]![j]! + x));
+    return toNamedTuple({ X, y });
   }
 
   /** Names of the features of `means`, such as `age` or `city=Paris`. Empty if fitted to a matrix. */

@@ -8,6 +8,7 @@ import { listFields } from '../../../models/explain/fields.ts';
 import { createLeafIndexer } from '../../../models/explain/raw-scores.ts';
 import { sumSplits, type SplitMeasure } from '../../../models/explain/split-gains.ts';
 import type { FmFacts } from '../../../models/factors/fm/model.ts';
+import { readDenseLayers } from '../../../models/nets/dnn.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { readFloatTensor, type Fitted } from './fitted.ts';
 import type { ColumnFacts, AnyFacts } from '../../../models/core/model/facts.ts';
@@ -95,6 +96,14 @@ export const readCoefficients = cachePerModel((fitted): number[][] => {
   const [weights, length] = [readFloatTensor(fitted, 'weights')!, fitted.facts.features];
   const outputs = weights.length / length;
   return upTo(outputs).map((k) => Array.from({ length }, (_, j) => weights[j * outputs + k]!));
+});
+
+export const readLayers = cachePerModel((fitted) => {
+  if (fitted.model !== 'dnn' || fitted.facts['layers'] !== undefined) {
+    const remedy = isLinear(fitted) ? 'use coef and intercept' : 'they are for hiddenLayerSizes';
+    throwMissingMember(fitted, 'coefs or intercepts', remedy);
+  }
+  return readDenseLayers(fitted.facts as never, createTensorLookup(fitted.tensors));
 });
 
 /** Columns × (outputs · rank), in the units of the input and of the label. */

@@ -36,6 +36,7 @@ import {
   isLinear,
   listFeatureNames,
   readCoefficients,
+  readLayers,
   readFactors,
   readOobScore,
   readSetting,
@@ -44,6 +45,8 @@ import {
 import { addRenamedMembers, renamedMembers } from '../../../base/compat/members.ts';
 import { createMarginScorer } from '../../../models/explain/raw-scores.ts';
 import { toPublicResult, type ClassificationReport, type Explanation } from '../results.ts';
+import { listForestTrees, predictStages } from './ensemble-members.ts';
+import type { TreeMembers } from './tree-members.ts';
 import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
 
 /** Copies the predictions of all rows out of the host's memory. */
@@ -93,6 +96,16 @@ export class ClassificationModel<L extends ClassLabel = Label> {
    */
   get coef(): number[][] {
     return readCoefficients(this.#predictor.fitted);
+  }
+
+  /** The weights of each layer of a multilayer perceptron, as inputs × units, for unscaled features. @throws ERR_CONFIG for other models */
+  get coefs(): number[][][] {
+    return readLayers(this.#predictor.fitted).coefs;
+  }
+
+  /** The biases of each layer of `coefs`. @throws ERR_CONFIG for other models */
+  get intercepts(): number[][] {
+    return readLayers(this.#predictor.fitted).intercepts;
   }
 
   /**
@@ -325,6 +338,28 @@ export class ClassificationModel<L extends ClassLabel = Label> {
   /** The number of trees of a forest, or of boosting rounds after early stopping. @throws ERR_CONFIG unless this is a tree model */
   get nEstimators(): number {
     return countEstimators(this.#predictor.fitted);
+  }
+
+  /** The trees of a forest, each as a decision tree. The forest predicts their mean. @throws ERR_CONFIG for other models */
+  get estimators(): readonly (ClassificationModel<L> & TreeMembers)[] {
+    const { fitted, options } = this.#predictor;
+    return listForestTrees(fitted, (tree) => new ClassificationModel<L>(tree, options));
+  }
+
+  /**
+   * The predictions of all rows after each round of boosting; the last are those of `predict`.
+   * @throws ERR_CONFIG for other models
+   */
+  stagedPredict(X: AnyData, checks: PredictOptions = {}): Promise<IterableIterator<L[]>> {
+    return predictStages(this.#predictor, 'predict', { X, checks });
+  }
+
+  /** Like `stagedPredict`, for `predictProba`. */
+  stagedPredictProba(
+    X: AnyData,
+    checks: PredictOptions = {},
+  ): Promise<IterableIterator<number[][]>> {
+    return predictStages(this.#predictor, 'predictProba', { X, checks });
   }
 
   /**

@@ -10,8 +10,9 @@ import type { LabelList } from '../inputs/labels.ts';
 import type { Numbers } from '../inputs/matrix.ts';
 import type { WeightOptions } from '../inputs/row-values.ts';
 import { callMethod } from '../selection/scoring.ts';
+import { throwMissingMember } from './attributes.ts';
 import { addFittedMembers, type FittedModel } from './fitted-model.ts';
-import { registerFitted, type Fitted } from './fitted.ts';
+import { findFitted, registerFitted, type Fitted } from './fitted.ts';
 import { RegressionModel } from './regression-model.ts';
 import type { TargetModel } from './targets-model.ts';
 
@@ -79,6 +80,18 @@ export class MultiOutputModel<Output = number> {
   /** The logarithms of `predictProba`. */
   predictLogProba(X: Numbers): Promise<number[][][]> {
     return this.#callAll('predictLogProba', X) as Promise<number[][][]>;
+  }
+
+  /**
+   * For every row, the index of its leaf in each tree, which all outputs share. A decision tree gives one number per row.
+   * @throws ERR_CONFIG unless this is a forest or a decision tree
+   */
+  async apply<Leaves extends number | number[] = number[]>(X: Numbers): Promise<Leaves[]> {
+    const [first] = this.estimators;
+    const fitted = findFitted(first!)!;
+    if (fitted.model === 'boosting')
+      throwMissingMember(fitted, 'trees that all outputs share', 'use estimators[i].apply');
+    return (first as RegressionModel).apply<Leaves>(X);
   }
 
   #callAll(method: string, X: Numbers) {

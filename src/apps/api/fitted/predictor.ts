@@ -92,7 +92,7 @@ type PredictorSpec<P> = {
 export const missingIntervalRule = 'the model must be trained with the interval option, such as 90';
 
 /** Makes a model of dates predict days since 1970 instead of text, so that `predictOne` matches `predict`. */
-function dropDateLabel(fitted: Fitted): Fitted {
+export function dropDateLabel(fitted: Fitted): Fitted {
   if (!predictsDates(fitted.facts)) return fitted;
   const schema: Schema = { ...fitted.facts.schema!, label: null };
   return { ...fitted, facts: { ...fitted.facts, schema } };
@@ -100,13 +100,14 @@ function dropDateLabel(fitted: Fitted): Fitted {
 
 export class Predictor<P> {
   readonly fitted: Fitted<ColumnFacts & AnyFacts>;
+  /** The options of the fit that also apply to predictions. */
+  readonly options: FitOptions;
   /** The single-row model, its `strict` check and its encoder. All are created on first use. */
   #rowModel: RowModel | undefined;
   #check: ReturnType<typeof createRowCheck>;
   #encode: ReturnType<typeof createEncoder> | undefined;
   #encodeBatch: ReturnType<typeof createBatchEncoder> | undefined;
   readonly #spec: PredictorSpec<P>;
-  readonly #options: FitOptions;
   readonly #model: Model<Samples>;
 
   /** `owner`: the caller's model object, from which a later fit may continue. */
@@ -114,7 +115,7 @@ export class Predictor<P> {
     assert(fitted.code !== undefined, 'a fitted model of rows is one of the library');
     this.fitted = registerFitted(owner, fitted) as Fitted<ColumnFacts>;
     this.#spec = spec;
-    this.#options = predictionOptions(options);
+    this.options = predictionOptions(options);
     this.#model = fitted.code as Model<Samples>;
   }
 
@@ -221,7 +222,7 @@ export class Predictor<P> {
 
   #predictImage(file: ImageFile): Promise<P | undefined> {
     const { labels, read } = this.#spec;
-    const call = { fitted: this.fitted, options: this.#options };
+    const call = { fitted: this.fitted, options: this.options };
     return withImageOnHost(call, file, labels, async (session, trained, data) => {
       const options = { probabilities: false };
       const [first] = await read(await predictRows(session, this.#model, trained, data, options));
@@ -275,7 +276,7 @@ export class Predictor<P> {
     const { of, restore } = coding;
     const { columns } = of(fitted.facts);
     const like = { storage: 'f32', columns, base: 0, classes: [], scale: 1 } as const;
-    const call = { job: 'predict', options: this.#options } as const;
+    const call = { job: 'predict', options: this.options } as const;
     return withInputOnHost(
       call,
       { X: codes },
@@ -335,7 +336,7 @@ export class Predictor<P> {
       );
     };
     if (X === undefined) {
-      return withModelOnHost({ fitted: this.fitted, options: this.#options }, explain);
+      return withModelOnHost({ fitted: this.fitted, options: this.options }, explain);
     }
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = options.row === undefined && options.rows === undefined;
@@ -354,7 +355,7 @@ export class Predictor<P> {
     if (!isOneRecord) return this.#withInput({ X }, {}, explain);
     // Loading a table would take longer than explaining its only row.
     const row = (this.#encode ??= createEncoder(fitted.facts))(X[0]);
-    return withModelOnHost({ fitted, options: this.#options }, (session, trained) =>
+    return withModelOnHost({ fitted, options: this.options }, (session, trained) =>
       explain(session, trained, { ...storeDenseRow(session.host, row), scale }),
     );
   }
@@ -374,7 +375,7 @@ export class Predictor<P> {
 
   async #createSpillPolicy(session: Session, command: Command) {
     const { createPredictionSpillPolicy } = await importSpillRules();
-    const { memory } = this.#options;
+    const { memory } = this.options;
     return createPredictionSpillPolicy(session, {
       model: this.#model,
       trained: this.fitted,
@@ -403,7 +404,7 @@ export class Predictor<P> {
     const hasExtraLabels = this.#spec.labels === 'none' && input.y !== undefined;
     const labels = hasExtraLabels ? 'class' : this.#spec.labels;
     const isInline = command === 'predict' && isSmallBatch(this.fitted, input.X);
-    const options = { ...this.#options, isInline, ...(copy !== undefined && { copy }) };
+    const options = { ...this.options, isInline, ...(copy !== undefined && { copy }) };
     const call = { job: 'predict', options, ...(ifEmpty && { ifEmpty }) } as const;
     // Only predictions and evaluations go through the rows part by part.
     const spilling = command &&

@@ -31,6 +31,7 @@ import {
   findBestIteration,
   listFeatureNames,
   readCoefficients,
+  readLayers,
   readDualGap,
   readFactors,
   readOobScore,
@@ -42,6 +43,8 @@ import {
   type PathPoint,
   type RegressionReport,
 } from '../results.ts';
+import { listForestTrees, predictStages } from './ensemble-members.ts';
+import type { TreeMembers } from './tree-members.ts';
 import { readBestScore, readEvalsResult, readLossCurve } from './learning-curves.ts';
 
 /** Options of a prediction that also returns its interval. */
@@ -72,6 +75,16 @@ export class RegressionModel {
   /** The coefficients of a linear model, one for each of `columns`. @throws ERR_CONFIG for a model that is not linear */
   get coef(): number[] {
     return readCoefficients(this.#predictor.fitted)[0]!;
+  }
+
+  /** The weights of each layer of a multilayer perceptron, as inputs × units, for unscaled features. @throws ERR_CONFIG for other models */
+  get coefs(): number[][][] {
+    return readLayers(this.#predictor.fitted).coefs;
+  }
+
+  /** The biases of each layer of `coefs`. @throws ERR_CONFIG for other models */
+  get intercepts(): number[][] {
+    return readLayers(this.#predictor.fitted).intercepts;
   }
 
   /**
@@ -276,6 +289,20 @@ export class RegressionModel {
   /** The number of trees of a forest, or of boosting rounds after early stopping. @throws ERR_CONFIG unless this is a tree model */
   get nEstimators(): number {
     return countEstimators(this.#predictor.fitted);
+  }
+
+  /** The trees of a forest, each as a decision tree. The forest predicts their mean. @throws ERR_CONFIG for other models */
+  get estimators(): readonly (RegressionModel & TreeMembers)[] {
+    const { fitted, options } = this.#predictor;
+    return listForestTrees(fitted, (tree) => new RegressionModel(tree, options));
+  }
+
+  /**
+   * The predictions of all rows after each round of boosting; the last are those of `predict`.
+   * @throws ERR_CONFIG for other models
+   */
+  stagedPredict(X: AnyData, checks: PredictOptions = {}): Promise<IterableIterator<number[]>> {
+    return predictStages(this.#predictor, 'predict', { X, checks });
   }
 
   /**

@@ -1,10 +1,13 @@
 // What the model of a decision tree has beyond those of other classifiers and regressors.
-import { measureTree } from '../../../models/explain/rules.ts';
+import { describeTree, measureTree, type Tree } from '../../../models/explain/tree-structure.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
+import { cachePerModel } from './attributes.ts';
 import { findFitted } from './fitted.ts';
 
-/** The size of a fitted decision tree. */
+/** The structure of a fitted decision tree. */
 export interface TreeMembers {
+  /** The nodes, as parallel arrays. */
+  readonly tree: Tree;
   /** The largest number of splits between the root and a leaf. */
   getDepth(): number;
   /** The number of leaves. */
@@ -16,11 +19,18 @@ function measure(model: object) {
   return measureTree(facts as never, createTensorLookup(tensors));
 }
 
+const readTree = cachePerModel(({ facts, tensors }) =>
+  describeTree(facts as never, createTensorLookup(tensors)),
+);
+
 export const treeMembers: TreeMembers = {
+  get tree() {
+    return readTree(findFitted(this) as never);
+  },
   getDepth() {
-    return measure(this).depth;
+    return measure(this).maxDepth;
   },
   getNLeaves() {
-    return measure(this).leaves;
+    return measure(this).nLeaves;
   },
 };

@@ -25,6 +25,7 @@ import {
 import { defaultLimits, trainComponents, type PcaFacts } from './train.ts';
 
 export type { PcaFacts };
+export { createDensityScorer, isSingular, raiseCovariance } from './likelihood.ts';
 
 const options = {
   nComponents: orShare(

@@ -35,6 +35,8 @@ import {
 } from './options.ts';
 import { trainForest, type ForestFacts } from './train.ts';
 
+export { extractTree } from './single-tree.ts';
+
 /** Trains with the model's own options, completed by `complete`. */
 const createTraining = <Values>(complete: (options: Values) => ForestOptions) =>
   withFeatureStats((session: Session, request: TrainRequest<Samples, Values, ForestFacts>) =>

@@ -1,0 +1,61 @@
+// The normal distribution that a PCA describes (Tipping and Bishop 1999), in the units of the data.
+//
+//   y = s (x − mean)  ~  N(0, Vᵀ Λ V + σ² (I − Vᵀ V))        V: the components; Λ: their variances; σ²: the noise variance
+import { sumBy, upTo } from '../../../base/lists.ts';
+import type { Tensors } from '../../store/tensors.ts';
+
+export type PcaDistribution = {
+  readonly variances: readonly number[];
+  readonly noiseVariance: number;
+  readonly tensors: Tensors;
+};
+
+function readAxes({ variances, tensors: { floats } }: PcaDistribution) {
+  // A constant column has the scale 0.
+  const scales = Array.from(floats('scales'), (scale) => scale || 1);
+  const [all, d] = [floats('components'), scales.length];
+  const components = variances.map((_, k) => all.subarray(k * d, (k + 1) * d));
+  return { scales, components, others: d - components.length };
+}
+
+/** True if a direction has no variance, so that there is neither a density nor a precision matrix. */
+export const isSingular = (pca: PcaDistribution): boolean =>
+  pca.variances.includes(0) || (readAxes(pca).others > 0 && !(pca.noiseVariance > 0));
+
+/** The covariance matrix for the power 1, and its inverse for −1. */
+export function raiseCovariance(pca: PcaDistribution, power: 1 | -1): number[][] {
+  const { scales, components, others } = readAxes(pca);
+  const noise = others > 0 ? pca.noiseVariance ** power : 0;
+  const excess = pca.variances.map((variance) => variance ** power - noise);
+  const ks = upTo(components.length);
+  return scales.map((a, i) =>
+    scales.map((b, j) => {
+      const cell = sumBy(ks, (k) => excess[k]! * (components[k]![i]! * components[k]![j]!));
+      return (cell + (i === j ? noise : 0)) / (a * b) ** power;
+    }),
+  );
+}
+
+/** Returns a function for the log density of a loaded row. */
+export function createDensityScorer(pca: PcaDistribution): (row: ArrayLike<number>) => number {
+  const { variances, noiseVariance, tensors } = pca;
+  const [{ scales, components, others }, means] = [readAxes(pca), tensors.floats('means')];
+  const logDeterminant =
+    sumBy(variances, Math.log) +
+    (others && others * Math.log(noiseVariance)) -
+    2 * sumBy(scales, Math.log);
+  const constant = scales.length * Math.log(2 * Math.PI) + logDeterminant;
+  const rest = new Float64Array(scales.length);
+  return (row) => {
+    scales.forEach((scale, j) => (rest[j] = scale * (row[j]! - means[j]!)));
+    let squares = 0;
+    // The residual is formed, since ‖y‖² − ‖V y‖² would cancel where the noise is small.
+    components.forEach((axis, k) => {
+      const code = axis.reduce((sum, v, j) => sum + v * rest[j]!, 0);
+      axis.forEach((v, j) => (rest[j]! -= code * v));
+      squares += code ** 2 / variances[k]!;
+    });
+    if (others > 0) squares += rest.reduce((sum, x) => sum + x * x, 0) / noiseVariance;
+    return -(constant + squares) / 2;
+  };
+}

@@ -1,0 +1,157 @@
+// The distributions of PCA and Gaussian mixtures, and the weights of networks, are in the units of the data.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
+import * as P from '../../../src/index.ts';
+import { allClose, close } from '../../helpers/lab.ts';
+import { assertRefused } from '../../helpers/refused-calls.ts';
+
+test.after(P.close);
+
+const one = { threads: 1 };
+const blobs = P.makeBlobs({ nSamples: 300, nFeatures: 3, centers: 2, centerBox: [-4, 4] });
+/** Correlated columns of different scales, one of them far from 0. */
+const X = blobs.X.map(([a, b, c]) => [a!, 3 * (b! + a!), 1e8 + c! - b! / 2]);
+
+const dot = (a: readonly number[], b: readonly number[]) =>
+  sumBy(upTo(a.length), (j) => a[j]! * b[j]!);
+const getMean = (rows: number[][]) =>
+  rows[0]!.map((_, j) => sumBy(rows, (row) => row[j]!) / rows.length);
+function getCovariance(rows: number[][]) {
+  const mean = getMean(rows);
+  return mean.map((a, i) =>
+    mean.map((b, j) => sumBy(rows, (row) => (row[i]! - a) * (row[j]! - b)) / (rows.length - 1)),
+  );
+}
+
+/** Both matrices are symmetric. */
+function assertInverse(a: number[][], b: number[][]) {
+  const product = a.flatMap((row) => b.map((column) => dot(row, column)));
+  allClose(product, [1, 0, 0, 0, 1, 0, 0, 0, 1], 1e-4, 'product');
+}
+
+const getDeterminant = ([a, b, c]: number[][]) =>
+  sumBy(
+    upTo(3),
+    (j) => a![j]! * (b![(j + 1) % 3]! * c![(j + 2) % 3]! - b![(j + 2) % 3]! * c![(j + 1) % 3]!),
+  );
+
+for (const options of [{}, { whiten: true }, { standardize: true }]) {
+  test(`PCA: scoreSamples is the normal density of getCovariance (${JSON.stringify(options)})`, async () => {
+    for (const nComponents of [1, 2, 3]) {
+      const model = await new P.PCA({ ...one, ...options, nComponents, tol: 1e-6 }).fit(X);
+      const [covariance, precision, mean] = [
+        model.getCovariance(),
+        model.getPrecision(),
+        getMean(X),
+      ];
+      assertInverse(covariance, precision);
+      // With one direction left, the noise variance is that direction's.
+      if (nComponents > 1) allClose(covariance.flat(), getCovariance(X).flat(), 1e-3, 'covariance');
+      const densities = X.map((row) => {
+        const x = row.map((value, j) => value - mean[j]!);
+        const squares = dot(
+          x,
+          precision.map((line) => dot(line, x)),
+        );
+        return -(squares + Math.log((2 * Math.PI) ** 3 * getDeterminant(covariance))) / 2;
+      });
+      allClose(await model.scoreSamples(X), densities, 1e-3, `${nComponents} components`);
+    }
+  });
+}
+
+test('PCA: rows in a plane have no density, and other decompositions have none at all', async () => {
+  const flat = blobs.X.map(([a, b]) => [a!, b!, a! + b!]);
+  for (const nComponents of [2, 3]) {
+    const model = await new P.PCA({ ...one, nComponents }).fit(flat);
+    await assertRefused(() => model.scoreSamples(flat), 'lower nComponents');
+    allClose(model.getCovariance().flat(), getCovariance(flat).flat(), 1e-3, 'covariance');
+  }
+  const svd = await new P.TruncatedSVD(one).fit(flat);
+  await assertRefused(() => svd.getCovariance(), 'it is for PCA');
+});
+
+for (const covarianceType of ['full', 'diag', 'tied', 'spherical'] as const) {
+  test(`GaussianMixture: sample has the weights, means and covariances (${covarianceType})`, async () => {
+    const model = await new P.GaussianMixture({ ...one, nComponents: 2, covarianceType }).fit(
+      X.slice(0, 200).concat(X.filter((_, i) => blobs.y[i])),
+    );
+    const count = 20_000;
+    const drawn = model.sample(count);
+    model.covariances.forEach((covariance, k) => {
+      assertInverse(covariance, model.precisions[k]!);
+      const members = drawn.X.filter((_, i) => drawn.y[i] === k);
+      // Each bound is five standard errors.
+      close(members.length / count, model.weights[k]!, 2.5 / Math.sqrt(count), 'weight');
+      const [mean, found, error] = [
+        getMean(members),
+        getCovariance(members),
+        5 / Math.sqrt(members.length),
+      ];
+      const deviations = covariance.map((row, i) => Math.sqrt(row[i]!));
+      deviations.forEach((a, i) => {
+        close(mean[i]!, model.means[k]![i]!, a * error, 'mean');
+        deviations.forEach((b, j) =>
+          close(found[i]![j]!, covariance[i]![j]!, Math.SQRT2 * a * b * error, 'covariance'),
+        );
+      });
+    });
+    assert.equal(model.sample(3).X, model.sample(3, { randomState: 1 }).X);
+    assert.not.equal(model.sample(3).X, model.sample(3, { randomState: 2 }).X);
+    await assertRefused(() => model.sample(0), 'nSamples of sample must be an integer from 1');
+    await assertRefused(() => model.sample(2, 5 as never), 'and then { randomState }');
+    await assertRefused(() => model.sample(1e9), 'at most');
+    await assertRefused(() => model.sample(1, { seed: 2 } as never), 'no option seed');
+  });
+}
+
+function forward({ coefs, intercepts }: P.RegressionModel | P.ClassificationModel, row: number[]) {
+  return coefs.reduce((x, weights, l) => {
+    const sums = intercepts[l]!.map(
+      (bias, unit) =>
+        bias +
+        dot(
+          x,
+          weights.map((line) => line[unit]!),
+        ),
+    );
+    return l < coefs.length - 1 ? sums.map((sum) => Math.max(0, sum)) : sums;
+  }, row);
+}
+
+test('MLP: a forward pass with coefs and intercepts on the given features is the prediction', async () => {
+  const options = { ...one, hiddenLayerSizes: [6, 4], maxIter: 20, batchSize: 16 };
+  const y = blobs.X.map(([a, b, c]) => 1e9 + 20 * (a! * b! + c!));
+  for (const batchNorm of [false, true]) {
+    const regressor = await new P.MLPRegressor({ ...options, batchNorm }).fit(X, y);
+    assert.equal(
+      regressor.coefs.map((weights) => [weights.length, weights[0]!.length]),
+      [
+        [3, 6],
+        [6, 4],
+        [4, 1],
+      ],
+    );
+    allClose(
+      X.flatMap((row) => forward(regressor, row)),
+      await regressor.predict(X),
+      1e-3,
+      'numbers',
+    );
+  }
+  const classifier = await new P.MLPClassifier(options).fit(X, blobs.y);
+  const shares = X.map((row) => forward(classifier, row)).map(
+    ([a, b]) => 1 / (1 + Math.exp(a! - b!)),
+  );
+  allClose(
+    shares,
+    (await classifier.predictProba(X)).map((row) => row[1]!),
+    1e-5,
+    'probabilities',
+  );
+  const ridge = await new P.Ridge(one).fit(X, y);
+  await assertRefused(() => ridge.coefs, 'use coef and intercept');
+});
+
+test.run();
