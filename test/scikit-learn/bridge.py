@@ -36,7 +36,7 @@ def to_matrix(X):
 
 
 class Bridged(base.BaseEstimator):
-    def _options(self, X):
+    def _options(self, X, y):
         name, options = type(self).__name__, {}
         always = " ".join(v for k, v in ALWAYS_SENT.items() if re.fullmatch(k, name)).split()
         for key, parameter in inspect.signature(self._original).parameters.items():
@@ -48,6 +48,8 @@ class Bridged(base.BaseEstimator):
         if options.pop("warmStart", False) and "_model" in vars(self):
             options["warmStart"] = self._model
         options.pop("nJobs", None)
+        if hasattr(options.get("cv"), "split") and not isinstance(options["cv"], str):
+            options["cv"] = list(options["cv"].split(X, y))
         # It selects the shapes of Python's attributes, and the library has only the new ones.
         if options.get("useLegacyAttributes") is False:
             del options["useLegacyAttributes"]
@@ -77,7 +79,7 @@ class Bridged(base.BaseEstimator):
         if sample_weight is not None:
             weights = np.asarray(sample_weight, float)
             extra["sampleWeight"] = weights if weights.ndim else np.full(X.shape[0], weights)
-        options = self._options(X)
+        options = self._options(X, y)
         previous = vars(self).get("_model") if method == "partialFit" else None
         model = Model(name, options, X, y, *([extra] if extra else []), method=method, previous=previous)
         said = " ".join(server.warnings)
@@ -114,6 +116,8 @@ class Bridged(base.BaseEstimator):
             values = [self._model.get(key, output) for output in self._outputs or [None]]
         except Refusal as error:
             raise Missing(str(error)) from None
+        if name in CONTAINERS:
+            return CONTAINERS[name](self, values[0])
         value = values if self._outputs and name in ("coef_", "intercept_", "classes_", "dual_gap_") else values[0]
         is_float = not re.match("n_|classes_|labels_|core_sample|converged", name)
         return np.array(value, dtype=float if is_float else None)[()]
@@ -127,6 +131,43 @@ class Bridged(base.BaseEstimator):
         if tags.transformer_tags:
             tags.transformer_tags.preserves_dtype = ["float64"]
         return tags
+
+
+class Tree:
+    """The container of `tree_`."""
+
+    def __init__(self, estimator, lists):
+        self.apply, self._lists = estimator.apply, lists
+
+    def __getattr__(self, name):
+        if name.startswith("_") or camel(name) not in self._lists:
+            raise Missing(f"MISSING: tree.{camel(name)}")
+        values = np.array(self._lists[camel(name)])[()]
+        return values[:, None] if name == "value" else values
+
+
+def list_trees(forest, count):
+    if forest._outputs:
+        raise Missing("MISSING: the trees of several outputs")
+    name = "DecisionTreeClassifier" if base.is_classifier(forest) else "DecisionTreeRegressor"
+    trees = [CLASSES[name]() for _ in range(count)]
+    for index, tree in enumerate(trees):
+        tree._model, tree._outputs = forest._model.get_part(index, name), None
+    return trees
+
+
+def compact_matrices(mixture, matrices):
+    """scikit-learn keeps only the free parameters of a covariance type."""
+    full = np.array(matrices, float)
+    return {"full": full, "tied": full[0], "diag": full.diagonal(0, 1, 2), "spherical": full[:, 0, 0]}[mixture.covariance_type]
+
+
+CONTAINERS = {
+    "tree_": Tree,
+    "estimators_": list_trees,
+    **dict.fromkeys(["covariances_", "precisions_"], compact_matrices),
+    **dict.fromkeys(["coefs_", "intercepts_"], lambda _, layers: [np.array(layer, float) for layer in layers]),
+}
 
 
 def forward(name):
@@ -152,12 +193,25 @@ def get_feature_names_out(self, input_features=None):
     return np.array(self._call("get_feature_names_out", *([] if input_features is None else [input_features])), object)
 
 
+def forward_stages(name):
+    def method(self, X):
+        yield from map(np.array, self._call(name, to_matrix(X)))
+
+    return method
+
+
 SPECIAL = {
+    "PCA": {
+        **{name: lambda self, name=name: np.array(self._call(name), float) for name in ("get_covariance", "get_precision")},
+        "score_samples": forward("score_samples"),
+        "score": lambda self, X, y=None: self.score_samples(X).mean(),
+    },
     "NearestNeighbors": {"kneighbors": kneighbors},
     "LatentDirichletAllocation": {"perplexity": forward("perplexity")},
     "GaussianMixture": {
         **{name: forward(name) for name in ("score_samples", "aic", "bic")},
         "score": lambda self, X, y=None: self._call("score", to_matrix(X))["logLikelihood"],
+        "sample": lambda self, n_samples=1: tuple(np.array(self._call("sample", n_samples)[key]) for key in "Xy"),
         "fit_predict": lambda self, X, y=None: self.fit(X).predict(X),
     },
 }
@@ -174,6 +228,7 @@ def define(name, original):
     __init__.__signature__ = signature
     methods = ("predict", "predict_proba", "predict_log_proba", "decision_function", "transform", "inverse_transform", "apply")
     members = {method: forward(method) for method in methods if hasattr(original, method)}
+    members.update({name: forward_stages(name) for name in ("staged_predict", "staged_predict_proba") if hasattr(original, name)})
     mixins = (base.ClassifierMixin, base.RegressorMixin, base.ClusterMixin, base.TransformerMixin)
     if "KMeans" in name:
         members["score"] = lambda self, X, y=None: -self._model.call("score", to_matrix(X))["inertia"]

@@ -86,6 +86,13 @@ class Model:
     def call(self, name, *args):
         return server.ask(op="member", id=self.id, name=name, args=args)
 
+    def get_part(self, index, name):
+        """One of its `estimators`, which the class `name` loads."""
+        part = Model.__new__(Model)
+        part.id, part.name = next(self.ids), name
+        server.ask(op="part", id=part.id, whole=self.id, index=index)
+        return part
+
     def __del__(self):
         if server:
             server.freed.append(self.id)

@@ -21,7 +21,7 @@ function decode(_, value) {
 }
 
 function encode(_, value) {
-  if (ArrayBuffer.isView(value)) return Array.from(value);
+  if (ArrayBuffer.isView(value) || value?.next) return Array.from(value);
   return typeof value === 'number' && !Number.isFinite(value) ? { $number: String(value) } : value;
 }
 
@@ -42,10 +42,15 @@ const operations = {
     const type = library[isMulti ? 'MultiOutputModel' : name];
     models.set(id, await library.load(Buffer.from(text, 'base64'), type));
   },
-  member({ id, name, args, output }) {
-    const model = models.get(id).estimators?.[output] ?? models.get(id);
+  part({ id, whole, index }) {
+    models.set(id, models.get(whole).estimators[index]);
+  },
+  async member({ id, name, args, output }) {
+    const whole = models.get(id);
+    const model = (whole instanceof library.MultiOutputModel && whole.estimators[output]) || whole;
     if (!(name in model)) throw Object.assign(new Error(name), { code: 'MISSING' });
-    return args ? model[name](...args) : model[name];
+    const value = await (args ? model[name](...args) : model[name]);
+    return name === 'estimators' ? value.length : value;
   },
 };
 
