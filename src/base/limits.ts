@@ -204,6 +204,8 @@ export const limits = {
   confusionClasses: 5000,
   /** Columns of a saved scaler, whose file has a square matrix: 64 MiB. */
   savedScalerColumns: 4096,
+  /** Columns of a PCA's covariance or precision matrix, which is on the JavaScript heap: 128 MiB. */
+  covarianceColumns: 4096,
   /**
    * Limits for explaining a model by its predictions: rows, cells, columns and time. If the time runs out, the result
    * says how many columns were explained.

@@ -72,6 +72,13 @@ test('PCA: rows in a plane have no density, and other decompositions have none a
   await assertRefused(() => svd.getCovariance(), 'it is for PCA');
 });
 
+test('PCA: a wide model has densities, but no covariance matrix', async () => {
+  const wide = P.makeBlobs({ nSamples: 6, nFeatures: 4097 }).X;
+  const model = await new P.PCA({ ...one, nComponents: 1 }).fit(wide);
+  assert.ok((await model.scoreSamples(wide)).every(Number.isFinite));
+  await assertRefused(() => model.getCovariance(), 'at most 4096 columns', 'ERR_LIMIT');
+});
+
 for (const covarianceType of ['full', 'diag', 'tied', 'spherical'] as const) {
   test(`GaussianMixture: sample has the weights, means and covariances (${covarianceType})`, async () => {
     const model = await new P.GaussianMixture({ ...one, nComponents: 2, covarianceType }).fit(

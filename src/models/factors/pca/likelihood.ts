@@ -1,6 +1,8 @@
 // The normal distribution that a PCA describes (Tipping and Bishop 1999), in the units of the data.
 //
 //   y = s (x − mean)  ~  N(0, Vᵀ Λ V + σ² (I − Vᵀ V))        V: the components; Λ: their variances; σ²: the noise variance
+import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import type { Tensors } from '../../store/tensors.ts';
 
@@ -22,9 +24,13 @@ function readAxes({ variances, tensors: { floats } }: PcaDistribution) {
 export const isSingular = (pca: PcaDistribution): boolean =>
   pca.variances.includes(0) || (readAxes(pca).others > 0 && !(pca.noiseVariance > 0));
 
-/** The covariance matrix for the power 1, and its inverse for −1. */
+/** The covariance matrix for the power 1, and its inverse for −1. @throws ERR_LIMIT */
 export function raiseCovariance(pca: PcaDistribution, power: 1 | -1): number[][] {
   const { scales, components, others } = readAxes(pca);
+  if (scales.length > limits.covarianceColumns) {
+    const rule = `the matrix may have at most ${limits.covarianceColumns} columns, got ${scales.length}`;
+    throw new SystemError('ERR_LIMIT', `${rule}: use components and explainedVariance`);
+  }
   const noise = others > 0 ? pca.noiseVariance ** power : 0;
   const excess = pca.variances.map((variance) => variance ** power - noise);
   const ks = upTo(components.length);
