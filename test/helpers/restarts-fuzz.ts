@@ -103,6 +103,8 @@ class World {
   /** The last clock that the launcher has heard of in this attempt, and those at which hosts were lost. */
   #clock = 0;
   #losses: number[] = [];
+  /** Processes that froze before they had their job. */
+  #startupFreezes = 0;
   code: number | undefined;
 
   constructor(seed: number, planted: Planted) {
@@ -154,8 +156,8 @@ class World {
     const add = (words: string) => void this.findings.push(words);
     if (this.code === undefined) return add('the launch does not end');
     if (this.#processes.some(({ life }) => life !== 'gone')) add('a process outlives the launch');
-    // Each restart tries the host that stays away again.
-    if (this.#attempt > 2 * restartsMax) add(`${this.#attempt} restarts`);
+    // Each restart tries the host that stays away again. Replacing a host that never starts is no restart.
+    if (this.#attempt > 2 * restartsMax + this.#startupFreezes) add(`${this.#attempt} restarts`);
     if (this.#result !== undefined && this.#result !== sumAfter(passes)) {
       add(`the result is ${this.#result}, and ${sumAfter(passes)} without faults`);
     }
@@ -203,6 +205,7 @@ class World {
     this.#losses.push(this.#clock);
     this.trace.push(`${this.time.nowMs.toFixed(0)} freeze ${rank}`);
     this.#processes[rank]!.life = life;
+    if (!this.#processes[rank]!.works) this.#startupFreezes += 1;
     this.#crash();
   }
 

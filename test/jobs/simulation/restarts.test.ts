@@ -19,6 +19,12 @@ test('simulated launches: any kill gives the same result or an explained failure
   assert.ok(total.finished > seeds / 4, `launches finish: ${total.finished}`);
 });
 
+test('simulated launches: a spare replaces a host that freezes at startup, without any restart allowed', () => {
+  const { findings, restarts, code, trace } = fuzzRestarts(803_005_702);
+  assert.match(trace[0]!, '"restartsMax":0');
+  assert.equal([findings, restarts, code], [[], 1, 0]);
+});
+
 /** Forgets with each restart that there was one. */
 function forgetful(config: ConstructorParameters<typeof RestartMachine>[0]) {
   let machine = new RestartMachine(config);
