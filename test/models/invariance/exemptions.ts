@@ -23,6 +23,10 @@ export const exemptions: readonly Entry[] = [
     reason: 'a log link models ratios of labels, which an offset changes',
   },
   {
+    cells: /--criterion poisson.*: labels \+/,
+    reason: 'the Poisson deviance compares ratios of labels, which an offset changes',
+  },
+  {
     cells: /^(nmf|sparse-coding) .*: column \+/,
     reason: 'a row is a sum of parts without a constant term',
   },

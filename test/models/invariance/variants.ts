@@ -112,7 +112,7 @@ const requiredTasks: readonly (readonly [RegExp, Task])[] = [
   [/ --task ranking/, 'ranking'],
   [/ --task autoencoder/, 'unsupervised'],
   [
-    / --(interval|quantile|monotone|criterion squared)|--eval-metric (rmse|mean-absolute-error)/,
+    / --(interval|quantile|monotone|criterion (squared|poisson))|--eval-metric (rmse|mean-absolute-error)/,
     'regression',
   ],
   [/^boosting --loss|^[cd]nn --loss (squared|huber)/, 'regression'],
