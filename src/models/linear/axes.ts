@@ -7,5 +7,7 @@ export function linearAxes(from: TrainedModel): Axes {
   if (findTensor(from, 'weights')!.shape.length === 1) {
     return { tensors: { weights: { column: 0 } }, fixedClasses: true };
   }
-  return { tensors: { weights: { column: 0, class: 1 }, intercept: { class: 0 } } };
+  return {
+    tensors: { weights: { column: 0, class: 1, inDataUnits: true }, intercept: { class: 0 } },
+  };
 }

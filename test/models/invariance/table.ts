@@ -39,6 +39,7 @@ const pinnedCells = [
   'nmf unsupervised mixed: weight 2 equals the row twice',
   'nmf unsupervised table --beta-loss kullback-leibler: warm start with fewer categories',
   'nmf unsupervised table --beta-loss kullback-leibler: warm start with more categories',
+  'svm multiclass mixed: warm start with fewer classes',
 ];
 
 /** A number in [0, 1) that depends on the name alone, so that a new cell does not change the sample of the others. */

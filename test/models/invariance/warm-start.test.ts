@@ -3,6 +3,7 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { close, load } from '../../../src/index.ts';
 import { drawRows, drawTestRows, drawTrainingRows, sortRows, type Row } from './datasets.ts';
 import {
   evaluate,
@@ -12,6 +13,7 @@ import {
   readCard,
   takesWarmStart,
   type Fit,
+  type Prediction,
 } from './jobs.ts';
 import { registerProperties, type Property } from './table.ts';
 import {
@@ -22,6 +24,8 @@ import {
   measureLoss,
 } from './tolerances.ts';
 import { hasOption, isImplicit, predictsCodes, variants, type Variant } from './variants.ts';
+
+test.after(close);
 
 type Batch = {
   readonly name: string;
@@ -70,6 +74,15 @@ async function update(variant: Variant, rows: readonly Row[], options = '') {
   return { first, updated };
 }
 
+const findClass = (shares: Prediction) =>
+  Object.keys(shares).reduce((a, b) => (shares[b]! > shares[a]! ? b : a));
+
+/** An update keeps the absent class, and so the first model's false positives of it. A new model of the batch has none. */
+async function omitRowsOfAbsentClass(first: Fit, rows: readonly Row[]): Promise<readonly Row[]> {
+  const classes = (await predict(first, rows)).map(findClass);
+  return rows.filter((_, i) => classes[i] !== 'large');
+}
+
 /**
  * An update lies between the first model and a new model of the batch. On the batch's kind of rows it must be as good
  * as one of them. If the batch has something that the first model lacks, it must be nearer to the new model.
@@ -78,8 +91,9 @@ const createUpdateProperty = ({ name, applies, draw }: Batch): Property => ({
   name: `warm start with ${name}`,
   applies: (variant) => takesWarmStart(variant) && applies(variant),
   async check(variant) {
-    const [rows, testRows] = [draw(variant, 3), draw(variant, 4)];
+    const [rows, drawn] = [draw(variant, 3), draw(variant, 4)];
     const { first, updated } = await update(variant, rows);
+    const testRows = name === 'fewer classes' ? await omitRowsOfAbsentClass(first, drawn) : drawn;
     const [before, after] = [
       await measureLoss(first, testRows),
       await measureLoss(updated, testRows),
@@ -202,6 +216,26 @@ test('a warm-started forest with no trees to add warns that it ignores the batch
     [1, 0],
   );
 });
+
+for (const model of ['svm', 'mlr']) {
+  test(`${model}: an absent class keeps its boundary with the class next to it, also beside a date`, async () => {
+    const variant = variants.find(({ name }) => name === `${model} multiclass mixed`)!;
+    for (const seed of [5, 29, 33]) {
+      const first = await fit(variant, { rows: drawRows(variant, { seed }) });
+      const rows = drawRows(variant, { seed: seed + 2 }).filter(({ y }) => y !== 'large');
+      const updated = await fit(variant, { rows, options: formatWarmStart(first) });
+      const [before, after] = await Promise.all(
+        [first, updated].map(async ({ directory }) => {
+          const { classes, coef } = await load(directory);
+          const [large, medium] = ['large', 'medium'].map((name) => coef[classes.indexOf(name)][0]);
+          return large - medium;
+        }),
+      );
+      // Both weights are rounded to f32.
+      assert.ok(Math.abs(after - before) < 1e-6, `seed ${seed}: ${before} became ${after}`);
+    }
+  });
+}
 
 test('a network warns of a batch that lacks a class', async () => {
   const net = variants.find(({ name }) => name === 'dnn multiclass table')!;

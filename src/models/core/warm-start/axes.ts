@@ -9,6 +9,8 @@ export type TensorAxes = {
   readonly column?: number;
   /** The tensor holds class scores that only count relative to each other, as in a softmax. */
   readonly class?: number;
+  /** For columns × classes: the weights multiply the columns as given, so their size depends on the columns' units. */
+  readonly inDataUnits?: boolean;
   /** Initial value for new columns; default 0. */
   readonly initial?: number;
   /** A column that is 0 in all rows of the batch gets its saved values back after training. */

@@ -3,7 +3,7 @@
 import { minBy, sumBy } from '../../../base/lists.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
-import { computeMoments } from '../parallel/moments.ts';
+import { computeMeanAndStdDev, computeMoments } from '../parallel/moments.ts';
 import { findTensor, splitShape, viewFloats, type Axes, type TensorAxes } from './axes.ts';
 import type { Session, Tensor, TrainedModel } from '../model.ts';
 import { storeFloats } from '../prepare/row-columns.ts';
@@ -86,30 +86,63 @@ function visitLines({ outer, length, inner }: ClassTensor, visit: (first: number
   }
 }
 
-/** The squared distance between the saved parameters of two classes. */
-function measureDistance(tensors: readonly ClassTensor[], a: number, b: number): number {
+/** The squared distance between the saved parameters of two classes. `units`: a factor for each line. */
+function measureDistance(
+  tensors: readonly ClassTensor[],
+  [a, b]: readonly [number, number],
+  units: Float64Array | undefined,
+): number {
   let sum = 0;
   for (const tensor of tensors) {
-    const { before, inner } = tensor;
-    visitLines(tensor, (at) => (sum += (before[at + a * inner]! - before[at + b * inner]!) ** 2));
+    const { before, inner, length } = tensor;
+    visitLines(tensor, (at) => {
+      const difference = before[at + a * inner]! - before[at + b * inner]!;
+      sum += (difference * (units?.[at / length] ?? 1)) ** 2;
+    });
   }
   return sum;
 }
 
+/** The standard deviation of each column, if the model has weights in the units of the data. All hosts must call this. */
+export async function measureColumnUnits(
+  session: Session,
+  data: Samples,
+  { tensors = {} }: Axes,
+): Promise<Float64Array | undefined> {
+  if (!Object.values(tensors).some(({ inDataUnits }) => inDataUnits)) return undefined;
+  const mark = session.host.arena.mark();
+  const { deviations } = await computeMeanAndStdDev(session, data);
+  session.host.arena.release(mark);
+  return deviations;
+}
+
+type ClassUpdate = {
+  /** The batch's rows by class. */
+  readonly rows: readonly number[];
+  readonly savedClassCount: number;
+  readonly axes: Axes;
+  /** From `measureColumnUnits`. */
+  readonly units?: Float64Array | undefined;
+};
+
 /**
  * Restores the classes without rows. The batch determines only the differences among its own classes, so each absent
  * class moves with the present class that was nearest to it: the boundary between the two stays where it was.
- * `rows`: by class. `savedClassCount`: number of saved classes.
+ * Weights in the units of the data are compared per standard deviation, and without their intercepts. Otherwise a column
+ * far from 0, such as a date, would decide which class is nearest.
  */
 export function keepAbsentClasses(
   arena: Arena,
   update: Update,
-  { rows, savedClassCount, axes }: { rows: readonly number[]; savedClassCount: number; axes: Axes },
+  { rows, savedClassCount, axes, units }: ClassUpdate,
 ): void {
   const tensors = [...pairTensors(arena, update, axes, (tensor) => tensor.class)];
+  const compared = units
+    ? [...pairTensors(arena, update, axes, (own) => (own.inDataUnits ? own.class : undefined))]
+    : tensors;
   const present = [...rows.keys()].filter((k) => k < savedClassCount && rows[k]! > 0);
   for (const absent of [...rows.keys()].filter((k) => rows[k] === 0)) {
-    const distances = present.map((k) => measureDistance(tensors, absent, k));
+    const distances = present.map((k) => measureDistance(compared, [absent, k], units));
     const least = minBy(distances, Number);
     const anchors = present.filter((_, i) => distances[i] === least);
     for (const tensor of tensors) {

@@ -7,7 +7,12 @@ import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { findAbsentCategories } from './absent-categories.ts';
 import { hasSharedLayers, type Axes } from './axes.ts';
 import { extendModel, findColumnMapping } from './extend-model.ts';
-import { keepAbsentClasses, keepAbsentColumns, maskAbsentClasses } from './keep-absent.ts';
+import {
+  keepAbsentClasses,
+  keepAbsentColumns,
+  maskAbsentClasses,
+  measureColumnUnits,
+} from './keep-absent.ts';
 import { countClassRows } from '../prepare/label-values.ts';
 import type {
   Session,
@@ -155,7 +160,8 @@ export async function createWarmStart(
     async finish(trained) {
       const update = { from, tensors: trained.tensors };
       await keepAbsentColumns(session, update, { data, axes });
-      keepAbsentClasses(arena, update, { rows, savedClassCount: classes.length, axes });
+      const units = absent.length > 0 ? await measureColumnUnits(session, data, axes) : undefined;
+      keepAbsentClasses(arena, update, { rows, savedClassCount: classes.length, axes, units });
       if (absent.length > 0 && hasSharedLayers(axes)) {
         // The batch speaks only for its share of the classes. A new class has no saved weights to average with.
         if (data.classes.length === classes.length)
