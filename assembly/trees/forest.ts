@@ -9,6 +9,7 @@ import { computeGain } from './criterion';
 import { ForestJob } from './job';
 import { hasMissing, partitionSparse, searchSparse } from './sparse-split';
 import { writeMultiTargetLeaf, sumMultiTarget } from './multi-target';
+import { locateSplit, pruneTree, readChild, recordSplit } from './prune';
 import { sumClassNode } from './side-sums';
 import { rankCategories } from './split';
 import { dequeueSplit, enqueueSplit } from './split-queue';
@@ -69,6 +70,7 @@ export function forest_begin(state: usize, counts: usize, classSeed: u32): void 
   job.open = 1;
   job.nodeCount = 1;
   job.wordCount = 0;
+  job.isPruned = 0;
   // Categories are ranked once per tree, because a single node has too few rows to rank them reliably.
   const rowCount = <i32>(m >>> 2), order = job.order;
   let hasTotals = false;
@@ -262,6 +264,12 @@ function hasAllLeaves(job: ForestJob): bool {
   return job.queue != 0 && job.nodeCount + 1 >> 1 >= job.maxLeaves;
 }
 
+/** Converts a decrease of the tree's mean impurity to the unit of the gains, which are sums over rows and targets. */
+@inline
+function toGain(job: ForestJob, decrease: f64): f64 {
+  return decrease * <f64>max(job.targetCount, 1) * <f64>load<f32>(job.nodeStats, 4);
+}
+
 /** Makes the top of the stack a leaf, or splits it. Returns the number of cells that it has read. */
 function visitNode(job: ForestJob): i64 {
   job.open--;
@@ -275,7 +283,7 @@ function visitNode(job: ForestJob): i64 {
   const isLeaf = !differs || level == job.depth || m < job.minSplit || W < 2 * <f64>job.treeMinWeight || hasAllLeaves(job);
   const cells = <i64>m * max(T, 1), examined = isLeaf ? 0 : job.starts ? searchSparse(job, lo, m) : cells * searchSplit(job, lo, m);
   const gain = isLeaf || job.score == -Infinity ? -1 : computeGain(job);
-  if (gain < job.minDecrease * <f64>max(T, 1) * <f64>load<f32>(job.nodeStats, 4)) {
+  if (gain < toGain(job, job.minDecrease)) {
     if (T > 0) writeMultiTargetLeaf(job, to, lo, m);
     else writeLeaf(job, to, lo, m, differs);
     return cells + examined;
@@ -284,6 +292,7 @@ function visitNode(job: ForestJob): i64 {
   const middle = lo + partitionRows(job, lo, m, writeSplit(job, to, lo, m));
   if (middle - lo > hi - middle && job.missingSide == UNKNOWN) store<i32>(to, load<i32>(to, 12) | MISSING_LEFT, 12);
   if (load<i32>(to, 12) == (CATEGORY | MISSING_LEFT)) addAbsentCategories(job, to);
+  if (job.splits) recordSplit(job, node, lo, middle, hi);
   if (job.queue) {
     // Until the node has children, their field holds `middle`.
     store<i32>(to, middle, 8);
@@ -300,12 +309,31 @@ function takeBestSplit(job: ForestJob): void {
   else openChildren(job, node, lo, load<i32>(job.nodes + (<usize>node << 4), 8), hi, level);
 }
 
-/** Grows a tree until it is complete or `budget` cells were processed. Returns the number of open nodes. */
+/** Puts a node without children on the stack, at the maximum depth, where it becomes a leaf. */
+function reopenLeaf(job: ForestJob, node: i32, first: i32, last: i32): void {
+  if (readChild(job, node) == 0) push(job, node, first, last, job.depth);
+}
+
+/** The first call prunes the grown tree, and each later one reopens the leaves of a remaining split. */
+function advancePruning(job: ForestJob): void {
+  if (job.isPruned) {
+    const split = locateSplit(job, --job.splitCount), child = readChild(job, split.node);
+    reopenLeaf(job, child, split.first, split.middle);
+    reopenLeaf(job, child + 1, split.middle, split.last);
+  } else {
+    const rows = locateSplit(job, 0).last;
+    pruneTree(job, toGain(job, job.ccpAlpha));
+    reopenLeaf(job, 0, 0, rows);
+  }
+}
+
+/** Grows a tree until it is complete or `budget` cells were processed. Returns 0 if it is complete. */
 export function forest_grow(state: usize, budget: i32): i32 {
   const job = changetype<ForestJob>(state);
-  for (let left = <i64>budget; left > 0 && job.open + job.queued > 0; left -= 16) {
+  for (let left = <i64>budget; left > 0 && job.open + job.queued + job.splitCount > 0; left -= 16) {
     if (job.open > 0) left -= visitNode(job);
-    else takeBestSplit(job);
+    else if (job.queued > 0) takeBestSplit(job);
+    else advancePruning(job);
   }
-  return job.open + job.queued;
+  return job.open + job.queued + job.splitCount;
 }

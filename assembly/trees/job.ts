@@ -91,6 +91,12 @@ export class ForestJob {
   minWeightFraction: f64;
   /** The larger of the two minimum weights, set at the root. */
   treeMinWeight: f32;
+  /** With pruning: `splitCount` entries, in the order of the splits (prune.ts). Otherwise 0. */
+  splits: usize;
+  splitCount: i32;
+  isPruned: i32;
+  /** The cost of a leaf, in the unit of `minDecrease`. */
+  ccpAlpha: f64;
 
   @inline get random(): usize {
     return changetype<usize>(this) + offsetof<ForestJob>('randomLow');

@@ -18,7 +18,7 @@ const average = (rows: readonly Row[], term: (row: Row) => number) =>
   weigh(rows, term) / weigh(rows);
 
 /** The impurity times the weight of the rows. Entropy is in bits; Poisson is half the deviance. */
-function measure(rows: readonly Row[], criterion: CartOptions['criterion']): number {
+export function measureImpurity(rows: readonly Row[], criterion: CartOptions['criterion']): number {
   const mean = average(rows, ({ y }) => y);
   if (criterion === 'squared_error') return weigh(rows, ({ y }) => (y - mean) ** 2);
   if (criterion === 'poisson') return weigh(rows, ({ y }) => y && y * Math.log(y / mean));
@@ -39,8 +39,8 @@ export function growCart(rows: readonly Row[], options: CartOptions): readonly (
           members.filter(({ x }) => x[j]! <= threshold === isLeft),
         );
         const isAllowed = sides.every(canBeLeaf);
-        const after = isAllowed ? sum(sides.map((side) => measure(side, criterion))) : Infinity;
-        return { sides, gain: measure(members, criterion) - after };
+        const after = isAllowed ? sum(sides.map((side) => measureImpurity(side, criterion))) : Infinity;
+        return { sides, gain: measureImpurity(members, criterion) - after };
       }),
     );
     const [best] = splits.sort((a, b) => b.gain - a.gain);

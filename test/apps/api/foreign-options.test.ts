@@ -28,18 +28,18 @@ test('a value that states the behavior is accepted; another is refused, or a war
     await boost({ treeMethod: 'hist', missing: NaN, verbose: 0, gamma: 0, regAlpha: 0 }),
     await boost({}),
   );
-  assert.throws(() => new RandomForestClassifier({ ccpAlpha: 0.1 }), /must be 0.*remove it/);
+  assert.throws(() => new RandomForestClassifier({ monotonicCst: [1] }), /must be null.*remove it/);
   assert.throws(() => new XGBClassifier({ objective: 'reg:gamma' }), /binary:logistic/);
   assert.throws(() => new library.XGBRanker({ objective: 'reg:gamma' }), /rank:ndcg/);
   assert.throws(() => new XGBRegressor({ alpha: 2 }), /regAlpha/);
   assert.throws(() => new XGBRegressor({ alpha: 0.1 }), /regAlpha/);
   assert.equal(await boost({ alpha: 0.9 }), await boost({}));
   const warnings = await captureWarnings(() => [
-    new RandomForestRegressor({ oobScore: true, ccpAlpha: 0.1 }),
+    new RandomForestRegressor({ oobScore: true, monotonicCst: 1 }),
     new library.Boosting({ objective: 'binary:logitraw' } as never),
   ]);
   assert.is(warnings.length, 2);
-  assert.match(warnings[0]!, /RandomForestRegressor ignores ccpAlpha: it must be 0 .*got 0.1/);
+  assert.match(warnings[0]!, /RandomForestRegressor ignores monotonicCst: it must be null .*got 1/);
 });
 
 test('synonyms of boosting set their options', async () => {

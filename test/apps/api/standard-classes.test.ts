@@ -42,7 +42,6 @@ test('a standard class rejects an unknown option and names the fix', async () =>
     max_depth: 'maxDepth?',
     trees: 'nEstimators?',
     seed: 'randomState?',
-    ccpAlpha: 'with minSamplesLeaf',
     monotonicCst: 'remove it',
   };
   for (const [name, fix] of Object.entries(fixes)) {

@@ -58,6 +58,7 @@ const numericOptions: Readonly<Record<string, readonly string[]>> = {
     '--max-leaf-nodes 6',
     '--max-samples 50%',
     '--min-impurity-decrease 0.01',
+    '--ccp-alpha 0.01',
   ],
   'decision-tree': ['--max-leaf-nodes 6', '--min-weight-fraction-leaf 0.1'],
   'extra-trees': ['--interval 80'],

@@ -7,8 +7,6 @@ type Rules = Readonly<Record<string, Rule>>;
 
 const anyFlag = [[true, false]] as const;
 const anyNumber = [[Number]] as const;
-const limitForest =
-  'limit the trees with minSamplesLeaf, maxDepth, maxLeafNodes or minImpurityDecrease';
 const limitBoosting = 'limit the trees with minChildWeight, gamma, maxDepth or maxLeaves';
 const sampleColumns = 'use maxFeatures for each node, or colsampleBytree';
 const listCategories = 'strings are categorical already; list other columns in table.categorical';
@@ -23,7 +21,6 @@ const leastSquares = {
 } as const;
 
 const tree = {
-  ccpAlpha: [[0], limitForest],
   monotonicCst: [[null], 'gradient boosting has monotoneConstraints'],
 } as const;
 

@@ -61,6 +61,10 @@ const defineTreeOptions = (defaultTexts: Readonly<Record<'leaf' | 'features', st
       "minimum decrease of the impurity by a split, times the node's share of the rows",
       { min: 0, max: 1e30 },
     ),
+    ccpAlpha: number(
+      'cost-complexity pruning: a branch stays if it decreases the impurity by more than this per split',
+      { min: 0, max: 1e30 },
+    ),
     criterion: withWords(
       dataDependent(
         choice('impurity measure', ['gini', 'entropy', 'squared_error', 'poisson']),

@@ -9,6 +9,7 @@ import { msg } from '../../../base/message.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { ForestJob, histogramBytes } from '../../../engine/memory/bindings/trees/job.ts';
+import { SplitRows } from '../../../engine/memory/bindings/trees/prune.ts';
 import { ColumnTally } from '../../../engine/memory/bindings/trees/sparse-split.ts';
 import {
   allocateStruct,
@@ -54,6 +55,7 @@ export type GrowOptions = Sampling & {
   readonly minSplit: number | undefined;
   readonly maxLeaves: number | undefined;
   readonly minDecrease: number | undefined;
+  readonly ccpAlpha: number | undefined;
   /** For numbers, it selects the Poisson deviance. */
   readonly isEntropy: boolean;
   readonly isRandom: boolean;
@@ -171,7 +173,8 @@ function shareOfForest({ data, options }: Setup<GrowOptions>, trees: number): Tr
 /** The job's fields that decide which splits a tree takes. */
 function describeLimits({ arena, options, data }: Worker): FieldValues<typeof ForestJob> {
   const { tries, depth, minLeaf, minSplit = 0, minDecrease = 0, isEntropy, isRandom } = options;
-  const maxLeaves = Math.min(options.maxLeaves ?? 0, (data as Samples).rows);
+  const [{ rows }, { ccpAlpha = 0 }] = [data as Samples, options];
+  const maxLeaves = Math.min(options.maxLeaves ?? 0, rows);
   return {
     tries,
     depth: depth === 0 ? -1 : depth,
@@ -183,6 +186,8 @@ function describeLimits({ arena, options, data }: Worker): FieldValues<typeof Fo
     isRandom,
     maxLeaves,
     queue: maxLeaves && arena.allocate(16 * maxLeaves),
+    ccpAlpha,
+    splits: ccpAlpha && arena.allocate(SplitRows.bytes * rows),
   };
 }
 

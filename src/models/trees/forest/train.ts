@@ -138,6 +138,7 @@ function describeSplits(
     minSplit: minSplit !== undefined && minSplit < 1 ? Math.ceil(minSplit * rows) : minSplit,
     maxLeaves: options.maxLeafNodes,
     minDecrease: options.minImpurityDecrease,
+    ccpAlpha: options.ccpAlpha,
     isEntropy: options.criterion === (isNumber ? 'poisson' : 'entropy'),
     isRandom: options.splitter === 'random',
   };

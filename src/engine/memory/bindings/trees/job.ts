@@ -1,6 +1,6 @@
 // The build writes this file from assembly/trees/job.ts.
 export const ForestJob = {
-  bytes: 260,
+  bytes: 280,
   fields: {
     rows: { type: 'i32', offset: 0 },
     columns: { type: 'i32', offset: 4 },
@@ -62,6 +62,10 @@ export const ForestJob = {
     minDecrease: { type: 'f64', offset: 240 },
     minWeightFraction: { type: 'f64', offset: 248 },
     treeMinWeight: { type: 'f32', offset: 256 },
+    splits: { type: 'u32', offset: 260 },
+    splitCount: { type: 'i32', offset: 264 },
+    isPruned: { type: 'i32', offset: 268 },
+    ccpAlpha: { type: 'f64', offset: 272 },
   },
 } as const;
 export function histogramBytes(classes: number): number {
