@@ -46,7 +46,7 @@ export function msg(
 ): Message {
   const parts = literals.flatMap((literal, i): Part[] => {
     const value = i < values.length ? values[i] : '';
-    const inserted = typeof value === 'object' ? value : String(value);
+    const inserted = typeof value === 'object' && value?.parts ? value : String(value as unknown);
     const pieces = literal.split(flagPattern);
     const own = pieces.map((piece, at) =>
       at % 2 === 0 ? piece : { option: piece || formatMessage(inserted) },

@@ -2,7 +2,7 @@
 import { totalmem } from 'node:os';
 import { getResourceLimits } from './resource-limits.ts';
 import { usefulCores } from './cores.ts';
-import { SystemError } from './errors.ts';
+import { configError } from './errors.ts';
 import { msg } from './message.ts';
 import { limits } from './limits.ts';
 import { estimateInputBytes } from './small-files.ts';
@@ -76,5 +76,5 @@ export function chooseWorkersForShortSteps(
 export function checkThreads(threads: number): number {
   if (Number.isInteger(threads) && threads >= 1 && threads <= limits.workersMax) return threads;
   const rule = msg`--threads must be an integer from 1 to ${limits.workersMax}`;
-  throw new SystemError('ERR_CONFIG', msg`${rule}, got ${threads}`);
+  throw configError(rule, threads);
 }

@@ -39,7 +39,9 @@ export function growCart(rows: readonly Row[], options: CartOptions): readonly (
           members.filter(({ x }) => x[j]! <= threshold === isLeft),
         );
         const isAllowed = sides.every(canBeLeaf);
-        const after = isAllowed ? sum(sides.map((side) => measureImpurity(side, criterion))) : Infinity;
+        const after = isAllowed
+          ? sum(sides.map((side) => measureImpurity(side, criterion)))
+          : Infinity;
         return { sides, gain: measureImpurity(members, criterion) - after };
       }),
     );

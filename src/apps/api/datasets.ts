@@ -213,6 +213,8 @@ export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: 
     clusterStd: 1,
     centerBox: [-10, 10] as const,
   });
+  if (typeof given !== 'number' && !given.every(Array.isArray))
+    throw configError('centers must be a number, or a list of points', given);
   const drawCenter = () =>
     upTo(nFeatures).map(() => centerBox[0] + (centerBox[1] - centerBox[0]) * prng.uniform());
   const centers =

@@ -1,12 +1,14 @@
 // Builds the table in which kernels look up cell texts. It includes the codes that mean "missing" in any column: 99,
 // -999, "refused". The training options name these codes, and the schema stores them.
 import { SystemError } from '../../base/errors.ts';
+import { optionTypes, requireType } from '../../base/option-types.ts';
 import { msg } from '../../base/message.ts';
 import { MISSING } from '../../engine/memory/bindings/parse/plan.ts';
 import type { KnownTask } from '../tasks.ts';
 
 /** Splits the option into codes: `99,-999` gives two. @throws ERR_CONFIG for an empty code */
 export function parseMissingCodes(option: readonly (string | number)[] = []): readonly string[] {
+  requireType(msg`--missing-values`, option, optionTypes.list);
   const codes = option.flatMap((code) => String(code).split(',')).map((code) => code.trim());
   if (codes.includes('')) {
     const rule = msg`--missing-values must list the codes for missing values, as in 99,-999`;

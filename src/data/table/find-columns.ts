@@ -1,5 +1,6 @@
 // Finds columns of a table that options name: by name, or by position from 0.
 import { throwConfigError, SystemError } from '../../base/errors.ts';
+import { optionTypes, requireType } from '../../base/option-types.ts';
 import { joinMessages, msg } from '../../base/message.ts';
 import { didYouMean } from '../../base/suggest.ts';
 import { quoteExcerpt, positionedError } from '../parse/codes.ts';
@@ -55,6 +56,7 @@ export function findColumns(
 ): Set<number> {
   const indices = new Set<number>();
   if (requested === undefined) return indices;
+  requireType(msg`--${option}`, requested, optionTypes.columns);
   const names = new Set(columns.flatMap(({ name, heading }) => [name, heading]));
   const byHeading = groupBy(columns, ({ heading }) => heading);
   const all = requested.flatMap((text) => (names.has(text) ? [text] : text.split(',')));

@@ -183,7 +183,7 @@ export interface DummyClassifier extends BuiltInEstimator<DummyClassifierOptions
  */
 export const DummyClassifier = definePlainEstimator<DummyClassifier>({
   name: 'DummyClassifier',
-  keys: { strategy: true, constant: true, randomState: true },
+  keys: { strategy: true, constant: true, randomState: 'number' },
   fit: (params, X: AnyData, y: string | LabelList, call: WeightOptions | undefined) =>
     withRowList(X, undefined, (rows) => {
       const { labels, weights } = readLabelled(rows, y, call);

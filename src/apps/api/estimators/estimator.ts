@@ -1,5 +1,6 @@
 // Training in memory: arrays in, arrays out. The supervisor runs in the caller's process, and never blocks it.
 import { assert } from '../../../base/assert.ts';
+import { oneOf } from '../../../base/option-types.ts';
 import { checkOptions } from '../../../models/core/options/check-option.ts';
 import {
   listDefaults,
@@ -14,7 +15,7 @@ import type { Session } from '../../../models/core/model.ts';
 import type { Consistency } from '../../../engine/parameter-server/freshness.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import type { JobHost } from '../../../engine/supervisor/host.ts';
-import { withCallbacks } from '../hosts/callbacks.ts';
+import { callOption, withCallbacks } from '../hosts/callbacks.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { checkpointKeys, type CheckpointOptions } from '../options/checkpoint.ts';
 import { formatForLibrary } from '../options/option-names.ts';
@@ -77,14 +78,14 @@ export const tableOptionKeys: OptionKeys<TableOptions, 'joinCase'> = {
   numeric: true,
   text: true,
   tags: true,
-  tfIdf: true,
-  phrases: true,
-  missing: true,
+  tfIdf: 'boolean',
+  phrases: 'boolean',
+  missing: oneOf('mean', 'category', 'drop', 'error'),
   missingValues: true,
-  decimal: true,
-  dayFirst: true,
+  decimal: oneOf(',', '.'),
+  dayFirst: 'boolean',
   timeZone: true,
-  ignoreCase: true,
+  ignoreCase: 'boolean',
 };
 
 export const fitOptionKeys: OptionKeys<CommonOptions> = {
@@ -100,11 +101,11 @@ export const fitOptionKeys: OptionKeys<CommonOptions> = {
   warmStart: true,
   checkpoint: checkpointKeys,
   table: tableOptionKeys,
-  copy: true,
-  memory: true,
+  copy: 'boolean',
+  memory: 'number',
   signal: true,
-  onProgress: true,
-  onMessage: true,
+  onProgress: 'function',
+  onMessage: 'function',
 };
 
 /** The options of a fit that also apply to its model's predictions. */
@@ -151,7 +152,9 @@ export function runOnSharedHost<D, T>(
   return withCallbacks(options.signal, (signal, call) => {
     const reportProgress = (values: Metrics) =>
       call(() =>
-        options.onProgress?.(
+        callOption(
+          options,
+          'onProgress',
           options.hasCustomMetrics ? values : toPublicResult('progress', values, 'built-in'),
         ),
       );
@@ -167,7 +170,7 @@ export function runOnSharedHost<D, T>(
         onProgress: (_, values) => reportProgress(values),
         onEvent: (event) => event.kind === 'progress' && reportProgress(event.values),
         warn: (text) => void warnings.add(formatForLibrary(text)),
-        say: (text) => call(() => options.onMessage?.(formatForLibrary(text))),
+        say: (text) => call(() => callOption(options, 'onMessage', formatForLibrary(text))),
       };
       warningsBySession.set(session.warn, warnings);
       return body(host, session, snapshot);

@@ -77,7 +77,7 @@ export async function fitInMemory<Read extends Loaded>(
   if (checkpoint && 'choose' in source.model)
     throwConfigError('checkpoint cannot be combined with automatic model selection: remove it');
   const context = createAdaptContext(outer, source);
-  const setup = { options: source.options, table: params.table, read: source.loaded };
+  const setup = { options: source.options, table: params.table ?? undefined, read: source.loaded };
   const adapted = await adaptToData(context, setup);
   const { model, options, read: loaded, chosen } = adapted;
   const added = (await source.prepare?.(adapted)) ?? {};

@@ -202,7 +202,7 @@ export async function fitRows(
   const loadOptions = {
     ...(saved && { like: extractPreprocessing('samples', saved), extend: true, compared: true }),
     labels,
-    table: fit.table,
+    table: fit.table ?? undefined,
     namesWrappers: hasWrapperColumn([...Object.values(options), columns.group, time].map(String)),
     coded: model.coded,
     hasRatingIds: model.hasRatingIds,

@@ -7,6 +7,7 @@
 import { getLabelOffset } from '../../../models/core/prepare/label-offset.ts';
 import { explainOrigin } from '../../../models/core/prepare/origin.ts';
 import { configError } from '../../../base/errors.ts';
+import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { awaitAllSettled } from '../../../base/lists.ts';
 import { limits } from '../../../base/limits.ts';
 import { toCell } from '../../../data/cells/values.ts';
@@ -213,6 +214,7 @@ export class MatrixFactorizationModel<Item extends Id | bigint = Id> {
     resolveOptions('recommend', options, { top: true, exclude: true, minRatings: true });
     const { top = 10, exclude = [], minRatings = 1 } = options;
     checkCounts({ top, minRatings });
+    requireType('exclude', exclude, optionTypes.iterable);
     const { users, items } = this.#sides;
     const isNew = Array.isArray(user);
     const ratings = isNew

@@ -1,5 +1,6 @@
 // Explains models, like `perpetuum explain`.
 import { configError } from '../../../base/errors.ts';
+import { optionTypes, requireType } from '../../../base/option-types.ts';
 import type { explainModel } from '../../../models/explain/explain.ts';
 import type { Fitted } from './fitted.ts';
 import type { NestedKeys, OptionKeys } from '../options/resolve-options.ts';
@@ -59,6 +60,9 @@ export function createExplainRequest(
 ): Omit<Parameters<typeof explainModel>[2], 'data'> {
   if (show !== undefined) checkCount('show', show);
   if (row !== undefined) checkCount('row', row);
+  requireType('rows', rows, optionTypes.string);
+  if (page !== undefined && typeof page?.file !== 'string')
+    throw configError("page must name its file, as in { file: 'model.html' }", page);
   const { classes } = facts;
   if (label !== undefined && !classes.includes(String(label))) {
     throw configError(`label must be one of ${classes.slice(0, 20).join(', ')}`, label);

@@ -1,5 +1,6 @@
 // A fitted tree as text.
 import { configError } from '../../../base/errors.ts';
+import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { requireSingleTarget } from '../../../models/core/save/targets.ts';
 import { createTensorLookup } from '../../../models/store/tensors.ts';
 import { formatRules } from '../../../models/explain/rules.ts';
@@ -25,7 +26,7 @@ const keys: OptionKeys<ExportTextOptions> = {
   decimals: true,
   featureNames: true,
   maxDepth: true,
-  showMissing: true,
+  showMissing: 'boolean',
   tree: true,
 };
 
@@ -37,6 +38,7 @@ const keys: OptionKeys<ExportTextOptions> = {
 export function exportText(model: object, options: ExportTextOptions = {}): string {
   rejectUnknownOptions('exportText', options, keys);
   const { decimals, featureNames, maxDepth = 10, showMissing = false, tree = 0 } = options;
+  requireType('featureNames', featureNames, optionTypes.columns);
   checkCount('maxDepth', maxDepth);
   if (decimals !== undefined && !(Number.isInteger(decimals) && decimals >= 0 && decimals <= 20))
     throw configError('decimals must be an integer from 0 to 20', decimals);

@@ -340,7 +340,11 @@ export class Predictor<P> {
     }
     // Per-row explanations refer to row numbers, so unlabelled rows must not be dropped.
     const compared = options.row === undefined && options.rows === undefined;
-    return this.#withInput({ X, y }, { compared, keepsLabels: true, group: this.#group }, explain);
+    return this.#withInput(
+      { X, y: y ?? undefined },
+      { compared, keepsLabels: true, group: this.#group },
+      explain,
+    );
   }
 
   async shapValues(X: InputData['X'], given: ShapOptions = {}): Promise<ShapValues> {

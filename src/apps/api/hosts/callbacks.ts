@@ -1,6 +1,7 @@
 // Runs the user's callbacks during a job. They are called from timers and message handlers, where an exception would
 // end the process. This wrapper catches the exception, and fails the job with it instead.
 import { applyWording } from '../../../base/errors.ts';
+import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { libraryWording } from '../options/option-names.ts';
 
 /** Calls a user callback, and catches its errors. */
@@ -14,6 +15,7 @@ export async function withCallbacks<T>(
   signal: AbortSignal | undefined,
   body: (signal: AbortSignal, call: SafeCall) => Promise<T>,
 ): Promise<T> {
+  if (signal) requireType('signal', signal, optionTypes.signal);
   const failed = new AbortController();
   // `AbortSignal.any` avoids `addEventListener`, which makes Node warn of a leak if many fits share one signal.
   const combined = signal ? AbortSignal.any([signal, failed.signal]) : failed.signal;
@@ -46,4 +48,14 @@ export async function withCallbacks<T>(
     finished = true;
   }
   throw errors[0];
+}
+
+/** Calls a callback of the options, if they have it, as their method. @throws ERR_CONFIG if it is no function */
+export function callOption<Name extends string, Argument>(
+  options: { readonly [Key in Name]?: ((argument: Argument) => unknown) | undefined },
+  name: Name,
+  argument: Argument,
+): unknown {
+  requireType(name, options[name] ?? undefined, optionTypes.function);
+  return options[name]?.(argument);
 }

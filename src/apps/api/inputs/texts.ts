@@ -37,10 +37,10 @@ export type Documents = readonly (string | Counts)[];
 
 export const textOptionKeys: OptionKeys<TextOptions, 'minDocuments' | 'maxShare'> = {
   stopWords: true,
-  minDf: true,
-  maxDf: true,
-  minLength: true,
-  phrases: true,
+  minDf: 'number',
+  maxDf: 'number',
+  minLength: 'number',
+  phrases: 'boolean',
 };
 
 /** Length of text that is encoded at a time. */

@@ -1,5 +1,6 @@
 // Counts the rows of each class, and averages a rate such as precision over the classes.
 import { configError } from '../../../base/errors.ts';
+import { oneOf } from '../../../base/option-types.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import {
@@ -10,6 +11,8 @@ import {
 import type * as reports from '../../../models/metrics/report.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { encodePredictions, resolveClassOptions, type ClassMetricOptions } from './inputs.ts';
+
+export const zeroDivisionType = oneOf(0, 1, NaN, 'warn');
 
 /** Options of `precisionScore`, `recallScore` and `f1Score`. */
 export type AverageOptions = ClassMetricOptions & {
@@ -49,7 +52,10 @@ export function averageClasses(
   [actual, predicted]: readonly [LabelList, LabelList],
   given: AverageOptions | PerClassOptions,
 ): number | number[] {
-  const options = resolveClassOptions(caller, given, { average: true, zeroDivision: true });
+  const options = resolveClassOptions(caller, given, {
+    average: true,
+    zeroDivision: zeroDivisionType,
+  });
   const rows = encodePredictions(
     actual,
     predicted,

@@ -62,7 +62,7 @@ export function silhouetteScore(
 ): number {
   rejectUnknownOptions('silhouetteScore', options, {
     sampleSize: true,
-    randomState: true,
+    randomState: 'number',
     metric: true,
   });
   checkCount('sampleSize', options.sampleSize ?? 1);

@@ -79,6 +79,7 @@ export function listLabelledRows(
   const isList = (list: unknown) => typeof list === 'object' && list !== null && 'length' in list;
   if (!isList(actual)) throw configError('the true values must be a list', actual);
   if (!isList(predicted)) throw configError('the predictions must be a list', predicted);
+  if (!isList(classes)) throw configError('classes must be a list', classes);
   if (predicted.length !== actual.length) {
     throw configError(
       `there must be ${actual.length} predictions, one for each true value`,

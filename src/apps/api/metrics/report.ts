@@ -2,7 +2,7 @@
 import { configError } from '../../../base/errors.ts';
 import { maxBy, sumBy } from '../../../base/lists.ts';
 import type { LabelList } from '../inputs/labels.ts';
-import { averageTerms, reportClasses, type AverageOptions } from './averages.ts';
+import { averageTerms, reportClasses, type AverageOptions, zeroDivisionType } from './averages.ts';
 import { encodePredictions, resolveClassOptions } from './inputs.ts';
 import { toPublicResult, type ClassificationReport } from '../results.ts';
 
@@ -94,10 +94,10 @@ export function classificationReport(
   given: ClassificationReportOptions = {},
 ): object {
   const options = resolveClassOptions('classificationReport', given, {
-    digits: true,
+    digits: 'number',
     targetNames: true,
-    outputDict: true,
-    zeroDivision: true,
+    outputDict: 'boolean',
+    zeroDivision: zeroDivisionType,
   });
   const rows = encodePredictions(actual, predicted, options);
   const report = toPublicResult('report', reportClasses(rows)) as ClassificationReport;

@@ -1,5 +1,6 @@
 // The options of the functions that draw random data sets.
 import { configError } from '../../../base/errors.ts';
+import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { rejectUnknownOptions, toKeyTree } from './resolve-options.ts';
@@ -21,7 +22,11 @@ export function resolveDatasetOptions<
     const min = /^n(Redundant|Repeated|Informative)/.test(name) ? 0 : 1;
     const isValid = (x: unknown) =>
       /^n[A-Z]/.test(name) ? Number.isInteger(x) && Number(x) >= min : Number.isFinite(x);
-    if (name !== 'shuffle' && name !== 'coef' && ![value].flat(2).every(isValid))
+    const preset: unknown = Reflect.get(all, name);
+    if (Array.isArray(preset)) requireType(`${name} of ${caller}`, value, optionTypes.list);
+    if (typeof preset === 'boolean')
+      requireType(`${name} of ${caller}`, value, optionTypes.boolean);
+    else if (![value].flat(2).every(isValid))
       throw configError(
         `${name} of ${caller} must be ${/^n[A-Z]/.test(name) ? `an integer from ${min}` : 'numeric'}`,
         value,

@@ -8,4 +8,4 @@ export type PredictOptions = RowChecks & {
   readonly copy?: boolean;
 };
 
-export const predictOptionKeys: OptionKeys<PredictOptions> = { strict: true, copy: true };
+export const predictOptionKeys: OptionKeys<PredictOptions> = { strict: 'boolean', copy: 'boolean' };

@@ -1,15 +1,23 @@
 // Checks the keys of every options object of the public API, and resolves aliases. An unknown key is an error in the
-// classes of version 1.0. Elsewhere it is a warning, because existing programs must keep running.
+// classes of version 1.0. Elsewhere it is a warning, because existing programs must keep running. For the same reason, a
+// value of the wrong type is a warning here; code that cannot use it calls `requireType`.
 import { suggestOption } from '../../../models/core/options/suggest-option.ts';
-import { SystemError } from '../../../base/errors.ts';
+import { formatExcerpt, SystemError } from '../../../base/errors.ts';
+import { optionTypes, type OptionType } from '../../../base/option-types.ts';
 import { upgradeCallOptions, type ReleasedCallOption } from '../../../base/compat/functions.ts';
 
-/** Options by name: `true`, or the keys of a nested options object. */
-export type KeyTree = { readonly [name: string]: true | KeyTree };
+/** An option's type, or the keys of a nested options object; `true` if the code that uses it checks its value. */
+type KeySpec = true | keyof typeof optionTypes | OptionType | KeyTree;
+
+/** Options by name. */
+export type KeyTree = { readonly [name: string]: KeySpec };
+
+const isKeyTree = (spec: KeySpec): spec is KeyTree =>
+  typeof spec === 'object' && !Array.isArray(spec);
 
 /** Exactly the keys of `Options`: the compiler rejects a literal with a key too many or too few. */
 export type OptionKeys<Options, Alias extends string = never> = {
-  readonly [Name in Exclude<keyof Options, Alias>]: true | KeyTree;
+  readonly [Name in Exclude<keyof Options, Alias>]: KeySpec;
 };
 
 /** Exactly the keys of the nested options object `Name`. */
@@ -49,7 +57,7 @@ function listUnknownKeys(
   if (!isOptionsObject(options)) return [];
   return Object.entries(options).flatMap(([name, value]) => {
     const nested = Object.hasOwn(keys, name) ? keys[name] : undefined;
-    if (value === undefined || nested === true) return [];
+    if (value === undefined || (nested && !isKeyTree(nested))) return [];
     if (nested !== undefined) return listUnknownKeys(value, nested, undefined, `${prefix}${name}.`);
     const known = Object.keys(keys);
     const suggestion = suggestOption(name, known);
@@ -59,6 +67,22 @@ function listUnknownKeys(
         : `did you mean ${prefix}${suggestion}?`;
     return [[prefix + name, advise?.(name) ?? hint]];
   });
+}
+
+function warnOfWrongTypes(caller: string, options: unknown, keys: KeyTree, prefix = ''): void {
+  if (!isOptionsObject(options)) return;
+  for (const [name, value] of Object.entries(options)) {
+    const spec = Object.hasOwn(keys, name) ? keys[name]! : true;
+    if (spec === true || value === undefined || value === null) continue;
+    if (isKeyTree(spec)) {
+      warnOfWrongTypes(caller, value, spec, `${prefix}${name}.`);
+      continue;
+    }
+    const [expected, accepts] = typeof spec === 'string' ? optionTypes[spec] : spec;
+    if (accepts(value)) continue;
+    const rule = `${prefix}${name} of ${caller} must be ${expected}`;
+    warnOnce(`${rule}, got ${formatExcerpt(value)}`, 'INVALID_OPTION');
+  }
 }
 
 let isStrict = false;
@@ -75,12 +99,13 @@ export function withStrictKeys<Result>(action: () => Result): Result {
   }
 }
 
-/** Warns once about each unknown key. */
+/** Warns once about each unknown key, and each value of the wrong type. */
 export function checkKeys(caller: string, options: unknown, keys: KeyTree, advise?: Advise): void {
   if (isStrict) return rejectUnknownOptions(caller, options, keys, advise);
   for (const [name, hint] of listUnknownKeys(options, keys, advise)) {
     warnOnce(`${caller} has no option ${name}, which is ignored: ${hint}`);
   }
+  warnOfWrongTypes(caller, options, keys);
 }
 
 /** @throws ERR_CONFIG with a line for each unknown key */
@@ -94,6 +119,7 @@ export function rejectUnknownOptions(
     ([name, hint]) => `${caller} has no option ${name}: ${hint}`,
   );
   if (lines.length > 0) throw new SystemError('ERR_CONFIG', lines.join('\n'));
+  warnOfWrongTypes(caller, options, keys);
 }
 
 /** `values` with the prototype of `options`, which may be an instance of a class, with callbacks as methods. */

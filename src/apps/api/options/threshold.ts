@@ -37,7 +37,7 @@ export function toThresholdSpec({ positive, threshold, costs }: ThresholdOptions
       return { ...label, threshold };
     throw configError('threshold must be a number from 0 to 1', threshold);
   }
-  if (costs === undefined) return { ...label };
+  if (costs === undefined || costs === null) return { ...label };
   const { falseNegative: missed, falsePositive: falseAlarm } = costs;
   const isCost = (cost: number) => Number.isFinite(cost) && cost >= 0;
   if (isCost(missed) && isCost(falseAlarm) && missed + falseAlarm > 0) {

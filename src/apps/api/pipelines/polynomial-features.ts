@@ -3,6 +3,7 @@
 import { configError, SystemError } from '../../../base/errors.ts';
 import { upTo } from '../../../base/lists.ts';
 import type { UnsupervisedEstimator } from '../estimators/estimator-types.ts';
+import { resolveWeightOptions } from '../estimators/fit-roles.ts';
 import { definePlainEstimator } from '../estimators/plain-estimator.ts';
 import { addFittedMembers, type FittedModel } from '../fitted/fitted-model.ts';
 import { registerFitted } from '../fitted/fitted.ts';
@@ -45,7 +46,7 @@ const [maxTerms, maxCells] = [2 ** 20, 2 ** 28];
 /** The columns whose product each output is. @throws ERR_CONFIG, ERR_LIMIT */
 function listTerms({ params, width }: PolynomialState): readonly (readonly number[])[] {
   const { degree = 2, interactionOnly = false, includeBias = true } = params;
-  const [min, max] = typeof degree === 'number' ? [0, degree] : (degree ?? []);
+  const [min, max] = (Array.isArray(degree) ? degree : [0, degree]) as [number, number];
   if (!(Number.isInteger(min) && Number.isInteger(max) && min >= 0 && min <= max && max <= 100))
     throw configError('degree must be an integer from 0 to 100, or [min, max]', degree);
   let terms: number[][] = includeBias ? [[]] : [];
@@ -196,12 +197,13 @@ export interface PolynomialFeatures extends UnsupervisedEstimator<
  */
 export const PolynomialFeatures = definePlainEstimator<PolynomialFeatures>({
   name,
-  keys: { degree: true, interactionOnly: true, includeBias: true },
+  keys: { degree: true, interactionOnly: 'boolean', includeBias: 'boolean' },
   transforms: true,
   fit: (params, X: AnyData, y: unknown, call: WeightOptions | undefined) =>
     withRowList(X, undefined, (data) => {
       if (isSparseInput(data)) {
         checkShape(data);
+        resolveWeightOptions('fit', call ?? (y as WeightOptions | undefined));
         return new PolynomialFeaturesModel({ params, names: undefined, width: data.columns });
       }
       return withFeatureRows(

@@ -117,7 +117,7 @@ export const StandardScaler: new (
   options?: StandardScalerOptions,
 ) => Scaler<StandardScalerOptions> = defineScaler<StandardScalerOptions>(
   'StandardScaler',
-  { withMean: true, withStd: true },
+  { withMean: 'boolean', withStd: 'boolean' },
   ({ mean, variance }, { withMean = true, withStd = true }) => {
     const unit = (withStd && Math.sqrt(variance)) || 1;
     return { origin: withMean ? mean : 0, unit, shift: 0, scale: unit };
@@ -148,7 +148,7 @@ export const MinMaxScaler: new (options?: MinMaxScalerOptions) => Scaler<MinMaxS
 export const RobustScaler: new (options?: RobustScalerOptions) => Scaler<RobustScalerOptions> =
   defineScaler<RobustScalerOptions>(
     'RobustScaler',
-    { withCentering: true, withScaling: true, quantileRange: true },
+    { withCentering: 'boolean', withScaling: 'boolean', quantileRange: true },
     (_, { withCentering = true, withScaling = true, quantileRange: range = [25, 75] }, sort) => {
       if (!(range?.[0] >= 0 && range[0] <= range[1] && range[1] <= 100))
         throw configError(

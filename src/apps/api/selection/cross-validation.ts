@@ -117,7 +117,7 @@ export async function crossValidate<
   const resolved = resolveCallOptions(
     'crossValidate',
     options as CrossValidateOptions<Evaluated, unknown>,
-    { ...foldKeys, scoring: true, returnTrainScore: true, returnEstimator: true },
+    { ...foldKeys, scoring: true, returnTrainScore: 'boolean', returnEstimator: 'boolean' },
   );
   const models: Fitted[] = [];
   const { results } = await mapFolds({ model, X, y }, resolved, (fold: FittedFold<Fitted>) => {

@@ -1,5 +1,6 @@
 // Partial dependence of any fitted model or pipeline: its mean response when one or two features are set to the values of a grid.
 import { configError } from '../../../base/errors.ts';
+import { oneOf, optionTypes, requireType } from '../../../base/option-types.ts';
 import { upTo } from '../../../base/lists.ts';
 import { interpolateQuantile, sortWeighted } from '../../../base/weighted-quantile.ts';
 import { toRecord } from '../../../data/cells/records.ts';
@@ -26,7 +27,7 @@ export type PartialDependenceOptions = WeightOptions & {
   readonly percentiles?: readonly [low: number, high: number];
   /** Custom grids, by feature. */
   readonly customValues?: Readonly<Record<Feature, readonly GridValue[]>>;
-  /** Any other value also returns the curve of each row. Default: `'average'`. */
+  /** `'individual'` and `'both'` also return the curve of each row. Default: `'average'`. */
   readonly kind?: 'average' | 'individual' | 'both';
   /** Default: `'predictProba'` for a classifier, and else `'predict'`. */
   readonly responseMethod?: 'predict' | 'predictProba' | 'decisionFunction';
@@ -45,12 +46,13 @@ export type PartialDependence<Curve = number[], Value = GridValue> = {
 const keys: OptionKeys<Omit<PartialDependenceOptions, 'customValues'>> = {
   gridResolution: true,
   percentiles: true,
-  kind: true,
+  kind: oneOf('average', 'individual', 'both'),
   responseMethod: true,
   sampleWeight: true,
 };
 
 function createGrid(cells: readonly unknown[], options: PartialDependenceOptions): GridValue[] {
+  requireType('percentiles', options.percentiles, optionTypes.list);
   const { gridResolution: count = 100, percentiles: [low, high] = [0.05, 0.95] } = options;
   checkCount('gridResolution', count);
   if (!(low >= 0 && low < high && high <= 1))

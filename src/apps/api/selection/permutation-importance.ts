@@ -52,8 +52,8 @@ export type PermutationImportances = {
 const keys: OptionKeys<PermutationImportanceOptions> = {
   scoring: true,
   nRepeats: true,
-  randomState: true,
-  nJobs: true,
+  randomState: 'number',
+  nJobs: 'number',
   sampleWeight: true,
 };
 

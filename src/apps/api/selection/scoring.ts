@@ -101,7 +101,7 @@ export type ScorerOptions = Readonly<Record<string, unknown>> & {
 /** Calls a method of a fitted model, named in camel case or snake case. @throws ERR_CONFIG */
 export function callMethod(model: object, name: string, X: unknown): Promise<unknown[]> {
   const method: unknown =
-    Reflect.get(model, name) ?? Reflect.get(model, camelCase(name.replaceAll('_', '-')));
+    Reflect.get(model, name) ?? Reflect.get(model, camelCase(String(name).replaceAll('_', '-')));
   if (typeof method === 'function') return method.call(model, X) as Promise<unknown[]>;
   throw configError(
     'method must be a method of the fitted model, such as predict or predictProba',

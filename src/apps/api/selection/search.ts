@@ -2,6 +2,7 @@
 // and users' estimators can be searched, too. src/models/search decides which trials run.
 import { withCallerStack } from '../caller-stack.ts';
 import { parseBudget } from '../../../base/seconds.ts';
+import { callOption } from '../hosts/callbacks.ts';
 import { checkThreads, defaultThreads } from '../../../base/threads.ts';
 import {
   listUnionCandidates,
@@ -119,10 +120,10 @@ function planTrials(model: Tunable, X: Data, trials: number, options: AnyOptions
 export const gridKeys: CallKeys<GridOptions> = {
   ...foldKeys,
   scoring: true,
-  returnTrainScore: true,
+  returnTrainScore: 'boolean',
   budget: true,
   threads: true,
-  onResult: true,
+  onResult: 'function',
 };
 
 export const searchKeys: CallKeys<SearchOptions> = { ...gridKeys, nIter: true };
@@ -218,7 +219,7 @@ async function searchRows<Params, Fitted>(
       trialsByCandidate.get(params)![fold] = trial;
       return trial.test;
     },
-    onResult: (result) => options.onResult?.(result),
+    onResult: (result) => callOption(options, 'onResult', result),
   });
   // Frees the copies of the folds for the final fit.
   selected.length = 0;

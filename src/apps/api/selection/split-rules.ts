@@ -18,9 +18,9 @@ export type SplitRules = DependenceOptions & {
 export const splitKeys: CallKeys<SplitRules> = {
   groups: true,
   time: true,
-  gap: true,
-  shuffle: true,
-  randomState: true,
+  gap: 'number',
+  shuffle: 'boolean',
+  randomState: 'number',
 };
 
 /** The options of the splitter. */

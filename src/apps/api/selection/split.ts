@@ -104,7 +104,8 @@ export function trainTestSplit(
     throw configError(`y must have ${rows} values`, y.length);
   const { stratify = y ?? false } = options;
   const share = resolveTestShare(options, rows);
-  const labels = stratify === false ? undefined : readValues(X, stratify, 'stratify');
+  const labels =
+    stratify === false || stratify === null ? undefined : readValues(X, stratify, 'stratify');
   const values = readRowValues(X, { ...options, sampleWeight: undefined });
   const split = createHoldoutSplit(
     { rows, labels, ...values },

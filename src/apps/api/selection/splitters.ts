@@ -145,7 +145,7 @@ function readClasses(name: string, { X, y }: SplitInput): string[] {
 
 const defineKFold = (name: string, { isStratified = false, isGrouped = false } = {}) =>
   defineSplitter<KFoldOptions>(
-    { name, isGrouped, keys: { shuffle: true, randomState: true } },
+    { name, isGrouped, keys: { shuffle: 'boolean', randomState: 'number' } },
     (input, { shuffle = false, randomState }) =>
       createCrossValidationSplits(
         {
@@ -236,7 +236,7 @@ const defineShuffleSplit = (name: string, { isStratified = false } = {}) =>
   defineSplitter<ShuffleSplitOptions>(
     {
       name,
-      keys: { testSize: true, trainSize: true, randomState: true },
+      keys: { testSize: 'number', trainSize: 'number', randomState: 'number' },
       folds: { min: 1, usual: 10 },
     },
     (input, { testSize, trainSize, randomState }) => {
@@ -313,7 +313,7 @@ function defineRepeated(
     constructor(options: RepeatedKFoldOptions = {}) {
       if (typeof options !== 'object')
         throw configError(`${name} takes options, as in { nSplits: 5, nRepeats: 3 }`, options);
-      rejectUnknownOptions(name, options, { nSplits: true, nRepeats: true, randomState: true });
+      rejectUnknownOptions(name, options, { nSplits: true, nRepeats: true, randomState: 'number' });
       const { nSplits = 5, nRepeats = 10, randomState } = options;
       checkCount('nRepeats', nRepeats);
       const prng = createPrng(randomState ?? 1);

@@ -1,5 +1,6 @@
 // Decides from its name whether a field of a row is read, and how. Other fields may hold anything, and their getters
 // never run.
+import { optionTypes, requireType } from '../../../base/option-types.ts';
 import {
   isForTraining,
   listScalarColumns,
@@ -49,6 +50,8 @@ export function selectFields(
   const schema = like?.schema;
   if (schema === undefined) {
     const { columns = [], drop = [], categorical = [], numeric = [], text = [], tags = [] } = table;
+    for (const [name, list] of Object.entries({ columns, drop, categorical, numeric, text, tags }))
+      requireType(`table.${name}`, list, optionTypes.columns);
     const named = [...drop, ...categorical, ...numeric, ...text, ...tags];
     const kept = selectNames(named.flatMap(listParentNames), [...columns, ...roles]);
     const dropped = new Set(drop.filter((name) => !roles.includes(name)));

@@ -1,6 +1,13 @@
 // `readTable`: reads files into a `DataTable`, on the library's threads.
 import { fileURLToPath } from 'node:url';
 import { applyWording, configError, SystemError } from '../../../base/errors.ts';
+import {
+  isString,
+  oneOf,
+  optionTypes,
+  requireType,
+  type OptionType,
+} from '../../../base/option-types.ts';
 import { formatMessage, type Message } from '../../../base/message.ts';
 import { didYouMean } from '../../../base/suggest.ts';
 import type { LoadNote } from '../../../data/tasks.ts';
@@ -45,34 +52,23 @@ export type ReadTableOptions = {
   readonly signal?: AbortSignal;
 };
 
-type Rule = readonly [expected: string, test: (value: unknown) => boolean];
-
-const isString = (value: unknown) => typeof value === 'string';
 const isCount = (value: unknown) => Number.isInteger(value) && Number(value) > 0;
-const oneOf = (...choices: unknown[]): Rule => [
-  choices.map((choice) => JSON.stringify(choice)).join(' or '),
-  (value) => choices.includes(value),
-];
-const columnList: Rule = [
-  'a list of column names',
-  (value) => Array.isArray(value) && value.every(isString),
-];
 
-const rules: Readonly<Record<keyof ReadTableOptions, Rule>> = {
-  columns: columnList,
-  stringColumns: columnList,
+const rules: Readonly<Record<keyof ReadTableOptions, OptionType>> = {
+  columns: optionTypes.columns,
+  stringColumns: optionTypes.columns,
   format: ['"csv" or "libsvm" (other formats are always detected)', oneOf('csv', 'libsvm')[1]],
   delimiter: ['one character', isString],
-  header: oneOf(true, false),
+  header: optionTypes.boolean,
   encoding: ['the name of an encoding', isString],
   sheet: ['a name, or a number from 1', (value) => isString(value) || isCount(value)],
-  tidy: oneOf(true, false),
+  tidy: optionTypes.boolean,
   decimal: oneOf(',', '.'),
-  dayFirst: oneOf(true, false),
+  dayFirst: optionTypes.boolean,
   missingValues: ['a list of strings or numbers', Array.isArray],
   memory: ['a number of bytes', (value) => typeof value === 'number' && value > 0],
   threads: ['a positive integer', isCount],
-  signal: ['an AbortSignal', (value) => value instanceof AbortSignal],
+  signal: optionTypes.signal,
 };
 
 const pandasNames = new Map([
@@ -101,8 +97,7 @@ function checkReadOptions(options: unknown): void {
         `readTable has no option ${name}${hint}\nit has ${known.join(', ')}`,
       );
     }
-    const [expected, test] = rules[name as keyof ReadTableOptions];
-    if (!test(value)) throw configError(`readTable: ${name} must be ${expected}`, value);
+    requireType(`readTable: ${name}`, value, rules[name as keyof ReadTableOptions]);
   }
 }
 

@@ -4,6 +4,7 @@
 //   iterable, async iterable, cursor ─▶ each item: ─▶ a row │ a list of rows │ a chunk
 //   DataTable, Arrow table, object of arrays ────────▶ chunks (chunk.ts)
 import { configError, type SystemError } from '../../../base/errors.ts';
+import { optionTypes, requireType } from '../../../base/option-types.ts';
 import { limits } from '../../../base/limits.ts';
 import { convertJson } from '../../../data/cells/logical-types.ts';
 import { callMethod, isList, TypedValue } from '../../../data/cells/values.ts';
@@ -101,6 +102,7 @@ function visitItem(item: unknown, visitor: TableVisitor): Pending {
 async function visitStream(X: object, visitor: TableVisitor, signal: AbortSignal | undefined) {
   const iterator = openIterator(X);
   // A derived signal: Node warns of a leak if many calls listen to a shared one.
+  if (signal) requireType('signal', signal, optionTypes.signal);
   const stop = AbortSignal.any(signal ? [signal] : []);
   // An endless run of empty batches must not block the event loop either.
   const pace = createPacer(signal);

@@ -14,7 +14,7 @@ import { trainJob } from '../../../jobs/train/train.ts';
 import { findPackageFiles } from '../../../base/package-files.ts';
 import { exitCodeOf, toFault } from '../../../base/errors.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
-import { withCallbacks } from '../hosts/callbacks.ts';
+import { callOption, withCallbacks } from '../hosts/callbacks.ts';
 import { runOnSharedHost } from '../estimators/estimator.ts';
 import { sharedHostPool } from '#node/apps/api/hosts/shared-hosts';
 import { libraryWording } from '../options/option-names.ts';
@@ -100,7 +100,9 @@ export async function train(options: TrainCallOptions): Promise<TrainResult> {
     withCallbacks(request.signal, async (signal, call) => {
       const onEvent = (event: JobEvent) =>
         call(() =>
-          options.onEvent?.(
+          callOption(
+            options,
+            'onEvent',
             toPublicResult('event', formatEvent(event, libraryWording), request.model),
           ),
         );

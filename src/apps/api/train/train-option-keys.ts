@@ -1,5 +1,6 @@
 // The keys of the options of `train`, with their synonyms and released names.
 import { renamedTrainOptions, upgradeKeys } from '../../../base/compat/flags.ts';
+import { isString } from '../../../base/option-types.ts';
 import { renamedRunOptions } from '../../../base/compat/options.ts';
 import { catalogue } from '../../../models/catalogue.ts';
 import { toMetricKey } from '../../../models/core/options/metrics.ts';
@@ -30,10 +31,10 @@ type Released = typeof renamedTrainOptions;
 const readKeys: OptionKeys<ReadOptions> = {
   format: true,
   delimiter: true,
-  header: true,
+  header: 'boolean',
   encoding: true,
   sheet: true,
-  tidy: true,
+  tidy: 'boolean',
   label: true,
   table: tableOptionKeys,
   imageSize: { width: true, height: true } satisfies NestedKeys<ReadOptions, 'imageSize'>,
@@ -53,7 +54,7 @@ const clusterKeys: OptionKeys<ClusterOptions> = {
   ssh: true,
   port: true,
   secret: true,
-  insecure: true,
+  insecure: 'boolean',
   maxRestarts: true,
   spares: true,
   joinTimeout: true,
@@ -93,22 +94,26 @@ const trainKeys: OptionKeys<TrainCallOptions, Synonym | ReleasedKey> = {
   epochs: true,
   tol: true,
   randomState: true,
-  audit: true,
+  audit: 'boolean',
   log: true,
   record: true,
-  check: true,
+  check: 'boolean',
   pushTimeout: true,
   signal: true,
-  onEvent: true,
+  onEvent: 'function',
   checkpoint: checkpointKeys,
   ...readKeys,
   ...thresholdOptionKeys,
   ...clusterKeys,
 };
 
-const rangeKeys: OptionKeys<SearchRange> = { min: true, max: true, log: true, integer: true };
+const rangeKeys: OptionKeys<SearchRange> = {
+  min: true,
+  max: true,
+  log: 'boolean',
+  integer: 'boolean',
+};
 
-const isString = (value: unknown) => typeof value === 'string';
 const isFoldCount = (value: unknown) => Number.isInteger(value) && (value as number) >= 2;
 
 function checkSearchKeys(search: TrainSearchOptions<unknown>): void {

@@ -1,5 +1,7 @@
 // Text encodings: their names and decoders. Node provides the encodings of the web. This file adds UTF-32 and three DOS
 // code pages that spreadsheets still write.
+import { SystemError } from '../../../base/errors.ts';
+import { msg } from '../../../base/message.ts';
 
 /** Decodes bytes chunk by chunk; `end` returns the text for an incomplete last character. */
 export type Decoder = { decode(bytes: Uint8Array): string; end(): string };
@@ -37,8 +39,8 @@ const ALIASES: Readonly<Record<string, string>> = {
   utf32: 'utf-32le',
 };
 
-/** The canonical name of an encoding; undefined if it is unknown. */
-export function canonicalEncoding(name: string): string | undefined {
+/** The canonical name of an encoding. @throws ERR_CONFIG if it is unknown */
+export function parseEncoding(name: string): string {
   const normalized = name
     .trim()
     .toLowerCase()
@@ -53,7 +55,11 @@ export function canonicalEncoding(name: string): string | undefined {
       // Unknown label: try the next spelling.
     }
   }
-  return undefined;
+  const next = msg`for example --encoding windows-1252, iso-8859-2, shift_jis or utf-16le`;
+  throw new SystemError(
+    'ERR_CONFIG',
+    msg`--encoding must be the name of an encoding, got "${name}"\n${next}`,
+  );
 }
 
 function createDosDecoder(table: string): Decoder {
@@ -82,7 +88,8 @@ function createUtf32Decoder(littleEndian: boolean): Decoder {
 }
 
 /** @throws TypeError at bytes that the encoding does not have, when `strict`. */
-export function createDecoder(encoding: string, strict: boolean): Decoder {
+export function createDecoder(name: string, strict: boolean): Decoder {
+  const encoding = parseEncoding(name);
   const table = DOS[encoding];
   if (table !== undefined) return createDosDecoder(table);
   if (encoding.startsWith('utf-32')) return createUtf32Decoder(encoding === 'utf-32le');

@@ -1,0 +1,134 @@
+// Passes values of every type to every option of the library's calls, which their messages list. A call may take a value
+// or refuse it with a code, but must not crash, nor take both a word and an object in silence.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import * as P from '../../../src/index.ts';
+import { withFolder } from '../../helpers/command.ts';
+import { all } from '../../helpers/long.ts';
+import { captureWarnings } from '../../helpers/warnings.ts';
+
+test.before(() => void process.removeAllListeners('warning'));
+test.after(P.close);
+
+const rows = Array.from({ length: 30 }, (_, i) => ({ age: i % 7, size: i % 4, y: +(i % 7 > 3) }));
+const [X, y] = [rows.map(({ age, size }) => [age, size]), rows.map((row) => row.y)];
+const texts = ['rivers boats water', 'money banks trade', 'rivers water', 'money trade'];
+const ratings = X.map(([user, item]) => ({ user, item, rating: user + item }));
+const tiny = { threads: 1, nComponents: 2, maxIter: 1 };
+const tree = (options = {}) => new P.DecisionTreeClassifier({ threads: 1, ...options });
+const request = { model: 'decision-tree', data: 'rows.csv', threads: 1 };
+
+let model, recommender;
+test.before(async () => {
+  model = await tree().fit(X, y);
+  recommender = await new P.MatrixFactorization(tiny).fit(ratings);
+});
+
+const forExports = (pattern, call) =>
+  Object.fromEntries(
+    Object.entries(P)
+      .filter(([name, value]) => pattern.test(name) && !('unavailable' in value))
+      .map(([name, value]) => [name, (options) => call(value, options)]),
+  );
+
+const calls = {
+  estimator: (options) => tree(options).fit(rows, 'y'),
+  table: (table) => tree({ table }).fit(rows, 'y'),
+  "train's table": (table) => P.train({ ...request, table }),
+  lda: (options) => new P.LatentDirichletAllocation({ ...tiny, ...options }).fit(texts),
+  readTable: (options) => P.readTable('rows.csv', options),
+  trainTestSplit: (options) => P.trainTestSplit(rows, options),
+  search: (options) =>
+    new P.GridSearchCV(tree(), { maxDepth: [1] }, { cv: 2, ...options }).fit(X, y),
+  permutationImportance: (options) => P.permutationImportance(model, X, y, options),
+  partialDependence: (options) => P.partialDependence(model, X, [0], options),
+  exportText: (options) => P.exportText(model, options),
+  explain: (options) => model.explain(X, options),
+  predict: (options) => model.predict(X, options),
+  recommend: (options) => recommender.recommend(1, options),
+  silhouetteScore: (options) => P.silhouetteScore(X, y, options),
+  ...forExports(/^crossVal/, (call, options) => call(tree(), X, y, { cv: 2, ...options })),
+  ...forExports(
+    /^(f1Score|logLoss|confusionMatrix|classificationReport|r2Score)$/,
+    (call, options) => call(y, y, options),
+  ),
+  ...forExports(/^make(?!Pipeline|Scorer)/, (call, options) => call(options)),
+  ...forExports(/^\w*(Fold|(Shuffle|Series)Split)$/, (Type, options) =>
+    new Type(options).split(
+      X,
+      y,
+      X.map(([age]) => age),
+    ),
+  ),
+  ...forExports(/Scaler$|^PolynomialFeatures$|^DummyClassifier$/, (Type, options) =>
+    new Type(options).fit(X, y),
+  ),
+};
+
+/** Any value of these is valid, or has no effect on the calls above. */
+const unchecked = ['verbose', 'constant', 'table'];
+
+/** The warnings of a call, and its error. */
+async function listMessages(call, options) {
+  const errors = [];
+  const warnings = await captureWarnings(async () => {
+    try {
+      await call(options);
+    } catch (error) {
+      errors.push(error);
+    }
+  });
+  const isCrash = errors.some(({ code }) => !/^ERR_(CONFIG|DATA|LIMIT)$/.test(code));
+  return { isCrash, text: [...errors.map(({ message }) => message), ...warnings].join('\n') };
+}
+
+for (const [index, [name, call]] of Object.entries(calls).entries()) {
+  test(`${name}: an option of the wrong type is reported, and never crashes`, () =>
+    withFolder(async (folder) => {
+      // A word may be taken as a path.
+      const previous = process.cwd();
+      process.chdir(folder);
+      writeFileSync('rows.csv', ['age,size,y', ...rows.map(Object.values)].join('\n'));
+      const faults = [];
+      try {
+        const [, listed] = /it has (.*)/.exec(
+          (await listMessages(call, { [`qqqqqqqqq${index}`]: 1 })).text,
+        );
+        for (const key of listed.replaceAll('table.', '').split(', ')) {
+          if (unchecked.includes(key)) continue;
+          // Each warning is given once, so each call has a word of its own.
+          const values = [`word${index}`, { index }, null, ...(all ? [2, true, [0], [null]] : [])];
+          const results = [];
+          for (const value of values) {
+            const { isCrash, text } = await listMessages(call, { [key]: value });
+            if (isCrash) faults.push(`${key}: ${JSON.stringify(value)} crashes: ${text}`);
+            results.push(text);
+          }
+          if (results[0] + results[1] === '') faults.push(`${key} takes anything`);
+        }
+      } finally {
+        process.chdir(previous);
+      }
+      assert.is(faults.length, 0, faults.join('\n'));
+    }));
+}
+
+test('a string in place of a list is an error, and a wrong choice a warning', async () => {
+  const { text } = await listMessages(calls.table, { drop: 'age' });
+  assert.is(text, "table.drop must be a list of column names, got 'age'");
+  assert.equal(await captureWarnings(() => calls.table({ missing: 'median' })), [
+    "table.missing of DecisionTreeClassifier must be 'mean' or 'category' or 'drop' or 'error', got 'median'",
+  ]);
+});
+
+test("readTable takes Python's names of encodings, as train does", () =>
+  withFolder(async (folder) => {
+    const path = join(folder, 'cities.csv');
+    writeFileSync(path, 'city,n\nKöln,1\nMünchen,2\n', 'latin1');
+    const table = await P.readTable(path, { encoding: 'latin-1' });
+    assert.equal(table.column('city'), ['Köln', 'München']);
+  }));
+
+test.run();
