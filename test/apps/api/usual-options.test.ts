@@ -1,4 +1,5 @@
 // Options and members that users know from scikit-learn and XGBoost have their meaning there.
+import { captureWarnings } from '../../helpers/warnings.ts';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
@@ -155,12 +156,25 @@ test('LDA learns the same from dense and sparse counts', async () => {
   );
   assert.equal(await estimator.fitTransform(sparse), await a.transform(dense));
   await assertRefused(
-    () => estimator.fit({ ...sparse, value: sparse.value.with(4, 0.5) }),
-    '0.5 in column 1',
+    () => estimator.fit({ ...sparse, value: sparse.value.with(4, -0.5) }),
+    '-0.5 in column 1',
   );
   await assertRefused(() => a.transform([[1, 2]]), 'like those of fit');
   const outside = { columns: 3, rowStart: [0, 1], index: [3], value: [4] };
   await assertRefused(() => a.transform(outside), 'a column from 0 to 2, got 3');
+});
+
+test('LDA rounds fractional counts, keeps every word that occurs, and warns', async () => {
+  const estimator = new P.LatentDirichletAllocation({ ...one, nComponents: 2, maxIter: 5 });
+  const fit = async (row) => (await estimator.fit([row, row.toReversed()])).components;
+  const listWarnings = async (body) =>
+    (await captureWarnings(body)).filter((text) => text.includes('fractional'));
+  let expected;
+  assert.equal(await listWarnings(async () => (expected = await fit([1, 0, 2, 3, 4]))), []);
+  const warnings = await listWarnings(async () =>
+    assert.equal(await fit([0.01, 0, 2.2, 2.7, 4]), expected),
+  );
+  assert.is(warnings.length, 1);
 });
 
 test('a decision tree knows its depth and its leaves, also after loading', async () => {

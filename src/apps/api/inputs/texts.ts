@@ -7,7 +7,7 @@ import { createPacer, forEachInTurn } from '../hosts/slices.ts';
 import { readOnHost, tableName } from '../tables/load-table.ts';
 import { forEachRow, isStream } from '../tables/sources.ts';
 import type { TextOptions } from '../../../data/corpus/options.ts';
-import type { OptionKeys } from '../options/resolve-options.ts';
+import { warnOnce, type OptionKeys } from '../options/resolve-options.ts';
 import { tableInternals, type DataTable } from '../tables/data-table.ts';
 import { findIndices, sumBy, upTo } from '../../../base/lists.ts';
 import {
@@ -54,7 +54,17 @@ function checkTexts(texts: readonly string[]): void {
   if (invalid >= 0) throw configError(`texts[${invalid}] must be a string`, texts[invalid]);
 }
 
-/** @throws ERR_CONFIG unless the rows have one length, and only non-negative integers */
+/** The sampler assigns whole tokens. Most TF-IDF weights are below 1/2, so plain or random rounding would lose their words. */
+function roundCount(count: number): number {
+  if (!Number.isInteger(count))
+    warnOnce(
+      'LatentDirichletAllocation rounds fractional word counts, to at least 1: pass raw counts rather than weights such as TF-IDF',
+      'ROUNDED_COUNTS',
+    );
+  return Math.max(1, Math.round(count));
+}
+
+/** @throws ERR_CONFIG unless the rows have one length, and only non-negative numbers */
 function copyCounts(X: Numbers): Documents {
   const words = countMatrixColumns(X);
   if (countMatrixRows(X) > 0) checkShape(X);
@@ -69,18 +79,20 @@ function copyCounts(X: Numbers): Documents {
   };
   const isWord = (word: number) => Number.isInteger(word) && word >= 0 && word < words;
   const isEntry = ([word, count]: [number, number]) =>
-    isWord(word) && Number.isInteger(count) && count >= 0;
+    isWord(word) && Number.isFinite(count) && count >= 0;
   return upTo(countMatrixRows(X)).map((row) => {
     const entries = readEntries(row);
-    if (entries?.every(isEntry))
-      return { words, entries: entries.filter(([, count]) => count > 0) };
+    if (entries?.every(isEntry)) {
+      const present = entries.filter(([, count]) => count > 0);
+      return { words, entries: present.map(([word, count]) => [word, roundCount(count)]) };
+    }
     const found = entries?.find((entry) => !isEntry(entry));
     if (found && !isWord(found[0]))
       throw configError(
         `each index of row ${row} must be a column from 0 to ${words - 1}`,
         found[0],
       );
-    const rule = `row ${row} must have ${words} word counts, which are non-negative integers`;
+    const rule = `row ${row} must have ${words} word counts, which are non-negative numbers`;
     throw configError(rule, found ? `${found[1]} in column ${found[0]}` : 'another length');
   });
 }
