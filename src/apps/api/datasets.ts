@@ -67,6 +67,12 @@ export type MakeBlobsOptions = Omit<CommonOptions, 'nSamples'> & {
 export type MakeMoonsOptions = Omit<CommonOptions, 'nFeatures'> &
   Pick<MakeRegressionOptions, 'noise'>;
 
+/** Options of `makeCircles`. */
+export type MakeCirclesOptions = MakeMoonsOptions & {
+  /** The radius of the inner circle. Default: 0.8. */
+  readonly factor?: number;
+};
+
 type BlobSettings = Required<Omit<MakeBlobsOptions, 'shuffle' | 'randomState'>>;
 
 const drawRow = (prng: Prng, length: number) => Array.from({ length }, () => drawNormal(prng));
@@ -239,25 +245,49 @@ export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: 
   return toNamedTuple({ X, y, centers });
 }
 
+type CurveSettings = Readonly<{ prng: Prng; nSamples: number; noise: number; shuffle: boolean }>;
+
+/** Noisy points of two curves, whose numbers are the labels. `locate` returns point `i` of a curve's `count`. */
+function sampleCurves(
+  { prng, nSamples, noise, ...rest }: CurveSettings,
+  locate: (curve: number, i: number, count: number) => number[],
+): Dataset {
+  if (typeof nSamples !== 'number') throw configError('nSamples must be one number', nSamples);
+  const half = Math.floor(nSamples / 2);
+  const rows = order(prng, nSamples, rest.shuffle);
+  const points = rows.map((row) =>
+    row < half ? locate(0, row, half) : locate(1, row - half, nSamples - half),
+  );
+  return toNamedTuple({
+    X: points.map((point) => point.map((x) => x + noise * drawNormal(prng))),
+    y: rows.map((row) => Number(row >= half)),
+  });
+}
+
 /**
  * Two interleaving half circles in the plane, which no line separates.
  * @example const { X, y } = makeMoons({ nSamples: 200, noise: 0.05 });
  */
 export function makeMoons(options: MakeMoonsOptions = {}): Dataset {
-  const defaults = { nSamples: 100, noise: 0 };
-  const { prng, nSamples, noise, ...rest } = resolveDatasetOptions('makeMoons', options, defaults);
-  if (typeof nSamples !== 'number')
-    throw configError('nSamples of makeMoons must be one number', nSamples);
-  const traceArc = (count: number) =>
-    upTo(count).map((i) => {
-      const angle = (Math.PI * i) / Math.max(1, count - 1);
-      return [Math.cos(angle), Math.sin(angle)] as const;
-    });
-  const upper = traceArc(Math.floor(nSamples / 2));
-  const points = [...upper, ...traceArc(nSamples - upper.length).map(([x, y]) => [1 - x, 0.5 - y])];
-  const rows = order(prng, nSamples, rest.shuffle);
-  return toNamedTuple({
-    X: rows.map((row) => points[row]!.map((x) => x + noise * drawNormal(prng))),
-    y: rows.map((row) => Number(row >= upper.length)),
+  const settings = resolveDatasetOptions('makeMoons', options, { nSamples: 100, noise: 0 });
+  return sampleCurves(settings, (curve, i, count) => {
+    const angle = (Math.PI * i) / Math.max(1, count - 1);
+    const [x, y] = [Math.cos(angle), Math.sin(angle)];
+    return curve === 0 ? [x, y] : [1 - x, 0.5 - y];
+  });
+}
+
+/**
+ * The unit circle, with the label 0, around a smaller circle.
+ * @example const { X, y } = makeCircles({ nSamples: 200, factor: 0.5, noise: 0.05 });
+ */
+export function makeCircles(options: MakeCirclesOptions = {}): Dataset {
+  const defaults = { nSamples: 100, noise: 0, factor: 0.8 };
+  const { factor, ...settings } = resolveDatasetOptions('makeCircles', options, defaults);
+  if (!(factor >= 0 && factor < 1))
+    throw configError('factor must be at least 0 and below 1', factor);
+  return sampleCurves(settings, (curve, i, count) => {
+    const [angle, radius] = [(2 * Math.PI * i) / count, curve === 0 ? 1 : factor];
+    return [radius * Math.cos(angle), radius * Math.sin(angle)];
   });
 }

@@ -308,4 +308,12 @@ test('makeMoons traces two half circles, which DBSCAN separates', async () => {
   assert.is(P.adjustedRandScore(y, await new P.DBSCAN({ ...one, eps: 0.2 }).fitPredict(X)), 1);
 });
 
+test('makeCircles spaces its points evenly on two circles', () => {
+  const { X, y } = P.makeCircles({ nSamples: 7, factor: 0.5, shuffle: false });
+  const outer = [1, 0, -0.5, 0.75 ** 0.5, -0.5, -(0.75 ** 0.5)];
+  allClose(X.flat(), [...outer, 0.5, 0, 0, 0.5, -0.5, 0, 0, -0.5], 1e-12, 'points');
+  assert.equal(y, [0, 0, 0, 1, 1, 1, 1]);
+  assert.throws(() => P.makeCircles({ factor: 1 }), /below 1/);
+});
+
 test.run();
