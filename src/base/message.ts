@@ -46,6 +46,7 @@ export function msg(
 ): Message {
   const parts = literals.flatMap((literal, i): Part[] => {
     const value = i < values.length ? values[i] : '';
+    // An invalid option can be any object, or null.
     const inserted = typeof value === 'object' && value?.parts ? value : String(value as unknown);
     const pieces = literal.split(flagPattern);
     const own = pieces.map((piece, at) =>

@@ -54,7 +54,7 @@ function findPython(folder: string): string | undefined {
 }
 
 /** The least number of estimator checks, and of module tests, that pass. On a busy machine, a few run out of time. */
-const minPassed = [1890, 820];
+const minPassed = [1915, 820];
 
 longTest("scikit-learn's tests: nothing crashes, and every difference has a reason", () =>
   withFolder(async (folder) => {

@@ -148,6 +148,7 @@ test('LDA learns the same from dense and sparse counts', async () => {
   const estimator = new P.LatentDirichletAllocation({ ...one, nComponents: 2, maxIter: 20 });
   const [a, b] = [await estimator.fit(dense), await estimator.fit(sparse)];
   assert.equal([b.components, b.vocabulary], [a.components, ['x0', 'x1', 'x2', 'x3']]);
+  assert.is(b.nFeaturesIn, 4);
   close(
     sumBy(b.components, (topic) => Math.floor(topic[0]!)),
     30,

@@ -164,6 +164,11 @@ export class TopicModel {
     return this.#fitted.facts.vocabulary;
   }
 
+  /** The size of the vocabulary, which is the number of columns of a matrix of counts. */
+  get nFeaturesIn(): number {
+    return this.vocabulary.length;
+  }
+
   /** Names for the columns of `transform`, such as `latentdirichletallocation0`. */
   getFeatureNamesOut(): string[] {
     return nameOutputs(this, this.topics.length);
