@@ -36,6 +36,9 @@ function fromParts(parts: readonly Part[]): Message {
   return merged.length === 0 ? text : { parts: [...merged, text] };
 }
 
+/** A template may quote an invalid option, which can be any object, or null. */
+const hasParts = (value: unknown): value is Exclude<Message, string> => 'parts' in Object(value);
+
 /** A flag, or the dashes of one whose name is the template's next value. */
 const flagPattern = /(?<![\w-])--(C\b|[a-z][a-z\d]*(?:-[a-z\d]+)*|$)/;
 
@@ -46,8 +49,7 @@ export function msg(
 ): Message {
   const parts = literals.flatMap((literal, i): Part[] => {
     const value = i < values.length ? values[i] : '';
-    // An invalid option can be any object, or null.
-    const inserted = typeof value === 'object' && value?.parts ? value : String(value as unknown);
+    const inserted = hasParts(value) ? value : String(value);
     const pieces = literal.split(flagPattern);
     const own = pieces.map((piece, at) =>
       at % 2 === 0 ? piece : { option: piece || formatMessage(inserted) },

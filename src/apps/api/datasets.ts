@@ -219,7 +219,7 @@ export function makeBlobs(options: MakeBlobsOptions = {}): Dataset & { centers: 
     clusterStd: 1,
     centerBox: [-10, 10] as const,
   });
-  if (typeof given !== 'number' && !given.every(Array.isArray))
+  if (typeof given !== 'number' && given.some((center) => typeof center === 'number'))
     throw configError('centers must be a number, or a list of points', given);
   const drawCenter = () =>
     upTo(nFeatures).map(() => centerBox[0] + (centerBox[1] - centerBox[0]) * prng.uniform());

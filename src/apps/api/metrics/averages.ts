@@ -1,6 +1,6 @@
 // Counts the rows of each class, and averages a rate such as precision over the classes.
 import { configError } from '../../../base/errors.ts';
-import { oneOf } from '../../../base/option-types.ts';
+import type { OptionType } from '../../../base/option-types.ts';
 import { sumBy } from '../../../base/lists.ts';
 import { runToCompletion } from '../../../base/steps.ts';
 import {
@@ -12,7 +12,11 @@ import type * as reports from '../../../models/metrics/report.ts';
 import type { LabelList } from '../inputs/labels.ts';
 import { encodePredictions, resolveClassOptions, type ClassMetricOptions } from './inputs.ts';
 
-export const zeroDivisionType = oneOf(0, 1, NaN, 'warn');
+/** scikit-learn's default, 'warn', counts as 0. */
+export const zeroDivisionType: OptionType = [
+  'a number',
+  (value) => typeof value === 'number' || value === 'warn',
+];
 
 /** Options of `precisionScore`, `recallScore` and `f1Score`. */
 export type AverageOptions = ClassMetricOptions & {
