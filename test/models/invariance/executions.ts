@@ -52,7 +52,11 @@ function nameCell(variant: Variant, { threads, hosts, ...flags }: Execution): st
 }
 
 /** Several hosts are simulated. The threads of a single host are real, unless its states are taken. */
-async function execute(variant: Variant, training: Training, execution: Execution): Promise<Fit> {
+export async function execute(
+  variant: Variant,
+  training: Training,
+  execution: Execution,
+): Promise<Fit> {
   const { threads, hosts, disk, checkpoint } = execution;
   const base = `${formatTraining(variant, training)} --threads ${threads}${disk ? ` --spill ${createPath()}` : ''}`;
   const directory = createPath();

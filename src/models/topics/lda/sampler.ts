@@ -185,7 +185,9 @@ export function withPriorCounts(
   const lentRows = ctx.buffers.lentRows.byteOffset;
   const lentLengths = ctx.buffers.lentLengths.byteOffset;
   const lentEntries = ctx.buffers.lentEntries.byteOffset + entriesBefore(ctx, block) * 8;
-  const table = { first, last, starts, topics, counts, ...blockTable, marks: plan.get('marks') };
+  // These kernels need a zeroed i32 per topic. The plan's own marks are bytes.
+  const marks = plan.get('counts');
+  const table = { first, last, starts, topics, counts, ...blockTable, marks };
   callKernel(ctx, 'lda_lend', {
     ...table,
     outRows: lentRows,
