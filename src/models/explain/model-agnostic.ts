@@ -13,7 +13,7 @@ import { allocateDenseRows, viewDenseRow, sampleDenseRows, withShuffledColumns }
 const rowsCompared = 300;
 
 export const notExplainableMessage = ({ model }: Pick<TrainedModel, 'model'>) =>
-  `explain supports classification, regression and clustering models, got ${model}`;
+  `explain supports classifiers, regressors, decompositions, kmeans and gaussian-mixture, got ${model}`;
 
 /** Estimates Shapley values: turns random sample rows into the explained row, one field at a time. */
 async function estimateShapleyValues(
