@@ -68,7 +68,8 @@ longTest(
         const free = await train('mf', path, options);
         const bound = await train('mf', path, [...options, '--memory', '500M']);
         assert.is(bound.modelHash, free.modelHash);
-        assert.ok(bound.memory < 5e8 && bound.memory < free.memory / 2);
+        const text = `${options.join(' ')}: ${bound.memory} bytes, and ${free.memory} without a limit`;
+        assert.ok(bound.memory < 5e8 && bound.memory < free.memory / 2, text);
       }
     }),
 );

@@ -20,7 +20,7 @@ export function writeToSpill(
   spill: SpillFile,
   { from, bytes, to }: { readonly from: number; readonly bytes: number; readonly to: number },
 ): void {
-  withSpill(arena, { ...spill, mode: 'write' }, (file) =>
+  withSpill(arena, { spill, mode: 'write' }, (file) =>
     file.write({ fileOffset: toFileOffset(to), address: from, bytes }),
   );
 }
@@ -75,7 +75,7 @@ const run = (thread: LoaderThread, step: KernelStep): number =>
 /** Runs a step, staging any values from the spill file in scratch. */
 function runStaged(thread: LoaderThread, spill: SpillFile, step: KernelStep): number {
   if (step.op === 'sums') {
-    return withSpill(thread.arena, { ...spill, mode: 'read' }, (file) =>
+    return withSpill(thread.arena, { spill, mode: 'read' }, (file) =>
       sumColumns(thread, step, file),
     );
   }
@@ -92,7 +92,7 @@ function runStaged(thread: LoaderThread, spill: SpillFile, step: KernelStep): nu
   assert(address <= thread.end, 'scratch holds the numbers of a block');
   const moved = extents.map((extent) => [extent.name, extent.address] as const);
   const mode = readOnlyOps.has(step.op) ? 'read' : 'write';
-  return withSpill(thread.arena, { ...spill, mode }, (file) => {
+  return withSpill(thread.arena, { spill, mode }, (file) => {
     for (const extent of extents) if (extent.name !== 'to') file.read(extent);
     const result = run(thread, { ...step, ...Object.fromEntries(moved) });
     if (mode === 'write')

@@ -39,7 +39,7 @@ function copySpans(
     }
   };
   if (spill === undefined) copy();
-  else withSpill({ u8: message }, { ...spill, mode }, copy);
+  else withSpill({ u8: message }, { spill, mode }, copy);
 }
 
 /** Exchanges the spans as one message for each pair of hosts. All are read before any is written. */

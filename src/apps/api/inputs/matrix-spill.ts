@@ -64,7 +64,9 @@ function spillBlock(
   const block = blocks[0]!;
   const write = (address: number, bytes: number) => {
     const fileOffset = reserveFileBytes(file, align(bytes, 16));
-    withSpill(arena, { ...file, mode: 'write' }, (io) => io.write({ fileOffset, address, bytes }));
+    withSpill(arena, { spill: file, mode: 'write' }, (io) =>
+      io.write({ fileOffset, address, bytes }),
+    );
     return toFileLocation(fileOffset);
   };
   const { x, index, value, rows, nonzeros } = block;

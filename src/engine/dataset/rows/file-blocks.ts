@@ -143,7 +143,7 @@ export function createBlockCopier(
 ) {
   const { arena, kernels } = tools;
   const layout = { ...data, ...scaled };
-  const handle = { ...spillFile, mode: 'read' } as const;
+  const handle = { spill: spillFile, mode: 'read' } as const;
   /** True if a block is in memory and needs no conversion, so that it can be used in place. */
   const isReady = ({ x, index }: SampleBlock) =>
     (scaled ?? numbered) === undefined && !isInFile(layout.storage === 'csr' ? index : x);
@@ -237,7 +237,7 @@ export async function transformBlocks(
       changed.push(transform(block));
       continue;
     }
-    withSpill(arena, { ...spill, mode: 'write' }, (file) => {
+    withSpill(arena, { spill, mode: 'write' }, (file) => {
       const plan = planCopy(arena, data, block, at);
       changed.push({ ...block, nonzeros: transform(loadBlock(arena, file, plan)).nonzeros });
       for (const { source, ...array } of plan.arrays)

@@ -65,7 +65,7 @@ export function createRatingReader(
     }
   };
   const withFile = (mode: 'read' | 'write', use: (file: SpillIo) => void) =>
-    withSpill(arena, { ...spill!, mode }, use);
+    withSpill(arena, { spill: spill!, mode }, use);
   return {
     read(block, columns = baseColumns, range) {
       const part = range === undefined ? block : sliceRatingBlock(block, range);

@@ -55,6 +55,9 @@ export async function closeSpill(file: SpillHandle): Promise<void> {
 
 const modes = { read: 'r', write: 'r+' } as const;
 
+/** The handle is nested, because V8 promotes `{ ...spill, mode }` to the old generation, which `--memory` has no room for. */
+type SpillAccess = { readonly spill: SpillHandle; readonly mode: keyof typeof modes };
+
 function toSpillError(path: string, mode: keyof typeof modes, cause: Error): SystemError {
   if (mode === 'write') return toWriteError(`${path}: data`, cause);
   const text = `${path}: data cannot be read back (${cause.message})`;
@@ -84,7 +87,7 @@ function createSpillIo(file: number, path: string, { u8 }: Pick<Arena, 'u8'>): S
  */
 export function withSpill<R>(
   memory: Pick<Arena, 'u8'>,
-  { path, descriptor, mode }: SpillHandle & { readonly mode: keyof typeof modes },
+  { spill: { path, descriptor }, mode }: SpillAccess,
   body: (file: SpillIo) => R,
 ): R {
   let file: number | undefined;

@@ -97,7 +97,7 @@ function createFileStore({ arena, buffers }: StoreContext, spill: RatingFile): A
       return buffer.at;
     },
     commit(groups) {
-      const stored = withSpill(arena, { ...spill, mode: 'write' }, (file) =>
+      const stored = withSpill(arena, { spill, mode: 'write' }, (file) =>
         groups.map(storeGroup(file)),
       );
       allocated.forEach((buffer) => pool.release(buffer));
@@ -110,7 +110,7 @@ function createFileStore({ arena, buffers }: StoreContext, spill: RatingFile): A
       if (opened !== undefined) pool.release(opened);
       const buffer = pool.acquire(bytes);
       opened = { ...buffer, unit };
-      withSpill(arena, { ...spill, mode: 'read' }, (file) =>
+      withSpill(arena, { spill, mode: 'read' }, (file) =>
         file.read({ fileOffset: unit * unitBytes, address: buffer.at, bytes }),
       );
       return buffer.at;
@@ -119,7 +119,7 @@ function createFileStore({ arena, buffers }: StoreContext, spill: RatingFile): A
       if (unit === 0) return;
       assert(opened?.unit === unit, 'the arrays are open');
       const address = opened.at + from;
-      withSpill(arena, { ...spill, mode: 'write' }, (file) =>
+      withSpill(arena, { spill, mode: 'write' }, (file) =>
         file.write({ fileOffset: unit * unitBytes + from, address, bytes: bytes - from }),
       );
     },

@@ -89,6 +89,7 @@ export function forEachSegment(
     if (range.first === range.last) continue;
     const block = data.blocks[chunk - local.first];
     const read = block ? readers[set].read(block, baseColumns, range) : readReceived(chunk, range);
-    visit({ ...read, chunk });
+    // With the spread first, V8 would promote each segment to the old generation.
+    visit({ chunk, ...read });
   }
 }

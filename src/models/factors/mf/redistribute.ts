@@ -119,7 +119,7 @@ function sendChunks(ctx: MfContext, worker: number, round: Round): void {
 function spillInbox(ctx: MfContext, host: number, round: Round): void {
   const { set } = round;
   const inbox = ctx.pieces(`${set}Inbox`).at(0);
-  withSpill(ctx.arena, { ...selectRatings(ctx, set).spill!, mode: 'write' }, (file) => {
+  withSpill(ctx.arena, { spill: selectRatings(ctx, set).spill!, mode: 'write' }, (file) => {
     for (const { chunk, bytes, offset } of listDeliveries(ctx, round, host)) {
       const fileOffset = toFileOffset(ctx.buffers[`${set}Places`][chunk]!);
       file.write({ fileOffset, address: inbox + offset, bytes });

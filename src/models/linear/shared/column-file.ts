@@ -134,7 +134,7 @@ export function writeToSpill(
   spill: SampleFile,
   extent: { readonly fileOffset: number; readonly address: number; readonly bytes: number },
 ): void {
-  withSpill(arena, { ...spill, mode: 'write' }, (file) => file.write(extent));
+  withSpill(arena, { spill, mode: 'write' }, (file) => file.write(extent));
 }
 
 /**
@@ -154,7 +154,7 @@ export function readListedColumns(
   const { dense, length, addresses } = columns;
   const { room, spill } = columns.file;
   let [count, used] = [0, 0];
-  withSpill(arena, { ...spill, mode: 'read' }, ({ read }) => {
+  withSpill(arena, { spill, mode: 'read' }, ({ read }) => {
     for (; count < room.columns && first + count < list.count; count++) {
       const j = readInteger(arena, list.at + 4 * (first + count));
       const { at: fileOffset, ...column } = dense
@@ -180,7 +180,7 @@ export function readColumnRange(
 ): void {
   assert(bytes <= room.bytes, 'the columns have room');
   const fileOffset = (dense ? addresses.x : addresses.entries) + from;
-  withSpill(arena, { ...spill, mode: 'read' }, ({ read }) =>
+  withSpill(arena, { spill, mode: 'read' }, ({ read }) =>
     read({ fileOffset, address: room.entries, bytes }),
   );
 }

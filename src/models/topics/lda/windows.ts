@@ -55,7 +55,7 @@ export function loadBlock(
   if (spill === undefined) return block;
   const bytes = block.nonzeros * 4;
   const count = staging + padTo16(bytes);
-  withSpill(arena, { ...spill, mode: 'read' }, ({ read }) => {
+  withSpill(arena, { spill, mode: 'read' }, ({ read }) => {
     read({ fileOffset: toFileOffset(block.index), address: staging, bytes });
     read({ fileOffset: toFileOffset(block.count), address: count, bytes });
   });
@@ -196,7 +196,7 @@ function transferImage(
     address: windowDescriptors(ctx, part)(window)[windowFields.topics]!,
     bytes,
   };
-  withSpill(ctx.arena, { ...spill, mode }, (file) => file[mode](image));
+  withSpill(ctx.arena, { spill, mode }, (file) => file[mode](image));
 }
 
 type SamplerContext = Pick<LdaContext, 'kernels' | 'options'>;
