@@ -125,8 +125,8 @@ test('benchmarks page: a speedup compares the runs of one turn, and a failed job
     const job = (ratio: number | string) => ({
       job: { model: 'pca' },
       ours: {},
-      peer: { missed: ratio === 2 },
-      ratios: { ours: ratio },
+      peer: { missed: ratio !== 0.5 },
+      ratios: { ours: ratio, wide: 1 },
     });
     generatePages(folder, {
       'scale-out': [turn(10, 8), turn(20, 10), turn(30, 20)],
@@ -135,6 +135,28 @@ test('benchmarks page: a speedup compares the runs of one turn, and a failed job
     const page = read(folder, 'docs/benchmarks.md');
     assert.match(page, '| `mf` | 20 | – | 1.50 (1.25 to 2.00) |');
     assert.match(page, '| 3 | 2.00 (0.50 to failed) | failed | 1 | 1 |');
+    assert.match(page, 'takes 1.25 (0.50 to 2.00) times as long with the flag');
+  }));
+
+test('benchmarks page: the time of an unfinished run is labelled as a bound', () =>
+  withFolder((folder) => {
+    const job = (ours, peer, ratio) => ({
+      job: { model: 'pca' },
+      ours,
+      peer: { name: 'PCA', ...peer },
+      ratios: { ours: ratio },
+    });
+    generatePages(folder, {
+      'sweep-first': [
+        job({ seconds: 25.1, capped: true }, { seconds: 2 }, 'Infinity'),
+        job({ seconds: 24 }, { seconds: 8, missed: true }, 3),
+      ],
+      'sweep-second': [],
+      'sweep-third': [],
+    });
+    const page = read(folder, 'docs/benchmarks.md');
+    assert.match(page, '| over 25 | 2 (PCA) | failed |');
+    assert.match(page, '| 24 | over 8 (PCA) | at most 3.00 |');
   }));
 
 test('benchmarks page: it, its charts and the README agree with the committed results', () =>

@@ -103,6 +103,6 @@ export function describeTwoHosts(results) {
   const range = [Math.min(...medians), Math.max(...medians)].map(formatRatio).join(' to ');
   return [
     `On ${turns[0].data}, ${code(model)} takes ${formatSeconds(turns, baseline)} s on one host, and two hosts are ${formatRatios(speedups)} times as fast.\n` +
-      `The speedups of all [${jobs.length} measured jobs](docs/benchmarks.md#threads-and-hosts) range from ${range}. Each host is a process on its own core of one ${results.run.machine.split(',')[0]} machine.`,
+      `The speedups of all [${jobs.length} measured jobs](docs/benchmarks.md#threads-and-hosts) range from ${range}. Each host is a process on its own core of one machine: ${results.run.machine.split(',')[0]}.`,
   ];
 }

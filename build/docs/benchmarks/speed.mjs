@@ -28,7 +28,7 @@ const readList = (results, list, side = 'ours') =>
       ...record,
       model: record.job.model,
       ratio: Number(record.ratios[side]),
-      isBound: record.peer.missed === true,
+      isBound: record.peer.missed === true && Number.isFinite(record.ratios[side]),
     }));
 
 export const readFullSizeJobs = (results) =>
@@ -69,6 +69,9 @@ export function describeSpeed(results) {
 
 export function describeWideTiles(results) {
   const jobs = readList(results, 'first', 'wide');
+  const paired = jobs
+    .filter(({ ratios }) => [ratios.wide, ratios.ours].every(Number.isFinite))
+    .map(({ ratios }) => ratios.wide / ratios.ours);
   const products = results
     .readJobs('blas')
     .filter(({ isWide }) => isWide)
@@ -81,6 +84,8 @@ export function describeWideTiles(results) {
   return [
     jobs.length > 0 &&
       formatTable(['list', ...summaryHeader], [['first, with the flag', ...summarize(jobs)]]),
+    paired.length > 0 &&
+      `A job that finishes both ways takes ${formatRatios(paired)} times as long with the flag as without it.`,
     formatTable(
       ['matrix product', 'with the flag, GFLOP/s', 'OpenBLAS with AVX2, GFLOP/s', 'speed ratio'],
       products,
@@ -111,6 +116,10 @@ function describeWorseLosses(jobs) {
   );
 }
 
+/** The time is a lower bound if the run reached its limit, or missed our loss. */
+const formatSeconds = ({ seconds, capped, missed }) =>
+  (capped || missed ? 'over ' : '') + formatDigits(seconds, 2);
+
 export function describeSpeedLosses(results) {
   const [jobs, small] = [readFullSizeJobs(results), readList(results, 'small')];
   const slowest = jobs
@@ -119,9 +128,9 @@ export function describeSpeedLosses(results) {
     .slice(0, slowestShown)
     .map(({ name, ours, peer, ratio, isBound }) => [
       name,
-      ours.error ? 'error' : ours.capped ? 'time limit' : formatDigits(ours.seconds, 2),
-      `${formatDigits(peer.seconds, 2)} (${peer.name})`,
-      (isBound && ratio < Infinity ? 'at most ' : '') + formatRatio(ratio),
+      ours.error ? 'error' : formatSeconds(ours),
+      `${formatSeconds(peer)} (${peer.name})`,
+      (isBound ? 'at most ' : '') + formatRatio(ratio),
     ]);
   return [
     describeSlowerModels('Slower than the peer in the median', jobs),
