@@ -13,6 +13,8 @@ import {
   Pipeline,
   pipeline,
   PipelineModel,
+  PolynomialFeatures,
+  RobustScaler,
   StandardScaler,
 } from '../../../src/index.ts';
 import { releases } from '../../helpers/releases.ts';
@@ -33,6 +35,13 @@ const fits = {
     new Pipeline([
       ['pca', new PCA({ nComponents: 3, threads: 1 })],
       ['scaler', new StandardScaler()],
+      ['classifier', new LogisticRegression()],
+    ]).fit(rows, 'churned'),
+  polynomial: () =>
+    new Pipeline([
+      ['pca', new PCA({ nComponents: 2, threads: 1 })],
+      ['scaler', new RobustScaler()],
+      ['products', new PolynomialFeatures()],
       ['classifier', new LogisticRegression()],
     ]).fit(rows, 'churned'),
 };
