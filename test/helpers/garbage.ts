@@ -23,3 +23,12 @@ export async function measurePromotedBytes(count: number, call: (index: number) 
   collect({ type: 'minor' });
   return (oldBytes() - before) / count;
 }
+
+/** The bytes of this thread's reachable objects and buffers. */
+export function readLiveBytes(): number {
+  // The second collection waits until the first has freed its buffers.
+  collect();
+  collect();
+  const { heapUsed, arrayBuffers } = process.memoryUsage();
+  return heapUsed + arrayBuffers;
+}

@@ -1,83 +1,252 @@
-// Counts the bytes of each host in a whole training job on simulated hosts: loading, runs, evaluation and the model.
+// Counts the messages, bytes and memory of each host in a whole training job on simulated hosts, by phase.
 // Packets go straight to their receivers, since sessions would take most of the time of 64 hosts. So frames count with
 // their headers, but acknowledgements and heartbeats do not.
 import { setMaxListeners } from 'node:events';
+import { SystemError, toFault } from '../../src/base/errors.ts';
 import { limits } from '../../src/base/limits.ts';
-import { upTo } from '../../src/base/lists.ts';
+import { incrementCount, sumBy, upTo } from '../../src/base/lists.ts';
+import type { World } from '../../src/base/world.ts';
+import { PacketDispatcher } from '../../src/engine/mailbox/dispatcher.ts';
 import { createMemory } from '../../src/engine/memory/arena.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import { defaultSendOptions } from '../../src/engine/runtime/plan.ts';
 import { noFaults } from '../../src/engine/simulator/faults.ts';
-import { awaitAllHosts, createJobHosts } from '../../src/engine/simulator/job-hosts.ts';
+import {
+  awaitAllHosts,
+  createJobHosts,
+  type HostRun,
+} from '../../src/engine/simulator/job-hosts.ts';
 import {
   simulateRun,
   type SimulatedRunOptions,
 } from '../../src/engine/simulator/simulated-runs.ts';
+import type { JobHost } from '../../src/engine/supervisor/host.ts';
 import { decodeHeader, encodeHeader, frameBytes } from '../../src/engine/transport/frame.ts';
+import type { Network, NetworkListener } from '../../src/engine/transport/network.ts';
 import { releasePayload } from '../../src/engine/transport/payloads.ts';
 import { createInlineLoader } from '../../src/jobs/host/inline-host.ts';
 import type { TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train/train.ts';
+import { readLiveBytes } from './garbage.ts';
 
-type OnMessage = (from: number, to: number, bytes: number) => void;
+export const phases = ['load', 'train', 'evaluate', 'save'] as const;
+export type Phase = (typeof phases)[number];
 
-function connectDirectly(onMessage: OnMessage): NonNullable<SimulatedRunOptions['connect']> {
-  return (listeners, time) => {
-    const queue: (() => void)[] = [];
-    const deliverAll = () => queue.splice(0).forEach((deliver) => deliver());
-    return listeners.map((_, rank) => ({
-      rank,
-      size: listeners.length,
-      canSend: () => true,
-      statistics: () => [],
-      send(to, { header, payload }) {
-        const encoded = encodeHeader(header);
-        onMessage(rank, to, frameBytes(encoded.length, payload.length));
-        if (queue.length === 0) time.scheduleAfter(0, 'packets', deliverAll);
-        queue.push(() => {
-          const decoded = decodeHeader(encoded);
-          if ('problem' in decoded) throw new Error(decoded.problem);
-          listeners[to]!.packet(rank, { header: decoded.value, payload });
-          releasePayload(payload);
-        });
-      },
-    }));
+/** One kind of packet of a program, or a collective between runs, which has no `program`. */
+type Source = { readonly phase: Phase; readonly program?: string; readonly kind: string };
+
+/** By rank: sent plus received. */
+type Traffic = Readonly<Record<'messages' | 'bytes', number[]>>;
+type OnMessage = (kind: string, from: number, to: number, bytes: number) => void;
+
+export class HostCounts {
+  /** Clocks of the training, by program. */
+  readonly clocks = new Map<string, number>();
+  /** By rank: the peak of the allocated shared memory, which includes the host's rows. */
+  readonly arenaBytes: Record<Phase, number[]>;
+  /** The peak of a host's live objects and buffers between runs. It is a mean, because the hosts share one heap. */
+  readonly heapBytes: Record<Phase, number> = { load: 0, train: 0, evaluate: 0, save: 0 };
+  readonly size: number;
+  readonly #sources = new Map<string, Source & Traffic>();
+
+  constructor(size: number) {
+    this.size = size;
+    const zeros = () => upTo(size).fill(0);
+    this.arenaBytes = { load: zeros(), train: zeros(), evaluate: zeros(), save: zeros() };
+  }
+
+  get sources(): readonly (Source & Traffic)[] {
+    return [...this.#sources.values()];
+  }
+
+  /** The program of the training that has the most clocks. */
+  get mainProgram(): string | undefined {
+    return [...this.clocks].sort(([, a], [, b]) => b - a)[0]?.[0];
+  }
+
+  /** The busiest host's messages in a clock of the main program. */
+  get messagesPerClock(): number {
+    const { mainProgram } = this;
+    if (mainProgram === undefined) return 0;
+    return Math.max(...this.sum('messages', 'train', mainProgram)) / this.clocks.get(mainProgram)!;
+  }
+
+  /** By rank. */
+  sum(field: keyof Traffic, phase?: Phase, program?: string): number[] {
+    const sources = this.sources.filter(
+      (each) => each.phase === (phase ?? each.phase) && each.program === (program ?? each.program),
+    );
+    return upTo(this.size).map((rank) => sumBy(sources, (source) => source[field][rank]!));
+  }
+
+  createCounter(origin: Omit<Source, 'kind'>): OnMessage {
+    const byKind: Record<string, Traffic> = {};
+    return (kind, from, to, length) => {
+      const { messages, bytes } = (byKind[kind] ??= this.#open({ ...origin, kind }));
+      for (const rank of [from, to]) {
+        messages[rank]! += 1;
+        bytes[rank]! += length;
+      }
+    };
+  }
+
+  #open(source: Source): Traffic {
+    const key = JSON.stringify(source);
+    if (!this.#sources.has(key)) {
+      const [messages, bytes] = [upTo(this.size).fill(0), upTo(this.size).fill(0)];
+      this.#sources.set(key, { ...source, messages, bytes });
+    }
+    return this.#sources.get(key)!;
+  }
+}
+
+/** The busiest host's count over the median host's. */
+export function computeImbalance(counts: readonly number[]): number {
+  const sorted = counts.toSorted((a, b) => b - a);
+  return sorted[0] === 0 ? 1 : sorted[0]! / sorted[sorted.length >> 1]!;
+}
+
+function createNetworks(
+  getListener: (rank: number) => NetworkListener,
+  { size, defer }: { readonly size: number; defer(deliver: () => void): void },
+  onMessage: OnMessage,
+): readonly Network[] {
+  const queue: (() => void)[] = [];
+  const deliverAll = () => queue.splice(0).forEach((deliver) => deliver());
+  return upTo(size).map((rank) => ({
+    rank,
+    size,
+    canSend: () => true,
+    statistics: () => [],
+    send(to, { header, payload }) {
+      const encoded = encodeHeader(header);
+      const { kind, name = kind } = header as { kind: string; name?: string };
+      onMessage(name, rank, to, frameBytes(encoded.length, payload.length));
+      if (queue.length === 0) defer(deliverAll);
+      queue.push(() => {
+        const decoded = decodeHeader(encoded);
+        if ('problem' in decoded) throw new Error(decoded.problem);
+        getListener(to).packet(rank, { header: decoded.value, payload });
+        releasePayload(payload);
+      });
+    },
+  }));
+}
+
+function connectRun(onMessage: OnMessage): NonNullable<SimulatedRunOptions['connect']> {
+  return (hosts, time) => {
+    const defer = (deliver: () => void) => time.scheduleAfter(0, 'packets', deliver);
+    return createNetworks((rank) => hosts[rank]!, { size: hosts.length, defer }, onMessage);
   };
+}
+
+/** The mailboxes' ends of the collectives between runs, by rank. */
+export function connectDispatchers(size: number, onMessage: OnMessage) {
+  const dispatchers: readonly PacketDispatcher[] = createNetworks(
+    (rank) => dispatchers[rank]!,
+    { size, defer: queueMicrotask },
+    onMessage,
+  ).map((network) => new PacketDispatcher(network, () => Promise.reject(new Error('no files'))));
+  return dispatchers;
+}
+
+/** Follows one host through the phases of its job. */
+function watchHost(host: JobHost, counts: HostCounts, allGather: World['allGather']) {
+  const { arena, world } = host;
+  const { rank } = world;
+  let phase: Phase = 'load';
+  const enter = (next: Phase) => {
+    const peaks = counts.arenaBytes[phase];
+    peaks[rank] = Math.max(peaks[rank]!, arena.mark() - arena.layout.arenaAt);
+    phase = next;
+  };
+  const { release } = arena;
+  arena.release = (mark) => {
+    enter(phase);
+    release(mark);
+  };
+  const watched: JobHost = {
+    ...host,
+    world: { ...world, allGather },
+    report() {
+      enter('train');
+      return () => Promise.resolve();
+    },
+    arrived: () => enter('evaluate'),
+    close() {
+      enter(phase);
+      return host.close();
+    },
+  };
+  const hooks = {
+    makeHost: () => watched,
+    // Before the training, the test set is compared with the training set.
+    onCanEndEarly: () => enter('evaluate'),
+    onTrained: () => Promise.resolve(enter('save')),
+  };
+  return { hooks, getPhase: () => phase };
 }
 
 /** Memories by rank, which jobs use one after the other. */
 const memories: WebAssembly.Memory[] = [];
 
-/** Trains on hosts of one thread. By rank: the results, and the bytes sent plus the bytes received. */
-export async function measureHostTraffic(job: TrainJob, size: number) {
-  const [bytes, threads] = [upTo(size).fill(0), upTo(size).fill(1)];
-  const onMessage: OnMessage = (from, to, length) => {
-    bytes[from]! += length;
-    bytes[to]! += length;
-  };
+export type MeasuredCluster = {
+  readonly hosts: number;
+  /** Of each host. Default: 1. */
+  readonly workers?: number;
+  /** The phases whose `heapBytes` to measure, at the cost of a garbage collection in each round. */
+  readonly heapPhases?: readonly Phase[];
+};
+
+/** Trains on simulated hosts. The results are by rank. */
+export async function measureHostTraffic(job: TrainJob, measured: MeasuredCluster) {
+  const { hosts: size, workers = 1, heapPhases = [] } = measured;
+  const [counts, threads] = [new HostCounts(size), upTo(size).fill(workers)];
   const [module, { signal }] = [compileKernels('release'), new AbortController()];
   setMaxListeners(0, signal);
   const hooks = { signal, onEvent: () => undefined };
   const cluster = { threads, faults: noFaults, transient: undefined, pushMs: 1, seed: 1 };
-  const options = {
-    ...cluster,
-    ...hooks,
-    module,
-    run: 1,
-    sending: job.sending ?? defaultSendOptions,
-    connect: connectDirectly(onMessage),
+  const sending = job.sending ?? defaultSendOptions;
+  const runAll = async (runs: readonly HostRun[]) => {
+    const [phase, source] = [watchers[0]!.getPhase(), runs[0]!.request.program];
+    const program = 'builtIn' in source ? source.builtIn : 'custom';
+    const connect = connectRun(counts.createCounter({ phase, program }));
+    const options = { ...cluster, ...hooks, module, run: 1, sending, connect };
+    const { results, virtual } = await simulateRun(options, runs);
+    if (phase === 'train') incrementCount(counts.clocks, program, virtual.clocks);
+    return results;
   };
   const hosts = createJobHosts({
     createTaskRunner: createInlineLoader,
     threads,
     module,
     memories: upTo(size).map((rank) => (memories[rank] ??= createMemory(limits.memoryBytes))),
-    onMessage,
-    runAll: async (runs) => (await simulateRun(options, runs)).results,
+    runAll,
   });
-  const train = { ...job, threads: 1, byWork: undefined, out: undefined };
-  const results = await awaitAllHosts(
-    hosts.map((host) => trainJob(train, { ...hooks, makeHost: () => host })),
+  const counters = new Map(phases.map((phase) => [phase, counts.createCounter({ phase })]));
+  const dispatchers = connectDispatchers(size, (name, from, to, bytes) =>
+    counters.get(watchers[from]!.getPhase())!(name.replace(/ [\d.]+$/, ''), from, to, bytes),
   );
-  return { results, bytes };
+  const idleBytes = heapPhases.length > 0 ? readLiveBytes() : 0;
+  let gathers = 0;
+  const sampleHeap = (phase: Phase) => {
+    if (++gathers % size !== 0 || !heapPhases.includes(phase)) return;
+    const bytes = (readLiveBytes() - idleBytes) / size;
+    counts.heapBytes[phase] = Math.max(counts.heapBytes[phase], bytes);
+  };
+  const watchers: readonly ReturnType<typeof watchHost>[] = hosts.map((host, rank) =>
+    watchHost(host, counts, (...gather) => {
+      sampleHeap(watchers[rank]!.getPhase());
+      return dispatchers[rank]!.gather(...gather);
+    }),
+  );
+  const train = { ...job, threads: workers, byWork: undefined, watched: true };
+  const jobs = watchers.map((watcher, rank) =>
+    trainJob(train, { ...hooks, ...watcher.hooks }).catch((error: unknown) => {
+      const fault = toFault(new SystemError('ERR_PEER_LOST', `rank ${rank} has failed`));
+      for (const dispatcher of dispatchers) dispatcher.lost(rank, fault);
+      throw error;
+    }),
+  );
+  return { results: await awaitAllHosts(jobs), counts };
 }

@@ -24,10 +24,11 @@ test('kmeans on 64 hosts: no host exceeds twice the mean traffic, and all get th
           .join(' ')}\n`,
     );
     writeFileSync(path, lines.join(''));
-    const { bytes, results } = await measureHostTraffic(
+    const { counts, results } = await measureHostTraffic(
       parseTrainJob(`kmeans ${path} --clusters 100 --passes 3`),
-      64,
+      { hosts: 64 },
     );
+    const bytes = counts.sum('bytes');
     const ratio = Math.max(...bytes) / (sumBy(bytes) / 64);
     assert.ok(ratio <= 2, `${ratio}`);
     assert.ok(results[0]!.clusters);
@@ -38,7 +39,7 @@ test('mf on more hosts than its data has blocks: every host takes part in the ro
   withFolder(async (folder) => {
     const path = writeRatings(folder, { ratings: 8000, users: 200, items: 800 });
     const job = parseTrainJob(`mf ${path} --solver sgd --n-components 64 --max-iter 6`);
-    const { bytes } = await measureHostTraffic(job, 11);
+    const bytes = (await measureHostTraffic(job, { hosts: 11 })).counts.sum('bytes');
     assert.ok(Math.min(...bytes) > sumBy(bytes) / 11 / 2, bytes.join(' '));
   }));
 

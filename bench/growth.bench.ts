@@ -1,0 +1,75 @@
+// How a host's messages, bytes and memory grow with the cluster, at a fixed share of the data. Hosts are simulated, so
+// the counts do not depend on the machine. test/jobs/simulation/growth.test.ts states their bounds.
+//
+//   --jobs A,B      of test/helpers/growth-jobs.ts; default: all
+//   --hosts 4,16    --workers 1    --rows 256    the hosts, and the workers and training rows of each
+//   --heap load     also measures the heap in these phases
+//   --sources       lists the traffic by program and collective
+//   --options="…"   further options of `train`
+import { parseArgs } from 'node:util';
+import { growthJobs, measureGrowthJob } from '../test/helpers/growth-jobs.ts';
+import { computeImbalance, phases, type HostCounts } from '../test/helpers/host-traffic.ts';
+import { digits, reportFailure, smoke, table } from './bench.ts';
+
+const { values } = parseArgs({
+  options: {
+    jobs: { type: 'string', default: smoke ? 'kmeans' : Object.keys(growthJobs).join() },
+    hosts: { type: 'string', default: smoke ? '4' : '4,16,64' },
+    workers: { type: 'string', default: '1' },
+    rows: { type: 'string', default: '256' },
+    heap: { type: 'string', default: '' },
+    options: { type: 'string', default: '' },
+    sources: { type: 'boolean' },
+    smoke: { type: 'boolean' },
+  },
+});
+const heapPhases = phases.filter((phase) => values.heap.split(',').includes(phase));
+const setup = { workers: +values.workers, rows: +values.rows, options: values.options };
+
+const trafficHeader = ['messages', 'kB', 'its rank', 'over the median'];
+const formatTraffic = (messages: readonly number[], bytes: readonly number[]) => [
+  digits(Math.max(...messages)),
+  digits(Math.max(...bytes) / 1000),
+  `${bytes.indexOf(Math.max(...bytes))}`,
+  digits(computeImbalance(bytes)),
+];
+
+function printPhases(name: string, all: readonly HostCounts[]): void {
+  const rows = phases.flatMap((phase) =>
+    all.map((counts) => {
+      const program = phase === 'train' ? counts.mainProgram : undefined;
+      const clocks = program && `${counts.clocks.get(program)} clocks of ${program}`;
+      return [
+        phase,
+        `${counts.size}`,
+        ...formatTraffic(counts.sum('messages', phase), counts.sum('bytes', phase)),
+        digits(Math.max(...counts.arenaBytes[phase]) / 1000),
+        heapPhases.includes(phase) ? digits(counts.heapBytes[phase] / 1000) : '-',
+        clocks ? `${digits(counts.messagesPerClock)} in ${clocks}` : '-',
+      ];
+    }),
+  );
+  const header = ['phase', 'hosts', ...trafficHeader, 'arena kB', 'heap kB', 'messages per clock'];
+  table(`${name}: the busiest host, sent plus received`, header, rows);
+}
+
+function printSources(name: string, { size, sources }: HostCounts): void {
+  const rows = sources.map(({ phase, program = 'between runs', kind, messages, bytes }) => [
+    `${phase}, ${program}: ${kind}`,
+    ...formatTraffic(messages, bytes),
+  ]);
+  table(`${name} on ${size} hosts, by source`, ['source', ...trafficHeader], rows);
+}
+
+for (const name of values.jobs.split(',')) {
+  await reportFailure(name, async () => {
+    if (!(name in growthJobs)) throw new Error(`the jobs are ${Object.keys(growthJobs).join()}`);
+    // Otherwise the heap would include the code that the first job loads.
+    if (heapPhases.length > 0) await measureGrowthJob(name, { ...setup, hosts: 2 });
+    const all: HostCounts[] = [];
+    for (const hosts of values.hosts.split(',').map(Number))
+      all.push((await measureGrowthJob(name, { ...setup, hosts, heapPhases })).counts);
+    printPhases(name, all);
+    if (values.sources) for (const counts of all) printSources(name, counts);
+  });
+}

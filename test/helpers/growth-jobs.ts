@@ -1,0 +1,158 @@
+// The jobs of the growth test and benchmark. Each host has the same share of the data, in part files, on any number of
+// hosts. Models have a fixed size, so a host's counts should not grow with the cluster.
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { limits } from '../../src/base/limits.ts';
+import { upTo } from '../../src/base/lists.ts';
+import { createPrng, type Prng } from '../../src/base/prng.ts';
+import { withFolder } from './command.ts';
+import { measureHostTraffic, type MeasuredCluster } from './host-traffic.ts';
+import { parseTrainJob } from './resumed.ts';
+
+type Format = {
+  readonly suffix: string;
+  readonly header?: string;
+  formatRow(prng: Prng, row: number): string;
+};
+
+const drawZipf = ({ uniform }: Prng, size: number) => Math.floor((size + 1) ** uniform()) - 1;
+const spell = (word: number) => `w${word}x`.replace(/\d/g, (digit) => 'abcdefghij'[+digit]!);
+
+const createDenseFormat = (toLabel: (score: number) => number): Format => ({
+  suffix: 'csv',
+  header: [...upTo(64).map((j) => `x${j}`), 'label'].join(),
+  formatRow({ below }) {
+    const cells = upTo(64).map(() => below(1000) / 100);
+    return [...cells, toLabel(cells[0]! + cells[1]! - cells[2]! + below(5))].join();
+  },
+});
+
+const formats = {
+  classes: createDenseFormat((score) => Number(score > 7)),
+  numbers: createDenseFormat((score) => Math.round(100 * score) / 100),
+  /** One-hot fields. Half are skewed, and half uniform, so that a few hosts already see most columns. */
+  clicks: {
+    suffix: 'libsvm',
+    formatRow(prng) {
+      const values = upTo(64).map((j) => (j % 2 ? prng.below(512) : drawZipf(prng, 512)));
+      const label = (values[0]! + Number(prng.below(5) === 0)) % 2;
+      return [label, ...values.map((value, j) => `${512 * j + value + 1}:1`)].join(' ');
+    },
+  },
+  /** A log with string categories. Every host adds new values of `device`. */
+  log: {
+    suffix: 'csv',
+    header: 'price,site,device,label',
+    formatRow(prng, row) {
+      const [price, site] = [prng.below(100), drawZipf(prng, 300)];
+      const device = row % 2 ? drawZipf(prng, 100) : 100 + (row >> 3);
+      return [price, spell(site), spell(device), Number(price + prng.below(50) > 70)].join();
+    },
+  },
+  /** Every host adds new users. A row is four ratings. */
+  ratings: {
+    suffix: 'csv',
+    header: 'user,item,rating',
+    formatRow: ({ below }, row) =>
+      upTo(4)
+        .map((j) => `${row >> 3},${32 * (4 * (row % 8) + j) + below(32)},${1 + below(5)}`)
+        .join('\n'),
+  },
+  texts: {
+    suffix: 'tsv',
+    header: 'label\ttext',
+    formatRow: ({ below }, row) =>
+      `${spell(row % 2)}\t${upTo(16)
+        .map(() => spell(500 * (row % 2) + below(1500)))
+        .join(' ')}`,
+  },
+} satisfies Record<string, Format>;
+
+/** By name: the model, the format of its data, and its options. */
+export const growthJobs: Readonly<Record<string, string>> = {
+  loader: 'naive-bayes classes',
+  'loader-strings': 'boosting log --n-estimators 1 --max-depth 2',
+  logistic: 'logistic classes --lambda 0.001 --max-iter 4',
+  'logistic-sparse': 'logistic clicks --lambda 0.001 --max-iter 3',
+  mlr: 'mlr classes --lambda 0.001 --max-iter 4',
+  'mlr-sgd': 'mlr classes --solver sgd --lambda 0.001 --max-iter 2',
+  lasso: 'lasso numbers --lambda 0.01',
+  'elastic-net': 'elastic-net numbers --lambda 0.01',
+  svm: 'svm classes --lambda 0.001 --max-iter 4',
+  svr: 'svr numbers --lambda 0.001 --max-iter 4',
+  boosting: 'boosting classes --n-estimators 4 --max-depth 4',
+  'random-forest': 'random-forest classes --n-estimators 64 --max-depth 4 --max-samples 256',
+  'extra-trees': 'extra-trees classes --n-estimators 64 --max-depth 2',
+  'decision-tree': 'decision-tree classes --max-depth 4',
+  'isolation-forest': 'isolation-forest numbers --n-estimators 16',
+  neighbours: 'neighbours classes --n-neighbors 3',
+  'neighbour-search': 'neighbour-search numbers --n-neighbors 3',
+  dbscan: 'dbscan numbers --eps 20',
+  'naive-bayes': 'naive-bayes clicks',
+  kmeans: 'kmeans numbers --n-clusters 100 --max-iter 8',
+  'gaussian-mixture': 'gaussian-mixture numbers --n-components 4 --max-iter 4',
+  pca: 'pca numbers --n-components 8 --max-iter 4',
+  'truncated-svd': 'truncated-svd clicks --n-components 2 --max-iter 3',
+  nmf: 'nmf classes --n-components 16 --max-iter 6',
+  'sparse-coding': 'sparse-coding numbers --atoms 16 --max-iter 1',
+  dml: 'dml classes --rank 16 --pairs 4000 --max-iter 2',
+  fm: 'fm clicks --n-components 8 --lambda 0.2 --max-iter 1',
+  mf: 'mf ratings --solver sgd --n-components 32 --max-iter 3',
+  'mf-als': 'mf ratings --solver als --n-components 16 --max-iter 3',
+  lda: 'lda texts --topics 16 --max-iter 3',
+  medlda: 'medlda texts --topics 16 --max-iter 3',
+  dnn: 'dnn classes --layers 128 --max-iter 2',
+  cnn: 'cnn classes --layers mean --max-iter 2',
+};
+
+export const partsPerHost = 2;
+
+/** A part depends only on its number and the seed. */
+function writeParts(
+  folder: string,
+  { suffix, header, formatRow }: Format,
+  { parts, rows, seed }: Readonly<Record<'parts' | 'rows' | 'seed', number>>,
+): string {
+  mkdirSync(folder);
+  for (const part of upTo(parts)) {
+    const prng = createPrng(seed, part);
+    const lines = upTo(rows).map((row) => `${formatRow(prng, part * rows + row)}\n`);
+    const name = `part-${String(part).padStart(5, '0')}.${suffix}`;
+    writeFileSync(join(folder, name), (header ? `${header}\n` : '') + lines.join(''));
+  }
+  return folder;
+}
+
+export type GrowthSetup = MeasuredCluster & {
+  /** Training rows of each host. Default: 256. */
+  readonly rows?: number;
+  /** Further options of `train`. */
+  readonly options?: string;
+};
+
+/** Trains, tests and saves a model, with a partition for each worker. */
+export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
+  withFolder(async (folder) => {
+    const { hosts, workers = 1, rows = 256, options = '' } = setup;
+    const [model, kind, ...words] = growthJobs[name]!.split(' ');
+    const format = formats[kind as keyof typeof formats];
+    const share = { parts: partsPerHost * hosts, rows: rows / partsPerHost, seed: 1 };
+    const data = writeParts(join(folder, 'rows'), format, share);
+    const test = writeParts(join(folder, 'held'), format, {
+      parts: hosts,
+      rows: rows / 4,
+      seed: 2,
+    });
+    const files = `${data} --test ${test} --out ${join(folder, 'model')}`;
+    const job = parseTrainJob(
+      `${model} ${files} ${words.join(' ')} --partitions ${hosts * workers} ${options}`,
+    );
+    const { chunkBytes } = limits;
+    // Small chunks give a part as many parse tasks as a large file has.
+    if (name.startsWith('loader')) Object.assign(limits, { chunkBytes: 2048 });
+    try {
+      return await measureHostTraffic(job, setup);
+    } finally {
+      Object.assign(limits, { chunkBytes });
+    }
+  });
