@@ -7,13 +7,29 @@
 // corrections: bit i adds 1 to value i, bit 4 + i subtracts 1.
 import { STORAGE_U8 } from '../data';
 
+/** Converts lane 0. Scalar conversions between f32 and f64 wait for their output register, and take several times as long. */
+// @ts-ignore: decorator
+@inline
+function convertOne(x: v128, shift: usize, factor: usize): v128 {
+  return f32x4.demote_f64x2_zero(f64x2.mul(v128.load64_zero(factor), f64x2.sub(f64x2.promote_low_f32x4(x), v128.load64_zero(shift))));
+}
+
+// @ts-ignore: decorator
+@inline
+function convertFour(x: v128, shifts: usize, factors: usize): v128 {
+  return joinHalves(
+    f64x2.mul(v128.load(factors), f64x2.sub(f64x2.promote_low_f32x4(x), v128.load(shifts))),
+    f64x2.mul(v128.load(factors, 16), f64x2.sub(upperHalf(x), v128.load(shifts, 16))),
+  );
+}
+
 /** Converts the values of n entries of sparse rows. `out` may be `value`. */
 export function entries_standardize(
   n: i32, index: usize, value: usize, shifts: usize, factors: usize, out: usize,
 ): void {
   for (let i: usize = 0; i < <usize>n << 2; i += 4) {
     const j = <usize>load<u32>(index + i) << 3;
-    store<f32>(out + i, <f32>(load<f64>(factors + j) * (<f64>load<f32>(value + i) - load<f64>(shifts + j))));
+    v128.store32_lane(out + i, convertOne(v128.load32_zero(value + i), shifts + j, factors + j), 0);
   }
 }
 
@@ -26,12 +42,20 @@ export function rows_standardize(
   outStride: i32, out: usize,
 ): void {
   const bytes = storage == STORAGE_U8 ? <usize>stride : <usize>stride << 2;
+  const scales = f32x4.splat(scale);
   for (let i = 0; i < rows; i++) {
-    for (let j: usize = 0; j < <usize>d; j++) {
-      const value = storage == STORAGE_U8 ? <f32>load<u8>(x + j) : load<f32>(x + (j << 2));
-      store<f32>(out + (j << 2), <f32>(load<f64>(factors + (j << 3)) * (<f64>(scale * value) - load<f64>(shifts + (j << 3)))));
+    let j: usize = 0;
+    for (; j + 4 <= <usize>d; j += 4) {
+      const values = storage == STORAGE_U8
+        ? f32x4.convert_i32x4_s(i32x4.extend_low_i16x8_u(i16x8.extend_low_i8x16_u(v128.load32_zero(x + j))))
+        : v128.load(x + (j << 2));
+      v128.store(out + (j << 2), convertFour(f32x4.mul(scales, values), shifts + (j << 3), factors + (j << 3)));
     }
-    for (let j = <usize>d; j < <usize>outStride; j++) store<f32>(out + (j << 2), 0);
+    for (; j < <usize>d; j++) {
+      const value = storage == STORAGE_U8 ? f32x4.convert_i32x4_s(i32x4.splat(load<u8>(x + j))) : v128.load32_zero(x + (j << 2));
+      v128.store32_lane(out + (j << 2), convertOne(f32x4.mul(scales, value), shifts + (j << 3), factors + (j << 3)), 0);
+    }
+    for (; j < <usize>outStride; j++) store<f32>(out + (j << 2), 0);
     x += bytes;
     out += <usize>outStride << 2;
   }
@@ -77,10 +101,7 @@ export function rows_standardize_reversibly(
   let j: usize = 0;
   for (let i = 0; i < n; i += 4) {
     const original = v128.load(x);
-    const y = joinHalves(
-      f64x2.mul(v128.load(factors + j), f64x2.sub(f64x2.promote_low_f32x4(original), v128.load(shifts + j))),
-      f64x2.mul(v128.load(factors + j, 16), f64x2.sub(upperHalf(original), v128.load(shifts + j, 16))),
-    );
+    const y = convertFour(original, shifts + j, factors + j);
     const error = i32x4.sub(original, invert(y, shifts + j, inverses + j));
     if (v128.any_true(i32x4.gt_u(i32x4.abs(error), one))) return i;
     store<u8>(corrections++, i32x4.bitmask(i32x4.neg(error)) | (i32x4.bitmask(error) << 4));

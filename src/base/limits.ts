@@ -226,6 +226,8 @@ export const limits = {
   documentEntriesMax: 2_097_152,
   /** Distinct words of texts, before rare ones are left out. */
   wordsMax: 2_097_152,
+  /** Rows, ratings or documents of a data set, over all hosts: kernels and stored models number them as i32. */
+  rowsMax: 2 ** 31 - 1,
   /** Columns of a data set: indices are i32 and tables address rows × columns in 4 GiB. */
   columnsMax: 100_000_000,
   /** Columns of a Parquet or NumPy file that is read as typed columns. A wider one is converted to text first. */

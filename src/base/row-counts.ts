@@ -2,6 +2,7 @@
 // lines of a text or the metadata of a typed table; the rows that the hosts hold or write; and the rules that skip rows.
 import { SystemError } from './errors.ts';
 import { sumBy } from './lists.ts';
+import { limits } from './limits.ts';
 
 const reasonTexts = {
   missingLabel: 'missing label',
@@ -86,5 +87,15 @@ export function checkRowCounts(path: string, counts: RowCounts, used: number): R
   throw new SystemError(
     'ERR_INTERNAL',
     `${rule}\nif the input changed during the run, start again`,
+  );
+}
+
+/** @throws ERR_LIMIT if a data set has more rows than can be numbered */
+export function checkRowLimit(path: string, rows: number): void {
+  if (rows <= limits.rowsMax) return;
+  const rule = `a data set has at most ${formatCount(limits.rowsMax)} rows, on all hosts together`;
+  throw new SystemError(
+    'ERR_LIMIT',
+    `${path}: ${rule}; found ${formatCount(rows)}\npass fewer files at a time`,
   );
 }

@@ -31,6 +31,7 @@ import { checkOffsetFormat, findLostDigits, subtractsOffsets } from './load/roun
 import type { ColumnTable } from './columns/store.ts';
 import { listOffsets } from './offsets/saved.ts';
 import { checkLoadedRows } from './load/shares.ts';
+import { checkRowLimit } from '../base/row-counts.ts';
 
 export type { LoadHost, LoadOptions } from './load/session.ts';
 export type { Column, ColumnBatch } from './columns/batch.ts';
@@ -221,6 +222,10 @@ function clearSavedWeights({ arena }: Session, samples: LoadedSamples, options: 
   return clearWeightColumn(arena, { ...samples, ...moved }, moved);
 }
 
+/** The rows that a typed table declares. Those of a text are known only when it has been parsed. */
+const countDeclaredRows = ({ typed }: Probe): number =>
+  sumBy(typed?.chunks ?? [], ({ first, last }) => last - first);
+
 async function readSamples(
   session: Session,
   paths: readonly string[],
@@ -250,6 +255,7 @@ async function readSamples(
   });
   const [first] = probes;
   requireFormat(first.format, FORMATS, 'samples');
+  checkRowLimit(first.path, sumBy(probes, countDeclaredRows));
   session.setTotalBytes(sumBy(probes, ({ bytes }) => bytes));
   const complete = addDefaultTextColumn(checkGroup(session, first, options), first);
   checkSpillSupported(first, first.format, options);

@@ -17,7 +17,7 @@ import {
 import type { Session } from './session.ts';
 import { isFailedParse } from './shared-tasks.ts';
 import { maxBy, sumBy } from '../../base/lists.ts';
-import { checkRowCounts, type RowCounts } from '../../base/row-counts.ts';
+import { checkRowLimit, checkRowCounts, type RowCounts } from '../../base/row-counts.ts';
 
 /** The range of rows that this host holds, out of `rows` in total. */
 export function localRowRange(session: Session, rows: number): Range {
@@ -44,6 +44,7 @@ export async function checkLoadedRows(
   counts: RowCounts,
   blockRows: number,
 ): Promise<void> {
+  checkRowLimit(path, counts.used);
   checkRowCounts(path, counts, counts.used);
   checkRowCounts(path, counts, sumBy(await gatherShards(session, blockRows)));
 }

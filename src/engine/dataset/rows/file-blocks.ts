@@ -95,13 +95,13 @@ function planCopy({ i32 }: Arena, layout: Layout, block: SampleBlock, at: number
 
 /** Copies the values of a block to memory, and returns the relocated block. */
 function loadBlock(
-  { u8 }: Arena,
+  { copy }: Arena,
   file: SpillIo,
   { relocated, arrays }: ReturnType<typeof planCopy>,
 ): SampleBlock {
   for (const { source, address, bytes } of arrays) {
     if (isInFile(source)) file.read({ fileOffset: toFileOffset(source), address, bytes });
-    else u8.copyWithin(address, source, source + bytes);
+    else copy(address, source, bytes);
   }
   return relocated;
 }

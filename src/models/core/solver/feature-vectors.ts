@@ -96,8 +96,8 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
     return this.#drivers.get(ctx)!;
   }
 
-  /** The driver's part of the vectors. */
-  view(ctx: S['Driver']): Shard<Name> {
+  /** The driver's part of the vectors. A worker sees each as a row task has last read it. */
+  view(ctx: S['Driver'] | S['Worker']): Shard<Name> {
     return this.#viewWhole(ctx).shard;
   }
 

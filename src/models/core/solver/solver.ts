@@ -31,7 +31,7 @@ import type {
 } from '../../../engine/program/program.ts';
 import { stepwise, type StepState } from '../../../engine/program/steps.ts';
 import { assignPartitions, rangeItems } from '../parallel/phases.ts';
-import { unpackBytes } from '../parallel/rows.ts';
+import { localSamples, unpackBytes } from '../parallel/rows.ts';
 import { countSmallPartitions } from '../parallel/small-data.ts';
 import { countEntries } from '../train/run.ts';
 import { allocateArray, u8, type Arrays, type Layout, type TypedArray } from './buffers.ts';
@@ -207,14 +207,16 @@ export class Solver<
     return Object.assign(Object.create(ctx) as Ctx, scope);
   }
 
-  /** `directory`: memory for the index of all rows. Without it, rows are indexed while they are scanned. */
+  /** `directory`: memory for the index of this host's rows. Without it, rows are indexed while they are scanned. */
   #extendWorker(ctx: TypedPushContext<Options, unknown, Layout>, directory?: number) {
     const scope = this.#extend(ctx);
     const { data, shape } = scope;
     const grain = this.#definition.chunkRows?.(shape) ?? countChunkRows(data);
     const length = this.#definition.workBytes?.(shape) ?? unpackBytes(data, 0);
     const reader =
-      directory === undefined ? undefined : createRowReader(ctx, data, { directory, grain });
+      directory === undefined
+        ? undefined
+        : createRowReader(ctx, data, { directory: directory - data.first * 16, grain });
     const worker = Object.assign(scope, { reader, work: allocateArray(ctx, u8(length)) });
     let visitor: RowVisitor | undefined;
     const visit: RowVisitor = (range, use) => {
@@ -436,7 +438,7 @@ export class Solver<
       deltaBytes: () => 0,
       buffers: (setup: Setup<Options>) => ({
         ...this.#layOut(setup),
-        directory: u8(rowIndexBytes(setup.data as Samples)),
+        directory: u8(rowIndexBytes(localSamples(setup.data as Samples))),
       }),
       pieces: ({ partitions }) => Object.fromEntries(pieces.map((piece) => [piece, partitions])),
       start: (): WorkerState => ({}),

@@ -98,6 +98,9 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
   const { classes, problems, outputs } = countOutputs(data, loss);
   const width = classes === 1 ? 1 : align(classes, 2);
   const rowEntries = countEntries(data) / Math.max(1, rows);
+  const hasMultipliers = hasMargin(loss) && alpha === 0;
+  // Squares and a softmax rarely need a line search.
+  const probesScores = loss.kind !== 'softmax' && !isQuadratic(loss);
   return {
     data,
     rows,
@@ -119,9 +122,10 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
       !data.spill &&
       !isSharded &&
       countEntries(data) <= 2 * matrixCells.max,
-    hasMultipliers: hasMargin(loss) && alpha === 0,
-    /** Squares and a softmax rarely need a line search. Out of core, only the latest scores are kept. */
-    scoreCopies: loss.kind === 'softmax' || isQuadratic(loss) ? 0 : data.spill ? 1 : 2,
+    hasMultipliers,
+    probesScores,
+    /** Out of core, scores are recomputed. Multipliers need the latest ones, and so do shards, which send one vector a task. */
+    scoreCopies: !probesScores ? 0 : data.spill ? Number(hasMultipliers || isSharded) : 2,
     solutions: Math.max(problems, path),
     /** A chunk stays in the cache between its two products. */
     chunkRows: align(Math.ceil(2 ** 18 / (rowEntries + 16 * width + 32)), 4),

@@ -71,21 +71,21 @@ export function* searchLine(run: Run): Steps<number> {
     const penalty = point.value - point.smoothed + l2 * step * (cross + (step * squares) / 2);
     return { step, value: rows.value + penalty, slope: rows.slope + l2 * (cross + step * squares) };
   }
-  const keepsScores = ctx.shape.scoreCopies > 0;
+  const { probesScores } = ctx.shape;
   let trial = yield* moveTo(run, 1);
   if (isFlat(trial, flatness.full)) return 1;
   let [low, high, wasShort]: [Trial, (Trial | undefined)?, (boolean | undefined)?] = [start];
-  for (let i = 0; !isFlat(trial, keepsScores ? flatness.searched : flatness.full); i++) {
+  for (let i = 0; !isFlat(trial, probesScores ? flatness.searched : flatness.full); i++) {
     const isShort = trial.slope < 0;
     if (isShort) low = trial;
     else high = trial;
     if (i === maxTrials || low.step > (1 - 1e-9) * (high?.step ?? Infinity))
       return (yield* moveTo(run, low.step)).step;
     const step = proposeStep(start, low, high, isShort === wasShort);
-    trial = yield* keepsScores ? probe(step) : moveTo(run, step);
+    trial = yield* probesScores ? probe(step) : moveTo(run, step);
     wasShort = isShort;
   }
-  if (keepsScores) yield* moveTo(run, trial.step);
+  if (probesScores) yield* moveTo(run, trial.step);
   return trial.step;
 }
 

@@ -221,9 +221,9 @@ export const sumMoments = vectors.rowTask(
 
 type Probe = [loss: LossArguments, step: number];
 
-/** The earlier scores are recomputed from the weights `start` if they were not kept. */
+/** Scores that were not kept are recomputed: the earlier ones from `start`, the latest from the weights that were last sent. */
 function probeRows(ctx: Worker, rows: Rows, [loss, step]: Probe, start?: RowVectors) {
-  const [{ arena, kernels }, { width }] = [ctx, ctx.shape];
+  const [{ arena, kernels }, { width, scoreCopies }] = [ctx, ctx.shape];
   const { Z, U, H, change, sums } = getMemory(ctx);
   let slope = 0;
   sums.fill(0);
@@ -232,7 +232,9 @@ function probeRows(ctx: Worker, rows: Rows, [loss, step]: Probe, start?: RowVect
     const { scores, previous, multipliers } = locateRow(ctx, rows, chunk.row);
     if (start === undefined) arena.copy(Z, previous, cells * 8);
     else callKernel(ctx, 'rows_multiply', { d: start.d, width, V: start.input, Z }, chunk);
-    arena.copy(change, scores, cells * 8);
+    if (scoreCopies > 0) arena.copy(change, scores, cells * 8);
+    else
+      callKernel(ctx, 'rows_multiply', { width, V: vectors.view(ctx).weights, Z: change }, chunk);
     kernels.f64_axpy(cells, -1, Z, change);
     kernels.f64_axpy(cells, step, change, Z);
     evaluateScores(ctx, chunk, loss, { Z, H, multipliers });
