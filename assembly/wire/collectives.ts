@@ -14,6 +14,16 @@ export function i64_add(n: i32, x: usize, y: usize): void {
   if (n & 1) store<i64>(y, load<i64>(y) + load<i64>(x));
 }
 
+/** y ← max(y, x), i32 */
+export function i32_max(n: i32, x: usize, y: usize): void {
+  for (const end = x + (<usize>n << 2); x < end; x += 4, y += 4) store<i32>(y, max(load<i32>(y), load<i32>(x)));
+}
+
+/** y ← y | x, 32-bit words */
+export function words_or(n: i32, x: usize, y: usize): void {
+  for (const end = x + (<usize>n << 2); x < end; x += 4, y += 4) store<u32>(y, load<u32>(y) | load<u32>(x));
+}
+
 /** Bytes of a bitmap of n bits, in whole 32-bit words. */
 @inline function bitmapBytes(n: i32): usize {
   return <usize>((n + 31) >>> 5) << 2;

@@ -2,7 +2,7 @@
 // source: `width` f64. A step is a pair of slot numbers (a, b), i32.
 //
 // The sources are the leaves of a binary tree in postfix order: after a source is pushed on a stack, the top two entries
-// are merged `merges` times. `marks` is as in owners.ts, and `owned` is the bitmap of one owner's elements.
+// are merged `merges` times. `marks` has a bitmap for each partition, and words [first, last) belong to one owner.
 import { loadMarks } from './owners';
 
 /** Bytes of a stack entry: a mask, and a slot number for each of its bits. */
@@ -54,15 +54,13 @@ function loadSourceMarks(words: i32, stride: i32, word: i32, source: usize, mark
 /** Advances each source's next slot past its elements in words [first, last). Returns how many elements some source has. */
 @binding
 export function scatter_count(
-  first: i32, last: i32, words: i32, stride: i32, n: i32, marks: usize, owned: usize, sources: usize,
+  first: i32, last: i32, words: i32, stride: i32, n: i32, marks: usize, sources: usize,
 ): i32 {
   let count = 0;
   for (let word = first; word < last; word++) {
-    const mask = load<u32>(owned + (<usize>word << 2));
-    if (!mask) continue;
     let any: u32 = 0;
     for (let source = sources, end = sources + <usize>n * offsetof<ScatterSource>(); source < end; source += offsetof<ScatterSource>()) {
-      const used = mask & loadSourceMarks(words, stride, word, source, marks);
+      const used = loadSourceMarks(words, stride, word, source, marks);
       sourceAt(source).nextSlot = sourceAt(source).nextSlot + popcnt(used);
       any |= used;
     }
@@ -98,17 +96,15 @@ function mergeEntries(right: usize, steps: usize): usize {
  */
 @binding
 export function scatter_plan(
-  first: i32, last: i32, words: i32, stride: i32, n: i32, isCompact: i32, marks: usize, owned: usize, sources: usize,
+  first: i32, last: i32, words: i32, stride: i32, n: i32, isCompact: i32, marks: usize, sources: usize,
   state: usize,
 ): void {
   const stack = state + offsetof<ScatterState>();
   let merges = stateAt(state).merges, results = stateAt(state).results, position = stateAt(state).position;
   for (let word = first; word < last; word++) {
-    const mask = load<u32>(owned + (<usize>word << 2));
-    if (!mask) continue;
     let top = stack - ENTRY;
     for (let source = sources, end = sources + <usize>n * offsetof<ScatterSource>(); source < end; source += offsetof<ScatterSource>()) {
-      const used = mask & loadSourceMarks(words, stride, word, source, marks);
+      const used = loadSourceMarks(words, stride, word, source, marks);
       let slot = sourceAt(source).nextSlot;
       top += ENTRY;
       store<u32>(top, used);
@@ -117,7 +113,7 @@ export function scatter_plan(
       for (let k = sourceAt(source).merges; k > 0; k--, top -= ENTRY) merges = mergeEntries(top, merges);
     }
     if (!results) continue;
-    const present = load<u32>(stack), counted = isCompact ? present : mask;
+    const present = load<u32>(stack), counted = isCompact ? present : u32.MAX_VALUE;
     for (let bits = present; bits; bits &= bits - 1, results += 8) {
       store<i32>(results, position + popcnt(counted & ~bits & (bits - 1)));
       store<i32>(results, load<i32>(stack + (<usize>ctz(bits) << 2), 4), 4);

@@ -178,6 +178,8 @@ export const limits = {
   saveBatchBytes: 4 * MiB,
   /** A host sends and receives about this many bytes in one round of a shuffle. */
   shuffleRoundBytes: 8 * MiB,
+  /** On many hosts, a message up to this size is bundled and relayed: copying it again costs less than sending it alone. */
+  relayedBytesMax: 8 * KiB,
   /** A broadcast takes a tree if that saves rank 0 this many bytes: half a millisecond at 1 Gbit/s, or about ten hops. */
   broadcastSavedBytesMin: 64 * 1024,
   /** Unacknowledged packets in that tree: enough for every level of `hostsMax` hosts to be busy. */

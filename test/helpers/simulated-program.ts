@@ -13,10 +13,9 @@ import { formatMessage } from '../../src/base/message.ts';
 
 const module = compileKernels('release');
 const pages = memoryBytesFor(3, 64 * 2 ** 20) / 65_536;
-const memories = Array.from(
-  { length: 8 },
-  () => new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true }),
-);
+const memories: WebAssembly.Memory[] = [];
+const getMemory = (rank: number) =>
+  (memories[rank] ??= new WebAssembly.Memory({ initial: pages, maximum: pages, shared: true }));
 
 type Cluster = {
   threads: readonly number[];
@@ -38,7 +37,7 @@ export function createProgramSimulator<Options>(name: string, program: AnyProgra
           module,
           time,
           request: request(name, options, { partitions }),
-          memory: memories[rank]!,
+          memory: getMemory(rank),
           slowdowns: [],
           place: { rank, size, run: 1, threads, sending: defaultSendOptions },
           pushMs: (worker, clock) => 1 + ((seed + 3 * rank + 5 * worker + 7 * clock) % 11),
@@ -51,7 +50,17 @@ export function createProgramSimulator<Options>(name: string, program: AnyProgra
     const sent = endpoints.map((endpoint) =>
       endpoint.statistics().reduce((sum, { bytesSent }) => sum + bytesSent, 0),
     );
-    return { fault: findFault(), isFinished: hosts.every(({ finished }) => finished), sent };
+    const messages = endpoints.map((endpoint) =>
+      endpoint.statistics().reduce((sum, link) => sum + link.packetsSent + link.packetsReceived, 0),
+    );
+    const allocated = hosts.map(({ arena }) => arena.mark());
+    return {
+      fault: findFault(),
+      isFinished: hosts.every(({ finished }) => finished),
+      sent,
+      messages,
+      allocated,
+    };
   }
 
   function succeed(options: Options, cluster: Cluster): number {

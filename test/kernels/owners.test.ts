@@ -20,6 +20,28 @@ function drawn(columns: number, partitions: number) {
   return { all, used, words, marks, owned };
 }
 
+/** Claims and counts the columns of all partitions, in two calls each, as for long bitmaps. */
+function claimAll(lab, { at, words, partitions }) {
+  const [used, before] = [lab.output(new Int32Array(words)), lab.output(words * 4)];
+  const bitmaps = Array.from({ length: partitions }, (_, p) => at + p * words * 4);
+  for (const bitmap of bitmaps) lab.kernels.words_or(words, bitmap, used);
+  const count = lab.kernels.occurring_count(words, used, before);
+  const [table, other] = [0, 1].map(() => lab.output(new Int32Array(count)));
+  const halves = [
+    [0, words >> 1],
+    [words >> 1, words],
+  ];
+  for (const half of halves)
+    bitmaps.forEach((bitmap, p) =>
+      lab.kernels.owners_claim(...half, partitions, p, bitmap, used, before, p % 2 ? other : table),
+    );
+  lab.kernels.i32_max(count, other, table);
+  const taken = lab.output(new Int32Array(partitions));
+  for (const half of halves)
+    lab.kernels.owners_count(...half, partitions, used, before, table, taken);
+  return { elements: [used, before, table], count, halves, counts: lab.i32(taken, partitions) };
+}
+
 onEveryBuild('columns are counted and grouped by their owning partition', (lab) => {
   for (const [columns, partitions] of [
     [1, 1],
@@ -32,24 +54,32 @@ onEveryBuild('columns are counted and grouped by their owning partition', (lab) 
       lab.reset();
       const what = `${columns} columns, partition ${own} of ${partitions}`;
       const at = lab.input(marks);
-      const taken = lab.output(new Int32Array(partitions));
-      // In two calls, as for long bitmaps.
-      const half = words >> 1;
-      lab.kernels.owners_count(0, half, words, partitions, own, at, taken);
-      lab.kernels.owners_count(half, words, words, partitions, own, at, taken);
-      const counts = Int32Array.from(all, (p) => owned(own, p).length);
-      same(lab.i32(taken, partitions), counts, what);
+      const { elements, count, halves, counts } = claimAll(lab, { at, words, partitions });
+      same(
+        counts,
+        Int32Array.from(all, (p) => owned(p, p).length),
+        what,
+      );
 
-      const owners = [own, ...all.filter((p) => p !== own)];
-      const placed = owners.flatMap((p) => owned(own, p));
-      const findStart = (p: number) =>
-        owners.slice(0, owners.indexOf(p)).reduce((sum, before) => sum + counts[before]!, 0);
-      const next = lab.output(Int32Array.from(all, findStart));
-      const ids = owned(own, own);
+      lab.kernels.owners_sort(
+        count,
+        elements[2],
+        lab.output(Int32Array.from(all, (p) => 32 * words * p)),
+      );
+      const [sorted, sortedBefore] = [0, 1].map(() => lab.output(new Int32Array(marks.length)));
+      const inputs = [at + own * words * 4, ...elements, sorted];
+      for (const half of halves) lab.kernels.owners_permute(...half, ...inputs);
+      lab.kernels.occurring_count(marks.length, sorted, sortedBefore);
+      const placed = [own, ...all.filter((p) => p !== own)].flatMap((p) => owned(own, p));
+      const [ids, firstOwned] = [
+        owned(own, own),
+        all.slice(0, own).flatMap((p) => owned(own, p)).length,
+      ];
       const [places, out] = [lab.output(placed.length * 4), lab.output(ids.length * 4)];
-      const later = places + used[own]!.filter((j) => j < half * 32).length * 4;
-      lab.kernels.owners_place(0, half, words, partitions, own, at, next, places, out);
-      lab.kernels.owners_place(half, words, words, partitions, own, at, next, later, out);
+      for (const half of halves) {
+        const to = places + used[own]!.filter((j) => j < half[0] * 32).length * 4;
+        lab.kernels.owners_place(...half, firstOwned, ids.length, ...inputs, sortedBefore, to, out);
+      }
       const wanted = Int32Array.from(used[own]!, (j) => placed.indexOf(j));
       same(lab.i32(places, placed.length), wanted, `${what}: places`);
       same(lab.i32(out, ids.length), Int32Array.from(ids), `${what}: ids`);
@@ -77,9 +107,8 @@ onEveryBuild('columns are counted and grouped by their owning partition', (lab) 
 });
 
 onEveryBuild('columns used by all partitions are assigned to owners evenly', (lab) => {
-  const [marks, taken] = [lab.input(new Int32Array(4 * 8).fill(-1)), lab.output(new Int32Array(4))];
-  lab.kernels.owners_count(0, 8, 8, 4, 2, marks, taken);
-  assert.equal([...lab.i32(taken, 4)], [64, 64, 64, 64]);
+  const at = lab.input(new Int32Array(4 * 8).fill(-1));
+  assert.equal([...claimAll(lab, { at, words: 8, partitions: 4 }).counts], [64, 64, 64, 64]);
 });
 
 onEveryBuild(

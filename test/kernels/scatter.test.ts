@@ -6,26 +6,25 @@ import { onEveryBuild } from '../helpers/lab.ts';
 onEveryBuild(
   'scatter_count and scatter_plan plan tree-ordered sums of the owned elements',
   (lab) => {
-    // Source c has partitions 2 and 3. Element 2 is not owned, and no source has element 3.
-    const marks = lab.input(Int32Array.of(0b00101, 0, 0b10011, 0, 0b10000, 0, 0b00001, 1));
-    const owned = lab.input(Int32Array.of(0b11011, 1));
+    // Source c has partitions 2 and 3. No source has elements 2 and 3.
+    const marks = lab.input(Int32Array.of(0b00001, 0, 0b10011, 0, 0b10000, 0, 0b00001, 1));
     const listSources = () => lab.output(Int32Array.of(0, 1, 0, 10, 1, 2, 1, 20, 2, 4, 1, 30));
     const counted = listSources();
-    assert.is(lab.kernels.scatter_count(0, 2, 2, 1, 3, marks, owned, counted), 4);
+    assert.is(lab.kernels.scatter_count(0, 2, 2, 1, 3, marks, counted), 4);
     assert.equal(
       [...lab.i32(counted, 12)].filter((_, i) => i % 4 === 3),
       [11, 23, 33],
     );
     for (const [isCompact, positions] of [
       [1, [5, 6, 7, 8]],
-      [0, [5, 6, 8, 9]],
+      [0, [5, 6, 9, 37]],
     ] as const) {
       const [merges, results, sources] = [lab.output(3 * 8), lab.output(4 * 8), listSources()];
       const initial = new Int32Array(4 + 2 * 33);
       initial.set([merges, results, 5]);
       const state = lab.output(initial);
       for (const word of [0, 1])
-        lab.kernels.scatter_plan(word, word + 1, 2, 1, 3, isCompact, marks, owned, sources, state);
+        lab.kernels.scatter_plan(word, word + 1, 2, 1, 3, isCompact, marks, sources, state);
       assert.equal([...lab.i32(merges, 6)], [10, 20, 10, 30, 22, 31]);
       assert.equal(
         [...lab.i32(results, 8)],

@@ -1,7 +1,7 @@
 // An exchange that compresses its messages without loss. A message is encoded only if that makes it shorter, and the
 // receiver recognizes the encoding by the shorter length.
 import { align } from '../memory/address.ts';
-import type { Group, Transfer } from './group.ts';
+import type { Group, Messages, Transfer } from './group.ts';
 
 type Memory = Pick<Group<unknown>, 'arena' | 'kernels'>;
 
@@ -29,8 +29,6 @@ export const integerCodec: Codec = {
 /** Upper bound of what a codec writes. */
 const countPackedBytes = ({ bytes }: Transfer) => align(bytes + bytes / 32 + 4, 16);
 
-type Messages = Readonly<Record<'sends' | 'receives', readonly Transfer[]>>;
-
 /** Every receive must have the exact size of its message. */
 function* exchangeEncoded<Wait>(
   group: Group<Wait>,
@@ -38,7 +36,8 @@ function* exchangeEncoded<Wait>(
   codec: Codec,
 ): Generator<Wait, void> {
   // An all-gather sends the same bytes to every host.
-  const distinct = new Map(sends.map((send) => [send.at, send]));
+  const toKey = ({ at, bytes }: Transfer) => `${at} ${bytes}`;
+  const distinct = new Map(sends.map((send) => [toKey(send), send]));
   const all = [...distinct.values(), ...receives];
   let next = group.reserve(
     'packed',
@@ -53,11 +52,11 @@ function* exchangeEncoded<Wait>(
     if (send.bytes % 4 !== 0) continue;
     const at = stage(send);
     const bytes = codec.pack(group, send, at);
-    if (bytes < send.bytes) distinct.set(send.at, { host: send.host, at, bytes });
+    if (bytes < send.bytes) distinct.set(toKey(send), { host: send.host, at, bytes });
   }
   const staged = receives.map((own) => ({ host: own.host, at: stage(own), bytes: own.bytes }));
   const encoded = sends.map((send) => {
-    const { at, bytes } = distinct.get(send.at)!;
+    const { at, bytes } = distinct.get(toKey(send))!;
     return { host: send.host, at, bytes };
   });
   const sizes = yield* group.exchange(encoded, staged);
@@ -69,7 +68,7 @@ function* exchangeEncoded<Wait>(
 
 const dropEmpty = (transfers: readonly Transfer[]) => transfers.filter(({ bytes }) => bytes > 0);
 
-/** Exchanges messages whose sizes both sides know. Empty ones are not sent. Sends from one address have one size. */
+/** Exchanges messages whose sizes both sides know. Empty ones are not sent. */
 export function* exchangeKnownSizes<Wait>(
   group: Group<Wait>,
   messages: Messages,

@@ -1,26 +1,31 @@
-// All-gather and all-to-all. Each host sends directly to every other, in one step.
+// All-gather, in levels (levels.ts), and all-to-all, in which each host sends directly to every other.
 import { SystemError } from '../../base/errors.ts';
 import { listPeers, type Group } from './group.ts';
+import { listReceives, type Route } from './levels.ts';
 import type { AllToAll, Gather } from './operations.ts';
 import { sparseCodec } from './compression.ts';
 import { exchangeKnownSizes } from '#node/engine/collectives/compression';
 
-export function* allGather<Wait>(
+function* gatherAsLeader<Wait>(
   group: Group<Wait>,
   { at, shards, sparse }: Gather,
 ): Generator<Wait, void> {
-  if (group.hosts.length === 1) return;
-  yield* group.runOnLeader(() => {
-    const locate = (host: number, shard: number) => ({
-      host,
-      at: at + shards[shard]!,
-      bytes: shards[shard + 1]! - shards[shard]!,
-    });
-    const peers = listPeers(group);
-    const sends = peers.map((host) => locate(host, group.rank));
-    const receives = peers.map((host) => locate(host, host));
-    return exchangeKnownSizes(group, { sends, receives }, sparse ? sparseCodec : undefined);
-  });
+  const locate = (routes: readonly Route[]) =>
+    routes
+      .filter(({ host }) => host !== group.rank)
+      .map(({ host, shards: { first, last } }) => ({
+        host,
+        at: at + shards[first]!,
+        bytes: shards[last]! - shards[first]!,
+      }));
+  for (const level of group.topology.sharded.toReversed()) {
+    const messages = { sends: locate(listReceives(level)), receives: locate(level.sends) };
+    yield* exchangeKnownSizes(group, messages, sparse ? sparseCodec : undefined);
+  }
+}
+
+export function* allGather<Wait>(group: Group<Wait>, gather: Gather): Generator<Wait, void> {
+  if (group.hosts.length > 1) yield* group.runOnLeader(() => gatherAsLeader(group, gather));
 }
 
 /** @throws ERR_PROGRAM if the message of `host` is longer than the range that receives it */

@@ -3,10 +3,13 @@
 import type { Range } from '../../base/ranges.ts';
 import type { Arena } from '../memory/arena.ts';
 import type { Kernels } from '../memory/signatures.ts';
+import type { Topology } from './levels.ts';
 import type { MemoryRange } from './operations.ts';
 
 /** A message to or from another host. Between two hosts, sends and receives are matched in order. */
 export type Transfer = MemoryRange & { readonly host: number };
+
+export type Messages = Readonly<Record<'sends' | 'receives', readonly Transfer[]>>;
 
 /** A short list of numbers from each worker of a host. */
 export type Lists = readonly (readonly number[])[];
@@ -42,6 +45,7 @@ export type Group<Wait> = Barriers<Wait> & {
   readonly rank: number;
   /** Each host's range of global worker numbers. */
   readonly hosts: readonly Range[];
+  readonly topology: Topology;
   /** This worker's number on its host. Worker 0 is the leader: it alone exchanges messages. */
   readonly member: number;
   /** Number of this host's workers that take part. */
@@ -53,8 +57,8 @@ export type Group<Wait> = Barriers<Wait> & {
     sends: readonly Transfer[],
     receives: readonly Transfer[],
   ): Generator<Wait, readonly number[]>;
-  /** Memory of this worker that stays valid until the next call with the same `purpose`. */
-  reserve(purpose: 'terms' | 'zeros' | 'packed', bytes: number): number;
+  /** Memory of this worker that stays valid until the next call with the same `purpose`. A number: what arrives in that level. */
+  reserve(purpose: number | 'zeros' | 'packed', bytes: number): number;
 };
 
 /** The other hosts, starting after this one, so that the hosts do not all send to the same one first. */

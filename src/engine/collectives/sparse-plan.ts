@@ -6,6 +6,7 @@
 // for each use beyond the first. The sum of each largest node of the host goes to the outbox if the owner is on another
 // host, and arrives in that host's inbox. An all-gather runs the same steps backwards. Both sides derive the order of a
 // message from the bitmaps: by owner, then by node, then by index.
+import { upTo } from '../../base/lists.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import {
   scatter_count,
@@ -17,7 +18,8 @@ import {
 import { viewStruct } from '../memory/struct.ts';
 import { foldTree } from './reduction-tree.ts';
 import { isInGroup, type PartitionGroup } from './sparse-operations.ts';
-import { forEachChunk, type Ownership, type SparseGroup } from './sparse-owners.ts';
+import { forEachChunk, type SparseGroup } from './sparse-group.ts';
+import type { Ownership } from './sparse-owners.ts';
 
 /** A leaf of a summation: a local partition, or a node of another host. See assembly/wire/scatter.ts. */
 type Source = Range & { readonly host: number; readonly merges: number };
@@ -99,8 +101,6 @@ export type Planner<Wait> = {
   /** First slot of each partition of this host, and the first slot after them. */
   readonly firstSlots: ReadonlyMap<number, number>;
   readonly boxSlot: number;
-  /** Address of scratch for one bitmap. */
-  readonly mask: number;
 };
 
 /** `table`: address of scratch for the sources of a summation, and for the state of `scatter_plan`. */
@@ -109,48 +109,63 @@ type Builder = Planner<unknown> & { readonly table: number; readonly state: numb
 const viewSource = ({ workers, table }: Builder, index: number) =>
   viewStruct(workers.arena, ScatterSource, table + index * ScatterSource.bytes);
 
-function writeSources(
+/** Writes the sources of a summation to the table. Calls `visit` with the kernels' arguments, for chunks of the owner's words. */
+function scanSources(
   builder: Builder,
-  sources: readonly Source[],
-  slots: readonly number[],
+  {
+    owner,
+    sources,
+    slots = [],
+  }: Pick<Draft, 'owner' | 'sources'> & { readonly slots?: readonly number[] },
+  visit: (
+    chunk: Readonly<Record<'first' | 'last' | 'words' | 'n' | 'marks' | 'sources', number>>,
+  ) => void,
 ): void {
+  const { workers, ownership, table } = builder;
+  const { users, sorted, firstWords } = ownership;
+  const { at, words, firstPartition, firstWord } =
+    findHost(workers, owner) === workers.rank ? users : sorted;
   sources.forEach(({ first, last, merges }, i) =>
-    viewSource(builder, i).set({ first, last, merges, nextSlot: slots[i] ?? 0 }),
+    viewSource(builder, i).set({
+      first: first - firstPartition,
+      last: last - firstPartition,
+      merges,
+      nextSlot: slots[i] ?? 0,
+    }),
+  );
+  const [from, count] = [
+    firstWords[owner]! - firstWord,
+    firstWords[owner + 1]! - firstWords[owner]!,
+  ];
+  forEachChunk(workers, { from, count, of: 'words' }, (first, last) =>
+    visit({ first, last, words, n: sources.length, marks: at, sources: table }),
   );
 }
 
-/** Calls `visit` for each owner that this worker adds for, with that owner's elements in `mask`. */
-function forEachOwner({ workers, ownership, mask }: Builder, visit: (owner: number) => void): void {
-  const { kernels, partitions, ownPartitions, member, members } = workers;
-  const { marks, words } = ownership;
-  const all = Array.from({ length: partitions }, (_, p) => p);
-  const remote = all.filter((p) => findHost(workers, p) !== workers.rank);
+/** The owners that this worker adds for: its own partitions, and its share of those on other hosts. */
+function listOwners({
+  partitions,
+  hostPartitions,
+  rank,
+  ownPartitions,
+  member,
+  members,
+}: SparseGroup<unknown>): readonly number[] {
+  const [all, { first, last }] = [upTo(partitions), hostPartitions[rank]!];
+  const remote = all.toSpliced(first, last - first);
   const share = splitRange(remote.length, members, member);
-  const own = all.slice(ownPartitions.first, ownPartitions.last);
-  for (const owner of [...own, ...remote.slice(share.first, share.last)]) {
-    forEachChunk(workers, { count: words, of: 'words' }, (first, last) =>
-      kernels.owners_mask(first, last, words, partitions, owner, marks, mask),
-    );
-    visit(owner);
-  }
+  return [
+    ...all.slice(ownPartitions.first, ownPartitions.last),
+    ...remote.slice(share.first, share.last),
+  ];
 }
 
 function draftSummations(builder: Builder, group: PartitionGroup, owner: number): readonly Draft[] {
-  const { workers, mask, table } = builder;
-  const { marks, words } = builder.ownership;
+  const { workers } = builder;
   return listSources(workers, group, owner).map((sources) => {
-    writeSources(builder, sources, []);
-    const shape = { words, stride: group.stride, n: sources.length };
     let sums = 0;
-    forEachChunk(workers, { count: words, of: 'words' }, (first, last) => {
-      sums += scatter_count(workers.kernels, {
-        first,
-        last,
-        ...shape,
-        marks,
-        owned: mask,
-        sources: table,
-      });
+    scanSources(builder, { owner, sources }, (chunk) => {
+      sums += scatter_count(workers.kernels, { ...chunk, stride: group.stride });
     });
     const counts = sources.map((_, i) => viewSource(builder, i).get('nextSlot'));
     return { owner, sources, counts, sums };
@@ -221,8 +236,7 @@ function buildSummation(
   draft: Draft,
   { group, inbox, outbox }: Boxes & { readonly group: PartitionGroup },
 ): Summation {
-  const { workers, mask, table, state } = builder;
-  const { marks, words } = builder.ownership;
+  const { workers, state } = builder;
   const { owner, sources, counts, sums } = draft;
   const host = findHost(workers, owner);
   const isRemote = host !== workers.rank;
@@ -235,24 +249,16 @@ function buildSummation(
   }
   const results = !isRemote && isInGroup(group, owner) ? undefined : allocate(sums);
   if (merges.count + (results?.count ?? 0) === 0) return { merges, results };
-  writeSources(builder, sources, assignSlots(builder, draft, inbox));
+  const slots = assignSlots(builder, draft, inbox);
   const position = isRemote ? takeSlots(outbox, host, sums) : 0;
   viewStruct(workers.arena, ScatterState, state).set({
     merges: merges.at,
     results: results?.at ?? 0,
     position,
   });
-  const shape = { words, stride: group.stride, n: sources.length, isCompact: Number(isRemote) };
-  forEachChunk(workers, { count: words, of: 'words' }, (first, last) =>
-    scatter_plan(workers.kernels, {
-      first,
-      last,
-      ...shape,
-      marks,
-      owned: mask,
-      sources: table,
-      state,
-    }),
+  const fixed = { stride: group.stride, isCompact: Number(isRemote), state };
+  scanSources(builder, { owner, sources, slots }, (chunk) =>
+    scatter_plan(workers.kernels, { ...chunk, ...fixed }),
   );
   return { merges, results };
 }
@@ -267,22 +273,16 @@ export function* buildPlans<Wait>(
     SCATTER_STATE_BYTES + ScatterSource.bytes * workers.partitions,
   );
   const builder = { ...planner, state, table: state + SCATTER_STATE_BYTES };
-  const drafts = groups.map((): Draft[] => []);
-  forEachOwner(builder, (owner) =>
-    groups.forEach((group, g) => drafts[g]!.push(...draftSummations(builder, group, owner))),
-  );
-  const boxes: Boxes[] = [];
-  for (const list of drafts) boxes.push(yield* layOutBoxes(planner, list));
-  const plans = boxes.map(({ inbox, outbox }, g) => {
+  const [owners, plans]: [readonly number[], SparsePlan[]] = [listOwners(workers), []];
+  for (const group of groups) {
+    const drafts = owners.flatMap((owner) => draftSummations(builder, group, owner));
+    const { inbox, outbox } = yield* layOutBoxes(planner, drafts);
     const [local, outgoing]: [Summation[], Summation[]] = [[], []];
-    return { group: groups[g]!, inbox: inbox.ranges, outbox: outbox.ranges, local, outgoing };
-  });
-  forEachOwner(builder, (owner) =>
-    plans.forEach(({ group, local, outgoing }, g) => {
-      const list = findHost(workers, owner) === workers.rank ? local : outgoing;
-      for (const draft of drafts[g]!.filter((one) => one.owner === owner))
-        list.push(buildSummation(builder, draft, { group, ...boxes[g]! }));
-    }),
-  );
+    for (const draft of drafts) {
+      const list = findHost(workers, draft.owner) === workers.rank ? local : outgoing;
+      list.push(buildSummation(builder, draft, { group, inbox, outbox }));
+    }
+    plans.push({ group, inbox: inbox.ranges, outbox: outbox.ranges, local, outgoing });
+  }
   return plans;
 }

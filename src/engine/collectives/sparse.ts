@@ -1,6 +1,8 @@
 // Creates sparse patterns, and runs the reduce-scatter and the all-gather along their plans (sparse-plan.ts).
 import type { Range } from '../../base/ranges.ts';
 import { listPeers } from './group.ts';
+import { exchangePairwise } from '#node/engine/collectives/relay';
+import type { SparseGroup } from './sparse-group.ts';
 import { isInGroup } from './sparse-operations.ts';
 import type {
   PartitionGroup,
@@ -9,7 +11,7 @@ import type {
   SparsePatternSpec,
   SparseReduction,
 } from './sparse-operations.ts';
-import { assignOwners, renumberIndices, type SparseGroup } from './sparse-owners.ts';
+import { assignOwners, renumberIndices } from './sparse-owners.ts';
 import { buildPlans, type SparsePlan, type Steps } from './sparse-plan.ts';
 
 /** A worker's side of a pattern. `values` and `terms` are the addresses of the host's slot 0. */
@@ -42,9 +44,9 @@ export function* createPattern<Wait>(
     firstSlots.set(p, boxSlot);
     boxSlot += ownership.starts(p)[partitions]! + spare;
   }
-  const mask = arena.allocate(ownership.words * 4);
+  const before = arena.allocate(ownership.marks.words * 4);
   const subsets = groups.filter((group) => !isSameGroup(group, allPartitions));
-  const planner = { workers, ownership, firstSlots, boxSlot, mask };
+  const planner = { workers, ownership, firstSlots, boxSlot };
   const plans = yield* buildPlans(planner, [allPartitions, ...subsets]);
   // No group needs larger boxes than all partitions do.
   const termStride = plans[0]!.outbox.at(-1)!.last * width * 8;
@@ -56,7 +58,7 @@ export function* createPattern<Wait>(
     const [used = 0, owned = 0] = ownership.starts(partition).subarray(partitions);
     const offset = firstSlots.get(partition)! * width * 8;
     const ownedIndices = arena.allocate(owned * 4);
-    const scratch = { positions: values + offset, before: mask };
+    const scratch = { positions: values + offset, before };
     renumberIndices(workers, ownership, { partition, indices, ownedIndices, ...scratch });
     const addresses = { values: values + offset, terms: terms + offset, termStride };
     return { partition, used, owned, ownedIndices, ...addresses };
@@ -89,7 +91,7 @@ function* exchangeAsLeader<Wait>(
   const sends = locate(boxes.from);
   const receives = locate(boxes.to).map((one) => ({ ...one, at: one.at + isF32 * one.bytes }));
   if (isF32) for (const { at, bytes } of sends) kernels.weights_narrow(1, bytes / 4, 0, at, 0, at);
-  yield* workers.exchange(sends, receives);
+  yield* exchangePairwise(workers, { sends, receives });
   if (isF32) for (const { at, bytes } of receives) kernels.f32_widen(bytes / 4, at, at - bytes);
 }
 

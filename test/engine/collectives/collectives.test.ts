@@ -30,6 +30,18 @@ test('every host gets the sum in tree order, on random clusters with broken conn
   });
 });
 
+test('collectives in several levels give the same sums, also in unequal groups', () => {
+  for (const [hosts, partitions, length, sparse] of [
+    [9, 5, 3, false],
+    [11, 23, 5001, true],
+    [14, 16, 5001, false],
+    [37, 64, 1801, false],
+  ] as const) {
+    const threads = Array.from({ length: hosts }, (_, rank) => (rank % 5 === 1 ? 3 : 1));
+    succeed({ length, clocks: 1, sparse }, { threads, partitions });
+  }
+});
+
 test('collectives complete with messages that span several segments', () => {
   succeed({ length: 700_001, clocks: 1 }, { threads: [1, 1, 1], partitions: 3 });
 });

@@ -34,6 +34,17 @@ test('sparse reduce-scatter and all-gather are exact despite connection resets',
   });
 });
 
+test('sparse collectives relay short messages, beside long ones that go directly', () => {
+  for (const [hosts, partitions, options] of [
+    [10, 7, { length: 200, precision: 'f32', stride: 2, uses: 'some' }],
+    [9, 13, { length: 2000, width: 4, uses: 'all' }],
+    [35, 40, { length: 300, uses: 'some' }],
+  ] as const) {
+    const threads = Array.from({ length: hosts }, (_, rank) => (rank % 5 === 1 ? 3 : 1));
+    succeed({ ...options, clocks: 2 }, { threads, partitions });
+  }
+});
+
 test('sparse collectives handle bitmaps that span several chunks', () => {
   const options = { length: 270_000, clocks: 2, uses: 'some', stride: 2 } as const;
   succeed(options, { threads: [1, 1], partitions: 3 });

@@ -58,6 +58,8 @@ export const { runOnSparseFile } =
   stubModule<typeof import('../../../data/load/sparse-probes.ts')>();
 export const { exchangeKnownSizes } =
   stubModule<typeof import('../../../engine/collectives/compression.ts')>();
+export const { exchangePairwise } =
+  stubModule<typeof import('../../../engine/collectives/relay.ts')>();
 export const { createRowCache } =
   stubModule<typeof import('../../../engine/parameter-server/row-cache.ts')>();
 export const { markRecordRows } =

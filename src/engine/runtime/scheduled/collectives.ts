@@ -4,6 +4,7 @@ import { limits } from '../../../base/limits.ts';
 import { checkAllToAll, checkGather, checkReduction } from '../../collectives/check.ts';
 import { allGather, allToAll } from '../../collectives/gather.ts';
 import type { Group, Transfer } from '../../collectives/group.ts';
+import { planTopology } from '../../collectives/levels.ts';
 import {
   evenShards,
   type AllToAll,
@@ -62,8 +63,8 @@ const copyRange = ({ at, bytes }: MemoryRange) => ({ at, bytes });
 
 /** Buffers by purpose. One that is too small is replaced by a larger one: its memory is lost until the run ends. */
 function createReserve(arena: Arena) {
-  const buffers = new Map<string, { at: number; bytes: number }>();
-  return (purpose: string, needed: number): number => {
+  const buffers = new Map<string | number, { at: number; bytes: number }>();
+  return (purpose: string | number, needed: number): number => {
     const old = buffers.get(purpose);
     if (old !== undefined && old.bytes >= needed) return old.at;
     const bytes = Math.max(needed, 2 * (old?.bytes ?? 0));
@@ -167,7 +168,8 @@ export function createCollectiveQueue(actor: ActorContext, bounds: BoundsChecker
     return incoming.map((_, i) => arena.u32[reply + 1 + i]!);
   }
   const place = { member, rank: plan.cluster?.rank ?? 0, hosts: listHostWorkers(plan) };
-  const fixed = { ...place, arena, kernels, reserve, exchange, solo: () => getGroup(1) };
+  const topology = planTopology(place.rank, place.hosts.length);
+  const fixed = { ...place, topology, arena, kernels, reserve, exchange, solo: () => getGroup(1) };
   // Groups are cached: V8 gives each new generator function a prototype of its own, which is slow.
   const groups: Group<Step>[] = [];
   const getGroup = (members: number): Group<Step> =>

@@ -13,7 +13,7 @@ import type {
   SparseReduction,
   SparseTransfer,
 } from '../../collectives/sparse-operations.ts';
-import { locatePartitions, type SparseGroup } from '../../collectives/sparse-owners.ts';
+import { locatePartitions, type SparseGroup } from '../../collectives/sparse-group.ts';
 import {
   createPattern,
   sparseAllGather,
@@ -38,8 +38,13 @@ export function createSparseCalls(
   { begin, enqueue }: CallQueue,
 ): SparseCollectives {
   const patterns = new Map<SparsePattern, Created>();
-  const locate = (group: Group<Step>) =>
-    locatePartitions(group, { partitions: plan.partitions, poll: () => control.poll(thread) });
+  const located = new Map<Group<Step>, SparseGroup<Step>>();
+  const locate = (group: Group<Step>) => {
+    const poll = () => control.poll(thread);
+    if (!located.has(group))
+      located.set(group, locatePartitions(group, { partitions: plan.partitions, poll }));
+    return located.get(group)!;
+  };
   const find = (name: string, pattern: SparsePattern): Created => {
     const created = patterns.get(pattern);
     if (created !== undefined) return created;

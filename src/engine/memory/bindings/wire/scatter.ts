@@ -20,6 +20,6 @@ export const ScatterState = {
   },
 } as const;
 export const scatter_count = (kernels: Kernels, args: NamedArguments<'scatter_count'>): number =>
-  kernels.scatter_count(args.first, args.last, args.words, args.stride, args.n, args.marks, args.owned, args.sources);
+  kernels.scatter_count(args.first, args.last, args.words, args.stride, args.n, args.marks, args.sources);
 export const scatter_plan = (kernels: Kernels, args: NamedArguments<'scatter_plan'>): number =>
-  kernels.scatter_plan(args.first, args.last, args.words, args.stride, args.n, args.isCompact, args.marks, args.owned, args.sources, args.state);
+  kernels.scatter_plan(args.first, args.last, args.words, args.stride, args.n, args.isCompact, args.marks, args.sources, args.state);
