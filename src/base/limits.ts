@@ -180,10 +180,10 @@ export const limits = {
   shuffleRoundBytes: 8 * MiB,
   /** On many hosts, a message up to this size is bundled and relayed: copying it again costs less than sending it alone. */
   relayedBytesMax: 8 * KiB,
-  /** A broadcast takes a tree if that saves rank 0 this many bytes: half a millisecond at 1 Gbit/s, or about ten hops. */
-  broadcastSavedBytesMin: 64 * 1024,
-  /** Unacknowledged packets in that tree: enough for every level of `hostsMax` hosts to be busy. */
-  broadcastPacketsMax: 16,
+  /** The scheduler's bytes that may wait at a host for its children in the control tree. */
+  relayWindowBytes: 16 * MiB,
+  /** Workers in one message of work or of reports. Each takes up to 16 bytes of the header. */
+  batchWorkersMax: 512,
   /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
   /** Candidates of a hyperparameter search. */
@@ -436,6 +436,7 @@ assert(
 assert(limits.runScratchBytes >= 5 * limits.wireBytesMax, 'scratch holds a payload being applied');
 // A reducer needs whole rows, however they are sent.
 assert(limits.reducedColumnsMax * 8 < limits.wireBytes, 'a payload holds a reduced row');
+assert(limits.batchWorkersMax * 16 < limits.frameHeaderBytesMax / 2, 'a header lists a batch');
 // A ring drops nothing, so it has room for several of the largest messages.
 assert(limits.ringBytes >= 4 * limits.messageBytesMax, 'a ring holds several messages');
 // A waiting thread must notice a stop request well within its grace period.

@@ -119,7 +119,8 @@ function createHosts(plan: ScheduledPlan, report: Report, around: HostEnvironmen
 const awaited = [
   /the schedule of clock \d+ from rank 0/,
   /the report of worker \d+ on rank \d+ at clock \d+/,
-  /rank \d+ to take what worker \d+ shared at clock \d+/,
+  /the (reports|shared data) of (rank|ranks \d+ to) \d+ at clock \d+/,
+  /rank \d+ to (confirm shared data|take the schedule) at clock \d+/,
 ];
 const waited = new RegExp(`(?:${awaited.map(({ source }) => source).join('|')})`);
 

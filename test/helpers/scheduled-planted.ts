@@ -1,6 +1,7 @@
 // Planted bugs of scheduled runs: each sits between the network and a host, and changes one kind of message between
 // relays. The checkers have to find each of them.
 import type { RouterMessage } from '../../src/engine/mailbox/messages.ts';
+import type { ReportBatch } from '../../src/engine/runtime/scheduled/batches.ts';
 import type { NetworkListener, Packet } from '../../src/engine/transport/network.ts';
 import type { CreateSession } from '../../src/engine/simulator/virtual-host.ts';
 import { Session } from '../../src/engine/transport/session.ts';
@@ -52,10 +53,20 @@ const sharesAfter = (kind: Kind, isMeant: (from: number, rank: number) => boolea
     };
   });
 
+const editReports = (edit: (batch: ReportBatch) => Partial<ReportBatch>): Interceptor =>
+  intercept((give) => (packet) => {
+    const batch = packet.header as ReportBatch;
+    give(batch.kind === 'reports' ? { ...packet, header: { ...batch, ...edit(batch) } } : packet);
+  });
+
 /** A work is handed out before the bytes that came before it. */
-export const worksEarly = sharesAfter('work', (from) => from === 0);
-/** A report arrives before the deltas that belong to it. */
-export const reportsEarly = sharesAfter('report', (_, rank) => rank === 0);
+export const worksEarly = sharesAfter('order', (from) => from === 0);
+/** A report arrives before the deltas that belong to it, and has lost its fences. */
+export const reportsEarly: Interceptor = (rank, listener) =>
+  sharesAfter('reports', () => rank === 0)(
+    rank,
+    editReports(() => ({ fences: [] }))(rank, listener),
+  );
 /** A flush is answered before the values that it asks for are there: they come with the next one. */
 export const flushesEarly: Interceptor = intercept((give, from, rank) => {
   let asked: Packet[] = [];
@@ -86,21 +97,10 @@ export const foldsTwice: Interceptor = intercept((give, _, rank) => (packet) => 
 });
 
 /** Two workers of a host are taken for each other. */
-export const swapsWorkers: Interceptor = intercept((give) => {
-  let held: Packet | undefined;
-  return (packet) => {
-    if (packetKind(packet) !== 'report') return give(packet);
-    if (held === undefined) return void (held = copyPacket(packet));
-    const [a, b] = [held, packet].map(
-      ({ header }) => header as Extract<RouterMessage, { kind: 'report' }>,
-    );
-    held = undefined;
-    if (a === undefined || b === undefined) return;
-    const payload = packet.payload;
-    give({ header: { ...a, worker: b.worker }, payload });
-    give({ header: { ...b, worker: a.worker }, payload });
-  };
-});
+export const swapsWorkers = editReports(({ sizes: [size = 0, ...others], values }) => ({
+  sizes: [...others, size],
+  values: Uint8Array.of(...values.subarray(size), ...values.subarray(0, size)),
+}));
 
 /** Frames that are lost are not sent again. */
 export const resendsNothing: CreateSession = (config, nowMs) =>

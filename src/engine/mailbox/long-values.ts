@@ -1,15 +1,17 @@
-// Puts encoded work and partial results into packets. A value that is too long for the header goes into the payload.
+// Puts batches of work and of partial results into packets. Values that are too long for the header go into the payload.
 import { limits } from '../../base/limits.ts';
+import type { Packet } from '../transport/network.ts';
 
-/** Bytes reserved for the other fields of a header. */
-const fieldsBytes = 1024;
+type Batch = { readonly values: Uint8Array };
+
 const empty = new Uint8Array(0);
 
-export const packValue = (value: Uint8Array) =>
-  value.length > limits.frameHeaderBytesMax - fieldsBytes
-    ? { inHeader: empty, payload: value }
-    : { inHeader: value, payload: empty };
+/** Half of a header is left for the other fields. */
+export const packValue = (batch: Batch): Packet =>
+  batch.values.length > limits.frameHeaderBytesMax / 2
+    ? { header: { ...batch, values: empty }, payload: batch.values }
+    : { header: batch, payload: empty };
 
 /** Copies a payload: its buffer is only borrowed. */
-export const unpackValue = (inHeader: Uint8Array, payload: Uint8Array): Uint8Array =>
-  payload.length === 0 ? inHeader : new Uint8Array(payload);
+export const unpackValue = <T extends Batch>(header: T, payload: Uint8Array): T =>
+  payload.length === 0 ? header : { ...header, values: new Uint8Array(payload) };

@@ -11,15 +11,15 @@
 //   host ── ending ──▶ rank 0                     a request to end the run early
 //   host ── fault ──▶ everyone                    a run that fails on one host ends on all
 //
-//   rank 0 ── work, end ──▶ rank of the worker    what the scheduler hands out
+//   parent ── order, end ──▶ child, ◀── relayed   what the scheduler hands out (order-relay.ts)
 //   host ── piece ──▶ host                        announces a piece, so that the receiver allocates it
 //   host ── shared ──▶ host                       bytes of spaces (src/engine/runtime/spaces.ts)
-//   host ── broadcast ──▶ host, ◀── relayed ──    such bytes for all hosts (broadcast-tree.ts)
 //   host ── flush ──▶ host, ◀── flushed ──        confirms that all earlier shared bytes have arrived
 //   host ── signal ──▶ host                       lets a worker continue (src/engine/runtime/scheduled/signals.ts)
 //   host ── segment ──▶ host, ◀── posted ──       messages of collectives (collective-exchange.ts)
-//   host ── report ──▶ rank 0                     the partial result of a worker
+//   child ── reports ──▶ parent                   the partial results of a subtree (report-collector.ts)
 import type { CreatedTable } from '../runtime/created-tables.ts';
+import type { OrderBatch, ReportBatch } from '../runtime/scheduled/batches.ts';
 import type { Fault } from '../../base/errors.ts';
 
 type Body =
@@ -87,11 +87,8 @@ export type Segment = {
   readonly bytes: number;
 };
 
-export type RouterMessageBody =
-  | Segment
-  | { readonly kind: 'broadcast'; readonly ranges: readonly number[] }
-  | { readonly kind: 'relayed' }
-  | { readonly kind: 'posted'; readonly sequence: number }
+/** The scheduler's bytes go down the control tree, and name their receiver `to`, or `allHosts`. A worker's go directly. */
+export type SharedData = { readonly to?: number } & (
   | {
       readonly kind: 'piece';
       readonly spaceId: number;
@@ -103,23 +100,21 @@ export type RouterMessageBody =
       /** Triples [spaceId, offset, bytes]; the payload has their bytes, one after the other. */
       readonly ranges: readonly number[];
     }
-  | { readonly kind: 'flush' | 'flushed' | 'signal'; readonly worker: number }
-  | {
-      readonly kind: 'work';
-      readonly worker: number;
-      readonly clock: number;
-      /** Empty if it is long and goes into the payload (long-values.ts). */
-      readonly work: Uint8Array;
-      readonly active?: number | undefined;
-    }
-  | {
-      readonly kind: 'report';
-      readonly worker: number;
-      readonly clock: number;
-      /** Empty if it is long and goes into the payload. */
-      readonly partial: Uint8Array;
-      readonly pushMs: number;
-    }
+);
+
+export type RelayedMessage =
+  | (SharedData & { readonly to: number })
+  | OrderBatch
   | { readonly kind: 'end'; readonly totalClocks: number };
+
+export type RouterMessageBody =
+  | RelayedMessage
+  | SharedData
+  | ReportBatch
+  | Segment
+  | { readonly kind: 'relayed'; readonly bytes: number }
+  | { readonly kind: 'posted'; readonly sequence: number }
+  | { readonly kind: 'flush' | 'flushed'; readonly clock: number }
+  | { readonly kind: 'signal'; readonly worker: number };
 
 export type RouterMessage = RouterMessageBody & { readonly run: number };

@@ -9,7 +9,6 @@ import {
   createReceiver,
   type Assignment,
   type SchedulerMessage,
-  type WorkerReport,
   type WorkerMessage,
 } from '../runtime/messages.ts';
 import type { Network, Packet } from '../transport/network.ts';
@@ -17,6 +16,7 @@ import { acquirePayloadCopy, releasePayload } from '../transport/payloads.ts';
 import { openRingReader, openRingWriter } from '../memory/ring.ts';
 import type { ActorContext } from '../runtime/context.ts';
 import { findSchedulerThread, type ClusterPlan } from '../runtime/plan.ts';
+import type { ReportBatch } from '../runtime/scheduled/batches.ts';
 import { raiseSignal } from '../runtime/scheduled/signals.ts';
 import { createSpaces } from '../runtime/spaces.ts';
 import { recordMailbox } from '../runtime/record/mailbox-log.ts';
@@ -175,7 +175,7 @@ function createRouterParticipant(
     scheduler:
       cluster.rank === 0
         ? {
-            inbox: openInbox<WorkerReport>(plan.scheduler, schedulerThread),
+            inbox: openInbox<ReportBatch>(plan.scheduler, schedulerThread),
             outgoing: openOutgoing<SchedulerMessage>(plan.scheduler, schedulerThread),
           }
         : undefined,

@@ -8,7 +8,7 @@
 // For a scheduled program on several hosts all of them pass through the mailboxes:
 //
 //   scheduler ── SchedulerMessage ──▶ mailbox of rank 0 ══▶ mailbox of rank r ── Assignment ──▶ worker
-//   scheduler ◀── WorkerReport ── mailbox of rank 0 ◀══ mailbox of rank r ◀── WorkerMessage ── worker
+//   scheduler ◀── ReportBatch ── mailbox of rank 0 ◀══ mailbox of rank r ◀── WorkerMessage ── worker
 //
 // Mailboxes only forward work and partial results, so these pass them as bytes (`encodeForwarded`).
 //
@@ -24,12 +24,13 @@ import {
   packMessage,
   unpackMessage,
 } from '../transport/packed-messages.ts';
+import type { OrderBatch } from './scheduled/batches.ts';
 import { cloneValue, createValueDecoder, createValueEncoder } from '../../base/message-pack.ts';
 
-export type WorkOrder<Work = unknown> = {
+type WorkOrder = {
   readonly kind: 'work';
   readonly clock: number;
-  readonly work: Work;
+  readonly work: unknown;
   /** Number of workers that have work in this clock; absent if all do. */
   readonly active?: number | undefined;
 };
@@ -91,10 +92,8 @@ export type WorkerMessage<Partial = unknown> =
 export type SchedulerMessage =
   | SharedBytes
   | PieceTransfer
-  | (WorkOrder<Uint8Array> & { readonly worker: number })
+  | OrderBatch
   | { readonly kind: 'end'; readonly totalClocks: number };
-
-export type WorkerReport = Report<Uint8Array> & { readonly worker: number };
 
 const [forwardedEncoder, forwardedDecoder] = [createValueEncoder(), createValueDecoder()];
 

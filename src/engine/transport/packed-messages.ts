@@ -21,13 +21,19 @@ type Layout = {
 const layouts: readonly Layout[] = [
   { kind: 'segment', numbers: ['run', 'sequence', 'clock', 'signature', 'bytes'], lists: [] },
   { kind: 'exchange', numbers: ['clock', 'signature', 'replyAt'], lists: ['sends', 'receives'] },
-  { kind: 'work', numbers: ['run', 'worker', 'clock', 'active'], lists: [], bytes: 'work' },
+  { kind: 'work', numbers: ['clock', 'active'], lists: [], bytes: 'work' },
+  { kind: 'report', numbers: ['clock'], lists: [], float: 'pushMs', bytes: 'partial' },
   {
-    kind: 'report',
-    numbers: ['run', 'worker', 'clock'],
-    lists: [],
-    float: 'pushMs',
-    bytes: 'partial',
+    kind: 'order',
+    numbers: ['run', 'clock', 'active', 'first', 'prefix'],
+    lists: ['sizes'],
+    bytes: 'values',
+  },
+  {
+    kind: 'reports',
+    numbers: ['run', 'clock', 'first'],
+    lists: ['sizes', 'pushUs', 'fences'],
+    bytes: 'values',
   },
   { kind: 'shared', numbers: ['run', 'to'], lists: ['ranges'] },
 ];

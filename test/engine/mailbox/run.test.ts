@@ -3,6 +3,8 @@ import { setImmediate } from 'node:timers/promises';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { PacketDispatcher } from '../../../src/engine/mailbox/dispatcher.ts';
+import { encodeForwarded } from '../../../src/engine/runtime/messages.ts';
+import { packOrders } from '../../../src/engine/runtime/scheduled/batches.ts';
 import { limits } from '../../../src/base/limits.ts';
 import type { Participant } from '../../../src/engine/mailbox/participant.ts';
 import { runMailbox } from '../../../src/engine/mailbox/run.ts';
@@ -60,7 +62,7 @@ const scheduled = defineProgram({
   push: () => undefined,
 });
 
-/** Starts rank 0's mailbox in a scheduled run. `report` delivers a result of rank 1. */
+/** Starts rank 0's mailbox in a scheduled run. `assign` delivers work for its worker. */
 function startRouter() {
   const stage = createFirstOfTwo(scheduled, {});
   const { network, link } = createLink();
@@ -69,8 +71,8 @@ function startRouter() {
   return {
     control: stage.control,
     participant: participant!,
-    report(partial: string) {
-      const header = { kind: 'report', run: 1, worker: 1, clock: 0, partial, pushMs: 0 };
+    assign(work: string) {
+      const header = { ...packOrders([encodeForwarded(work)], { clock: 0 })[0], run: 1 };
       link.packet(1, { header, payload: new Uint8Array(0) });
     },
     async stop() {
@@ -84,8 +86,8 @@ test('mailbox: threads are woken once, after the microtasks that write to the so
   const router = startRouter();
   const before = router.control.tick.now();
   const countWakeUps = () => router.control.tick.now() - before;
-  router.report('a');
-  router.report('b');
+  router.assign('a');
+  router.assign('b');
   await Promise.resolve();
   const early = countWakeUps();
   await setImmediate();
@@ -98,9 +100,9 @@ test('mailbox: a scheduled run starts polling only when a ring is full', async (
   const router = startRouter();
   const before = router.control.calls.now();
   const observe = () => [router.participant.needsPolling, router.control.calls.now() - before];
-  router.report('a');
+  router.assign('a');
   const quiet = observe();
-  for (let bytes = 0; bytes < limits.ringBytes; bytes += 1000) router.report('x'.repeat(1000));
+  for (let bytes = 0; bytes < limits.ringBytes; bytes += 1000) router.assign('x'.repeat(1000));
   const full = observe();
   await router.stop();
   assert.equal({ quiet, full }, { quiet: [false, 0], full: [true, 1] });

@@ -111,12 +111,7 @@ test('scheduled: a silent disconnect fails both hosts with ERR_PEER_LOST', async
   const during = () => open.proxy?.block(true);
   const [zero, one] = await runToFailures([1, 1], { during, through, way: 'slow' });
   open.proxy?.close();
-  check(
-    zero,
-    'ERR_PEER_LOST',
-    /rank 1/,
-    /waited for (the report of worker 1 on|rank 1 to take what worker 0 shared).* at clock \d+$/,
-  );
+  check(zero, 'ERR_PEER_LOST', /rank 1/, /waited for the reports of rank 1 at clock \d+$/);
   check(one, 'ERR_PEER_LOST', /rank 0/, /waited for the schedule of clock \d+ from rank 0/);
 });
 

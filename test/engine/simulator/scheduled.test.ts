@@ -26,8 +26,8 @@ test('simulated scheduled runs: the seed determines the trace', () => {
 
 /** Each with the words that the checkers find for it. */
 const canaries: readonly (readonly [string, FaultInjection, RegExp])[] = [
-  ['a report is dropped', { meddle: planted.drops('report') }, /no event is left/],
-  ['work is dropped', { meddle: planted.drops('work') }, /no event is left/],
+  ['a report is dropped', { meddle: planted.drops('reports') }, /no event is left/],
+  ['work is dropped', { meddle: planted.drops('order') }, /no event is left/],
   ['shared bytes are dropped', { meddle: planted.drops('shared') }, /does not see|has .* not/],
   ['a piece gets no buffer', { meddle: planted.drops('piece') }, /piece \d of "loads" is not on/],
   ['work before its shared bytes', { meddle: planted.worksEarly }, /does not see the board/],
@@ -88,22 +88,20 @@ function measureDuration(plan: ScheduledPlan, faults: Partial<FaultPlan>): numbe
   return endMs;
 }
 
-test('simulated scheduled runs: bytes along the broadcast tree arrive before the work', () => {
-  const { broadcastSavedBytesMin, broadcastPacketsMax } = limits;
-  const [threads, link] = [
-    new Array<number>(10).fill(1),
-    { ...perfectLink, latencyMs: 1, jitterMs: 20 },
-  ];
+test('simulated scheduled runs: in a deep control tree, bytes arrive before work and reports', () => {
+  const { relayWindowBytes, batchWorkersMax } = limits;
+  const threads = [1, 2, 1, 2, 1, 1, 1, 1, 1, 1, 1, 1];
+  const link = { ...perfectLink, latencyMs: 1, jitterMs: 20 };
   try {
     for (let seed = 1; seed <= 8; seed++) {
       const plan = { ...quietPlan(seed), clocks: 5, threads, pushMs: threads };
-      Object.assign(limits, { broadcastSavedBytesMin: Infinity });
-      const direct = measureDuration(plan, { link });
-      Object.assign(limits, { broadcastSavedBytesMin: 1, broadcastPacketsMax: seed });
-      assert.ok(measureDuration(plan, { link }) > direct, `SEED=${seed}`);
+      Object.assign(limits, { relayWindowBytes, batchWorkersMax });
+      const unhindered = measureDuration(plan, { link });
+      Object.assign(limits, { relayWindowBytes: 1, batchWorkersMax: seed });
+      assert.ok(measureDuration(plan, { link }) > unhindered, `SEED=${seed}`);
     }
   } finally {
-    Object.assign(limits, { broadcastSavedBytesMin, broadcastPacketsMax });
+    Object.assign(limits, { relayWindowBytes, batchWorkersMax });
   }
 });
 

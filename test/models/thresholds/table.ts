@@ -6,7 +6,7 @@
 //                             maxReplicatedWeights, maxBalancedClasses, wideBlock; lda: minTopicsForMh; pca: maxColumns;
 //                             auto: sampleRows, largeDataCells, comparisonsMax, isTextData
 //   rank 0 or all hosts       minTokens, minBatchEntries, minItemRatings, minSharedPassNs, lasso's minEntries
-//   the same sums             minReducedBytes, broadcastSavedBytesMin, MAX_DIRECT_CENTRES, MAX_DIRECT_TERMS,
+//   the same sums             minReducedBytes, relayedBytesMax, MAX_DIRECT_CENTRES, MAX_DIRECT_TERMS,
 //                             MAX_UNPACKED_FILTERS, and the limits of Winograd convolutions
 //   no effect on the loss     minHoldoutRows of prediction intervals
 import { linearThresholds } from './linear.ts';

@@ -60,6 +60,8 @@ export const { exchangeKnownSizes } =
   stubModule<typeof import('../../../engine/collectives/compression.ts')>();
 export const { exchangePairwise } =
   stubModule<typeof import('../../../engine/collectives/relay.ts')>();
+export const { packOrders, unpackReports } =
+  stubModule<typeof import('../../../engine/runtime/scheduled/batches.ts')>();
 export const { createRowCache } =
   stubModule<typeof import('../../../engine/parameter-server/row-cache.ts')>();
 export const { markRecordRows } =

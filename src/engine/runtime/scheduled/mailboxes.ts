@@ -10,7 +10,6 @@ import {
   type Assignment,
   type SchedulerMessage,
   type Report,
-  type WorkerReport,
   type Sender,
   type PieceTransfer,
   type SharedBytes,
@@ -18,6 +17,8 @@ import {
 import { openRingReader, openRingWriter } from '../../memory/ring.ts';
 import { ringAddress } from '../../memory/layout.ts';
 import type { ProgramActorContext } from '../context.ts';
+import { packOrders, unpackReports } from '#node/engine/runtime/scheduled/batches';
+import type { ReportBatch } from './batches.ts';
 
 export type PushResult = Pick<Report, 'partial' | 'pushMs'>;
 
@@ -123,23 +124,22 @@ export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerC
     createLongSender<SchedulerMessage>(openRingWriter(arena, at('reports')), wake),
     wake,
   );
-  const incoming = createReceiver<WorkerReport>(openRingReader(arena, at('inbox'), wake));
+  const incoming = createReceiver<ReportBatch>(openRingReader(arena, at('inbox'), wake));
   const reports = createReports();
   return {
     send(works, clock, shared) {
       reports.expect(clock);
       shared.forEach(orders.push);
       const active = works.length < plan.cluster!.workers ? works.length : undefined;
-      works.forEach((work, worker) =>
-        orders.push({ kind: 'work', clock, active, worker, work: encodeForwarded(work) }),
-      );
+      packOrders(works.map(encodeForwarded), { clock, active }).forEach(orders.push);
       orders.flush();
     },
     collect(count, clock) {
       orders.flush();
-      for (let report = incoming.take(); report !== undefined; report = incoming.take()) {
-        const { worker, clock: reported, pushMs, partial } = report;
-        reports.add(worker, { clock: reported, pushMs, partial: decodeForwarded(partial) });
+      for (let batch = incoming.take(); batch !== undefined; batch = incoming.take()) {
+        let worker = batch.first;
+        for (const { clock: reported, pushMs, partial } of unpackReports(batch))
+          reports.add(worker++, { clock: reported, pushMs, partial: decodeForwarded(partial) });
       }
       return reports.take(count, clock);
     },
