@@ -130,6 +130,8 @@ export const limits = {
   predictBatchFiles: 256,
   /** Tasks of small files that a loader thread gets in one message. Together they read at most `chunkBytes`. */
   loaderBatchTasks: 16,
+  /** Readings of a table to count values that do not fit into memory at once. In 4 GiB they cover a billion values. */
+  countingPassesMax: 128,
   /** Parts that it tries in search of one with rows and all columns. */
   completePartTries: 16,
   /** Times that a load starts over because a save has replaced the model meanwhile. */

@@ -135,7 +135,7 @@ function inspectColumn(
     kind: missing === rows ? 'empty' : kind,
     ...(isNumber && { range: { min: least, max: largest, mean } }),
     ...(showTexts && {
-      ...(!many && { distinct: texts.size }),
+      ...(!many && { distinct: column.distinct ?? texts.size }),
       mostFrequent: byFrequency.slice(0, MOST_FREQUENT).map(([value, count]) => ({ value, count })),
     }),
     ...(isDate && tally && { dates: { first: formatDay(least), last: formatDay(largest) } }),

@@ -13,6 +13,8 @@
 //   lexicon  rules for words       ------>    a table of words
 //   known    texts and values      ------>    a table that maps cells to values
 //   ids      ids of users or items ------>    a table of ids, and the entry of each
+//   split    a counter of values   ------>    its values and counts, by owner
+//   rank     values and counts     ------>    the most frequent ones
 //   steps    kernels to call       ------>    their return values
 //   pairs    ratings               ------>    ratings without repeated pairs
 //   route    a block of ratings    ------>    its ratings of other hosts' users, by host
@@ -37,6 +39,7 @@ import type {
   RatingNames,
   SampleBlock,
 } from '../engine/dataset/dataset.ts';
+import type { ValueList } from './parse/value-lists.ts';
 import type { Violation } from './parse/codes.ts';
 import type { SpillFile } from '../engine/dataset/spill/locations.ts';
 import type { ByteSource, SparseFile } from '../base/files/bytes.ts';
@@ -58,6 +61,8 @@ export type LoaderTask =
   | LexiconTask
   | KnownTask
   | IdsTask
+  | SplitTask
+  | RankTask
   | StepsTask
   | PairsTask
   | RouteTask
@@ -87,6 +92,8 @@ type Results = {
   readonly lexicon: number;
   readonly known: number;
   readonly ids: { readonly table: number; readonly entries: number };
+  readonly split: readonly ValueList[];
+  readonly rank: { readonly distinct: number; readonly top: ValueList };
   /** Return values of the steps; 0 for a step that returns nothing. */
   readonly steps: readonly number[];
   readonly pairs: MergeResult | 'refused';
@@ -510,6 +517,21 @@ export type IdsTask = {
   readonly lines: { readonly at: number; readonly bytes: number; readonly count: number };
   /** True if no more ids will be inserted: ids that the table lacks are unknown. */
   readonly complete: boolean;
+};
+
+/** Lists the values of a counter (parse/value-counts.ts) for each host that owns some. */
+export type SplitTask = {
+  readonly kind: 'split';
+  readonly counter: number;
+  readonly hosts: number;
+};
+
+/** Adds up the counts of the lists, and keeps the `limit` most frequent values. */
+export type RankTask = {
+  readonly kind: 'rank';
+  readonly lists: readonly ValueList[];
+  readonly areDisjoint: boolean;
+  readonly limit: number;
 };
 
 /** Kernels that can be called directly as a `KernelStep`: all reader kernels except the line parsers. */

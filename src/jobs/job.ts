@@ -125,6 +125,8 @@ export type TrainJob = {
   readonly legacySplits?: true;
   /** Leave out columns with many categories: a resumed checkpoint lacks them, or a candidate of a search cannot take them. */
   readonly fewCategories?: true;
+  /** The checkpoint is from a version that left out columns with millions of values. */
+  readonly legacyCounts?: true;
   /** The job continues a checkpoint from before trees kept their rare categories. */
   readonly dropsRareCategories?: true;
   /** The job continues a checkpoint from before lists of integers could be tags. */

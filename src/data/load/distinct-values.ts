@@ -4,28 +4,17 @@
 //   local values ── all-to-all by hash ─▶ owners drop duplicates and add counts ── all-gather ─▶ restore the order
 //
 // The hosts' shares follow each other in rank order. So the result is in order of first appearance, as on a single host.
-import { deserialize, serialize } from 'node:v8';
 import { concatArrays } from '../../base/concat.ts';
 import { sumBy } from '../../base/lists.ts';
+import { bucketValues, createSelector, LINE_FEED, type ValueList } from '../parse/value-lists.ts';
+import { exchangeValues } from './shared-tasks.ts';
 import type { Session } from './session.ts';
-
-const LINE_FEED = 10;
-
-/** `size` values, each a line of UTF-8. `counts` is empty if the values are not counted. */
-type ValueList = {
-  readonly size: number;
-  readonly lines: Uint8Array;
-  readonly counts: Uint32Array;
-};
 
 /** `positions`: the index of each value in the list of the host that it came from. */
 type Message = ValueList & { readonly positions: Uint32Array };
 
 /** The values of an owner. `sizes`: how many of them first appear on each host. */
 type Shard = Message & { readonly sizes: readonly number[] };
-
-/** Copies first: deserialized arrays would otherwise be views into a buffer that the hosts share. */
-const decodeMessage = (bytes: Uint8Array): unknown => deserialize(new Uint8Array(bytes));
 
 const concatMessages = (messages: readonly Message[]): Message => ({
   size: sumBy(messages, ({ size }) => size),
@@ -43,41 +32,10 @@ const concatMessages = (messages: readonly Message[]): Message => ({
   ),
 });
 
-/** Returns a function that copies the values at some indices of a list. */
-function createSelector({ size, lines, counts }: ValueList): (indices: Uint32Array) => ValueList {
-  const starts = new Uint32Array(size + 1);
-  for (let at = 0, i = 1; at < lines.length; at++)
-    if (lines[at] === LINE_FEED) starts[i++] = at + 1;
-  return (indices) => {
-    const selected = new Uint8Array(
-      indices.reduce((sum, i) => sum + starts[i + 1]! - starts[i]!, 0),
-    );
-    let to = 0;
-    for (const i of indices)
-      for (let at = starts[i]!; at < starts[i + 1]!; at++) selected[to++] = lines[at]!;
-    return {
-      size: indices.length,
-      lines: selected,
-      counts: counts.length === 0 ? counts : indices.map((i) => counts[i]!),
-    };
-  };
-}
-
-/** The values of each owner, by a multiplicative hash of their bytes. */
+/** The values of each owner. */
 function partitionValues(list: ValueList, hosts: number): Message[] {
-  const { size, lines } = list;
-  const [owners, sizes] = [new Uint32Array(size), new Uint32Array(hosts)];
-  for (let at = 0, i = 0, hash = 0; at < lines.length; at++) {
-    hash = Math.imul(hash ^ lines[at]!, 0x9e3779b1);
-    if (lines[at] !== LINE_FEED) continue;
-    owners[i] = ((hash >>> 0) / 2 ** 32) * hosts;
-    sizes[owners[i++]!]! += 1;
-    hash = 0;
-  }
-  const buckets = Array.from(sizes, (length) => new Uint32Array(length));
-  for (let i = size - 1; i >= 0; i--) buckets[owners[i]!]![--sizes[owners[i]!]!] = i;
   const select = createSelector(list);
-  return buckets.map((positions) => ({ ...select(positions), positions }));
+  return bucketValues(list, hosts).map((positions) => ({ ...select(positions), positions }));
 }
 
 /** Puts values into a new id table. `entries`: the address of their numbers, which are in order of first appearance. */
@@ -136,12 +94,9 @@ function interleaveShards(shards: readonly Shard[]): ValueList {
 /** The union of the hosts' lists of distinct values. All hosts must call this. */
 export async function allReduceValues(session: Session, local: ValueList): Promise<ValueList> {
   const { comm, world } = session;
-  const sent = partitionValues(local, world.size).map((message) => serialize(message));
-  const shard = await mergeMessages(
-    session,
-    (await comm.allToAll(sent)).map(decodeMessage) as Message[],
-  );
-  return interleaveShards((await comm.gather(serialize(shard))).map(decodeMessage) as Shard[]);
+  const received = await exchangeValues(session, partitionValues(local, world.size));
+  const shard = await mergeMessages(session, received);
+  return interleaveShards(await comm.allGather(shard));
 }
 
 /** Replaces the counts in each map by those of all hosts. Keys have no line feeds. All hosts must call this. */

@@ -42,6 +42,8 @@ export type SamplesOptions = LoadOptions &
      * checkpoints of earlier versions: other coded columns keep only their 254 most frequent categories.
      */
     readonly manyCategories?: boolean | 'recurring' | undefined;
+    /** CSV, for checkpoints of earlier versions: columns with millions of values are left out. */
+    readonly legacyCounts?: boolean | undefined;
     /** CSV: integers in the columns that ratings have as user and item are ids, not amounts. */
     readonly hasRatingIds?: boolean | undefined;
     /** CSV, for checkpoints of 1.0.0 and before: many tags are split into words. */

@@ -31,6 +31,13 @@ export function assignHosts(
   });
 }
 
+/** Sends each host its own plain data. Both lists are by rank. */
+export async function exchangeValues<T>({ comm }: Session, values: readonly T[]): Promise<T[]> {
+  const received = await comm.allToAll(values.map((value) => serialize(value)));
+  // Copy first: deserialized arrays would otherwise be views into a buffer that the hosts share.
+  return received.map((bytes) => deserialize(new Uint8Array(bytes)) as T);
+}
+
 /** Drops the distinct texts of a profile, which are merged separately: distinct-values.ts. */
 function omitDistinctTexts(outcome: TaskOutcome): TaskOutcome {
   if (outcome.kind === 'failure') return outcome;

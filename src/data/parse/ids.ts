@@ -21,7 +21,12 @@ const SLACK = 16;
 const countSlots = (entries: number) => 2 ** Math.ceil(Math.log2(2 * entries));
 
 /** Reserves space for `count` more entries, and for `bytes` of their texts. */
-function reserve(thread: LoaderThread, table: number, count: number, bytes: number): void {
+export function reserveIds(
+  thread: LoaderThread,
+  table: number,
+  count: number,
+  bytes: number,
+): void {
   const { arena, kernels } = thread;
   const { get, set } = viewStruct(arena, IdTable, table);
   const [entries, capacity] = [get('count'), get('capacity')];
@@ -40,7 +45,7 @@ function reserve(thread: LoaderThread, table: number, count: number, bytes: numb
 }
 
 /** Runs `section` while no other thread writes to the table. */
-function withLock(thread: LoaderThread, table: number, section: () => void): void {
+export function withTableLock(thread: LoaderThread, table: number, section: () => void): void {
   const { i32 } = thread.arena;
   const lock = (table + IdTable.fields.lock.offset) / 4;
   const deadlineMs = performance.now() + limits.pushTimeoutMs;
@@ -67,8 +72,8 @@ export function mergeBlockTable(
   if (viewStruct(arena, IdTable, table).get('isComplete') === 1)
     kernels.ids_merge(block, table, numbers);
   else {
-    withLock(thread, table, () => {
-      reserve(thread, table, get('count'), get('bytes') >>> 0);
+    withTableLock(thread, table, () => {
+      reserveIds(thread, table, get('count'), get('bytes') >>> 0);
       kernels.ids_merge(block, table, numbers);
     });
   }
@@ -121,7 +126,7 @@ export function insertIds(thread: LoaderThread, task: IdsTask) {
   const { at, bytes, count } = task.lines;
   const table = task.table === 0 ? allocateStruct(arena, IdTable, {}) : task.table;
   const entries = arena.allocate(count * 4);
-  reserve(thread, table, count, bytes);
+  reserveIds(thread, table, count, bytes);
   kernels.ids_lines(at, at + bytes, table, entries);
   if (task.complete) viewStruct(arena, IdTable, table).set({ isComplete: true });
   return { table, entries };

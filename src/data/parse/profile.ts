@@ -15,6 +15,8 @@ import { viewField, type StagedBatch, type TablePass } from './feed.ts';
 import { emptyParsedBlock, readScratchText } from './kernel.ts';
 import type { ProfileRules } from './rules.ts';
 import { callParseKernel, type LoaderThread } from './thread.ts';
+import { addCounts } from './value-counts.ts';
+import { bucketValues, createSelector, LINE_FEED, type ValueList } from './value-lists.ts';
 import type { ProfileAccumulator } from './chunk-profile.ts';
 
 const { fields: textFields, bytes: TEXT_BYTES } = DistinctText;
@@ -93,6 +95,56 @@ function collectTexts(
   return { texts: words.join('\n'), columnCounts };
 }
 
+const SPACE = 32;
+/** Longest text of a typed number or date. */
+const FORMATTED_BYTES = 32;
+/** Hash factor of the buckets of passes, which must not follow the owners. */
+const PASS_FACTOR = 0x85ebca6b;
+
+/** The texts of `size` records from address `first` on, as `collectTexts` spells them. */
+function listRecords(thread: LoaderThread, first: number, size: number): ValueList {
+  const { u8, u32 } = thread.arena;
+  const read = (i: number, { offset }: { offset: number }) =>
+    u32[(first + i * TEXT_BYTES + offset) / 4]!;
+  let [capacity, to] = [size, 0];
+  for (let i = 0; i < size; i++) capacity += Math.max(FORMATTED_BYTES, read(i, textFields.bytes));
+  const [lines, counts] = [Buffer.allocUnsafe(capacity), new Uint32Array(size)];
+  for (let i = 0; i < size; i++) {
+    const from = read(i, textFields.at);
+    const type = read(i, textFields.valueType);
+    if (type !== 0) to += lines.write(formatValue(thread, from, type), to);
+    else {
+      for (let at = from, end = from + read(i, textFields.bytes); at < end; at++)
+        lines[to++] = u8[at] === LINE_FEED ? SPACE : u8[at]!;
+    }
+    lines[to++] = LINE_FEED;
+    counts[i] = read(i, textFields.occurrences);
+  }
+  return { size, lines: lines.subarray(0, to), counts };
+}
+
+/** Adds the distinct texts of a batch to the counters. The records of a column follow each other. */
+function countTexts(
+  thread: LoaderThread,
+  texts: number,
+  { counters, bucket, buckets }: NonNullable<ProfileRules['counting']>,
+): void {
+  const { u32 } = thread;
+  const readColumn = (record: number) => u32[(record + textFields.column.offset) / 4]!;
+  const end = texts + (1 + u32[texts / 4]!) * TEXT_BYTES;
+  for (let first = texts + TEXT_BYTES, last = first; first < end; first = last) {
+    while (last < end && readColumn(last) === readColumn(first)) last += TEXT_BYTES;
+    const counter = counters.get(readColumn(first));
+    if (counter === undefined) continue;
+    const all = listRecords(thread, first, (last - first) / TEXT_BYTES);
+    addCounts(
+      thread,
+      counter,
+      buckets === 1 ? all : createSelector(all)(bucketValues(all, buckets, PASS_FACTOR)[bucket]!),
+    );
+  }
+}
+
 /** The date or text in a row of a field, with its line. */
 function readFirstText({ thread, done, columns, lines }: StagedBatch, field: number, row: number) {
   const { u32, arena } = thread;
@@ -131,6 +183,10 @@ function profileBatch(batch: StagedBatch, rules: ProfileRules): void {
     const count = Math.min(groupColumns, fields - first);
     const group = { rows, first, count, columns, state };
     callParseKernel(thread, 'table_profile', { ...rules, ...buffers, ...group });
+    if (rules.counting) {
+      countTexts(thread, buffers.texts, rules.counting);
+      continue;
+    }
     const stats = arena.u8.subarray(buffers.facts, buffers.facts + count * STATS_BYTES);
     const total = facts.subarray(first * STATS_BYTES, (first + count) * STATS_BYTES);
     if (isFirst) total.set(stats);

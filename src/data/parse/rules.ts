@@ -127,6 +127,12 @@ export type ProfileRules = ColumnRules & {
   readonly asTexts: readonly number[];
   /** Maximum number of distinct texts kept per column and batch. */
   readonly distinctMax: number;
+  /** The texts of one hash bucket go into the counter of their column (value-counts.ts), and none is reported. */
+  readonly counting?: {
+    readonly counters: ReadonlyMap<number, number>;
+    readonly bucket: number;
+    readonly buckets: number;
+  };
   /** A table of texts that mark a missing cell (table_know), or 0. */
   readonly missing: number;
 };

@@ -32,6 +32,7 @@ import { checkTextAnomalies } from '../convert/text-flags.ts';
 import { mergePairs, mergeUserRange } from '../merge-pairs.ts';
 import { routeRatings, updateRatings } from '#node/data/parse/route-ratings';
 import { readTypedRatings } from '#readers/data/parse/typed-ratings';
+import { rankCounts, splitCounts } from './value-counts.ts';
 import { runSteps } from './steps.ts';
 import { blankZeroWeights } from './zero-weights.ts';
 import { segmentLines } from './segment-words.ts';
@@ -156,6 +157,8 @@ const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Tas
   update: updateRatings,
   rows: partitionRows,
   ids: insertIds,
+  split: splitCounts,
+  rank: rankCounts,
   lexicon: createWordTable,
   known: createKnownTable,
   async batch(thread, { tasks }) {

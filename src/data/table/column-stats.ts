@@ -110,6 +110,8 @@ export type ColumnStats = Readonly<Record<keyof typeof counts | keyof typeof dou
     readonly distinctEstimate: number;
     /** Distinct texts and their counts. The list is incomplete if `many` or `dated`. */
     readonly texts: Map<string, number>;
+    /** The number of distinct texts, if `texts` may have only the most frequent ones. */
+    readonly distinct?: number;
     readonly many: boolean;
     /** If `many`: some texts, which unlike those of `texts` are not chosen for being frequent. */
     readonly samples: string[];

@@ -188,8 +188,9 @@ export async function inferTable(
   }
   const { judged: types, locale, notes } = inferred;
   useOnlyTextColumn(profiled.columns, types, uses);
+  const findings = { types, uses, legacyCounts: options.legacyCounts };
   if ((options.manyCategories ?? false) !== false)
-    profiled = await admitManyCategories(session, probes, { profiled, types, uses, codes });
+    profiled = await admitManyCategories(session, probes, { ...findings, profiled, codes });
   const { columns } = profiled;
   const features = columns.filter(({ at }) => !isPredicted(at));
   const numbers = columns.filter(({ at }) => types.get(at)?.kind === 'number');
@@ -203,11 +204,10 @@ export async function inferTable(
   const hasDates = [...types.values()].some(({ kind }) => kind === 'date');
   const { dayFirst, timeZone } = table;
   if (!hasDates) warnOfNoEffect(session, first.path, { dayFirst, timeZone }, 'no column has dates');
-  const label = target && columns[target.at];
   return {
     profiled,
     columns,
-    label,
+    label: target && columns[target.at],
     targets,
     uses,
     judged: types,

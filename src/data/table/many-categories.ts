@@ -11,17 +11,17 @@ import type { ColumnType } from './column-type.ts';
 import { CATEGORIES_MAX, MIN_ROWS_PER_VALUE } from './infer-column.ts';
 import type { TableProfile } from '../tidy/repeated-headers.ts';
 import { countPresent } from './numbers.ts';
-import { profileTable } from './profile.ts';
+import { findFrequentValues } from './frequent-values.ts';
 import { isGarbled, isProse } from './reasons.ts';
 
-/** The values of a column are not counted if it seems to have more than this many: they are held as strings. */
-const COUNTED_VALUES_MAX = 2 ** 21;
+/** With `legacyCounts`, a column is left out if it seems to have more values than this. */
+const LEGACY_VALUES_MAX = 2 ** 21;
 /** Fewer estimated rows per value rule a column out. This leaves three standard errors to MIN_ROWS_PER_VALUE. */
 const ESTIMATED_ROWS_MIN = 2;
 
-/** True if the values of a column, all of which are listed, recur often enough to learn from. */
+/** True if the values of a column, all of which are counted, recur often enough to learn from. */
 const hasRecurringValues = (column: ColumnStats): boolean =>
-  countPresent(column) >= MIN_ROWS_PER_VALUE * column.texts.size;
+  countPresent(column) >= MIN_ROWS_PER_VALUE * (column.distinct ?? column.texts.size);
 
 /** The `limit` most frequent categories, in the order of their texts. */
 function keepMostFrequent(categories: readonly string[], { texts }: ColumnStats, limit: number) {
@@ -46,47 +46,47 @@ export const selectCodedCategories = (
   );
 
 /** True for a column that is left out for its many values, unless it is clear that they hardly recur. */
-function mayHaveCategories(column: ColumnStats, type: ColumnType | undefined): boolean {
+function mayHaveCategories(
+  column: ColumnStats,
+  type: ColumnType | undefined,
+  valuesMax: number,
+): boolean {
   if (type?.kind !== 'out' || (type.why !== 'identifier' && type.why !== 'text')) return false;
   if (isGarbled(column) || (type.why === 'text' && isProse(column, type))) return false;
   const isListed = !column.many && column.numbers === 0;
   if (isListed) return hasRecurringValues(column);
-  const limit = Math.min(COUNTED_VALUES_MAX, countPresent(column) / ESTIMATED_ROWS_MIN);
+  const limit = Math.min(valuesMax, countPresent(column) / ESTIMATED_ROWS_MIN);
   return column.distinctEstimate <= limit;
 }
 
-type Findings = {
+type Findings = Pick<SamplesOptions, 'legacyCounts'> & {
   readonly profiled: TableProfile;
   readonly types: Map<number, ColumnType>;
   readonly uses: ColumnUses;
   readonly codes: readonly string[];
 };
 
-/** Changes the type of such columns to categories. Returns the profile with all their values. */
+/** Changes the type of such columns to categories. Returns the profile with their most frequent values. */
 export async function admitManyCategories(
   session: Session,
   probes: Probes,
-  { profiled, types, uses, codes }: Findings,
+  { profiled, types, uses, codes, legacyCounts }: Findings,
 ): Promise<TableProfile> {
-  const fields = profiled.columns.map(({ at }) => at);
-  const candidates = new Set(
-    fields.filter(
-      (at) => !uses.isPredicted(at) && mayHaveCategories(profiled.columns[at]!, types.get(at)),
-    ),
+  const valuesMax = legacyCounts === true ? LEGACY_VALUES_MAX : Infinity;
+  const candidates = profiled.columns.filter(
+    (column) =>
+      !uses.isPredicted(column.at) && mayHaveCategories(column, types.get(column.at), valuesMax),
   );
-  if (candidates.size === 0) return profiled;
-  const listed = await profileTable(session, probes, {
-    asTexts: [...candidates],
-    skipped: fields.filter((at) => !candidates.has(at)),
-    distinctMax: COUNTED_VALUES_MAX,
+  if (candidates.length === 0) return profiled;
+  const frequent = await findFrequentValues(session, probes, {
+    columns: candidates,
+    limit: CATEGORIES_MAX,
     codes,
   });
   const columns = profiled.columns.map((column) => {
-    const { texts, many } = listed[column.at]!;
-    const counted = { ...column, texts, many, dated: false };
-    if (!candidates.has(column.at) || many || !hasRecurringValues(counted)) return column;
-    const categories = keepMostFrequent([...texts.keys()].sort(), counted, CATEGORIES_MAX);
-    types.set(column.at, { kind: 'category', categories });
+    const counted = { ...column, ...frequent.get(column.at), many: false, dated: false };
+    if (!frequent.has(column.at) || !hasRecurringValues(counted)) return column;
+    types.set(column.at, { kind: 'category', categories: [...counted.texts.keys()].sort() });
     return counted;
   });
   return { ...profiled, columns };

@@ -5,7 +5,7 @@ import type { Session } from '../load/session.ts';
 import { isSharded } from '../load/shares.ts';
 import { fieldNeed } from '../parse/needs.ts';
 import { countChunksPerTask } from '../parse/profile.ts';
-import type { ParseRules, LineFormat } from '../parse/rules.ts';
+import type { ParseRules, ProfileRules, LineFormat } from '../parse/rules.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import { mergeColumnStats, type ColumnStats } from './column-stats.ts';
 import { listCodeSpellings, listMissingEntries, createKnownTask } from './codes.ts';
@@ -23,7 +23,7 @@ export const createTablePlans = (
     return { probe, rules: rules({ delimiter, fields, weightField, stored }) };
   });
 
-type ProfileOptions = {
+type ProfileOptions = Pick<ProfileRules, 'counting'> & {
   readonly asTexts: readonly number[];
   /** Columns whose cells are not examined. They count as missing. */
   readonly skipped?: readonly number[];
@@ -31,11 +31,11 @@ type ProfileOptions = {
   readonly codes: readonly string[];
 };
 
-async function computeProfile(
+export async function planProfile(
   session: Session,
   probes: Probes,
   { codes, skipped = [], ...options }: ProfileOptions,
-): Promise<ColumnStats[]> {
+): Promise<FilePlan[]> {
   const { fields, unused = [] } = asCsvShape(probes[0]);
   const missing =
     codes.length === 0
@@ -45,7 +45,7 @@ async function computeProfile(
   const needs = new Uint8Array(fields).fill(used | numbers | dates | (missing && spelled));
   for (const field of options.asTexts) needs[field]! |= spelled;
   for (const field of [...skipped, ...unused]) needs[field] = 0;
-  const plans = createTablePlans(probes, (form) => ({
+  return createTablePlans(probes, (form) => ({
     kind: 'profile',
     needs,
     codes: codes.flatMap(listCodeSpellings),
@@ -56,6 +56,10 @@ async function computeProfile(
     ...plan,
     together: countChunksPerTask(plan.probe.bytes, session.pool.chunkBytes, fields),
   }));
+}
+
+async function computeProfile(session: Session, probes: Probes, options: ProfileOptions) {
+  const plans = await planProfile(session, probes, options);
   const parsed = await parseFiles(session, plans, 'shared');
   requireRows(parsed.rows, probes[0].path);
   const columns = mergeColumnStats(asCsvShape(probes[0]), parsed.pieces, parsed.rows);
@@ -72,14 +76,21 @@ async function computeProfile(
 export const profileDataRows = async (session: Session, probes: Probes, options: ProfileOptions) =>
   dropRepeatedHeaders(probes, await profileTable(session, probes, options));
 
-export async function profileTable(
+/** Calls `compute`, unless an earlier load has examined the same files with the same options. */
+export async function reuseProfile<T>(
+  { profiles }: Session,
+  { probes, options }: { readonly probes: Probes; readonly options: object },
+  compute: () => Promise<T>,
+): Promise<T> {
+  if (profiles === undefined) return compute();
+  const key = JSON.stringify([options, probes.map(({ typed: _, ...probe }) => probe)]);
+  if (!profiles.has(key)) profiles.set(key, await compute());
+  return profiles.get(key) as T;
+}
+
+export const profileTable = (
   session: Session,
   probes: Probes,
   options: ProfileOptions,
-): Promise<ColumnStats[]> {
-  const { profiles } = session;
-  if (profiles === undefined) return computeProfile(session, probes, options);
-  const key = JSON.stringify([options, probes.map(({ typed: _, ...probe }) => probe)]);
-  if (!profiles.has(key)) profiles.set(key, await computeProfile(session, probes, options));
-  return profiles.get(key) as ColumnStats[];
-}
+): Promise<ColumnStats[]> =>
+  reuseProfile(session, { probes, options }, () => computeProfile(session, probes, options));

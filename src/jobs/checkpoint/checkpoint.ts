@@ -74,6 +74,7 @@ export type ResumeInfo = {
   readonly hasOffsets: boolean;
   /** False if it began in a version that left out columns with many categories. */
   readonly hasManyCategories: boolean;
+  readonly legacyCounts: boolean;
   /** False if it began in a version that read all lists of integers by position. */
   readonly hasIntegerTags: boolean;
   /** See `TrainJob`. */
@@ -193,6 +194,7 @@ export function loadResumeInfo(
       legacySplits: await lacks('innerSplits'),
       hasOffsets: !(await lacks('offsets')),
       hasManyCategories: !(await lacks('manyCategories')),
+      legacyCounts: await lacks('unlimitedCounts'),
       legacyTypes: await lacks('logicalTypes'),
       hasIntegerTags: !(await lacks('integerTags')),
       warmStartPath: from ?? undefined,

@@ -50,6 +50,8 @@ export type Identity = {
   readonly offsets?: true;
   /** Set if columns with many categories may be used. A state without it continues with the columns that it had. */
   readonly manyCategories?: true;
+  /** Likewise for columns with more than 2²¹ values. */
+  readonly unlimitedCounts?: true;
   /** Set if lists of integers may be tags. A state without it continues with a column for each position. */
   readonly integerTags?: true;
   /** See `Schema.logicalTypes`. */
@@ -65,6 +67,7 @@ const ignoredFields: ReadonlySet<string> = new Set<keyof TrainJob>([
   'dropsRareCategories',
   'fewCategories',
   'legacyColumns',
+  'legacyCounts',
   'legacySplits',
   'legacyTypes',
   'legacyWeights',
@@ -123,6 +126,7 @@ export function describeSettings(
     ...(!job.legacySplits && { innerSplits: true }),
     ...(job.needsOrigin === undefined && { offsets: true }),
     ...(job.fewCategories === undefined && { manyCategories: true }),
+    ...(!job.legacyCounts && { unlimitedCounts: true }),
     ...(job.positionalLists === undefined && { integerTags: true }),
     ...(!job.legacyTypes && { logicalTypes: true }),
     kernels,

@@ -102,6 +102,7 @@ function applyResumeInfo(requestedJob: TrainJob, resumed: ResumeInfo | undefined
     }),
     ...(resumed && { input: restoreChosenColumns(requestedJob.input, resumed.table) }),
     ...(resumed?.hasIntegerTags === false && { positionalLists: true as const }),
+    ...(resumed?.legacyCounts && { legacyCounts: true as const }),
     ...(resumed?.legacyTypes && { legacyTypes: true as const }),
     ...(resumed?.hasOffsets === false && {
       needsOrigin: 'the checkpoint was created without offsets',

@@ -89,6 +89,7 @@ export type ReadContext = Pick<
   | 'manyCategories'
   | 'hasRatingIds'
   | 'legacyColumns'
+  | 'legacyCounts'
   | 'group'
   | 'groupRole'
   | 'rowColumns'

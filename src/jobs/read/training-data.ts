@@ -107,6 +107,7 @@ export async function readTrainingData(
     whole: model.whole === true,
     ids: model.ids,
     legacyColumns: job.legacyColumns,
+    legacyCounts: job.legacyCounts,
     hasRatingIds: model.hasRatingIds === true && !job.legacyColumns,
     manyCategories:
       job.fewCategories !== true &&

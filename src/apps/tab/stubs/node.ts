@@ -46,7 +46,8 @@ export const { copyDeclared, createCopyPass } =
   stubModule<typeof import('../../../data/parse/copy.ts')>();
 export const { routeRatings, updateRatings } =
   stubModule<typeof import('../../../data/parse/route-ratings.ts')>();
-export const { runSharded, selectOwnTasks } =
+export const { gatherTopValues } = stubModule<typeof import('../../../data/load/top-values.ts')>();
+export const { exchangeValues, runSharded, selectOwnTasks } =
   stubModule<typeof import('../../../data/load/shared-tasks.ts')>();
 export const { createFileBlockSource, createBlockCopier } =
   stubModule<typeof import('../../../engine/dataset/rows/file-blocks.ts')>();

@@ -1,0 +1,111 @@
+// The most frequent values of a column are those of a plain count, on any number of hosts and in any number of passes.
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { countOccurrences, upTo } from '../../src/base/lists.ts';
+import { createPrng } from '../../src/base/prng.ts';
+import { probeFiles } from '../../src/data/load/files.ts';
+import { withSession, type Session } from '../../src/data/load/session.ts';
+import type { Probes } from '../../src/data/probe/shapes.ts';
+import { findFrequentValues } from '../../src/data/table/frequent-values.ts';
+import { inferTable } from '../../src/data/table/infer-types.ts';
+import { admitManyCategories } from '../../src/data/table/many-categories.ts';
+import { put, withChunks } from '../helpers/loading.ts';
+import { closeShares, getTestHost } from '../helpers/shares.ts';
+import { fakeWorlds, type WorldsOptions } from '../helpers/worlds.ts';
+
+test.after(closeShares);
+
+const prng = createPrng(1);
+// The last two prefixes sort differently as UTF-8 and as strings.
+const prefixes = ['xa', 'xé', 'x😀', 'x\ue000'];
+const cells = upTo(12_000).map(
+  () => `${prefixes[prng.below(4)]}_${prng.below(1 + prng.below(3000))}`,
+);
+const path = put(
+  getTestHost(),
+  `item,x,y\n${cells.map((cell, i) => `${cell},${i % 7},${i % 2}\n`).join('')}`,
+);
+const ranked = [...countOccurrences(cells)].sort((a, b) => b[1] - a[1] || (a[0] < b[0] ? -1 : 1));
+
+type Table = Awaited<ReturnType<typeof inferTable>>;
+
+const onHosts = <T>(
+  hosts: number,
+  body: (session: Session, probes: Probes, table: Table) => Promise<T>,
+  options?: WorldsOptions,
+) =>
+  Promise.all(
+    fakeWorlds(hosts, options).map((world) =>
+      withSession(
+        { ...withChunks(getTestHost(world.rank), 40_000), world },
+        {},
+        async (session) => {
+          const probes = await probeFiles(session, [path], { purpose: 'samples' });
+          return body(session, probes, await inferTable(session, probes, {}));
+        },
+      ),
+    ),
+  );
+
+/** Statistics that claim more values than the memory holds at once. */
+const huge = { rows: 1e9, others: 1e9, distinctEstimate: 3e7 };
+
+for (const hosts of [1, 3]) {
+  test(`frequent values: counts and ties are exact, in one pass and in several (${hosts} hosts)`, () =>
+    onHosts(hosts, async (session, probes, table) => {
+      for (const [limit, size] of [
+        [1, {}],
+        [4000, {}],
+        [9000, {}],
+        [700, huge],
+      ] as const) {
+        let passes = 0;
+        const observer = { onParsed: () => void passes++, deferCleanup() {} };
+        const columns = [{ ...table.columns[0]!, ...size }];
+        const found = await findFrequentValues({ ...session, observer }, probes, {
+          columns,
+          limit,
+          codes: [],
+        });
+        assert.is(found.get(0)!.distinct, ranked.length);
+        assert.equal([...found.get(0)!.texts], ranked.slice(0, limit));
+        assert.is(passes > 1, size === huge);
+      }
+    }).then(() => undefined));
+}
+
+test('frequent values: a host of four receives less than one copy of the distinct values', async () => {
+  let received = 0;
+  const [bytes] = await onHosts(
+    4,
+    async (session, probes, { columns }) => {
+      const before = received;
+      await findFrequentValues(session, probes, {
+        columns: columns.slice(0, 1),
+        limit: 1000,
+        codes: [],
+      });
+      return received - before;
+    },
+    { onMessage: (_, to, length) => (received += to === 0 ? length : 0) },
+  );
+  assert.ok(bytes! < Buffer.byteLength(ranked.map(([text]) => text).join()), String(bytes));
+});
+
+test('frequent values: an estimate of millions rules a column out only for an old checkpoint', async () => {
+  await onHosts(1, async (session, probes, table) => {
+    const columns = table.columns.with(0, { ...table.columns[0]!, ...huge, distinctEstimate: 3e6 });
+    for (const legacyCounts of [false, true]) {
+      const types = new Map(table.judged);
+      await admitManyCategories(session, probes, {
+        ...table,
+        profiled: { ...table.profiled, columns },
+        types,
+        legacyCounts,
+      });
+      assert.is(types.get(0)!.kind, legacyCounts ? 'out' : 'category');
+    }
+  });
+});
+
+test.run();
