@@ -210,7 +210,10 @@ async function measureColumns(
   const plans = await planRows(session, probes, mapping, form);
   const measured = plans.map((plan) => ({ ...plan, measured: true as const }));
   const parsed = await parseFiles(session, measured, 'shared');
-  return { rows: parsed.rows, cells: sumTallies(parsed, columns.length, mapping) };
+  return {
+    rows: parsed.rows,
+    cells: await sumTallies(session, parsed, { fields: columns.length, mapping }),
+  };
 }
 
 /** Inspects a table: the use of each column. */

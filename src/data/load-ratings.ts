@@ -1,11 +1,12 @@
 // Ratings from files: triples `user item rating`, or a Matrix Market coordinate matrix. On several hosts, each parses
 // and keeps a share of the blocks, unless the option `whole` is set. Ids and statistics are the same on all hosts.
 import type { RatingNames, Ratings } from '../engine/dataset/dataset.ts';
-import { minBy, maxBy, sumBy } from '../base/lists.ts';
+import { sumBy } from '../base/lists.ts';
 import { fitRatingOffset } from './preprocessing.ts';
 import { countRatings, extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
 import { applySpillPolicy, maySpill } from './load/spill-policy.ts';
+import { mergeExtents } from './load/parse-totals.ts';
 import { countIdEntries } from './load/ids.ts';
 import {
   readIntegerIds,
@@ -21,9 +22,15 @@ import {
   createTextIdPlans,
   type Side,
 } from './load/rating-plans.ts';
-import { withSession, type LoadHost, type Session } from './load/session.ts';
+import {
+  isSharded,
+  gatherShards,
+  withSession,
+  type LoadHost,
+  type Session,
+} from './load/session.ts';
 import { mergeShardedPairs } from './load/sharded-pairs.ts';
-import { checkLoadedRows, describeSpillFile, isSharded } from './load/shares.ts';
+import { checkLoadedRows, describeSpillFile } from './load/shares.ts';
 import { describeMerge, type MergeMode } from './merge-pairs.ts';
 import { maxIdSpan } from './probe/id-span.ts';
 import { MIN_TIMESTAMP } from './probe/roles.ts';
@@ -74,7 +81,12 @@ async function readAll(
     integers ?? (await readTextIds(session, probes, options, timed));
   const { pieces, rows: count } = parsed;
   const [{ format, shape, path }] = probes;
-  const minimum = minBy(pieces, (piece) => piece.minimum);
+  const { minimum, maximum } = parsed.extent;
+  // Added block by block, as on a single host.
+  const sums = await gatherShards(
+    session,
+    pieces.map(({ sum }) => sum),
+  );
   const warnings = dedupeMessages([
     ...listTidyNotes(probes),
     ...probes.flatMap((p) => (p.shape?.kind === 'ratings' ? p.shape.notes : [])),
@@ -97,11 +109,11 @@ async function readAll(
     ...(item.texts && { itemIds: item.texts }),
     ...(shape?.kind === 'ratings' && { columns: columnNames(shape) }),
     ...(labelOffset !== 0 && { labelOffset }),
-    mean: sumBy(pieces, ({ sum }) => sum) / count,
+    mean: sumBy(sums.flat()) / count,
     minimum,
-    maximum: maxBy(pieces, ({ maximum }) => maximum),
+    maximum,
     blocks: pieces
-      .filter(({ isLocal }) => isLocal)
+      .filter(({ isStored }) => isStored)
       .map(({ rows, target, index, value, x: time }) => {
         return { count: rows, user: target, item: index, value, ...(time !== 0 && { time }) };
       }),
@@ -171,7 +183,7 @@ async function planRatingSpill(
       const estimateIdCount = (side: Side) => {
         if (named) return countIdEntries(session, named.tables[side]);
         // If the range of the ids is too wide, they are numbered like texts, and their count is not known yet.
-        const { size } = computeIdRange(pieces, side);
+        const { size } = computeIdRange(mergeExtents(pieces), side);
         return size > 0 && size <= maxIdSpan(count) ? size : 1;
       };
       const unmeasured = { userBase: 0, itemBase: 0, mean: 0, minimum: 0, maximum: 0 };

@@ -4,6 +4,7 @@
 //   main                                      loader thread
 //   probe    path                  ------>    what the file is, where its data begins
 //   typed    a typed table         ------>    its columns, and its chunks of rows
+//   chunks   a Parquet file        ------>    only its chunks
 //   excerpt  a typed table         ------>    its first rows as CSV
 //   open     a wrapped file        ------>    what was in it, in a temporary file, which is probed next
 //   parse    chunk k of a file     ------>    blocks in the arena, or the first violation in it
@@ -52,6 +53,7 @@ import type { SkippedRows } from '../base/row-counts.ts';
 export type LoaderTask =
   | ProbeTask
   | TypedProbeTask
+  | ChunksTask
   | ExcerptTask
   | OpenTask
   | ParseTask
@@ -79,6 +81,7 @@ type Results = {
     | ({ readonly kind: 'wrapped' } & Wrapped);
   /** Null for a file that must be converted to text. */
   readonly typed: Probe | null;
+  readonly chunks: readonly RowChunk[];
   readonly excerpt: Uint8Array;
   readonly open: ConversionResult;
   readonly parse: ParseResult;
@@ -186,6 +189,14 @@ export type TypedProbeTask = Omit<ProbeTask, 'kind'> &
     readonly typedFormat: TypedSource['format'];
     readonly table?: ColumnTable | undefined;
   };
+
+/** Lists the chunks of a table. `file`: a local copy with at least its metadata. */
+export type ChunksTask = {
+  readonly kind: 'chunks';
+  readonly path: string;
+  readonly file: string;
+  readonly table: TypedSource;
+};
 
 /** Formats the first rows of a typed table, until they have `bytes`. */
 export type ExcerptTask = Pick<ProbeTask, 'path' | 'place' | 'text' | 'sparse'> & {

@@ -108,4 +108,12 @@ test('frequent values: an estimate of millions rules a column out only for an ol
   });
 });
 
+test('samples of a column with many texts are those of one host, on every host', async () => {
+  const list = (hosts: number) =>
+    onHosts(hosts, (_, __, { columns }) => Promise.resolve(columns[0]!.samples));
+  const [expected] = await list(1);
+  assert.ok(expected!.length > 64);
+  assert.equal(await list(3), [expected, expected, expected]);
+});
+
 test.run();

@@ -98,10 +98,10 @@ test('a file that changes during loading fails on all hosts', async () => {
   const path = put(getTestHost(), '1 1:1\n'.repeat(100), 'changing.data');
   const worlds = fakeWorlds(2).map((world) => ({
     ...world,
-    async allGather(name: string, bytes: Uint8Array) {
-      const all = await world.allGather(name, bytes);
-      // Round 6: the contents of the chunks. Host 1 parses some of host 0's again.
-      if (name.endsWith('.6')) writeFileSync(path, '1 1:1 2:2\n'.repeat(60));
+    async allGather(...[name, ...rest]: Parameters<typeof world.allGather>) {
+      const all = await world.allGather(name, ...rest);
+      // Round 7: the totals of the chunks. Host 1 parses some of host 0's again.
+      if (name.endsWith('.7')) writeFileSync(path, '1 1:1 2:2\n'.repeat(60));
       return all;
     },
   }));

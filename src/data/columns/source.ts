@@ -49,6 +49,8 @@ export type IdxArrays = 'images' | 'all' | 'tables';
 
 export type TypedTable = TypedSource & {
   readonly chunks: readonly RowChunk[];
+  /** Another host has probed this Parquet file, and has sent one range of all rows in place of the chunks. */
+  readonly isOutline?: true;
   /** Roughly the size of the table as text. */
   readonly textBytes: number;
 };

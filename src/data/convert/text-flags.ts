@@ -158,9 +158,9 @@ export function createTextStates() {
       // Clear the anomaly bits; the next attempt finds any that remain.
       resetTextFlags(text, loadTextFlags(text.cell) & (textFlag.plain | textFlag.unbroken));
     }
-    const all = (await comm.allGather(local)).flat();
+    const all = (await comm.allGather(local.filter(([, bits]) => bits !== 0))).flat();
     for (const [path, bits] of all) of(path).anomalies |= bits;
-    return all.some(([, bits]) => bits !== 0);
+    return all.length > 0;
   };
   return { of, collect, forget: (path: string) => void texts.delete(path) };
 }

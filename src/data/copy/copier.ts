@@ -135,15 +135,13 @@ export function createColumnCopier(
   let parsed: { readonly session: Session; readonly files: readonly ParsedFile[] } | undefined;
   const cleanups: (() => unknown)[] = [];
   const observer: LoadObserver = {
-    onParsed(session, { plans, lists, results }) {
+    onParsed(session, all) {
       const headings =
-        plans.map(({ probe }) => listHeadings(probe)).find(({ length }) => length > 0) ?? [];
-      const files = plans.map(({ probe }, i) => ({
+        all.map(({ probe }) => listHeadings(probe)).find(({ length }) => length > 0) ?? [];
+      const files = all.map(({ probe, tasks }) => ({
         probe,
         headings,
-        tasks: lists[i]!.map((task, j) => ({ task, rows: results[i]![j]!.rows })).filter(
-          ({ rows }) => rows > 0,
-        ),
+        tasks: tasks.filter(({ rows }) => rows > 0),
       }));
       parsed = { session, files: files.filter(({ tasks }) => tasks.length > 0) };
     },

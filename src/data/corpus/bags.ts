@@ -6,7 +6,8 @@ import { limits } from '../../base/limits.ts';
 import type { BagRules } from '../parse/rules.ts';
 import type { BagShape, MtxShape, Probe, Probes } from '../probe/shapes.ts';
 import { createMtxPlan, loadCoordinates } from '../load/coordinates.ts';
-import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
+import { parseFiles, requireRows } from '../load/files.ts';
+import type { FilePlan } from '../load/parse-tasks.ts';
 import type { Session } from '../load/session.ts';
 import { labelBlocks, type RawBlock, type RawCorpus } from './blocks.ts';
 import { findDocumentColumns } from './columns.ts';
@@ -16,7 +17,6 @@ import { createTablePlans, asCsvShape } from '../table/profile.ts';
 import { mapWords, readVocabulary } from './vocabulary.ts';
 import type { CorpusOptions } from './options.ts';
 import { positionedError } from '../parse/codes.ts';
-import { minBy, maxBy } from '../../base/lists.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 import { parseShare } from '../load/shares.ts';
 import { withLabelsAt } from '../../engine/dataset/targets.ts';
@@ -96,10 +96,9 @@ async function loadLines(context: LoadContext): Promise<RawCorpus> {
   const createPlans = (base: number) =>
     probes.map((probe) => createBagPlan(probe, vocabulary, base));
   const parsed = await parseShare(session, createPlans(requestedBase));
-  const { pieces } = parsed;
-  const lowest = minBy(pieces, (piece) => piece.lowest);
+  const { lowest } = parsed.extent;
   const base = requestedBase >= 0 ? requestedBase : lowest === 0 ? 0 : 1;
-  const highest = maxBy(pieces, (piece) => piece.highest, base - 1);
+  const highest = Math.max(parsed.extent.highest, base - 1);
   const wordCount = vocabulary.length || highest - base + 1;
   if (highest - base >= wordCount) {
     // Ids turned out to start at 0, so the highest is out of range. Parse again to report its line and column.
@@ -159,19 +158,19 @@ async function resolveDimensions(
     { ...probe, shape: { ...shape, ...unbounded, shift: { row: 0, column: 0 } } },
     true,
   );
-  const { pieces, rows: lines } = await parseFiles(
+  const { extent, rows: lines } = await parseFiles(
     session,
     [{ ...plan, measured: true }],
     'shared',
   );
   requireRows(lines, probe.path);
-  const base = options.like?.base ?? minBy(pieces, (piece) => piece.lowestItem);
+  const base = options.like?.base ?? extent.lowestItem;
   const shift = {
-    row: minBy(pieces, (piece) => piece.lowest) === 0 ? 1 : 0,
+    row: extent.lowest === 0 ? 1 : 0,
     column: base === 0 ? 1 : 0,
   } as const;
-  const row = maxBy(pieces, (piece) => piece.highest);
-  const column = maxBy(pieces, (piece) => piece.highestItem);
+  const row = extent.highest;
+  const column = extent.highestItem;
   const { dataAt, dataLine, ...first } = unsized;
   // The first line is a size line if it equals the highest document, the highest word and the count of later lines.
   if (first.rows === row && first.columns === column && first.entries === lines - 1) {
@@ -208,6 +207,7 @@ async function loadTriples(context: LoadContext): Promise<RawCorpus> {
     documents,
     rowCounts: declareRows(documents),
     named: false,
+    first: 0,
     blocks: await buildDocuments(session, probe, { documents, columns }),
     base: shift?.column === 1 ? 0 : 1,
     ...countCorpusDefaults,

@@ -4,9 +4,14 @@ import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { Corpus, CorpusBlock } from '../../engine/dataset/dataset.ts';
 import { limits } from '../../base/limits.ts';
-import { distinctLabels, type ParsedFiles } from '../load/files.ts';
+import { distinctLabels, gatherLabels } from '../load/labels.ts';
 import type { Session } from '../load/session.ts';
-import { checkLoadedRows, describeSpillFile, localRowRange } from '../load/shares.ts';
+import {
+  checkLoadedRows,
+  describeSpillFile,
+  localRowRange,
+  type ParsedShare,
+} from '../load/shares.ts';
 import { sliceDocuments, sliceBlocks, type RawRows } from '../../engine/dataset/rows/slice.ts';
 import { sumBy } from '../../base/lists.ts';
 import {
@@ -41,18 +46,20 @@ type LabelOptions = {
 
 export async function labelBlocks(
   session: Session,
-  { pieces, rows, rowCounts }: ParsedFiles,
+  { pieces, rows, rowCounts, local: { first, blocks: local } }: ParsedShare,
   { known, named, optional = false }: LabelOptions,
 ) {
-  const texts = await distinctLabels(pieces).catch((thrown: unknown) => {
-    if (!optional) throw thrown;
-  });
+  const texts = await distinctLabels(await gatherLabels(session, pieces)).catch(
+    (thrown: unknown) => {
+      if (!optional) throw thrown;
+    },
+  );
   const classMap = texts && buildClassMap(texts, known);
   // A block keeps at most `classesMax` distinct labels, so reaching that count may mean that there are more.
   const usable = optional && classMap?.classes.length === limits.classesMax ? undefined : classMap;
-  await remapTargets(session, pieces, usable?.toTarget ?? (() => -1));
+  await remapTargets(session, local, usable?.toTarget ?? (() => -1));
   const hasNames = named && session.spill === undefined;
-  const blocks = pieces.map(({ rows: documents, value: count, ...piece }): RawBlock => {
+  const blocks = local.map(({ rows: documents, value: count, ...piece }): RawBlock => {
     const { nonzeros, target, rowStart, index, dates } = piece;
     const names = hasNames ? piece.names.split('\n') : [];
     return { documents, nonzeros, target, rowStart, index, count, dates, names };
@@ -65,13 +72,13 @@ export async function labelBlocks(
     ...(usable && pickUnknownClasses(usable)),
     ...(!usable && { isLeftOut: true }),
   };
-  return { documents: rows, rowCounts, blocks, named, classes, warnings, ...labelling };
+  return { documents: rows, rowCounts, first, blocks, named, classes, warnings, ...labelling };
 }
 
 /** Selects this host's documents, and returns them with the index of the first one. */
 export function selectLocalDocuments(
   session: Session,
-  corpus: { readonly documents: number; readonly path: string; blocks: readonly RawBlock[] },
+  corpus: Pick<RawCorpus, 'documents' | 'first' | 'blocks'> & { readonly path: string },
 ) {
   const { documents, path, blocks } = corpus;
   if (documents > DOCUMENTS_MAX) {
@@ -80,7 +87,7 @@ export function selectLocalDocuments(
   }
   const range = localRowRange(session, documents);
   const localBlocks = sliceBlocks(blocks, {
-    firstRow: 0,
+    firstRow: corpus.first,
     range,
     countRows: (block) => block.documents,
     slice: (block, from, to) => ({
@@ -152,7 +159,8 @@ type DerivedKeys =
 
 export type RawCorpus = Omit<Corpus, DerivedKeys> & {
   readonly rowCounts: RowCounts;
-  /** Blocks of all documents; the blocks of other hosts have offsets of 0. */
+  /** The blocks begin at document `first`, and include those of this host. */
+  readonly first: number;
   readonly blocks: readonly RawBlock[];
   /** Id of the first vocabulary word in the blocks; 0 if `map` is set. */
   readonly shift: number;

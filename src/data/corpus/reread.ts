@@ -1,4 +1,5 @@
 // Re-reads the text of a file: to detect phrases and the language from its start, and for excerpts on pages.
+import { listTypedChunks } from '../load/parse-tasks.ts';
 import type { Session } from '../load/session.ts';
 import { readFileChunks } from '../parse/stream.ts';
 import type { Probe } from '../probe/shapes.ts';
@@ -26,7 +27,8 @@ export async function rereadStart(
 ): Promise<Uint8Array> {
   if (typed !== undefined) {
     const source = { path, place: session.files.resolvePath(path), text: session.given.get(path) };
-    return session.ask({ kind: 'excerpt', ...source, table: typed, bytes });
+    const table = { ...typed, chunks: await listTypedChunks(session, path, typed) };
+    return session.ask({ kind: 'excerpt', ...source, table, bytes });
   }
   for await (const chunk of rereadChunks(session, path, bytes)) return chunk.subarray(0, bytes);
   return new Uint8Array(0);

@@ -5,7 +5,8 @@ import { limits } from '../../base/limits.ts';
 import { DATES, IGNORED, LABELS } from '../../engine/memory/bindings/parse/text.ts';
 import type { CsvShape, Probe, Probes } from '../probe/shapes.ts';
 import type { TextRules } from '../parse/rules.ts';
-import { parseFiles, type FilePlan } from '../load/files.ts';
+import { parseFiles } from '../load/files.ts';
+import type { FilePlan } from '../load/parse-tasks.ts';
 import type { Session } from '../load/session.ts';
 import { SEGMENTED_FLAG } from '../parse/segment-words.ts';
 import { MIN_WORD_LENGTH } from '../parse/word.ts';
@@ -106,11 +107,13 @@ async function readLines(
   const [first] = probes;
   const createPlans = (dateForms: ReturnType<typeof chooseDateForms>) =>
     probes.map((probe) => createFilePlan(probe, rules, options, dateForms));
-  const plans = createPlans({ forms: ALL_DATE_FORMS });
+  let plans = createPlans({ forms: ALL_DATE_FORMS });
   let result = await parseFiles(session, plans, 'shared');
   const secondPass = chooseDateForms(result.notes);
-  if (secondPass.forms !== ALL_DATE_FORMS)
-    result = await parseFiles(session, createPlans(secondPass), 'shared');
+  if (secondPass.forms !== ALL_DATE_FORMS) {
+    plans = createPlans(secondPass);
+    result = await parseFiles(session, plans, 'shared');
+  }
   const parsed = await completeShare(session, plans, result);
   const { notes, dropped: unknown } = parsed;
   const isTable = first.format === 'csv';

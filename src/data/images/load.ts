@@ -10,7 +10,7 @@ import { printable } from '../../base/printable.ts';
 import { readFirstBytes, type ByteSource } from '../../base/files/bytes.ts';
 import { sampleDefaults, splitDenseRows, type ImageShape } from '../../engine/dataset/dataset.ts';
 import { isNumber } from '../probe/cells.ts';
-import { createYielder, collectLabels } from '../load/files.ts';
+import { collectLabels, createYielder } from '../load/labels.ts';
 import type { Session } from '../load/session.ts';
 import { localRowRange } from '../load/shares.ts';
 import { requireStorage } from '../load/text-samples.ts';

@@ -6,12 +6,13 @@ import { findCategory, indexCategories, joinTags, parseBoolean } from '../cells/
 import { isMissingLabel } from '../missing.ts';
 import { unknownClassTarget } from '../../base/unknown-classes.ts';
 import { isNumber } from '../probe/cells.ts';
-import { splitLabelTexts, type KernelStep } from '../tasks.ts';
-import { createYielder, distinctLabels, type ParsedFiles, type LocatedBlock } from './files.ts';
+import { splitLabelTexts, type KernelStep, type ParsedBlock } from '../tasks.ts';
+import type { ParsedFiles, LocatedBlock } from './files.ts';
+import { createYielder, distinctLabels, gatherLabels } from './labels.ts';
 import type { SamplesOptions } from './sample-options.ts';
 import { formatTruncatedList, groupBy } from '../../base/lists.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
-import type { Session } from './session.ts';
+import { gatherShards, type Session } from './session.ts';
 import { booleanWordPairs } from '../../base/booleans.ts';
 
 /** Derives the classes from the labels, or uses the `known` ones. `toTarget` maps a label to its target. */
@@ -70,15 +71,15 @@ export function buildSampleClassMap(texts: ReadonlySet<string>, options: Samples
 /** Rewrites the targets of this host's blocks from block-local label numbers to class numbers. */
 export async function remapTargets(
   session: Session,
-  pieces: readonly LocatedBlock[],
+  pieces: readonly ParsedBlock[],
   toTarget: (text: string) => number,
 ) {
   const { arena } = session;
   const mark = arena.mark();
   const steps: KernelStep[] = [];
   const maybeYield = createYielder();
-  for (const { labels, isLocal, rows: n, target } of pieces) {
-    const numbers = isLocal ? splitLabelTexts(labels).map(toTarget) : [];
+  for (const { labels, rows: n, target } of pieces) {
+    const numbers = splitLabelTexts(labels).map(toTarget);
     await maybeYield(numbers.length);
     if (numbers.every((to, from) => to === from)) continue;
     // Unlabelled rows have target −1, so the map gets an extra entry at index −1.
@@ -89,15 +90,21 @@ export async function remapTargets(
   arena.release(mark);
 }
 
-/** Finds the classes, and rewrites the blocks' targets to class numbers. @throws ERR_DATA for too many classes */
+/** Finds the classes in the `pieces` of all hosts, and numbers the targets of `blocks`. @throws ERR_DATA for too many classes */
 export async function assignClasses(
   session: Session,
-  pieces: readonly LocatedBlock[],
+  {
+    pieces,
+    blocks,
+  }: { readonly pieces: readonly LocatedBlock[]; readonly blocks: readonly ParsedBlock[] },
   options: SamplesOptions,
 ) {
   if ((options.labels ?? 'class') !== 'class') return { classes: [], warnings: [], unknown: [] };
-  const classMap = buildSampleClassMap(await distinctLabels(pieces), options);
-  await remapTargets(session, pieces, classMap.toTarget);
+  const classMap = buildSampleClassMap(
+    await distinctLabels(await gatherLabels(session, pieces)),
+    options,
+  );
+  await remapTargets(session, blocks, classMap.toTarget);
   return classMap;
 }
 
@@ -216,21 +223,33 @@ function indexClasses(labels: readonly string[], ignoreCase: boolean) {
   };
 }
 
+/** The names or the groups of the rows of all hosts, one per line. */
+export async function gatherRowTexts(
+  session: Session,
+  { pieces }: Pick<ParsedFiles, 'pieces'>,
+  field: 'names' | 'groups',
+) {
+  const own = pieces.flatMap(({ rows, [field]: lines }) => (rows === 0 ? [] : { rows, lines }));
+  return (await gatherShards(session, own)).flat();
+}
+
 /**
  * Returns each row's group, numbered in order of appearance.
  * @throws ERR_DATA with the text `missingMessage` if a row of a ranking has no group
  */
 export async function assignGroupIds(
-  { pieces, rows }: Pick<ParsedFiles, 'pieces' | 'rows'>,
-  { groupRole }: Pick<SamplesOptions, 'groupRole'>,
-  missingMessage: string,
+  session: Session,
+  parsed: ParsedFiles,
+  {
+    groupRole,
+    missingMessage,
+  }: Pick<SamplesOptions, 'groupRole'> & { readonly missingMessage: string },
 ): Promise<Int32Array> {
   const numbers = new Map<string, number>();
-  const groups = new Int32Array(rows);
+  const groups = new Int32Array(parsed.rows);
   const maybeYield = createYielder();
   let row = 0;
-  for (const { groups: names, rows: count } of pieces) {
-    if (count === 0) continue;
+  for (const { lines: names, rows: count } of await gatherRowTexts(session, parsed, 'groups')) {
     for (const name of names.split('\n')) {
       if (groupRole === 'number' || (groupRole === 'split' && name === '')) {
         groups[row] = name === '' ? -1 - row : Number(name);

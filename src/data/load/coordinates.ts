@@ -5,7 +5,8 @@ import type { SampleBlock } from '../../engine/dataset/dataset.ts';
 import type { MtxShape, Probe } from '../probe/shapes.ts';
 import type { ParseResult, Sink } from '../tasks.ts';
 import type { TripleRules } from '../parse/rules.ts';
-import { parseFiles, type FilePlan } from './files.ts';
+import { parseFiles } from './files.ts';
+import type { FilePlan } from './parse-tasks.ts';
 import type { Session } from './session.ts';
 import { positionedError } from '../parse/codes.ts';
 import { sumBy } from '../../base/lists.ts';
@@ -47,7 +48,7 @@ export function createMtxPlan(
 export function createEntryOffsets(
   { pool }: Session,
   { dataAt }: Probe,
-  results: readonly ParseResult[] = [],
+  results: readonly ParseResult[],
 ): (chunk: number) => number {
   let sum = 0;
   const before = results.map(({ rows }) => (sum += rows) - rows);
@@ -64,7 +65,7 @@ export async function loadCoordinates(
   const { arena, pool, spill } = session;
   const counts = allocateCleared(arena, rows * 4);
   const counted: Sink = { kind: 'count', counts, rows, columns };
-  const { dropped, results } = await parseFiles(session, [{ ...plan, sink: () => counted }]);
+  const { dropped, files } = await parseFiles(session, [{ ...plan, sink: () => counted }]);
   const blockEntries = Math.max(1024, pool.chunkBytes >> 3);
   const blockLimits = { counts, rows, blockRows: BLOCK_ROWS, blockEntries };
   const rowBlocks = await session.ask({ kind: 'rows', ...blockLimits });
@@ -73,7 +74,7 @@ export async function loadCoordinates(
     index: session.allocateNumbers(total * 4),
     value: session.allocateNumbers(total * 4),
   };
-  const before = createEntryOffsets(session, plan.probe, results[0]);
+  const before = createEntryOffsets(session, plan.probe, files[0]!.results);
   const sink = (chunk: number): Sink =>
     spill === undefined
       ? { kind: 'scatter', cursor: counts, rows, columns, total, ...to }

@@ -1,11 +1,9 @@
-// Splits files into parse tasks, and collects the results in file order. The first invalid line ends the load: silently
-// skipping data would give a wrong model.
+// Probes and parses the files of a load. The first invalid line ends the load: silently skipping data would give a
+// wrong model. A host keeps its own parse results. The totals of the others give it its row and line numbers.
 import { assert } from '../../base/assert.ts';
-import { fromFault, SystemError } from '../../base/errors.ts';
+import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
-import { limits } from '../../base/limits.ts';
 import {
-  tooManyClassesRule,
   quoteExcerpt,
   describeViolation,
   positionedError,
@@ -14,62 +12,47 @@ import {
 } from '../parse/codes.ts';
 import { detectFormat, inspectBatches, type ProbeRequest } from '../convert/detect-format.ts';
 import { describeDetection } from '../probe/head.ts';
-import {
-  splitLabelTexts,
-  type ParseResult,
-  type ParseTask,
-  type ParsedBlock,
-  type Sink,
-  type ChunkSource,
-} from '../tasks.ts';
-import type { Format, Probe, Probes } from '../probe/shapes.ts';
-import type { ParseRules } from '../parse/rules.ts';
-import type { Session } from './session.ts';
-import { sumBy, upTo } from '../../base/lists.ts';
-import { isFailedParse } from './shared-tasks.ts';
-import { runSharded } from '#node/data/load/shared-tasks';
-import { addSkipped, countSkipped, sumRowCounts, type RowCounts } from '../../base/row-counts.ts';
-
-/** A file, the rules for its lines, and the destination of its values. */
-export type FilePlan = {
-  readonly probe: Probe;
-  readonly rules: ParseRules;
-  /** Extra details for error messages, which the probe cannot supply. */
-  readonly wording?: Pick<ErrorContext, 'words' | 'dates'>;
-  /** Says where a task stores its values, given the task's first chunk. Default: in blocks. */
-  readonly sink?: (chunk: number) => Sink;
-  /** Only measure the blocks; their data is discarded. */
-  readonly measured?: true;
-  /** Number of chunks that a task reads, one after the other; 1 when absent. */
-  readonly together?: number;
-};
+import type { ParseResult, ParsedBlock, TaskFailure } from '../tasks.ts';
+import type { Format, Probes } from '../probe/shapes.ts';
+import { isSharded, type Session } from './session.ts';
+import { sumBy } from '../../base/lists.ts';
+import { sumRowCounts } from '../../base/row-counts.ts';
+import { distinctLabels, gatherLabels } from './labels.ts';
+import { listFileShares, weighTask, type FilePlan, type FileShare } from './parse-tasks.ts';
+import { countProbedRows, mergeTotals, toTotals, type ParseTotals } from './parse-totals.ts';
 
 /** A parsed block with its position: the file, and the line that its line numbers are relative to. */
 export type LocatedBlock = ParsedBlock & {
   readonly path: string;
   readonly firstLine: number;
-  /** Index of its task, and its index among that task's blocks. */
+  /** Index of its file, of its task in that file, and of the block among that task's blocks. */
+  readonly file: number;
   readonly task: number;
   readonly indexInTask: number;
-  /** The block is stored on this host. Otherwise its addresses are not valid here. */
-  readonly isLocal: boolean;
 };
 
-export type ParsedFiles = {
+/** What some tasks have read of a file. `last`: the highest row index of their last block. */
+type FileProgress = {
+  readonly lines: number;
+  readonly entries: number;
+  readonly last?: number | undefined;
+};
+
+type ShareResults = FileShare & { readonly results: readonly ParseResult[] };
+
+/** `before`: what the hosts of lower rank have read of the file. */
+type ParsedFile = ShareResults & { readonly before: FileProgress };
+
+/** The totals of all hosts, and the blocks and results of this one. */
+export type ParsedFiles = ParseTotals & {
   readonly pieces: readonly LocatedBlock[];
-  readonly dropped: number;
-  readonly rowCounts: RowCounts;
-  readonly rows: number;
-  readonly bytesOnly: boolean;
-  /** Flags set by the parse kernel, ORed over all tasks. */
-  readonly notes: number;
-  readonly tasks: readonly ParseTask[];
-  /** Results of the tasks, by file. */
-  readonly results: readonly (readonly ParseResult[])[];
+  /** The number of the first row of `pieces`. */
+  readonly first: number;
+  readonly files: readonly ParsedFile[];
 };
 
-/** Labels to process before yielding to the event loop: about 2 ms of work. */
-const LABELS_PER_YIELD = 10_000;
+const isFailedParse = (outcome: ParseResult | TaskFailure): boolean =>
+  outcome.kind === 'failure' || outcome.violation !== undefined;
 
 /** Probes files or a program's data. */
 async function inspectInputs(session: Session, paths: readonly string[], request: ProbeRequest) {
@@ -106,48 +89,6 @@ export function requireFormat(format: Format, allowed: readonly Format[], what: 
   throw new SystemError('ERR_CONFIG', `format: ${rule}, got ${format}`);
 }
 
-export function createSource(
-  { files, texts, pool, control, given }: Session,
-  probe: Probe,
-): ChunkSource {
-  const { path, bytes, dataAt, endsAt = bytes, tidying } = probe;
-  const location = {
-    path: files.resolvePath(path),
-    text: given.get(path),
-    odd: texts.of(path).cell,
-  };
-  return { ...location, dataAt, endsAt, tidying, chunkBytes: pool.chunkBytes, control };
-}
-
-export function createParseTasks(session: Session, plan: FilePlan): ParseTask[] {
-  const { probe, rules, together: parts = 1, measured } = plan;
-  const chunkBytes = session.pool.chunkBytes * parts;
-  const source = { ...createSource(session, probe), chunkBytes, parts };
-  const common = {
-    source,
-    rules,
-    spill: session.spill,
-    ...(measured && { keep: { first: 0, last: 0 } }),
-  };
-  if (probe.typed !== undefined) {
-    const { chunks: all, textBytes: _, ...table } = probe.typed;
-    const rowBytes = probe.bytes / sumBy(all, ({ first, last }) => last - first);
-    return all.map((rows, chunk) => {
-      const typed = { ...table, chunk: rows, name: probe.path };
-      const share = {
-        ...source,
-        chunkBytes: Math.ceil(rowBytes * (rows.last - rows.first)),
-        typed,
-      };
-      return { kind: 'parse', ...common, source: share, chunk, sink: { kind: 'blocks' } };
-    });
-  }
-  const chunks = upTo(Math.ceil(source.endsAt / chunkBytes)).slice(probe.dataAt / chunkBytes);
-  return chunks.map((chunk) => {
-    return { kind: 'parse', ...common, chunk, sink: plan.sink?.(chunk) ?? { kind: 'blocks' } };
-  });
-}
-
 function collectErrorContext({ probe: { format, shape }, wording }: FilePlan): ErrorContext {
   if (shape?.kind === 'ratings') return { format: 'ratings', fields: shape.fields };
   const stored = shape?.kind === 'csv' && shape.stored;
@@ -180,15 +121,11 @@ function isOutOfOrder({ pieces }: ParseResult, { rules }: FilePlan, last: number
  */
 async function checkEntryCount(
   session: Session,
-  plan: FilePlan,
-  tasks: readonly ParseTask[],
-  results: readonly ParseResult[],
+  { plan, tasks, results, before, hasEnd }: ParsedFile,
 ): Promise<void> {
   const { rules } = plan;
   if (!('promised' in rules) || rules.promised === Infinity) return;
-  let rows = 0;
-  let lines = 0;
-  let last = 0;
+  let { entries: rows, lines, last = 0 } = before;
   for (const [i, result] of results.entries()) {
     const task = tasks[i];
     const entries = result.rows - result.mirrored;
@@ -204,27 +141,92 @@ async function checkEntryCount(
     lines += result.lines;
     last = result.pieces.at(-1)?.highest ?? last;
   }
-  if (rows === rules.promised) return;
+  if (!hasEnd || rows === rules.promised) return;
   const rule = `the size line declares ${rules.promised} entries, but there are ${rows}`;
   const line = plan.probe.dataLine + lines;
   throw positionedError(plan.probe.path, line, 1, rule, 'the end of the file');
 }
 
-/** The records of a text are its lines, with their mirror images in a symmetric matrix. A typed table declares its own. */
-function countFileRows({ typed, skipped = {} }: Probe, results: readonly ParseResult[]): RowCounts {
-  const records = typed
-    ? (typed.chunks.at(-1)?.last ?? 0) - (typed.chunks[0]?.first ?? 0)
-    : sumBy(results, ({ lines, blankLines, mirrored }) => lines - blankLines + mirrored);
-  return {
-    read: records + countSkipped(skipped),
-    used: sumBy(results, ({ rows }) => rows),
-    skipped: results.reduce((sum, result) => addSkipped(sum, result.skipped), skipped),
-  };
+const sumProgress = (all: readonly FileProgress[]): FileProgress => ({
+  lines: sumBy(all, ({ lines }) => lines),
+  entries: sumBy(all, ({ entries }) => entries),
+  last: all.findLast(({ last }) => last !== undefined)?.last,
+});
+
+/** A host's report. Only the last file that it has read can continue on later hosts. */
+function summarizeShares(shares: readonly ShareResults[]) {
+  const { file = -1, results: tail = [] } = shares.findLast(({ tasks }) => tasks.length > 0) ?? {};
+  const steps = tail.map(({ lines, rows, mirrored, pieces }) => ({
+    lines,
+    entries: rows - mirrored,
+    last: pieces.at(-1)?.highest,
+  }));
+  const totals = shares.flatMap(({ plan, results }) =>
+    results.map((result) => toTotals(plan.probe, result)),
+  );
+  return { file, ...sumProgress(steps), totals: mergeTotals(totals) };
+}
+
+/** The blocks before the first violation. */
+function locateBlocks({
+  file,
+  plan: { probe },
+  first,
+  results,
+  before,
+}: ParsedFile): LocatedBlock[] {
+  let line = probe.dataLine + before.lines;
+  return results.flatMap(({ pieces, lines, violation }, i) => {
+    const position = { path: probe.path, firstLine: line, file, task: first + i };
+    line += lines;
+    return violation
+      ? []
+      : pieces.map((block, indexInTask) => ({ ...block, ...position, indexInTask }));
+  });
+}
+
+/** This host's first error in file order. `failure`: that of the task after the last result. */
+async function findFault(
+  session: Session,
+  files: readonly ParsedFile[],
+  failure: Fault | undefined,
+) {
+  for (const file of files) {
+    const { plan, tasks, results, before } = file;
+    const violation = results.at(-1)?.violation;
+    if (failure && results.length < tasks.length) return { fault: failure, isViolation: false };
+    try {
+      await checkEntryCount(session, file);
+      if (violation)
+        throw violationError(
+          plan,
+          before.lines + sumBy(results.slice(0, -1), ({ lines }) => lines),
+          violation,
+        );
+    } catch (error) {
+      return { fault: toFault(error), isViolation: violation !== undefined };
+    }
+  }
+  return null;
+}
+
+/** An observer may read any row again, so it gets the tasks of all hosts. */
+async function notifyObserver(
+  session: Session,
+  plans: readonly FilePlan[],
+  rows: readonly number[],
+) {
+  let at = 0;
+  const files = (await listFileShares(session, plans)).map(({ plan, tasks }) => ({
+    probe: plan.probe,
+    tasks: tasks.map((task) => ({ task, rows: rows[at++]! })),
+  }));
+  session.observer?.onParsed(session, files);
 }
 
 /**
- * Parses the files in order, on all threads. With `whole`, each host parses everything. With `shared`, each host parses
- * its share and receives the blocks of all hosts, but without the addresses of remote blocks.
+ * Parses the files in order, on all threads. With `whole`, this host parses everything on its own. With `shared`, all hosts
+ * call this and fail alike, and each parses only its share unless it holds all rows.
  * @throws ERR_DATA for the first violation in file order, independent of timing
  */
 export async function parseFiles(
@@ -232,101 +234,51 @@ export async function parseFiles(
   plans: readonly FilePlan[],
   mode: 'shared' | 'whole' = 'whole',
 ): Promise<ParsedFiles> {
-  const lists = plans.map((plan) => createParseTasks(session, plan));
-  const tasks = lists.flat();
   const isShared = mode === 'shared' && session.world.size > 1;
-  const { answers: taskResults, isLocal } = isShared
-    ? await runSharded(session, tasks)
-    : { answers: await session.askAll(tasks, isFailedParse), isLocal: tasks.map(() => true) };
-  const results: ParseResult[][] = [];
-  const pieces: LocatedBlock[] = [];
-  let at = 0;
-  for (const [i, plan] of plans.entries()) {
-    const list = lists[i] ?? [];
-    const { path, dataLine } = plan.probe;
-    const fileResults: ParseResult[] = [];
-    let lines = 0;
-    for (const [j, result] of taskResults.slice(at, at + list.length).entries()) {
-      if (result.kind === 'failure') throw fromFault(result);
-      fileResults.push(result);
-      if (result.violation !== undefined) {
-        await distinctLabels(pieces);
-        await checkEntryCount(session, plan, list, fileResults);
-        throw violationError(plan, lines, result.violation);
-      }
-      const task = at + j;
-      const firstLine = dataLine + lines;
-      for (const [indexInTask, block] of result.pieces.entries()) {
-        const isHere = block.isStored && isLocal[task] === true;
-        pieces.push({ ...block, path, firstLine, task, indexInTask, isLocal: isHere });
-      }
-      lines += result.lines;
-    }
-    await checkEntryCount(session, plan, list, fileResults);
-    results.push(fileResults);
-    at += list.length;
+  const isDivided = isShared && isSharded(session);
+  const rank = isDivided ? session.world.rank : 0;
+  const gather = async <T>(own: T) => (isDivided ? session.comm.allGather(own) : [own]);
+  const shares = await listFileShares(session, plans, isDivided);
+  const tasks = shares.flatMap((share) => share.tasks);
+  if (isShared) session.setTotalBytes(sumBy(tasks, weighTask));
+  const outcomes = await session.askAll(tasks, isFailedParse);
+  const results = outcomes.filter((outcome) => outcome.kind === 'parsed');
+  let end = 0;
+  const read = shares.map((share) => ({
+    ...share,
+    results: results.slice(end, (end += share.tasks.length)),
+  }));
+  const hosts = await gather(summarizeShares(read));
+  const earlier = hosts.slice(0, rank);
+  const files = read.map((share) => ({
+    ...share,
+    before: sumProgress(earlier.filter(({ file }) => file === share.file)),
+  }));
+  const pieces = files.flatMap(locateBlocks);
+  const own = await findFault(
+    session,
+    files,
+    outcomes.find((outcome) => outcome.kind === 'failure'),
+  );
+  for (const [from, found] of (isShared ? await session.comm.allGather(own) : [own]).entries()) {
+    if (found === null) continue;
+    // One class too many in the lines before a violation is the earlier error.
+    if (found.isViolation)
+      await distinctLabels(
+        isDivided ? await gatherLabels(session, rank <= from ? pieces : []) : pieces,
+      );
+    throw fromFault(found.fault);
   }
-  session.observer?.onParsed(session, { plans, lists, results });
-  const all = results.flat();
-  return {
-    pieces,
-    tasks,
-    results,
-    dropped: sumBy(all, (result) => result.dropped),
-    rowCounts: sumRowCounts(plans.map(({ probe }, i) => countFileRows(probe, results[i]!))),
-    rows: sumBy(all, (result) => result.rows),
-    bytesOnly: all.every((result) => result.bytesOnly),
-    notes: all.reduce((bits, result) => bits | result.notes, 0),
-  };
+  if (session.observer)
+    await notifyObserver(session, plans, (await gather(results.map(({ rows }) => rows))).flat());
+  const totals = mergeTotals(hosts.map((host) => host.totals));
+  const rowCounts = sumRowCounts([
+    totals.rowCounts,
+    ...plans.map(({ probe }) => countProbedRows(probe)),
+  ]);
+  return { ...totals, rowCounts, pieces, files, first: sumBy(earlier, (host) => host.totals.rows) };
 }
 
 export function requireRows(rows: number, path: string): void {
   if (rows === 0) throw positionedError(path, 1, 1, 'the file has no rows', 'the end of the file');
-}
-
-/** Returns a function that yields to the event loop every `LABELS_PER_YIELD` labels: one block can have thousands. */
-export function createYielder(): (labels: number) => Promise<void> {
-  let processed = 0;
-  return async (labels) => {
-    processed += labels;
-    if (processed < LABELS_PER_YIELD) return;
-    processed = 0;
-    await new Promise((resolve) => setImmediate(resolve));
-  };
-}
-
-/** The distinct labels of all blocks. @throws ERR_DATA at the first label beyond `limits.classesMax` */
-export async function distinctLabels(
-  pieces: readonly Pick<LocatedBlock, 'labels' | 'path' | 'firstLine'>[],
-): Promise<Set<string>> {
-  const texts = new Set<string>();
-  const maybeYield = createYielder();
-  for (const block of pieces) {
-    const { labels } = block;
-    const blockLabels = splitLabelTexts(labels);
-    await maybeYield(blockLabels.length);
-    for (const [i, text] of blockLabels.entries()) {
-      texts.add(text);
-      if (texts.size <= limits.classesMax) continue;
-      const [line = 0, column = 1] = labels.positions.subarray(2 * i, 2 * i + 2);
-      throw positionedError(
-        block.path,
-        block.firstLine + line,
-        column,
-        tooManyClassesRule,
-        quoteExcerpt(text),
-      );
-    }
-  }
-  return texts;
-}
-
-/** Like `distinctLabels`, for labels that are not parsed from text, such as folder names. @throws ERR_DATA */
-export function collectLabels(
-  names: readonly (string | undefined)[],
-  path: string,
-): Promise<Set<string>> {
-  const texts = [...new Set(names)].filter((name) => name !== undefined);
-  const labels = { texts: texts.join('\n'), positions: new Int32Array(2 * texts.length) };
-  return distinctLabels([{ labels, path, firstLine: 1 }]);
 }

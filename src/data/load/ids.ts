@@ -11,8 +11,7 @@ import type { IdTexts } from '../../engine/dataset/dataset.ts';
 import { maxIdSpan } from '../probe/id-span.ts';
 import { allReduceValues, internValues } from '#node/data/load/distinct-values';
 import { IdTable } from '../../engine/memory/bindings/parse/ids.ts';
-import { withSession, type LoadHost, type Session } from './session.ts';
-import { isSharded } from './shares.ts';
+import { isSharded, withSession, type LoadHost, type Session } from './session.ts';
 import { allocateFilled } from '../../engine/memory/integer-arrays.ts';
 import { viewStruct } from '../../engine/memory/struct.ts';
 

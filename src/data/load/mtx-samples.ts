@@ -9,7 +9,8 @@ import type { CsvRules } from '../parse/rules.ts';
 import type { MtxShape, Probe, Probes } from '../probe/shapes.ts';
 import type { Sink, KernelStep } from '../tasks.ts';
 import { createEntryOffsets, createMtxPlan, loadCoordinates } from './coordinates.ts';
-import { parseFiles, type FilePlan } from './files.ts';
+import { parseFiles } from './files.ts';
+import type { FilePlan } from './parse-tasks.ts';
 import type { Session } from './session.ts';
 import { selectLocalRows } from './shares.ts';
 import { warnOfDroppedEntries, requireStorage } from './text-samples.ts';
@@ -96,13 +97,13 @@ async function readArray(
   const { rows, columns } = asMtxShape(probe);
   const plan = createArrayPlan(probe, { labelColumn: -1, keep: 1, targets: 'numbers' });
   const none = (): Sink => ({ kind: 'none' });
-  const { bytesOnly, results } = await parseFiles(session, [{ ...plan, sink: none }]);
+  const { bytesOnly, files } = await parseFiles(session, [{ ...plan, sink: none }]);
   const { mirror } = asMtxShape(probe);
   const bytes = bytesOnly && !wide && mirror !== -1;
   const width = bytes ? 1 : 4;
   const stride = (Math.ceil((keep * width) / 16) * 16) / width;
   const x = allocateCleared(arena, rows * stride * width);
-  const before = createEntryOffsets(session, probe, results[0]);
+  const before = createEntryOffsets(session, probe, files[0]!.results);
   const form = { stride, bytes: Number(bytes), x, ...(mirror !== undefined && { mirror }) };
   const sink = (chunk: number): Sink => {
     return { kind: 'columns', first: before(chunk), rows, columns: keep, ...form };
@@ -133,7 +134,7 @@ async function readLabels(session: Session, probe: Probe, rows: number, options:
   const pieces = parsed.pieces.map((piece) =>
     piece.storage === 'triples' ? { ...piece, target: piece.value, index: piece.target } : piece,
   );
-  const labelling = await assignClasses(session, pieces, options);
+  const labelling = await assignClasses(session, { pieces, blocks: pieces }, options);
   const target = allocateFilled(session.arena, rows, NO_LABEL);
   let row = 0;
   const steps = pieces.map(({ rows: n, target: from, index: at, storage }): KernelStep => {

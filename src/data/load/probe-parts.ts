@@ -4,7 +4,7 @@
 //   rank 0   lists the parts ─▶ │ sizes ─▶ │ probes parts 0…3 ─▶ │ aligns their columns ─▶ │
 //   rank 1                      │ sizes ─▶ │ probes parts 4…7 ─▶ │ aligns their columns ─▶ │
 import type { PartFile } from '../../base/files/address.ts';
-import { mapConcurrently, sumBy } from '../../base/lists.ts';
+import { findIndices, mapConcurrently, sumBy } from '../../base/lists.ts';
 import { once } from '../../base/once.ts';
 import { planAlignment } from '../convert/align-parts.ts';
 import {
@@ -50,18 +50,22 @@ async function assignOwners(
   const { world, comm, files } = session;
   const sizes = await Promise.all(copies.map((path) => statFileSize(files.originalPath(path))));
   const mayOwn = isDivided && copies.every((path, i) => path === parts[i]!.path);
-  const hosts = await comm.allGather({ sizes, mayOwn });
-  const weights = hosts[0]!.sizes.map((size) => (typeof size === 'number' ? size : 0));
+  const expected = await session.broadcast(() => Promise.resolve(sizes));
+  const weights = expected.map((bytes, i) => {
+    if (typeof bytes !== 'number') return 0;
+    requireSameSize({ path: parts[i]!.path, bytes }, { rank: world.rank, size: sizes[i]! });
+    return bytes;
+  });
   const shareBytes = Math.ceil(sumBy(weights) / world.size);
   files.setShareBytes(shareBytes);
   const ranks = assignHosts(session, weights, shareBytes);
+  const lacking = findIndices(
+    ranks,
+    (rank, i) => rank === world.rank && !(mayOwn && sizes[i] === weights[i]),
+  );
+  const declined = new Set((await comm.allGather(lacking)).flat());
   const owned = parts.map((part, i) => {
-    const all = hosts.map((host) => host.sizes[i]!);
-    const [bytes] = all;
-    if (typeof bytes === 'number')
-      all.forEach((size, rank) => requireSameSize({ path: part.path, bytes }, { rank, size }));
-    const rank = ranks[i]!;
-    const owner = i > 0 && hosts[rank]!.mayOwn && all[rank] === weights[i] ? rank : 0;
+    const owner = i === 0 || declined.has(i) ? 0 : ranks[i]!;
     return {
       ...part,
       owner,
@@ -70,6 +74,15 @@ async function assignOwners(
     };
   });
   return new Map(owned.map((part) => [part.path, part]));
+}
+
+/** Leaves out the row groups of a Parquet file. A host that parses some of them reads them from the footer. */
+function toOutline(inspection: FileInspection): FileInspection {
+  const { probe } = inspection;
+  const { typed } = probe;
+  if (typed?.format !== 'parquet' || typed.chunks.length <= 1) return inspection;
+  const chunks = [{ first: typed.chunks[0]!.first, last: typed.chunks.at(-1)!.last }];
+  return { ...inspection, probe: { ...probe, typed: { ...typed, chunks, isOutline: true } } };
 }
 
 /** Runs `inspect` on each host, and returns the results of all by path. Rank 0 reports the notes of all. */
@@ -82,9 +95,10 @@ async function gatherInspections(
   const found = await inspect(
     isRoot ? session : { ...session, notify: (note) => notes.push(note) },
   );
-  const hosts = await session.comm.allGather({ found, notes });
+  const hosts = await session.comm.allGather({ found: found.map(toOutline), notes });
   if (isRoot) hosts.flatMap((host) => host.notes).forEach(session.notify);
-  return new Map(hosts.flatMap((host) => host.found).map((one) => [one.probe.path, one]));
+  const all = hosts.flatMap((host, rank) => (rank === session.world.rank ? found : host.found));
+  return new Map(all.map((one) => [one.probe.path, one]));
 }
 
 /** Probes the files on their owners. */

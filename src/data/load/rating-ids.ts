@@ -2,17 +2,12 @@
 // shifted; other ids are numbered by a hash table (ids.ts).
 import { toFault } from '../../base/errors.ts';
 import type { Message } from '../../base/message.ts';
-import { minBy, maxBy, sumBy } from '../../base/lists.ts';
+import { maxBy, sumBy } from '../../base/lists.ts';
 import { maxIdSpan } from '../probe/id-span.ts';
 import type { Probes } from '../probe/shapes.ts';
-import type { ParsedBlock } from '../tasks.ts';
-import {
-  parseFiles,
-  requireRows,
-  type FilePlan,
-  type LocatedBlock,
-  type ParsedFiles,
-} from './files.ts';
+import type { Extent } from './parse-totals.ts';
+import { parseFiles, requireRows, type LocatedBlock, type ParsedFiles } from './files.ts';
+import type { FilePlan } from './parse-tasks.ts';
 import { assignIdIndices, remapToIntegers, type IdMapping, type IdColumn } from './ids.ts';
 import type { RatingsOptions } from './rating-options.ts';
 import {
@@ -22,8 +17,7 @@ import {
   selectIdMapping,
   type Side,
 } from './rating-plans.ts';
-import type { Session } from './session.ts';
-import { gatherShards, isSharded } from './shares.ts';
+import { isSharded, gatherShards, type Session } from './session.ts';
 
 /** Parses this host's share of the files, or all of them if every host holds all ratings. */
 const parseRatings = (session: Session, plans: readonly FilePlan[]) =>
@@ -32,13 +26,13 @@ const parseRatings = (session: Session, plans: readonly FilePlan[]) =>
 /** The user or item column of every block of this host. */
 const listIdColumns = (pieces: readonly LocatedBlock[], side: Side): IdColumn[] =>
   pieces
-    .filter(({ isLocal }) => isLocal)
+    .filter(({ isStored }) => isStored)
     .map(({ rows: n, target, index }) => ({ n, at: side === 'user' ? target : index }));
 
 /** The span of integer ids, from the smallest to the largest. */
-export function computeIdRange(pieces: readonly ParsedBlock[], side: Side): IdMapping {
-  const base = minBy(pieces, (piece) => (side === 'user' ? piece.lowest : piece.lowestItem));
-  const last = maxBy(pieces, (piece) => (side === 'user' ? piece.highest : piece.highestItem));
+export function computeIdRange(extent: Extent, side: Side): IdMapping {
+  const base = side === 'user' ? extent.lowest : extent.lowestItem;
+  const last = side === 'user' ? extent.highest : extent.highestItem;
   return { base, size: last - base + 1 };
 }
 
@@ -68,7 +62,7 @@ export async function readIntegerIds(
   requireRows(rows, probes[0].path);
   const resolveSide = (side: Side): IdMapping => {
     if (like !== undefined) return selectIdMapping(like, side);
-    if (matrices.length === 0) return computeIdRange(pieces, side);
+    if (matrices.length === 0) return computeIdRange(parsed.extent, side);
     return { base: 1, size: maxBy(matrices, (one) => (side === 'user' ? one.rows : one.columns)) };
   };
   const read = { user: resolveSide('user'), item: resolveSide('item'), parsed, skipped: [] };
@@ -90,7 +84,7 @@ export async function readTextIds(
 ): Promise<IndexedRatings> {
   const { plans, tables } = await createTextIdPlans(session, probes, options, timed);
   const parsed = await parseRatings(session, plans);
-  const skipped = reportSkippedLines(plans, parsed);
+  const skipped = await reportSkippedLines(session, plans, parsed);
   requireRows(parsed.rows, probes[0].path);
   const indexSide = async (side: Side) => {
     const ids = listIdColumns(parsed.pieces, side);

@@ -4,8 +4,9 @@ import { assert } from '../../base/assert.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { quoteExcerpt, positionedError, parseErrorCode } from '../parse/codes.ts';
 import type { Probe, RatingsShape } from '../probe/shapes.ts';
-import { violationError, type FilePlan, type ParsedFiles } from './files.ts';
-import type { Session } from './session.ts';
+import { violationError, type ParsedFiles } from './files.ts';
+import type { FilePlan } from './parse-tasks.ts';
+import { gatherShards, type Session } from './session.ts';
 import type { RatingsOptions } from './rating-options.ts';
 import { createKnownTask } from '../table/codes.ts';
 import type { RatingFields, TextIdRules } from '../parse/rules.ts';
@@ -142,30 +143,37 @@ const MIN_LINES_TO_TOLERATE = 20;
 const MAX_MISSING_SHARE = 0.5;
 
 /** The error for the first unreadable line or, failing that, for the first line with a missing cell. */
-function firstSkippedError(plans: readonly FilePlan[], results: ParsedFiles['results']) {
-  const skippedLines = plans.flatMap((plan, i) => {
-    let before = 0;
-    return (results[i] ?? []).flatMap(({ left, lines }) => {
+async function findSkippedError(
+  session: Session,
+  plans: readonly FilePlan[],
+  files: ParsedFiles['files'],
+) {
+  const own = files.flatMap(({ file, results, before: { lines: before } }) =>
+    results.flatMap(({ left, lines }) => {
       before += lines;
-      return left === undefined ? [] : [{ plan, before: before - lines, left }];
-    });
-  });
-  const { plan, before, left } =
-    skippedLines.find((one) => one.left.code !== parseErrorCode.EMPTY_FIELD) ?? skippedLines[0]!;
-  return violationError(plan, before, left);
+      return left === undefined ? [] : [{ file, before: before - lines, left }];
+    }),
+  );
+  const choose = (lines: typeof own) =>
+    lines.find(({ left }) => left.code !== parseErrorCode.EMPTY_FIELD) ?? lines[0];
+  const { file, before, left } = choose(
+    (await gatherShards(session, choose(own))).flatMap((line) => line ?? []),
+  )!;
+  return violationError(plans[file]!, before, left);
 }
 
 /**
  * Warnings about lines that have a missing cell, or are unreadable.
  * @throws ERR_DATA if there are too many
  */
-export function reportSkippedLines(
+export async function reportSkippedLines(
+  session: Session,
   plans: readonly FilePlan[],
-  { results, rows, rowCounts }: Pick<ParsedFiles, 'results' | 'rows' | 'rowCounts'>,
-): readonly Message[] {
+  { files, rows, rowCounts }: ParsedFiles,
+): Promise<readonly Message[]> {
   const { missingValue: incompleteRows = 0, unreadable: invalid = 0 } = rowCounts.skipped;
   if (incompleteRows + invalid === 0) return [];
-  const error = firstSkippedError(plans, results);
+  const error = await findSkippedError(session, plans, files);
   const all = rows + incompleteRows + invalid;
   const maxInvalid = Math.max(all >= MIN_LINES_TO_TOLERATE ? 1 : 0, MAX_INVALID_SHARE * all);
   if (invalid > maxInvalid || incompleteRows >= MAX_MISSING_SHARE * all) throw error;

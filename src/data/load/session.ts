@@ -59,14 +59,13 @@ export type LoadHost = {
 
 /** Watches a load, in order to read its files again afterwards. */
 export type LoadObserver = {
-  /** Called after each pass over the files, with the tasks and the results of each file. */
+  /** Called after each pass over the files, with the tasks of each file and their numbers of rows. */
   onParsed(
     session: Session,
-    pass: {
-      readonly plans: readonly { readonly probe: Probe }[];
-      readonly lists: readonly (readonly ParseTask[])[];
-      readonly results: readonly (readonly ParseResult[])[];
-    },
+    files: readonly {
+      readonly probe: Probe;
+      readonly tasks: readonly { readonly task: ParseTask; readonly rows: number }[];
+    }[],
   ): void;
   /** Takes over the removal of the load's temporary files. */
   deferCleanup(cleanup: () => Promise<void>): void;
@@ -170,6 +169,14 @@ export type Session = LoadHost & {
   /** Runs the steps in any order, and returns their results in the order of `steps`. */
   steps(steps: readonly KernelStep[]): Promise<readonly number[]>;
 };
+
+/** True if each host holds only its share of the data. */
+export const isSharded = ({ world, whole }: Session): boolean => world.size > 1 && !whole;
+
+/** Gathers a value from each host, for summing. If every host holds all rows, returns only this host's value. */
+export async function gatherShards<T>(session: Session, local: T): Promise<readonly T[]> {
+  return isSharded(session) ? session.comm.allGather(local) : [local];
+}
 
 function countElements(step: KernelStep): number {
   return 'n' in step ? step.n : 'columns' in step ? step.rows * step.columns : STEP_ELEMENTS;

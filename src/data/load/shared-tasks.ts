@@ -1,33 +1,32 @@
-// Distributes parse tasks over the hosts, and exchanges their results.
-import { hostPartitionRange } from '../../base/world.ts';
-import type { Session } from './session.ts';
+// The parts of a load that only several hosts need: the owners of files, and the blocks at the ends of a share.
 import { deserialize, serialize } from 'node:v8';
-import { assert } from '../../base/assert.ts';
-import type { ChunkProfile, TaskFailure, ParseResult, ParseTask } from '../tasks.ts';
-import { minBy, sumBy, upTo, findIndices } from '../../base/lists.ts';
-
-type TaskOutcome = ParseResult | TaskFailure;
-
-export const isFailedParse = (outcome: TaskOutcome): boolean =>
-  outcome.kind === 'failure' || outcome.violation !== undefined;
+import { hostPartitions, numberWorkers } from '../../base/assignment.ts';
+import { SystemError } from '../../base/errors.ts';
+import { groupBy, sumBy } from '../../base/lists.ts';
+import type { Range } from '../../base/ranges.ts';
+import type { ParsedBlock, ParseTask } from '../tasks.ts';
+import type { LocatedBlock, ParsedFiles } from './files.ts';
+import { openTaskList, type FilePlan } from './parse-tasks.ts';
+import type { Session } from './session.ts';
 
 /**
- * Assigns each task or file to the host of its middle byte, so that a host's share of the bytes matches its share of the
+ * Assigns each file to the host of its middle byte, so that a host's share of the bytes matches its share of the
  * partitions. `weightMax`: take the middle of at most this many leading bytes.
  */
 export function assignHosts(
   { world, partitions }: Session,
   weights: readonly number[],
-  weightMax = Infinity,
+  weightMax: number,
 ): number[] {
-  const ends = world.threads.map((_, rank) => hostPartitionRange(world, partitions, rank).last);
+  const hosts = numberWorkers(world.threads, world.shares);
+  const ends = hosts.map((_, rank) => hostPartitions(hosts, partitions, rank).last);
   const total = sumBy(weights);
-  let before = 0;
+  let [before, rank] = [0, 0];
   return weights.map((weight) => {
     const middle = ((before + Math.min(weight, weightMax) / 2) / total) * partitions;
     before += weight;
-    const rank = ends.findIndex((end) => middle < end);
-    return rank < 0 ? world.size - 1 : rank;
+    while (rank < world.size - 1 && middle >= ends[rank]!) rank++;
+    return rank;
   });
 }
 
@@ -38,54 +37,62 @@ export async function exchangeValues<T>({ comm }: Session, values: readonly T[])
   return received.map((bytes) => deserialize(new Uint8Array(bytes)) as T);
 }
 
-/** Drops the distinct texts of a profile, which are merged separately: distinct-values.ts. */
-function omitDistinctTexts(outcome: TaskOutcome): TaskOutcome {
-  if (outcome.kind === 'failure') return outcome;
-  const none: Partial<ChunkProfile> = { texts: '', columnCounts: new Int32Array(0) };
-  const pieces = outcome.pieces.map((block) =>
-    block.profile ? { ...block, profile: { ...block.profile, ...none } } : block,
+/** How to parse a block again. `first`: the number of its first row. */
+type BlockSource = Pick<LocatedBlock, 'file' | 'task' | 'indexInTask' | 'rows' | 'nonzeros'> & {
+  readonly first: number;
+};
+
+async function reparseBlocks(
+  session: Session,
+  plans: readonly FilePlan[],
+  sources: readonly BlockSource[],
+): Promise<ParsedBlock[]> {
+  const groups = [...groupBy(sources, ({ file, task }) => `${file} ${task}`).values()];
+  const tasks: ParseTask[] = [];
+  for (const group of groups) {
+    const { file, task, indexInTask: first } = group[0]!;
+    const keep = { first, last: group.at(-1)!.indexInTask + 1 };
+    tasks.push({ ...(await openTaskList(session, plans[file]!)).create(task), keep });
+  }
+  return (await session.askEach(tasks)).flatMap(({ pieces }, i) =>
+    groups[i]!.map(({ file, indexInTask, rows, nonzeros }) => {
+      const block = pieces[indexInTask];
+      if (block?.rows === rows && block.nonzeros === nonzeros) return block;
+      throw new SystemError(
+        'ERR_DATA',
+        `${plans[file]!.probe.path}: the file changed while it was being read`,
+      );
+    }),
   );
-  return { ...outcome, pieces };
-}
-
-const weighTask = ({ source: { endsAt, chunkBytes, typed }, chunk }: ParseTask) =>
-  typed ? chunkBytes : Math.min(endsAt - chunk * chunkBytes, chunkBytes);
-
-/** The tasks that `runSharded` would run on this host. */
-export function selectOwnTasks(session: Session, tasks: readonly ParseTask[]): ParseTask[] {
-  const owners = assignHosts(session, tasks.map(weighTask));
-  return tasks.filter((_, i) => session.whole || owners[i] === session.world.rank);
 }
 
 /**
- * Runs `tasks` on all hosts; hosts that hold all rows run all tasks. Returns the results up to the first failure or
- * violation, and for each task whether this host ran it and holds its blocks.
+ * The blocks with this host's rows. Each host tells the others which of its blocks have rows in their `ranges`, and they
+ * parse these again. All hosts must call this.
  */
-export async function runSharded(session: Session, tasks: readonly ParseTask[]) {
-  const { world, whole, comm } = session;
-  const weights = tasks.map(weighTask);
-  const owners = assignHosts(session, weights);
-  const isLocal = owners.map((rank) => whole || rank === world.rank);
-  const localTasks = findIndices(isLocal, Boolean);
-  session.setTotalBytes(sumBy(localTasks, (i) => weights[i]!));
-  const outcomes = await session.askAll(
-    tasks.filter((_, i) => isLocal[i]),
-    isFailedParse,
-  );
-  const local = outcomes.map((outcome, i) => [localTasks[i]!, outcome] as const);
-  // Results are cheap to send to all hosts: a few hundred bytes per MiB of text, plus the row names.
-  const outgoing = local
-    .filter(([i, outcome]) => isFailedParse(outcome) || owners[i] === world.rank)
-    .map(([i, outcome]) => [i, omitDistinctTexts(outcome)]);
-  // Copy first: deserialized arrays would otherwise be views into the buffer that the hosts share.
-  const reports = (await comm.gather(serialize(outgoing))).flatMap(
-    (bytes) => deserialize(Uint8Array.from(bytes)) as typeof local,
-  );
-  // Precedence for each task: a failure, then this host's own result, then another host's.
-  const failed = reports.filter(([, outcome]) => isFailedParse(outcome));
-  const byTask = new Map([...reports, ...local, ...failed.reverse()]);
-  const count = Math.min(tasks.length, minBy(failed, ([i]) => i) + 1);
-  const answers = upTo(count).map((i) => byTask.get(i)!);
-  assert(answers.every(Boolean), 'tasks before the first that failed have answers');
-  return { answers, isLocal };
+export async function fetchBlocks(
+  session: Session,
+  { plans, parsed }: { readonly plans: readonly FilePlan[]; readonly parsed: ParsedFiles },
+  ranges: readonly Range[],
+) {
+  const { rank } = session.world;
+  const sent = ranges.map((): BlockSource[] => []);
+  const own: ParsedBlock[] = [];
+  let [first, host] = [parsed.first, 0];
+  for (const block of parsed.pieces) {
+    const { file, task, indexInTask, rows, nonzeros } = block;
+    for (let row = first; row < first + rows; row = ranges[host]!.last) {
+      while (ranges[host]!.last <= row) host++;
+      sent[host]!.push({ file, task, indexInTask, rows, nonzeros, first });
+      if (host === rank) own.push(block);
+    }
+    first += rows;
+  }
+  const received = await exchangeValues(session, sent);
+  const fetched = await reparseBlocks(session, plans, received.with(rank, []).flat());
+  const earlier = received.slice(0, rank).flat().length;
+  return {
+    first: received.flat()[0]?.first ?? 0,
+    blocks: [...fetched.slice(0, earlier), ...own, ...fetched.slice(earlier)],
+  };
 }

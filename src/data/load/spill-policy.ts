@@ -2,10 +2,9 @@
 import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
 import { splitLabelTexts, type ParseResult, type ParsedBlock, type ParseTask } from '../tasks.ts';
 import { countTextBytes, type Probe } from '../probe/shapes.ts';
-import { createParseTasks, type FilePlan } from './files.ts';
+import { listFileShares, weighFile, weighTask, type FilePlan } from './parse-tasks.ts';
 import type { SpillFile } from '../../engine/dataset/spill/locations.ts';
-import type { Session } from './session.ts';
-import { selectOwnTasks } from '#node/data/load/shared-tasks';
+import { isSharded, type Session } from './session.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { Message } from '../../base/message.ts';
@@ -44,8 +43,6 @@ const sampledChunks = 16;
 
 /** Most rows sampled from a chunk of a typed table, which may be far larger than a chunk of text. */
 const sampledRows = 4096;
-
-const measureTask = ({ source }: ParseTask) => source.chunkBytes;
 
 function shortenTask(task: ParseTask): ParseTask {
   const { typed, chunkBytes } = task.source;
@@ -88,15 +85,18 @@ export async function applySpillPolicy(
 ): Promise<Session> {
   const probes = plans.map(({ probe }) => probe);
   if (!maySpill(probes, spillPolicy)) return session;
-  const tasks = plans.flatMap((plan) => createParseTasks(session, { ...plan, measured: true }));
-  if (tasks.length === 0) return session;
+  const bytes = sumBy(plans, (plan) => weighFile(session, plan));
+  const measured = plans.map((plan) => ({ ...plan, measured: true as const }));
+  const listTasks = async (isDivided: boolean) =>
+    (await listFileShares(session, measured, isDivided)).flatMap(({ tasks }) => tasks);
   // A host samples the chunks that it has to fetch anyway.
-  const own = session.world.size > 1 ? selectOwnTasks(session, tasks) : [];
-  const pool = own.length > 0 ? own : tasks;
+  const own = await listTasks(isSharded(session));
+  const pool = own.length > 0 ? own : await listTasks(false);
+  if (pool.length === 0) return session;
   const count = Math.min(pool.length, sampledChunks);
   const sampledTasks = upTo(count).map((i) => pool[Math.floor((i * pool.length) / count)]!);
   const shortened = sampledTasks.map(shortenTask);
-  const factor = sumBy(tasks, measureTask) / sumBy(shortened, measureTask);
+  const factor = bytes / sumBy(shortened, weighTask);
   const sample = extrapolate(await session.askEach(shortened), factor);
   const location = await spillPolicy.choose(estimateSize(sample));
   const locations = await session.comm.allGather(location ?? null);

@@ -3,14 +3,13 @@ import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 import { sampleDefaults, type Labelling, type SampleBlock } from '../../engine/dataset/dataset.ts';
 import type { Probe } from '../probe/shapes.ts';
-import type { KernelStep } from '../tasks.ts';
+import type { KernelStep, ParsedBlock } from '../tasks.ts';
 import { assignGroupIds, assignClasses, pickUnknownClasses } from './classes.ts';
-import type { LocatedBlock } from './files.ts';
 import { applySpillPolicy, type ChunkSample } from './spill-policy.ts';
 import type { Session } from './session.ts';
 import { selectLocalRows, parseShare } from './shares.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
-import { maxBy, sumBy } from '../../base/lists.ts';
+import { maxBy } from '../../base/lists.ts';
 import {
   EMPTY_LINES,
   QUERIES,
@@ -107,17 +106,17 @@ export async function loadLibsvm(
     return { ...baseSizeEstimate(sample, labels), ...sparse };
   });
   const parsed = await parseShare(session, plans);
-  const { pieces, rows } = parsed;
-  const base = like?.base ?? (pieces.some(({ lowest }) => lowest === 0) ? 0 : 1);
-  const highest = maxBy(pieces, (piece) => piece.highest, base - 1);
+  const { pieces, rows, extent, local } = parsed;
+  const base = like?.base ?? (extent.lowest === 0 ? 0 : 1);
+  const highest = Math.max(extent.highest, base - 1);
   const columns = Math.max(like?.columns ?? 0, isTraining ? highest - base + 1 : 0);
-  const merged = await assignClasses(session, pieces, options);
+  const merged = await assignClasses(session, { pieces, ...local }, options);
   // The kernel assumed 1-based indices, so correct them if they turn out to be 0-based.
-  const shifted = base === 0 && like === undefined ? pieces.filter(({ isLocal }) => isLocal) : [];
+  const shifted = base === 0 && like === undefined ? local.blocks : [];
   await session.steps(
     shifted.map(({ nonzeros: n, index: x }) => ({ op: 'i32_shift', n, delta: 1, x })),
   );
-  const blocks = pieces.map(toSampleBlock);
+  const blocks = local.blocks.map(toSampleBlock);
   const columnOffsets = offsets.map(({ index, offset }) => ({ column: index - base, offset }));
   return {
     ...sampleDefaults,
@@ -129,12 +128,15 @@ export async function loadLibsvm(
     columns,
     base,
     rows,
-    ...selectLocalRows(session, blocks, { rows, stride: 0, storage: 'csr' }),
-    nonzeros: sumBy(pieces, (piece) => piece.nonzeros),
+    ...selectLocalRows(session, blocks, { rows, stride: 0, storage: 'csr' }, local.first),
+    nonzeros: parsed.nonzeros,
     classes: merged.classes,
     ...pickUnknownClasses(merged),
     ...(group !== undefined && {
-      groups: await assignGroupIds(parsed, options, `${path} has no qid: entry`),
+      groups: await assignGroupIds(session, parsed, {
+        ...options,
+        missingMessage: `${path} has no qid: entry`,
+      }),
     }),
     warnings: [
       ...probes.flatMap(({ notes = [] }) => notes),
@@ -155,15 +157,15 @@ export function denseLayout(columns: number, wide: boolean) {
 /** Brings all blocks to one storage type: u8 if every value is an integer in 0..255, else f32. */
 export async function unifyDenseBlocks(
   session: Session,
-  pieces: readonly LocatedBlock[],
+  pieces: readonly ParsedBlock[],
   columns: number,
 ) {
   const { storage, stride } = denseLayout(columns, session.isWide());
   const shape = { columns, fromStride: denseLayout(columns, false).stride, toStride: stride };
   const steps: KernelStep[] = [];
   const blocks = pieces.map((piece) => {
-    const { rows, x: from, isLocal } = piece;
-    if (!isLocal || storage === 'u8' || piece.storage !== 'u8') return toSampleBlock(piece);
+    const { rows, x: from } = piece;
+    if (storage === 'u8' || piece.storage !== 'u8') return toSampleBlock(piece);
     const to = session.allocateNumbers(rows * stride * 4);
     steps.push({ op: 'u8_to_f32_rows', ...shape, rows, from, to });
     return toSampleBlock({ ...piece, x: to });

@@ -9,8 +9,8 @@ import { findWeightField } from '../table/weighted-means.ts';
 import { keepRows } from './drop-rows.ts';
 import { checkWeights, describeWeights, takeRowColumns, takeTestWeights } from './row-columns.ts';
 import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
-import type { Session } from './session.ts';
-import { gatherShards, selectLocalRows } from './shares.ts';
+import { gatherShards, type Session } from './session.ts';
+import { selectLocalRows } from './shares.ts';
 import { hasColumn } from '../table/find-columns.ts';
 import type { SpillPolicy } from './spill-policy.ts';
 

@@ -17,7 +17,7 @@ import { createEncodingPass, createKnownTable, createWordsPass } from './table.t
 import { feedLines, type TablePass } from './feed.ts';
 import { feedTyped } from './stage.ts';
 import type { CopyRules, ProfileRules, TableRules, WordsRules } from './rules.ts';
-import { formatExcerpt, probeTyped } from '../probe/typed.ts';
+import { formatExcerpt, probeTyped, readChunkList } from '../probe/typed.ts';
 import { parseErrorCode } from './codes.ts';
 import { probeFile } from '../probe/probe.ts';
 import { insertIds } from './ids.ts';
@@ -144,6 +144,7 @@ type TaskHandler<Task extends LoaderTask> = (
 const handlers: { readonly [Task in LoaderTask as Task['kind']]: TaskHandler<Task> } = {
   probe: (_, task) => probeFile(task),
   typed: (_, task) => probeTyped(task),
+  chunks: (_, task) => readChunkList(task),
   excerpt: (_, task) => formatExcerpt(task),
   open: async (_, task) => (await import('#node-lazy/data/convert/convert')).runConversion(task),
   parse,

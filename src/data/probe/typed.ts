@@ -8,7 +8,7 @@ import { readFields, withColumnReader } from '../columns/read.ts';
 import type { ColumnReader, RowChunk, TypedTable } from '../columns/source.ts';
 import { formatCsvRow } from '../convert/tables/cells.ts';
 import { sampleColumn } from '../offsets/fit.ts';
-import type { ExcerptTask, TypedProbeTask } from '../tasks.ts';
+import type { ChunksTask, ExcerptTask, TypedProbeTask } from '../tasks.ts';
 import { probeCsv } from './csv.ts';
 import type { FileHead } from './head.ts';
 import { probeTypedRatings } from '#readers/data/probe/ratings';
@@ -126,6 +126,11 @@ function describeBatches({ batches }: NonNullable<TypedProbeTask['table']>) {
   });
   return { chunks, textBytes: sumBy(batches, ({ bytes }) => bytes) };
 }
+
+export const readChunkList = ({ path, file, table }: ChunksTask): Promise<readonly RowChunk[]> =>
+  withColumnReader({ path, place: file }, table, (reader) =>
+    Promise.resolve(reader.describe().chunks),
+  );
 
 /** Null for a file that must be converted to text: one that is not a table, has a special layout (layout.ts), or is too wide. */
 export function probeTyped(task: TypedProbeTask): Promise<Probe | null> {

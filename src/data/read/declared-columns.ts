@@ -5,7 +5,8 @@ import { sumBy, upTo } from '../../base/lists.ts';
 import { packBatch, unpackBatch } from '../columns/pack.ts';
 import { repeatText, type SimpleColumn } from '../columns/transform.ts';
 import { listSavedBatches } from '../copy/saved.ts';
-import { createParseTasks, createYielder } from '../load/files.ts';
+import { createYielder } from '../load/labels.ts';
+import { listFileShares } from '../load/parse-tasks.ts';
 import type { Session } from '../load/session.ts';
 import { fieldNeed } from '../parse/needs.ts';
 import type { Probe, Probes } from '../probe/shapes.ts';
@@ -42,13 +43,16 @@ type Reading = {
 async function readColumnar(session: Session, probes: Probes, { fields, addBytes }: Reading) {
   const needs = new Uint8Array(asCsvShape(probes[0]).fields);
   for (const field of fields) needs[field] = fieldNeed.used;
-  const lists = createTablePlans(probes, (form) => ({
+  const plans = createTablePlans(probes, (form) => ({
     kind: 'copy',
     isDeclared: true,
     needs,
     codes: [],
     ...form,
-  })).map((plan) => (isColumnar(plan.probe) ? createParseTasks(session, plan) : []));
+  }));
+  const lists = (await listFileShares(session, plans)).map(({ plan, tasks }) =>
+    isColumnar(plan.probe) ? tasks : [],
+  );
   const results = await session.askAll(lists.flat(), ({ batches = [] }) =>
     addBytes(sumBy(batches, ({ byteLength }) => byteLength)),
   );

@@ -179,8 +179,8 @@ export async function readDenseTable(
     needs[stats.at] =
       used | numbers | (isStoredAsNumbers(stats, type, isConverted) ? exact : dates | spelled);
   const plans = createTablePlans(probes, (form) => ({ kind: 'copy', needs, codes: [], ...form }));
-  const { results, rowCounts } = await parseFiles(session, plans);
-  const packed = results.map((file) => file.flatMap(({ batches = [] }) => batches));
+  const { files: parsed, rowCounts } = await parseFiles(session, plans);
+  const packed = parsed.map(({ results }) => results.flatMap(({ batches = [] }) => batches));
   const { types, files } = await runCooperatively(
     openBatches(packed, fields, { noRows, codes, options }),
     options.signal,

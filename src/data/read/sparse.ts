@@ -5,7 +5,7 @@ import { sumBy, upTo } from '../../base/lists.ts';
 import type { SampleBlock } from '../../engine/dataset/dataset.ts';
 import { viewLabels } from '../exact-labels.ts';
 import { loadSamplesInSession } from '../load-samples.ts';
-import { createYielder } from '../load/files.ts';
+import { createYielder } from '../load/labels.ts';
 import type { LoadedSamples } from '../load/sample-options.ts';
 import type { Session } from '../load/session.ts';
 import { countTextBytes, type Probes } from '../probe/shapes.ts';

@@ -1,7 +1,7 @@
 // Column statistics of a table. assembly/parse/profile.ts writes a record per column for a range of lines.
 // Merging the records of consecutive ranges gives the statistics of the whole table.
 import { assert } from '../../base/assert.ts';
-import type { LocatedBlock } from '../load/files.ts';
+import type { ParsedFiles } from '../load/files.ts';
 import type { CsvShape } from '../probe/shapes.ts';
 import { incrementCount, sumBy } from '../../base/lists.ts';
 import { DAY_FIRST, MONTH_FIRST } from '../../engine/memory/bindings/parse/dates.ts';
@@ -128,6 +128,9 @@ const mergeRanges = (one: Range, other: Range): Range => ({
   least: Math.min(one.least, other.least),
   largest: Math.max(one.largest, other.largest),
 });
+
+/** Samples that a column keeps: those of the first 16 tasks. */
+const SAMPLES_MAX = 1024;
 
 /** Typical texts of a column. */
 export const listExamples = ({ texts, samples }: ColumnStats): readonly string[] =>
@@ -275,11 +278,59 @@ function decodeColumnStats(
   };
 }
 
-export function mergeColumnStats(
+/** The hosts that have divided a table. */
+type Hosts = { readonly rank: number; readonly gather: <T>(own: T) => Promise<readonly T[]> };
+
+/** The first unit of each column that has one, by the word offset of its record. */
+function findFirstUnits(all: readonly StatsRecords[]): Map<number, Int32Array> {
+  const units = new Map<number, Int32Array>();
+  for (const { i32 } of all) {
+    for (let at = 0; at < i32.length; at += WORDS)
+      if (i32[at + UNIT] !== 0 && !units.has(at))
+        units.set(at, i32.slice(at + UNIT, at + UNIT + 4));
+  }
+  return units;
+}
+
+/** Merges records in their order. Numbers count as measures only if they have the column's unit in `units`. */
+function mergeInOrder(
+  [first, ...others]: readonly StatsRecords[],
+  units: ReadonlyMap<number, Int32Array>,
+) {
+  if (first === undefined) return undefined;
+  const total = viewStatsRecords(first.bytes.slice());
+  for (const [at, unit] of units) {
+    total.i32.set(unit, at + UNIT);
+    total.i32.fill(0, at + counts.unitPoints, at + counts.unitEithers + 1);
+    addMeasures(total.i32, first.i32, at);
+  }
+  for (const records of others) mergeStatsRecords(total, records);
+  return total;
+}
+
+/** Gives every host the table's first samples. */
+async function agreeOnSamples(
+  columns: readonly ColumnStats[],
+  { gather, rank }: Hosts,
+): Promise<void> {
+  if (columns.length === 0) return;
+  const earlier = (await gather(columns.map(({ samples }) => samples.length))).slice(0, rank);
+  const hosts = await gather(
+    columns.map(({ samples }, i) =>
+      samples.slice(0, Math.max(0, SAMPLES_MAX - sumBy(earlier, (host) => host[i]!))),
+    ),
+  );
+  columns.forEach(({ samples }, i) =>
+    samples.splice(0, Infinity, ...hosts.flatMap((host) => host[i]!)),
+  );
+}
+
+/** The statistics of all hosts, each of which sends one record per column. `texts` are only this host's. */
+export async function mergeColumnStats(
   shape: CsvShape,
-  pieces: readonly LocatedBlock[],
-  rows: number,
-): ColumnStats[] {
+  { pieces, rows }: ParsedFiles,
+  { gather, rank }: Hosts,
+): Promise<ColumnStats[]> {
   const odds = new Map<number, ColumnStats['odd']>();
   for (const { profile, path, firstLine } of pieces.toReversed()) {
     profile?.firstNonNumeric.forEach(({ line, text }, at) =>
@@ -287,12 +338,15 @@ export function mergeColumnStats(
     );
   }
   const profiles = pieces.flatMap(({ profile }) => profile ?? []);
-  const [first, ...others] = profiles;
-  assert(first !== undefined, 'a table with rows has a profile');
-  const total = viewStatsRecords(first.facts.slice());
-  for (const { facts: records } of others) mergeStatsRecords(total, viewStatsRecords(records));
+  const own = profiles.map(({ facts }) => viewStatsRecords(facts));
+  const firsts = (await gather({ odds, units: findFirstUnits(own) })).toReversed();
+  const units = new Map(firsts.flatMap((host) => [...host.units]));
+  const firstOdds = new Map(firsts.flatMap((host) => [...host.odds]));
+  const hosts = await gather(mergeInOrder(own, units)?.bytes ?? null);
+  const total = mergeInOrder(hosts.filter((bytes) => bytes !== null).map(viewStatsRecords), units);
+  assert(total !== undefined, 'a table with rows has a profile');
   const columns = listNamedColumns(shape).map((column) =>
-    decodeColumnStats({ ...column, rows, odd: odds.get(column.at) }, total),
+    decodeColumnStats({ ...column, rows, odd: firstOdds.get(column.at) }, total),
   );
   for (const { texts, columnCounts } of profiles) {
     if (columnCounts.length === 0) continue;
@@ -302,5 +356,9 @@ export function mergeColumnStats(
       else if (column !== undefined) incrementCount(column.texts, text, count);
     }
   }
+  await agreeOnSamples(
+    columns.filter(({ many }) => many),
+    { gather, rank },
+  );
   return columns;
 }

@@ -1,7 +1,7 @@
 // Loads CSV files: tables of plain numbers in one pass (plain.ts), all other tables after a full examination (load.ts).
 import { toFault } from '../../base/errors.ts';
 import type { LoadedSamples, SamplesOptions } from '../load/sample-options.ts';
-import type { Session } from '../load/session.ts';
+import { gatherShards, type Session } from '../load/session.ts';
 import { isMissingLabel } from '../missing.ts';
 import { isDateOrTime, isNumber } from '../probe/cells.ts';
 import type { Probes } from '../probe/shapes.ts';
@@ -11,7 +11,6 @@ import { areSplitNames } from './infer-column.ts';
 import { loadTable, SCHEMA_COLUMNS } from './load.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { viewLabels } from '../exact-labels.ts';
-import { gatherShards } from '../load/shares.ts';
 import { mapColumnsByPosition, inferPlainSchema, findPlainFields } from './plain.ts';
 import { profileTable, asCsvShape } from './profile.ts';
 import { findFarRange } from './offsets.ts';

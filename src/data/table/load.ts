@@ -7,10 +7,16 @@
 //
 // A table of plain numbers takes a single pass with a faster kernel; plain.ts infers its columns from the first lines.
 import { SystemError } from '../../base/errors.ts';
-import { parseFiles, type ParsedFiles, type FilePlan } from '../load/files.ts';
+import { parseFiles, type ParsedFiles } from '../load/files.ts';
+import type { FilePlan } from '../load/parse-tasks.ts';
 import type { Session } from '../load/session.ts';
-import { assignGroupIds, assignClasses, pickUnknownClasses } from '../load/classes.ts';
-import { selectLocalRows, completeShare } from '../load/shares.ts';
+import {
+  assignGroupIds,
+  assignClasses,
+  gatherRowTexts,
+  pickUnknownClasses,
+} from '../load/classes.ts';
+import { selectLocalRows, completeShare, type ParsedShare } from '../load/shares.ts';
 import { applySpillPolicy } from '../load/spill-policy.ts';
 import {
   unifyDenseBlocks,
@@ -32,7 +38,6 @@ import { takeTargets, countFeatureColumns } from './targets.ts';
 import { findWeightField, fitMeans, type LoadedRows } from './weighted-means.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from '../load/sample-options.ts';
 import type { TableRules } from '../parse/rules.ts';
-import { sumBy } from '../../base/lists.ts';
 import { allocateIntegers } from '../../engine/memory/integer-arrays.ts';
 import { sampleDefaults } from '../../engine/dataset/dataset.ts';
 import type { FieldMapping } from './field-mapping.ts';
@@ -186,23 +191,22 @@ const CODES = 1;
 /** Finds the classes of the rows. @throws ERR_DATA if a table read as plain numbers needs the full examination */
 async function labelRows(
   session: Session,
-  parsed: ParsedFiles,
+  parsed: ParsedShare,
   { plain, mapping }: TableSchemaPlan,
-  options: SamplesOptions & Layout,
+  options: SamplesOptions & Layout & { readonly path: string },
 ) {
   const { like, compared, columns } = options;
-  const needsFullScan = (what: string) =>
-    new SystemError('ERR_DATA', `${parsed.pieces[0]?.path}: ${what}`);
+  const needsFullScan = (what: string) => new SystemError('ERR_DATA', `${options.path}: ${what}`);
   // Numbers with a leading zero are codes, not quantities.
   if (plain && like === undefined && parsed.notes & CODES && columns <= SCHEMA_COLUMNS) {
     throw needsFullScan('numbers have leading zeros');
   }
-  const classMap = await assignClasses(session, parsed.pieces, options);
+  const classMap = await assignClasses(session, { ...parsed, ...parsed.local }, options);
   // Rows without a label must be dropped, which the plain-number kernel cannot do.
   if (plain && like?.schema && compared && classMap.unknown.some(isMissingLabel))
     throw needsFullScan('rows have no label');
   if (mapping.label !== undefined) return classMap;
-  const unlabelled = parsed.pieces.filter(({ isLocal: resident }) => plain && resident);
+  const unlabelled = plain ? parsed.local.blocks : [];
   await session.steps(
     unlabelled.map(({ rows: n, target: x }) => ({ op: 'i32_fill', n, a: -1, x })),
   );
@@ -211,19 +215,17 @@ async function labelRows(
 
 /** Collects the id and the group of each row, if the table has such columns. */
 async function collectRowNames(
-  parsed: ParsedFiles,
-  probe: Probe,
+  session: Session,
+  { parsed, probe }: { readonly parsed: ParsedFiles; readonly probe: Probe },
   { id = -1 }: FieldMapping,
   { group, groupRole }: SamplesOptions,
 ) {
-  const parts = parsed.pieces.flatMap(({ names: lines, rows }) =>
-    rows === 0 ? [] : { rows, lines },
-  );
+  const parts = id >= 0 ? await gatherRowTexts(session, parsed, 'names') : [];
   const missingMessage = `${probe.path}: ${group} is empty`;
   return {
     ...(id >= 0 && { ids: { column: asCsvShape(probe).names[id] ?? 'id', parts } }),
     ...(group !== undefined && {
-      groups: await assignGroupIds(parsed, { groupRole }, missingMessage),
+      groups: await assignGroupIds(session, parsed, { groupRole, missingMessage }),
     }),
   };
 }
@@ -252,24 +254,22 @@ export async function loadTable(
       : inferSchema(initialSession, probes, baseOptions)));
   const { mapping, plain, labels = baseOptions.labels ?? 'class' } = training;
   const { targets } = training.schema;
-  const options = { ...baseOptions, labels, ...chooseLayout(training, like) };
+  const options = { ...baseOptions, labels, path: first.path, ...chooseLayout(training, like) };
   const { columns, sparse } = options;
   const { plans, labelled } = await createRowPlans(initialSession, probes, training, options);
   const { session, parsed } = await parseRows(initialSession, plans, options);
-  const { pieces, rows } = parsed;
-  const cells = sumTallies(parsed, asCsvShape(first).fields, mapping);
+  const [{ rows, nonzeros }, { blocks: pieces, first: firstRow }] = [parsed, parsed.local];
+  const cells = await sumTallies(session, parsed, { fields: asCsvShape(first).fields, mapping });
   const { warnings, ...labelling } = await labelRows(session, parsed, training, options);
   const { blocks, ...form } = sparse
     ? { storage: 'csr' as const, stride: 0, blocks: pieces.map(toSampleBlock) }
     : await unifyDenseBlocks(session, pieces, columns);
-  const local = { rows, columns, ...form, ...selectLocalRows(session, blocks, { rows, ...form }) };
+  const shape = { rows, columns, ...form };
+  const local = { ...shape, ...selectLocalRows(session, blocks, shape, firstRow) };
   const schema = like
     ? updateLastDates(training.schema, baseOptions.extend === true ? cells : [])
     : await fitMeans(session, { ...training, cells }, local, findWeightField(first, baseOptions));
-  const resident = {
-    ...local,
-    blocks: blocks.filter((block, i) => block.rows > 0 && pieces[i]!.isLocal),
-  };
+  const resident = { ...local, blocks };
   const hasMeans = schema.features.some((feature) => 'mean' in feature);
   if (form.storage !== 'u8' && !plain && hasMeans) await imputeMissing(session, resident, schema);
   // Sort each row's entries: they come in the file's column order, which can differ between files.
@@ -284,13 +284,13 @@ export async function loadTable(
     rowCounts: parsed.rowCounts,
     labels: targets ? 'none' : labels,
     ...local,
-    nonzeros: sumBy(pieces, ({ nonzeros }) => nonzeros),
+    nonzeros,
     classes: labelling.classes,
     ...pickUnknownClasses(labelling),
     columnNames: plain && !schema.named ? [] : columnNames(schema),
     schema,
     ...(mapping.label === undefined && { unlabelled: true as const }),
-    ...(await collectRowNames(parsed, first, mapping, options)),
+    ...(await collectRowNames(session, { parsed, probe: first }, mapping, options)),
     notes: [...training.notes, ...describeDateDrift(cells, options)],
     warnings: [
       ...listTidyNotes(probes, parsed.rowCounts.skipped),
@@ -302,5 +302,5 @@ export async function loadTable(
   };
   if (targets === undefined) return samples;
   const present = new Set(mapping.features.map(({ feature }) => feature.at));
-  return takeTargets(session.arena, samples, { targets, present, pieces });
+  return takeTargets(session.arena, samples, { targets, present, parsed: parsed.local });
 }

@@ -1,8 +1,8 @@
 // Reads all cells of a table to compute its column statistics (column-stats.ts).
 import { allReduceCounts } from '#node/data/load/distinct-values';
-import { parseFiles, requireRows, type FilePlan } from '../load/files.ts';
-import type { Session } from '../load/session.ts';
-import { isSharded } from '../load/shares.ts';
+import { parseFiles, requireRows } from '../load/files.ts';
+import type { FilePlan } from '../load/parse-tasks.ts';
+import { isSharded, gatherShards, type Session } from '../load/session.ts';
 import { fieldNeed } from '../parse/needs.ts';
 import { countChunksPerTask } from '../parse/profile.ts';
 import type { ParseRules, ProfileRules, LineFormat } from '../parse/rules.ts';
@@ -62,8 +62,10 @@ async function computeProfile(session: Session, probes: Probes, options: Profile
   const plans = await planProfile(session, probes, options);
   const parsed = await parseFiles(session, plans, 'shared');
   requireRows(parsed.rows, probes[0].path);
-  const columns = mergeColumnStats(asCsvShape(probes[0]), parsed.pieces, parsed.rows);
-  // The blocks of other hosts come without their distinct texts.
+  const columns = await mergeColumnStats(asCsvShape(probes[0]), parsed, {
+    rank: isSharded(session) ? session.world.rank : 0,
+    gather: (own) => gatherShards(session, own),
+  });
   if (isSharded(session))
     await allReduceCounts(
       session,

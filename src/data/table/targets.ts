@@ -170,19 +170,19 @@ type ParsedTargets = {
   readonly targets: readonly TargetColumn[];
   /** The fields that the file has. */
   readonly present: ReadonlySet<number>;
-  /** The parsed blocks of all hosts. Their `exact` has an array for each target. */
-  readonly pieces: readonly SampleBlock[];
+  /** The blocks with this host's rows, untrimmed. Their `exact` has an array for each target. */
+  readonly parsed: Pick<Samples, 'first' | 'blocks'>;
 };
 
 /** The f64 values of target `t` in this host's rows. */
-function readExactTarget(arena: Arena, data: Samples, pieces: ParsedTargets['pieces'], t: number) {
-  const blocks = pieces.map((piece) => ({
+function readExactTarget(arena: Arena, data: Samples, parsed: ParsedTargets['parsed'], t: number) {
+  const blocks = parsed.blocks.map((piece) => ({
     ...piece,
     exact: (piece.exact ?? 0) + t * piece.rows * 8,
   }));
   const range = { first: data.first, last: data.first + sumBy(data.blocks, ({ rows }) => rows) };
   return readExactLabels(arena, {
-    blocks: sliceSamples(arena, { ...data, first: 0, blocks }, range),
+    blocks: sliceSamples(arena, { ...data, first: parsed.first, blocks }, range),
   });
 }
 
@@ -190,7 +190,7 @@ function readExactTarget(arena: Arena, data: Samples, pieces: ParsedTargets['pie
 export async function takeTargets(
   arena: Arena,
   data: LoadedSamples,
-  { targets, present, pieces }: ParsedTargets,
+  { targets, present, parsed }: ParsedTargets,
 ): Promise<LoadedSamples> {
   const last = data.columns;
   const first = last - targets.length;
@@ -217,7 +217,7 @@ export async function takeTargets(
     const labels = classes === undefined ? ('number' as const) : ('class' as const);
     const base = { name: name === '' ? String(at) : name, at, labels, classes: classes ?? [] };
     const exact = classes === undefined && {
-      exact: allocateExactLabels(arena, readExactTarget(arena, data, pieces, t)),
+      exact: allocateExactLabels(arena, readExactTarget(arena, data, parsed, t)),
     };
     return [{ ...base, place: taken[t]!.place, ...exact, ...(why !== undefined && { why }) }];
   });

@@ -2,6 +2,9 @@
 import { formatDay } from '../../base/format-day.ts';
 import { msg, type Message } from '../../base/message.ts';
 import type { ParsedFiles } from '../load/files.ts';
+import { gatherShards, type Session } from '../load/session.ts';
+import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
+import { maxBy, minBy, sumBy } from '../../base/lists.ts';
 import { quoteExcerpt } from '../parse/codes.ts';
 import type { UnreadCells } from '../tasks.ts';
 import { formatColumnName, formatColumnArgument } from './names.ts';
@@ -17,35 +20,55 @@ export type FeatureTally = Record<'sum' | 'count' | 'least' | 'largest', number>
   unread?: UnreadCells & { readonly path: string };
 };
 
-/** Sums the tallies of all blocks for each feature. `fields`: number of columns in the file. */
-export function sumTallies(
-  { pieces }: ParsedFiles,
-  fields: number,
-  columnMap: FieldMapping,
-): readonly FeatureTally[] {
-  const { features: records } = assignRecords(fields, columnMap);
-  const all = new Map<number, FeatureTally>();
-  for (const [i, { feature }] of columnMap.features.entries()) {
-    all.set(records[i]!, { feature, sum: 0, count: 0, least: Infinity, largest: -Infinity });
-  }
+/** The sum is exact, so it does not depend on how the blocks are divided among the hosts. */
+type HostTally = Omit<FeatureTally, 'feature' | 'sum'> & { readonly sum: ExactSum };
+
+/** By record of the plan. Empty if the blocks have no tallies. */
+function sumOwnTallies({ pieces }: ParsedFiles): HostTally[] {
+  const all: HostTally[] = [];
   for (const { tallies, path, firstLine } of pieces) {
     if (tallies === undefined) continue;
     const { numbers, unread } = tallies;
-    for (const [record, tally] of all) {
-      // The range is in the units of the file. The sum is that of the stored values.
-      const offset = 'offset' in tally.feature ? tally.feature.offset : 0;
-      tally.sum += numbers[4 * record]!;
-      tally.count += numbers[4 * record + 1]!;
-      tally.least = Math.min(tally.least, numbers[4 * record + 2]! + offset);
-      tally.largest = Math.max(tally.largest, numbers[4 * record + 3]! + offset);
+    for (let at = 0; at < numbers.length; at += 4) {
+      const tally = (all[at / 4] ??= { sum: [], count: 0, least: Infinity, largest: -Infinity });
+      addExactly(tally.sum, numbers[at]!);
+      tally.count += numbers[at + 1]!;
+      tally.least = Math.min(tally.least, numbers[at + 2]!);
+      tally.largest = Math.max(tally.largest, numbers[at + 3]!);
     }
     for (const more of unread) {
-      const tally = all.get(more.record);
-      const first = tally?.unread ?? { ...more, cells: 0, path, line: firstLine + more.line };
-      if (tally !== undefined) tally.unread = { ...first, cells: first.cells + more.cells };
+      const tally = all[more.record]!;
+      const first = tally.unread ?? { ...more, cells: 0, path, line: firstLine + more.line };
+      tally.unread = { ...first, cells: first.cells + more.cells };
     }
   }
-  return [...all.values()];
+  return all;
+}
+
+/** Sums the tallies of all hosts for each feature. `fields`: number of columns in the file. */
+export async function sumTallies(
+  session: Session,
+  parsed: ParsedFiles,
+  { fields, mapping }: { readonly fields: number; readonly mapping: FieldMapping },
+): Promise<readonly FeatureTally[]> {
+  const { features: records } = assignRecords(fields, mapping);
+  const hosts = (await gatherShards(session, sumOwnTallies(parsed))).filter(
+    ({ length }) => length > 0,
+  );
+  return mapping.features.map(({ feature }, i) => {
+    const all = hosts.map((host) => host[records[i]!]!);
+    const unread = all.flatMap((tally) => tally.unread ?? []);
+    // The range is in the units of the file. The sum is that of the stored values.
+    const offset = 'offset' in feature ? feature.offset : 0;
+    return {
+      feature,
+      sum: roundSum(mergeSums(all.map(({ sum }) => sum))),
+      count: sumBy(all, ({ count }) => count),
+      least: minBy(all, ({ least }) => least) + offset,
+      largest: maxBy(all, ({ largest }) => largest) + offset,
+      ...(unread[0] && { unread: { ...unread[0], cells: sumBy(unread, ({ cells }) => cells) } }),
+    };
+  });
 }
 
 const asDays = "convert dates to elapsed days, as of each table's date";

@@ -1,8 +1,7 @@
 // Column means, optionally weighted by row. They fill in missing cells.
 import { lastItem } from '../../base/assert.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import type { Session } from '../load/session.ts';
-import { gatherShards } from '../load/shares.ts';
+import { gatherShards, type Session } from '../load/session.ts';
 import { findColumn, listNamedColumns } from './find-columns.ts';
 import type { FeatureColumn, Schema } from '../../engine/dataset/schema.ts';
 import type { SamplesOptions } from '../load/sample-options.ts';

@@ -9,7 +9,7 @@
 import { forEachRange, runToCompletion, type Steps } from '../../base/steps.ts';
 import { unknownClassIndex } from '../../base/unknown-classes.ts';
 import { proportionMargin } from './margins.ts';
-import { addExactly, mergeSums, roundSum, type ExactSum } from './exact-sum.ts';
+import { addExactly, mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { rankClasses, type Ranking } from './ranking.ts';
 import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 import type { ScoreList } from './sorted-scores.ts';

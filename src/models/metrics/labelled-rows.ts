@@ -6,7 +6,7 @@
 //   count the first digits ─▶ find the bucket of the wanted rank ─▶ sort that bucket or, if it is large, repeat
 //                                                                   with the next digit
 import { forEachRange, sortInSteps, type Steps } from '../../base/steps.ts';
-import { addExactly, type ExactSum } from './exact-sum.ts';
+import { addExactly, type ExactSum } from '../../base/exact-sum.ts';
 import { localReducer, reduceSum, type Reducer } from './reducer.ts';
 import type { ScoreList } from './sorted-scores.ts';
 import { reduceWeights, type RowWeights } from './weights.ts';

@@ -2,7 +2,7 @@
 //
 //   rmse   √(mean of the squared errors)      r2   1 − Σ squared errors / Σ squared distances from the mean
 import { runToCompletion, type Steps } from '../../base/steps.ts';
-import { addExactly } from './exact-sum.ts';
+import { addExactly } from '../../base/exact-sum.ts';
 import { createLabelledRows, type LabelledRows, type RowValue } from './labelled-rows.ts';
 import { evaluateLoss, type RegressionLoss } from './losses.ts';
 import { meanMargin } from './margins.ts';

@@ -4,7 +4,7 @@
 //                      in the right order; ties count half
 //   averagePrecision   Σ (recall − recall before) · precision, over the distinct scores from the largest down
 import { runToCompletion, type Steps } from '../../base/steps.ts';
-import { addExactly, roundSum, type ExactSum } from './exact-sum.ts';
+import { addExactly, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 import { sortScores, type ScoreList, type SortedScores } from './sorted-scores.ts';
 

@@ -1,7 +1,7 @@
 // How metrics combine the rows of several hosts. Each host runs the same steps on its own rows, and all get the result
 // of a single host, to the last bit. core/evaluate/host-reducer.ts is the reducer of several hosts.
 import type { Steps } from '../../base/steps.ts';
-import { mergeSums, roundSum, type ExactSum } from './exact-sum.ts';
+import { mergeSums, roundSum, type ExactSum } from '../../base/exact-sum.ts';
 import { sortScores, type ScoreList, type SortedScores } from './sorted-scores.ts';
 
 export type Reducer = {

@@ -1,6 +1,6 @@
 // Sample weights in metrics. A row of weight 2 counts as two rows, except in confidence intervals.
 import { forEachRange, runToCompletion } from '../../base/steps.ts';
-import { addExactly } from './exact-sum.ts';
+import { addExactly } from '../../base/exact-sum.ts';
 import { localReducer, reduceSums, type Reducer } from './reducer.ts';
 
 /** A weight for each row; undefined if all rows count the same. */

@@ -11,7 +11,7 @@ import {
 } from '../../../src/models/core/evaluate/evaluate.ts';
 import { createHostReducer } from '../../../src/models/core/evaluate/host-reducer.ts';
 import type { Predictions } from '../../../src/models/core/predict/predictions.ts';
-import { addExactly, mergeSums, roundSum } from '../../../src/models/metrics/exact-sum.ts';
+import { addExactly, mergeSums, roundSum } from '../../../src/base/exact-sum.ts';
 import { summarizeWeights } from '../../../src/models/metrics/weights.ts';
 import { fakeWorlds } from '../../helpers/worlds.ts';
 

@@ -8,7 +8,7 @@ import { lowerBound, sumBy, upTo } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import type { World } from '../../../base/world.ts';
-import { addExactly, mergeSums, roundSum, type ExactSum } from '../../metrics/exact-sum.ts';
+import { addExactly, mergeSums, roundSum, type ExactSum } from '../../../base/exact-sum.ts';
 import type { Reducer } from '../../metrics/reducer.ts';
 import { sortScores, type ScoreList, type SortedScores } from '../../metrics/sorted-scores.ts';
 

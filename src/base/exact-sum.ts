@@ -1,4 +1,4 @@
-// Sums without rounding errors, so that a metric depends neither on the order of the rows nor on their hosts. A sum is
+// Sums without rounding errors, so that a result depends neither on the order of the rows nor on their hosts. A sum is
 // a floating-point expansion (Shewchuk 1997): a short list of numbers, each of which collects the errors of the one before.
 
 export type ExactSum = number[];

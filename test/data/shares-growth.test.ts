@@ -1,0 +1,111 @@
+// A host's bookkeeping follows its own share. Of the other hosts it gets totals, whose size does not depend on the data.
+import { parquetWriteBuffer } from 'hyparquet-writer';
+import { test } from 'uvu';
+import * as assert from 'uvu/assert';
+import { upTo } from '../../src/base/lists.ts';
+import type { FilePlan } from '../../src/data/load/parse-tasks.ts';
+import { withSession, type LoadHost } from '../../src/data/load/session.ts';
+import { parseShare } from '../../src/data/load/shares.ts';
+import { createParseProgress, emptyParsedBlock } from '../../src/data/parse/kernel.ts';
+import { loadPlainSamples, put, withChunks } from '../helpers/loading.ts';
+import {
+  assertShares,
+  closeShares,
+  getTestHost,
+  loadShares,
+  reasons,
+  values,
+} from '../helpers/shares.ts';
+import { fakeWorlds } from '../helpers/worlds.ts';
+
+test.after(closeShares);
+
+/** Parses an imaginary file of 100.5 chunks per host, of `rows` rows each. Returns the counts of rank 1. */
+async function parseMocked(hosts: number, rows = 1000) {
+  const counts = { tasks: 0, blocks: 0, bytesPerPeer: 0 };
+  const result = {
+    ...createParseProgress(),
+    rows,
+    lines: rows,
+    pieces: [{ ...emptyParsedBlock, rows }],
+  };
+  const pool = { threads: 1, chunkBytes: 2 ** 20, run: () => Promise.resolve(result) };
+  const probe = { path: 'mocked', bytes: 100.5 * hosts * 2 ** 20, dataAt: 0, dataLine: 1 };
+  const worlds = fakeWorlds(hosts, {
+    onMessage: (_, to, bytes) => (counts.bytesPerPeer += to === 1 ? bytes / (hosts - 1) : 0),
+  });
+  await Promise.all(
+    worlds.map(async (world) => {
+      const sink = () => void (counts.tasks += Number(world.rank === 1));
+      const host = { arena: getTestHost().arena, pool, world } as unknown as LoadHost;
+      const plans = [{ probe, rules: {}, sink } as unknown as FilePlan];
+      const parsed = await withSession(host, { partitions: hosts }, (session) =>
+        parseShare(session, plans),
+      );
+      assert.is(parsed.rows, 100.5 * hosts * rows);
+      assert.is(parsed.local.first, Math.floor(100.5 * world.rank) * rows);
+      assert.is(parsed.pieces[0]!.firstLine, 1 + parsed.pieces[0]!.task * rows);
+      if (world.rank === 1) counts.blocks = parsed.pieces.length + parsed.local.blocks.length;
+    }),
+  );
+  return counts;
+}
+
+test('load: ten times the hosts and data add no tasks, blocks or bytes per peer', async () => {
+  const [few, many] = [await parseMocked(4), await parseMocked(40)];
+  assert.equal([many.tasks, many.blocks], [few.tasks, few.blocks]);
+  assert.ok(many.bytesPerPeer <= few.bytesPerPeer, JSON.stringify([few, many]));
+});
+
+const spellLines = (rows: number, spell: (row: number) => string) =>
+  upTo(rows)
+    .map((row) => `${spell(row)}\n`)
+    .join('');
+const measure = (row: number) => Math.sin(row) * 100;
+const formats = {
+  libsvm: (rows: number) =>
+    spellLines(rows, (row) => `${row % 3} ${1 + (row % 9)}:${measure(row)}`),
+  csv: (rows: number) =>
+    `x,kind,y\n${spellLines(rows, (row) => `${measure(row)},k${row % 5}x,${row % 3}`)}`,
+  parquet(rows: number) {
+    const columnData = [
+      { name: 'x', data: upTo(rows).map(measure) },
+      { name: 'kind', data: upTo(rows).map((row) => `k${row % 5}x`) },
+      { name: 'y', data: upTo(rows).map((row) => row % 3) },
+    ];
+    return Buffer.from(parquetWriteBuffer({ columnData, rowGroupSize: 50 }));
+  },
+};
+const [threads, chunkBytes] = [[1, 1, 1], 1000];
+
+async function countReceived(paths: readonly string[], hosts = threads): Promise<number> {
+  let received = 0;
+  const onMessage = (_: number, to: number, bytes: number) => (received += to === 1 ? bytes : 0);
+  const shares = values(await loadShares(hosts, () => paths, {}, { chunkBytes, onMessage }));
+  assertShares(
+    shares,
+    await loadPlainSamples(withChunks(getTestHost(), chunkBytes), paths, {}),
+    hosts,
+    paths[0]!,
+  );
+  return received;
+}
+
+for (const [name, write] of Object.entries(formats)) {
+  test(`load: ten times the rows of ${name} parts take at most 1.2 times the traffic`, async () => {
+    const load = (rows: number) =>
+      countReceived(upTo(4).map((part) => put(getTestHost(), write(rows), `part-${part}.${name}`)));
+    const [small, large] = [await load(120), await load(1200)];
+    assert.ok(large <= 1.2 * small, `${small} and ${large} bytes`);
+  });
+}
+
+test('load: an error has its line in a file that three hosts share', async () => {
+  const paths = [formats.libsvm(10), `${formats.libsvm(900)}\n\n1 2:x\n`].map((text) =>
+    put(getTestHost(), text),
+  );
+  for (const reason of await reasons(await loadShares(threads, () => paths, {}, { chunkBytes })))
+    assert.match(reason, /^ERR_DATA file1:903:/, reason);
+});
+
+test.run();
