@@ -63,6 +63,8 @@ export const { exchangePairwise } =
   stubModule<typeof import('../../../engine/collectives/relay.ts')>();
 export const { packOrders, unpackReports } =
   stubModule<typeof import('../../../engine/runtime/scheduled/batches.ts')>();
+export const { encodeReport, openReport } =
+  stubModule<typeof import('../../../engine/runtime/scheduled/attachments.ts')>();
 export const { createRowCache } =
   stubModule<typeof import('../../../engine/parameter-server/row-cache.ts')>();
 export const { markRecordRows } =

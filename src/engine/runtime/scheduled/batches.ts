@@ -142,7 +142,7 @@ export const joinReports = (batches: readonly ReportBatch[]): readonly ReportBat
     },
   );
 
-/** The report of each worker. Each gets its own bytes, since decoded arrays are views of them. */
+/** The report of each worker. */
 export function unpackReports({
   clock,
   sizes,
@@ -152,7 +152,7 @@ export function unpackReports({
   let end = 0;
   return sizes.map((size, i) => ({
     clock,
-    partial: values.slice(end, (end += size)),
+    partial: values.subarray(end, (end += size)),
     pushMs: pushUs[i]! / 1000,
   }));
 }

@@ -5,7 +5,6 @@ import { assert } from '../../../base/assert.ts';
 import {
   createLongSender,
   createReceiver,
-  decodeForwarded,
   encodeForwarded,
   type Assignment,
   type SchedulerMessage,
@@ -17,6 +16,8 @@ import {
 import { openRingReader, openRingWriter } from '../../memory/ring.ts';
 import { ringAddress } from '../../memory/layout.ts';
 import type { ProgramActorContext } from '../context.ts';
+import { createSpaces } from '../spaces.ts';
+import { openReport } from '#node/engine/runtime/scheduled/attachments';
 import { packOrders, unpackReports } from '#node/engine/runtime/scheduled/batches';
 import type { ReportBatch } from './batches.ts';
 
@@ -125,7 +126,7 @@ export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerC
     wake,
   );
   const incoming = createReceiver<ReportBatch>(openRingReader(arena, at('inbox'), wake));
-  const reports = createReports();
+  const [reports, spaces] = [createReports(), createSpaces(arena, plan)];
   return {
     send(works, clock, shared) {
       reports.expect(clock);
@@ -139,7 +140,11 @@ export function createClusterWorkerChannels(actor: ProgramActorContext): WorkerC
       for (let batch = incoming.take(); batch !== undefined; batch = incoming.take()) {
         let worker = batch.first;
         for (const { clock: reported, pushMs, partial } of unpackReports(batch))
-          reports.add(worker++, { clock: reported, pushMs, partial: decodeForwarded(partial) });
+          reports.add(worker++, {
+            clock: reported,
+            pushMs,
+            partial: openReport(arena.u8, spaces, partial),
+          });
       }
       return reports.take(count, clock);
     },

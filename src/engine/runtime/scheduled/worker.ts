@@ -7,7 +7,6 @@ import {
   createLongSender,
   createReceiver,
   decodeForwarded,
-  encodeForwarded,
   type Assignment,
   type WorkerMessage,
 } from '../messages.ts';
@@ -15,6 +14,7 @@ import { openRingReader, openRingWriter } from '../../memory/ring.ts';
 import type { ProgramActorContext } from '../context.ts';
 import type { WorkerSummary } from '../data-parallel.ts';
 import { asPieceTask } from '#node/engine/runtime/checkpoint/piece-tasks';
+import { encodeReport } from '#node/engine/runtime/scheduled/attachments';
 import { toGlobalWorker, findSchedulerThread } from '../plan.ts';
 import { createPusher } from '../pusher.ts';
 import type { Loop, Step } from '../loop.ts';
@@ -95,10 +95,10 @@ export function createScheduledLoop(actor: ProgramActorContext): Loop<WorkerSumm
         yield { kind: 'pushed', clock, partition };
         pushMs += nowMs() - resumedMs;
       }
-      const shared = pusher.takeShared();
+      let shared = pusher.takeShared();
+      if (plan.cluster) ({ partial, shared } = encodeReport(actor, partial, shared));
       for (const message of shared) yield send(message);
       if (fileRequest !== undefined) yield wait(() => control.filed() >= fileRequest);
-      if (plan.cluster) partial = encodeForwarded(partial);
       yield send({ kind: 'report', clock, partial, pushMs });
       // Without a pipeline, the scheduler has no use for a report before it has all.
       if (control.countReport() || plan.pipeline > 0 || shared.length > 0) wakePeer();
