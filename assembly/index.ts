@@ -110,7 +110,7 @@ export { cache_claim, cache_unpin, cache_locate, rows_stale, rows_stamp } from '
 export { edits_index, i32_look_up, edits_subtract, rows_add_adaptive } from './tables/edits';
 export { rows_outside, rows_sequence, rows_within, rows_distinct, rows_find } from './tables/lists';
 export { optimize_sgd, optimize_adagrad, optimize_ftrl, optimize_adam } from './tables/optimizers';
-export { replica_histogram, replica_sort, rows_locate, replica_pack, replica_measure, replica_merge, replica_apply, replica_reconcile, replica_stamp, replica_audit } from './tables/replicas';
+export { replica_histogram, replica_sort, rows_locate, replica_pack, replica_measure, replica_open_source, replica_sum, replica_merge, replica_apply, replica_reconcile, replica_stamp, replica_audit } from './tables/replicas';
 export { topics_longest, topics_periods, topics_typical } from './topics/documents';
 export { topics_facts, topics_shuffle, topics_fold, topics_clear, topics_score, topics_mixture, topics_left_to_right } from './topics/sampling';
 export { topics_word_totals, topics_top, topics_overlap, topics_cooccur, topics_tokens } from './topics/words';

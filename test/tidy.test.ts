@@ -160,6 +160,7 @@ const pureFiles = [
   'src/engine/parameter-server/client.ts',
   'src/engine/parameter-server/shard.ts',
   'src/engine/parameter-server/replicas/exchange.ts',
+  'src/engine/parameter-server/replicas/merge-tree.ts',
   'src/engine/parameter-server/replicas/rounds.ts',
   'src/engine/parameter-server/vector-clock.ts',
   'src/engine/parameter-server/row-set.ts',

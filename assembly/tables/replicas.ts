@@ -4,11 +4,21 @@
 // for the table's own order. A segment covers `count` positions of that order, from `first` on:
 //
 //   segment   a bit for each position, padded to bytes │ a record for each set bit
-//   record    unit (bf16) │ the accumulators' increments (bf16) │ the values' differences in units (i8)
+//   record    unit (bf16) │ the accumulators' increments (bf16) │ the values' differences in units (i8) │ norms (bf16)
 //
+// A host's own records have no norms. A sum over hosts has Σ‖d‖², and a merged row with a history has Σ‖d‖² and ‖Σd‖².
 // Kernels may write, and read, up to 16 bytes past a segment.
 import { hsum } from '../simd';
 import { item, setItem } from './lists';
+
+@binding const SUM_NORM_BYTES = 2;
+@binding const HISTORY_NORM_BYTES = 4;
+
+/** The bytes of a position in a history, which holds its last merged record. `recordBytes` is without norms. */
+@binding
+function countHistoryBytes(recordBytes: i32): i32 {
+  return recordBytes + HISTORY_NORM_BYTES + 15 & -16;
+}
 
 /** A count as a float of one byte with three bits of mantissa, rounded down: exact up to 16. */
 // @ts-ignore: decorator
@@ -94,6 +104,13 @@ export function loadHalf(at: usize): f32 {
   return reinterpret<f32>(<i32>load<u16>(at) << 16);
 }
 
+/** Stores the nearest bfloat16. */
+// @ts-ignore: decorator
+@inline
+function storeHalf(at: usize, x: f32): void {
+  store<u16>(at, (reinterpret<i32>(x) + 0x8000) >> 16);
+}
+
 /** The lanes of a row's last group of four values that are values. */
 // @ts-ignore: decorator
 @inline
@@ -164,11 +181,11 @@ export function replica_pack(
 }
 
 /** The bytes of the segment at `segment`. */
-export function replica_measure(count: i32, values: i32, accumulators: i32, segment: usize): i32 {
+export function replica_measure(count: i32, recordBytes: i32, segment: usize): i32 {
   const bitBytes = (count + 7) >> 3;
   let records = 0;
   for (let i = 0; i < bitBytes; i++) records += popcnt<i32>(load<u8>(segment + i));
-  return bitBytes + records * (2 + 2 * accumulators + values);
+  return bitBytes + records * recordBytes;
 }
 
 /** Steps that all correct the same error count this many times. More than once, because each falls short of it. */
@@ -183,37 +200,85 @@ export const MOMENTUM: f32 = 0.7;
 /** The most rows that share a factor. */
 @binding const POOL_ROWS = 64;
 
-/** Sums the hosts' records of position `i` at `sum`, and returns Σ‖d‖²; −1 if no host has one. */
+/** A reader of successive segments. */
+@unmanaged
+class Source {
+  bits: usize;
+  /** The next record; after a segment's last one, that is the next segment. */
+  next: usize;
+  normBytes: i32;
+}
+
+@binding const SOURCE_BYTES = 12;
+
+/** Writes a reader of the segments at `payload` to `out`. `normBytes`: SUM_NORM_BYTES if they are sums, else 0. */
+export function replica_open_source(normBytes: i32, payload: usize, out: usize): void {
+  changetype<Source>(out).next = payload;
+  changetype<Source>(out).normBytes = normBytes;
+}
+
+/** Moves each reader to its next segment, and returns the end of the list. */
+function beginSources(count: i32, sources: i32, segments: usize): usize {
+  for (let i = 0; i < sources; i++, segments += SOURCE_BYTES) {
+    const source = changetype<Source>(segments);
+    source.bits = source.next;
+    source.next += (count + 7) >> 3;
+  }
+  return segments;
+}
+
+/** Sums the sources' records of position `i` at `sum`, and returns Σ‖d‖² over their hosts; −1 if no source has one. */
 // @ts-ignore: decorator
 @inline
 function sumRecords(i: i32, values: i32, accumulators: i32, rowBytes: i32, segments: usize, segmentsEnd: usize, sum: usize): f32 {
   const headBytes = 2 + 2 * accumulators, last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
-  let squares = f32x4.splat(0), isChanged = false;
-  for (let host = segments; host < segmentsEnd; host += 8) {
-    if (!isMarked(load<usize>(host), i)) continue;
+  let squares = f32x4.splat(0), summedSquares: f32 = 0, isChanged = false;
+  for (let reader = segments; reader < segmentsEnd; reader += SOURCE_BYTES) {
+    const source = changetype<Source>(reader);
+    if (!isMarked(source.bits, i)) continue;
     if (!isChanged) for (let at: usize = 0; at < <usize>rowBytes; at += 16) v128.store(sum + at, f32x4.splat(0));
     isChanged = true;
-    const record = load<usize>(host, 4), unit = f32x4.splat(loadHalf(record));
-    store<usize>(host, record + headBytes + values, 4);
+    const record = source.next, normBytes = source.normBytes, unit = f32x4.splat(loadHalf(record));
+    source.next = record + headBytes + values + normBytes;
+    let withRecord = squares;
     for (let at: usize = 0; at <= last; at += 16) {
       let delta = decodeGroup(record + headBytes + (at >> 2), unit);
       if (at == last) delta = v128.and(delta, mask);
       addTo(sum + at, delta);
-      squares = f32x4.add(squares, f32x4.mul(delta, delta));
+      withRecord = f32x4.add(withRecord, f32x4.mul(delta, delta));
     }
+    if (normBytes) summedSquares += loadHalf(record + headBytes + values);
+    else squares = withRecord;
     for (let k = 0, at = sum + 4 * values; k < accumulators; k++, at += 4) store<f32>(at, load<f32>(at) + loadHalf(record + 2 + 2 * k));
   }
-  return isChanged ? hsum(squares) : -1;
+  return isChanged ? hsum(squares) + summedSquares : -1;
 }
 
-/** The cosine of the angle between the values at `sum` and at `previous`, whose other lanes are 0; 0 if either is too short. */
+/** Sums the next segments of the `sources` readers at `segments` into one of Σd and Σ‖d‖², and returns its bytes. `work` holds a row. */
+@binding
+export function replica_sum(count: i32, values: i32, accumulators: i32, rowBytes: i32, sources: i32, segments: usize, work: usize, out: usize): i32 {
+  const recordBytes = 2 + 2 * accumulators + values, segmentsEnd = beginSources(count, sources, segments);
+  let end = beginSegment(count, out);
+  for (let i = 0; i < count; i++) {
+    const squares = sumRecords(i, values, accumulators, rowBytes, segments, segmentsEnd, work);
+    if (squares < 0) continue;
+    mark(out, i);
+    writeRecord(values, accumulators, 1, work, end);
+    storeHalf(end + recordBytes, squares);
+    end += recordBytes + SUM_NORM_BYTES;
+  }
+  return <i32>(end - out);
+}
+
+/** The cosine of the angle between the values at `sum` and the i8 at `previous`; 0 if either is too short. */
 // @ts-ignore: decorator
 @inline
 function measureCosine(values: i32, sum: usize, previous: usize): f32 {
   const last = <usize>((values - 1) & ~3) << 2;
   let products = f32x4.splat(0), squares = products, previousSquares = products;
   for (let at: usize = 0; at <= last; at += 16) {
-    const a = at == last ? v128.and(v128.load(sum + at), maskLastGroup(values)) : v128.load(sum + at), b = v128.load(previous + at);
+    const mask = at == last ? maskLastGroup(values) : i32x4.splat(-1);
+    const a = v128.and(v128.load(sum + at), mask), b = v128.and(decodeGroup(previous + (at >> 2), f32x4.splat(1)), mask);
     products = f32x4.add(products, f32x4.mul(a, b));
     squares = f32x4.add(squares, f32x4.mul(a, a));
     previousSquares = f32x4.add(previousSquares, f32x4.mul(b, b));
@@ -223,44 +288,44 @@ function measureCosine(values: i32, sum: usize, previous: usize): f32 {
 }
 
 /**
- * Replaces the values at `sum`, and those at `previous`, by factor · sum + μ · (1 − factor) · previous, where
+ * Replaces the values at `sum` by factor · sum + μ · (1 − factor) · previous, where `previous` has i8 of `unit`, and
  * μ = MOMENTUM + (1 − MOMENTUM) · cos(sum, previous). So a steady trend reaches the speed of the whole sum, and an oscillation is damped.
  */
 // @ts-ignore: decorator
 @inline
-function addMomentum(values: i32, factor: f32, sum: usize, previous: usize): void {
+function addMomentum(values: i32, factor: f32, unit: f32, sum: usize, previous: usize): void {
   const last = <usize>((values - 1) & ~3) << 2, scale = f32x4.splat(factor);
-  const momentum = f32x4.splat((MOMENTUM + (1 - MOMENTUM) * measureCosine(values, sum, previous)) * (1 - factor));
+  const momentum = f32x4.splat((MOMENTUM + (1 - MOMENTUM) * measureCosine(values, sum, previous)) * (1 - factor) * unit);
   for (let at: usize = 0; at <= last; at += 16) {
     const mask = at == last ? maskLastGroup(values) : i32x4.splat(-1), total = v128.load(sum + at);
-    const step = f32x4.add(f32x4.mul(scale, total), f32x4.mul(momentum, v128.load(previous + at)));
-    v128.store(previous + at, v128.and(step, mask));
+    const step = f32x4.add(f32x4.mul(scale, total), decodeGroup(previous + (at >> 2), momentum));
     v128.store(sum + at, v128.bitselect(step, total, mask));
   }
 }
 
 /**
- * Merges the hosts' segments, whose addresses are the first of two words for each at `segments`, into one, and returns its bytes:
+ * Merges the next segments of the `sources` readers at `segments`, which cover all `hosts`, into one, and returns its bytes:
  *
  *   Σd · min(1, gain · Σ‖d‖² / ‖Σd‖²)
  *
  * So independent differences add up, and equal ones are nearly averaged. Accumulators are summed. Both norms are summed over a pool
  * of about equally frequent rows: a row's own ratio would shrink its common gradients and spare its rare ones, which biases the model.
  *
- * The most frequent rows have small pools. Unless `history` is 0, it has 16 + rowBytes for each position of the table, at first zeros:
+ * The most frequent rows have small pools. Unless `history` is 0, it has each position's last merged record, at first zeros:
  * a row's norms, which are then also pooled over its recent rounds, and its last step, which gives momentum to what averaging
- * slows down. `work` holds POOL_ROWS rows.
+ * slows down. `replica_apply` keeps it on every host, so any host can merge any row. `work` holds POOL_ROWS rows.
  */
 @binding
 export function replica_merge(
-  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, hosts: i32, segments: usize, history: usize, work: usize, out: usize,
+  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, hosts: i32, sources: i32,
+  segments: usize, history: usize, work: usize, out: usize,
 ): i32 {
-  const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values), segmentsEnd = segments + 8 * hosts;
-  for (let host = segments; host < segmentsEnd; host += 8) store<usize>(host, load<usize>(host) + ((count + 7) >> 3), 4);
+  const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values), segmentsEnd = beginSources(count, sources, segments);
+  const headBytes = 2 + 2 * accumulators, recordBytes = headBytes + values, historyBytes = <usize>countHistoryBytes(recordBytes);
   let end = beginSegment(count, out);
   for (let start = 0, poolEnd = 0; start < count; start = poolEnd) {
     poolEnd = min(count, start + min(POOL_ROWS, 1 + ((first + start) >> 4)));
-    let apart: f32 = 0, together: f32 = 0;
+    let apart: f32 = 0, together: f32 = 0, normsAt = end + recordBytes;
     for (let i = start, sum = work; i < poolEnd; i++, sum += rowBytes) {
       let squares = sumRecords(i, values, accumulators, rowBytes, segments, segmentsEnd, sum), norms = f32x4.splat(0);
       if (squares < 0) continue;
@@ -270,9 +335,10 @@ export function replica_merge(
       }
       let norm = hsum(norms);
       if (history) {
-        const state = history + <usize>(first + i) * <usize>(16 + rowBytes);
-        store<f32>(state, (squares += NORM_DECAY * load<f32>(state)));
-        store<f32>(state, (norm += NORM_DECAY * load<f32>(state, 4)), 4);
+        const past = history + <usize>(first + i) * historyBytes + recordBytes;
+        storeHalf(normsAt, (squares += NORM_DECAY * loadHalf(past)));
+        storeHalf(normsAt + 2, (norm += NORM_DECAY * loadHalf(past + 2)));
+        normsAt += recordBytes + HISTORY_NORM_BYTES;
       }
       apart += squares;
       together += norm;
@@ -281,20 +347,27 @@ export function replica_merge(
     const factor = AGREEMENT_GAIN * apart < together ? max((AGREEMENT_GAIN * apart) / together, <f32>1 / <f32>hosts) : <f32>1;
     for (let i = start, sum = work; i < poolEnd; i++, sum += rowBytes) {
       if (!isMarked(out, i)) continue;
-      if (history) addMomentum(values, factor, sum, history + <usize>(first + i) * <usize>(16 + rowBytes) + 16);
+      // writeRecord overwrites up to three bytes of the norms.
+      const past = history + <usize>(first + i) * historyBytes, norms = load<u32>(end + recordBytes);
+      if (history) addMomentum(values, factor, loadHalf(past), sum, past + headBytes);
       writeRecord(values, accumulators, history ? 1 : factor, sum, end);
-      end += 2 + 2 * accumulators + values;
+      store<u32>(end + recordBytes, norms);
+      end += recordBytes + (history ? HISTORY_NORM_BYTES : 0);
     }
   }
   return <i32>(end - out);
 }
 
-/** base += merged, and replica += merged − sent, which keeps the steps that were taken since the segment `sent` was packed. */
+/**
+ * base += merged, and replica += merged − sent, which keeps the steps that were taken since the segment `sent` was packed.
+ * Unless `history` is 0, the merged records have norms, and are copied there.
+ */
 @binding
 export function replica_apply(
-  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, order: usize, replica: usize, base: usize, sent: usize, merged: usize,
+  first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32,
+  order: usize, replica: usize, base: usize, history: usize, sent: usize, merged: usize,
 ): void {
-  const headBytes = 2 + 2 * accumulators, recordBytes = headBytes + values;
+  const headBytes = 2 + 2 * accumulators, recordBytes = headBytes + values, historyBytes = <usize>countHistoryBytes(recordBytes);
   const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
   let own = sent + ((count + 7) >> 3), all = merged + ((count + 7) >> 3);
   for (let i = 0; i < count; i++) {
@@ -315,6 +388,11 @@ export function replica_apply(
       const increment = loadHalf(all + 2 + 2 * k);
       store<f32>(base + at, load<f32>(base + at) + increment);
       store<f32>(replica + at, load<f32>(replica + at) + (hasSent ? increment - loadHalf(own + 2 + 2 * k) : increment));
+    }
+    if (history) {
+      const past = history + <usize>(first + i) * historyBytes;
+      for (let at: usize = 0; at < historyBytes; at += 16) v128.store(past + at, v128.load(all + at));
+      all += HISTORY_NORM_BYTES;
     }
     all += recordBytes;
     if (hasSent) own += recordBytes;

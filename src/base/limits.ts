@@ -172,8 +172,8 @@ export const limits = {
   replicaChunkBytesMax: 256 * 1024,
   /** Chunks of a round that are under way on a link, in each direction: 8 ms at 1 Gbit/s. */
   replicaChunksPerLink: 4,
-  /** If no push needs the shards between two barriers, hosts report their clocks only so often, for status lines and timeouts. */
-  clockReportMs: 200,
+  /** A host sums a chunk of at most so many others. Up to 9 hosts merge in one level, and up to 73 in two. */
+  replicaFanIn: 8,
   /** A thread's copy of a replicated table's most used rows: about a core's own cache. */
   threadCopyBytes: 1 * MiB,
   /** Batch size for saving a model: this many bytes of rows are gathered from all hosts at a time. */

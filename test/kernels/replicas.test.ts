@@ -4,6 +4,10 @@ import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import type { Prng } from '../../src/base/prng.ts';
 import {
+  countHistoryBytes,
+  SOURCE_BYTES,
+} from '../../src/engine/memory/bindings/tables/replicas.ts';
+import {
   allClose,
   close,
   createTestPrng,
@@ -18,7 +22,7 @@ import {
 /** `stride`: floats from row to row. */
 type Shape = Readonly<Record<'values' | 'accumulators' | 'stride', number>>;
 /** A record of a segment; undefined for a row that has none. */
-type Row = { unit: number; increments: number[]; units: number[] } | undefined;
+type Row = { unit: number; increments: number[]; units: number[]; norms?: number[] } | undefined;
 
 const toShape = (values: number, accumulators: number): Shape => ({
   values,
@@ -30,8 +34,9 @@ const shapes = [1, 2, 3, 4, 5, 7, 8, 9, 15, 16, 17, 33, 66].flatMap((values) =>
 );
 const toArguments = ({ values, accumulators, stride }: Shape) =>
   [values, accumulators, 4 * stride] as const;
-const countBytes = ({ values, accumulators }: Shape, count: number, records = count) =>
-  Math.ceil(count / 8) + records * (2 + 2 * accumulators + values);
+const countRecordBytes = ({ values, accumulators }: Shape) => 2 + 2 * accumulators + values;
+const countBytes = (shape: Shape, count: number, norms = 0) =>
+  Math.ceil(count / 8) + count * (countRecordBytes(shape) + 2 * norms);
 
 /** Kernels may touch this many bytes past a segment. */
 const slack = 16;
@@ -45,14 +50,15 @@ const listCells = (row: Row, shape: Shape) => [
   ...upTo(shape.stride - shape.values).map((k) => row?.increments[k] ?? 0),
 ];
 
-function decode(segment: Uint8Array, count: number, shape: Shape): readonly Row[] {
+function decode(segment: Uint8Array, count: number, shape: Shape, norms = 0): readonly Row[] {
   const view = new DataView(segment.buffer);
   let at = Math.ceil(count / 8);
   const readHalf = () => fromHalf(view.getUint16((at += 2) - 2, true));
   const rows = upTo(count).map((i) => {
     if (((segment[i >> 3]! >> (i & 7)) & 1) === 0) return undefined;
     const [unit, increments] = [readHalf(), upTo(shape.accumulators).map(readHalf)];
-    return { unit, increments, units: upTo(shape.values).map(() => view.getInt8(at++)) };
+    const units = upTo(shape.values).map(() => view.getInt8(at++));
+    return { unit, increments, units, norms: upTo(norms).map(readHalf) };
   });
   assert.is(at, segment.length, 'a segment ends with its last record');
   return rows;
@@ -62,10 +68,11 @@ function decode(segment: Uint8Array, count: number, shape: Shape): readonly Row[
 function place(lab: Lab, rows: readonly Row[]): number {
   const bits = new Uint8Array(Math.ceil(rows.length / 8));
   rows.forEach((row, i) => (bits[i >> 3]! |= Number(row !== undefined) << (i & 7)));
-  const records = rows.flatMap((row) => {
-    const halves = row ? [row.unit, ...row.increments].map(toHalf) : [];
-    return [...halves.flatMap((half) => [half & 255, half >> 8]), ...(row?.units ?? [])];
-  });
+  const encode = (values: number[] = []) =>
+    values.map(toHalf).flatMap((half) => [half & 255, half >> 8]);
+  const records = rows.flatMap((row) =>
+    row ? [...encode([row.unit, ...row.increments]), ...row.units, ...encode(row.norms)] : [],
+  );
   return lab.input(Uint8Array.from([...bits, ...records, ...upTo(slack).map(() => 0x7f)]), 3);
 }
 
@@ -98,14 +105,53 @@ function pack(lab: Lab, shape: Shape, [first, count]: readonly [number, number],
 /** The rows of each host. */
 type Round = readonly (readonly Row[])[];
 
-function merge(lab: Lab, shape: Shape, first: number, hosts: Round, history = 0) {
-  const count = hosts[0]!.length;
-  const segments = lab.output(Int32Array.from(hosts.flatMap((rows) => [place(lab, rows), 0])));
+/** Sources whose records have a norm are sums. */
+function openSources(lab: Lab, sources: Round): number {
+  const list = lab.output(SOURCE_BYTES * sources.length);
+  sources.forEach((rows, i) => {
+    const normBytes = 2 * (rows.find(Boolean)?.norms?.length ?? 0);
+    lab.kernels.replica_open_source(normBytes, place(lab, rows), list + SOURCE_BYTES * i);
+  });
+  return list;
+}
+
+function sumGroup(lab: Lab, shape: Shape, sources: Round) {
+  const count = sources[0]!.length;
+  const [work, out] = [
+    lab.output(4 * shape.stride),
+    lab.output(countBytes(shape, count, 1) + slack, 1),
+  ];
+  const head = [count, ...toArguments(shape), sources.length] as const;
+  const bytes = lab.kernels.replica_sum(...head, openSources(lab, sources), work, out);
+  return decode(lab.u8(out, bytes), count, shape, 1);
+}
+
+/** With a history, the result is also applied, which stores it there. */
+function merge(
+  lab: Lab,
+  shape: Shape,
+  first: number,
+  sources: Round,
+  { history = 0, hosts = sources.length } = {},
+) {
+  const [count, norms] = [sources[0]!.length, history ? 2 : 0];
   const work = lab.output(64 * 4 * shape.stride);
-  const out = lab.output(countBytes(shape, count) + slack, 1);
-  const head = [first, count, ...toArguments(shape), hosts.length] as const;
-  const bytes = lab.kernels.replica_merge(...head, segments, history, work, out);
-  return decode(lab.u8(out, bytes), count, shape);
+  const out = lab.output(countBytes(shape, count, norms) + slack, 1);
+  const head = [first, count, ...toArguments(shape)] as const;
+  const bytes = lab.kernels.replica_merge(
+    ...head,
+    hosts,
+    sources.length,
+    openSources(lab, sources),
+    history,
+    work,
+    out,
+  );
+  if (history) {
+    const order = lab.input(new Int32Array(first + count));
+    lab.kernels.replica_apply(...head, order, work, work, history, place(lab, sources[0]!), out);
+  }
+  return decode(lab.u8(out, bytes), count, shape, norms);
 }
 
 /** A record is the nearest to `cells`, in units of about 1/126 of the largest value. Accumulators keep 8 bits. */
@@ -150,7 +196,10 @@ onEveryBuild('replica_pack: writes the differences of the rows that have changed
       else checkRecord(record, cells, shape);
     });
     assert.is(packed.rows.length, count);
-    assert.is(lab.kernels.replica_measure(count, values, accumulators, packed.out), packed.bytes);
+    assert.is(
+      lab.kernels.replica_measure(count, countRecordBytes(shape), packed.out),
+      packed.bytes,
+    );
     lab.check(JSON.stringify(shape));
   }
 });
@@ -256,7 +305,9 @@ onEveryBuild(
         [0, 1, 9, 20, 70][i % 5]!,
         2 + prng.below(5),
       ];
-      const history = lab.output(new Float32Array((start + 2 + count) * (4 + shape.stride)));
+      const history = lab.output(
+        new Uint8Array((start + 2 + count) * countHistoryBytes(countRecordBytes(shape))),
+      );
       const [past, largest] = [new Map<number, Past>(), new Map<number, number>()];
       for (const round of upTo(5)) {
         // Segments shift, and rows sit out rounds: the history belongs to a position, and waits for it.
@@ -265,12 +316,17 @@ onEveryBuild(
           drawRound(shape, size, count, round + 1, prng),
         ];
         const want = mergeExactly(shape, first, hosts, past);
-        merge(lab, shape, first, hosts, history).forEach((record, j) => {
+        merge(lab, shape, first, hosts, { history }).forEach((record, j) => {
           if (!want.has(j)) return assert.is(record, undefined);
           // A step also inherits the errors of earlier ones.
           largest.set(first + j, Math.max(largest.get(first + j) ?? 0, findLargest(want.get(j))));
           const error = 64 * shape.values * size * epsilon * largest.get(first + j)!;
           checkRecord(record, want.get(j)!, shape, error);
+          const [exact, [apart = NaN, together = NaN]] = [past.get(first + j)!, record!.norms!];
+          close(apart, exact.apart, exact.apart / 255, 'Σ‖d‖²');
+          close(together, exact.together, exact.together / 255, '‖Σd‖²');
+          // Hosts remember the record that they all have received.
+          past.set(first + j, { apart, together, step: listValues(record, shape) });
         });
       }
       lab.check(JSON.stringify(shape));
@@ -301,6 +357,49 @@ onEveryBuild(
   },
 );
 
+onEveryBuild('replica_sum: gives Σd and Σ‖d‖² of hosts and of other sums', (lab) => {
+  for (const [i, shape] of shapes.entries()) {
+    lab.reset();
+    const hosts = drawRound(shape, 5, [0, 1, 9, 20, 70][i % 5]!, 3, createTestPrng(i));
+    const sources = [hosts[0]!, sumGroup(lab, shape, hosts.slice(2)), hosts[1]!];
+    sumGroup(lab, shape, sources).forEach((record, j) => {
+      if (hosts.every((rows) => !rows[j])) return assert.is(record, undefined);
+      const terms = sources.map((rows) => listCells(rows[j], shape));
+      checkRecord(
+        record,
+        upTo(shape.stride).map((k) => sumBy(terms, (cells) => cells[k]!)),
+        shape,
+      );
+      const squares = sumBy(
+        hosts.flatMap((rows) => listValues(rows[j], shape)),
+        (x) => x * x,
+      );
+      // Two roundings to 8 bits.
+      close(record!.norms![0]!, squares, squares / 127, 'Σ‖d‖²');
+    });
+    lab.check(JSON.stringify(shape));
+  }
+});
+
+onEveryBuild(
+  'replica_merge: equal differences count 1.2 times, however their hosts are grouped',
+  (lab) => {
+    const shape = toShape(5, 1);
+    const step = [100, -50, 0, 7, -126];
+    const host = [{ unit: 1, increments: [3], units: step }];
+    const groups = [8, 4, 2].map((size) =>
+      sumGroup(
+        lab,
+        shape,
+        upTo(size).map(() => host),
+      ),
+    );
+    const [merged] = merge(lab, shape, 0, [host, ...groups], { hosts: 15 });
+    // The groups' norms have 8 bits.
+    checkRecord(merged, [...step.map((x) => 1.2 * x), 45], shape, (1.2 * 126) / 256);
+  },
+);
+
 onEveryBuild(
   'replica_apply: adds the merged rows to the base, and the others’ part to the replica',
   (lab) => {
@@ -316,7 +415,7 @@ onEveryBuild(
       const [replica, base] = [lab.output(before[0]), lab.output(before[1])];
       const tables = [order ? lab.input(order) : 0, replica, base] as const;
       const segments = [place(lab, sent), place(lab, merged)] as const;
-      lab.kernels.replica_apply(first, count, ...toArguments(shape), ...tables, ...segments);
+      lab.kernels.replica_apply(first, count, ...toArguments(shape), ...tables, 0, ...segments);
       const [wantReplica, wantBase] = [Float64Array.from(before[0]), Float64Array.from(before[1])];
       merged.forEach((row, position) => {
         const at = (order?.[first + position] ?? first + position) * shape.stride;
@@ -348,6 +447,7 @@ onEveryBuild('replica_pack: what rounding leaves out is sent in later rounds', (
       0,
       tables.replica,
       tables.base,
+      0,
       out,
       out,
     );

@@ -13,6 +13,7 @@ import type { MailboxReplayLog } from '../runtime/record/mailbox-log.ts';
 import type { StateMachines } from './machines.ts';
 import { ServerNode, type NodeOutbox, type RowRequest } from './server-node.ts';
 import { Outbox } from './outbox.ts';
+import { areShardsDue } from './pacer.ts';
 import { createNodeStore, toShardTable } from './store.ts';
 
 /** Extra batches that may be in flight beyond one per clock of staleness, for early sending. */
@@ -156,7 +157,8 @@ export function createServerNode(
       return outbox.isEmpty;
     },
   };
-  const hostClock = (finished: number) => {
+  const hostClock = (finished: number): number => {
+    if (!areShardsDue(actor, node.clock, finished)) return node.clock;
     if (finished > node.clock) replayLog?.write('clock', finished);
     return finished;
   };

@@ -5,7 +5,7 @@
 //   client ── ask ──▶ owner                       rows that a read misses
 //   client ── drop ──▶ owner                      rows that its cache has evicted
 //   client ◀── values ── owner                    rows, in parts, with the client's batches up to `appliedEpoch`
-//   host ── deltas ──▶ host, ◀── merged ──        changes of replicated tables (replica-node.ts)
+//   host ── deltas, sums ──▶ host, ◀── merged ──  changes of replicated tables (replica-node.ts)
 //   host ── table ──▶ everyone                    a table that was created during the run
 //   rank 0 ── last ──▶ everyone                   the clock after which the run ends early
 //   host ── ending ──▶ rank 0                     a request to end the run early
@@ -64,11 +64,13 @@ export type PeerMessageBody = Body;
 
 /** A chunk of a round of the replicated tables: see ../parameter-server/replicas/exchange.ts. */
 export type ReplicaMessage = {
-  readonly kind: 'deltas' | 'merged';
+  readonly kind: 'deltas' | 'sums' | 'merged';
   readonly round: number;
   readonly chunk: number;
-  /** The clocks that the sender had finished; for `merged`, that all hosts had. */
+  /** The clocks that all hosts whose differences it has had finished. */
   readonly clock: number;
+  /** The one of them whose differences came last. */
+  readonly straggler: number;
   /** The clocks of a run that ends early, else 0. Rank 0's own notice could be overtaken by way of a third host. */
   readonly lastClock: number;
   /** Of the sender's frequency classes. */

@@ -1,7 +1,6 @@
 // Limits how often a host reports its clocks to the others. Each exchange has a fixed cost in threads and links, so
 // short clocks are batched, up to half the staleness bound. Batching never blocks a worker: as soon as all workers of
 // this host wait, everything is reported.
-import { limits } from '../../base/limits.ts';
 import { readPolicy } from '../parameter-server/table.ts';
 import type { ActorContext } from '../runtime/context.ts';
 import { readsOnlyReplicas } from '../runtime/plan.ts';
@@ -60,16 +59,16 @@ export function createClockPacer(
 
 /**
  * Tells whether the shards should get the clocks that this host has finished. That costs two messages for every other host, so
- * a run that reads only replicas reports little more than the clocks that a worker or the end of the run waits for.
+ * a run that reads only replicas reports only the clocks that a worker or the end of the run waits for.
  */
-export function createShardPacer({ plan, control, nowMs }: ActorContext) {
-  let reportedMs = nowMs();
-  return (clock: number): boolean => {
-    if (!readsOnlyReplicas(plan)) return true;
-    const { clocks, replication } = plan.cluster!;
-    const awaited = [replication!.firstClock, control.barrierClock(), control.lastClock(), clocks];
-    if (!awaited.includes(clock) && nowMs() - reportedMs < limits.clockReportMs) return false;
-    reportedMs = nowMs();
-    return true;
-  };
+export function areShardsDue(
+  { plan, control }: ActorContext,
+  reported: number,
+  finished: number,
+): boolean {
+  if (!readsOnlyReplicas(plan)) return true;
+  const { clocks, replication } = plan.cluster!;
+  const awaited = [replication!.firstClock, control.barrierClock(), control.lastClock(), clocks];
+  // While a link is full, the workers may get past such a clock.
+  return awaited.some((clock) => reported < clock && clock <= finished);
 }

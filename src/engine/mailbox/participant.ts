@@ -24,7 +24,7 @@ import type { PeerMessage, ReplicaMessage, RouterMessage } from './messages.ts';
 import { createInputQueue } from './input-queue.ts';
 import { createServerNode, type NodeTuning } from './create-node.ts';
 import { Outbox } from './outbox.ts';
-import { createClockPacer, createShardPacer } from './pacer.ts';
+import { createClockPacer } from './pacer.ts';
 import { ReplicaNode } from './replica-node.ts';
 import { ScheduleRouter } from './schedule-router.ts';
 import type { ClockStatus } from './clock-status.ts';
@@ -69,7 +69,7 @@ const minDefined = (a: number | undefined, b: number | undefined) =>
   a === undefined || b === undefined ? (a ?? b) : Math.min(a, b);
 
 const isReplicaMessage = (header: unknown): header is ReplicaMessage =>
-  ['deltas', 'merged'].includes((header as ReplicaMessage).kind);
+  ['deltas', 'sums', 'merged'].includes((header as ReplicaMessage).kind);
 
 /** The inputs that a server node shares with the node of the replicated tables. */
 function combineInputs(
@@ -77,16 +77,14 @@ function combineInputs(
   inputs: ReturnType<typeof createServerNode>['inputs'],
   replicas: ReplicaNode | undefined,
 ) {
-  const areShardsDue = createShardPacer(actor);
   return {
     packet: (from: number, packet: Packet): Steps =>
       replicas && isReplicaMessage(packet.header)
         ? replicas.packet(from, packet.header, packet.payload)
         : inputs.packet(from, packet),
     *onWorkerProgress(): Steps {
-      const clock = actor.control.minClock();
-      if (areShardsDue(clock)) yield* inputs.onWorkerProgress();
-      if (replicas) yield* replicas.onClock(clock);
+      yield* inputs.onWorkerProgress();
+      if (replicas) yield* replicas.onClock(actor.control.minClock());
     },
   };
 }
@@ -107,7 +105,7 @@ function createNodeParticipant(
       return node.finished && replicas?.finished !== false && !isBusy();
     },
     get waitingFor() {
-      return node.waitingFor;
+      return replicas?.waitingFor ?? node.waitingFor;
     },
     get waitMs() {
       return isBusy() ? 0 : minDefined(outbox.waitMs, pacer.waitMs);
@@ -120,7 +118,7 @@ function createNodeParticipant(
       return store.bytesSent.map((bytes, id) => bytes + (replicas?.bytesSent[id] ?? 0));
     },
     get clockStatus() {
-      return node.clockStatus;
+      return replicas?.completeStatus(node.clockStatus) ?? node.clockStatus;
     },
     get buffered() {
       return node.buffered;

@@ -1,27 +1,44 @@
 // A host's part in the exchange of replicated tables. It carries out the decisions of ../parameter-server/replicas/exchange.ts on the
 // host's tables and links, and tells the workers which clocks have arrived: they wait for that (../runtime/freshness-gate.ts).
+import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import { limits } from '../../base/limits.ts';
-import { upTo } from '../../base/lists.ts';
 import { forEachRange, type Steps } from '../../base/steps.ts';
-import { createChunkStore, type ChunkStore } from '../parameter-server/replicas/chunks.ts';
+import { createTaskRunner } from '../parameter-server/replicas/chunk-tasks.ts';
+import {
+  ChunkStore,
+  type Contribution,
+  type OpenChunk,
+  type Staged,
+} from '../parameter-server/replicas/chunks.ts';
 import {
   ReplicaExchange,
   type ChunkId,
+  type ChunkOutput,
   type ExchangeInput,
 } from '../parameter-server/replicas/exchange.ts';
 import type { ReplicationPlan } from '../parameter-server/replicas/plan.ts';
 import { planRound, type Chunk } from '../parameter-server/replicas/rounds.ts';
+import {
+  openTaskBoard,
+  type TaskBoard,
+  type TaskKind,
+} from '../parameter-server/replicas/task-board.ts';
 import type { ActorContext } from '../runtime/context.ts';
-import type { ClusterPlan } from '../runtime/plan.ts';
+import { readsOnlyReplicas, type ClusterPlan } from '../runtime/plan.ts';
 import { acquirePayloadCopy, releasePayload, retainPayload } from '../transport/payloads.ts';
+import type { ClockStatus } from './clock-status.ts';
 import type { ReplicaMessage } from './messages.ts';
 import type { Outbox } from './outbox.ts';
 
-/** `clock`: the clocks that its senders had finished. */
-type Part = { readonly payload: Uint8Array; readonly clock: number };
-/** A chunk under way: the deltas by rank, of which a host that does not merge it has only its own. */
-type Pending = { readonly deltas: Part[]; merged?: Part };
+/** A chunk under way. `clock` and `straggler` describe the differences that have arrived, as in a message. */
+type Pending = ChunkId & {
+  readonly children: Map<number, Contribution>;
+  clock: number;
+  straggler: number;
+  open: OpenChunk | undefined;
+  own: Staged | undefined;
+  merged: Staged | undefined;
+};
 
 export class ReplicaNode {
   /** Bytes sent, by table. */
@@ -33,8 +50,21 @@ export class ReplicaNode {
   readonly #store: ChunkStore;
   readonly #exchange: ReplicaExchange;
   readonly #hash: number;
-  readonly #pending = new Map<string, Pending>();
-  readonly #rounds = new Map<number, readonly Chunk[]>();
+  readonly #board: TaskBoard;
+  readonly #pending = new Map<number, Pending>();
+  /** The chunks that have a task on the board, by slot. */
+  readonly #posted = new Map<number, Pending>();
+  /** Slots whose tasks no worker was woken for. */
+  readonly #ownTasks: number[] = [];
+  /** The chunks of the current round, and the tasks that remain to be posted. */
+  #round:
+    | {
+        readonly round: number;
+        readonly chunks: readonly Chunk[];
+        readonly unposted: Record<TaskKind, number>;
+      }
+    | undefined;
+  #lastMerged: Pending | undefined;
   #hostClock = 0;
   #isSettled = false;
 
@@ -44,14 +74,16 @@ export class ReplicaNode {
     this.#cluster = cluster;
     this.#plan = cluster.replication!;
     this.#outbox = outbox;
-    const { tables, firstClock } = this.#plan;
-    this.#hash = tables.reduce((sum, { hash }) => Math.imul(sum, 31) ^ hash, this.#plan.lag);
-    this.#store = createChunkStore(actor, actor.plan.tables, tables);
+    const { tables, firstClock, board } = this.#plan;
+    this.#hash = tables.reduce((sum, { hash }) => Math.imul(sum, 31) ^ hash, this.#plan.lag) >>> 0;
+    this.#store = new ChunkStore(actor, actor.plan.tables, this.#plan);
+    const runner = createTaskRunner(actor, actor.plan.tables, tables);
+    this.#board = openTaskBoard(actor.arena, board, runner);
     this.#exchange = new ReplicaExchange({
       rank,
       size,
       firstClock,
-      window: limits.replicaChunksPerLink * size,
+      window: board.slots,
       countChunks: (round) => this.#listChunks(round).length,
     });
   }
@@ -61,14 +93,35 @@ export class ReplicaNode {
     return this.#isSettled;
   }
 
+  /** Describes the neighbour that the current round waits for, if any. */
+  get waitingFor(): string | undefined {
+    const { child, parent } = this.#exchange.awaited;
+    const rank = child ?? parent;
+    return rank === undefined ? undefined : `clock ${this.#exchange.clock + 1} of rank ${rank}`;
+  }
+
+  /** Adds what the rounds tell to the status of the shards, if those get only the clocks of barriers. */
+  completeStatus(shards: ClockStatus): ClockStatus {
+    if (!readsOnlyReplicas(this.#actor.plan)) return shards;
+    const { child, parent } = this.#exchange.awaited;
+    const { clock = 0, straggler } = this.#lastMerged ?? {};
+    // A parent is mostly waiting too, probably for the same host as in the last round.
+    const suspect = straggler === this.#cluster.rank ? undefined : straggler;
+    return {
+      clocks: shards.clocks.map((reported) => Math.max(reported, clock)),
+      waitsFor: child ?? suspect ?? parent ?? shards.waitsFor,
+    };
+  }
+
   toString(): string {
     return this.#exchange.toString();
   }
 
-  /** All workers of this host have finished `clock` clocks. */
+  /** All workers of this host have finished `clock` clocks. Call it also when one may have finished a task. */
   *onClock(clock: number): Steps {
     this.#hostClock = clock;
-    yield* this.#step({ kind: 'clock', clock });
+    this.#step({ kind: 'clock', clock });
+    yield* this.#runTasks();
   }
 
   /** Reads the payload before its first pause. @throws ERR_PROGRAM if the sender has ordered the rows differently */
@@ -79,56 +132,101 @@ export class ReplicaNode {
       throw new SystemError('ERR_PROGRAM', `${rule}, but ${found}\ncount uses over all the data`);
     }
     if (message.lastClock > 0) this.#actor.control.setLastClock(message.lastClock);
-    const part = { payload: acquirePayloadCopy(payload), clock: message.clock };
-    if (message.kind === 'deltas') this.#getPending(message).deltas[from] = part;
-    else this.#getPending(message).merged = part;
-    yield* this.#step(message);
+    const { kind, round, chunk } = message;
+    const pending = this.#getPending(message);
+    pending.clock = Math.min(pending.clock, message.clock);
+    pending.straggler = message.straggler;
+    if (kind === 'merged') {
+      assert(pending.open !== undefined, 'a merged chunk was packed here');
+      pending.merged = this.#store.stageMerged(pending.open, payload);
+      this.#step({ kind, round, chunk });
+    } else {
+      pending.children.set(from, { payload: acquirePayloadCopy(payload), isSum: kind === 'sums' });
+      this.#step({ kind: 'deltas', round, chunk, from });
+    }
+    yield* this.#runTasks();
   }
 
-  *#step(input: ExchangeInput): Steps {
+  #step(input: ExchangeInput): void {
     const { control } = this.#actor;
     for (const output of this.#exchange.step(input)) {
       if (output.kind === 'advance') {
-        this.#rounds.delete(output.clock - 1);
         control.setReplicaClock(output.clock);
         control.wakeWorkers();
-        continue;
-      }
-      if (output.kind === 'pack') this.#pack(output, output.owner);
-      else if (output.kind === 'merge') this.#merge(output);
+      } else if (output.kind === 'pack') this.#pack(output);
+      else if (output.kind === 'reduce') this.#reduce(output);
       else this.#apply(output);
-      yield;
     }
-    const isOver = this.#exchange.clock >= (control.lastClock() || this.#cluster.clocks);
+  }
+
+  /** Runs the tasks that no worker takes, and continues the chunks whose tasks are done. */
+  *#runTasks(): Steps {
+    for (;;) {
+      for (const slot of this.#posted.keys()) if (this.#board.collect(slot)) this.#finishTask(slot);
+      const slot = this.#ownTasks.shift();
+      if (slot === undefined) break;
+      if (this.#board.run(slot)) yield;
+    }
+    const isOver =
+      this.#exchange.clock >= (this.#actor.control.lastClock() || this.#cluster.clocks);
     if (isOver && !this.#isSettled && this.#hostClock > this.#plan.firstClock)
       yield* this.#settle();
     this.#isSettled = isOver;
   }
 
-  #pack(id: ChunkId, owner: number): void {
-    const { rank } = this.#cluster;
-    const { payload, sizes } = this.#store.pack(this.#getChunk(id), id.round);
-    const part = { payload, clock: this.#hostClock };
-    this.#getPending(id).deltas[rank] = part;
-    if (owner !== rank) this.#send(owner, { ...id, kind: 'deltas' }, part, sizes);
+  #postTask(kind: TaskKind, pending: Pending): void {
+    const slot = this.#findSlot(pending);
+    this.#posted.set(slot, pending);
+    this.#board.post(slot, kind, pending.open!.operands);
+    // After a round's last task this thread would only wait, so handing it over would gain nothing.
+    const isLast = --this.#round!.unposted[kind] === 0;
+    const worker = isLast ? undefined : this.#board.reserveWorker();
+    if (worker === undefined) this.#ownTasks.push(slot);
+    else this.#actor.control.wakeThread(worker);
   }
 
-  #merge(id: ChunkId): void {
-    const { rank, size } = this.#cluster;
+  #finishTask(slot: number): void {
+    const pending = this.#posted.get(slot)!;
+    const { round, chunk } = pending;
+    this.#posted.delete(slot);
+    if (pending.merged) {
+      this.#pending.delete(toKey(pending));
+      return this.#step({ kind: 'applied', round, chunk });
+    }
+    pending.own = this.#store.readPacked(pending.open!, round);
+    pending.straggler = this.#cluster.rank;
+    this.#step({ kind: 'deltas', round, chunk, from: this.#cluster.rank });
+  }
+
+  #pack(id: ChunkId): void {
     const pending = this.#getPending(id);
-    const payloads = pending.deltas.map(({ payload }) => payload);
-    const { payload, sizes } = this.#store.merge(this.#getChunk(id), payloads);
-    pending.merged = { payload, clock: Math.min(...pending.deltas.map(({ clock }) => clock)) };
-    for (const to of upTo(size))
-      if (to !== rank) this.#send(to, { ...id, kind: 'merged' }, pending.merged, sizes);
+    pending.open = this.#store.open(this.#findSlot(id), this.#listChunks(id.round)[id.chunk]!);
+    pending.clock = Math.min(pending.clock, this.#hostClock);
+    this.#postTask('pack', pending);
   }
 
-  #apply(id: ChunkId): void {
-    const { deltas, merged } = this.#getPending(id);
-    const sent = deltas[this.#cluster.rank]!.payload;
-    this.#store.apply(this.#getChunk(id), sent, merged!.payload, merged!.clock);
-    [...deltas.filter(Boolean), merged!].forEach(({ payload }) => releasePayload(payload));
-    this.#pending.delete(formatChunkId(id));
+  #reduce(output: ChunkOutput): void {
+    const pending = this.#getPending(output);
+    const { parent, children } = output.node;
+    const parts = {
+      own: pending.own!,
+      children: children.map((rank) => pending.children.get(rank)!),
+    };
+    if (parent === undefined)
+      pending.merged = this.#store.reduce(pending.open!, parts, this.#cluster.size);
+    else if (children.length === 0)
+      this.#send(pending, parts.own, { kind: 'deltas', to: [parent] });
+    else
+      this.#send(pending, this.#store.reduce(pending.open!, parts), { kind: 'sums', to: [parent] });
+    for (const { payload } of parts.children) releasePayload(payload);
+  }
+
+  #apply(output: ChunkOutput): void {
+    const pending = (this.#lastMerged = this.#getPending(output));
+    const to = output.node.children;
+    if (to.length > 0) this.#send(pending, pending.merged!, { kind: 'merged', to });
+    this.#store.prepareApply(pending.open!, pending.merged!, pending.clock);
+    this.#postTask('apply', pending);
   }
 
   /** Drops the rounding errors of the last round, in which the replicas differ. */
@@ -143,39 +241,53 @@ export class ReplicaNode {
   }
 
   #send(
-    to: number,
-    { kind, round, chunk }: ChunkId & Pick<ReplicaMessage, 'kind'>,
-    { payload, clock }: Part,
-    sizes: readonly number[],
+    { round, chunk, clock, straggler, open }: Pending,
+    staged: Staged,
+    { kind, to }: Pick<ReplicaMessage, 'kind'> & { readonly to: readonly number[] },
   ): void {
-    this.#getChunk({ round, chunk }).forEach(({ table }, i) => {
-      this.bytesSent[table] = (this.bytesSent[table] ?? 0) + sizes[i]!;
+    open!.chunk.forEach(({ table }, i) => {
+      this.bytesSent[table] = (this.bytesSent[table] ?? 0) + to.length * staged.sizes[i]!;
     });
     const { run } = this.#cluster;
     const lastClock = this.#actor.control.lastClock();
-    const header: ReplicaMessage = { kind, round, chunk, clock, lastClock, hash: this.#hash, run };
-    this.#outbox.send(to, { header, payload: retainPayload(payload) });
+    const hash = this.#hash;
+    const header: ReplicaMessage = { kind, round, chunk, clock, straggler, lastClock, hash, run };
+    const payload = this.#store.toPayload(staged);
+    for (const rank of to) this.#outbox.send(rank, { header, payload: retainPayload(payload) });
+    releasePayload(payload);
   }
 
   /** Called only after the workers have finished the round's clock: by then they have announced a barrier that follows it. */
   #listChunks(round: number): readonly Chunk[] {
+    if (this.#round?.round === round) return this.#round.chunks;
+    const { tables, passClocks } = this.#plan;
     const { clocks, size: hosts } = this.#cluster;
     const barrier = this.#actor.control.barrierClock();
-    const chunks =
-      this.#rounds.get(round) ?? planRound({ ...this.#plan, clocks, hosts, barrier }, round);
-    this.#rounds.set(round, chunks);
+    const chunks = planRound({ tables, passClocks, clocks, hosts, barrier }, round);
+    this.#round = { round, chunks, unposted: { pack: chunks.length, apply: chunks.length } };
     return chunks;
   }
 
-  #getChunk({ round, chunk }: ChunkId): Chunk {
-    return this.#listChunks(round)[chunk]!;
+  #findSlot({ chunk }: ChunkId): number {
+    return chunk % this.#plan.board.slots;
   }
 
-  #getPending(id: ChunkId): Pending {
-    const pending = this.#pending.get(formatChunkId(id)) ?? { deltas: [] };
-    this.#pending.set(formatChunkId(id), pending);
+  #getPending({ round, chunk }: ChunkId): Pending {
+    const key = toKey({ round, chunk });
+    const pending = this.#pending.get(key) ?? {
+      round,
+      chunk,
+      children: new Map(),
+      clock: Infinity,
+      straggler: this.#cluster.rank,
+      open: undefined,
+      own: undefined,
+      merged: undefined,
+    };
+    this.#pending.set(key, pending);
     return pending;
   }
 }
 
-const formatChunkId = ({ round, chunk }: ChunkId) => `${round} ${chunk}`;
+/** Only two rounds are under way at a time. */
+const toKey = ({ round, chunk }: ChunkId) => 2 * chunk + (round % 2);

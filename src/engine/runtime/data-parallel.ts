@@ -18,6 +18,7 @@ import { initializeBases, initializeTables } from './initialize.ts';
 import { createStaleFold } from './stale-fold.ts';
 import { adoptTables } from './created-tables.ts';
 import { createFoldContext, createSetup, type ProgramActorContext } from './context.ts';
+import { createExchangeHelper } from '#node/engine/runtime/exchange-helper';
 import type { Loop, Step } from './loop.ts';
 import {
   describeSavedState,
@@ -179,6 +180,22 @@ function createFolder(actor: ProgramActorContext, partitions: Range) {
   };
 }
 
+/** Makes a worker help with the exchange of replicated tables. A single worker would only take turns with the mailbox. */
+function createExchangeWaits(actor: ProgramActorContext) {
+  const { plan, control } = actor;
+  const replication = plan.workers > 1 ? plan.cluster?.replication : undefined;
+  const help = replication && createExchangeHelper(actor, replication);
+  return {
+    helpUntil: (isReady: () => boolean) => help?.(isReady) ?? isReady,
+    /** The last round has all rows. */
+    *helpWithLastRound(clock: number): Generator<Step, void> {
+      if (!help || clock === replication.firstClock) return;
+      const isReady = help(() => control.replicaClock() >= clock);
+      yield { kind: 'wait', activity: 'waitingForClocks', isReady };
+    },
+  };
+}
+
 /** A worker's loop over all clocks. Its summary is complete when the generator ends or is stopped. */
 export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerSummary> {
   const { plan, control, thread: worker, nowMs } = actor;
@@ -187,6 +204,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
   const pushStages = createStagedPush(actor, pusher);
   const partitions = findWorkerPartitions(plan, worker);
   const { foldsEachPush, endPush, endClock } = createFolder(actor, partitions);
+  const { helpUntil, helpWithLastRound } = createExchangeWaits(actor);
   const { gate } = pusher;
   const { replayLog } = actor;
   const checkpointer = createPassCheckpointer(actor);
@@ -209,7 +227,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
         yield { kind: 'wait', activity: 'waitingForClocks', isReady };
         waitedMs += nowMs() - since;
       };
-      if (!replayLog?.isReplaying && !isReady) yield* wait(() => gate.isOpen(clock));
+      if (!replayLog?.isReplaying && !isReady) yield* wait(helpUntil(() => gate.isOpen(clock)));
       addBusyMs(worker, busyMs);
       for (let partition = partitions.first; partition < partitions.last; partition++) {
         control.setActivity(worker, 'pushing');
@@ -232,6 +250,7 @@ export function createDataParallelLoop(actor: ProgramActorContext): Loop<WorkerS
       isReady = yield* endClock(clock);
       pusher.createdTables.check(clock);
     }
+    yield* helpWithLastRound(clock);
     // Saves the state of a run that ends early, so that another run can continue it.
     if (checkpointer && clock < countClocks(actor.program, createSetup(plan)))
       yield* checkpointer.barrier(clock);

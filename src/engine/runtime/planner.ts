@@ -316,6 +316,7 @@ export function* planRun(
   const passClocks = program.passClocks?.(setup) ?? cluster.clocks;
   const lag = chooseLag(Math.min(cap || 1, ...tables.map(({ policy }) => policy.staleness || 1)));
   const rounds = { passClocks, firstClock: (resume?.pass ?? 0) * passClocks, audit, cap, lag };
-  const replication = yield* planReplication(arena, tables, specs, rounds);
+  const sizes = { hosts: cluster.size, workers: plan.workers };
+  const replication = yield* planReplication(arena, tables, specs, { ...rounds, ...sizes });
   return { ...plan, cluster: { ...cluster, replication } };
 }

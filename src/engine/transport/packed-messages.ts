@@ -36,6 +36,11 @@ const layouts: readonly Layout[] = [
     bytes: 'values',
   },
   { kind: 'shared', numbers: ['run', 'to'], lists: ['ranges'] },
+  ...['deltas', 'sums', 'merged'].map((kind) => ({
+    kind,
+    numbers: ['run', 'round', 'chunk', 'clock', 'straggler', 'lastClock', 'hash'],
+    lists: [],
+  })),
 ];
 
 const noBytes = new Uint8Array(0);

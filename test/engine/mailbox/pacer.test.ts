@@ -1,7 +1,7 @@
 // When a host announces its clocks.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createClockPacer } from '../../../src/engine/mailbox/pacer.ts';
+import { areShardsDue, createClockPacer } from '../../../src/engine/mailbox/pacer.ts';
 import type { ActorContext } from '../../../src/engine/runtime/context.ts';
 
 /** A host with one worker, and the time since its start. */
@@ -66,6 +66,19 @@ test('pacer: sets the next due clock, and a timer for earlier ones', () => {
   assert.is(at.due, 2, 'a long clock is told as soon as it ends');
   assert.is(pace.waitMs, undefined);
   assert.is(open(1).at.due, 0, 'every clock');
+});
+
+test('areShardsDue: a run on replicas reports only awaited clocks, also once they have passed', () => {
+  const cluster = { clocks: 30, replication: { firstClock: 10 } };
+  const control = { barrierClock: () => 20, lastClock: () => 0 };
+  const listDue = (access: string, reported: number, clocks: readonly number[]) => {
+    const actor = { plan: { cluster, tables: [{ access }] }, control } as unknown as ActorContext;
+    return clocks.filter((finished) => areShardsDue(actor, reported, finished));
+  };
+  assert.equal(listDue('replicated', 0, [0, 10, 11]), [10, 11]);
+  assert.equal(listDue('replicated', 11, [12, 19, 20, 21]), [20, 21]);
+  assert.equal(listDue('replicated', 20, [21, 29, 30]), [30]);
+  assert.equal(listDue('snapshot', 20, [21, 29]), [21, 29]);
 });
 
 test.run();

@@ -10,11 +10,14 @@ import {
   type ExchangeOutput,
 } from '../../../src/engine/parameter-server/replicas/exchange.ts';
 import {
+  countDisjointTrees,
+  findTreeNode,
+} from '../../../src/engine/parameter-server/replicas/merge-tree.ts';
+import {
   chooseLag,
   choosePeriod,
   computeBound,
-  countPinnedRows,
-  findChunkOwner,
+  countHistoryRows,
   groupClasses,
   planRound,
   type RoundSchedule,
@@ -50,9 +53,9 @@ test('chooseLag, computeBound: the lag is half the staleness, and adds to a peri
   assert.equal([computeBound(1, 1), computeBound(8, 1), computeBound(8, 3)], [1, 8, 10]);
 });
 
-test('countPinnedRows: 1024 rows, or all that are due in every round', () => {
+test('countHistoryRows: 1024 rows, or all that are due in every round', () => {
   const count = (rows: number, period: number, others: number) =>
-    countPinnedRows(
+    countHistoryRows(
       groupClasses([
         { rows, period },
         { rows: others, period: 8 },
@@ -74,8 +77,8 @@ function drawSchedule(prng: Prng): RoundSchedule {
     }));
     const recordBytes = pickOne(prng, [3, 70, 5000, 40_000, 300_000]);
     const rows = sumBy(groups, (group) => group.rows);
-    const pinned = pickOne(prng, [rows, 1 + prng.below(rows)]);
-    return { id: 2 * i, recordBytes, classes: groupClasses(groups), pinned };
+    const historyRows = pickOne(prng, [rows, 1 + prng.below(rows)]);
+    return { id: 2 * i, recordBytes, classes: groupClasses(groups), historyRows };
   });
   const clocks = 1 + prng.below(3 * passClocks);
   return { tables, passClocks, clocks, hosts: 2 + prng.below(8), barrier: prng.below(2 * clocks) };
@@ -115,24 +118,13 @@ test('planRound: a row is due once in each period, and before a pass, a barrier 
   });
 });
 
-test('planRound: a pinned position always goes to the same owner, in a segment of pinned ones', () => {
+test('planRound: no segment mixes positions with and without a history', () => {
   fuzz({ seeds: 150 }, (seed) => {
     const schedule = drawSchedule(createPrng(seed, 4));
-    const pinned = new Map(schedule.tables.map((table) => [table.id, table.pinned]));
-    const owners = new Map<string, number>();
+    const ends = new Map(schedule.tables.map((table) => [table.id, table.historyRows]));
     for (const round of upTo(schedule.clocks))
-      planRound(schedule, round).forEach((segments, chunk) => {
-        const owner = findChunkOwner(chunk, schedule.hosts);
-        for (const { table, first, count } of segments) {
-          if (first >= pinned.get(table)!) continue;
-          assert.ok(first + count <= pinned.get(table)!, 'only pinned positions have a history');
-          for (const key of upTo(count).map((i) => `position ${first + i} of table ${table}`)) {
-            assert.is(owner, owners.get(key) ?? owner, key);
-            owners.set(key, owner);
-          }
-        }
-      });
-    assert.is(owners.size, sumBy([...pinned.values()], Number));
+      for (const { table, first, count } of planRound(schedule, round).flat())
+        assert.ok(first >= ends.get(table)! || first + count <= ends.get(table)!);
   });
 });
 
@@ -154,31 +146,73 @@ test('planRound: chunks are within the limit but for one row', () => {
   });
 });
 
-test('planRound: a round has no more chunks than its rows or the pinned ones need, and at least one', () => {
+test('planRound: a round has no more chunks than its rows need, and at least one', () => {
   fuzz({ seeds: 150 }, (seed) => {
     const schedule = drawSchedule(createPrng(seed, 2));
-    const pinnedBytes = sumBy(schedule.tables, ({ pinned, recordBytes }) => pinned * recordBytes);
     for (const round of upTo(schedule.clocks)) {
       const sizes = measureChunks(schedule, round);
-      const needed = Math.max(pinnedBytes, sumBy(sizes, Number)) / limits.replicaChunkBytesMin;
+      const needed = Math.max(1, sumBy(sizes, Number)) / limits.replicaChunkBytesMin;
       assert.ok(sizes.length > 0 && sizes.length <= Math.ceil(needed), sizes.join());
     }
   });
   const tables = [
-    { id: 0, recordBytes: 9, classes: [{ first: 0, last: 5, period: 4 }], pinned: 5 },
+    { id: 0, recordBytes: 9, classes: [{ first: 0, last: 5, period: 4 }], historyRows: 5 },
   ];
   assert.equal(planRound({ tables, passClocks: 4, clocks: 4, hosts: 2 }, 0), [[]]);
+});
+
+test('planRound: beyond the fan-in, more hosts do not cut a round into more chunks', () => {
+  const classes = [{ first: 0, last: 50_000, period: 1 }];
+  const schedule = {
+    tables: [{ id: 0, recordBytes: 40, classes, historyRows: 9 }],
+    passClocks: 4,
+    clocks: 4,
+  };
+  assert.equal(
+    [8, 16, 64, 257].map((hosts) => planRound({ ...schedule, hosts }, 0).length),
+    [8, 8, 8, 8],
+  );
+});
+
+test('findTreeNode: shallow trees span all hosts, which take equal turns in them', () => {
+  for (const hosts of [2, 3, 8, 9, 10, 13, 16, 18, 27, 64, 73, 74, 101]) {
+    const trees = upTo(hosts).map((tree) =>
+      upTo(hosts).map((rank) => findTreeNode(5 + tree, rank, hosts)),
+    );
+    for (const nodes of trees) {
+      const visit = (rank: number, depth: number): number[] => {
+        const { children } = nodes[rank]!;
+        assert.ok(children.length <= 8 && depth <= (hosts <= 9 ? 1 : hosts <= 73 ? 2 : 3));
+        assert.ok(children.every((child) => nodes[child]!.parent === rank));
+        return [rank, ...children.flatMap((child) => visit(child, depth + 1))];
+      };
+      const root = nodes.findIndex(({ parent }) => parent === undefined);
+      assert.equal(
+        visit(root, 0).sort((a, b) => a - b),
+        upTo(hosts),
+      );
+    }
+    for (const rank of upTo(hosts)) {
+      const children = trees.map((nodes) => nodes[rank]!.children.length);
+      assert.is(sumBy(children), hosts - 1);
+      assert.ok(sumBy(children.slice(0, countDisjointTrees(hosts))) <= 16, 'also within a round');
+    }
+  }
 });
 
 type Event = { readonly from: number; readonly to: number; readonly input: ExchangeInput };
 
 /** Delivers clocks and messages in a random order, one host's much later, and checks each output against the history. */
 function runExchange(prng: Prng): void {
-  const [size, firstClock, perLink] = [2 + prng.below(4), 5 * prng.below(2), 1 + prng.below(3)];
-  const counts = upTo(6).map(() => 1 + prng.below(pickOne(prng, [2, 40])));
+  const [size, firstClock, perLink] = [
+    pickOne(prng, [2, 3, 4, 5, 11, 19]),
+    5 * prng.below(2),
+    1 + prng.below(3),
+  ];
+  const counts = upTo(6).map(() => 1 + prng.below(pickOne(prng, [2, size > 5 ? 12 : 40])));
   const countChunks = (round: number) => counts[round - firstClock]!;
   const [ranks, slow] = [upTo(size), prng.below(size + 1)];
-  const config = { size, firstClock, window: perLink * size, countChunks };
+  const config = { size, firstClock, window: perLink * countDisjointTrees(size), countChunks };
   const hosts = ranks.map((rank) => new ReplicaExchange({ ...config, rank }));
   const [finished, advanced] = [ranks.map(() => firstClock), ranks.map(() => firstClock)];
   const history = new Set<string>();
@@ -189,7 +223,9 @@ function runExchange(prng: Prng): void {
     events.push({ from, to, input });
     const onLink = events.filter((e) => e.from === from && e.to === to);
     const queued = onLink.filter((e) => e.input.kind === input.kind).length;
-    assert.ok(queued <= perLink, `${queued} chunks on a link, for a limit of ${perLink}`);
+    // In trees of two levels, a host can be another's parent at either level.
+    const limit = size > 9 ? 2 * perLink : perLink;
+    assert.ok(queued <= limit, `${queued} chunks on a link, for a limit of ${limit}`);
   };
   const carryOut = (rank: number, output: ExchangeOutput) => {
     const has = (kind: string, host: number, round: number, chunk: number) =>
@@ -197,25 +233,32 @@ function runExchange(prng: Prng): void {
     if (output.kind === 'advance') {
       const round = advanced[rank]!++;
       assert.is(output.clock, round + 1);
-      return assert.ok(upTo(countChunks(round)).every((i) => has('apply', rank, round, i)));
+      return assert.ok(upTo(countChunks(round)).every((i) => has('applied', rank, round, i)));
     }
-    const { kind, round, chunk } = output;
+    const { kind, round, chunk, node } = output;
     assert.not.ok(has(kind, rank, round, chunk), `${kind} happens once`);
     assert.ok(round === advanced[rank] && round < finished[rank]!, 'in the current round');
     history.add(`${kind} ${rank} ${round} ${chunk}`);
-    if (output.kind === 'pack') {
-      if (output.owner !== rank) send(rank, output.owner, { kind: 'deltas', round, chunk });
-    } else if (kind === 'merge') {
-      assert.ok(ranks.every((from) => has(from === rank ? 'pack' : 'got', from, round, chunk)));
-      for (const to of ranks) if (to !== rank) send(rank, to, { kind: 'merged', round, chunk });
-    } else assert.is(ranks.filter((owner) => has('merge', owner, round, chunk)).length, 1);
+    const deltas = { kind: 'deltas', round, chunk, from: rank } as const;
+    if (kind === 'pack') events.push({ from: rank, to: rank, input: deltas });
+    else if (kind === 'reduce') {
+      assert.ok(has('packed', rank, round, chunk));
+      assert.ok(node.children.every((from) => has('got', from, round, chunk)));
+      if (node.parent !== undefined) send(rank, node.parent, deltas);
+    } else {
+      assert.ok(ranks.every((host) => has('reduce', host, round, chunk)));
+      for (const to of node.children) send(rank, to, { kind: 'merged', round, chunk });
+      events.push({ from: rank, to: rank, input: { kind: 'applied', round, chunk } });
+    }
   };
   while (events.length > 0) {
     const i = prng.below(events.length);
     if (events[i]!.to === slow && prng.below(20) > 0) continue;
     const { from, to, input } = events.splice(i, 1)[0]!;
     if (input.kind === 'clock') finished[to] = Math.max(finished[to]!, input.clock);
-    if (input.kind === 'deltas') history.add(`got ${from} ${input.round} ${input.chunk}`);
+    if (input.kind === 'deltas')
+      history.add(`${from === to ? 'packed' : 'got'} ${from} ${input.round} ${input.chunk}`);
+    if (input.kind === 'applied') history.add(`applied ${to} ${input.round} ${input.chunk}`);
     for (const output of hosts[to]!.step(input)) carryOut(to, output);
   }
   for (const rank of ranks) {
@@ -235,10 +278,16 @@ test('ReplicaExchange: messages that break the protocol fail an assertion', () =
     return () => inputs.forEach((input) => exchange.step(input));
   };
   const merged = { kind: 'merged', round: 0, chunk: 0 } as const;
-  assert.throws(step({ kind: 'deltas', round: 2, chunk: 1 }), /one round ahead/);
-  assert.throws(step({ kind: 'deltas', round: 0, chunk: 0 }), /to the owner/);
+  assert.throws(step({ kind: 'deltas', round: 2, chunk: 1, from: 0 }), /one round ahead/);
+  assert.throws(step({ kind: 'deltas', round: 0, chunk: 0, from: 0 }), /to the parent/);
   assert.throws(step(merged), /this host's deltas/);
-  assert.throws(step({ kind: 'clock', clock: 1 }, merged, merged), /this host's deltas/);
+  const packed = [
+    { kind: 'clock', clock: 1 },
+    { ...merged, kind: 'deltas', from: 1 },
+  ] as const;
+  assert.not.throws(step(...packed, merged));
+  assert.throws(step(...packed, merged, merged), /this host's deltas/);
+  assert.throws(step(...packed, { ...merged, kind: 'applied' }), /only a merged chunk/);
 });
 
 test.run();

@@ -71,5 +71,7 @@ export const { markRecordRows } =
   stubModule<typeof import('../../../engine/parameter-server/wire/deltas.ts')>();
 export const { claimSlots, foldSlots } =
   stubModule<typeof import('../../../engine/parameter-server/wire/slots.ts')>();
+export const { createExchangeHelper } =
+  stubModule<typeof import('../../../engine/runtime/exchange-helper.ts')>();
 export const { planReplication } =
   stubModule<typeof import('../../../engine/parameter-server/replicas/plan.ts')>();

@@ -1,127 +1,173 @@
-// Packs, merges and applies the chunks of a round, on the mailbox thread. A payload has the chunk's segments one after the other
-// (assembly/tables/replicas.ts). Workers go on meanwhile, without locks, as they do among themselves.
+// The mailbox's side of the chunks under way: their memory, the operands of their tasks (chunk-tasks.ts), and the sums over hosts.
+// A payload has the chunk's segments one after the other (assembly/tables/replicas.ts).
 import { assert } from '../../../base/assert.ts';
-import { sumBy } from '../../../base/lists.ts';
-import { createReusableBuffer } from '../../memory/arena.ts';
+import { copyBytes } from '../../../base/copy.ts';
+import { sumBy, upTo } from '../../../base/lists.ts';
+import { createReusableBuffer, type BufferAllocator } from '../../memory/arena.ts';
 import {
+  HISTORY_NORM_BYTES,
   POOL_ROWS,
-  replica_apply,
   replica_merge,
-  replica_pack,
+  replica_sum,
+  SOURCE_BYTES,
+  SUM_NORM_BYTES,
 } from '../../memory/bindings/tables/replicas.ts';
 import { acquirePayloadCopy } from '../../transport/payloads.ts';
 import { notFiniteError } from '../fold.ts';
 import type { KernelAccess, TablePlan } from '../types.ts';
-import type { ReplicatedTable } from './plan.ts';
-import type { Chunk, Segment } from './rounds.ts';
+import { createSegmentDescriber, headerCells, locateSegment, segmentCells } from './chunk-tasks.ts';
+import type { ReplicationPlan } from './plan.ts';
+import type { Chunk } from './rounds.ts';
 
 /** Kernels touch this many bytes past a segment. */
 const slackBytes = 16;
 
-export type ChunkStore = ReturnType<typeof createChunkStore>;
+type Describer = ReturnType<typeof createSegmentDescriber>;
 
-/** The memory that the kernels work in, and the arguments that describe a segment to them. */
-function createWorkspace(
-  { arena, kernels }: KernelAccess,
-  tables: readonly TablePlan[],
-  replicated: readonly ReplicatedTable[],
-) {
-  const [inputs, output] = [createReusableBuffer(arena), createReusableBuffer(arena)];
-  const describe = ({ table: id, first, count }: Segment) => {
-    const table = tables[id]!;
-    const { columns, accumulators, rowBytes } = table;
-    const shape = { first, count, values: columns - accumulators, accumulators, rowBytes };
-    return { table, shape, ...replicated.find((each) => each.id === id)! };
-  };
-  return {
-    describe,
-    work: arena.allocate(POOL_ROWS * Math.max(...replicated.map(({ id }) => tables[id]!.rowBytes))),
-    /** Room for a chunk in which every row has changed. */
-    allocateOutput: (chunk: Chunk) =>
-      output(sumBy(chunk, (each) => each.count * (describe(each).recordBytes + 1)) + slackBytes),
-    /** Copies payloads into the memory. Returns the address of each one's segments. */
-    stage(chunk: Chunk, payloads: readonly Uint8Array[]): readonly (readonly number[])[] {
-      let at = inputs(sumBy(payloads, ({ length }) => length) + slackBytes);
-      return payloads.map((payload) => {
-        const end = at + payload.length;
-        arena.u8.set(payload, at);
-        const starts = chunk.map((segment) => {
-          assert(at + segment.count / 8 <= end, 'a payload has all segments of its chunk');
-          const start = at;
-          const { count, values, accumulators } = describe(segment).shape;
-          at += kernels.replica_measure(count, values, accumulators, at);
-          return start;
-        });
-        assert(at === end, 'a payload has the records that its bits announce');
-        return starts;
-      });
-    },
-  };
-}
+/** A payload in the shared memory, with the bytes of each segment. */
+export type Staged = { readonly at: number; readonly sizes: readonly number[] };
 
-export function createChunkStore(
-  memory: KernelAccess,
-  tables: readonly TablePlan[],
-  replicated: readonly ReplicatedTable[],
-) {
-  const { arena, kernels } = memory;
-  const { describe, work, allocateOutput, stage } = createWorkspace(memory, tables, replicated);
-  const cursors = createReusableBuffer(arena);
-  /** Calls `write` with each segment and its address; it returns the segment's bytes. */
-  const build = (chunk: Chunk, write: (segment: Segment, at: number, i: number) => number) => {
-    const start = allocateOutput(chunk);
-    let end = start;
-    const sizes = chunk.map((segment, i) => -end + (end += write(segment, end, i)));
-    return { payload: acquirePayloadCopy(arena.u8.subarray(start, end)), sizes };
-  };
-  return {
-    /** This host's differences. @throws ERR_NOT_FINITE */
-    pack: (chunk: Chunk, clock: number) =>
-      build(chunk, (segment, at) => {
-        const { shape, order, table, base } = describe(segment);
-        const bytes = replica_pack(kernels, {
-          ...shape,
-          order,
-          replica: table.at,
-          base,
-          work,
-          out: at,
-        });
-        if (bytes < 0) throw notFiniteError(table, -1 - bytes, clock);
-        return bytes;
-      }),
-    /** `payloads`: the differences of all hosts, by rank. */
-    merge(chunk: Chunk, payloads: readonly Uint8Array[]) {
-      const [hosts, list] = [stage(chunk, payloads), cursors(8 * payloads.length)];
-      return build(chunk, (segment, at, i) => {
-        hosts.forEach((starts, rank) => (arena.u32[list / 4 + 2 * rank] = starts[i]!));
-        const { shape, pinned, history } = describe(segment);
-        const state = segment.first < pinned ? history : 0;
-        return replica_merge(kernels, {
-          ...shape,
-          hosts: hosts.length,
-          segments: list,
-          history: state,
-          work,
-          out: at,
-        });
-      });
-    },
-    /** `clock`: the clocks that all hosts had finished when they packed the chunk. */
-    apply(chunk: Chunk, sent: Uint8Array, merged: Uint8Array, clock: number): void {
-      const [own, all] = stage(chunk, [sent, merged]);
-      chunk.forEach((segment, i) => {
-        const { shape, order, table, base, audit } = describe(segment);
-        replica_apply(kernels, {
-          ...shape,
-          order,
-          replica: table.at,
-          base,
-          sent: own![i]!,
-          merged: all![i]!,
-        });
-        if (audit) kernels.replica_stamp(segment.first, segment.count, clock, order, audit.stamps);
-      });
-    },
-  };
+/** A child's payload. `isSum`: it stands for several hosts. */
+export type Contribution = { readonly payload: Uint8Array; readonly isSum: boolean };
+
+/** A chunk from its packing until it has been applied. `sent` and `merged` have room for a payload in which every row has changed. */
+export type OpenChunk = Readonly<Record<'operands' | 'sent' | 'merged' | 'capacity', number>> & {
+  readonly chunk: Chunk;
+  readonly segments: readonly ReturnType<Describer>[];
+};
+
+export class ChunkStore {
+  readonly #memory: KernelAccess;
+  readonly #tables: readonly TablePlan[];
+  readonly #describe: Describer;
+  readonly #slots: readonly BufferAllocator[];
+  readonly #inputs: BufferAllocator;
+
+  constructor(memory: KernelAccess, tables: readonly TablePlan[], plan: ReplicationPlan) {
+    this.#memory = memory;
+    this.#tables = tables;
+    this.#describe = createSegmentDescriber(memory, tables, {
+      replicated: plan.tables,
+      workRows: POOL_ROWS,
+    });
+    this.#slots = upTo(plan.board.slots).map(() => createReusableBuffer(memory.arena));
+    this.#inputs = createReusableBuffer(memory.arena);
+  }
+
+  /** Writes the operands for packing a chunk, in place of the slot's previous one. */
+  open(slot: number, chunk: Chunk): OpenChunk {
+    const { u32 } = this.#memory.arena;
+    const segments = chunk.map(({ table, first, count }) => this.#describe(table, first, count));
+    const countBytes = (normBytes: number) =>
+      slackBytes +
+      sumBy(
+        segments,
+        ({ count, recordBytes }) => Math.ceil(count / 8) + count * (recordBytes + normBytes),
+      );
+    const operandBytes = 4 * locateSegment(0, chunk.length);
+    const sentBytes = countBytes(0);
+    const capacity = countBytes(HISTORY_NORM_BYTES);
+    const operands = this.#slots[slot]!(operandBytes + sentBytes + capacity);
+    const sent = (u32[operands / 4 + headerCells.sent] = operands + operandBytes);
+    const merged = (u32[operands / 4 + headerCells.merged] = sent + sentBytes);
+    u32[operands / 4 + headerCells.segments] = chunk.length;
+    chunk.forEach(({ table, first, count }, i) => {
+      const cell = locateSegment(operands, i);
+      u32[cell + segmentCells.table] = table;
+      u32[cell + segmentCells.first] = first;
+      u32[cell + segmentCells.count] = count;
+    });
+    return { chunk, segments, operands, sent, merged, capacity };
+  }
+
+  /** This host's differences, once they are packed. @throws ERR_NOT_FINITE */
+  readPacked({ chunk, operands, sent }: OpenChunk, clock: number): Staged {
+    const sizes = chunk.map(({ table }, i) => {
+      const bytes = this.#memory.arena.i32[locateSegment(operands, i) + segmentCells.sentBytes]!;
+      if (bytes < 0) throw notFiniteError(this.#tables[table]!, -1 - bytes, clock);
+      return bytes;
+    });
+    return { at: sent, sizes };
+  }
+
+  /** Sums this host's differences and its children's. The root, which passes the number of all `hosts`, merges them. */
+  reduce(
+    open: OpenChunk,
+    { own, children }: { readonly own: Staged; readonly children: readonly Contribution[] },
+    hosts?: number,
+  ): Staged {
+    const { kernels } = this.#memory;
+    const listBytes = SOURCE_BYTES * (1 + children.length);
+    const list = this.#inputs(
+      listBytes + sumBy(children, ({ payload }) => payload.length) + slackBytes,
+    );
+    kernels.replica_open_source(0, own.at, list);
+    let at = list + listBytes;
+    children.forEach(({ payload, isSum }, i) => {
+      const normBytes = isSum ? SUM_NORM_BYTES : 0;
+      this.#stage(open, payload, { at, normBytes, historyNormBytes: normBytes });
+      kernels.replica_open_source(normBytes, at, list + SOURCE_BYTES * (1 + i));
+      at += payload.length;
+    });
+    let out = open.merged;
+    const sizes = open.segments.map((segment) => {
+      segment.sources = 1 + children.length;
+      segment.segments = list;
+      segment.hosts = hosts ?? 0;
+      segment.out = out;
+      const bytes = (hosts === undefined ? replica_sum : replica_merge)(kernels, segment);
+      out += bytes;
+      return bytes;
+    });
+    return { at: open.merged, sizes };
+  }
+
+  stageMerged(open: OpenChunk, payload: Uint8Array): Staged {
+    assert(payload.length + slackBytes <= open.capacity, 'a payload fits its chunk');
+    return this.#stage(open, payload, {
+      at: open.merged,
+      normBytes: 0,
+      historyNormBytes: HISTORY_NORM_BYTES,
+    });
+  }
+
+  /** Writes the operands for applying a chunk. `clock`: the clocks that all hosts had finished when they packed it. */
+  prepareApply({ operands }: OpenChunk, merged: Staged, clock: number): void {
+    const { i32 } = this.#memory.arena;
+    i32[operands / 4 + headerCells.clock] = clock;
+    merged.sizes.forEach(
+      (bytes, i) => (i32[locateSegment(operands, i) + segmentCells.mergedBytes] = bytes),
+    );
+  }
+
+  toPayload({ at, sizes }: Staged): Uint8Array {
+    return acquirePayloadCopy(this.#memory.arena.u8.subarray(at, at + sumBy(sizes)));
+  }
+
+  /** Copies a payload to `at`, and checks it. Its records end with `normBytes`, or `historyNormBytes` if they have a history. */
+  #stage(
+    { segments }: OpenChunk,
+    payload: Uint8Array,
+    {
+      at,
+      normBytes,
+      historyNormBytes,
+    }: Readonly<Record<'at' | 'normBytes' | 'historyNormBytes', number>>,
+  ): Staged {
+    const { arena, kernels } = this.#memory;
+    copyBytes(payload, arena.u8, at);
+    let offset = 0;
+    const sizes = segments.map(({ count, recordBytes, history }) => {
+      assert(offset + count / 8 <= payload.length, 'a payload has all segments of its chunk');
+      const bytes = kernels.replica_measure(
+        count,
+        recordBytes + (history ? historyNormBytes : normBytes),
+        at + offset,
+      );
+      offset += bytes;
+      return bytes;
+    });
+    assert(offset === payload.length, 'a payload has the records that its bits announce');
+    return { at, sizes };
+  }
 }

@@ -1,24 +1,28 @@
 // Plans the replicated tables of a run on several hosts: orders their rows by use, and allocates their bases.
 import { SystemError } from '../../../base/errors.ts';
+import { limits } from '../../../base/limits.ts';
 import { upTo } from '../../../base/lists.ts';
 import { forEachRange, type Steps } from '../../../base/steps.ts';
 import { allocateCleared, type Arena } from '../../memory/arena.ts';
+import { countHistoryBytes } from '../../memory/bindings/tables/replicas.ts';
 import { getThreadKernels } from '../../memory/kernels.ts';
 import type { TablePlan, TableSpec } from '../types.ts';
+import { countDisjointTrees } from './merge-tree.ts';
 import {
   choosePeriod,
   computeBound,
-  countPinnedRows,
+  countHistoryRows,
   groupClasses,
   type ExchangedTable,
 } from './rounds.ts';
+import { planTaskBoard, type TaskBoardPlan } from './task-board.ts';
 
 export type ReplicatedTable = ExchangedTable & {
   /** Address of the values that all hosts last agreed on. */
   readonly base: number;
   /** Address of the rows (i32) by descending use; 0 if all are in one class. */
   readonly order: number;
-  /** Address of what `replica_merge` remembers of the pinned rows. */
+  /** Address of the last merged record of each of the `historyRows`. */
   readonly history: number;
   /** A hash of the order and the classes, which must be equal on all hosts. */
   readonly hash: number;
@@ -35,9 +39,13 @@ export type ReplicationPlan = {
   readonly firstClock: number;
   /** The clocks that a worker may begin while a round is under way. */
   readonly lag: number;
+  /** It has a slot for each chunk under way. */
+  readonly board: TaskBoardPlan;
 };
 
 type Request = Pick<ReplicationPlan, 'passClocks' | 'firstClock' | 'lag'> & {
+  readonly hosts: number;
+  readonly workers: number;
   readonly audit: boolean;
   /** The largest staleness bound of any row. */
   readonly cap: number;
@@ -111,12 +119,13 @@ function* planTable(
     for (const { first, last, period } of classes)
       replica_stamp(first, last - first, computeBound(period, lag), order, audit.bounds);
   }
-  const pinned = countPinnedRows(classes);
+  const recordBytes = 2 + columns + accumulators;
+  const historyRows = countHistoryRows(classes);
   return {
     id,
-    pinned,
-    history: allocateCleared(arena, pinned * (16 + rowBytes)),
-    recordBytes: 2 + columns + accumulators,
+    historyRows,
+    history: allocateCleared(arena, historyRows * countHistoryBytes(recordBytes)),
+    recordBytes,
     classes,
     base: arena.allocate(rows * rowBytes),
     order,
@@ -135,6 +144,11 @@ export function* planReplication(
   const planned: ReplicatedTable[] = [];
   for (const table of tables.filter(({ access }) => access === 'replicated'))
     planned.push(yield* planTable(arena, table, specs[table.id]!, request));
-  const { passClocks, firstClock, lag } = request;
-  return { tables: planned, passClocks, firstClock, lag };
+  const { passClocks, firstClock, lag, hosts, workers } = request;
+  const board = planTaskBoard(
+    arena,
+    limits.replicaChunksPerLink * countDisjointTrees(hosts),
+    workers,
+  );
+  return { tables: planned, passClocks, firstClock, lag, board };
 }

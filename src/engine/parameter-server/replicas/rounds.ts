@@ -7,6 +7,7 @@
 import { limits } from '../../../base/limits.ts';
 import { sumBy, upTo } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
+import { countDisjointTrees } from './merge-tree.ts';
 
 /** Half of a run's staleness is slack for slow hosts, and the other half is left for the periods. */
 export const chooseLag = (staleness: number): number => Math.ceil(staleness / 2);
@@ -21,8 +22,8 @@ export type ExchangedTable = {
   /** Bytes of a changed row on the wire. */
   readonly recordBytes: number;
   readonly classes: readonly FrequencyClass[];
-  /** The first this many positions are always merged by the same hosts, which keep their history. */
-  readonly pinned: number;
+  /** The first this many positions have a history. No segment mixes them with others. */
+  readonly historyRows: number;
 };
 
 export type RoundSchedule = {
@@ -38,7 +39,7 @@ export type RoundSchedule = {
 /** `count` positions of a table's order, from `first` on. */
 export type Segment = Readonly<Record<'table' | 'first' | 'count', number>>;
 
-/** Rows that one host merges, from one message of every host. */
+/** Rows that travel in one message, and that one host merges. */
 export type Chunk = readonly Segment[];
 
 /**
@@ -77,72 +78,41 @@ function listDueRows({ classes }: ExchangedTable, schedule: RoundSchedule, round
     });
 }
 
-/** Every host merges an equal share of a round, unless its messages would then be too short to be worth their cost. */
+/** Every host sums an equal share of a round, unless its messages would then be too short to be worth their cost. */
 function countChunks(bytes: number, hosts: number): number {
   const { replicaChunkBytesMin: min, replicaChunkBytesMax: max } = limits;
-  return bytes < hosts * min ? Math.ceil(bytes / min) : hosts * Math.ceil(bytes / hosts / max);
+  const trees = countDisjointTrees(hosts);
+  return bytes < trees * min ? Math.ceil(bytes / min) : trees * Math.ceil(bytes / trees / max);
 }
 
 /** The positions whose history matters: those that are due in every round, or whose pools are small (`replica_merge`). */
-export function countPinnedRows(classes: readonly FrequencyClass[]): number {
+export function countHistoryRows(classes: readonly FrequencyClass[]): number {
   const [{ last, period }] = classes as [FrequencyClass];
   return Math.min(classes.at(-1)!.last, Math.max(1024, period === 1 ? last : 0));
-}
-
-type DueRows = Range & Pick<ExchangedTable, 'id' | 'recordBytes'>;
-
-const countBytes = (ranges: readonly DueRows[]) =>
-  sumBy(ranges, ({ first, last, recordBytes }) => (last - first) * recordBytes);
-
-const clip = (rows: DueRows, { first, last }: Range): DueRows[] => {
-  const clipped = { ...rows, first: Math.max(first, rows.first), last: Math.min(last, rows.last) };
-  return clipped.first < clipped.last ? [clipped] : [];
-};
-
-/** Cuts ranges into lists whose bytes are in proportion to the integer `weights`. */
-function cut(ranges: readonly DueRows[], weights: readonly number[]): readonly DueRows[][] {
-  const [total, totalWeight] = [countBytes(ranges), sumBy(weights) || 1];
-  let weightBefore = 0;
-  return weights.map((weight) => {
-    const from = total * (weightBefore / totalWeight);
-    const to = total * ((weightBefore += weight) / totalWeight);
-    let before = 0;
-    return ranges.flatMap((rows) => {
-      const toPosition = (byte: number) =>
-        rows.first + Math.ceil((byte - before) / rows.recordBytes);
-      const share = { first: toPosition(from), last: toPosition(to) };
-      before += countBytes([rows]);
-      return clip(rows, share);
-    });
-  });
 }
 
 /** The chunks of the round after clock `round`. There is at least one, so that even an empty round waits for all hosts. */
 export function planRound(schedule: RoundSchedule, round: number): readonly Chunk[] {
   const { tables, hosts } = schedule;
-  const due = tables.flatMap((table) =>
-    listDueRows(table, schedule, round).map((range) => ({ ...table, ...range })),
+  const due = tables.map((table) => ({ table, ranges: listDueRows(table, schedule, round) }));
+  const bytes = sumBy(
+    due,
+    ({ table, ranges }) => table.recordBytes * sumBy(ranges, ({ first, last }) => last - first),
   );
-  const pinned = tables.map((table) => ({ ...table, first: 0, last: table.pinned }));
-  const shares = cut(pinned, upTo(countChunks(countBytes(pinned), hosts)).fill(1));
-  const count = Math.max(shares.length, countChunks(countBytes(due), hosts));
-  const fixed = upTo(count).map((chunk) =>
-    (shares[chunk] ?? []).flatMap((range) =>
-      due.flatMap((rows) => (rows.id === range.id ? clip(rows, range) : [])),
-    ),
-  );
-  // The other rows fill the chunks up to an equal size.
-  const size = Math.ceil(countBytes(due) / count);
-  const room = fixed.map((ranges) => Math.max(0, size - countBytes(ranges)));
-  const others = due.flatMap((rows) => clip(rows, { first: rows.pinned, last: Infinity }));
-  return cut(others, room).map((ranges, chunk) =>
-    [...fixed[chunk]!, ...ranges].map(({ id, first, last }) => ({
-      table: id,
-      first,
-      count: last - first,
-    })),
-  );
+  const chunks = upTo(Math.max(1, countChunks(bytes, hosts))).map((): Segment[] => []);
+  const chunkBytes = Math.ceil(bytes / chunks.length);
+  let offset = 0;
+  for (const { table, ranges } of due)
+    for (const range of ranges)
+      for (let { first } = range; first < range.last;) {
+        const { id, recordBytes, historyRows } = table;
+        const last = first < historyRows ? Math.min(historyRows, range.last) : range.last;
+        // A row belongs to the chunk that has its first byte.
+        const room = Math.ceil((chunkBytes - (offset % chunkBytes)) / recordBytes);
+        const count = Math.min(last - first, room);
+        chunks[Math.floor(offset / chunkBytes)]!.push({ table: id, first, count });
+        first += count;
+        offset += count * recordBytes;
+      }
+  return chunks;
 }
-
-/** The host that merges a chunk. */
-export const findChunkOwner = (chunk: number, hosts: number): number => chunk % hosts;

@@ -1,7 +1,6 @@
 // The order in which a pass visits rows: a new permutation for each pass, computed without an array.
+import { gcd } from '../../../base/gcd.ts';
 import type { Prng } from '../../../base/prng.ts';
-
-export const gcd = (a: number, b: number): number => (b === 0 ? a : gcd(b, a % b));
 
 /** Returns a and c of an order i = (a·j + c) mod n. a is coprime to n, and large: successive rows are far apart. */
 export function drawOrder(prng: Prng, n: number): { a: number; c: number } {

@@ -11,7 +11,7 @@
 
 import { limits } from '../../../base/limits.ts';
 import { isAmountName } from '../../../data/table/names.ts';
-import { gcd } from '../parallel/orders.ts';
+import { gcd } from '../../../base/gcd.ts';
 
 export type LabelValue = {
   readonly value: number;
