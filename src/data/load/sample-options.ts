@@ -72,6 +72,8 @@ export type SamplesOptions = LoadOptions &
     readonly like?: Preprocessing<'samples'> | undefined;
     /** With `like`: the rows are the batch of a warm start. Their new categories, words and classes are appended. */
     readonly extend?: boolean | undefined;
+    /** libsvm: values that are all 1 are not stored. The caller follows the rules of engine/dataset/shared-ones.ts. */
+    readonly sharesOnes?: boolean | undefined;
     /** Decides where rows of libsvm and tables are stored; in memory when absent. */
     readonly spillPolicy?: SpillPolicy | undefined;
   };

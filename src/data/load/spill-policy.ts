@@ -10,7 +10,10 @@ import { sumBy, upTo } from '../../base/lists.ts';
 import type { Message } from '../../base/message.ts';
 
 /** A data set without its blocks: the sizes estimated before parsing. */
-export type SampleSizeEstimate = Omit<Samples, 'blocks'>;
+export type SampleSizeEstimate = Omit<Samples, 'blocks'> & {
+  /** The values are all 1, and will not be stored. */
+  readonly hasOnlyOnes?: boolean;
+};
 export type RatingSizeEstimate = Omit<Ratings, 'blocks'>;
 export type SizeEstimate = SampleSizeEstimate | RatingSizeEstimate;
 

@@ -17,6 +17,7 @@ import {
   UNSORTED,
 } from '../../engine/memory/bindings/parse/libsvm.ts';
 import { chooseIndexOffsets, allocateIndexOffsets } from './libsvm-offsets.ts';
+import { allocateOnes, hasSharedOnes } from '../../engine/dataset/shared-ones.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */
 export const toSampleBlock = ({
@@ -28,6 +29,7 @@ export const toSampleBlock = ({
   rowStart,
   index,
   value,
+  ones,
 }: SampleBlock): SampleBlock => {
   return {
     rows,
@@ -38,6 +40,7 @@ export const toSampleBlock = ({
     rowStart,
     index,
     value,
+    ...(ones !== undefined && { ones }),
   };
 };
 
@@ -79,6 +82,18 @@ export const baseSizeEstimate = (
   classes: labels === 'class' ? classes : [],
 });
 
+/** Enough ones for the entries of a chunk, which take at least 4 bytes of text each. */
+const allocateChunkOnes = ({ arena, pool }: Session, probes: readonly Probe[]) =>
+  allocateOnes(
+    arena,
+    Math.ceil(
+      Math.min(
+        pool.chunkBytes,
+        maxBy(probes, ({ bytes }) => bytes, 0),
+      ) / 4,
+    ),
+  );
+
 /** Loads libsvm files. Indices are 0-based if any index is 0, else 1-based. */
 export async function loadLibsvm(
   initialSession: Session,
@@ -98,11 +113,13 @@ export async function loadLibsvm(
     labels,
     bare: !isTraining || labels === 'none',
     queries: group !== undefined,
+    ones: options.sharesOnes ? allocateChunkOnes(initialSession, probes) : undefined,
   };
   const plans = probes.map((probe) => ({ probe, rules }));
   const session = await applySpillPolicy(initialSession, plans, options.spillPolicy, (sample) => {
     const highest = maxBy(sample.pieces, (piece) => piece.highest, 0);
-    const sparse = { storage: 'csr', stride: 0, base: 1, columns: highest } as const;
+    const hasOnlyOnes = sample.pieces.every(hasSharedOnes);
+    const sparse = { storage: 'csr', stride: 0, base: 1, columns: highest, hasOnlyOnes } as const;
     return { ...baseSizeEstimate(sample, labels), ...sparse };
   });
   const parsed = await parseShare(session, plans);

@@ -18,6 +18,7 @@ import { storeNumbers, writeToSpill } from './steps.ts';
 import { callParseKernel, copyToArena, type LoaderThread } from './thread.ts';
 import { runParser } from './lines.ts';
 import { upTo } from '../../base/lists.ts';
+import { pointToOnes } from '../../engine/dataset/shared-ones.ts';
 
 /** Stores dense rows: as u8 while all values so far are integers in 0..255, else as f32. */
 function storeDense({ thread, task }: LineBatch, rows: number, value: number, dense: DenseLayout) {
@@ -64,6 +65,18 @@ function findDenseLayout(rules: ParseRules): DenseLayout | undefined {
   return rules.kind === 'table' && rules.stride > 0 ? rules : undefined;
 }
 
+/** The f32 1, as an i32. */
+const ONE_BITS = 0x3f800000;
+
+/** The fields of a block whose `entries` values need not be stored. */
+function findSharedOnes({ thread, task: { rules } }: LineBatch, value: number, entries: number) {
+  const ones = rules.kind === 'libsvm' ? rules.ones : undefined;
+  if (ones === undefined || entries > ones.count) return undefined;
+  // The first value rules out most other data.
+  const areOnes = (count: number) => thread.kernels.i32_count(count, ONE_BITS, value) === count;
+  return areOnes(Math.min(1, entries)) && areOnes(entries) ? pointToOnes(ones.at) : undefined;
+}
+
 /** Copies the kernel's output to the arena at its exact size, if the task keeps it. */
 export function storeBlock(
   lines: LineBatch,
@@ -79,6 +92,7 @@ export function storeBlock(
   const shared: ParsedBlock = {
     ...emptyParsedBlock,
     ...readKernelState(thread).extent,
+    ...findSharedOnes(lines, value, entries),
     rows,
     nonzeros: dense ? 0 : entries,
     storage: dense ? 'u8' : areRatings ? 'triples' : 'csr',
@@ -88,7 +102,10 @@ export function storeBlock(
   };
   if (!shared.isStored) return shared;
   const store = (from: number, bytes: number) => storeNumbers(thread, task, from, bytes);
-  const numbers = () => ({ index: store(index, entries * 4), value: store(value, entries * 4) });
+  const numbers = () => ({
+    index: store(index, entries * 4),
+    value: shared.ones ?? store(value, entries * 4),
+  });
   if (areRatings) {
     const stored = { target: store(target, rows * 4), ...numbers() };
     return { ...shared, ...stored, x: times === 0 ? 0 : store(times, rows * 8) };

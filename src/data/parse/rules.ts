@@ -1,5 +1,6 @@
 // Rules by which a parser reads a text: plain data, sent with each chunk (tasks.ts).
 import type { Labelling } from '../../engine/dataset/dataset.ts';
+import type { Ones } from '../../engine/dataset/shared-ones.ts';
 import type { BagShape, Shift, CsvShape, RatingsShape } from '../probe/shapes.ts';
 
 export type LibsvmRules = {
@@ -14,6 +15,8 @@ export type LibsvmRules = {
   /** Number of columns with an offset, and the address of their list: see assembly/parse/libsvm.ts. */
   readonly shifted: number;
   readonly offsets: number;
+  /** If given, it replaces the values of blocks that have only ones. */
+  readonly ones?: Ones | undefined;
 };
 export type CsvRules = {
   readonly kind: 'csv';

@@ -11,13 +11,14 @@ import { align } from '../../engine/memory/address.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples, Target } from '../../engine/dataset/dataset.ts';
 import { allocateExactLabels, readExactLabels } from '../exact-labels.ts';
-import { sumBy } from '../../base/lists.ts';
+import { maxBy, sumBy } from '../../base/lists.ts';
 import { createBlockFinder, rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
 import { withLabelsAt, withTarget } from '../../engine/dataset/targets.ts';
 import { moveRows, type RowArray, type Transfer } from './exchange.ts';
 import type { Span } from './spans.ts';
 import { createRowPermutation } from './permutation.ts';
 import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
+import { allocateOnes, hasSharedOnes, pointToOnes } from '../../engine/dataset/shared-ones.ts';
 
 type Shuffle = {
   readonly arena: Arena;
@@ -132,7 +133,12 @@ async function shuffleRowLengths(shuffle: Shuffle): Promise<Int32Array> {
 }
 
 /** Gives the blocks of `data` new, empty entries for rows of the given lengths. */
-function allocateEntries({ i32, allocate }: Arena, data: Samples, lengths: Int32Array): Samples {
+function allocateEntries(
+  arena: Arena,
+  data: Samples,
+  { lengths, areOnes }: { readonly lengths: Int32Array; readonly areOnes: boolean },
+): Samples {
+  const { i32, allocate } = arena;
   const { spill } = data;
   let fileBytes = align(spill?.bytes ?? 0, 16);
   const reserve = (bytes: number) => {
@@ -141,32 +147,48 @@ function allocateEntries({ i32, allocate }: Arena, data: Samples, lengths: Int32
     return limits.memoryBytes + fileBytes - bytes;
   };
   let row = 0;
-  const blocks = data.blocks.map((block) => {
+  const sized = data.blocks.map((block) => {
     const rowStart = allocate((block.rows + 1) * 4);
     let nonzeros = 0;
     i32[rowStart / 4] = 0;
     for (let i = 1; i <= block.rows; i++) i32[rowStart / 4 + i] = nonzeros += lengths[row++]!;
-    const [index, value] = [reserve(nonzeros * 4), reserve(nonzeros * 4)];
-    return { ...block, nonzeros, rowStart, index, value };
+    return { ...block, nonzeros, rowStart };
   });
+  const ones =
+    areOnes &&
+    allocateOnes(
+      arena,
+      maxBy(sized, ({ nonzeros }) => nonzeros, 0),
+    );
+  const blocks = sized.map((block) => ({
+    ...block,
+    index: reserve(block.nonzeros * 4),
+    ...(ones ? pointToOnes(ones.at) : { value: reserve(block.nonzeros * 4) }),
+  }));
   return { ...data, blocks, ...(spill && { spill: { ...spill, bytes: fileBytes } }) };
 }
 
 async function copySparseRows(shuffle: Shuffle, labelled: Samples): Promise<Samples> {
-  const { arena, data } = shuffle;
-  const shuffled = allocateEntries(arena, labelled, await shuffleRowLengths(shuffle));
-  const transfers = (['index', 'value'] as const).map((array) => {
-    const locate = (block: SampleBlock, row: number) =>
-      block[array] + arena.i32[block.rowStart / 4 + row]! * 4;
-    return { source: viewBlocks(data, locate), destination: viewBlocks(shuffled, locate) };
-  });
+  const { arena, data, world } = shuffle;
+  const hosts = await collective(world, 'ones', (comm) =>
+    comm.allGather(data.blocks.every(hasSharedOnes)),
+  );
+  const [areOnes, lengths] = [hosts.every(Boolean), await shuffleRowLengths(shuffle)];
+  const shuffled = allocateEntries(arena, labelled, { lengths, areOnes });
+  const transfers = (areOnes ? (['index'] as const) : (['index', 'value'] as const)).map(
+    (array) => {
+      const locate = (block: SampleBlock, row: number) =>
+        block[array] + arena.i32[block.rowStart / 4 + row]! * 4;
+      return { source: viewBlocks(data, locate), destination: viewBlocks(shuffled, locate) };
+    },
+  );
   await transferRows(shuffle, transfers);
   return shuffled;
 }
 
 /** Bytes of the copy that a shuffle makes of the rows' values. */
-export const countCopiedBytes = ({ storage, nonzeros }: Samples): number =>
-  storage === 'csr' ? 8 * nonzeros : 0;
+export const countCopiedBytes = ({ storage, nonzeros, blocks }: Samples): number =>
+  storage === 'csr' ? (blocks.every(hasSharedOnes) ? 4 : 8) * nonzeros : 0;
 
 /** Calls `use` with the shuffled rows. `shuffle.data` must not be read until it returns. All hosts must call it. */
 export async function withShuffledRows<Result>(

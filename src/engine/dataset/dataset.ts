@@ -86,6 +86,8 @@ export type SampleBlock = {
   readonly index: number;
   /** Sparse rows: the value of each entry, f32. */
   readonly value: number;
+  /** While `value` equals this, the values are all 1, shared with other blocks, and read-only. Never set for custom programs. */
+  readonly ones?: number;
 };
 
 export const denseBlock = (fields: Pick<SampleBlock, 'rows' | 'target' | 'x'>): SampleBlock => ({

@@ -22,7 +22,8 @@ export function estimateRowBytes(sizes: SizeEstimate) {
   const { storage, rows, stride, nonzeros } = sizes;
   // Numeric labels are kept as f32 and as f64.
   const labels = (sizes.labels === 'number' ? 12 : 4) * rows;
-  if (storage === 'csr') return { numbers: 8 * nonzeros, others: labels + 4 * rows };
+  if (storage === 'csr')
+    return { numbers: (sizes.hasOnlyOnes ? 4 : 8) * nonzeros, others: labels + 4 * rows };
   return { numbers: rows * stride * (storage === 'u8' ? 1 : 4), others: labels };
 }
 

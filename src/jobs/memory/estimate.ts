@@ -9,6 +9,7 @@ import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { estimateRowBytes } from './budget.ts';
 import type { LooseModel, TrainedModel } from '../../models/core/model.ts';
+import { pointToOnes } from '../../engine/dataset/shared-ones.ts';
 
 /** A training whose memory is planned. */
 export type PlannedTraining = {
@@ -81,7 +82,7 @@ function dummyData(sizes: SizeEstimate): Samples | Ratings {
   }
   const { rows, nonzeros } = sizes;
   const block = { rows, nonzeros, target: 0, x: 0, rowStart: 0, index: 0, value: 0 };
-  return { ...sizes, blocks: [block] };
+  return { ...sizes, blocks: [{ ...block, ...(sizes.hasOnlyOnes && pointToOnes(0)) }] };
 }
 
 /** Bytes that a training takes. For models that cannot read rows from disk, `onDisk` is too low. */

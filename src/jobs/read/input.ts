@@ -79,6 +79,7 @@ export type ReadContext = Pick<
   | 'partitionRule'
   | 'whole'
   | 'spillPolicy'
+  | 'sharesOnes'
   | 'ids'
   | 'observer'
   | 'tableStart'

@@ -22,6 +22,7 @@ import { listValidationFiles } from './job-files.ts';
 import { explainOrigin } from '../../models/core/prepare/origin.ts';
 import { addTimes } from '../evaluate/row-times.ts';
 import { countInitialPartitions } from './load-partitions.ts';
+import { isProgramPath } from '../../base/program-path.ts';
 
 export type Trainable = LooseModel &
   Pick<Model<Samples>, 'evaluate' | 'predict'> & {
@@ -102,6 +103,8 @@ export async function readTrainingData(
     input: keepNamedColumns(job.input, job),
     ...(isSplitByGroup && { group: apart.group, groupRole: 'split' as const }),
     ...tableOptions,
+    // A custom program may change values in place.
+    sharesOnes: !isProgramPath(job.model),
     ...selectRowColumns(model, job.options),
     ...(job.legacyWeights && { weightRules: { ...model.weightRules, legacy: true } }),
     whole: model.whole === true,

@@ -221,7 +221,7 @@ export function createFileBlockSource(
   };
 }
 
-/** Applies `transform`, which may drop entries, to each block. Spilled blocks are read in and written back. */
+/** Applies `transform`, which may drop entries but not change sparse values, to each block. Spilled blocks are read in and written back. */
 export async function transformBlocks(
   arena: Arena,
   data: Samples,
@@ -241,7 +241,7 @@ export async function transformBlocks(
       const plan = planCopy(arena, data, block, at);
       changed.push({ ...block, nonzeros: transform(loadBlock(arena, file, plan)).nonzeros });
       for (const { source, ...array } of plan.arrays)
-        file.write({ fileOffset: toFileOffset(source), ...array });
+        if (isInFile(source)) file.write({ fileOffset: toFileOffset(source), ...array });
     });
     await new Promise((resolve) => setImmediate(resolve));
   }

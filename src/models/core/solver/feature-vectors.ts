@@ -24,6 +24,7 @@ import {
 } from './shards.ts';
 import { addSums, type Solver, type Steps, type Sums } from './solver.ts';
 import type { VectorContext } from './vectors.ts';
+import { restoreColumns } from './local-columns.ts';
 
 type Operation<Name extends string, Argument, Result> = (
   ctx: VectorContext,
@@ -61,6 +62,8 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
   readonly #runQueue;
   /** Assigns the features to shards. Returns the number of each partition's; none if the vectors are whole. */
   readonly open: (ctx: S['Driver']) => Steps<readonly number[]>;
+  /** Gives the rows their columns back. No row task may follow. */
+  readonly close: (ctx: S['Driver']) => Steps<void>;
 
   /** `solver` must declare `listVectorBuffers` and `shardPieces`. */
   constructor(solver: S, names: readonly Name[]) {
@@ -70,12 +73,16 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
       this.#apply(ctx, queue),
     );
     const request = base.workerTask('(pattern)', {}, (ctx, partitions) => {
-      this.#workers.set(ctx, { pattern: requestPattern(ctx, partitions), parts: [] });
+      this.#workers.set(ctx, { ...requestPattern(ctx, partitions), parts: [] });
     });
     const allocate = base.workerTask('(shards)', {}, (ctx) => {
-      this.#workers.set(ctx, openShards(ctx, this.#workers.get(ctx)!.pattern, names));
+      this.#workers.set(ctx, openShards(ctx, this.#workers.get(ctx)!, names));
       return this.listShards(ctx).map(({ columns }) => columns);
     });
+    const restore = base.task('(restore)', {}, (ctx, { index }) => restoreColumns(ctx, index));
+    this.close = function* (ctx) {
+      if (ctx.shape.isSharded) yield* restore(ctx as Base['Driver']);
+    };
     this.open = function* (ctx) {
       if (!ctx.shape.isSharded) return [];
       yield* request(ctx as Base['Driver']);
@@ -157,11 +164,12 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
     ctx: Base['Worker'],
     range: Range,
     { reads, sums = [] }: RowAccess<Name, never>,
-    visit: (partition: number, vectors: RowVectors) => Sums,
+    visit: (rows: S['Partition'], vectors: RowVectors) => Sums,
   ): readonly Sums[] {
     const { shard } = this.#viewWhole(ctx);
     const [d, input] = [shard.columns, shard[reads ?? this.#names[0]!]];
-    if (sums.length === 0) return rangeItems(range).map((p) => visit(p, { d, input, terms: [] }));
+    if (sums.length === 0)
+      return rangeItems(range).map((p) => visit(ctx.partition(p), { d, input, terms: [] }));
     const { length, byteLength } = input;
     const results: Sums[] = [];
     const vector = { type: 'f64', length: sums.length * length, range } as const;
@@ -169,7 +177,7 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
       const terms = sums.map((_, i) =>
         viewArray(ctx.arena, 'f64', { at: at + i * byteLength, length }),
       );
-      results.push(visit(p, { d, input, terms }));
+      results.push(visit(ctx.partition(p), { d, input, terms }));
     });
     ctx.allReduce({ ...vector, terms: partials, into: shard[sums[0]!].byteOffset });
     return results;
@@ -179,17 +187,17 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
     ctx: Base['Worker'],
     precision: 'f32' | 'f64',
     { reads, sums = [] }: RowAccess<Name, never>,
-    visit: (partition: number, vectors: RowVectors) => Sums,
+    visit: (rows: S['Partition'], vectors: RowVectors) => Sums,
   ): readonly Sums[] {
     const { pattern, parts } = this.#workers.get(ctx)!;
     const { width } = ctx.shape;
     const locate = (name: Name) => parts.map(({ shard }) => shard[name].byteOffset);
     const sumRows = () => {
-      const results = parts.map(({ partition, d, input, term }) => {
+      const results = parts.map(({ rows, d, input, term }) => {
         if (reads !== undefined) input.set(this.#viewWhole(ctx).shard[reads], d * width);
         const terms = [term, input].slice(0, sums.length);
         for (const { byteOffset, byteLength } of terms) ctx.arena.wipe(byteOffset, byteLength);
-        const result = visit(partition, { d, input, terms });
+        const result = visit(rows, { d, input, terms });
         return { ...result, '(intercepts)': terms.flatMap((x) => [...x.subarray(d * width)]) };
       });
       sums.forEach((name, i) => {
@@ -223,8 +231,8 @@ export class FeatureVectors<S extends Contexts, Name extends string> {
       name,
       {},
       (ctx, range, [queue, argument]: [Queue, Argument]) => {
-        const visit = (p: number, vectors: RowVectors): Sums =>
-          run(ctx, ctx.partition(p), vectors, argument) ?? {};
+        const visit = (rows: S['Partition'], vectors: RowVectors): Sums =>
+          run(ctx, rows, vectors, argument) ?? {};
         if (!ctx.shape.isSharded) return this.#sumWhole(ctx, range, access, visit);
         this.#apply(ctx, queue);
         return this.#sumShards(ctx, precision?.(argument) ?? 'f64', access, visit);

@@ -1,19 +1,21 @@
 // The memory of feature vectors (feature-vectors.ts): whole on the driver, or a shard for each partition.
 import { lowerBound } from '../../../base/lists.ts';
 import type { Range } from '../../../base/ranges.ts';
-import type { SparsePattern } from '../../../engine/collectives/sparse-operations.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { viewArray } from '../../../engine/memory/arrays.ts';
 import type { PushContext } from '../../../engine/program/program.ts';
 import { rangeItems } from '../parallel/phases.ts';
 import { f64 } from './buffers.ts';
 import type { Partition } from './partition.ts';
+import { findUsedColumns, localizeColumns, type ColumnContext } from './local-columns.ts';
 
 export type VectorShape = {
   readonly columns: number;
   readonly width: number;
-  /** Only sparse rows in memory can have sharded vectors. */
+  /** Only sparse rows can have sharded vectors. */
   readonly isSharded: boolean;
+  /** From `withUndoLog`. */
+  readonly undoLog: number;
 };
 
 export const listVectorBuffers = ({ columns, width, isSharded }: VectorShape, vectors: number) => ({
@@ -37,13 +39,11 @@ export type Shard<Name extends string> = Readonly<Record<Name, Float64Array>> & 
   readonly results: Float64Array;
 };
 
-type Worker = Pick<
-  PushContext<unknown, unknown>,
-  'arena' | 'createSparsePattern' | 'kernels' | 'pieces'
-> & {
-  readonly shape: VectorShape;
-  partition(index: number): Partition<unknown>;
-};
+type Worker = ColumnContext &
+  Pick<PushContext<unknown, unknown>, 'createSparsePattern' | 'pieces'> & {
+    readonly shape: VectorShape;
+    partition(index: number): Partition<unknown>;
+  };
 
 export function createShard<Name extends string>(
   { arena, shape: { width } }: Pick<Worker, 'arena' | 'shape'>,
@@ -67,32 +67,23 @@ export function locateColumns({ ids, columns }: Shard<never>, { first, last }: R
   return { first: locate(first), last: locate(last) };
 }
 
-/** The pattern renumbers the columns of each partition, in a copy of the rows' indices. */
-export function requestPattern(ctx: Worker, partitions: Range): SparsePattern {
-  const { arena, kernels, shape } = ctx;
-  const indices = rangeItems(partitions).map((index) => {
-    const { scan } = ctx.partition(index);
-    let entries = 0;
-    scan(({ count, directory }) => (entries += kernels.directory_entries(count, directory)));
-    const at = arena.allocate(entries * 4);
-    let end = at;
-    scan(({ count, directory }) => {
-      kernels.directory_gather(count, directory, end);
-      end += kernels.directory_entries(count, directory) * 4;
-    });
-    return { at, count: entries };
-  });
-  return ctx.createSparsePattern({ length: shape.columns, indices, width: shape.width, spare: 1 });
+export function requestPattern(ctx: Worker, partitions: Range) {
+  const { columns: length, width } = ctx.shape;
+  const used = rangeItems(partitions).map((index) => findUsedColumns(ctx, ctx.partition(index)));
+  const indices = used.map(({ positions }) => positions);
+  return { used, pattern: ctx.createSparsePattern({ length, indices, width, spare: 1 }) };
 }
 
 /** `input` and `term` cover the `d` columns of a partition's rows, and the intercepts. */
 export function openShards<Name extends string>(
   ctx: Worker,
-  pattern: SparsePattern,
+  { pattern, used }: ReturnType<typeof requestPattern>,
   names: readonly Name[],
 ) {
   const { arena, shape } = ctx;
-  const parts = pattern.parts.map(({ partition, used: d, owned: columns, ...addresses }) => {
+  const parts = pattern.parts.map((part, i) => {
+    const { partition, used: d, owned: columns, ...addresses } = part;
+    const rows = localizeColumns(ctx, ctx.partition(partition), { used: used[i]!, part });
     const bytes = names.length * (columns + 1) * shape.width * 8;
     const ids = viewArray(arena, 'i32', { at: addresses.ownedIndices, length: columns });
     const shard = createShard(ctx, names, {
@@ -101,9 +92,9 @@ export function openShards<Name extends string>(
       ids,
     });
     const view = (at: number) => viewArray(arena, 'f64', { at, length: (d + 1) * shape.width });
-    return { partition, shard, d, input: view(addresses.values), term: view(addresses.terms) };
+    return { rows, shard, d, input: view(addresses.values), term: view(addresses.terms) };
   });
-  return { pattern, parts };
+  return { pattern, used, parts };
 }
 export type WorkerShards<Name extends string> = ReturnType<typeof openShards<Name>>;
 
@@ -117,6 +108,9 @@ export function estimateShardBytes(
     hosts,
   }: Readonly<Record<'vectors' | 'width' | 'partitions' | 'hosts', number>>,
 ): number {
-  const used = Math.min(nonzeros, Math.ceil(partitions / hosts) * columns);
-  return Math.ceil(columns / hosts) * (vectors * width * 8 + 4) + nonzeros * 4 + used * width * 24;
+  const cells = Math.ceil(partitions / hosts) * columns;
+  const used = Math.min(nonzeros, cells);
+  return (
+    Math.ceil(columns / hosts) * (vectors * width * 8 + 4) + cells / 8 + used * (4 + width * 24)
+  );
 }

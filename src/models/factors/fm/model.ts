@@ -32,6 +32,7 @@ import { hasRandomOrder } from './row-order.ts';
 import { checkFmState, countOutputs, type FmFacts } from './stored.ts';
 import { trainFm } from './train.ts';
 import { msg } from '../../../base/message.ts';
+import { countSharedOnes } from '../../../engine/dataset/shared-ones.ts';
 
 export type { FmFacts };
 
@@ -76,7 +77,8 @@ function estimateBytes({ data, threads, hosts = 1 }: SizeEstimate, options: FmOp
   const copiedBytes = 2 * Math.min(countBatchEntries(data, options), threads * frequent) * rowBytes;
   const modelRows = shardsModel(data, options, hosts) ? columns / hosts : columns;
   const modelBytes = 4 * modelRows * countOutputs(data) * (options.nComponents + 1);
-  const standardize = options.standardize !== false;
+  // By default, ones are not scaled.
+  const standardize = options.standardize ?? countSharedOnes(data) === 0;
   return (
     tableBytes +
     copiedBytes +

@@ -3,7 +3,8 @@
 //   rows on disk       converted each time they are read
 //   small data, bytes  copied
 //   large data         borrowed: converted in place, and restored when the training ends, however it ends. That takes
-//                      2 bits a value (assembly/linear/standardize.ts). A block that they cannot restore is copied.
+//                      2 bits a value (assembly/linear/standardize.ts). A block that they cannot restore is copied,
+//                      and so is one whose values are shared.
 import type { SampleBlock, Samples } from '../../../engine/dataset/dataset.ts';
 import { align } from '../../../engine/memory/address.ts';
 import type { Context, Setup } from '../../../engine/program/program.ts';
@@ -12,6 +13,7 @@ import type { Session } from '../../core/model.ts';
 import { countEntries, runLocal } from '../../core/train/run.ts';
 import { storageCode } from '../../core/parallel/rows.ts';
 import { Solver } from '../../core/solver/solver.ts';
+import { countSharedOnes, hasSharedOnes } from '../../../engine/dataset/shared-ones.ts';
 
 /** Values per kernel call: about a millisecond of work. */
 const chunkValues = 1 << 19;
@@ -27,7 +29,9 @@ export function estimateStandardizeBytes(
   { standardize }: { readonly standardize: boolean },
 ): number {
   if (!standardize || data.spill !== undefined) return 0;
-  return isSmallEnoughToCopy(data) ? 4 * countEntries(data) : countEntries(data) / 4;
+  return isSmallEnoughToCopy(data)
+    ? 4 * countEntries(data)
+    : countEntries(data) / 4 + 4 * countSharedOnes(data);
 }
 
 /** Addresses of f64 for each column, padded with 0 to a multiple of 4. `inverses`: 1 / factor, or 0. */
@@ -179,7 +183,9 @@ export async function withScaledRows<T>(
   if (storage === 'u8' || isSmallEnoughToCopy(data)) {
     return use(await copyBlocks(session, data, transform, () => true));
   }
-  const addresses = blocks.map((block) => arena.allocate(Math.ceil(countValues(data, block) / 4)));
+  const addresses = blocks.map((block) =>
+    hasSharedOnes(block) ? 0 : arena.allocate(Math.ceil(countValues(data, block) / 4)),
+  );
   const converted = arena.allocate(blocks.length * 4);
   arena.clear(converted, blocks.length * 4);
   const restore: Task = { ...transform, kind: 'restore', addresses, converted };

@@ -67,9 +67,10 @@ export function chooseMethod(
   partitions = 1,
 ): Method {
   if (loss.kind === 'logistic' && Math.max(hosts, partitions) > 1) return 'primal';
-  // Only Newton's method divides its vectors among the hosts.
+  // Only Newton's method divides its vectors among the hosts. Out of core it may have no room to, and the working set reads least.
   if (alpha > 0)
-    return loss.kind === 'squared' && !shouldShard(data, { partitions: hosts, hosts, alpha })
+    return loss.kind === 'squared' &&
+      (data.spill !== undefined || !shouldShard(data, { partitions: hosts, hosts, alpha }))
       ? 'working-set'
       : 'primal';
   const weights = data.columns * countOutputs(data, loss).classes;

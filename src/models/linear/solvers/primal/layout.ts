@@ -33,6 +33,7 @@ export type PrimalOptions = Omit<Problem, 'lambda'> &
       readonly found: readonly PathResult[];
     };
     readonly isSharded: boolean;
+    readonly undoLog: number;
     /** Most values of a dense matrix. */
     readonly maxCells: number;
   };
@@ -111,6 +112,7 @@ export function computeShape({ data, options, partitions, hosts }: Sizes) {
     width,
     rowEntries,
     isSharded,
+    undoLog: options.undoLog,
     ...planMatrices(data, options, classes),
     partitions,
     hasL1: alpha > 0,

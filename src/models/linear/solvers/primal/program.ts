@@ -241,6 +241,7 @@ export const primalProgram = solver.program([], function* (ctx) {
     }),
     sharded: () => describePieces(ctx, owned),
   });
+  yield* vectors.close(ctx);
   shareModel(ctx);
   found.forEach((solution, row) => solutionRecords.write(ctx, solution, row));
   results.write(ctx, { passes, exhausted, wrong: run!.point.wrong, solved: found.length });

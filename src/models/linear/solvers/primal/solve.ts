@@ -1,7 +1,5 @@
 // Runs the primal solver (program.ts), and reads its results.
 import { collective } from '../../../../base/collective.ts';
-import { SystemError } from '../../../../base/errors.ts';
-import { msg } from '../../../../base/message.ts';
 import { sumBy, upTo } from '../../../../base/lists.ts';
 import { defaultPartitionCount } from '../../../../base/world.ts';
 import type { Samples } from '../../../../engine/dataset/dataset.ts';
@@ -15,7 +13,7 @@ import {
   type SizeEstimate,
 } from '../../../core/train/size-estimate.ts';
 import { estimateShardBytes } from '../../../core/solver/shards.ts';
-import { countOutputs, type Loss, type Solution, type SolverRequest } from '../problem.ts';
+import { countOutputs, type Solution, type SolverRequest } from '../problem.ts';
 import {
   computeShape,
   matrixCells,
@@ -28,18 +26,24 @@ import {
 import { primalProgram } from './program.ts';
 import { countPanelBytes, countRowBytes, countNarrowBytes } from './row-state.ts';
 import { estimateRowPartitions } from '../../../core/parallel/partition-count.ts';
+import { withUndoLog } from '../../../core/solver/local-columns.ts';
 
-export type PrimalProblem = Omit<PrimalOptions, 'isSharded' | 'maxCells'>;
+export type PrimalProblem = Omit<PrimalOptions, 'isSharded' | 'undoLog' | 'maxCells'>;
 
 /** From this many columns on, vectors may be sharded; from that many on, whole ones take too much memory. */
 export const shardedColumns = { min: 1 << 14, always: 1 << 20 } as const;
 
-export const canShardVectors = ({ storage, columns, spill }: Samples): boolean =>
-  storage === 'csr' && columns >= shardedColumns.min && spill === undefined;
+export const canShardVectors = ({ storage, columns }: Samples): boolean =>
+  storage === 'csr' && columns >= shardedColumns.min;
 
 /** Partitions of the rows; undefined for the default. With at least 2, results on one host and on several are bit-identical. */
 export function countPrimalPartitions(data: Samples): number | undefined {
-  if (canShardVectors(data) && data.columns >= shardedColumns.always) return undefined;
+  return canShardVectors(data) && data.columns >= shardedColumns.always
+    ? undefined
+    : countWholePartitions(data);
+}
+
+function countWholePartitions(data: Samples): number | undefined {
   const [small, affordable] = [
     countSmallPartitions(countEntries(data)),
     countSumPartitions(data, 32),
@@ -63,16 +67,15 @@ export function shouldShard(
   );
 }
 
-/** Bytes that the solver allocates on one host. */
-export function estimatePrimalBytes(
+type Objective = Pick<PrimalProblem, 'loss' | 'alpha'>;
+type Layout = Pick<PrimalOptions, 'isSharded' | 'maxCells'> & { readonly partitions: number };
+
+function estimateLayoutBytes(
   estimate: SizeEstimate,
-  { loss, alpha }: { loss: Loss; alpha: number },
-  maxCells: number = estimate.data.spill ? matrixCells.onDisk : matrixCells.max,
+  { loss, alpha }: Objective,
+  { partitions, isSharded, maxCells }: Layout,
 ): number {
   const { data, threads, hosts = 1 } = estimate;
-  const partitions =
-    (hosts === 1 ? countPrimalPartitions(data) : undefined) ?? estimateRowPartitions(estimate);
-  const isSharded = shouldShard(data, { partitions, hosts, alpha });
   const options = { loss, alpha, path: 0, isSharded, maxCells } as PrimalOptions;
   const shape = computeShape({ data, options, partitions, hosts: { length: hosts } });
   const { width, columns } = shape;
@@ -85,41 +88,75 @@ export function estimatePrimalBytes(
   return sums + workers + estimateBufferBytes(primalProgram, estimate, { options, partitions });
 }
 
-/** A resumed run keeps the partitions and the layout of its checkpoint. */
-function chooseLayout({ world, checkpointer }: Session, request: SolverRequest, alpha: number) {
-  const { data } = request;
-  const saved = checkpointer?.next?.program === primalProgram.name ? checkpointer.next : undefined;
-  const preferred = saved?.kept.partitions ?? countPrimalPartitions(data);
-  const partitions =
-    request.partitions ??
-    (world.size === 1 ? preferred : undefined) ??
-    defaultPartitionCount(world);
-  const isSharded = saved
-    ? saved.parts.some((part) => part.split(' ')[0] === 'shards')
-    : shouldShard(data, { partitions, hosts: checkpointer?.hosts ?? world.size, alpha });
-  if (isSharded && data.spill !== undefined) {
-    const rule = msg`--checkpoint: the checkpoint is from an in-memory run, but this run is out of core`;
-    throw new SystemError(
-      'ERR_CONFIG',
-      msg`${rule}\nallow as much memory as before, or start over with --fresh`,
-    );
-  }
-  return { partitions, isSharded };
+/** Bytes that the solver allocates on one host; out of core, the least that it can do with. */
+export function estimatePrimalBytes(estimate: SizeEstimate, objective: Objective): number {
+  const { data, hosts = 1 } = estimate;
+  const count = (rule: typeof countPrimalPartitions) =>
+    (hosts === 1 ? rule(data) : undefined) ?? estimateRowPartitions(estimate);
+  const partitions = count(countPrimalPartitions);
+  const isSharded = shouldShard(data, { partitions, hosts, alpha: objective.alpha });
+  const maxCells = data.spill ? matrixCells.onDisk : matrixCells.max;
+  const bytes = estimateLayoutBytes(estimate, objective, { partitions, isSharded, maxCells });
+  if (data.spill === undefined) return bytes;
+  const whole = { partitions: count(countWholePartitions), isSharded: false, maxCells };
+  return Math.min(bytes, estimateLayoutBytes(estimate, objective, whole));
 }
 
-/** Out of core, the solver may grow to half of the free memory: a factor saves many reads of the rows. */
-async function chooseMaxCells(
-  { host, world, countFreeBytes }: Session,
-  data: Samples,
-  problem: PrimalProblem,
-): Promise<number> {
-  let cells: number = matrixCells.max;
-  if (data.spill === undefined) return cells;
-  const sizes = { data, threads: host.threads, workers: sumBy(world.threads), hosts: world.size };
-  const budget = (countFreeBytes?.() ?? 0) / 2;
-  while (cells > matrixCells.onDisk && estimatePrimalBytes(sizes, problem, cells) > budget)
-    cells /= 2;
-  return Math.min(...(await collective(world, 'matrix size', (comm) => comm.allGather(cells))));
+/**
+ * A resumed run keeps the partitions and the vectors of its checkpoint. Out of core, the free memory has a say. Matrices
+ * may take half of it: a factor saves many reads of the rows. And the local vectors of shards grow with the partitions, so
+ * where they do not fit, smaller whole vectors replace them.
+ */
+async function chooseLayout(
+  session: Session,
+  request: SolverRequest,
+  objective: Objective,
+): Promise<Layout> {
+  const [{ host, world, checkpointer, countFreeBytes }, { data }] = [session, request];
+  const saved = checkpointer?.next?.program === primalProgram.name ? checkpointer.next : undefined;
+  const count = (rule: typeof countPrimalPartitions) =>
+    request.partitions ??
+    (world.size === 1 ? (saved?.kept.partitions ?? rule(data)) : undefined) ??
+    defaultPartitionCount(world);
+  const partitions = count(countPrimalPartitions);
+  const isSharded = saved
+    ? saved.parts.some((part) => part.split(' ')[0] === 'shards')
+    : shouldShard(data, {
+        partitions,
+        hosts: checkpointer?.hosts ?? world.size,
+        alpha: objective.alpha,
+      });
+  const preferred: Layout = { partitions, isSharded, maxCells: matrixCells.max };
+  if (data.spill === undefined) return preferred;
+  const share = {
+    ...data,
+    rows: Math.ceil(data.rows / world.size),
+    nonzeros: Math.ceil(data.nonzeros / world.size),
+  };
+  const sizes = {
+    data: share,
+    threads: host.threads,
+    workers: sumBy(world.threads),
+    hosts: world.size,
+  };
+  const estimate = (layout: Layout) => estimateLayoutBytes(sizes, objective, layout);
+  const free = countFreeBytes?.();
+  const whole = { ...preferred, partitions: count(countWholePartitions), isSharded: false };
+  // The sizes of matrices follow all rows.
+  while (
+    whole.maxCells > matrixCells.onDisk &&
+    estimateLayoutBytes({ ...sizes, data }, objective, whole) > (free ?? 0) / 2
+  )
+    whole.maxCells /= 2;
+  const fits =
+    !isSharded ||
+    saved !== undefined ||
+    estimate(preferred) <= Math.max(free ?? Infinity, estimate(whole));
+  const hosts = await collective(world, 'layout', (comm) =>
+    comm.allGather({ fits, cells: whole.maxCells }),
+  );
+  const maxCells = Math.min(...hosts.map(({ cells }) => cells));
+  return { ...(hosts.every((each) => each.fits) ? preferred : whole), maxCells };
 }
 
 /** The solution of the last λ. `values`: the results of all. */
@@ -131,20 +168,12 @@ export async function solvePrimal(
   const { arena } = session.host;
   const { data, seed, audit } = request;
   const { tolerance, scale, path } = problem;
-  const { partitions, isSharded } = chooseLayout(session, request, problem.alpha);
+  const { partitions, ...layout } = await chooseLayout(session, request, problem);
   const { classes, problems, outputs } = countOutputs(data, problem.loss);
-  const [options, stepNs, mark] = [
-    { ...problem, isSharded, maxCells: await chooseMaxCells(session, data, problem) },
-    (3 + classes) * countEntries(data),
-    arena.mark(),
-  ];
-  const result = await run(session, primalProgram, {
-    data,
-    seed,
-    audit,
-    options,
-    partitions,
-    stepNs,
+  const [stepNs, mark] = [(3 + classes) * countEntries(data), arena.mark()];
+  const result = await withUndoLog(session.host, { data, partitions }, (undoLog) => {
+    const options = { ...problem, ...layout, undoLog };
+    return run(session, primalProgram, { data, seed, audit, options, partitions, stepNs });
   });
   const { passes, wrong, solved, exhausted } = results.read(result);
   const values = upTo(solved).map((row) => solutionRecords.read(result, row));
