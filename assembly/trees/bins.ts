@@ -346,14 +346,17 @@ export function trees_transpose(count: i32, d: i32, n: i32, first: i32, width: i
   }
 }
 
-/**
- * Writes each row's weight (f32): its class's weight in `classes` times its own in `rows`. Either pointer may be 0, for
- * a factor of 1. Negative and missing weights count as 0.
- */
-export function trees_weights(count: i32, directory: usize, classes: usize, rows: usize, weights: usize): void {
+/** Multiplies each row's weight (f32) by that of its class, unless `classes` is 0. Negative and missing weights become 0. */
+export function trees_weights(count: i32, labels: usize, classes: usize, weights: usize): void {
   for (let i: usize = 0; i < <usize>count << 2; i += 4) {
-    const classWeight: f32 = classes ? load<f32>(classes + (<usize>load<i32>(directory + (i << 2), 12) << 2)) : 1;
-    const x: f32 = rows ? load<f32>(rows + i) : 1;
+    const classWeight: f32 = classes ? load<f32>(classes + (<usize>load<i32>(labels + i) << 2)) : 1;
+    const x = load<f32>(weights + i);
     store<f32>(weights + i, x > 0 ? classWeight * x : 0);
   }
+}
+
+/** A row's weight. `weights`: f32, or 0 if all are 1. */
+@inline
+export function loadWeight(weights: usize, row: i32): f32 {
+  return weights ? load<f32>(weights + (<usize>row << 2)) : 1;
 }

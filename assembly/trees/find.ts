@@ -2,6 +2,7 @@
 // G_L² / (H_L + λ) + G_R² / (H_R + λ) − G² / (H + λ), and a leaf has the value −G / (H + λ).
 // An L1 penalty α moves each G towards 0 by α. That only lowers a leaf's gain, so the prefilters ignore it.
 import { MISSING } from './bins';
+import { WIDE_CELL, addCells, emptyCell, gradientOf, hessianOf, isEmpty, subtractCells } from './cells';
 
 /** What `boost_find` reads and writes. */
 @binding
@@ -63,8 +64,8 @@ function leafGain(G: f64, H: f64, bounds: i32, job: FindJob): f64 {
 }
 
 @inline
-function hasEnoughRows(job: FindJob, cell: i64): bool {
-  return <f64><u32>cell >= job.sureHessian || (<i32>cell & job.rowMask) >= job.minRows;
+function hasEnoughRows<Cell>(job: FindJob, cell: Cell): bool {
+  return <f64>hessianOf<Cell>(cell) >= job.sureHessian || (<i32>hessianOf<Cell>(cell) & job.rowMask) >= job.minRows;
 }
 
 /**
@@ -73,13 +74,13 @@ function hasEnoughRows(job: FindJob, cell: i64): bool {
  */
 // @ts-ignore: decorator
 @inline
-function offerSplit(job: FindJob, left: i64, total: i64, extraLambda: f64, noiseGain: f64, sign: i32, bounds: i32): bool {
+function offerSplit<Cell>(job: FindJob, left: Cell, total: Cell, extraLambda: f64, noiseGain: f64, sign: i32, bounds: i32): bool {
   const g = job.gradientUnit, h = job.hessianUnit, lambda = job.lambda + extraLambda, minHessian = job.minHessian;
-  const HL = h * <f64><u32>left, HR = h * <f64><u32>(total - left);
+  const right = subtractCells<Cell>(total, left), HL = h * <f64>hessianOf<Cell>(left), HR = h * <f64>hessianOf<Cell>(right);
   if (HL < minHessian || HR < minHessian) return false;
-  const GL = g * <f64><i32>(left >> 32), GR = g * <f64><i32>((total - left) >> 32);
+  const GL = g * gradientOf<Cell>(left), GR = g * gradientOf<Cell>(right);
   const gain = leafGain(GL, HL + lambda, bounds, job) + leafGain(GR, HR + lambda, bounds, job) - noiseGain;
-  if (!(gain > job.gain) || !hasEnoughRows(job, left) || !hasEnoughRows(job, total - left)) return false;
+  if (!(gain > job.gain) || !hasEnoughRows<Cell>(job, left) || !hasEnoughRows<Cell>(job, right)) return false;
   if (sign != 0 && <f64>sign * (boundedValue(GR, HR + lambda, job) - boundedValue(GL, HL + lambda, job)) < 0) return false;
   job.gain = gain;
   job.leftG = GL;
@@ -136,38 +137,55 @@ function mayGain(a: v128, b: v128, total: v128, bestGain: v128, lambda: v128, mi
 }
 
 /** Tries the split between a non-empty bin and the previous non-empty bin. */
-function tryBin(
-  job: FindJob, column: i32, bin: i32, cells: usize, left: i64, total: i64, direction: i32, sign: i32, bounds: i32,
+function tryBin<Cell>(
+  job: FindJob, column: i32, bin: i32, cells: usize, left: Cell, total: Cell, direction: i32, sign: i32, bounds: i32,
 ): void {
-  if (load<i64>(cells + (<usize>bin << 3)) == 0) return;
+  if (isEmpty<Cell>(load<Cell>(cells + <usize>bin * sizeof<Cell>()))) return;
   let before = bin - 1;
-  while (before >= 0 && load<i64>(cells + (<usize>before << 3)) == 0) before--;
-  if (before >= 0 && offerSplit(job, left, total, 0, 0, sign, bounds)) recordSplit(job, column, (before + bin - 1) >> 1, direction, 0);
+  while (before >= 0 && isEmpty<Cell>(load<Cell>(cells + <usize>before * sizeof<Cell>()))) before--;
+  if (before >= 0 && offerSplit<Cell>(job, left, total, 0, 0, sign, bounds)) recordSplit(job, column, (before + bin - 1) >> 1, direction, 0);
 }
 
-/** Tries the splits of a column of numbers, with missing values on the right, then on the left. */
-function findNumericSplit(
-  job: FindJob, column: i32, bins: i32, cells: usize, missing: i64, total: i64, sign: i32, bounds: i32,
+/** Calls `tryBin` for those bins of packed cells that pass the prefilter. `left`: the sums before the first bin. */
+@inline
+function tryPackedBins(
+  job: FindJob, column: i32, bins: i32, cells: usize, left: i64, total: i64, missingLeft: i32, sign: i32, bounds: i32,
 ): void {
   const g = job.gradientUnit, h = job.hessianUnit, gainScale = ROUNDING_MARGIN * h / (g * g), totals = i64x2.splat(total), none = i64x2.splat(0);
   const lambda = f32x4.splat(<f32>(job.lambda / h)), minHessian = f32x4.splat(<f32>(ROUNDING_MARGIN * job.minHessian / h - 2));
-  for (let direction = 0; direction < (missing != 0 ? 2 : 1); direction++) {
-    const missingLeft = missing != 0 ? direction : UNKNOWN;
-    let before = i64x2.splat(direction ? missing : 0), bestGain = f32x4.splat(<f32>(gainScale * job.gain));
-    for (let bin = 0; bin < bins; bin += 4) {
-      const from = cells + (<usize>bin << 3), two = v128.load(from), nextTwo = v128.load(from, 16);
-      const a = i64x2.add(before, v128.shuffle<i64>(none, two, 0, 2));
-      before = i64x2.add(before, i64x2.add(two, v128.shuffle<i64>(two, two, 1, 0)));
-      const b = i64x2.add(before, v128.shuffle<i64>(none, nextTwo, 0, 2));
-      before = i64x2.add(before, i64x2.add(nextTwo, v128.shuffle<i64>(nextTwo, nextTwo, 1, 0)));
-      if (!bounds && !mayGain(a, b, totals, bestGain, lambda, minHessian)) continue;
-      tryBin(job, column, bin, cells, i64x2.extract_lane(a, 0), total, missingLeft, sign, bounds);
-      if (bin + 1 < bins) tryBin(job, column, bin + 1, cells, i64x2.extract_lane(a, 1), total, missingLeft, sign, bounds);
-      if (bin + 2 < bins) tryBin(job, column, bin + 2, cells, i64x2.extract_lane(b, 0), total, missingLeft, sign, bounds);
-      if (bin + 3 < bins) tryBin(job, column, bin + 3, cells, i64x2.extract_lane(b, 1), total, missingLeft, sign, bounds);
-      bestGain = f32x4.splat(<f32>(gainScale * job.gain));
-    }
-    if (!direction && missing != 0 && offerSplit(job, total - missing, total, 0, 0, sign, bounds)) recordSplit(job, column, MISSING - 1, 0, 0);
+  let before = i64x2.splat(left), bestGain = f32x4.splat(<f32>(gainScale * job.gain));
+  for (let bin = 0; bin < bins; bin += 4) {
+    const from = cells + (<usize>bin << 3), two = v128.load(from), nextTwo = v128.load(from, 16);
+    const a = i64x2.add(before, v128.shuffle<i64>(none, two, 0, 2));
+    before = i64x2.add(before, i64x2.add(two, v128.shuffle<i64>(two, two, 1, 0)));
+    const b = i64x2.add(before, v128.shuffle<i64>(none, nextTwo, 0, 2));
+    before = i64x2.add(before, i64x2.add(nextTwo, v128.shuffle<i64>(nextTwo, nextTwo, 1, 0)));
+    if (!bounds && !mayGain(a, b, totals, bestGain, lambda, minHessian)) continue;
+    tryBin<i64>(job, column, bin, cells, i64x2.extract_lane(a, 0), total, missingLeft, sign, bounds);
+    if (bin + 1 < bins) tryBin<i64>(job, column, bin + 1, cells, i64x2.extract_lane(a, 1), total, missingLeft, sign, bounds);
+    if (bin + 2 < bins) tryBin<i64>(job, column, bin + 2, cells, i64x2.extract_lane(b, 0), total, missingLeft, sign, bounds);
+    if (bin + 3 < bins) tryBin<i64>(job, column, bin + 3, cells, i64x2.extract_lane(b, 1), total, missingLeft, sign, bounds);
+    bestGain = f32x4.splat(<f32>(gainScale * job.gain));
+  }
+}
+
+/** Tries the splits of a column of numbers, with missing values on the right, then on the left. */
+function findNumericSplit<Cell>(
+  job: FindJob, column: i32, bins: i32, cells: usize, missing: Cell, total: Cell, sign: i32, bounds: i32,
+): void {
+  const hasMissing = !isEmpty<Cell>(missing);
+  for (let direction = 0; direction <= i32(hasMissing); direction++) {
+    const missingLeft = hasMissing ? direction : UNKNOWN;
+    let left = direction ? missing : emptyCell<Cell>();
+    if (isVector<Cell>()) {
+      // With so many rows, the search takes too little of the time to need a prefilter.
+      for (let bin = 0; bin < bins; bin++) {
+        tryBin<Cell>(job, column, bin, cells, left, total, missingLeft, sign, bounds);
+        left = addCells<Cell>(left, load<Cell>(cells + <usize>bin * sizeof<Cell>()));
+      }
+    } else tryPackedBins(job, column, bins, cells, <i64>left, <i64>total, missingLeft, sign, bounds);
+    if (direction || !hasMissing) continue;
+    if (offerSplit<Cell>(job, subtractCells<Cell>(total, missing), total, 0, 0, sign, bounds)) recordSplit(job, column, MISSING - 1, 0, 0);
   }
 }
 
@@ -205,17 +223,17 @@ function sortCodesByByte(n: usize, from: usize, keys: usize, to: usize, counts: 
  * Tries the splits of a categorical column, with categories sorted by mean. Missing values count as a category.
  * work: 2304 bytes.
  */
-function findCategoricalSplit(
-  job: FindJob, column: i32, bins: i32, cells: usize, missing: i64, total: i64, smoothing: f64, bounds: i32, work: usize,
+function findCategoricalSplit<Cell>(
+  job: FindJob, column: i32, bins: i32, cells: usize, missing: Cell, total: Cell, smoothing: f64, bounds: i32, work: usize,
 ): void {
   const g = job.gradientUnit, h = job.hessianUnit, order = work + 2048;
   // No split gains more than a leaf for every category would.
   let n: usize = 0, maxGain: f64 = 0;
   for (let code = 0; code <= MISSING; code++) {
     if (code == bins) code = MISSING;
-    const cell = code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
-    if (cell == 0) continue;
-    const G = g * <f64><i32>(cell >> 32), H = h * <f64><u32>cell, bits = reinterpret<i32>(<f32>(G / (H + smoothing)));
+    const cell = code == MISSING ? missing : load<Cell>(cells + <usize>code * sizeof<Cell>());
+    if (isEmpty<Cell>(cell)) continue;
+    const G = g * gradientOf<Cell>(cell), H = h * <f64>hessianOf<Cell>(cell), bits = reinterpret<i32>(<f32>(G / (H + smoothing)));
     maxGain += G * G / H;
     store<u16>(work + (<usize>code << 1), (bits ^ (bits >> 31 | i32.MIN_VALUE)) >>> 16);
     store<u8>(order + n++, code);
@@ -227,21 +245,21 @@ function findCategoricalSplit(
     sortCodesByByte(n, work + 512, work + 1, order, work + 768);
   }
   for (let i: usize = 0; i < n; i++) {
-    const code = <i32>load<u8>(order + i), cell = code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
-    const mean = g * <f64><i32>(cell >> 32) / (h * <f64><u32>cell + smoothing);
+    const code = <i32>load<u8>(order + i), cell = code == MISSING ? missing : load<Cell>(cells + <usize>code * sizeof<Cell>());
+    const mean = g * gradientOf<Cell>(cell) / (h * <f64>hessianOf<Cell>(cell) + smoothing);
     store<f64>(work + (<usize>code << 3), mean);
     let at = order + i;
     for (; at > order && load<f64>(work + (<usize>load<u8>(at - 1) << 3)) > mean; at--) store<u8>(at, load<u8>(at - 1));
     store<u8>(at, <u8>code);
   }
-  let left: i64 = 0, best: usize = 0;
+  let left = emptyCell<Cell>(), best: usize = 0;
   for (let i: usize = 0; i + 1 < n; i++) {
     const code = <i32>load<u8>(order + i);
-    left += code == MISSING ? missing : load<i64>(cells + (<usize>code << 3));
-    if (offerSplit(job, left, total, smoothing, noiseGain, 0, bounds)) best = i + 1;
+    left = addCells<Cell>(left, code == MISSING ? missing : load<Cell>(cells + <usize>code * sizeof<Cell>()));
+    if (offerSplit<Cell>(job, left, total, smoothing, noiseGain, 0, bounds)) best = i + 1;
   }
   if (best == 0) return;
-  recordSplit(job, column, 0, missing != 0 ? 0 : UNKNOWN, 1);
+  recordSplit(job, column, 0, isEmpty<Cell>(missing) ? UNKNOWN : 0, 1);
   memory.fill(changetype<usize>(job) + offsetof<FindJob>('set0'), 0, 32);
   for (let i: usize = 0; i < best; i++) {
     const code = <i32>load<u8>(order + i), word = changetype<usize>(job) + offsetof<FindJob>('set0') + (<usize>(code >> 5) << 2);
@@ -258,13 +276,21 @@ function findCategoricalSplit(
  */
 export function boost_find(
   count: i32, columns: usize, kinds: usize, signs: usize, offsets: usize, cells: usize, least: f64, smoothing: f64, job: usize,
+  work: usize, cellBytes: usize,
+): f64 {
+  if (cellBytes == WIDE_CELL) return findSplit<v128>(count, columns, kinds, signs, offsets, cells, least, smoothing, job, work);
+  return findSplit<i64>(count, columns, kinds, signs, offsets, cells, least, smoothing, job, work);
+}
+
+function findSplit<Cell>(
+  count: i32, columns: usize, kinds: usize, signs: usize, offsets: usize, cells: usize, least: f64, smoothing: f64, job: usize,
   work: usize,
 ): f64 {
   const find = changetype<FindJob>(job);
   const base = cells - load<u32>(offsets), first = offsets + (<usize>load<i32>(columns) << 2);
-  let total: i64 = 0;
-  for (let cell = base + load<u32>(first), end = base + load<u32>(first, 4); cell < end; cell += 8) total += load<i64>(cell);
-  const G = find.gradientUnit * <f64><i32>(total >> 32), H = find.hessianUnit * <f64><u32>total, lambda = find.lambda;
+  let total = emptyCell<Cell>();
+  for (let cell = base + load<u32>(first), end = base + load<u32>(first, 4); cell < end; cell += sizeof<Cell>()) total = addCells<Cell>(total, load<Cell>(cell));
+  const G = find.gradientUnit * gradientOf<Cell>(total), H = find.hessianUnit * <f64>hessianOf<Cell>(total), lambda = find.lambda;
   const bounds = i32(signs != 0), parentGain = H + lambda > 0 ? leafGain(G, H + lambda, bounds, find) : 0;
   find.gain = parentGain + least;
   find.G = G;
@@ -274,10 +300,10 @@ export function boost_find(
     const column = load<i32>(columns + (<usize>i << 2)), kind = load<i32>(kinds + (<usize>column << 2));
     const offset = offsets + (<usize>column << 2), from = base + load<u32>(offset);
     // One side of every split lacks bin 0. In sparse data, the other bins of most columns are too light for a child.
-    if (find.hessianUnit * <f64><u32>(total - load<i64>(from)) < find.minHessian) continue;
-    const missing = load<i64>(base + load<u32>(offset, 4) - 8);
-    if (kind < 0) findCategoricalSplit(find, column, -kind, from, missing, total, smoothing, bounds, work);
-    else findNumericSplit(find, column, kind, from, missing, total, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
+    if (find.hessianUnit * <f64>hessianOf<Cell>(subtractCells<Cell>(total, load<Cell>(from))) < find.minHessian) continue;
+    const missing = load<Cell>(base + load<u32>(offset, 4) - sizeof<Cell>());
+    if (kind < 0) findCategoricalSplit<Cell>(find, column, -kind, from, missing, total, smoothing, bounds, work);
+    else findNumericSplit<Cell>(find, column, kind, from, missing, total, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
   }
   const score = find.gain;
   find.gain = score - parentGain;

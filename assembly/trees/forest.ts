@@ -3,7 +3,7 @@
 //
 //   │ rows of an open node │ … │        a split      │ left │ right │ … │
 import { uniform } from '../random';
-import { MISSING } from './bins';
+import { MISSING, loadWeight } from './bins';
 import { isCategory, columnRanks, readBins, readCodes, tryCodes } from './codes';
 import { computeGain } from './criterion';
 import { ForestJob } from './job';
@@ -35,7 +35,7 @@ export function forest_draw(n: i32, draws: i32, random: usize, ends: usize, weig
     store<i32>(at, load<i32>(at) + 1);
   }
   for (let i = 0; i < n; i++) {
-    const at = <usize>i << 2, byte = bag + (i >> 3), isDrawn = u8(load<i32>(counts + at) != 0) & u8(load<f32>(weights + at) > 0);
+    const at = <usize>i << 2, byte = bag + (i >> 3), isDrawn = u8(load<i32>(counts + at) != 0) & u8(loadWeight(weights, i) > 0);
     store<u8>(byte, load<u8>(byte) | (isDrawn << <u8>(i & 7)));
   }
 }
@@ -47,13 +47,13 @@ export function forest_begin(state: usize, counts: usize, classSeed: u32): void 
   const rows = job.treeRows, targets = job.treeTargets, weights = job.treeWeights;
   // With several targets, a random one of them decides the order of categories.
   const T = job.targetCount, orderTarget = T > 0 ? <i32>(uniform(job.random) * <f64>T) : 0;
-  const labels = T > 0 ? job.targets + (<usize>orderTarget << 2) : job.directory + 12;
-  const labelBytes: usize = T > 0 ? <usize>T << 2 : 16;
+  const labels = T > 0 ? job.targets + (<usize>orderTarget << 2) : job.labels;
+  const labelBytes = <usize>max(T, 1) << 2;
   const positions = job.positions;
   if (positions) memory.fill(positions, 255, <usize>n << 2);
   let m: usize = 0;
   for (let i = 0; i < n; i++) {
-    const at = <usize>i << 2, times = load<i32>(counts + at), weight = load<f32>(job.weights + at);
+    const at = <usize>i << 2, times = load<i32>(counts + at), weight = loadWeight(job.weights, i);
     if (times == 0 || !(weight > 0)) continue;
     store<i32>(rows + m, i);
     store<i32>(targets + m, load<i32>(labels + <usize>i * labelBytes));

@@ -1,7 +1,7 @@
 // Gradients of boosted trees (Friedman 2001; Chen and Guestrin 2016). They are quantized to integers by stochastic
 // rounding, which is unbiased. The gradient g and the hessian h of a row are packed into one i64:
 //
-//   cell = g · 2^32 + h        |Σ g| < 2^31, Σ h < 2^32: cells add up exactly, in any order, on any number of threads
+//   cell = g · 2^32 + h        cells add up exactly, in any order, on any number of threads: see cells.ts
 //
 // The losses of scores s, with the gradient and the hessian of a row:
 //
@@ -15,6 +15,7 @@
 // with a = y μ^(1 − ρ) and b = μ^(2 − ρ): Poisson's for ρ = 1, gamma's for ρ = 2.
 import { HASH_RANGE, exp64x2, isHeldOut, log64x2, mix } from '../math';
 import { hsum64 } from '../simd';
+import { loadWeight } from './bins';
 
 @binding const SOFTMAX: i32 = 1, LOGISTIC: i32 = 2, SQUARES: i32 = 3, QUANTILE: i32 = 4, HUBER: i32 = 5, TWEEDIE: i32 = 6;
 
@@ -31,6 +32,8 @@ const TRAIN_MASK: usize = 2048;
  * training rows and one for held-out rows, which avoids an unpredictable branch.
  */
 const TOTALS: usize = 2560;
+/** The weights (f32) of a block of unweighted rows. */
+const UNIT_WEIGHTS: usize = TOTALS + 64;
 
 /** Constants in memory: a loaded vector stays in a register, but V8 rebuilds a literal at each use. Never written. */
 const NUMBERS: usize = memory.data<f64>([1, 0.5, 1e-6, 1e250, 1048576, 6755399441055744]);
@@ -90,7 +93,7 @@ function upperHalf(x: v128): v128 {
   return v128.shuffle<i64>(x, x, 1, 1);
 }
 
-/** Writes the weights and noise of rows [first, last), and of up to three more. Sampling: see `boost_gradients`. */
+/** Writes the weights and noise of rows [first, last), and of up to three more. `weights` begin at `first`. Sampling: see `boost_gradients`. */
 function drawRows(first: i32, last: i32, weights: usize, seed: u32, round: u32, holdout: f64, sample: f64, work: usize): void {
   const isMixed = holdout < HASH_RANGE, a = v128.load32_splat(FACTORS), b = v128.load32_splat(FACTORS, 4), unit = splatConstant(UNIT);
   const limit = i32x4.splat(<i32><i64>min(ceil(isMixed ? holdout : holdout - HASH_RANGE), HASH_RANGE - 1));
@@ -108,7 +111,7 @@ function drawRows(first: i32, last: i32, weights: usize, seed: u32, round: u32, 
       trainMask = i32x4.eq(i32x4.extend_low_i16x8_u(marks), i32x4.splat(0));
     }
     const counts = v128.and(v128.and(i32x4.le_u(bits, sampleLimit), any), trainMask);
-    const noise = i32x4.mul(bits, scatter), rowWeights = weights + (<usize>i << 2);
+    const noise = i32x4.mul(bits, scatter), rowWeights = weights + (<usize>(i - first) << 2);
     drawTwo(rowWeights, trainMask, counts, noise, unit, work);
     drawTwo(rowWeights + 8, upperHalf(trainMask), upperHalf(counts), upperHalf(noise), unit, work + 16);
   }
@@ -116,7 +119,7 @@ function drawRows(first: i32, last: i32, weights: usize, seed: u32, round: u32, 
 
 /** Computes the cells of `count` rows for the softmax loss, a cell for each row and tree. */
 function softmaxRows(
-  count: i32, scores: usize, directory: usize, K: i32, gScale: f64, hScale: f64, to: usize, treeBytes: usize, work: usize,
+  count: i32, scores: usize, labels: usize, K: i32, gScale: f64, hScale: f64, to: usize, treeBytes: usize, work: usize,
 ): void {
   const rowBytes = <usize>K << 2;
   for (let i: usize = 0, rowScores = scores; i < <usize>count; i++, rowScores += rowBytes) {
@@ -135,13 +138,13 @@ function softmaxRows(
       store<f64>(cell, e);
       sum += e;
     }
-    const y = <usize>load<i32>(directory + (i << 4), 12);
+    const y = <usize>load<i32>(labels + (i << 2));
     store<f64>(work + (i << 3), f64x2.extract_lane(top, 0) - <f64>load<f32>(rowScores + (y << 2)), ERROR);
     store<f64>(work + (i << 3), sum, SUM);
   }
   const one = splatConstant(ONE), minHessian = splatConstant(MIN_HESSIAN), magic = splatConstant(MAGIC), gs = f64x2.splat(gScale), hs = f64x2.splat(hScale);
-  for (; count > 0; count -= 2, directory += 32, to += 16, work += 16) {
-    const y = f64x2.convert_low_i32x4_s(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
+  for (; count > 0; count -= 2, labels += 8, to += 16, work += 16) {
+    const y = f64x2.convert_low_i32x4_s(v128.load64_zero(labels));
     const inverseSum = f64x2.div(one, v128.load(work, SUM)), v = v128.load(work), noise = v128.load(work, NOISE);
     for (let k = 0, c = f64x2.splat(0), cell = to; k < K; k++, c = f64x2.add(c, one), cell += treeBytes) {
       const p = f64x2.mul(count > 1 ? v128.load(cell) : v128.load64_zero(cell), inverseSum);
@@ -161,7 +164,7 @@ function storeCells(to: usize, cells: v128, isPair: bool): void {
 }
 
 function logisticRows(
-  count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, to: usize, work: usize,
+  count: i32, scores: usize, labels: usize, gScale: f64, hScale: f64, to: usize, work: usize,
 ): void {
   // The exponentials get their own loop, where the processor can overlap them. That halves their time.
   for (let i: usize = 0; i < <usize>count; i += 2) {
@@ -169,9 +172,9 @@ function logisticRows(
     v128.store(work + (i << 3), exp64x2(f64x2.neg(f64x2.abs(s))), SUM);
   }
   const one = splatConstant(ONE), zero = f64x2.splat(0), minHessian = splatConstant(MIN_HESSIAN), magic = splatConstant(MAGIC);
-  for (; count > 0; count -= 2, scores += 8, directory += 32, to += 16, work += 16) {
+  for (; count > 0; count -= 2, scores += 8, labels += 8, to += 16, work += 16) {
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores)), e = v128.load(work, SUM);
-    const y = f64x2.convert_low_i32x4_s(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
+    const y = f64x2.convert_low_i32x4_s(v128.load64_zero(labels));
     const sum = f64x2.add(one, e), p = f64x2.div(v128.bitselect(one, e, f64x2.ge(s, zero)), sum);
     const v = v128.load(work), noise = v128.load(work, NOISE);
     const h = f64x2.mul(v, f64x2.pmax(f64x2.mul(p, f64x2.sub(one, p)), minHessian));
@@ -184,10 +187,10 @@ function logisticRows(
 
 /** Computes the cells of `count` rows for Huber's loss. */
 function huberRows(
-  count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, base: f64, delta: f64, to: usize, work: usize,
+  count: i32, scores: usize, labels: usize, gScale: f64, hScale: f64, base: f64, delta: f64, to: usize, work: usize,
 ): void {
-  for (; count > 0; count--, scores += 4, directory += 16, to += 8, work += 8) {
-    const r = base + <f64>load<f32>(scores) - <f64>load<f32>(directory, 12), size = abs<f64>(r);
+  for (; count > 0; count--, scores += 4, labels += 4, to += 8, work += 8) {
+    const r = base + <f64>load<f32>(scores) - <f64>load<f32>(labels), size = abs<f64>(r);
     const v = load<f64>(work), g = v * min(max(r, -delta), delta);
     store<i64>(to, quantize(g, v, gScale, hScale, load<f64>(work, NOISE)));
     store<f64>(work, size <= delta ? 0.5 * r * r : delta * (size - 0.5 * delta), ERROR);
@@ -205,16 +208,17 @@ function signedExp(x: v128): v128 {
 
 /** The numeric targets of two rows. */
 @inline
-function loadTargets(directory: usize): v128 {
-  return f64x2.promote_low_f32x4(v128.load32_lane(directory + 28, v128.load32_zero(directory + 12), 1));
+function loadTargets(labels: usize): v128 {
+  return f64x2.promote_low_f32x4(v128.load64_zero(labels));
 }
 
 /**
  * Computes the cells of `count` rows for the Tweedie loss. Targets are at least 0, and the score is the logarithm of
  * the prediction. Adds upper bounds of Σ |gradient| and Σ hessian to `sizes` (f64); they hold for any subsample.
+ * Raises the fourth f64 there to a bound on the |gradient| and the hessian of each single row.
  */
 function tweedieRows(
-  count: i32, scores: usize, directory: usize, weights: usize, gScale: f64, hScale: f64, base: f64, rho: f64, sizes: usize,
+  count: i32, scores: usize, labels: usize, weights: usize, gScale: f64, hScale: f64, base: f64, rho: f64, sizes: usize,
   to: usize, work: usize,
 ): void {
   const p = f64x2.splat(1 - rho), q = f64x2.splat(2 - rho), bases = f64x2.splat(base), zero = f64x2.splat(0);
@@ -222,16 +226,17 @@ function tweedieRows(
     const s = f64x2.add(bases, f64x2.promote_low_f32x4(v128.load64_zero(scores + (i << 2))));
     v128.store(work + (i << 3), signedExp(f64x2.mul(q, s)), SUM);
   }
-  for (let i: usize = 0; i < <usize>count; i += 2) v128.store(work + (i << 3), log64x2(loadTargets(directory + (i << 4))), ERROR);
-  let sums = v128.load(sizes);
-  for (; count > 0; count -= 2, scores += 8, directory += 32, weights += 8, to += 16, work += 16) {
-    const y = loadTargets(directory), s = f64x2.add(bases, f64x2.promote_low_f32x4(v128.load64_zero(scores)));
+  for (let i: usize = 0; i < <usize>count; i += 2) v128.store(work + (i << 3), log64x2(loadTargets(labels + (i << 2))), ERROR);
+  let sums = v128.load(sizes), peak = v128.load64_splat(sizes, 24);
+  for (; count > 0; count -= 2, scores += 8, labels += 8, weights += 8, to += 16, work += 16) {
+    const y = loadTargets(labels), s = f64x2.add(bases, f64x2.promote_low_f32x4(v128.load64_zero(scores)));
     const a = rho == 1 ? y : f64x2.mul(y, signedExp(f64x2.mul(p, s))), b = v128.load(work, SUM), logY = v128.load(work, ERROR);
     const h = f64x2.sub(f64x2.mul(q, b), f64x2.mul(p, a)), v = v128.load(work), g = f64x2.mul(v, f64x2.sub(b, a));
     storeCells(to, quantizePair(g, f64x2.mul(v, h), f64x2.splat(gScale), f64x2.splat(hScale), v128.load(work, NOISE), splatConstant(MAGIC)), count > 1);
     const w = f64x2.promote_low_f32x4(v128.load64_zero(weights)), gSizes = f64x2.mul(w, f64x2.add(a, b)), hSizes = f64x2.mul(w, h);
     sums = f64x2.add(sums, v128.shuffle<f64>(gSizes, hSizes, 0, 2));
     if (count > 1) sums = f64x2.add(sums, v128.shuffle<f64>(gSizes, hSizes, 1, 3));
+    peak = f64x2.pmax(peak, count > 1 ? gSizes : v128.shuffle<f64>(gSizes, gSizes, 0, 0));
     const isPositive = f64x2.gt(y, zero);
     let loss: v128;
     if (rho == 1) loss = f64x2.add(b, v128.and(isPositive, f64x2.sub(f64x2.mul(y, f64x2.sub(logY, s)), y)));
@@ -244,6 +249,7 @@ function tweedieRows(
     v128.store(work, zero, SUM);
   }
   v128.store(sizes, sums);
+  store<f64>(sizes, max(f64x2.extract_lane(peak, 0), f64x2.extract_lane(peak, 1)), 24);
 }
 
 /**
@@ -251,13 +257,13 @@ function tweedieRows(
  * the minimum and maximum of y − s.
  */
 function squaredOrQuantileRows(
-  count: i32, scores: usize, directory: usize, gScale: f64, hScale: f64, base: f64, alpha: f64, range: usize, to: usize,
+  count: i32, scores: usize, labels: usize, gScale: f64, hScale: f64, base: f64, alpha: f64, range: usize, to: usize,
   work: usize,
 ): void {
   let minResidual = v128.load64_splat(range), maxResidual = v128.load64_splat(range, 8);
   const half = splatConstant(HALF), magic = splatConstant(MAGIC);
-  for (; count > 0; count -= 2, scores += 8, directory += 32, to += 16, work += 16) {
-    const y = loadTargets(directory);
+  for (; count > 0; count -= 2, scores += 8, labels += 8, to += 16, work += 16) {
+    const y = loadTargets(labels);
     const s = f64x2.promote_low_f32x4(v128.load64_zero(scores)), r = f64x2.sub(f64x2.add(f64x2.splat(base), s), y);
     const gradient = v128.bitselect(f64x2.splat(-alpha), f64x2.splat(1 - alpha), f64x2.lt(r, f64x2.splat(0)));
     const v = v128.load(work), g = f64x2.mul(v, alpha > 0 ? gradient : r);
@@ -343,34 +349,36 @@ function addLosses(count: i32, weights: usize, work: usize): void {
  * each of K trees, tree by tree. Regression predicts base + s. isHeldOut decides which rows are held out. Each other
  * row is used in this round (`turn`) with probability sample / 2^32.
  *
+ *   labels  i32 classes or f32 numbers. `weights`: f32, or 0 if all are 1
  *   shape   the quantile, δ or ρ of the loss
- *   sums    f64, accumulated: loss and weight of the training rows, then of the held-out rows. The next two are
+ *   sums    8 f64, accumulated: loss and weight of the training rows, then of the held-out rows. The next two are
  *           overwritten: the minimum and maximum of y − s, or the `sizes` of tweedieRows
  *   work    3 KiB
  */
 export function boost_gradients(
-  first: i32, last: i32, n: i32, K: i32, link: i32, directory: usize, weights: usize, scores: usize, seed: u32, turn: u32,
+  first: i32, last: i32, n: i32, K: i32, link: i32, labels: usize, weights: usize, scores: usize, seed: u32, turn: u32,
   held: f64, sample: f64, gScale: f64, hScale: f64, base: f64, shape: f64, gradients: usize, sums: usize, work: usize,
 ): void {
   memory.fill(work + TOTALS, 0, 32);
+  for (let i = 0; i < BLOCK; i += 4) v128.store(work + (<usize>i << 2), f32x4.splat(1), UNIT_WEIGHTS);
   v128.store(work, splatConstant(ONE), TOTALS + 32);
   v128.store(work, i64x2(0, -1), TOTALS + 48);
   store<f64>(sums, link == TWEEDIE ? 0 : f64.POSITIVE_INFINITY, 32);
   store<f64>(sums, link == TWEEDIE ? 0 : f64.NEGATIVE_INFINITY, 40);
   for (let from = first; from < last; from += BLOCK) {
     const count = min(BLOCK, last - from), rowScores = scores + <usize>from * (<usize>K << 2);
-    const targets = directory + (<usize>from << 4), to = gradients + (<usize>from << 3);
-    drawRows(from, from + count, weights, seed, turn, held, sample, work);
+    const targets = labels + (<usize>from << 2), to = gradients + (<usize>from << 3);
+    const rowWeights = weights ? weights + (<usize>from << 2) : work + UNIT_WEIGHTS;
+    drawRows(from, from + count, rowWeights, seed, turn, held, sample, work);
     if (link == LOGISTIC) logisticRows(count, rowScores, targets, gScale, hScale, to, work);
     else if (link == HUBER) huberRows(count, rowScores, targets, gScale, hScale, base, shape, to, work);
     else if (link == TWEEDIE) {
-      const rows = weights + (<usize>from << 2);
-      tweedieRows(count, rowScores, targets, rows, gScale, hScale, base, shape, sums + 32, to, work);
+      tweedieRows(count, rowScores, targets, rowWeights, gScale, hScale, base, shape, sums + 32, to, work);
     } else if (link != SOFTMAX) {
       squaredOrQuantileRows(count, rowScores, targets, gScale, hScale, base, link == QUANTILE ? shape : 0, sums + 32, to, work);
     } else softmaxRows(count, rowScores, targets, K, gScale, hScale, to, <usize>n << 3, work);
-    if (link == LOGISTIC || link == SOFTMAX) takeWeightedLogs(count, weights + (<usize>from << 2), work);
-    addLosses(count, weights + (<usize>from << 2), work);
+    if (link == LOGISTIC || link == SOFTMAX) takeWeightedLogs(count, rowWeights, work);
+    addLosses(count, rowWeights, work);
   }
   const losses = v128.load(work, TOTALS), weightSums = v128.load(work, TOTALS + 16), rest = logPair(v128.load(work, TOTALS + 32));
   store<f64>(sums, load<f64>(sums) + f64x2.extract_lane(losses, 0) + f64x2.extract_lane(rest, 0));
@@ -411,13 +419,13 @@ export function boost_mark_rows(first: i32, last: i32, n: i32, K: i32, bits: i32
  * starting at `from`, and an overflow bin. The weights are the rows' integer hessians, which add up exactly.
  */
 export function boost_spread(
-  count: i32, rows: usize, gradients: usize, directory: usize, scores: usize, base: f64, from: f64, step: f64, cells: usize,
+  count: i32, rows: usize, gradients: usize, labels: usize, scores: usize, base: f64, from: f64, step: f64, cells: usize,
 ): void {
   memory.fill(cells, 0, 258 * 8);
   const lowest = f64x2.neg(splatConstant(ONE)), highest = f64x2.splat(256), magic = f64x2.sub(splatConstant(MAGIC), lowest);
   for (; count > 0; count -= 2, rows += 8) {
     const a = load<usize>(rows), b = count > 1 ? load<usize>(rows, 4) : a;
-    const y = f64x2.promote_low_f32x4(v128.load32_lane(directory + (b << 4), v128.load32_zero(directory + (a << 4), 12), 1, 12));
+    const y = f64x2.promote_low_f32x4(v128.load32_lane(labels + (b << 2), v128.load32_zero(labels + (a << 2)), 1));
     const s = f64x2.promote_low_f32x4(v128.load32_lane(scores + (b << 2), v128.load32_zero(scores + (a << 2)), 1));
     const at = f64x2.div(f64x2.sub(f64x2.sub(f64x2.sub(y, f64x2.splat(base)), s), f64x2.splat(from)), f64x2.splat(step));
     const offsets = i32x4.shl(f64x2.add(f64x2.pmin(f64x2.pmax(lowest, f64x2.floor(at)), highest), magic), 3);
@@ -428,10 +436,10 @@ export function boost_spread(
 }
 
 /** Σ h · min(1, δ / |y − s|) over a leaf's rows, where h are their integer hessians. Each term is rounded up. */
-export function sumHuberWeights(count: i32, rows: usize, gradients: usize, directory: usize, scores: usize, base: f64, delta: f64): i64 {
+export function sumHuberWeights(count: i32, rows: usize, gradients: usize, labels: usize, scores: usize, base: f64, delta: f64): i64 {
   let sum: i64 = 0;
   for (; count > 0; count--, rows += 4) {
-    const row = load<usize>(rows), size = abs<f64>(base + <f64>load<f32>(scores + (row << 2)) - <f64>load<f32>(directory + (row << 4), 12));
+    const row = load<usize>(rows), size = abs<f64>(base + <f64>load<f32>(scores + (row << 2)) - <f64>load<f32>(labels + (row << 2)));
     const h = load<u32>(gradients + (row << 3));
     sum += size <= delta ? <i64>h : <i64>ceil<f64>(<f64>h * delta / size);
   }
@@ -451,17 +459,17 @@ export function boost_add(count: i32, rows: usize, value: f32, K: i32, k: i32, s
  * rows are skipped.
  */
 export function boost_prior(
-  first: i32, last: i32, K: i32, directory: usize, weights: usize, seed: u32, held: f64, sums: usize,
+  first: i32, last: i32, K: i32, labels: usize, weights: usize, seed: u32, held: f64, sums: usize,
 ): void {
   for (let i = first; i < last; i++) {
-    const target = directory + (<usize>i << 4), w = <f64>load<f32>(weights + (<usize>i << 2));
+    const target = labels + (<usize>i << 2), w = <f64>loadWeight(weights, i);
     if (isHeldOut(seed, i, held)) continue;
     if (K > 0) {
-      const cell = sums + (<usize>load<i32>(target, 12) << 3);
+      const cell = sums + (<usize>load<i32>(target) << 3);
       store<f64>(cell, load<f64>(cell) + w);
       continue;
     }
-    const y = <f64>load<f32>(target, 12);
+    const y = <f64>load<f32>(target);
     store<f64>(sums, load<f64>(sums) + w);
     store<f64>(sums, load<f64>(sums, 8) + w * y, 8);
     store<f64>(sums, load<f64>(sums, 16) + w * y * y, 16);

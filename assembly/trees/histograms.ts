@@ -1,22 +1,17 @@
-// Histograms of boosted trees: the cells (gradients.ts) of a node's rows, added up by bin.
+// Histograms of boosted trees: the gradients of a node's rows, added up by bin, in cells of `cellBytes` (cells.ts).
 //
 // For each column, a histogram has a cell for each bin, then one for missing values. `offsets` (u32, d + 1) has the byte
 // offset of each column, then the size. Only differences of offsets count, so a kernel can be given part of the columns.
 //
 // Dense rows are first added up in a *padded* histogram, in which every column has `size` cells, a power of two. A cell's
 // index there is bin & (size − 1), so the missing bin 255 has the last cell.
-
-// @ts-ignore: decorator
-@inline
-function addCell(at: usize, offset: usize, g: i64): void {
-  store<i64>(at + offset, load<i64>(at + offset) + g);
-}
+import { WIDE_CELL, addToCell, emptyCell, loadRow } from './cells';
 
 /**
- * Adds eight columns of some rows to a padded histogram of size 256. [gradients, end) has the rows' cells, and their
+ * Adds eight columns of some rows to a padded histogram of 256 packed cells. [gradients, end) has the rows' cells, and their
  * bins are `stride` bytes apart. Rows that are all in bin 0, as at the edge of an image, are summed in a register.
  */
-function addEightWide(gradients: usize, end: usize, bins: usize, stride: usize, to: usize): void {
+function addEight(gradients: usize, end: usize, bins: usize, stride: usize, to: usize): void {
   let zeros: i64 = 0;
   for (; gradients < end; gradients += 8, bins += stride) {
     const g = load<i64>(gradients);
@@ -41,44 +36,46 @@ function addEightWide(gradients: usize, end: usize, bins: usize, stride: usize, 
     cell = to + (<usize>load<u8>(bins, 7) << 3);
     store<i64>(cell, load<i64>(cell, 14336) + g, 14336);
   }
-  for (let offset: usize = 0; offset < 16_384; offset += 2048) addCell(to, offset, zeros);
+  for (let offset: usize = 0; offset < 16_384; offset += 2048) addToCell<i64>(to + offset, zeros);
 }
 
-/** Like addEightWide, for four columns of `column` bytes each. */
-function addFour(gradients: usize, end: usize, bins: usize, stride: usize, to: usize, column: usize): void {
-  // A bin times 8 is the offset of its cell.
-  const mask = <u32>column - 8, second = to + column, third = second + column, fourth = third + column;
+/** Like addEight, for four columns of `column` bytes each. */
+function addFour<Cell>(gradients: usize, end: usize, bins: usize, stride: usize, to: usize, column: usize): void {
+  // A bin, shifted, is the offset of its cell.
+  const shift = <u32>alignof<Cell>(), mask = <u32>(column - sizeof<Cell>()), second = to + column, third = second + column, fourth = third + column;
   for (; gradients < end; gradients += 8, bins += stride) {
-    const g = load<i64>(gradients), four = load<u32>(bins);
-    addCell(to, four << 3 & mask, g);
-    addCell(second, four >> 5 & mask, g);
-    addCell(third, four >> 13 & mask, g);
-    addCell(fourth, four >> 21 & mask, g);
+    const g = loadRow<Cell>(gradients), four = load<u32>(bins);
+    addToCell<Cell>(to + (four << shift & mask), g);
+    addToCell<Cell>(second + (four >> 8 - shift & mask), g);
+    addToCell<Cell>(third + (four >> 16 - shift & mask), g);
+    addToCell<Cell>(fourth + (four >> 24 - shift & mask), g);
   }
 }
 
 /** Like addFour, for two columns. */
-function addTwo(gradients: usize, end: usize, bins: usize, stride: usize, to: usize, column: usize): void {
-  const mask = <u32>column - 8, second = to + column;
+function addTwo<Cell>(gradients: usize, end: usize, bins: usize, stride: usize, to: usize, column: usize): void {
+  const shift = <u32>alignof<Cell>(), mask = <u32>(column - sizeof<Cell>()), second = to + column;
   for (; gradients < end; gradients += 8, bins += stride) {
-    const g = load<i64>(gradients), two = <u32>load<u16>(bins);
-    addCell(to, two << 3 & mask, g);
-    addCell(second, two >> 5 & mask, g);
+    const g = loadRow<Cell>(gradients), two = <u32>load<u16>(bins);
+    addToCell<Cell>(to + (two << shift & mask), g);
+    addToCell<Cell>(second + (two >> 8 - shift & mask), g);
   }
 }
 
 /** Adds `width` columns of some rows to a padded histogram, a few columns at a time: their cells stay in the L1 cache. */
-function addColumns(gradients: usize, end: usize, bins: usize, stride: usize, width: usize, to: usize, column: usize): void {
+function addColumns<Cell>(gradients: usize, end: usize, bins: usize, stride: usize, width: usize, to: usize, column: usize): void {
   const last = bins + width;
-  for (; column == 2048 && last - bins >= 8; bins += 8, to += 16_384) addEightWide(gradients, end, bins, stride, to);
-  for (; last - bins >= 4; bins += 4, to += column << 2) addFour(gradients, end, bins, stride, to, column);
+  for (; !isVector<Cell>() && column == 2048 && last - bins >= 8; bins += 8, to += 16_384) addEight(gradients, end, bins, stride, to);
+  for (; last - bins >= 4; bins += 4, to += column << 2) addFour<Cell>(gradients, end, bins, stride, to, column);
   if (last - bins >= 2) {
-    addTwo(gradients, end, bins, stride, to, column);
+    addTwo<Cell>(gradients, end, bins, stride, to, column);
     bins += 2;
     to += column << 1;
   }
   if (bins == last) return;
-  for (; gradients < end; gradients += 8, bins += stride) addCell(to, <u32>load<u8>(bins) << 3 & <u32>column - 8, load<i64>(gradients));
+  for (; gradients < end; gradients += 8, bins += stride) {
+    addToCell<Cell>(to + (<usize>load<u8>(bins) * sizeof<Cell>() & column - sizeof<Cell>()), loadRow<Cell>(gradients));
+  }
 }
 
 /** Rows that are added up together. */
@@ -112,9 +109,17 @@ function gatherRows(
  */
 export function boost_fill(
   count: i32, rows: usize, gradients: usize, d: i32, n: i32, width: i32, bins: usize, size: i32, cells: usize,
+  work: usize, cellBytes: usize,
+): void {
+  if (cellBytes == WIDE_CELL) fillPadded<v128>(count, rows, gradients, d, n, width, bins, size, cells, work);
+  else fillPadded<i64>(count, rows, gradients, d, n, width, bins, size, cells, work);
+}
+
+function fillPadded<Cell>(
+  count: i32, rows: usize, gradients: usize, d: i32, n: i32, width: i32, bins: usize, size: i32, cells: usize,
   work: usize,
 ): void {
-  const end = rows + (<usize>count << 2), stride = <usize>width, column = <usize>size << 3, gathered = work + (BLOCK << 3);
+  const end = rows + (<usize>count << 2), stride = <usize>width, column = <usize>size * sizeof<Cell>(), gathered = work + (BLOCK << 3);
   for (let group = 0; group < d; group += width, bins += <usize>n * stride, cells += stride * column) {
     const groupWidth = <usize>min(width, d - group), gatheredStride = groupWidth + 15 & ~15;
     for (let from = rows; from < end; from += BLOCK << 2) {
@@ -122,33 +127,38 @@ export function boost_fill(
       if (<usize>load<u32>(to - 4) - first == length - 1) {
         // Consecutive rows are read in place.
         const at = gradients + (first << 3);
-        addColumns(at, at + (length << 3), bins + first * stride, stride, groupWidth, cells, column);
+        addColumns<Cell>(at, at + (length << 3), bins + first * stride, stride, groupWidth, cells, column);
         continue;
       }
       gatherRows(from, to, gradients, bins, stride, work, gathered, gatheredStride);
-      addColumns(work, work + (length << 3), gathered, gatheredStride, groupWidth, cells, column);
+      addColumns<Cell>(work, work + (length << 3), gathered, gatheredStride, groupWidth, cells, column);
     }
   }
 }
 
 /** Moves the sums of a padded histogram to the histogram at `cells`, and leaves zeros behind. */
-export function boost_pack(d: i32, offsets: usize, size: i32, padded: usize, cells: usize): void {
-  const column = <usize>size << 3, zeros = i64x2.splat(0);
+export function boost_pack(d: i32, offsets: usize, size: i32, padded: usize, cells: usize, cellBytes: usize): void {
+  if (cellBytes == WIDE_CELL) movePadded<v128>(d, offsets, size, padded, cells);
+  else movePadded<i64>(d, offsets, size, padded, cells);
+}
+
+function movePadded<Cell>(d: i32, offsets: usize, size: i32, padded: usize, cells: usize): void {
+  const column = <usize>size * sizeof<Cell>(), zeros = i64x2.splat(0);
   for (; d > 0; d--, offsets += 4, padded += column) {
-    const bytes = <usize>(load<u32>(offsets, 4) - load<u32>(offsets)) - 8, missing = load<i64>(padded + column - 8);
-    // With an odd number of bins, this also copies a cell to the place of the missing values.
+    const bytes = <usize>(load<u32>(offsets, 4) - load<u32>(offsets)) - sizeof<Cell>(), missing = load<Cell>(padded + column - sizeof<Cell>());
+    // With an odd number of packed bins, this also copies a cell to the place of the missing values.
     for (let at: usize = 0; at < bytes; at += 16) {
       v128.store(cells + at, v128.load(padded + at));
       v128.store(padded + at, zeros);
     }
-    store<i64>(cells + bytes, missing);
-    store<i64>(padded + column - 8, 0);
-    cells += bytes + 8;
+    store<Cell>(cells + bytes, missing);
+    store<Cell>(padded + column - sizeof<Cell>(), emptyCell<Cell>());
+    cells += bytes + sizeof<Cell>();
   }
 }
 
 /**
- * Sums `parts` runs of `count` cells, `partBytes` bytes apart, into `to`. If `parent` is given, the sum is subtracted from
+ * Sums `parts` runs of `count` i64, `partBytes` bytes apart, into `to`. If `parent` is given, the sum is subtracted from
  * it, which turns it into the sibling's histogram.
  */
 export function boost_merge(count: i32, parts: i32, from: usize, partBytes: usize, to: usize, parent: usize): void {
@@ -164,5 +174,5 @@ export function boost_merge(count: i32, parts: i32, from: usize, partBytes: usiz
   let sum = load<i64>(from + at);
   for (let part = partBytes; part < partsEnd; part += partBytes) sum += load<i64>(from + at + part);
   store<i64>(to + at, sum);
-  if (parent) addCell(parent, at, -sum);
+  if (parent) addToCell<i64>(parent + at, -sum);
 }

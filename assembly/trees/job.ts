@@ -9,11 +9,11 @@ export class ForestJob {
   classes: i32;
   tries: i32;
   depth: i32;
-  // The data: bins column by column, kinds and cuts (bins.ts), the directory, and the weight of each row.
+  // The data: bins column by column, kinds and cuts (bins.ts), and the label and weight (`loadWeight`) of each row.
   bins: usize;
   kinds: usize;
   cuts: usize;
-  directory: usize;
+  labels: usize;
   weights: usize;
   // The tree's rows, sorted by leaf, 4 bytes each: their indices, copies of their targets and weights, and scratch space.
   treeRows: usize;

@@ -9,12 +9,13 @@
 //   loss Δ ln(1 + exp(s_j − s_i))       gradient of s_i: −Δ ρ, of s_j: Δ ρ, of both hessian Δ ρ (1 − ρ), ρ = 1 / (1 + exp(s_i − s_j))
 import { exp64, exp64x2, isHeldOut, log64, mix } from '../math';
 import { hsum64 } from '../simd';
+import { loadWeight } from './bins';
 
 // @ts-ignore: decorator
 @inline
-function relevanceGain(directory: usize, row: i32): f64 {
+function relevanceGain(labels: usize, row: i32): f64 {
   // 2^y is computed as 1 / exp(−y ln 2), because exp64 takes no positive argument.
-  return 1 / exp64(-0.6931471805599453 * <f64>load<f32>(directory + (<usize>row << 4), 12)) - 1;
+  return 1 / exp64(-0.6931471805599453 * <f64>load<f32>(labels + (<usize>row << 2))) - 1;
 }
 
 // @ts-ignore: decorator
@@ -47,10 +48,10 @@ function listBest(first: i32, last: i32, top: i32, ties: u32, numbers: usize, st
 }
 
 /** The DCG of the listed rows, in their order: Σ gain · discount. */
-function computeDcg(count: i32, list: usize, directory: usize): f64 {
+function computeDcg(count: i32, list: usize, labels: usize): f64 {
   let sum: f64 = 0;
   for (let position = 0; position < count; position++) {
-    sum += relevanceGain(directory, load<i32>(list + (<usize>position << 2))) * rankDiscount(position);
+    sum += relevanceGain(labels, load<i32>(list + (<usize>position << 2))) * rankDiscount(position);
   }
   return sum;
 }
@@ -59,13 +60,13 @@ function computeDcg(count: i32, list: usize, directory: usize): f64 {
  * Computes gradients and hessians from the pairs of a group. `list` has the group's top rows. `work` has five arrays:
  * score, gain, discount, gradient and hessian of each row.
  */
-function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, directory: usize, scores: usize, work: usize): void {
+function addPairs(first: i32, m: i32, count: i32, list: usize, ideal: f64, labels: usize, scores: usize, work: usize): void {
   const bytes = (<usize>m + 1 & ~1) << 3, gains = work + bytes, discounts = gains + bytes, gradients = discounts + bytes, hessians = gradients + bytes;
   memory.fill(work, 0, bytes * 5);
   for (let i = 0; i < m; i++) {
     const at = <usize>i << 3;
     store<f64>(work + at, <f64>load<f32>(scores + (<usize>(first + i) << 2)));
-    store<f64>(gains + at, relevanceGain(directory, first + i));
+    store<f64>(gains + at, relevanceGain(labels, first + i));
   }
   for (let position = 0; position < count; position++) {
     store<f64>(discounts + (<usize>(load<i32>(list + (<usize>position << 2)) - first) << 3), rankDiscount(position));
@@ -108,21 +109,21 @@ function rankWorkBytes(top: i32, maxGroupRows: i32): usize {
  * all sums.
  *
  *   sums   f64 accumulators: Σ (1 − NDCG) and count of the training groups; the same for the
- *          held-out groups; Σ |gradient| and Σ hessian of the rows
+ *          held-out groups; Σ |gradient| and Σ hessian of the rows. The eighth is raised to the largest term of these two
  *   work   rankWorkBytes
  */
 @binding
 export function rank_pairs(
-  first: i32, last: i32, starts: usize, top: i32, ties: u32, directory: usize, weights: usize, scores: usize, seed: u32, held: f64,
+  first: i32, last: i32, starts: usize, top: i32, ties: u32, labels: usize, weights: usize, scores: usize, seed: u32, held: f64,
   pairs: usize, sums: usize, work: usize,
 ): void {
   const rest = work + ((<usize>top << 2) + 15 & ~15);
   let loss: f64 = 0, count: f64 = 0, holdoutLoss: f64 = 0, holdoutCount: f64 = 0, gradientSum: f64 = 0, hessianSum: f64 = 0;
   for (let g = first; g < last; g++) {
     const from = load<i32>(starts + (<usize>g << 2)), end = load<i32>(starts + (<usize>g << 2), 4), m = end - from;
-    const ideal = computeDcg(listBest(from, end, top, ties, directory + 12, 16, work), work, directory);
+    const ideal = computeDcg(listBest(from, end, top, ties, labels, 4, work), work, labels);
     const isHoldout = isHeldOut(seed, from, held), listed = listBest(from, end, top, ties, scores, 4, work);
-    const dcg = computeDcg(listed, work, directory), hasGain = ideal > 0;
+    const dcg = computeDcg(listed, work, labels), hasGain = ideal > 0;
     memory.fill(pairs + (<usize>from << 3), 0, <usize>m << 3);
     if (!hasGain) continue;
     if (isHoldout) {
@@ -132,15 +133,16 @@ export function rank_pairs(
     }
     loss += 1 - dcg / ideal;
     count++;
-    addPairs(from, m, listed, work, ideal, directory, scores, rest);
+    addPairs(from, m, listed, work, ideal, labels, scores, rest);
     const gradient = rest + 3 * ((<usize>m + 1 & ~1) << 3), hessian = gradient + ((<usize>m + 1 & ~1) << 3);
     for (let i = 0; i < m; i++) {
-      const w = <f64>load<f32>(weights + (<usize>(from + i) << 2)), to = pairs + (<usize>(from + i) << 3);
+      const w = <f64>loadWeight(weights, from + i), to = pairs + (<usize>(from + i) << 3);
       const a = w * load<f64>(gradient + (<usize>i << 3)), b = w * load<f64>(hessian + (<usize>i << 3));
       store<f32>(to, <f32>a);
       store<f32>(to, <f32>b, 4);
       gradientSum += abs<f64>(a);
       hessianSum += b;
+      store<f64>(sums, max(load<f64>(sums, 56), max(abs<f64>(a), b)), 56);
     }
   }
   store<f64>(sums, load<f64>(sums) + loss);
@@ -157,14 +159,14 @@ export function rank_pairs(
  */
 @binding
 export function rank_score(
-  first: i32, last: i32, starts: usize, top: i32, ties: u32, directory: usize, scores: usize, stride: usize, sums: usize, work: usize,
+  first: i32, last: i32, starts: usize, top: i32, ties: u32, labels: usize, scores: usize, stride: usize, sums: usize, work: usize,
 ): void {
   let ndcgSum: f64 = 0, count: f64 = 0;
   for (let g = first; g < last; g++) {
     const from = load<i32>(starts + (<usize>g << 2)), end = load<i32>(starts + (<usize>g << 2), 4);
-    const ideal = computeDcg(listBest(from, end, top, ties, directory + 12, 16, work), work, directory);
+    const ideal = computeDcg(listBest(from, end, top, ties, labels, 4, work), work, labels);
     if (!(ideal > 0)) continue;
-    ndcgSum += computeDcg(listBest(from, end, top, ties, scores, stride, work), work, directory) / ideal;
+    ndcgSum += computeDcg(listBest(from, end, top, ties, scores, stride, work), work, labels) / ideal;
     count++;
   }
   store<f64>(sums, load<f64>(sums) + ndcgSum);

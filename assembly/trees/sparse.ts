@@ -5,18 +5,16 @@
 // In all other columns the row is in the column's zero bin, the bin that holds 0. In a histogram (histograms.ts), the
 // zero bin is computed as the total minus all other bins. Integer sums are exact, so the result equals a dense sum.
 import { MISSING, findBin } from './bins';
+import { WIDE_CELL, addCells, addToCell, loadRow } from './cells';
 
-/**
- * Computes `starts` (u32, n + 1) from the directory of all rows. Writes each column's bin for the value 0 to `usual`
- * (u8, d).
- */
-export function sparse_open(n: i32, directory: usize, starts: usize, d: i32, kinds: usize, cuts: usize, usual: usize): void {
-  let total: u32 = 0;
-  for (let i = 0; i < n; i++, directory += 16, starts += 4) {
-    store<u32>(starts, total);
-    total += load<u32>(directory, 8);
-  }
-  store<u32>(starts, total);
+/** Continues `starts` (u32), whose first item is set, by the n rows of a block with the given `rowStart`. */
+export function sparse_starts(n: i32, rowStart: usize, starts: usize): void {
+  const shift = load<u32>(starts) - load<u32>(rowStart);
+  for (; n > 0; n--, rowStart += 4, starts += 4) store<u32>(starts, load<u32>(rowStart, 4) + shift, 4);
+}
+
+/** Writes each column's bin for the value 0 to `usual` (u8, d). */
+export function sparse_zero_bins(d: i32, kinds: usize, cuts: usize, usual: usize): void {
   for (let j: usize = 0; j < <usize>d; j++) {
     store<u8>(usual + j, findBin(0, load<i32>(kinds + (j << 2)), cuts + (j << 10)));
   }
@@ -49,41 +47,53 @@ function seekColumn(at: usize, end: usize, column: u32): usize {
 }
 
 /**
- * Adds the entries of some rows in the columns [first, last) to a histogram, and their gradients to `total` (i64).
+ * Adds the entries of some rows in the columns [first, last) to a histogram, and their gradients to the cell `total`.
  * `offsets` are those of all columns, and `cells` is the address of column `first`.
  */
 export function sparse_fill(
   count: i32, rows: usize, gradients: usize, starts: usize, entries: usize, first: u32, last: u32, offsets: usize, cells: usize,
+  total: usize, cellBytes: usize,
+): void {
+  if (cellBytes == WIDE_CELL) addEntries<v128>(count, rows, gradients, starts, entries, first, last, offsets, cells, total);
+  else addEntries<i64>(count, rows, gradients, starts, entries, first, last, offsets, cells, total);
+}
+
+function addEntries<Cell>(
+  count: i32, rows: usize, gradients: usize, starts: usize, entries: usize, first: u32, last: u32, offsets: usize, cells: usize,
   total: usize,
 ): void {
-  let sum = load<i64>(total);
+  let sum = load<Cell>(total);
   cells -= load<u32>(offsets + (<usize>first << 2));
   for (const end = rows + (<usize>count << 2); rows < end; rows += 4) {
-    const row = <usize>load<u32>(rows), g = load<i64>(gradients + (row << 3)), rowStart = starts + (row << 2);
+    const row = <usize>load<u32>(rows), g = loadRow<Cell>(gradients + (row << 3)), rowStart = starts + (row << 2);
     const rowEnd = entries + (<usize>load<u32>(rowStart, 4) << 2);
     let at = entries + (<usize>load<u32>(rowStart) << 2);
-    sum += g;
+    sum = addCells<Cell>(sum, g);
     if (first > 0) at = seekColumn(at, rowEnd, first);
     for (; at < rowEnd; at += 4) {
       const entry = load<u32>(at), column = entry >> 8, offset = offsets + (<usize>column << 2), bin = entry & 255;
       if (column >= last) break;
-      const cell = cells + (bin == MISSING ? load<u32>(offset, 4) - 8 : load<u32>(offset) + (bin << 3));
-      store<i64>(cell, load<i64>(cell) + g);
+      const cell = cells + (bin == MISSING ? load<u32>(offset, 4) - <u32>sizeof<Cell>() : load<u32>(offset) + bin * <u32>sizeof<Cell>());
+      addToCell<Cell>(cell, g);
     }
   }
-  store<i64>(total, sum);
+  store<Cell>(total, sum);
 }
 
 /** Adds to the zero bin of each column what its cells lack of `total`. */
-export function sparse_rest(d: i32, offsets: usize, usual: usize, cells: usize, total: usize): void {
-  const all = load<i64>(total);
+export function sparse_rest(d: i32, offsets: usize, usual: usize, cells: usize, total: usize, cellBytes: usize): void {
   for (; d > 0; d--, offsets += 4, usual++) {
-    const end = cells + (load<u32>(offsets, 4) - load<u32>(offsets)), zeroCell = cells + (<usize>load<u8>(usual) << 3);
+    const end = cells + (load<u32>(offsets, 4) - load<u32>(offsets)), zeroCell = cells + <usize>load<u8>(usual) * cellBytes;
     let sums = i64x2.splat(0);
     for (; cells + 32 <= end; cells += 32) sums = i64x2.add(sums, i64x2.add(v128.load(cells), v128.load(cells, 16)));
+    if (cellBytes == WIDE_CELL) {
+      for (; cells < end; cells += 16) sums = i64x2.add(sums, v128.load(cells));
+      addToCell<v128>(zeroCell, i64x2.sub(v128.load(total), sums));
+      continue;
+    }
     let sum = i64x2.extract_lane(sums, 0) + i64x2.extract_lane(sums, 1);
     for (; cells < end; cells += 8) sum += load<i64>(cells);
-    store<i64>(zeroCell, load<i64>(zeroCell) + all - sum);
+    addToCell<i64>(zeroCell, load<i64>(total) - sum);
   }
 }
 

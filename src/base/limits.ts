@@ -14,6 +14,8 @@ export const limits = {
   fewerThreadsMs: 300_000,
   /** Files of at least this size may not fit into memory, so their rows are counted before loading. */
   rowCountThresholdBytes: 256 * MiB,
+  /** Boosting sums the gradients of up to this many rows in 32 bits, which leaves 7 for each. More rows get 64 bits. */
+  packedHistogramRowsMax: 2 ** 23,
   /** Maximum size of one file of a saved model. A larger model is split into several. */
   partBytes: 1024 * MiB,
   /** If the sharded state is larger than this, each host saves its shard in separate files. */

@@ -63,8 +63,8 @@ function open(lab: Lab, size: number) {
   const histogram = () => lab.output(histogramCells * 8);
   const fill = (first: number, last: number, to: number) => {
     const part = [last - first, all + first * 4, own.gradients, d, n] as const;
-    lab.kernels.boost_fill(...part, width, own.bins, size, padded, work);
-    lab.kernels.boost_pack(d, offsets, size, padded, to);
+    lab.kernels.boost_fill(...part, width, own.bins, size, padded, work, 8);
+    lab.kernels.boost_pack(d, offsets, size, padded, to, 8);
   };
   return { ...own, offsets, histogram, fill };
 }
@@ -140,6 +140,7 @@ onEveryBuild(
         size,
         padded,
         lab.output(36 * 1024),
+        8,
       );
       lab.check(`width ${groupWidth}`);
       const expected = new Int32Array(2 * columns * size);
@@ -183,6 +184,7 @@ onEveryBuild('boosting: the chosen split has the highest gain', (lab) => {
       10,
       at,
       lab.output(4096),
+      8,
     );
     lab.check(columns.join());
     let best = 0;
@@ -231,7 +233,7 @@ onEveryBuild(
       job[17] = noise;
       const at = lab.output(job);
       const list = lab.input(Int32Array.of(10));
-      lab.kernels.boost_find(1, list, kinds, 0, offsets, whole, 0, 10, at, lab.output(4096));
+      lab.kernels.boost_find(1, list, kinds, 0, offsets, whole, 0, 10, at, lab.output(4096), 8);
       return lab.f64(at + 48, 1)[0]!;
     };
     const noise = 0.1;
@@ -259,15 +261,11 @@ onEveryBuild('boosting: gradients match finite differences of the loss', (lab) =
     const labels = Array.from({ length: many }, () => {
       return least + prng.below(outputs === 1 ? 2 : K);
     });
-    const directory = new Int32Array(4 * many);
-    labels.forEach((y, i) => {
-      directory[4 * i + 3] = link >= 3 ? new Int32Array(Float32Array.of(y).buffer)[0]! : y;
-    });
     const computeLoss = (own: Float32Array) => {
-      const sums = lab.output(new Float64Array(6));
+      const sums = lab.output(new Float64Array(8));
       const gradients = lab.output(many * outputs * 8);
       const places = [
-        lab.input(directory),
+        lab.input(link >= 3 ? Float32Array.from(labels) : Int32Array.from(labels)),
         lab.input(new Float32Array(many).fill(1)),
         lab.input(own),
       ] as const;

@@ -65,7 +65,7 @@ function growLeaves(depth: number, leaves: number) {
   return open.map((leaf) => leaf.rows);
 }
 
-type Shape = Readonly<Record<'depth' | 'leaves', number>>;
+type Shape = Readonly<Record<'depth' | 'leaves', number>> & { readonly isWide?: boolean };
 const [done, paused] = [0, 1];
 
 /** Begins two trees; the second has the negated gradients. Every allocation lies between guard words. */
@@ -78,10 +78,12 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
     clear: (at: number, bytes: number) => new Uint8Array(lab.buffer, at, bytes).fill(0),
   };
   const codes = rows.flatMap((row) => [...row.codes, ...Array<number>(width - d).fill(77)]);
+  // The sums of wide cells exceed 32 bits.
+  const [cellBytes, step] = shape.isWide ? [16, 2 ** -28] : [8, unit];
   const cells = [1, -1].flatMap((sign) =>
-    rows.flatMap(({ g, h }) => [h / unit, (sign * g) / unit]),
+    rows.flatMap(({ g, h }) => [h / step, (sign * g) / step]),
   );
-  const offsets = upTo(d + 1).map((j) => j * (bins + 1) * 8);
+  const offsets = upTo(d + 1).map((j) => j * (bins + 1) * cellBytes);
   const buffers = {
     gradients: lab.input(Int32Array.from(cells)),
     scores: lab.output(new Float32Array(2 * n).fill(1)),
@@ -107,6 +109,7 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
       signs: [],
       columns: upTo(d),
       paddedCells: size,
+      cellBytes,
       bins: lab.input(Uint8Array.from(codes)),
       kinds: lab.input(new Int32Array(d).fill(bins)),
       cuts: lab.input(Float32Array.from({ length: d * 256 }, (_, i) => i % 256)),
@@ -120,8 +123,8 @@ function beginTrees(lab: Lab, shape: Shape, plan: Partial<GrowerPlan>) {
   arena.i32.set([...upTo(d), ...upTo(d)], grower.get('choices') / 4);
   const priors = lab.input(Float32Array.of(prior, 0));
   grower.set({
-    gradientUnit: unit,
-    hessianUnit: unit,
+    gradientUnit: step,
+    hessianUnit: step,
     refinements: 0,
     sureHessian: 0,
     choiceCount: d,
@@ -175,6 +178,7 @@ function checkTrees(
 
 const plans: Record<string, Partial<GrowerPlan>> = {
   'one worker': { maxSpeculative: 0 },
+  'one worker, in shards': { maxSpeculative: 0, shards: 3 },
   'by rows': { workers: 3, copies: 3, shards: 6 },
   'by columns': { workers: 4, shards: 4, sliceColumns: [0, 1, 3, d] },
   'by both': { workers: 9, copies: 2, shards: 4, sliceColumns: [0, 2, d] },
@@ -186,6 +190,7 @@ for (const shape of [
   { depth: 4, leaves: 16 },
   { depth: 6, leaves: 7 },
   { depth: 12, leaves: 20 },
+  { depth: 5, leaves: 12, isWide: true },
 ]) {
   for (const [name, plan] of Object.entries(plans)) {
     onEveryBuild(

@@ -31,10 +31,9 @@ function ranked(group: number, top: number) {
 const scoredGroups = sizes.filter((_, group) => ranked(group, 99).ideal > 0).length;
 
 function open(lab: Lab) {
-  const directory = new Float32Array(rows * 4).map((_, i) => (i % 4 === 3 ? grades[i >> 2]! : 99));
   return {
     starts: lab.input(Int32Array.from(starts)),
-    directory: lab.input(directory),
+    labels: lab.input(Float32Array.from(grades)),
     weights: lab.input(Float32Array.from(weights)),
     scores: lab.input(Float32Array.from(scores)),
   };
@@ -44,9 +43,9 @@ onEveryBuild('ranking: pairwise gradients are weighted by the change in NDCG', (
   for (const top of [1, 3, 20]) {
     lab.reset();
     const places = open(lab);
-    const [pairs, sums] = [lab.output(rows * 8), lab.output(new Float64Array(6))];
+    const [pairs, sums] = [lab.output(rows * 8), lab.output(new Float64Array(8))];
     const work = lab.output(top * 4 + 13 * 40 + 32);
-    const own = [top, 1, places.directory, places.weights, places.scores, 1, 0, pairs] as const;
+    const own = [top, 1, places.labels, places.weights, places.scores, 1, 0, pairs] as const;
     lab.kernels.rank_pairs(0, sizes.length, places.starts, ...own, sums, work);
     lab.check(`top ${top}`);
     const found = lab.f32(pairs, 2 * rows);
@@ -80,17 +79,17 @@ onEveryBuild('ranking: held-out groups count only toward the validation score', 
   const places = open(lab);
   const [pairs, sums, work] = [
     lab.output(rows * 8),
-    lab.output(new Float64Array(6)),
+    lab.output(new Float64Array(8)),
     lab.output(999),
   ];
-  const own = [5, 1, places.directory, places.weights, places.scores, 1, 2 ** 32, pairs] as const;
+  const own = [5, 1, places.labels, places.weights, places.scores, 1, 2 ** 32, pairs] as const;
   lab.kernels.rank_pairs(0, sizes.length, places.starts, ...own, sums, work);
   lab.check('held out');
   assert.ok(lab.f32(pairs, 2 * rows).every((x) => x === 0));
   const [loss, count, heldLoss = 0, held] = lab.f64(sums, 6);
   assert.equal([loss, count, held], [0, 0, scoredGroups]);
   const score = lab.output(new Float64Array(2));
-  const all = [places.starts, 5, 1, places.directory, places.scores, 4] as const;
+  const all = [places.starts, 5, 1, places.labels, places.scores, 4] as const;
   lab.kernels.rank_score(0, sizes.length, ...all, score, work);
   const [ndcg = 0, scored] = lab.f64(score, 2);
   close(ndcg, scoredGroups - heldLoss, 1e-12, 'NDCG');

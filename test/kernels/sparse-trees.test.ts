@@ -28,6 +28,11 @@ function placeSparseRows(lab: Lab, has?: (row: number, column: number) => boolea
   for (let j = 0; j < d; j++) if (j !== 5) cuts.set(bounds, 256 * j);
   return {
     entries: rows.flat().length,
+    rowStart: lab.input(
+      Int32Array.from({ length: n + 1 }, (_, i) =>
+        rows.slice(0, i).reduce((sum, row) => sum + row.length, 7),
+      ),
+    ),
     /** The rows that have a value in each column. */
     valued: Array.from({ length: d }, (_, j) =>
       rows.flatMap((row, i) => (row.some(([k]) => k === j) ? [i] : [])),
@@ -51,9 +56,10 @@ function both(lab: Lab, has?: (row: number, column: number) => boolean) {
   const { directory, kinds, cuts } = own;
   const first = [csr, n, directory, d, 1, kinds, cuts] as const;
   kernels.trees_bins(...first, n, 0, width, bytes, lab.output(256));
-  const [starts, usual] = [lab.output(4 * (n + 1)), lab.output(d)];
+  const [starts, usual] = [lab.output(new Int32Array(n + 1)), lab.output(d)];
   const entries = lab.output(4 * own.entries);
-  kernels.sparse_open(n, directory, starts, d, kinds, cuts, usual);
+  kernels.sparse_starts(n, own.rowStart, starts);
+  kernels.sparse_zero_bins(d, kinds, cuts, usual);
   kernels.sparse_bins(40, directory, 1, kinds, cuts, starts, entries);
   const rest = [directory + 40 * 16, 1, kinds, cuts, starts + 40 * 4] as const;
   kernels.sparse_bins(n - 40, ...rest, entries);
@@ -61,28 +67,66 @@ function both(lab: Lab, has?: (row: number, column: number) => boolean) {
 }
 
 onEveryBuild('sparse trees: histograms match the dense ones', (lab) => {
-  for (const size of [8, 256]) {
+  for (const [size, cellBytes] of [
+    [8, 8],
+    [256, 8],
+    [8, 16],
+    [128, 16],
+  ] as const) {
     lab.reset();
     const { kernels } = lab;
     const { some, rows, gradients, bytes, starts, entries, usual } = both(lab);
     const starting = [0];
-    for (let j = 0; j < d; j++) starting.push(starting[j]! + 8 * (Math.abs(columnKind(j)) + 1));
+    for (let j = 0; j < d; j++)
+      starting.push(starting[j]! + cellBytes * (Math.abs(columnKind(j)) + 1));
     const [offsets, length] = [lab.input(Int32Array.from(starting)), starting[d]!];
     const [dense, sparse] = [lab.output(length), lab.output(new Uint8Array(length))];
-    const [work, padded] = [lab.output(36 * 1024), lab.output(new Float64Array(d * size))];
-    kernels.boost_fill(some.length, rows, gradients, d, n, width, bytes, size, padded, work);
-    kernels.boost_pack(d, offsets, size, padded, dense);
+    const [work, padded] = [
+      lab.output(36 * 1024),
+      lab.output(new Uint8Array(d * size * cellBytes)),
+    ];
+    kernels.boost_fill(
+      some.length,
+      rows,
+      gradients,
+      d,
+      n,
+      width,
+      bytes,
+      size,
+      padded,
+      work,
+      cellBytes,
+    );
+    kernels.boost_pack(d, offsets, size, padded, dense, cellBytes);
     for (const [first, last] of [
       [0, 4],
       [4, 4],
       [4, 20],
       [20, d],
     ] as const) {
-      const [cells, total] = [sparse + starting[first]!, lab.output(new Uint8Array(8))];
-      const later = [gradients, starts, entries, first, last, offsets, cells, total] as const;
+      const [cells, total] = [sparse + starting[first]!, lab.output(new Uint8Array(cellBytes))];
+      const later = [
+        gradients,
+        starts,
+        entries,
+        first,
+        last,
+        offsets,
+        cells,
+        total,
+        cellBytes,
+      ] as const;
       kernels.sparse_fill(25, rows, ...later);
       kernels.sparse_fill(some.length - 25, rows + 25 * 4, ...later);
-      kernels.sparse_rest(last - first, offsets + 4 * first, usual + first, cells, total);
+      kernels.sparse_rest(
+        last - first,
+        offsets + 4 * first,
+        usual + first,
+        cells,
+        total,
+        cellBytes,
+      );
     }
     lab.check('sparse histograms');
     assert.equal(lab.u8(sparse, length), lab.u8(dense, length), `${size} cells`);
@@ -144,7 +188,7 @@ function grow(
     tries = d,
     seed = 5,
   }: { K: number; isListed: boolean; tries?: number; seed?: number },
-  own: ReturnType<typeof both>,
+  own: ReturnType<typeof both> & { labels: number },
 ) {
   const { kernels } = lab;
   const { directory, kinds, cuts, starts, entries, usual, valued } = own;
@@ -162,7 +206,7 @@ function grow(
     isListed ? 0 : bytes,
     kinds,
     cuts,
-    directory,
+    own.labels,
     lab.input(new Float32Array(n).fill(1)),
     list(),
     list(),
@@ -228,10 +272,7 @@ onEveryBuild(
         return K > 0 ? Number(bins[0] !== 1 || bins[7]! > 1) : bins[0]! + 3 * Number(bins[7]! > 1);
       });
       const labels = K > 0 ? Int32Array.from(truth) : Float32Array.from(truth);
-      const cells = new Int32Array(labels.buffer);
-      const directory = lab.i32(own.directory, 4 * n).slice();
-      cells.forEach((cell, row) => (directory[4 * row + 3] = cell));
-      const all = { ...own, directory: lab.input(directory) };
+      const all = { ...own, labels: lab.input(labels) };
       const [bytes, lists] = [false, true].map((isListed) => grow(lab, { K, isListed }, all));
       lab.check(`${K} classes`);
       assert.equal(lists!.times, bytes!.times);
@@ -259,9 +300,10 @@ onEveryBuild('sparse forests: a node becomes a leaf if no sampled feature can sp
     for (let seed = 1; seed <= seeds; seed++) {
       lab.reset();
       const own = both(lab, (row, j) => j === 8 && row < 24);
-      const directory = lab.i32(own.directory, 4 * n).slice();
-      for (let row = 0; row < n; row++) directory[4 * row + 3] = row % 2;
-      const all = { ...own, directory: lab.input(directory) };
+      const all = {
+        ...own,
+        labels: lab.input(Int32Array.from({ length: n }, (_, row) => row % 2)),
+      };
       leaves += Number(grow(lab, { K: 2, isListed: true, tries, seed }, all).isLeaf);
     }
     const wanted = 1 - tries / d;

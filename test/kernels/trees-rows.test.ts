@@ -56,10 +56,9 @@ for (const [name, storage] of Object.entries(storages)) {
     lab.kernels.trees_transpose(n - 2, d, n, 2, 2, interleaved, copy);
     assert.equal(lab.u8(copy, n * d), lab.u8(bins, n * d));
 
-    const weights = lab.output(n * 4);
     const classes = lab.input(Float32Array.of(2, 10));
-    const given = lab.input(Float32Array.of(1, 0, 4, -3, NaN));
-    lab.kernels.trees_weights(n, rows, classes, given, weights);
+    const weights = lab.output(Float32Array.of(1, 0, 4, -3, NaN));
+    lab.kernels.trees_weights(n, lab.input(Int32Array.from(labels)), classes, weights);
     assert.equal([...lab.f32(weights, n)], [2, 0, 40, 0, 0]);
     lab.check(name);
   });
@@ -172,8 +171,8 @@ onEveryBuild('boosting: scores are initialized, then updated with leaf values', 
   const ys = [1, 2, 3, 4, 5];
   const weights = lab.input(Float32Array.of(1, 2, 3, 4, 5));
   const [byClass, moments] = [lab.output(new Float64Array(2)), lab.output(new Float64Array(3))];
-  const targets = directory(lab, storages.dense, ys);
-  lab.kernels.boost_prior(0, n, 2, directory(lab, storages.dense), weights, 1, 0, byClass);
+  const targets = lab.input(Float32Array.from(ys));
+  lab.kernels.boost_prior(0, n, 2, lab.input(Int32Array.from(labels)), weights, 1, 0, byClass);
   lab.kernels.boost_prior(0, n, 0, targets, weights, 1, 0, moments);
   assert.equal([...lab.f64(byClass, 2)], [5, 10]);
   assert.equal([...lab.f64(moments, 3)], [15, 55, 225]);

@@ -162,9 +162,9 @@ function placeJob(
   change?: (job: Int32Array) => void,
 ) {
   const columns = 3;
-  const directory = new Int32Array(4 * n);
+  const labels = new Int32Array(n);
   rows.forEach(({ y }, i) => {
-    directory[4 * i + 3] = K > 0 ? y : new Int32Array(Float32Array.of(y).buffer)[0]!;
+    labels[i] = K > 0 ? y : new Int32Array(Float32Array.of(y).buffer)[0]!;
   });
   const codes = Uint8Array.from(
     { length: columns * n },
@@ -188,7 +188,7 @@ function placeJob(
     lab.input(codes),
     lab.input(Int32Array.of(bins, bins, -5)),
     lab.input(cuts),
-    lab.input(directory),
+    lab.input(labels),
     lab.input(new Float32Array(n).fill(1)),
     own.rows,
     own.targets,

@@ -63,8 +63,8 @@ function visitLeaf(g: Grower, shard: i32, leaf: Node): i32 {
   const rows = segmentAt(g, shard, leaf.id);
   if (g.refinement < g.refinements) {
     const counters = locateCounters(g, shard, leaf.rank);
-    if (g.delta > 0) store<i64>(counters, sumHuberWeights(rows.count, rows.start, gradientsOf(g, leaf), g.directory, g.scores, g.offset, g.delta));
-    else boost_spread(rows.count, rows.start, gradientsOf(g, leaf), g.directory, g.scores, g.offset, leaf.value, g.bucketWidth, counters);
+    if (g.delta > 0) store<i64>(counters, sumHuberWeights(rows.count, rows.start, gradientsOf(g, leaf), g.labels, g.scores, g.offset, g.delta));
+    else boost_spread(rows.count, rows.start, gradientsOf(g, leaf), g.labels, g.scores, g.offset, leaf.value, g.bucketWidth, counters);
   } else boost_add(rows.count, rows.start, <f32>(g.rate * leaf.value), g.outputs, g.firstOutput + leaf.tree, g.scores);
   return rows.count;
 }
@@ -88,12 +88,12 @@ export function sumCounters(g: Grower, leaf: i32): i32 {
   return g.counters * g.shards;
 }
 
-/** The bucket that is nearest to the quantile. The counters add up hessians, whose sum fits into 32 bits. */
+/** The bucket that is nearest to the quantile. The counters add up hessians. */
 function findBucket(counters: usize, quantile: f64): i32 {
   let total: f64 = 0, before: f64 = 0;
-  for (let i = 0; i < COUNTERS; i++) total += <u32>getItem(counters, 2 * i);
+  for (let i = 0; i < COUNTERS; i++) total += <f64>load<i64>(counters + (<usize>i << 3));
   for (let i = 0; i < COUNTERS; i++) {
-    before += <u32>getItem(counters, 2 * i);
+    before += <f64>load<i64>(counters + (<usize>i << 3));
     if (before > 0 && before >= quantile * total) return min(max(i - 1, 0), 255);
   }
   return 0;

@@ -73,7 +73,7 @@ export function preferFewerRows(g: Grower): void {
 /** True if a fill task lists its own rows, which saves a barrier. It can if no other task reads them. */
 @inline
 export function fillListsRows(g: Grower): bool {
-  return g.slices == 1 && g.shards > 1;
+  return g.slices == 1 && g.shards > 1 && g.workers > 1;
 }
 
 function locateCopy(g: Grower, fill: i32, copy: i32): usize {
@@ -102,20 +102,20 @@ export function fillChunk(g: Grower, worker: Worker): f64 {
     if (fillListsRows(g)) for (let shard = worker.shard; shard < lastShard; shard++) work += listRows(g, worker, shard, fill);
     if (!isDense) memory.fill(cells, 0, bytes);
     // For sparse rows, the scratch memory accumulates the total of the gradients.
-    store<i64>(scratch, 0);
+    v128.store(scratch, i64x2.splat(0));
   }
   const segment = segmentAt(g, worker.shard, fill.node), count = min(CHUNK, segment.count - worker.rowsDone);
   const rows = segment.start + (<usize>worker.rowsDone << 2), gradients = gradientsOf(g, nodeAt(g, fill.node));
-  if (isDense) boost_fill(count, rows, gradients, last - first, g.rows, g.width, locateBins(g, first), g.paddedCells, worker.padded, scratch);
-  else sparse_fill(count, rows, gradients, sparse.starts, sparse.entries, first, last, g.offsets, cells, scratch);
+  if (isDense) boost_fill(count, rows, gradients, last - first, g.rows, g.width, locateBins(g, first), g.paddedCells, worker.padded, scratch, g.cellBytes);
+  else sparse_fill(count, rows, gradients, sparse.starts, sparse.entries, first, last, g.offsets, cells, scratch, g.cellBytes);
   work += <f64>count * (isDense ? last - first : 1 + getItem(sparse.starts, g.rows) / max(g.rows, 1));
   worker.rowsDone += count;
   if (worker.rowsDone < segment.count) return work;
   worker.rowsDone = 0;
   if (++worker.shard < lastShard) return work;
   const offsets = g.offsets + (<usize>first << 2);
-  if (isDense) boost_pack(last - first, offsets, g.paddedCells, worker.padded, cells);
-  else sparse_rest(last - first, offsets, sparse.zeroBins + <usize>first, cells, scratch);
+  if (isDense) boost_pack(last - first, offsets, g.paddedCells, worker.padded, cells, g.cellBytes);
+  else sparse_rest(last - first, offsets, sparse.zeroBins + <usize>first, cells, scratch, g.cellBytes);
   worker.isFilling = 0;
   return work + <f64>(bytes >> 3);
 }

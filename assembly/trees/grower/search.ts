@@ -76,9 +76,9 @@ function routeUnseen(g: Grower, split: Split, cells: usize): void {
   const isLeftHeavier = 2 * split.leftH > split.H;
   if (split.missingLeft == UNKNOWN) split.missingLeft = i32(isLeftHeavier);
   if (split.column < g.features || !isLeftHeavier) return;
-  const end = cells + columnOffset(g, split.column + 1) - 8, set = setOf(split);
-  for (let at = cells + columnOffset(g, split.column), bin = 0; at < end; at += 8, bin++) {
-    if (load<i64>(at) == 0) setItem(set, bin >> 5, getItem(set, bin >> 5) | 1 << (bin & 31));
+  const end = cells + columnOffset(g, split.column + 1) - g.cellBytes, set = setOf(split);
+  for (let at = cells + columnOffset(g, split.column), bin = 0; at < end; at += g.cellBytes, bin++) {
+    if ((load<i64>(at) | load<i64>(at + g.cellBytes - 8)) == 0) setItem(set, bin >> 5, getItem(set, bin >> 5) | 1 << (bin & 31));
   }
 }
 
@@ -110,7 +110,7 @@ function searchNode(g: Grower, job: usize, node: Node, first: i32, last: i32, to
   find.sureHessian = g.sureHessian;
   find.minRows = g.minRows;
   find.rowMask = g.rowMask;
-  const score = boost_find(count, columns, g.kinds, g.signs, g.offsets, cells, g.minGain, g.smoothing, job, job + WORK);
+  const score = boost_find(count, columns, g.kinds, g.signs, g.offsets, cells, g.minGain, g.smoothing, job, job + WORK, g.cellBytes);
   copySplit(to, job + RESULTS);
   // Without a split, the candidate still has the node's sums.
   split.score = split.column < 0 ? -f64.MAX_VALUE : score;

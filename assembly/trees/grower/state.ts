@@ -41,10 +41,11 @@ export class Grower {
   blockRows: SparseRows;
   kinds: usize;
   cuts: usize;
-  directory: usize;
+  labels: usize;
   // The layout of histograms: ../histograms.ts.
   offsets: usize;
   paddedCells: i32;
+  cellBytes: usize;
 
   // For each output: the rows' gradients and scores, the score before the first tree (0: none), and the finished tree.
   outputs: i32;

@@ -1,6 +1,6 @@
 // Bins each value into a byte; trees are grown on these bins. Every host bins its own rows, and numbers them from 0.
 //
-//   index   builds the row index and the row weights
+//   label   copies the labels into one array, and computes the row weights
 //   cut     per column: cuts at quantiles of a sample of all hosts' rows (cuts.ts)
 //   fill    per row: a byte for each value               layout: assembly/trees/bins.ts
 //
@@ -8,19 +8,19 @@
 // mostly zeros are stored as lists of their nonzero entries: assembly/trees/sparse.ts.
 import { sumBy } from '../../base/lists.ts';
 import { defaultPartitionCount } from '../../base/world.ts';
-import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
-import { visitRows } from '../../engine/dataset/rows/blocks.ts';
+import type { Samples } from '../../engine/dataset/dataset.ts';
+import type { Arena } from '../../engine/memory/arena.ts';
 import type { Setup } from '../../engine/program/program.ts';
 import type { Session } from '../core/model.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../core/train/size-estimate.ts';
 import { run, runLocal } from '../core/train/run.ts';
-import { writeRowIndex } from '../../engine/dataset/rows/row-index.ts';
+import { copyLabels } from '../core/prepare/read-labels.ts';
 import { BINS_WORK_BYTES } from '../../engine/memory/bindings/trees/bins.ts';
 import { getResamplingWeights, resampleShards } from '../resample.ts';
 import { countLocalRows, localSamples, storageCode } from '../core/parallel/rows.ts';
-import { callKernel, f32, toAddresses, u32, u8 } from '../core/solver/buffers.ts';
+import { callKernel, i32, toAddresses, u32, u8 } from '../core/solver/buffers.ts';
 import { Solver, type SolverSetup } from '../core/solver/solver.ts';
-import { countSampledRows, cutBuffers, cutPhases, getRowReader } from './cuts.ts';
+import { countSampledRows, cutBuffers, cutPhases, getRowVisitor } from './cuts.ts';
 import type { CutOptions, Resampled } from './cuts.ts';
 import { locateWorker, splitOnHost } from './shards.ts';
 
@@ -29,8 +29,8 @@ type BinOptions = CutOptions & {
   readonly width: number;
   /** Address of the class weights (f32), or 0 if all are 1. */
   readonly classWeights: number;
-  /** Address of the row weights, or 0 if all are 1. */
-  readonly rowWeights: number;
+  /** Address of the row weights (f32), which are multiplied by the class weights in place; 0 if there are neither. */
+  readonly weights: number;
   /** True to store the binned rows as lists of entries. */
   readonly sparse: boolean;
   /** Levels of all trees together, each of which reads a bin of every row; by default many. */
@@ -45,7 +45,7 @@ const solver = new Solver({
     const nonzeros = sumBy(blocks, (block) => block.nonzeros);
     const { width, sparse } = setup.options;
     return {
-      weights: f32(rows),
+      labels: i32(rows),
       ...cutBuffers(setup),
       // Kernels read 8 bytes at a time.
       bins: u8(sparse ? 0 : Math.ceil(columns / width) * width * rows + 16),
@@ -59,33 +59,31 @@ const solver = new Solver({
 });
 type Context = typeof solver.DirectWorker;
 
-/** A spilled block reduced to its labels: its values are in a file. */
-const stripValues = (block: SampleBlock): SampleBlock => ({ ...block, x: 0, index: 0, value: 0 });
+/** A binned row's weight. */
+export const readWeight = ({ f32 }: Arena, weights: number, row: number): number =>
+  weights === 0 ? 1 : f32[weights / 4 + row]!;
 
-function indexRows(ctx: Context): void {
-  const { buffers, kernels, options } = ctx;
+function labelRows(ctx: Context): void {
   const data = localSamples(ctx.data);
   const { first, last } = splitOnHost(ctx, data.rows);
-  const at = buffers.directory.byteOffset + first * 16;
-  if (data.spill === undefined) getRowReader(ctx).open({ first, last });
-  else writeRowIndex(ctx, { ...data, blocks: data.blocks.map(stripValues) }, { first, last }, at);
-  const { classWeights, rowWeights } = options;
-  const weightsAddress = rowWeights === 0 ? 0 : rowWeights + first * 4;
-  kernels.trees_weights(
-    last - first,
-    at,
-    classWeights,
-    weightsAddress,
-    buffers.weights.byteOffset + first * 4,
-  );
+  const labels = ctx.buffers.labels.byteOffset + first * 4;
+  copyLabels(ctx.arena, data, { first, last, to: labels });
+  const { classWeights, weights } = ctx.options;
+  if (weights !== 0)
+    ctx.kernels.trees_weights(last - first, labels, classWeights, weights + first * 4);
 }
 
 /** For sparse rows: finds where each row's entries begin, and each column's bin of 0. */
 function openEntries(ctx: Context): void {
   if (locateWorker(ctx).index > 0) return;
-  const { rows, columns } = localSamples(ctx.data);
-  const { directory, starts, kinds, cuts, usual } = toAddresses(ctx.buffers);
-  ctx.kernels.sparse_open(rows, directory, starts, columns, kinds, cuts, usual);
+  const { starts, kinds, cuts, usual } = toAddresses(ctx.buffers);
+  ctx.buffers.starts[0] = 0;
+  let at = starts;
+  for (const { rows, rowStart } of ctx.data.blocks) {
+    ctx.kernels.sparse_starts(rows, rowStart, at);
+    at += 4 * rows;
+  }
+  ctx.kernels.sparse_zero_bins(ctx.data.columns, kinds, cuts, usual);
 }
 
 /** Sizes of a host's bins, in bytes, between which they get a copy that is stored column by column. */
@@ -108,69 +106,63 @@ function fillBins(ctx: Context): void {
   const data = localSamples(ctx.data);
   const { kinds, cuts, bins, columnBins, starts, entries } = toAddresses(ctx.buffers);
   const [work, isCopied] = [ctx.work.byteOffset, hasColumnCopy(ctx)];
-  visitRows(
-    getRowReader(ctx),
-    splitOnHost(ctx, data.rows),
-    ({ first: row, last: end, directory }) => {
-      ctx.poll();
-      if (options.sparse) {
-        kernels.sparse_bins(
-          end - row,
-          directory,
-          data.scale,
-          kinds,
-          cuts,
-          starts + row * 4,
-          entries,
-        );
-        return;
-      }
-      callKernel(ctx, 'trees_bins', {
-        storage: storageCode[data.storage],
-        count: end - row,
-        directory,
-        d: data.columns,
-        scale: data.scale,
-        kinds,
-        cuts,
-        n: data.rows,
-        first: row,
-        width: options.width,
-        bins,
-        work,
-      });
-      if (!isCopied) return;
-      kernels.trees_transpose(
-        end - row,
-        data.columns,
-        data.rows,
-        row,
-        options.width,
-        bins,
-        columnBins,
-      );
-    },
-  );
+  getRowVisitor(ctx)(splitOnHost(ctx, data.rows), ({ first: row, last: end, directory }) => {
+    if (options.sparse) {
+      kernels.sparse_bins(end - row, directory, data.scale, kinds, cuts, starts + row * 4, entries);
+      return;
+    }
+    callKernel(ctx, 'trees_bins', {
+      storage: storageCode[data.storage],
+      count: end - row,
+      directory,
+      d: data.columns,
+      scale: data.scale,
+      kinds,
+      cuts,
+      n: data.rows,
+      first: row,
+      width: options.width,
+      bins,
+      work,
+    });
+    if (!isCopied) return;
+    kernels.trees_transpose(
+      end - row,
+      data.columns,
+      data.rows,
+      row,
+      options.width,
+      bins,
+      columnBins,
+    );
+  });
 }
 
-export const treesBins = solver.workerProgram(indexRows, ...cutPhases, (ctx) => {
+export const treesBins = solver.workerProgram(labelRows, ...cutPhases, (ctx) => {
   if (!ctx.options.sparse) return fillBins(ctx);
   openEntries(ctx);
   // A barrier: all workers need the rows' starts.
   ctx.afterCollectives(() => fillBins(ctx));
 });
 
+type WeightOptions = Partial<Record<'sampleWeight' | 'classWeight' | 'scalePosWeight', unknown>>;
+
+const hasWeights = ({ sampleWeight, classWeight = 'none', scalePosWeight = 1 }: WeightOptions) =>
+  sampleWeight !== undefined || classWeight !== 'none' || scalePosWeight !== 1;
+
 /** Bytes of the binned rows, computed from the sizes of the data. */
 export const binnedBytes = (
   estimate: SizeEstimate,
   layout: Pick<BinOptions, 'width' | 'sparse'>,
+  options: WeightOptions,
 ): number =>
+  (hasWeights(options) ? 4 * countLocalRows(estimate.data) : 0) +
   estimateBufferBytes(treesBins, estimate, {
     options: {
       ...layout,
       categories: [],
       classWeights: 0,
-      rowWeights: 0,
+      weights: 0,
       trainingRows: estimate.data.rows,
     } satisfies BinOptions,
     partitions: 1,
@@ -214,8 +206,10 @@ export async function binRows(session: Session, data: Samples, binOptions: BinOp
     columnBins: hasColumnCopy(request) ? at.columnBins : 0,
     kinds: at.kinds,
     cuts: at.cuts,
-    directory: at.directory,
-    weights: at.weights,
+    /** i32 classes, or f32 numbers. */
+    labels: at.labels,
+    /** f32, or 0 if all are 1. */
+    weights: options.weights,
     /** The binned rows as lists of entries, in place of `bins`: assembly/trees/sparse.ts. */
     sparse: options.sparse
       ? { starts: at.starts, entries: at.entries, usual: at.usual }

@@ -9,7 +9,7 @@
 import type { Range } from '../../base/ranges.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { createRowReader } from '../../engine/dataset/rows/blocks.ts';
+import { createRowVisitor } from '../../engine/dataset/rows/blocks.ts';
 import { leasedRows } from '../../engine/dataset/rows/file-blocks.ts';
 import { cutsWorkBytes } from '../../engine/memory/bindings/trees/bins.ts';
 import type { PushContext } from '../../engine/program/program.ts';
@@ -63,7 +63,6 @@ const countSample = ({ data, options }: Context): number =>
 export function cutBuffers({ data, hosts }: SolverSetup<CutOptions>) {
   const { columns } = data;
   return {
-    directory: i32(4 * countLocalRows(data)),
     kinds: i32(columns),
     cuts: f32(columns * cutCells),
     // For each column: the number of values in this host's rows, and the end of those in `values`.
@@ -75,12 +74,9 @@ export function cutBuffers({ data, hosts }: SolverSetup<CutOptions>) {
   };
 }
 
-/** Reads this host's rows, numbered from 0, once `directory` has their index. */
-export const getRowReader = defineState((ctx: Context) =>
-  createRowReader(ctx, localSamples(ctx.data), {
-    directory: ctx.buffers.directory.byteOffset,
-    grain: Math.min(chunkRows, leasedRows(ctx.data, 64)),
-  }),
+/** Visits this host's rows, numbered from 0. */
+export const getRowVisitor = defineState((ctx: Context) =>
+  createRowVisitor(ctx, localSamples(ctx.data), Math.min(chunkRows, leasedRows(ctx.data, 64))),
 );
 
 type SampleVisitor = (range: Range, directory: number) => void;
@@ -92,41 +88,40 @@ function countLocalTrainingRows(ctx: Context): number {
 }
 
 /** The index into the sample of the first sampled row from this host's `row` on. */
-const toSampleIndex = (ctx: Context, row: number): number =>
-  Math.ceil(((ctx.data.first + row) * countSample(ctx)) / ctx.options.trainingRows);
+function toSampleIndex(ctx: Context, row: number): number {
+  // The product can exceed 2^53.
+  const rows = BigInt(Math.max(1, ctx.options.trainingRows));
+  return Number((BigInt(ctx.data.first + row) * BigInt(countSample(ctx)) + rows - 1n) / rows);
+}
 
 const countLocalSample = (ctx: Context): number =>
   toSampleIndex(ctx, countLocalTrainingRows(ctx)) - toSampleIndex(ctx, 0);
 
 /** Passes the sampled ones of this host's `rows` to `visit`, as ranges of indices into the sample. */
 function forEachSampled(ctx: Context, rows: Range, visit: SampleVisitor): void {
-  const data = ctx.data;
-  const source = getRowReader(ctx).blocks(rows);
-  for (let i = 0; i < source.count; i++) {
-    const block = source.lease(i);
-    const last = toSampleIndex(ctx, block.last);
-    for (let first = toSampleIndex(ctx, block.first); first < last; first += chunkRows) {
-      ctx.poll();
-      // Shift the block's row index, so that kernels can address it by global row number.
-      const directory = block.directory - (data.first + block.first) * 16;
-      visit({ first, last: Math.min(last, first + chunkRows) }, directory);
-    }
-    source.release(i);
-  }
+  getRowVisitor(ctx)(rows, ({ first, last, directory }) => {
+    const sampled = { first: toSampleIndex(ctx, first), last: toSampleIndex(ctx, last) };
+    // Shift the row index, so that kernels can address it by global row number, modulo 2^32.
+    visit(sampled, (directory - (ctx.data.first + first) * 16) >>> 0);
+  });
 }
 
-/** Like `forEachSampled`, for resampled rows. They are never spilled. */
+/** Like `forEachSampled`, for resampled rows. */
 function forEachResampled(ctx: Context, { at, localCount }: Resampled, visit: SampleVisitor): void {
   const { i32: cells, allocate } = ctx.arena;
-  const [rowIndex, chunk] = [ctx.buffers.directory.byteOffset / 4, allocate(chunkRows * 16)];
-  for (let first = 0; first < localCount; first += chunkRows) {
-    ctx.poll();
-    const rows = cells.subarray(at / 4 + first, at / 4 + Math.min(localCount, first + chunkRows));
-    rows.forEach((row, i) =>
-      cells.copyWithin(chunk / 4 + 4 * i, rowIndex + 4 * row, rowIndex + 4 * row + 4),
-    );
-    visit({ first: 0, last: rows.length }, chunk);
-  }
+  const [rows, chunk] = [cells.subarray(at / 4, at / 4 + localCount), allocate(chunkRows * 16)];
+  let next = 0;
+  getRowVisitor(ctx)({ first: 0, last: countLocalTrainingRows(ctx) }, (block) => {
+    const hasNext = () => next < localCount && rows[next]! < block.last;
+    while (hasNext()) {
+      let count = 0;
+      for (; count < chunkRows && hasNext(); count++) {
+        const entry = block.directory / 4 + 4 * (rows[next++]! - block.first);
+        cells.copyWithin(chunk / 4 + 4 * count, entry, entry + 4);
+      }
+      visit({ first: 0, last: count }, chunk);
+    }
+  });
 }
 
 /** Appends the values of the worker's share of all columns at the cursors `ends`. If `values` is 0, only counts them. */

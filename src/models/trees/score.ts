@@ -2,8 +2,6 @@
 // host scores its own rows.
 import type { Range } from '../../base/ranges.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
-import { rowIndexBytes } from '../../engine/dataset/rows/blocks.ts';
-import { writeRowIndex } from '../../engine/dataset/rows/row-index.ts';
 import type { Setup } from '../../engine/program/program.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
 import { rank_score } from '../../engine/memory/bindings/trees/rank.ts';
@@ -12,6 +10,7 @@ import { scoreWorkBytes } from '../../engine/memory/bindings/trees/walk.ts';
 import { predictFromScores, scoringBuffers } from '../core/evaluate/scoring.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
+import { copyLabels } from '../core/prepare/read-labels.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
 import { countEntries, runLocal } from '../core/train/run.ts';
 import { countLocalRows, storageCode } from '../core/parallel/rows.ts';
@@ -27,7 +26,7 @@ import { type TreesMetadata } from './stored.ts';
 import { createRowExtender, extendShape, type RowEncodings } from './target-encoding/rows.ts';
 import { locateEncodings } from './target-encoding/tensor.ts';
 import { linkCode } from '../core/predict/link-functions.ts';
-import { callKernel, f32, u8, viewSums } from '../core/solver/buffers.ts';
+import { callKernel, f32, viewSums } from '../core/solver/buffers.ts';
 import { defineState, Solver, type SolverSetup } from '../core/solver/solver.ts';
 
 type ScoreOptions = Pick<TreesMetadata, 'link' | 'offset' | 'outputs'> &
@@ -86,8 +85,8 @@ const solver = new Solver({
   buffers: ({ data, options: { K, groups }, partitions }) => ({
     ...compiledBuffers,
     ...scoringBuffers(data.rows, K, partitions),
-    // A group may span several chunks, so a ranking is evaluated with an index of all rows.
-    directory: u8(groups === undefined ? 0 : rowIndexBytes(data)),
+    // A group may span several chunks, so a ranking is evaluated with the labels of all rows.
+    labels: f32(groups === undefined ? 0 : data.rows),
   }),
   perRow: ({ options }) => ({ scores: f32(options.outputs + 1) }),
   chunkRows: ({ options }) => options.chunkRows,
@@ -142,9 +141,9 @@ function scoreGroups(ctx: Worker, range: Range, sums: number): void {
   const { arena, buffers, data, options } = ctx;
   const groups = options.groups!;
   const { starts, top, ties } = groups;
-  const [directory, scores] = [buffers.directory.byteOffset, buffers.scores.byteOffset];
+  const [labels, scores] = [buffers.labels.byteOffset, buffers.scores.byteOffset];
   const { work } = getState(ctx);
-  writeRowIndex(ctx, data, range, directory + 16 * range.first);
+  copyLabels(arena, data, { ...range, to: labels + 4 * range.first });
   const { first, last } = partitionGroups(arena, groups, range);
   for (let group = first; group < last; group++) {
     ctx.poll();
@@ -154,7 +153,7 @@ function scoreGroups(ctx: Worker, range: Range, sums: number): void {
       starts,
       top,
       ties,
-      directory,
+      labels,
       scores,
       stride: 8,
       sums,

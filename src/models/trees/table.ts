@@ -10,6 +10,7 @@ import { MAX_CODES, type FeatureColumn } from '../../engine/dataset/schema.ts';
 import { tensorAddress } from '../core/warm-start/warm-start-checks.ts';
 import type { Session, TrainedModel } from '../core/model.ts';
 import { scanHosts } from '../core/parallel/host-scan.ts';
+import { countLocalRows } from '../core/parallel/rows.ts';
 import { balancedWeights, storeFloats } from '../core/prepare/row-columns.ts';
 import { countWeights } from '../core/prepare/sample-weights.ts';
 import { binRows } from './bins.ts';
@@ -108,14 +109,29 @@ async function writeClassWeights(
   return storeFloats(session.host.arena, weights);
 }
 
+/** Addresses of the weights of the rows and of the classes. Rows that all weigh 1 take no memory. */
+async function writeWeights(
+  session: Session,
+  data: Samples,
+  { weigh, ...byClass }: Pick<TableOptions, 'weigh' | 'classWeight' | 'scalePosWeight'>,
+) {
+  const [{ arena }, rows] = [session.host, countLocalRows(data)];
+  const allocate = () => new Float32Array(arena.f32.buffer, arena.allocate(4 * rows + 16), rows);
+  const counts = countWeights(arena, data);
+  const given = counts && allocate();
+  given?.set(counts!);
+  const classWeights = await writeClassWeights(session, data, byClass, given);
+  if (weigh) given?.set(weigh(given));
+  const weights = given ?? (classWeights === 0 ? undefined : allocate().fill(1));
+  return { classWeights, weights: weights?.byteOffset ?? 0 };
+}
+
 /** Bins this host's rows. All hosts must call it. */
 export async function buildBinnedTable(
   session: Session,
   data: Samples,
-  { width, sparse, levels, heldFrom, weigh = (weights) => weights, ...byClass }: TableOptions,
+  { width, sparse, levels, heldFrom, ...weighting }: TableOptions,
 ) {
-  const counts = countWeights(session.host.arena, data);
-  const rowWeights = counts && Float32Array.from(counts);
   const features = data.schema?.features ?? [];
   const choices = await collective(session.world, 'sparse', (comm) => comm.allGather(sparse));
   const binned = await binRows(session, data, {
@@ -126,14 +142,13 @@ export async function buildBinnedTable(
       ? { ignoresGaps: true }
       : { timeColumns: features.filter(isTime).map(({ to }) => to) }),
     trainingRows: heldFrom ?? data.rows,
-    rowWeights: rowWeights === undefined ? 0 : storeFloats(session.host.arena, weigh(rowWeights)),
     // The bins of a column with more categories are rewritten by target-encoding/encoder.ts.
     categories: features.flatMap((feature) =>
       feature.kind === 'code'
         ? [[feature.to, Math.min(MAX_CODES, feature.categories.length)] as const]
         : [],
     ),
-    classWeights: await writeClassWeights(session, data, byClass, rowWeights),
+    ...(await writeWeights(session, data, weighting)),
   });
   return { binned, columns: listSplittableColumns(session, binned.kinds, data) };
 }

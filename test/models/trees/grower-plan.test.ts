@@ -34,7 +34,14 @@ function measure({ rows, columns, ...shape }: typeof tall, workers: number, free
   const ctx = {
     arena: { allocate, clear() {}, i32: cells, u32: cells, f64: cells },
     data: { rows, columns, blocks: [{ rows }] },
-    options: { ...shape, offsets, columns: upTo(columns), paddedCells: 256, signs: [] },
+    options: {
+      ...shape,
+      offsets,
+      columns: upTo(columns),
+      paddedCells: 256,
+      cellBytes: 8,
+      signs: [],
+    },
     hosts: [{ first: 0, last: workers }],
     buffers: { gradients: cells, scores: cells, order: cells, grown: cells },
   } as unknown as GroupContext;
@@ -62,6 +69,11 @@ test('boosting: a full host adds almost no memory for more workers', () => {
     const added = measure(table, 64, 0).bytes - measure(table, 1, 0).bytes;
     assert.ok(added < (64 * MiB) / 4, `${added / MiB} MiB`);
   }
+});
+
+test('boosting: the scratch memory does not grow with the rows', () => {
+  for (const workers of [1, 4])
+    assert.ok(measure(tall, workers, 0).bytes + 5 * tall.rows < 16 * MiB);
 });
 
 test.run();

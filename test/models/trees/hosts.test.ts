@@ -204,9 +204,9 @@ test('boosting: four hosts hold four times the rows, and traffic does not grow w
     many.shares.map(({ rows }) => rows),
     [7500, 7500, 7500, 7500],
   );
-  // A row has an index entry, a weight, 4 bins, a score, a gradient with its hessian, and a place in the order.
+  // A row has a label, 4 bins, a score, a gradient with its hessian, and a place in the order.
   const added = many.shares.map(({ bytes }, rank) => bytes - few.shares[rank]!.bytes);
-  assert.equal(added, new Array(4).fill(5000 * (16 + 4 + 4 + 4 + 8 + 4)));
+  assert.equal(added, new Array(4).fill(5000 * (4 + 4 + 4 + 8 + 4)));
   // One clock registers the scores, and one sums the classes. A tree takes one, and so does the last evaluation.
   assert.is(many.run.clocks, 2 + 3 + 1);
   assert.ok(many.run.bytesSent < 1.05 * few.run.bytesSent, `${many.run.bytesSent} bytes`);

@@ -1,7 +1,9 @@
 // Copies the labels of a data set out of its blocks.
 import { concatArrays } from '../../../base/concat.ts';
+import type { Range } from '../../../base/ranges.ts';
 import { readExactLabels } from '../../../data/exact-labels.ts';
-import type { Dataset } from '../../../engine/dataset/dataset.ts';
+import type { Dataset, Samples } from '../../../engine/dataset/dataset.ts';
+import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 
 /** The labels of this host's rows: class indices, or regression targets. */
@@ -16,6 +18,19 @@ export function readLabels(arena: Arena, data: Dataset): Int32Array | Float32Arr
   return isNumber
     ? concatArrays(blocks as Float32Array[], Float32Array)
     : concatArrays(blocks as Int32Array[], Int32Array);
+}
+
+/** Copies the labels of some rows of this host to the address `to`. */
+export function copyLabels(
+  arena: Arena,
+  data: Samples,
+  range: Range & { readonly to: number },
+): void {
+  let { to } = range;
+  for (const { target, rows } of sliceSamples(arena, data, range)) {
+    arena.copy(to, target, 4 * rows);
+    to += 4 * rows;
+  }
 }
 
 /** Class indices, or numbers. */

@@ -19,7 +19,10 @@ export function addBlockOptions(
   const features = options.offsets.length - 1;
   const featureKinds = arena.i32.subarray(options.kinds / 4, options.kinds / 4 + features);
   const kinds = allocateIntegers(arena, [...featureKinds, ...binCounts.map((bins) => -bins)]);
-  const { offsets, offsetsAt } = createHistogramLayout(arena, kinds, features + encodings.length);
+  const { offsets, offsetsAt } = createHistogramLayout(arena, kinds, {
+    columns: features + encodings.length,
+    cellBytes: options.cellBytes,
+  });
   const extend = (columns: readonly number[]) => [
     ...columns,
     ...encodings.flatMap(({ column }, j) => (columns.includes(column) ? [features + j] : [])),

@@ -87,6 +87,8 @@ const [denseSeekNs, sparseSeekNs, copyNs] = [3, 20, 1.5];
 /** Copies beyond those that keep all workers busy may cost this share of the time. They leave tasks to steal. */
 const extraCopyShare = 0.02;
 const minShardRows = 1024;
+/** Rows for which a host's workers together have scratch memory. */
+export const maxScratchRows = 2 ** 21;
 
 /**
  * Divides the filling of histograms among a host's workers: by rows, which takes `copies` of each histogram, and by
@@ -105,9 +107,13 @@ export function planTasks(
   const shardBytes = 8 * (trees * maxNodes + counters);
   // Every worker has scratch memory for a shard's rows, so up to this number more shards save memory.
   const smallest = Math.ceil(Math.sqrt((5 * rows * workers) / shardBytes));
+  const wanted = Math.max(
+    workers,
+    Math.min(smallest, Math.ceil((rows * workers) / maxScratchRows)),
+  );
   const maxShards = Math.max(
     countFitting(shardBytes, rows / minShardRows),
-    Math.min(workers, smallest),
+    Math.min(wanted, smallest),
   );
   const maxCopies = countFitting(maxFills * bytes, maxShards);
   const workNs = (fillNs(input) * rows) / (input.data as Samples).rows;
@@ -126,6 +132,6 @@ export function planTasks(
   }
   const cheap = workers === 1 ? 1 : Math.min(maxCopies, (extraCopyShare * workNs) / perCopyNs);
   const copies = best.copies * Math.max(1, Math.floor(cheap / best.copies));
-  const shards = copies * Math.min(Math.ceil(workers / copies), Math.floor(maxShards / copies));
+  const shards = copies * Math.min(Math.ceil(wanted / copies), Math.floor(maxShards / copies));
   return { copies, shards, sliceColumns: sliceColumns(input, best.parts) };
 }

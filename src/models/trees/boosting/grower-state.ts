@@ -28,7 +28,7 @@ type Fields = FieldValues<typeof Grower>;
 
 function describeRows(ctx: GroupContext): Fields {
   const { arena, options, buffers } = ctx;
-  const { width, bins, columnBins, kinds, cuts, directory, paddedCells, outputs } = options;
+  const { width, bins, columnBins, kinds, cuts, labels, paddedCells, outputs } = options;
   const storeSparse = (rows: SparseBins | undefined) => {
     if (rows === undefined) return 0;
     const { starts, entries, usual: zeroBins } = rows;
@@ -46,9 +46,10 @@ function describeRows(ctx: GroupContext): Fields {
     blockRows: storeSparse(options.blockRows),
     kinds,
     cuts,
-    directory,
+    labels,
     offsets: options.offsetsAt,
     paddedCells,
+    cellBytes: options.cellBytes,
     outputs,
     gradients: buffers.gradients.byteOffset,
     scores: buffers.scores.byteOffset,
@@ -96,7 +97,7 @@ function allocateWorkers({ arena, data, options }: GroupContext, { workers, shar
   const states = allocateCleared(arena, workers * WORKER_BYTES);
   for (let worker = 0; worker < workers; worker++) {
     const scratch = arena.allocate(Math.max(FILL_WORK_BYTES, 5 * shardRows, filterBytes));
-    const padded = allocateCleared(arena, options.width * options.paddedCells * 8);
+    const padded = allocateCleared(arena, options.width * options.paddedCells * options.cellBytes);
     viewStruct(arena, Worker, states + worker * WORKER_BYTES).set({ scratch, padded });
   }
   return states;

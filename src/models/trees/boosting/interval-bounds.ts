@@ -7,6 +7,7 @@ import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { sides, boundTensorName, type IntervalBound, type Interval } from '../interval.ts';
 import { predictNumbers } from '../score.ts';
+import { readWeight } from '../bins.ts';
 import { gatherLabelSample, resampleLabels } from './labels.ts';
 import { quantileLoss } from './loss.ts';
 import type { BoostOptions } from './worker-group.ts';
@@ -56,7 +57,7 @@ async function conformalWidth(
     await gather((row) =>
       Math.max(predicted[0]![row]! - labels[row]!, labels[row]! - predicted[1]![row]!),
     ),
-    await gather((row) => arena.f32[options.weights / 4 + row]!),
+    await gather((row) => readWeight(arena, options.weights, row)),
   );
   return scores.at(Math.ceil((percent / 100) * (scores.count + 1)) - 1) || 0;
 }
@@ -77,7 +78,7 @@ export async function trainIntervalBounds(
     offset: 0,
     exposure: 1,
   };
-  const shard = await resampleLabels(session, request.data, options.weights);
+  const shard = await resampleLabels(session, request.data, options);
   const labels = await gatherLabelSample(session.world, shard);
   const bounds: BoundModel[] = [];
   for (const [i, quantile] of [outside, 1 - outside].entries()) {

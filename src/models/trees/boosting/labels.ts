@@ -6,32 +6,36 @@ import type { Session } from '../../core/model.ts';
 import { concatHosts, scanHosts } from '../../core/parallel/host-scan.ts';
 import { sampleRowsMax } from '../../core/options/regression-loss.ts';
 import { getResamplingWeights, limitResample, resampleShards } from '../../resample.ts';
-import { readLabels } from '../../core/prepare/read-labels.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
+import type { BinnedRows } from '../bins.ts';
 
 /** This host's part of `count` labels. `first`: the index of its first one. */
 export type LabelShard = Readonly<Record<'first' | 'count', number>> & {
   readonly labels: Float32Array;
 };
 
-/** Numeric labels of the rows, repeated by their weights. `weights`: address of the row weights, f32. */
+/** `filter` would collect the labels as boxed numbers first, and stall the event loop. */
+function dropWeightless(labels: Float32Array, weights: Float32Array): Float32Array {
+  const kept = new Float32Array(labels.length);
+  let length = 0;
+  for (let row = 0; row < labels.length; row++)
+    if (weights[row]! > 0) kept[length++] = labels[row]!;
+  return kept.subarray(0, length);
+}
+
+/** Numeric labels of the rows, repeated by their weights. */
 export async function resampleLabels(
   { host: { arena }, world }: Session,
   data: Samples,
-  weights: number,
+  { labels: at, weights }: BinnedRows,
 ): Promise<LabelShard> {
-  const all = readLabels(arena, data) as Float32Array;
+  const all = arena.f32.subarray(at / 4, at / 4 + countLocalRows(data));
   const counts = getResamplingWeights(arena, data);
   if (counts !== undefined) {
     const { rows, first, count } = await resampleShards(world, counts, () => limitResample(data));
     return { labels: Float32Array.from(rows, (row) => all[row]!), first, count };
   }
-  // `filter` would collect the labels as boxed numbers first, and stall the event loop.
-  const { f32 } = arena;
-  const kept = new Float32Array(all.length);
-  let length = 0;
-  for (let row = 0; row < all.length; row++)
-    if (f32[weights / 4 + row]! > 0) kept[length++] = all[row]!;
-  const labels = kept.subarray(0, length);
+  const labels = weights === 0 ? all : dropWeightless(all, arena.f32.subarray(weights / 4));
   const { before, total } = await scanHosts(world, 1, (sums) => (sums[0]! += labels.length));
   return { labels, first: before[0]!, count: total[0]! };
 }

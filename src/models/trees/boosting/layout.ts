@@ -8,24 +8,26 @@ export type HistogramLayout = {
   readonly offsetsAt: number;
   /** Cells per column of a padded histogram. */
   readonly paddedCells: number;
+  /** See assembly/trees/cells.ts. */
+  readonly cellBytes: number;
 };
 
 /** Gives each column a cell per bin and one for missing values. `kinds`: the address of the columns' bin counts. */
 export function createHistogramLayout(
   arena: Arena,
   kinds: number,
-  columns: number,
+  { columns, cellBytes }: Readonly<Record<'columns' | 'cellBytes', number>>,
 ): HistogramLayout {
   const offsets = [0];
   let maxCells = 2;
   for (let j = 0; j < columns; j++) {
     const cells = Math.abs(arena.i32[kinds / 4 + j]!) + 1;
-    offsets.push(offsets[j]! + 8 * cells);
+    offsets.push(offsets[j]! + cellBytes * cells);
     maxCells = Math.max(maxCells, cells);
   }
   const offsetsAt = arena.allocate(4 * offsets.length);
   arena.u32.set(offsets, offsetsAt / 4);
-  return { offsets, offsetsAt, paddedCells: 2 ** Math.ceil(Math.log2(maxCells)) };
+  return { offsets, offsetsAt, cellBytes, paddedCells: 2 ** Math.ceil(Math.log2(maxCells)) };
 }
 
 export const histogramBytes = ({ offsets }: HistogramLayout): number => offsets.at(-1)!;

@@ -36,7 +36,7 @@ export function planLeafRows(
 ): LeafRows | undefined {
   if (min === 1) return undefined;
   const rowBits = Math.ceil(Math.log2(rows + 1));
-  // Each spare bit halves the children that are passed over, and the resolution of the Hessians, which large data lacks.
+  // Each spare bit halves the children that are passed over, and the resolution of the Hessians.
   const spareBits = Math.min(5, Math.max(1, 22 - rowBits));
   return { min, bits: Math.min(rowBits, Math.ceil(Math.log2(min)) + spareBits) };
 }

@@ -14,6 +14,7 @@ import {
   type lossOptions,
 } from '../../core/options/regression-loss.ts';
 import type { OptionValues } from '../../core/options/options.ts';
+import type { BinnedRows } from '../bins.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { computeMoments, gatherLabelSample, resampleLabels } from './labels.ts';
 
@@ -121,12 +122,12 @@ function chooseDefaultLoss(
   return { kind: 'tweedie', shape: power, curvature: mean ** (2 - power) };
 }
 
-/** `weights`: see `resampleLabels`. All hosts must call this. @throws ERR_DATA for labels that the loss cannot learn from */
+/** All hosts must call this. @throws ERR_DATA for labels that the loss cannot learn from */
 export async function chooseLoss(
   session: Session,
   data: Samples,
   options: LossOptions,
-  weights: number,
+  binned: BinnedRows,
 ): Promise<Loss> {
   const { task, power, delta, quantile = 0.5 } = options;
   const { length } = data.classes;
@@ -137,7 +138,7 @@ export async function chooseLoss(
   await collective(world, 'targets', () =>
     Promise.resolve(checkTargets(host.arena, data, { loss })),
   );
-  const resample = () => resampleLabels(session, data, weights);
+  const resample = () => resampleLabels(session, data, binned);
   switch (loss) {
     case 'squared_error':
       // A log link would apply to the labels minus their offset.

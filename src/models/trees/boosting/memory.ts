@@ -5,6 +5,8 @@ import type { Session } from '../../core/model.ts';
 import { areEntriesSmaller, countLocalRows, isMostlyZeros } from '../../core/parallel/rows.ts';
 import type { SizeEstimate } from '../../core/train/size-estimate.ts';
 import { binnedBytes } from '../bins.ts';
+import { maxScratchRows } from './grower-plan.ts';
+import type { Options } from './options.ts';
 import { countOutputs } from './worker-group.ts';
 
 /** Maximum number of interleaved columns: a cache line. */
@@ -13,11 +15,17 @@ export const chooseGroupWidth = (columns: number): number =>
   Math.ceil(columns / Math.ceil(columns / widthMax));
 
 /** Bytes of a host's training, with the faster layout of the bins. */
-export function estimateBoostingBytes(estimate: SizeEstimate): number {
+export function estimateBoostingBytes(
+  estimate: SizeEstimate,
+  options: Partial<Options> = {},
+): number {
   const { data } = estimate;
+  const rows = countLocalRows(data);
   const layout = { width: chooseGroupWidth(data.columns), sparse: isMostlyZeros(data) };
-  // Besides the bins: scores, gradients and a row order for each output, and scratch memory for partitioning.
-  return binnedBytes(estimate, layout) + countLocalRows(data) * (16 * countOutputs(data) + 5);
+  // Scores, gradients and a row order for each output. An exposure is an initial score.
+  const rowBytes = 16 * countOutputs(data) + (options.exposure === undefined ? 0 : 8);
+  const scratch = 5 * Math.min(rows, maxScratchRows);
+  return binnedBytes(estimate, layout, options) + rows * rowBytes + scratch;
 }
 
 /**

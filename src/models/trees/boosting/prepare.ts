@@ -10,16 +10,17 @@ import { checkInterval } from '../../core/options/regression-loss.ts';
 import { readExposures } from '../../core/prepare/row-columns.ts';
 import { checkShape } from '../../core/warm-start/warm-start-checks.ts';
 import { arrangeRows } from '../arrange.ts';
+import type { BinnedRows } from '../bins.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
 import { createTargetEncoder } from '../target-encoding/encoder.ts';
 import { resolveInteractions, resolveMonotone } from './constraints.ts';
 import { computeInitialScores, computeMeanExposure } from './initial-scores.ts';
-import { createHistogramLayout } from './layout.ts';
 import { convertLeafRows, planLeafRows } from './leaf-rows.ts';
 import { checkLoss, inferLink, lossMetadata, chooseLoss, addLossUnit, type Loss } from './loss.ts';
 import { chooseGroupWidth, usesSparseBins } from './memory.ts';
 import type { options, Options } from './options.ts';
+import { planHistograms } from './quantization.ts';
 import { chooseGrowth, chooseLeafLimits, chooseShape, selectRamp } from './shape.ts';
 import { choosePatience, countMaxRounds, planTrials, tunesRounds } from './trials.ts';
 import { countOutputs, type BoostOptions } from './worker-group.ts';
@@ -28,12 +29,12 @@ import { countOutputs, type BoostOptions } from './worker-group.ts';
 async function resolveLoss(
   session: Session,
   data: Samples,
-  args: { readonly given: Options; readonly weights: number; readonly from?: TreesMetadata },
+  args: { readonly given: Options; readonly binned: BinnedRows; readonly from?: TreesMetadata },
 ): Promise<Loss> {
-  const { given, weights, from } = args;
+  const { given, binned, from } = args;
   // A loss that the user named for the earlier model is not inherited: it must be named again.
   const before = from?.loss ? 'sum' : from?.link;
-  const baseLoss = await chooseLoss(session, data, { ...given, link: before }, weights);
+  const baseLoss = await chooseLoss(session, data, { ...given, link: before }, binned);
   const loss = session.checkpointer?.hasRawLabels === true ? baseLoss : addLossUnit(baseLoss, data);
   const link = inferLink(loss);
   if (from === undefined || (link === 'quantile' && from.link === 'quantile')) return loss;
@@ -110,7 +111,7 @@ export async function prepareBoosting(
   const exposures =
     data.offsets === undefined ? undefined : readExposures(arena, data, data.exposureColumn!);
   const before = from && { from: from.facts };
-  const loss = await resolveLoss(session, data, { given, weights: binned.weights, ...before });
+  const loss = await resolveLoss(session, data, { given, binned, ...before });
   const facts = createFacts(data, given, loss);
   const isRobust = loss.kind === 'huber' || loss.kind === 'quantile';
   const encoding = { binned, width, seed: request.seed, from, groups, exposures, isRobust };
@@ -133,7 +134,7 @@ export async function prepareBoosting(
     stopBy,
     columns: columns.length > 0 ? columns : [0],
     ...chooseGrowth(given, columns.length),
-    ...createHistogramLayout(arena, binned.kinds, data.columns),
+    ...(await planHistograms(session, data, binned)),
     signs: resolveMonotone(data, given),
     together: resolveInteractions(data, given),
     from: await computeInitialScores(session, data, { from, exposures }),

@@ -24,9 +24,9 @@ import { addTrees, beginForest, endForest } from './forest.ts';
 import { createLocalGrower, createSharedGrower } from './grow.ts';
 import { growsLocally } from './grower-plan.ts';
 import { maxHessianCell } from './leaf-rows.ts';
-import { maxLogStep } from './loss.ts';
 import { type BoostOptions, countGrowers, roundsPerBatch } from './worker-group.ts';
 import type { GrowPhase, Phase, RoundParams } from './phases.ts';
+import { computeScales, type GradientBounds } from './quantization.ts';
 import { describeScores, registerScores } from './scores.ts';
 import { computeHoldoutMetric, evaluateHeldRows } from './stop-by.ts';
 import type { HeldRows, HoldoutReply, HoldoutWork } from './stop-by.ts';
@@ -43,13 +43,8 @@ type Ctx = BoostScheduler<StepState<Work, HoldoutReply>> & {
 type Steps<T> = ScheduleSteps<Work, HoldoutReply, T>;
 
 /** State carried from round to round, apart from the scores and the trees. */
-type State = {
-  turn: number;
-  /** Loss of the previous round. For regression it sets the scale at which gradients are quantised. */
-  loss: number;
+type State = GradientBounds & {
   objective: number;
-  /** For log-link losses: upper bounds on the sums of gradients and hessians. They set the quantisation scales. */
-  sizes: readonly [slopes: number, curves: number];
   /** True if the previous round found a split. */
   grows: boolean;
   /** The best round so far. `score` is the loss or the negated metric; `objective` is always the loss. */
@@ -60,9 +55,8 @@ type State = {
   curve?: number[];
   forest: TreeCounts;
   blocks?: BlockPlan;
-  /** Constant added to regression scores, and the total weight of all rows. */
+  /** Constant added to regression scores. */
   readonly offset: number;
-  readonly weight: number;
 };
 
 function* runPhase(ctx: Ctx, phase: Phase): Steps<void> {
@@ -115,48 +109,29 @@ function* initState(ctx: Ctx): Steps<State> {
   return { turn: 0, loss, sizes: [0, 0], objective: 0, grows: true, best, forest, offset, weight };
 }
 
-/** Largest quantisation scales for gradients and hessians whose sums cannot overflow: assembly/trees/gradients.ts. */
-function quantizationScales(weight: number, gradients: number): RoundParams['scales'] {
-  // A power of two, so that integer weights stay exact.
-  const h = 2 ** Math.floor(Math.log2(2 ** 31 / Math.max(weight, 1e-30)));
-  return [2 ** 30 / Math.max(gradients, 1e-30), h];
+/** One cell of the sums of each partition. */
+function readPartitions({ data, partitions, buffers }: Ctx, cell: number): readonly number[] {
+  const cells = sumCells(data as Samples);
+  return upTo(partitions).map((p) => buffers.sums[p * cells + cell]!);
 }
 
-/** The quantisation scales for a round's gradients. For ranking, this also computes the gradients, over row pairs. */
-function* computeScales(ctx: Ctx, state: State): Steps<RoundParams['scales']> {
-  const { turn, loss, weight, offset } = state;
-  const { kind, shape } = ctx.options.loss;
-  switch (kind) {
-    case 'squared':
-      return quantizationScales(weight, 4 * Math.sqrt(2 * loss * weight));
-    case 'huber':
-      return quantizationScales(weight, shape * weight);
-    case 'rank': {
-      yield* runPhase(ctx, { kind: 'pairs', turn });
-      const [gradientSum = 0, hessianSum = 0] = sumPartitions(ctx).subarray(4);
-      return quantizationScales(hessianSum, gradientSum);
-    }
-    case 'tweedie': {
-      // A dry round, without trees, measures the initial sums. After that, a tree changes a log-scale score by at most
-      // `maxLogStep`, which bounds how fast the sums grow.
-      if (turn === 0) {
-        yield* runPhase(ctx, {
-          kind: 'turn',
-          turn,
-          offset,
-          scales: [0, 0],
-          noise: 0,
-          grows: false,
-        });
-        yield* evaluateRound(ctx, state);
-      }
-      const growth = turn === 0 ? 1 : Math.exp(maxLogStep);
-      return quantizationScales(growth * state.sizes[1], growth * state.sizes[0]);
-    }
-    case 'logistic':
-    case 'quantile':
-    case 'softmax':
-      return quantizationScales(weight, weight);
+/** The sizes that the last phase has measured. `total`: see `sumPartitions`. */
+const readSizes = (ctx: Ctx, total: Float64Array): State['sizes'] => [
+  total[4]!,
+  total[5]!,
+  Math.max(...readPartitions(ctx, 7)),
+];
+
+/** Measures the sizes of a round's gradients, unless they are known. For ranking, this also computes the gradients. */
+function* measureGradients(ctx: Ctx, state: State): Steps<void> {
+  const [{ turn, offset }, { kind }] = [state, ctx.options.loss];
+  if (kind === 'rank') {
+    yield* runPhase(ctx, { kind: 'pairs', turn });
+    state.sizes = readSizes(ctx, sumPartitions(ctx));
+  } else if (kind === 'tweedie' && turn === 0) {
+    // A dry round, without trees.
+    yield* runPhase(ctx, { kind: 'turn', turn, offset, scales: [0, 0], noise: 0, grows: false });
+    yield* evaluateRound(ctx, state);
   }
 }
 
@@ -184,10 +159,10 @@ function estimateNoise({ options }: Ctx, { loss, weight }: State): number {
 
 /** Evaluates the trees so far. Returns the early-stopping metric, unless that is the loss. */
 function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
-  const [sum = 0, weight = 0, holdoutLoss = 0, holdoutWeight = 0, gradientSum = 0, hessianSum = 0] =
-    sumPartitions(ctx);
+  const total = sumPartitions(ctx);
+  const [sum = 0, weight = 0, holdoutLoss = 0, holdoutWeight = 0] = total;
   state.loss = sum;
-  state.sizes = [gradientSum, hessianSum];
+  state.sizes = readSizes(ctx, total);
   state.objective = holdoutWeight > 0 ? holdoutLoss / holdoutWeight : sum / Math.max(weight, 1e-10);
   const { turn, objective } = state;
   if (turn === 0) state.start = [objective, holdoutWeight / (weight + holdoutWeight)];
@@ -204,9 +179,9 @@ function* evaluateRound(ctx: Ctx, state: State): Steps<number | undefined> {
 }
 
 /** Adds what the phase `turn` has measured for each partition. */
-function addExtremes({ data, options, partitions, buffers }: Ctx, round: RoundParams): RoundParams {
-  const cells = sumCells(data as Samples);
-  const read = (cell: number) => upTo(partitions).map((p) => buffers.sums[p * cells + cell]!);
+function addExtremes(ctx: Ctx, round: RoundParams): RoundParams {
+  const { options } = ctx;
+  const read = (cell: number) => readPartitions(ctx, cell);
   return {
     ...round,
     ...(options.loss.kind === 'quantile' && {
@@ -231,15 +206,16 @@ function* growAll(ctx: Ctx, given: RoundParams): Steps<void> {
 function* runRound(ctx: Ctx, state: State): Steps<boolean> {
   const { turns, patience, sample, held, loss } = ctx.options;
   const { turn, offset } = state;
-  const scales = yield* computeScales(ctx, state);
+  yield* measureGradients(ctx, state);
+  const scales = computeScales(ctx.options, state);
   const isLast = turn === turns || !state.grows || (turn > 0 && ctx.ending);
   const plan = ctx.options.withBlocks && (state.blocks ?? firstBlockPlan);
   const hasBlocks = plan?.round === turn;
   const round = { turn, offset, scales, hasBlocks, noise: estimateNoise(ctx, state) };
   const stops = () => isLast || (held > 0 && patience > 0 && turn - state.best.turn >= patience);
   // The trees share the clock of the gradients, unless the evaluation of the round must come first.
-  const grows =
-    !stops() && !stopsByMetric(ctx.options) && loss.kind !== 'quantile' && !growsLocally(ctx);
+  const needsExtremes = loss.kind === 'quantile' || ctx.options.leafRows !== undefined;
+  const grows = !stops() && !stopsByMetric(ctx.options) && !needsExtremes && !growsLocally(ctx);
   yield* runPhase(ctx, { kind: 'turn', ...round, grows });
   const validationScore = yield* evaluateRound(ctx, state);
   const trainLoss = state.loss / Math.max(state.weight, 1e-10);

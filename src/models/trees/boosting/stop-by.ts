@@ -12,6 +12,7 @@ import {
 } from '../../core/parallel/phases.ts';
 import { signedScore } from '../../metrics/compare.ts';
 import { mergeTotals, type ScoreVisitor, type Totals } from '../../metrics/mergeable.ts';
+import { readWeight } from '../bins.ts';
 import { inferLink } from './loss.ts';
 import { rowRange, type WorkerState } from './worker.ts';
 import { isHeldOut } from '../../core/holdout/inner-splits.ts';
@@ -31,10 +32,13 @@ type WorkerContext = BoostWorker<WorkerState & { readonly held: HeldRows }>;
 /** Leaves out rows of weight 0. */
 function listHeldRows(ctx: WorkerContext, partition: number): Int32Array {
   const { first, last } = rowRange(ctx, { first: partition, last: partition + 1 });
-  const weights = ctx.arena.f32.subarray(ctx.options.weights / 4);
   const rows: number[] = [];
   for (let row = first; row < last; row++)
-    if (isHeldOut(ctx.arena, ctx.state.draws, row) && weights[row]! > 0) rows.push(row);
+    if (
+      isHeldOut(ctx.arena, ctx.state.draws, row) &&
+      readWeight(ctx.arena, ctx.options.weights, row) > 0
+    )
+      rows.push(row);
   return Int32Array.from(rows);
 }
 
@@ -42,11 +46,11 @@ function visitHeldRows(ctx: WorkerContext, partition: number, offset: number): S
   const { held } = ctx.state;
   if (!held.has(partition)) held.set(partition, listHeldRows(ctx, partition));
   const { i32, f32, f64 } = ctx.arena;
-  const { directory, outputs, loss } = ctx.options;
+  const { outputs, loss } = ctx.options;
   const data = ctx.data as Samples;
   const classes = data.classes.length;
   const weights = weighsStopMetric(data) ? f64.subarray(data.weights!.at / 8) : undefined;
-  const labels = (classes > 0 ? i32 : f32).subarray(directory / 4 + 3);
+  const labels = (classes > 0 ? i32 : f32).subarray(ctx.options.labels / 4);
   const [all, isExp] = [ctx.buffers.scores, inferLink(loss) === 'exp'];
   const scores = new Float64Array(Math.max(1, classes));
   return (visit) => {
@@ -59,7 +63,7 @@ function visitHeldRows(ctx: WorkerContext, partition: number, offset: number): S
       for (let k = 0; k < outputs; k++)
         scores[scores.length - outputs + k] = all[row * outputs + k]!;
       if (classes === 0) scores[0] = isExp ? Math.exp(offset + scores[0]) : offset + scores[0];
-      visit(labels[4 * row]!, scores, weights?.[row] ?? 1);
+      visit(labels[row]!, scores, weights?.[row] ?? 1);
     }
   };
 }

@@ -55,14 +55,14 @@ function sumByPartition(
 }
 
 function sumPriors(ctx: Ctx, partitions: Range): void {
-  const { directory, weights } = ctx.options;
+  const { labels, weights } = ctx.options;
   const K = (ctx.data as Samples).classes.length;
   sumByPartition(ctx, partitions, ({ first, last }, sums) => {
     callKernel(ctx, 'boost_prior', {
       first,
       last,
       K,
-      directory,
+      labels,
       weights,
       ...ctx.state.draws,
       sums,
@@ -80,7 +80,7 @@ function initScores(ctx: Ctx, { first, last }: Range): void {
 /** For ranking: sums each row's pairwise gradients, group by group, into the buffer `gradients`. */
 function computePairGradients(ctx: Ctx, partitions: Range, round: number): void {
   const { kernels, options, state } = ctx;
-  const { directory, weights } = options;
+  const { labels, weights } = options;
   const groups = options.groups!;
   if (round === 0) initScores(ctx, rowRange(ctx, partitions));
   const [scores, pairs] = [ctx.buffers.scores.byteOffset, ctx.buffers.gradients.byteOffset];
@@ -95,7 +95,7 @@ function computePairGradients(ctx: Ctx, partitions: Range, round: number): void 
         starts: groups.starts,
         top: groups.top,
         ties: groups.ties,
-        directory,
+        labels,
         weights,
         scores,
         seed,
@@ -115,7 +115,7 @@ function computeGradients(
 ): void {
   const { options, state } = ctx;
   const { seed, held } = state.draws;
-  const { outputs: K, loss, directory, weights, sample } = options;
+  const { outputs: K, loss, labels, weights, sample } = options;
   const rows = rowRange(ctx, partitions);
   const hScale = scales[1] / 2 ** (options.leafRows?.bits ?? 0);
   if (loss.kind === 'rank') {
@@ -140,7 +140,7 @@ function computeGradients(
       n: state.rows,
       K,
       link: lossCode[loss.kind],
-      directory,
+      labels,
       weights,
       scores,
       seed,

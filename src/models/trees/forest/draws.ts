@@ -81,15 +81,7 @@ export function drawSample(
 export function hashSampling(
   { u32 }: Arena,
   { rows, columns }: Samples,
-  {
-    directory,
-    bins,
-    sparse,
-    bootstrap,
-    draws,
-    groupBags,
-    seed,
-  }: Sampling & { readonly seed: number },
+  { labels, bins, sparse, bootstrap, draws, groupBags, seed }: Sampling & { readonly seed: number },
 ): number {
   let hash = mix(seed, rows);
   const add = (at: number, words: number) => {
@@ -97,7 +89,7 @@ export function hashSampling(
     for (let i = 0; i < words; i += step) hash = mix(hash, u32[at / 4 + i]!);
   };
   if (draws !== (bootstrap?.count ?? rows)) hash = mix(hash, draws);
-  add(directory + 12, 4 * rows);
+  add(labels, rows);
   if (sparse) add(sparse.entries, u32[sparse.starts / 4 + rows]!);
   else add(bins, Math.floor((rows * columns) / 4));
   if (bootstrap) add(bootstrap.ends + 4, 2 * rows);

@@ -59,9 +59,9 @@ const common = {
     return interval === undefined ? undefined : msg`--interval keeps rows`;
   },
   // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
-  needs(estimate: SizeEstimate) {
+  needs(estimate: SizeEstimate, options: Partial<ForestOptions>) {
     const { data, hosts = 1 } = estimate;
-    const binned = binnedBytes(estimate, { width: 1, sparse: usesSparseRows(data) });
+    const binned = binnedBytes(estimate, { width: 1, sparse: usesSparseRows(data) }, options);
     const copy = data.spill && usesSparseRows(data) ? sparseCopyBytes(data) : 0;
     // Every host bins its own rows, and then gathers those of all hosts.
     return (hosts > 1 ? binned : 0) + hosts * (binned + copy + data.rows * 33);

@@ -195,7 +195,7 @@ function describeLimits({ arena, options, data }: Worker): FieldValues<typeof Fo
 function createGrower(ctx: Worker, trees: number): Grower {
   const { arena, data, options } = ctx;
   const { rows } = data as Samples;
-  const { bins, kinds, cuts, directory, weights, columns, several } = options;
+  const { bins, kinds, cuts, labels, weights, columns, several } = options;
   const { classes: K, outputs } = countOutputs(ctx);
   const allocate = (bytes: number) => arena.allocate(bytes + 16);
   const list = () => allocate(rows * 4);
@@ -210,7 +210,7 @@ function createGrower(ctx: Worker, trees: number): Grower {
     bins,
     kinds,
     cuts,
-    directory,
+    labels,
     weights,
     treeRows: list(),
     treeTargets: list(),

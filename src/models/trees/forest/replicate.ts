@@ -6,7 +6,6 @@ import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Session } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { BinnedRows } from '../bins.ts';
-import { readLabels } from '../../core/prepare/read-labels.ts';
 
 /** Bytes that all hosts together send in a round. */
 const roundBytes = 16 * 2 ** 20;
@@ -54,21 +53,6 @@ export async function replicateRowValues(
   return collective(world, 'row values', (comm) => gatherArrays(host.arena, comm, arrays));
 }
 
-/** A row index (assembly/data.ts) of all rows that has only their labels. */
-async function gatherLabels(arena: Arena, comm: Communicator, data: Samples): Promise<number> {
-  const directory = arena.allocate(data.rows * 16);
-  const mark = arena.mark();
-  const labels = new Int32Array(readLabels(arena, data).buffer);
-  const at = arena.allocate(labels.byteLength);
-  arena.i32.set(labels, at / 4);
-  const all = (await gatherArrays(arena, comm, { at, bytes: labels.byteLength })) / 4;
-  const { i32 } = arena;
-  for (let row = 0, to = directory / 4 + 3; row < data.rows; row++, to += 4)
-    i32[to] = i32[all + row]!;
-  arena.release(mark);
-  return directory;
-}
-
 type Entries = NonNullable<BinnedRows['sparse']>;
 
 /** Gathers sparse rows. Each host first shifts the starts of its rows by the entries of the lower ranks. */
@@ -107,8 +91,9 @@ export async function replicateBins(
   const [rows, { sparse }] = [countLocalRows(data), local];
   return collective(world, 'bins', async (comm) => ({
     ...local,
-    directory: await gatherLabels(arena, comm, data),
-    weights: await gatherArrays(arena, comm, { at: local.weights, bytes: 4 * rows }),
+    labels: await gatherArrays(arena, comm, { at: local.labels, bytes: 4 * rows }),
+    weights:
+      local.weights && (await gatherArrays(arena, comm, { at: local.weights, bytes: 4 * rows })),
     ...(sparse
       ? { sparse: await gatherEntries(arena, comm, { ...sparse, data, rank: world.rank }) }
       : {

@@ -117,6 +117,7 @@ function weighLeafRows(
   { weights, minSamplesLeaf }: Pick<GrowOptions, 'weights'> & Pick<ForestOptions, 'minSamplesLeaf'>,
 ): number {
   if (minSamplesLeaf !== undefined) return minSamplesLeaf / (data.weights?.unit ?? 1);
+  if (weights === 0) return 1 / 2;
   const all = arena.f32.subarray(weights / 4, weights / 4 + data.rows);
   return all.reduce((min, weight) => (weight > 0 && weight < min ? weight : min), 1) / 2;
 }

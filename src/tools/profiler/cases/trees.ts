@@ -1,4 +1,5 @@
 // Timing cases for the kernels that grow trees: see ../cases.ts.
+import { PACKED_CELL } from '../../../engine/memory/bindings/trees/cells.ts';
 import { FindJob } from '../../../engine/memory/bindings/trees/find.ts';
 import { FILL_WORK_BYTES } from '../../../engine/memory/bindings/trees/histograms.ts';
 import { ForestJob, histogramBytes } from '../../../engine/memory/bindings/trees/job.ts';
@@ -27,7 +28,7 @@ function forestJob(lab: KernelLab, rows: number) {
     bins: lab.bytes(rows * d, () => lab.randomBelow(bins)),
     kinds: lab.integers(d, () => bins),
     cuts: lab.allocate(1024 * d),
-    directory: lab.denseRows({ rows, columns: 1 }, classes),
+    labels: lab.integers(rows, () => lab.randomBelow(classes)),
     weights,
     treeRows: list(),
     treeTargets: list(),
@@ -67,6 +68,7 @@ function histogram(lab: KernelLab, rows: number, width: number) {
     size: 256,
     cells: lab.allocate(columnBytes * width),
     work: lab.allocate(FILL_WORK_BYTES),
+    cellBytes: PACKED_CELL,
   };
 }
 
@@ -99,10 +101,11 @@ export const trees: TimingCases = {
         size,
         cells: padded,
         work: rows.work,
+        cellBytes: PACKED_CELL,
       });
       const offsets = lab.integers(count + 1, (j) => j * packedBytes);
       const cells = lab.allocate(count * packedBytes + 32);
-      lab.kernels.boost_pack(count, offsets, size, padded, cells);
+      lab.kernels.boost_pack(count, offsets, size, padded, cells, PACKED_CELL);
       const units = { gradientUnit: 1 / 1024, hessianUnit: 1 / 1024 };
       return {
         count,
@@ -121,6 +124,7 @@ export const trees: TimingCases = {
           high: Infinity,
         }),
         work: lab.allocate(4096),
+        cellBytes: PACKED_CELL,
       };
     },
   },
@@ -144,7 +148,7 @@ export const trees: TimingCases = {
   },
   boost_gradients: {
     per: 'row',
-    bytes: 16 + 4 + 4 + 8,
+    bytes: 4 + 4 + 4 + 8,
     args: (lab, n) => ({
       first: 0,
       last: n,
@@ -152,7 +156,7 @@ export const trees: TimingCases = {
       K: 1,
       // The logistic loss.
       link: 2,
-      directory: lab.denseRows({ rows: n, columns: 1 }, 2),
+      labels: lab.integers(n, () => lab.randomBelow(2)),
       weights: lab.floats(n, () => 1),
       scores: lab.floats(n),
       seed: 1,
@@ -164,7 +168,7 @@ export const trees: TimingCases = {
       base: 0,
       shape: 0,
       gradients: lab.allocate(8 * n),
-      sums: lab.allocate(48),
+      sums: lab.allocate(64),
       work: lab.allocate(3072),
     }),
   },

@@ -10,7 +10,7 @@ export const ForestJob = {
     bins: { type: 'u32', offset: 20 },
     kinds: { type: 'u32', offset: 24 },
     cuts: { type: 'u32', offset: 28 },
-    directory: { type: 'u32', offset: 32 },
+    labels: { type: 'u32', offset: 32 },
     weights: { type: 'u32', offset: 36 },
     treeRows: { type: 'u32', offset: 40 },
     treeTargets: { type: 'u32', offset: 44 },
