@@ -39,6 +39,7 @@ export const openResults = (folder) => ({
       .split('\n')
       .filter(Boolean)
       .map((line) => JSON.parse(line)),
+  hasReport: (name) => existsSync(locate(folder, `${name}.md`)),
   /** The origin of a report, and its tables as rows of cells. */
   readReport(name) {
     const [head, ...sections] = read(folder, `${name}.md`).split('\n## ');

@@ -15,7 +15,7 @@ import {
   describeTwoHosts,
   readTurns,
 } from './scaling.mjs';
-import { describeDataSize, describeModelSize } from './size.mjs';
+import { describeDataSize, describeManyRows, describeModelSize } from './size.mjs';
 import { drawSpeedChart } from './speed-chart.mjs';
 import {
   describeSpeed,
@@ -44,6 +44,7 @@ const blocks = {
   'parameter-server': [describeParameterServer],
   'model-size': [describeModelSize],
   'data-size': [describeDataSize],
+  'many-rows': [describeManyRows],
   losses: [describeSpeedLosses, describeFailedChecks, describeScalingLosses],
   'two-hosts': [describeTwoHosts],
 };

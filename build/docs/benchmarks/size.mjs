@@ -50,3 +50,12 @@ export function describeDataSize(results) {
     cite('data-lake', report),
   ];
 }
+
+export const describeManyRows = (results) =>
+  ['rows-logistic', 'rows-boosting'].filter(results.hasReport).flatMap((name) => {
+    const report = results.readReport(name);
+    const [{ title, rows }] = report.tables;
+    const header = ['rows', 'hosts', 'passes', 'CPU seconds', 'peak per host', 'test log loss'];
+    const cells = rows.map((row) => row.with(4, formatPeak(row[4])));
+    return [`${title}:`, formatTable(header, cells), cite(name, report)];
+  });
