@@ -57,3 +57,10 @@ export function checkAllToAll(scope: CheckScope, messages: AllToAll): void {
     for (const range of messages[what]) checkRange(scope, what, range);
   }
 }
+
+/** @throws ERR_PROGRAM if the message of `host` is longer than the range that receives it */
+export function checkCapacity(host: number, bytes: number, capacity: number): void {
+  if (bytes <= capacity) return;
+  const rule = `a collective can receive ${capacity} bytes from rank ${host}`;
+  throw new SystemError('ERR_PROGRAM', `${rule}, got ${bytes}: enlarge its entry in "receives"`);
+}

@@ -1,10 +1,11 @@
-// All-gather, in levels (levels.ts), and all-to-all, in which each host sends directly to every other.
-import { SystemError } from '../../base/errors.ts';
+// All-gather, in levels (levels.ts), and all-to-all (relay.ts).
+import { checkCapacity } from './check.ts';
 import { listPeers, type Group } from './group.ts';
 import { listReceives, type Route } from './levels.ts';
 import type { AllToAll, Gather } from './operations.ts';
 import { sparseCodec } from './compression.ts';
 import { exchangeKnownSizes } from '#node/engine/collectives/compression';
+import { exchangePairwise } from '#node/engine/collectives/relay';
 
 function* gatherAsLeader<Wait>(
   group: Group<Wait>,
@@ -28,13 +29,6 @@ export function* allGather<Wait>(group: Group<Wait>, gather: Gather): Generator<
   if (group.hosts.length > 1) yield* group.runOnLeader(() => gatherAsLeader(group, gather));
 }
 
-/** @throws ERR_PROGRAM if the message of `host` is longer than the range that receives it */
-export function checkCapacity(host: number, bytes: number, capacity: number): void {
-  if (bytes <= capacity) return;
-  const rule = `a collective can receive ${capacity} bytes from rank ${host}`;
-  throw new SystemError('ERR_PROGRAM', `${rule}, got ${bytes}: enlarge its entry in "receives"`);
-}
-
 function* exchangeAll<Wait>(
   group: Group<Wait>,
   { sends, receives }: AllToAll,
@@ -45,10 +39,10 @@ function* exchangeAll<Wait>(
   arena.copy(receives[rank]!.at, sends[rank]!.at, sizes[rank]!);
   const peers = listPeers(group);
   if (peers.length === 0) return sizes;
-  const received = yield* group.exchange(
-    peers.map((host) => ({ ...sends[host]!, host })),
-    peers.map((host) => ({ ...receives[host]!, host })),
-  );
+  const received = yield* exchangePairwise(group, {
+    sends: peers.map((host) => ({ ...sends[host]!, host })),
+    receives: peers.map((host) => ({ ...receives[host]!, host })),
+  });
   peers.forEach((host, i) => (sizes[host] = received[i]!));
   return sizes;
 }

@@ -2,10 +2,10 @@
 // ones are bundled, and take the routes of their receivers' shards (levels.ts).
 //
 //   bundle    for each message: sender, u16 │ receiver, u16 │ size, u32 │ its bytes, padded to whole words
-import { assert } from '../../base/assert.ts';
 import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import { align } from '../memory/address.ts';
+import { checkCapacity } from './check.ts';
 import type { Group, Messages, Transfer } from './group.ts';
 import type { Level, Route } from './levels.ts';
 
@@ -61,31 +61,35 @@ function reserveBundles(group: Group<unknown>, level: Level, depth: number): Tra
   return bundles.map(({ host, bytes }) => ({ host, bytes, at: (end += bytes) - bytes }));
 }
 
-/** On the leader. A pair of hosts has at most one message each way, whose size both know. */
+/**
+ * On the leader. A pair of hosts has at most one message each way, which both list. Returns the size of each received one.
+ * @throws ERR_PROGRAM if a message is longer than its range
+ */
 export function* exchangePairwise<Wait>(
   group: Group<Wait>,
   { sends, receives }: Messages,
-): Generator<Wait, void> {
+): Generator<Wait, readonly number[]> {
   const { arena, rank } = group;
   const levels = group.topology.sharded;
-  if (levels.length === 1) return void (yield* group.exchange(sends, receives));
+  if (levels.length === 1) return yield* group.exchange(sends, receives);
   const isLong = ({ bytes }: Transfer) => bytes > limits.relayedBytesMax;
   let held = sends
     .filter((send) => !isLong(send))
     .map((send): Relayed => ({ ...send, from: rank }));
   for (const [depth, level] of levels.entries()) {
-    const addLong = (bundles: readonly Transfer[], all: readonly Transfer[]) =>
-      depth === 0 ? [...bundles, ...all.filter(isLong)] : bundles;
     const incoming = reserveBundles(group, level, depth);
-    const outgoing = writeBundles(group, level, held);
-    const sizes = yield* group.exchange(addLong(outgoing, sends), addLong(incoming, receives));
+    const sizes = yield* group.exchange(writeBundles(group, level, held), incoming);
     held = selectRouted(held, level);
     incoming.forEach(({ at }, i) => held.push(...readBundle(arena, at, at + sizes[i]!)));
   }
   const bySender = new Map(held.map((message) => [message.from, message]));
-  for (const { host, at, bytes } of receives.filter((receive) => !isLong(receive))) {
+  const missing = receives.filter(({ host }) => !bySender.has(host));
+  const longSizes = [...(yield* group.exchange(sends.filter(isLong), missing))];
+  return receives.map(({ host, at, bytes }) => {
     const message = bySender.get(host);
-    assert(message?.bytes === bytes, 'both hosts know the size of a message');
-    arena.copy(at, message.at, bytes);
-  }
+    if (message === undefined) return longSizes.shift()!;
+    checkCapacity(host, message.bytes, bytes);
+    arena.copy(at, message.at, message.bytes);
+    return message.bytes;
+  });
 }

@@ -9,7 +9,7 @@
 import { copyBytes } from '../../base/copy.ts';
 import { SystemError } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
-import { checkCapacity } from '../collectives/gather.ts';
+import { checkCapacity } from '../collectives/check.ts';
 import type { ExchangeRequest } from '../runtime/messages.ts';
 import { mismatchRule } from '../runtime/scheduled/board.ts';
 import { acquirePayloadCopy, releasePayload, retainPayload } from '../transport/payloads.ts';

@@ -84,6 +84,7 @@ const misuses = [
   ['shorter', [1, 1, 1], /same collectives.*clock 1/],
   ['idle', [1, 2], /work for all 3 workers.*2/],
   ['overflows', [1, 1], /20 bytes from rank 1, got 21/],
+  ['overflows', [1, 1, 1, 1, 1, 1, 1, 1, 1], /can receive 20 bytes from rank \d, got 21/],
   ['stopsShort', [2], /same collectives.*clock 0/],
   ['stopsShort', [1, 1], /same collectives.*clock 0/],
   ['finishesTwice', [1], /one function for each push/],

@@ -16,7 +16,7 @@ import {
   rankUsers,
 } from './ranking.ts';
 import { readDescriptor } from './rows/layout.ts';
-import { partBitmapAddress } from './rows/row-cache.ts';
+import { partBitmapAddress } from './rows/needed-rows.ts';
 import { openPart } from './rows/prepare.ts';
 import type { RowsContext } from './rows/context.ts';
 import { partRange, virtualUserBase, contiguousRowsAddress } from './shards.ts';

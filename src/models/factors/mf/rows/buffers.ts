@@ -8,7 +8,7 @@ import { type Side, otherSide, countUsersOrItems } from '../layout.ts';
 import { commonBuffers } from '../buffers.ts';
 import { rowsShape, type RowsOptions, countRounds } from './layout.ts';
 
-/** Words of one round's bitmap of needed rows: see row-cache.ts. */
+/** Words of one round's bitmap of needed rows: see needed-rows.ts. */
 export const bitmapWords = (setup: Pick<Setup<unknown>, 'data'>, side: Side) =>
   needsBytes(countUsersOrItems(setup, otherSide(side))) / 4;
 
@@ -19,7 +19,7 @@ export function rowsBuffers(setup: Setup<RowsOptions>) {
   const lines = u8(grid * PartRatings.bytes);
   const sums = f64(grid * 2);
   const moments = f32(options.confidence > 0 ? lanes * lanes : 0);
-  const bitmaps = hosts.length === 1 ? 0 : hosts.length * countRounds(setup);
+  const bitmaps = hosts.length === 1 ? 0 : countRounds(setup);
   return {
     ...commonBuffers(setup, shape),
     userLines: lines,

@@ -1,6 +1,5 @@
 // The state of a worker of the row-by-row solvers, and the context that their phases get. `startRowsWorker`
 // (prepare.ts) creates the state.
-import type { PooledBuffer } from '../../../../engine/dataset/rows/buffer-pool.ts';
 import type { TypedPushContext } from '../../../core/solver/typed-program.ts';
 import type { MfState } from '../context.ts';
 import type { RowsOptions, RowsShape } from './layout.ts';
@@ -15,8 +14,6 @@ export type RowsState = MfState & {
   readonly line: number;
   /** Address of the scratch memory for solving rows; 0 until it is needed. */
   solveScratch: number;
-  /** Memory of copies that may still have to be sent to other hosts. */
-  readonly sendBuffers: PooledBuffer[];
 };
 
 export type RowsContext = TypedPushContext<RowsOptions, RowsState, RowsBuffers>;

@@ -108,6 +108,9 @@ export function rowsPieces(setup: Setup<RowsOptions>) {
     ...inboxPieces,
 
     near: hosts.length,
+    outgoing: 1,
+    userRequests: 1,
+    itemRequests: 1,
   };
 }
 

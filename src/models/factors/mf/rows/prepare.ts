@@ -19,7 +19,7 @@ import {
   type PartArrays,
   type RowsOptions,
 } from './layout.ts';
-import { partBitmapAddress } from './row-cache.ts';
+import { partBitmapAddress } from './needed-rows.ts';
 import type { RowsState, RowsContext } from './context.ts';
 import { type RowsBuffers, descriptorAddress } from './buffers.ts';
 
@@ -35,7 +35,6 @@ export function startRowsWorker(ctx: TypedStartContext<RowsOptions, RowsBuffers>
     plan,
     line: descriptor,
     solveScratch: 0,
-    sendBuffers: [],
   };
 }
 

@@ -5,32 +5,37 @@
 //   hosts of the other side's parts ── rows that the round needs ──▶ near: copies, in row order
 //                                                                      (the round's ratings index into them)
 //
-//   userNeeds, itemNeeds   a bitmap of needed rows for each round of each host: assembly/models/mf-near.ts
-//   near                   a piece for each host, with its copies. ccd uses it even on a single host: it holds the
-//                          current block of each row, followed by the last changes of that block
-import { sumBy } from '../../../../base/lists.ts';
-import { splitRange, type Range } from '../../../../base/ranges.ts';
-import type { Setup } from '../../../../engine/program/program.ts';
+//   near       a piece for each host, with its copies. ccd uses it even on a single host: it holds the current block of
+//              each row, followed by the last changes of that block
+//   outgoing   a piece with this host's messages, one for each other host
+import { workerPartitions } from '../../../../base/assignment.ts';
+import { maxBy, sumBy, upTo } from '../../../../base/lists.ts';
+import type { Range } from '../../../../base/ranges.ts';
 import {
   balanceByCost,
-  onEveryHost,
   hostParts,
   rangeItems,
   onHosts,
-  onParts,
+  onWorkers,
   runPhase,
   type PhaseRunner,
   type Assignment,
   type PhaseSteps,
 } from '../../../core/parallel/phases.ts';
-import { viewRecord } from '../../../core/solver/buffers.ts';
 import { choiceRowBytes } from '../choice-sizes.ts';
 import { otherSide, getRatings, sides, countUsersOrItems, type Side } from '../layout.ts';
-import { forEachSegment } from '../chunks.ts';
 import { partRange, contiguousRowsAddress } from '../shards.ts';
-import { pilotStride, rowsShape, type RowsOptions, countRounds } from './layout.ts';
+import { pilotStride, rowsShape, countRounds } from './layout.ts';
 import type { RowsContext, RowsScheduler } from './context.ts';
-import { bitmapWords } from './buffers.ts';
+import {
+  countNeeded,
+  exchangeNeeds,
+  findOwnedRows,
+  findRoundParts,
+  locateNeeds,
+  type Needs,
+  type SizeInputs,
+} from './needed-rows.ts';
 
 /** Selects what to copy from the other side's rows: whole rows, or one block of their columns. */
 export type RowSelection = {
@@ -41,8 +46,6 @@ export type RowSelection = {
   /** True in the pilot, which reads only the rows of its own users. */
   readonly pilot?: boolean;
 };
-
-type SizeInputs = Pick<Setup<RowsOptions>, 'data' | 'options' | 'hosts' | 'workers'>;
 
 const selectionRowBytes = (
   setup: Omit<SizeInputs, 'hosts' | 'workers'>,
@@ -59,63 +62,28 @@ export function rowCacheBytes(setup: Omit<SizeInputs, 'workers'>): number {
   return 2 * rowBytes * Math.min(maxRows, count / hosts.length / countRounds(setup));
 }
 
-/** Parts that a host processes in a round. */
-function findRoundParts(ctx: SizeInputs, host: number, round: number): Range {
-  const { first, last } = hostParts(ctx, rowsShape(ctx).grid, host);
-  const range = splitRange(last - first, countRounds(ctx), round);
-  return { first: first + range.first, last: first + range.last };
-}
+const maxOverRounds = (ctx: RowsContext, count: (side: Side, round: number) => number): number =>
+  maxBy(sides, (side) => maxBy(upTo(countRounds(ctx)), (round) => count(side, round)));
 
-type HostRound = Readonly<Record<'host' | 'round', number>>;
+/** Largest number of rows that a round of this host needs. */
+const maxNeededRows = (ctx: RowsContext): number =>
+  maxOverRounds(ctx, (side, round) =>
+    countNeeded(ctx, locateNeeds(ctx, side, round), {
+      first: 0,
+      last: countUsersOrItems(ctx, otherSide(side)),
+    }),
+  );
 
-/** A round's bitmap of needed rows. It is empty on a single host, which has all rows. */
-function viewRoundBitmap(ctx: RowsContext, side: Side, { host, round }: HostRound): Uint32Array {
-  const index = host * countRounds(ctx) + round;
-  return viewRecord(ctx.buffers[`${side}Needs`], index, bitmapWords(ctx, side));
-}
-
-/** Address of a round's bitmap; 0 on a single host. */
-const roundBitmapAddress = (ctx: RowsContext, side: Side, round: HostRound): number =>
-  ctx.hosts.length === 1 ? 0 : viewRoundBitmap(ctx, side, round).byteOffset;
-
-/** Address of the bitmap for the round in which this host processes `part`. */
-export function partBitmapAddress(ctx: RowsContext, side: Side, part: number): number {
-  const { host } = ctx.state;
-  let round = 0;
-  while (findRoundParts(ctx, host, round).last <= part) round++;
-  return roundBitmapAddress(ctx, side, { host, round });
-}
-
-/** Finds the rows that a round of this host needs, after ratings have been sorted by the parts of the side. */
-function markNeededRows(ctx: RowsContext, round: number, { side }: { readonly side: Side }): void {
-  const { kernels, arena, state } = ctx;
-  const needs = viewRoundBitmap(ctx, side, { host: state.host, round });
-  const bitmap = needs.byteOffset;
-  arena.wipe(bitmap, needs.byteLength);
-  for (const part of rangeItems(findRoundParts(ctx, state.host, round))) {
-    forEachSegment(ctx, 'train', part, ({ count, user, item }) => {
-      kernels.mf_need(count, side === 'user' ? item : user, bitmap);
-    });
-  }
-  kernels.mf_count_needs(countUsersOrItems(ctx, otherSide(side)), bitmap);
-  ctx.shareArray(needs);
-}
-
-/** Largest number of rows that a round of a host needs. */
-function maxNeededRows(ctx: RowsContext, host: number): number {
-  const counts = sides.flatMap((side) => {
-    const size = countUsersOrItems(ctx, otherSide(side));
-    return Array.from({ length: countRounds(ctx) }, (_, round) => {
-      const bitmap = roundBitmapAddress(ctx, side, { host, round });
-      return bitmap === 0 ? size : ctx.kernels.mf_needed(size, bitmap);
-    });
+/** Largest number of rows that this host sends in a round. */
+const maxSentRows = (ctx: RowsContext): number =>
+  maxOverRounds(ctx, (side, round) => {
+    const owned = findOwnedRows(ctx, side, ctx.state.host);
+    const others = upTo(ctx.hosts.length).toSpliced(ctx.state.host, 1);
+    return sumBy(others, (host) => countNeeded(ctx, locateNeeds(ctx, side, round, host), owned));
   });
-  return Math.max(...counts);
-}
 
-/** Byte offset of the changes within a host's `near` piece. */
-const deltasOffset = (ctx: RowsContext, host: number): number =>
-  maxNeededRows(ctx, host) * ctx.state.shape.b * 4;
+/** Byte offset of the changes within the `near` piece. */
+const deltasOffset = (ctx: RowsContext): number => maxNeededRows(ctx) * ctx.state.shape.b * 4;
 
 /** Allocates memory for the copies on this host, after all needs are known. */
 function allocateRowCache(ctx: RowsContext, host: number): void {
@@ -123,7 +91,8 @@ function allocateRowCache(ctx: RowsContext, host: number): void {
   const block = ctx.options.solver === 'ccd' ? 2 * shape.b * 4 : 0;
   const rowBytes =
     ctx.hosts.length === 1 ? block : Math.max(block, choiceRowBytes(ctx), shape.rowBytes);
-  if (rowBytes > 0) ctx.pieces('near').make(host, maxNeededRows(ctx, host) * rowBytes);
+  if (rowBytes > 0) ctx.pieces('near').make(host, maxNeededRows(ctx) * rowBytes);
+  if (ctx.hosts.length > 1) ctx.pieces('outgoing').make(0, maxSentRows(ctx) * rowBytes);
 }
 
 /** Addresses of the other side's rows in a round. `changes`: for ccd, the last changes of the same rows. */
@@ -140,7 +109,7 @@ export function locateCachedRows(ctx: RowsContext, { side, name, block }: RowSel
   return {
     rows: cache - block * bytes,
     rowBytes: bytes,
-    changes: cache + deltasOffset(ctx, ctx.state.host),
+    changes: cache + deltasOffset(ctx),
   };
 }
 
@@ -156,7 +125,6 @@ type CopySource = {
 function listCopySources(
   ctx: RowsContext,
   { side, name, block }: RowSelection,
-  host: number,
 ): readonly CopySource[] {
   const other = otherSide(side);
   const stride = selectionRowBytes(ctx, name);
@@ -166,61 +134,101 @@ function listCopySources(
   const changes = ctx.pieces(`${other}Deltas`);
   return [
     { bytes, stride, begin: 0, at: (part) => rows.at(part) + block * bytes },
-    { bytes, stride: bytes, begin: deltasOffset(ctx, host), at: (part) => changes.at(part) },
+    { bytes, stride: bytes, begin: deltasOffset(ctx), at: (part) => changes.at(part) },
   ];
 }
 
-/** Copies the rows that a round of each host needs, from the parts of this worker. */
-function sendNeededRows(
+type RowRequest = RowSelection & { readonly round: number };
+type PartRows = Range & { readonly part: number };
+
+/** The pilot has only some parts of the users. */
+const skipsParts = ({ pilot, side }: RowSelection) => pilot === true && side === 'item';
+
+const listSentParts = (ctx: RowsContext, request: RowRequest, host: number): readonly PartRows[] =>
+  rangeItems(hostParts(ctx, ctx.state.shape.grid, host))
+    .filter((part) => !skipsParts(request) || part % pilotStride === 0)
+    .map((part) => ({ part, ...partRange(ctx, otherSide(request.side), part) }));
+
+/** Returns a function that finds the place of some rows' copies in `near`. */
+function createLocator(
   ctx: RowsContext,
-  worker: number,
-  { round, ...selection }: RowSelection & { readonly round: number },
-): void {
-  const { kernels, state, hosts } = ctx;
-  const { side } = selection;
-  // Copies of earlier rounds have been sent by now, so their memory is free.
-  state.sendBuffers.splice(0).forEach((buffer) => state.scratchPool.release(buffer));
-  const stride = selection.pilot === true && side === 'item' ? pilotStride : 1;
-  const parts = rangeItems(splitRange(state.shape.grid, ctx.workers, worker))
-    .filter((part) => part % stride === 0)
-    .map((part) => ({ part, ...partRange(ctx, otherSide(side), part) }));
-  hosts.forEach(({ first: receiver }, host) => {
-    const roundParts = findRoundParts(ctx, host, round);
-    if (roundParts.first === roundParts.last) return;
-    ctx.poll();
-    const bitmap = roundBitmapAddress(ctx, side, { host, round });
-    const cacheIndex = (row: number) => (bitmap === 0 ? row : kernels.mf_needed(row, bitmap));
-    const needed = sumBy(parts, ({ first, last }) => cacheIndex(last) - cacheIndex(first));
-    if (needed === 0) return;
-    for (const source of listCopySources(ctx, selection, host)) {
-      const buffer =
-        host === state.host ? undefined : state.scratchPool.acquire(needed * source.bytes);
-      if (buffer) state.sendBuffers.push(buffer);
-      let packed = 0;
-      for (const { part, first, last } of parts) {
-        const into = source.begin + cacheIndex(first) * source.bytes;
-        const bytes = (cacheIndex(last) - cacheIndex(first)) * source.bytes;
-        const at = buffer ? buffer.at + packed : ctx.pieces('near').at(host) + into;
-        kernels.mf_near_rows(first, last, source.bytes, source.stride, bitmap, source.at(part), at);
-        if (buffer) ctx.send(receiver, { at, bytes }, { name: 'near', piece: host, first: into });
-        packed += bytes;
+  { side, round }: RowRequest,
+  { begin, bytes }: CopySource,
+) {
+  const [near, needs] = [ctx.pieces('near').at(ctx.state.host), locateNeeds(ctx, side, round)];
+  return (rows: Range) => ({
+    at: near + begin + countNeeded(ctx, needs, { first: 0, last: rows.first }) * bytes,
+    bytes: countNeeded(ctx, needs, rows) * bytes,
+  });
+}
+
+/** A message has no gaps for skipped parts, so this moves the others to their places. */
+function spreadParts(ctx: RowsContext, request: RowRequest, source: CopySource): void {
+  const locate = createLocator(ctx, request, source);
+  for (const host of upTo(ctx.hosts.length).toSpliced(ctx.state.host, 1)) {
+    const places = listSentParts(ctx, request, host).map(locate);
+    let end =
+      locate(findOwnedRows(ctx, request.side, host)).at + sumBy(places, ({ bytes }) => bytes);
+    for (const { at, bytes } of places.reverse())
+      ctx.arena.u8.copyWithin(at, (end -= bytes), end + bytes);
+  }
+}
+
+/** Copies the rows that a round of each host needs, from the parts of this worker. The hosts then exchange them. */
+function sendNeededRows(ctx: RowsContext, worker: number, request: RowRequest): void {
+  const [{ kernels, state, hosts }, { side, round }] = [ctx, request];
+  const own = workerPartitions(hosts, state.shape.grid, worker);
+  const [parts, sources] = [listSentParts(ctx, request, state.host), listCopySources(ctx, request)];
+  let end = hosts.length > 1 ? ctx.pieces('outgoing').at(0) : 0;
+  for (const source of sources) {
+    const [{ bytes, stride }, locate] = [source, createLocator(ctx, request, source)];
+    const copy = ({ part, first, last }: PartRows, { at, firstRow }: Needs, to: number) => {
+      if (part < own.first || part >= own.last) return;
+      ctx.poll();
+      kernels.mf_near_rows(
+        first - firstRow,
+        last - firstRow,
+        bytes,
+        stride,
+        at,
+        source.at(part),
+        to,
+      );
+    };
+    const sends = hosts.map((_, host) => {
+      const [at, needs] = [end, locateNeeds(ctx, side, round, host)];
+      for (const rows of parts) {
+        const count = countNeeded(ctx, needs, rows);
+        if (count > 0) copy(rows, needs, host === state.host ? locate(rows).at : end);
+        if (host !== state.host) end += count * bytes;
       }
-    }
+      return { at, bytes: end - at };
+    });
+    if (hosts.length > 1)
+      ctx.allToAll({
+        sends,
+        receives: hosts.map((_, host) => locate(findOwnedRows(ctx, side, host))),
+      });
+  }
+  if (hosts.length === 1 || !skipsParts(request)) return;
+  ctx.afterCollectives(() => {
+    if (worker === hosts[state.host]!.first)
+      for (const source of sources) spreadParts(ctx, request, source);
+    return [];
   });
 }
 
 export const rowCachePhases = {
-  needs: markNeededRows,
+  needs: exchangeNeeds,
   makeNear: allocateRowCache,
   near: sendNeededRows,
 };
 const run: PhaseRunner<typeof rowCachePhases> = runPhase;
 
-/** Finds the rows that each round of a side needs, and tells all hosts. */
+/** Finds the rows that each round of a side needs, and tells their owners. */
 export function* findNeededRows(ctx: RowsScheduler, side: Side): PhaseSteps<void> {
   if (ctx.hosts.length === 1) return;
-  yield* run('needs', onEveryHost(ctx, countRounds(ctx)), { side });
-  ctx.shareArray(ctx.buffers[`${side}Needs`]);
+  yield* run('needs', onWorkers(ctx), { side });
 }
 
 /** Allocates the memory for the copies on every host, after all needs are known. */
@@ -233,7 +241,7 @@ export function* fetchNeededRows(
   round: number,
 ): PhaseSteps<void> {
   if (selection.block < 0 && ctx.hosts.length === 1) return;
-  yield* run('near', onParts(ctx, ctx.workers), { ...selection, round });
+  yield* run('near', onWorkers(ctx), { ...selection, round });
 }
 
 /** The parts of a round for each worker, on the hosts that have them. */
