@@ -86,7 +86,8 @@ function sliceColumns(input: Input, parts: number): readonly number[] {
 const [denseSeekNs, sparseSeekNs, copyNs] = [3, 20, 1.5];
 /** Copies beyond those that keep all workers busy may cost this share of the time. They leave tasks to steal. */
 const extraCopyShare = 0.02;
-const minShardRows = 1024;
+/** The bins and scores of the largest shard stay in the cache while its nodes are visited. */
+const [minShardRows, maxShardRows] = [1024, 2 ** 17];
 /** Rows for which a host's workers together have scratch memory. */
 export const maxScratchRows = 2 ** 21;
 
@@ -107,10 +108,9 @@ export function planTasks(
   const shardBytes = 8 * (trees * maxNodes + counters);
   // Every worker has scratch memory for a shard's rows, so up to this number more shards save memory.
   const smallest = Math.ceil(Math.sqrt((5 * rows * workers) / shardBytes));
-  const wanted = Math.max(
-    workers,
-    Math.min(smallest, Math.ceil((rows * workers) / maxScratchRows)),
-  );
+  const shardRows =
+    rows > maxScratchRows ? Math.min(maxShardRows, maxScratchRows / workers) : Infinity;
+  const wanted = Math.max(workers, Math.min(smallest, Math.ceil(rows / shardRows)));
   const maxShards = Math.max(
     countFitting(shardBytes, rows / minShardRows),
     Math.min(wanted, smallest),
