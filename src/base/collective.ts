@@ -67,44 +67,91 @@ export async function broadcast<T>(world: World, compute: () => Promise<T>): Pro
 }
 
 /**
- * Host `from` computes a message for each host, by rank. No other host sends. Returns the message for this host.
- * @throws the fault of host `from`, on all hosts
+ * Passes a message from rank to rank, and returns the one that this host made. `step` gets that of the rank before, or
+ * undefined on rank 0. Call it in a collective. @throws the fault of this host or of a lower rank
  */
-export async function scatter(
+export async function passAlong(
   world: World,
-  from: number,
-  compute: () => readonly Uint8Array[],
+  step: (received: Uint8Array | undefined) => Uint8Array,
 ): Promise<Uint8Array> {
-  const name = `scatter ${nextCallId(world)}`;
-  if (world.rank !== from) {
-    return unwrapMessage((await world.allGather(name, new Uint8Array(0), { from }))[from]!);
+  const { rank, size } = world;
+  if (size === 1) return step(undefined);
+  const name = `chain ${nextCallId(world)}`;
+  // Simulated hosts advance in lockstep, so every host joins every hop. Real ones wait only for their own.
+  const hop = (from: number, bytes: Uint8Array = new Uint8Array(0)) =>
+    world.allGather(`${name}.${from}`, bytes, { from, to: from + 1 });
+  let message: Uint8Array | undefined;
+  try {
+    for (let from = 0; from < rank; from++) message = (await hop(from))[from];
+    message = appendTag(tags.value, step(message && unwrapMessage(message)));
+  } catch (error) {
+    message = appendTag(tags.fault, encodeFault(error));
   }
-  const messages = await Promise.resolve()
-    .then(compute)
-    .catch(async (error: unknown) => {
-      await world.allGather(name, appendTag(tags.fault, encodeFault(error)), { from });
-      throw error;
-    });
-  const { bytes, ends } = packMessages(messages, from);
-  await world.allGather(name, bytes, { from, ends });
-  return messages[from]!;
+  for (let from = rank; from + 1 < size; from++)
+    await hop(from, from === rank ? message.slice() : undefined);
+  return unwrapMessage(message);
 }
 
-/** Replaces `bits` by their OR over all hosts. Each host merges one shard, so its traffic does not grow with the hosts. */
-export async function allReduceBits(
+/**
+ * Reduces `cells` over all hosts, in place and in rank order. Each host reduces one shard, so its traffic does not grow
+ * with the hosts. `merge` adds a host's `terms` to `totals`; both begin at the cell `first`.
+ */
+export async function allReduce<Cells extends Uint8Array | Int32Array | Float64Array>(
   { rank, size, threads }: World,
   comm: Communicator,
-  bits: Uint8Array,
+  { cells, merge }: { cells: Cells; merge(totals: Cells, terms: Cells, first: number): void },
 ): Promise<void> {
-  const shards = threads.map((_, host) => {
-    const { first, last } = splitRange(bits.length, size, host);
-    return bits.subarray(first, last);
+  if (size === 1) return;
+  const { buffer, byteOffset, BYTES_PER_ELEMENT: width } = cells;
+  const ranges = threads.map((_, host) => splitRange(cells.length, size, host));
+  const shards = ranges.map(
+    ({ first, last }) => new Uint8Array(buffer, byteOffset + first * width, (last - first) * width),
+  );
+  const Kind = cells.constructor as new (buffer: ArrayBufferLike) => Cells;
+  // A copy is aligned.
+  const toCells = (bytes: Uint8Array) => new Kind(new Uint8Array(bytes).buffer);
+  const [head, ...others] = await comm.allToAll(shards);
+  const totals = toCells(head!);
+  for (const terms of others) merge(totals, toCells(terms), ranges[rank]!.first);
+  const reduced = await comm.gather(new Uint8Array(totals.buffer));
+  reduced.forEach((shard, host) => shards[host]!.set(shard));
+}
+
+/** Replaces `bits` by their OR over all hosts. */
+export const allReduceBits = (world: World, comm: Communicator, bits: Uint8Array): Promise<void> =>
+  allReduce(world, comm, {
+    cells: bits,
+    merge(totals, terms) {
+      for (let i = 0; i < totals.length; i++) totals[i]! |= terms[i]!;
+    },
   });
-  const own = shards[rank]!;
-  for (const other of await comm.allToAll(shards)) {
-    if (other !== own) for (let i = 0; i < own.length; i++) own[i]! |= other[i]!;
-  }
-  (await comm.gather(own)).forEach((shard, host) => shards[host]!.set(shard));
+
+/** Replaces `cells` by their sums over all hosts. */
+export const allReduceSums = (
+  world: World,
+  comm: Communicator,
+  cells: Int32Array | Float64Array,
+): Promise<void> =>
+  allReduce(world, comm, {
+    cells,
+    merge(totals, terms) {
+      for (let i = 0; i < totals.length; i++) totals[i]! += terms[i]!;
+    },
+  });
+
+/** `allReduce` for a list of plain data. `merge` gets one item of every host, by rank. */
+export async function allReduceList<Item>(
+  { size, threads }: World,
+  comm: Communicator,
+  { items, merge }: { items: readonly Item[]; merge(byHost: readonly Item[]): Item },
+): Promise<readonly Item[]> {
+  const shards = threads.map((_, host) => {
+    const { first, last } = splitRange(items.length, size, host);
+    return encode(items.slice(first, last));
+  });
+  const hosts = (await comm.allToAll(shards)).map((bytes) => decode(bytes) as readonly Item[]);
+  const merged = hosts[0]!.map((_, i) => merge(hosts.map((host) => host[i]!)));
+  return (await comm.allGather(merged)).flat(1);
 }
 
 /** Tags and concatenates the messages that host `rank` has for the others. */

@@ -9,7 +9,7 @@ export type GatherOptions = {
   readonly ends?: readonly number[];
   /** Rank of the only host that sends. The loss of any other host is then ignored. */
   readonly from?: number;
-  /** With `from`, makes it a message between two hosts. No other host takes part. */
+  /** With `from`, makes it a message between two hosts. Other hosts need not call; if they do, they get nothing. */
   readonly to?: number;
   /** The workers compute meanwhile, so the wait is no idle time. */
   readonly isBackground?: boolean;
@@ -18,6 +18,10 @@ export type GatherOptions = {
 /** The bytes of an `allGather` that are sent to host `to`. */
 export const selectMessage = (bytes: Uint8Array, to: number, { ends }: GatherOptions = {}) =>
   ends === undefined ? bytes : bytes.subarray(ends[to - 1] ?? 0, ends[to]);
+
+/** True if an `allGather` has a message from one host to the other. */
+export const hasMessage = (sender: number, receiver: number, { from, to }: GatherOptions = {}) =>
+  sender !== receiver && (from ?? sender) === sender && (to ?? receiver) === receiver;
 
 export type World = {
   readonly rank: number;

@@ -1,7 +1,7 @@
 // Several hosts inside one process: each runs the same code with its own world, and gathered values are passed
 // directly.
 import { closeSync, openSync, readSync } from 'node:fs';
-import { selectMessage, type World } from '../../src/base/world.ts';
+import { hasMessage, selectMessage, type World } from '../../src/base/world.ts';
 
 type Meeting = {
   readonly name: string;
@@ -40,11 +40,10 @@ export function fakeWorlds(size: number, options: WorldsOptions = {}): World[] {
           throw new Error(`host ${rank} gathers "${name}" where others gather "${meeting.name}"`);
         }
         all[rank] = threads.map((_, to) => selectMessage(bytes, to, gatherOptions).slice());
-        if ((gatherOptions?.from ?? rank) === rank) {
-          all[rank].forEach(
-            ({ length }, to) => to !== rank && options.onMessage?.(rank, to, length),
-          );
-        }
+        all[rank].forEach(
+          ({ length }, to) =>
+            hasMessage(rank, to, gatherOptions) && options.onMessage?.(rank, to, length),
+        );
         return new Promise((done) => {
           resolve.push(() => done(all.map((messages) => messages[rank]!)));
           if (resolve.length < size) return;

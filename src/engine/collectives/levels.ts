@@ -13,7 +13,7 @@ import { upTo } from '../../base/lists.ts';
 import { findPartIndex, splitRange, type Range } from '../../base/ranges.ts';
 
 /** On so few hosts, a second level would add a round trip between threads to save two messages. */
-const directHostsMax = 8;
+export const directHostsMax = 8;
 const radix = 4;
 
 /** Shards that go to, or come from, a host. */

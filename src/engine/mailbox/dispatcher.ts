@@ -4,9 +4,11 @@ import { assert } from '../../base/assert.ts';
 import { fromFault, SystemError, toFault, type Fault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
-import { type HostFile, selectMessage, type GatherOptions } from '../../base/world.ts';
+import { upTo } from '../../base/lists.ts';
+import { hasMessage, type HostFile, selectMessage, type GatherOptions } from '../../base/world.ts';
 import type { LinkStatistics, Network, NetworkListener, Packet } from '../transport/network.ts';
 import { acquirePayloadCopy } from '../transport/payloads.ts';
+import { GatherRelay, type BundleMessage, type RelayOutput } from './gather-relay.ts';
 import type { PeerMessage, RouterMessage } from './messages.ts';
 
 /** A chunk of one host's part of a gather. */
@@ -26,7 +28,13 @@ type ReadMessage = {
   readonly bytes: number;
 };
 type BytesMessage = { readonly kind: 'bytes'; readonly id: number; readonly fault?: Fault };
-type LinkMessage = GatherMessage | ReadMessage | BytesMessage | PeerMessage | RouterMessage;
+type LinkMessage =
+  | GatherMessage
+  | BundleMessage
+  | ReadMessage
+  | BytesMessage
+  | PeerMessage
+  | RouterMessage;
 
 /** Reads a chunk of a file of this host, for another host. */
 type ServeFile = (path: string, from: number, bytes: number) => Promise<Uint8Array>;
@@ -35,6 +43,7 @@ type Deferred<T> = { resolve(value: T): void; reject(error: Error): void };
 /** The parts of all hosts by rank, each with the number of bytes that are still missing. */
 type PendingGather = {
   readonly parts: { readonly bytes: Uint8Array; missingBytes: number }[];
+  completeParts: number;
   /** The only host whose part is needed; undefined: all are. */
   from?: number | undefined;
   settle?: Deferred<void>;
@@ -52,6 +61,7 @@ const earlyPacketsMax = 4096;
 export class PacketDispatcher implements NetworkListener {
   readonly #network: Network;
   readonly #gathers = new Map<string, PendingGather>();
+  readonly #relay: GatherRelay;
   readonly #earlyPackets: { from: number; packet: Packet }[] = [];
   readonly #lost = new Map<number, Fault>();
   readonly #serveFile: ServeFile;
@@ -64,6 +74,7 @@ export class PacketDispatcher implements NetworkListener {
 
   constructor(network: Network, serve: ServeFile) {
     this.#network = network;
+    this.#relay = new GatherRelay(network);
     this.#serveFile = serve;
   }
 
@@ -107,19 +118,24 @@ export class PacketDispatcher implements NetworkListener {
   ): Promise<readonly Uint8Array[]> {
     const { from, to: addressee } = options;
     const { rank, size } = this.#network;
+    if (addressee !== undefined && rank !== addressee && rank !== from) return [];
     const pending = this.#getOrCreateGather(name);
     assert(pending.settle === undefined, 'a gathering has a name of its own');
     if (pending.parts[from ?? rank]?.missingBytes !== 0) this.#checkLost(from);
     pending.from = from;
     pending.parts[rank] = { bytes, missingBytes: 0 };
+    pending.completeParts += 1;
     const arrived = new Promise<void>((resolve, reject) => {
       pending.settle = { resolve, reject };
       this.#resolveIfComplete(name, pending);
     });
-    const sent = Array.from({ length: size }, async (_, to) => {
-      const isSender = (from ?? rank) === rank && (addressee ?? to) === to;
-      if (isSender && to !== rank && !this.#lost.has(to))
-        await this.#sendPart(to, name, selectMessage(bytes, to, options));
+    const parts = upTo(size).map((to) => selectMessage(bytes, to, options));
+    // A broadcast must not depend on relays: it survives the loss of any host but its sender.
+    if (from === undefined) this.#applyRelayed(name, this.#relay.start(name, parts));
+    const sent = parts.map(async (part, to) => {
+      const isRelayed = from === undefined && this.#relay.carries(part);
+      if (hasMessage(rank, to, options) && !isRelayed && !this.#lost.has(to))
+        await this.#sendPart(to, name, part);
     });
     // With `from` (a broadcast), a lost receiver is not an error for the sender.
     const allSent = from === undefined ? Promise.all(sent) : Promise.allSettled(sent);
@@ -175,6 +191,8 @@ export class PacketDispatcher implements NetworkListener {
     else if (header.kind === 'bytes') this.#resolveRead(header, packet.payload);
     else if (header.kind === 'gather') {
       this.#receiveChunk(from, header, packet.payload);
+    } else if (header.kind === 'bundle') {
+      this.#applyRelayed(header.name, this.#relay.receive(from, { ...packet, header }));
     } else if (this.#listener !== undefined && header.run === this.#run) {
       this.#listener.packet(from, packet);
     } else if (header.run > this.#run) {
@@ -220,7 +238,7 @@ export class PacketDispatcher implements NetworkListener {
   #getOrCreateGather(name: string): PendingGather {
     const existing = this.#gathers.get(name);
     if (existing !== undefined) return existing;
-    const created: PendingGather = { parts: [] };
+    const created: PendingGather = { parts: [], completeParts: 0 };
     this.#gathers.set(name, created);
     return created;
   }
@@ -238,7 +256,19 @@ export class PacketDispatcher implements NetworkListener {
     });
     part.bytes.set(payload, offset);
     part.missingBytes -= payload.length;
+    if (part.missingBytes === 0) pending.completeParts += 1;
     this.#resolveIfComplete(name, pending);
+  }
+
+  #applyRelayed(name: string, outputs: readonly RelayOutput[]): void {
+    for (const output of outputs) {
+      if (output.kind === 'deliver') {
+        const pending = this.#getOrCreateGather(name);
+        pending.parts[output.from] = { bytes: output.bytes, missingBytes: 0 };
+        pending.completeParts += 1;
+        this.#resolveIfComplete(name, pending);
+      } else if (!this.#lost.has(output.to)) this.#network.send(output.to, output.bundle);
+    }
   }
 
   /** Sends a part chunk by chunk whenever the link has capacity, so that other packets can go out in between. */
@@ -267,11 +297,10 @@ export class PacketDispatcher implements NetworkListener {
     if (lost !== undefined) throw fromFault(lost);
   }
 
-  #resolveIfComplete(name: string, { parts, from, settle }: PendingGather): void {
-    const isComplete = (rank: number) => parts[rank]?.missingBytes === 0;
-    const all = Array.from({ length: this.#network.size }, (_, rank) => rank);
-    const ranks = from === undefined ? all : [from];
-    if (settle === undefined || !ranks.every(isComplete)) return;
+  #resolveIfComplete(name: string, { parts, completeParts, from, settle }: PendingGather): void {
+    const isComplete =
+      from === undefined ? completeParts === this.#network.size : parts[from]?.missingBytes === 0;
+    if (settle === undefined || !isComplete) return;
     this.#gathers.delete(name);
     settle.resolve();
   }

@@ -3,7 +3,7 @@
 // requested it, and then executes on virtual time (simulated-runs.ts) or from a recording (replayed-runs.ts).
 import { assert } from '../../base/assert.ts';
 import { SystemError } from '../../base/errors.ts';
-import { selectMessage, type World } from '../../base/world.ts';
+import { hasMessage, selectMessage, type World } from '../../base/world.ts';
 import type { Arena } from '../memory/arena.ts';
 import { instantiateKernels } from '../memory/kernels.ts';
 import type { RunRequest } from '../runtime/plan.ts';
@@ -133,7 +133,8 @@ export function createJobHosts(options: HostsOptions): readonly JobHost[] {
         );
         return senders.map((send, from) => {
           const message = send(rank).slice();
-          if (from !== rank) options.onMessage?.(from, rank, message.length);
+          if (hasMessage(from, rank, gatherOptions))
+            options.onMessage?.(from, rank, message.length);
           return message;
         });
       },

@@ -157,13 +157,16 @@ function addRows(
   });
 }
 
-/** The cells of the confusion matrix that have rows on any host, in order. */
-function* reduceCells({ gather }: Reducer, { counts }: Sums, classes: number): Steps<Cells> {
+/** The cells of the confusion matrix that have rows on any host, in order. Each host adds up a share of them. */
+function* reduceCells(reducer: Reducer, { counts }: Sums, classes: number): Steps<Cells> {
+  const shards = Array.from({ length: reducer.hosts }, (): [number, ExactSum][] => []);
+  for (const entry of counts) shards[entry[0] % reducer.hosts]!.push(entry);
   const merged = new Map<number, ExactSum>();
-  for (const host of yield* gather(counts)) {
+  for (const host of yield* reducer.allToAll(shards)) {
     for (const [cell, count] of host) merged.set(cell, mergeSums([merged.get(cell) ?? [], count]));
   }
-  return [...merged]
+  return (yield* reducer.gather([...merged]))
+    .flat()
     .sort(([a], [b]) => a - b)
     .map(([cell, count]) => {
       return {

@@ -8,6 +8,8 @@ export type Reducer = {
   readonly hosts: number;
   /** The values of all hosts, by rank. */
   gather<T>(value: T): Steps<readonly T[]>;
+  /** Takes a value for each host, and returns one from each. */
+  allToAll<T>(values: readonly T[]): Steps<readonly T[]>;
   /** Sorts each list over all hosts. Hosts get ascending ranges of scores, the same for all lists of a group. */
   sort(groups: readonly (readonly ScoreList[])[]): Steps<readonly (readonly SortedScores[])[]>;
 };
@@ -17,6 +19,10 @@ export const localReducer: Reducer = {
   *gather(value) {
     yield;
     return [value];
+  },
+  *allToAll(values) {
+    yield;
+    return values;
   },
   *sort(groups) {
     const sorted = groups.map((): SortedScores[] => []);

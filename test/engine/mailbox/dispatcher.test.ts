@@ -1,6 +1,8 @@
 import * as assert from 'uvu/assert';
 import { suite } from 'uvu';
 import { limits } from '../../../src/base/limits.ts';
+import { upTo } from '../../../src/base/lists.ts';
+import { createPrng } from '../../../src/base/prng.ts';
 import { PacketDispatcher } from '../../../src/engine/mailbox/dispatcher.ts';
 import type { Network, Packet } from '../../../src/engine/transport/network.ts';
 
@@ -23,8 +25,8 @@ function createHosts(size: number, roomMax: number) {
     };
     return new PacketDispatcher(network, () => Promise.resolve(new Uint8Array(0)));
   });
-  const deliver = () => {
-    const { from, to, packet } = sent.shift()!;
+  const deliver = (index = 0) => {
+    const { from, to, packet } = sent.splice(index, 1)[0]!;
     links[to]!.packet(from, packet);
     waiting[from]![to]! -= 1;
     links[from]!.onDrain(to);
@@ -76,6 +78,48 @@ test('a broadcast reaches the network before its sender continues, even if a hos
   assert.equal(events, ['to 1', 'to 2', 'to 1', 'told', 'to 1']);
   const [part] = await heard;
   assert.is(Buffer.compare(part!, large), 0);
+});
+
+for (const size of [9, 16, 23]) {
+  test(`relayed gathers: short and long parts arrive, though hosts leave once they have theirs (${size} hosts)`, async () => {
+    const { below } = createPrng(size);
+    const { links, sent, deliver } = createHosts(size, Infinity);
+    const lengths = [0, 3, limits.relayedPartBytesMax, limits.relayedPartBytesMax + 1];
+    const draw = () => new Uint8Array(lengths[below(4)]!).fill(below(256));
+    // Odd ranks have one part for all, as a host that reports a fault in an all-to-all does.
+    const parts = links.map((_, rank) =>
+      rank % 2 ? new Array<Uint8Array>(size).fill(draw()) : upTo(size).map(draw),
+    );
+    const results = new Map<number, readonly Uint8Array[]>();
+    const start = async (rank: number) => {
+      let end = 0;
+      const [link, own] = [links[rank]!, parts[rank]!];
+      const ends = own.map(({ length }) => (end += length));
+      const all =
+        rank % 2 ? link.gather('a', own[0]!) : link.gather('a', Buffer.concat(own), { ends });
+      results.set(rank, await all);
+    };
+    for (const idle = upTo(size); idle.length + sent.length > 0; await nextTick()) {
+      const next = sent[below(idle.length + sent.length)];
+      if (next === undefined) void start(idle.splice(below(idle.length), 1)[0]!);
+      else {
+        assert.not.ok(results.has(next.to), 'the receiver is still there');
+        deliver(sent.findIndex(({ from, to }) => from === next.from && to === next.to));
+      }
+    }
+    assert.is(results.size, size);
+    for (const [to, all] of results)
+      assert.ok(parts.every((own, from) => from === to || !Buffer.compare(all[from]!, own[to]!)));
+  });
+}
+
+test('relayed gathers: losing a relay fails the gather on all hosts', async () => {
+  const { links, sent, deliver } = createHosts(12, Infinity);
+  const others = links.slice(1);
+  const gathers = Promise.allSettled(others.map((link) => link.gather('a', Uint8Array.of(1))));
+  for (const link of others) link.lost(0, { code: 'ERR_PEER_LOST', message: 'rank 0 is gone' });
+  while (sent.length > 0) deliver();
+  assert.ok((await gathers).every(({ status }) => status === 'rejected'));
 });
 
 test('packets of a finished run are dropped, and those of the next run are buffered', () => {

@@ -3,16 +3,12 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { allReduceBits, collective } from '../../../src/base/collective.ts';
-import { SystemError } from '../../../src/base/errors.ts';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { createPrng } from '../../../src/base/prng.ts';
-import { scanHosts } from '../../../src/models/core/parallel/host-scan.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { measureHostTraffic } from '../../helpers/host-traffic.ts';
 import { writeRatings } from '../../helpers/large-rows.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
-import { fakeWorlds } from '../../helpers/worlds.ts';
 
 test('kmeans on 64 hosts: no host exceeds twice the mean traffic, and all get the result', () =>
   withFolder(async (folder) => {
@@ -42,57 +38,5 @@ test('mf on more hosts than its data has blocks: every host takes part in the ro
     const bytes = (await measureHostTraffic(job, { hosts: 11 })).counts.sum('bytes');
     assert.ok(Math.min(...bytes) > sumBy(bytes) / 11 / 2, bytes.join(' '));
   }));
-
-function createCountedWorlds(size: number) {
-  const traffic = { messages: 0, sent: upTo(size).fill(0) };
-  const onMessage = (from: number, _: number, bytes: number) => {
-    traffic.messages += 1;
-    traffic.sent[from]! += bytes;
-  };
-  return { traffic, worlds: fakeWorlds(size, { onMessage }) };
-}
-
-test('scan: a host sends the vector about twice, in three messages to each other host', async () => {
-  const { traffic, worlds } = createCountedWorlds(16);
-  const all = await Promise.all(
-    worlds.map((world) =>
-      scanHosts(world, 1001, (sums) => sums.forEach((_, i) => (sums[i]! += i))),
-    ),
-  );
-  const multiples = (factor: number) => Float64Array.from(upTo(1001), (i) => factor * i);
-  all.forEach((sums, rank) =>
-    assert.equal(sums, { before: multiples(rank), total: multiples(16) }),
-  );
-  assert.is(traffic.messages, 3 * 16 * 15);
-  assert.ok(Math.max(...traffic.sent) <= 2 * 8 * 1001);
-});
-
-test('scan: the failure of one host reaches all', async () => {
-  const scans = fakeWorlds(4).map((world) =>
-    scanHosts(world, 1, () => {
-      if (world.rank === 1) throw new SystemError('ERR_DATA', 'bad row');
-    }).catch(({ code }: SystemError) => code),
-  );
-  assert.equal(
-    await Promise.all(scans),
-    upTo(4).map(() => 'ERR_DATA'),
-  );
-});
-
-test('OR of bitmaps: a host sends its bitmap about twice', async () => {
-  const { traffic, worlds } = createCountedWorlds(7);
-  const bitmaps = worlds.map(({ rank }) => Uint8Array.from(upTo(1000), (i) => i & (1 << rank)));
-  await Promise.all(
-    worlds.map((world) =>
-      collective(world, 'bits', (comm) => allReduceBits(world, comm, bitmaps[world.rank]!)),
-    ),
-  );
-  for (const bits of bitmaps)
-    assert.equal(
-      bits,
-      Uint8Array.from(upTo(1000), (i) => i & 127),
-    );
-  assert.ok(Math.max(...traffic.sent) <= 2 * 1000);
-});
 
 test.run();

@@ -12,11 +12,7 @@ import { addExactly, mergeSums, roundSum, type ExactSum } from '../../../base/ex
 import type { Reducer } from '../../metrics/reducer.ts';
 import { sortScores, type ScoreList, type SortedScores } from '../../metrics/sorted-scores.ts';
 
-type Peers = Pick<Reducer, 'hosts' | 'gather'> & {
-  readonly rank: number;
-  /** Takes a value for each host, and returns one from each. */
-  allToAll<T>(values: readonly T[]): Steps<readonly T[]>;
-};
+type Peers = Omit<Reducer, 'sort'> & { readonly rank: number };
 
 /** Scores that each host samples. Buckets then deviate from their mean size by about a sixth. */
 const samplesPerHost = 32;
@@ -112,7 +108,7 @@ export function createHostReducer({ rank, size: hosts }: World, comm: Communicat
     gather: (value) => receive(comm.gather(serialize(value))),
     allToAll: (values) => receive(comm.allToAll(values.map((value) => serialize(value)))),
   };
-  const reducer: Reducer & Peers = { ...peers, sort: (groups) => sortOverHosts(peers, groups) };
+  const reducer: Reducer = { ...peers, sort: (groups) => sortOverHosts(peers, groups) };
   function* runUntilBlocked<T>(steps: Steps<T>): Steps<IteratorResult<void, T>> {
     for (pending = undefined; ; yield) {
       const step = steps.next();

@@ -59,19 +59,25 @@ export const featureCountsProgram = solver.workerProgram((ctx) => {
   ctx.allReduce({ type: 'f64', length: 2, terms: squares, into: ctx.buffers.squares.byteOffset });
 });
 
-/** Replaces the peaks by their maxima over all hosts. */
+/** Replaces the peaks by their maxima over all hosts. Each host reduces every n-th feature; zeros are not sent. */
 async function reducePeaks({ host, world }: Session, at: number, columns: number): Promise<void> {
   if (world.size === 1) return;
   const peaks = host.arena.i32.subarray(at / 4, at / 4 + columns);
-  const pairs: number[] = [];
-  peaks.forEach((peak, feature) => peak > 0 && pairs.push(feature, peak));
-  const own = new Uint8Array(Int32Array.from(pairs).buffer);
-  for (const bytes of await collective(world, 'peaks', (comm) => comm.gather(own))) {
+  const encodeShard = (rank: number) => {
+    const pairs: number[] = [];
+    for (let j = rank; j < columns; j += world.size) if (peaks[j]! > 0) pairs.push(j, peaks[j]!);
+    return new Uint8Array(Int32Array.from(pairs).buffer);
+  };
+  const merge = (bytes: Uint8Array) => {
     // The bits of positive floats have the order of their values.
     const list = new Int32Array(new Uint8Array(bytes).buffer);
     for (let i = 0; i < list.length; i += 2)
       peaks[list[i]!] = Math.max(peaks[list[i]!]!, list[i + 1]!);
-  }
+  };
+  await collective(world, 'peaks', async (comm) => {
+    (await comm.allToAll(world.threads.map((_, rank) => encodeShard(rank)))).forEach(merge);
+    (await comm.gather(encodeShard(world.rank))).forEach(merge);
+  });
 }
 
 /** Writes to `counts`, and to the zeroed `peaks`. All hosts must call this. */

@@ -1,6 +1,6 @@
 // Combines per-row values of all hosts between runs, in the order of the rows. Results then have the bits that a single
 // host computes. All hosts must call these functions.
-import { collective, scatter } from '../../../base/collective.ts';
+import { collective, passAlong } from '../../../base/collective.ts';
 import { concatArrays } from '../../../base/concat.ts';
 import { splitRange } from '../../../base/ranges.ts';
 import type { World } from '../../../base/world.ts';
@@ -11,36 +11,37 @@ const toBytes = ({ buffer, byteOffset, byteLength }: ArrayBufferView) =>
 /** A message as numbers. The copy is aligned. */
 const toNumbers = (bytes: Uint8Array) => new Float64Array(new Uint8Array(bytes).buffer);
 
-function sliceShard({ size }: World, sums: Float64Array, rank: number): Uint8Array {
-  const { first, last } = splitRange(sums.length, size, rank);
-  return toBytes(sums.subarray(first, last));
+function sliceShard({ size }: World, bytes: Uint8Array, rank: number): Uint8Array {
+  const { first, last } = splitRange(bytes.length, size, rank);
+  return bytes.subarray(first, last);
 }
 
 /**
  * An exclusive scan: each host in turn adds its rows to the sums of the lower ranks. `before`: the sums that this host
  * began with. `total`: the sums after the last host.
  */
-export async function scanHosts(
+export function scanHosts(
   world: World,
   length: number,
   addRows: (sums: Float64Array) => void,
 ): Promise<Readonly<Record<'before' | 'total', Float64Array>>> {
   let before = new Float64Array(length);
-  let received = before;
-  for (let from = 0; from < world.size; from++) {
-    const message = await scatter(world, from, () => {
-      before = received;
-      const sums = before.slice();
-      addRows(sums);
-      return world.threads.map((_, to) => {
-        if (from + 1 < world.size) return to === from + 1 ? toBytes(sums) : new Uint8Array(0);
-        // The last host sends each host one shard of the total, not all of it.
-        return sliceShard(world, sums, to);
-      });
-    });
-    received = toNumbers(message);
-  }
-  return { before, total: await concatHosts(world, received) };
+  const step = (received: Uint8Array | undefined) => {
+    if (received !== undefined) before = toNumbers(received);
+    const sums = before.slice();
+    addRows(sums);
+    return toBytes(sums);
+  };
+  return collective(world, 'scan', async (comm) => {
+    const sums = await passAlong(world, step);
+    // The last host sends each host one shard of the total, not all of it.
+    const total = world.rank === world.size - 1 ? sums : new Uint8Array(0);
+    const shards = await comm.allToAll(world.threads.map((_, to) => sliceShard(world, total, to)));
+    return {
+      before,
+      total: toNumbers(concatArrays(await comm.gather(shards.at(-1)!), Uint8Array)),
+    };
+  });
 }
 
 /** Concatenates the arrays of all hosts, by rank. */

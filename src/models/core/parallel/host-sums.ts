@@ -1,6 +1,6 @@
-// Sums a vector over all hosts between two runs. A long one is all-reduced, so that the bytes that a host sends and
+// Sums a vector over all hosts between two runs. It is all-reduced, so that the bytes that a host sends and
 // receives do not grow with the number of hosts.
-import { collective } from '../../../base/collective.ts';
+import { allReduceSums, collective } from '../../../base/collective.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { Setup } from '../../../engine/program/program.ts';
 import type { Session } from '../model.ts';
@@ -22,19 +22,8 @@ export const hostSumsProgram = solver.workerProgram(({ shape, hosts, worker, all
   allReduce({ type: 'f64', length: shape.length, terms, into: shape.at, sparse: true });
 });
 
-/** For a shorter vector, starting a run takes longer than sending the vector to every host. */
+/** For a shorter vector, starting a run takes longer than reducing it on the main thread. */
 const minReducedBytes = 256 * 1024;
-
-/** Gathers the vectors of all hosts, and adds them up in rank order. */
-async function gatherAndSum({ world }: Session, cells: Float64Array): Promise<void> {
-  const local = new Uint8Array(cells.slice().buffer);
-  const messages = await collective(world, 'host sums', (comm) => comm.gather(local));
-  cells.fill(0);
-  for (const message of messages) {
-    const terms = new Float64Array(message.slice().buffer); // a copy is aligned
-    terms.forEach((term, i) => (cells[i]! += term));
-  }
-}
 
 /** Replaces `cells`, which lie in the host's memory, by their sums over all hosts. All hosts must call it. */
 export async function sumOverHosts(
@@ -42,10 +31,12 @@ export async function sumOverHosts(
   data: Dataset,
   cells: Float64Array,
 ): Promise<void> {
-  if (session.world.size === 1) return;
-  if (cells.byteLength < minReducedBytes) return gatherAndSum(session, cells);
+  const { world } = session;
+  if (world.size === 1) return;
+  if (cells.byteLength < minReducedBytes)
+    return collective(world, 'host sums', (comm) => allReduceSums(world, comm, cells));
   const options: Vector = { at: cells.byteOffset, length: cells.length };
-  const partitions = session.world.threads.reduce((sum, threads) => sum + threads, 0);
+  const partitions = world.threads.reduce((sum, threads) => sum + threads, 0);
   const unsaved = { ...session, checkpointer: undefined, onEvent: () => undefined };
   await run(unsaved, hostSumsProgram, { data, options, partitions });
 }

@@ -3,7 +3,7 @@
 import { concatArrays } from '../../../base/concat.ts';
 import { roundToDigits } from '../../../base/decimal.ts';
 import { runToCompletion } from '../../../base/steps.ts';
-import { collective } from '../../../base/collective.ts';
+import { allReduce, collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Train } from '../train/fit-result.ts';
@@ -120,17 +120,16 @@ async function reduceSums({ world }: Session, rows: number, local: Sums): Promis
   const { least, most, ...added } = local;
   const counted = Float64Array.of(rows);
   const lists = [least, most, counted, ...Object.values(added)];
-  const sent = new Uint8Array(concatArrays(lists, Float64Array).buffer);
-  const all = await collective(world, 'seen', (comm) => comm.gather(sent));
-  lists.forEach((list, i) => list.fill([Infinity, -Infinity][i] ?? 0));
-  for (const bytes of all) {
-    const values = new Float64Array(bytes.slice().buffer);
-    let at = 0;
-    lists.forEach((list, i) => {
-      const join = [Math.min, Math.max][i] ?? ((a: number, b: number) => a + b);
-      for (let j = 0; j < list.length; j++) list[j] = join(list[j]!, values[at++]!);
+  const cells = concatArrays(lists, Float64Array);
+  const merge = (totals: Float64Array, terms: Float64Array, first: number) =>
+    terms.forEach((term, i) => {
+      if (first + i < least.length) totals[i] = Math.min(totals[i]!, term);
+      else if (first + i < least.length + most.length) totals[i] = Math.max(totals[i]!, term);
+      else totals[i]! += term;
     });
-  }
+  await collective(world, 'seen', (comm) => allReduce(world, comm, { cells, merge }));
+  let at = 0;
+  for (const list of lists) list.set(cells.subarray(at, (at += list.length)));
   return counted[0]!;
 }
 

@@ -1,5 +1,5 @@
 // Converts labels that were read as classes to numbers, and counts the rows of each value.
-import { collective } from '../../../base/collective.ts';
+import { allReduceSums, collective } from '../../../base/collective.ts';
 import type { World } from '../../../base/world.ts';
 import type { Corpus, Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -57,10 +57,8 @@ export async function countClassRows(
     addLabels(sums, arena.i32.subarray(first, first + rows), weights?.subarray(row));
     row += rows;
   }
-  const counts = [...sums];
-  if (world === undefined) return counts;
-  const all = await collective(world, 'labels', (comm) => comm.allGather(counts));
-  return counts.map((_, label) => all.reduce((sum, host) => sum + (host[label] ?? 0), 0));
+  if (world) await collective(world, 'labels', (comm) => allReduceSums(world, comm, sums));
+  return [...sums];
 }
 
 /** Maximum share of rows with a text label in a numeric column, such as "Contact agent" among prices. */

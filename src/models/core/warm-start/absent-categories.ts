@@ -1,5 +1,5 @@
 // Finds the categories of a saved model that the batch of a warm start lacks.
-import { collective } from '../../../base/collective.ts';
+import { allReduceBits, collective } from '../../../base/collective.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { CategoryColumn, CodeColumn } from '../../../engine/dataset/schema.ts';
 import type { Session } from '../model.ts';
@@ -33,12 +33,14 @@ export async function findAbsentCategories(session: Session, data: Samples): Pro
   await visitSample(session, data, 1, (row) => {
     unseen.forEach((set, f) => set.size > 0 && set.delete(readCategory(row, features[f]!)));
   });
-  const hosts = await collective(session.world, 'categories', (comm) =>
-    comm.allGather(unseen.map((set) => [...set])),
+  const isSeen = Uint8Array.from(
+    features.flatMap(({ categories }, f) => categories.map((_, k) => Number(!unseen[f]!.has(k)))),
   );
-  return features.flatMap(({ name, categories }, f) => {
-    const sets = hosts.map((host) => new Set(host[f]));
-    const absent = categories.filter((_, k) => sets.every((set) => set.has(k)));
+  const { world } = session;
+  await collective(world, 'categories', (comm) => allReduceBits(world, comm, isSeen));
+  let at = 0;
+  return features.flatMap(({ name, categories }) => {
+    const absent = categories.filter(() => isSeen[at++] === 0);
     return absent.map((category) => `${name}=${category}`);
   });
 }

@@ -1,6 +1,7 @@
 // Statistics that the training of a linear model saves for explanations: the standard error of each weight, and the
 // mean prediction.
-import { collective } from '../../../base/collective.ts';
+import { allReduceSums, collective } from '../../../base/collective.ts';
+import { concatArrays } from '../../../base/concat.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { FitResult, Train } from '../../core/train/fit-result.ts';
 import type { Session } from '../../core/model.ts';
@@ -81,23 +82,22 @@ function createLinearModel(
   return createClassifierModel(session, addresses, { scoreLabel: '', unit: 'log odds' });
 }
 
-async function allReduceSums({ world }: Session, outputSums: readonly OutputSums[]): Promise<void> {
+async function reduceMoments({ world }: Session, outputSums: readonly OutputSums[]): Promise<void> {
   if (world.size === 1) return;
-  const local = outputSums.map(({ hessians, gradientSquares, predicted, rows }) => {
-    return { hessians: [...hessians], gradientSquares: [...gradientSquares], predicted, rows };
-  });
-  const gathered = await collective(world, 'estimates', (comm) => comm.allGather(local));
-  outputSums.forEach((sums, k) => {
-    const hosts = gathered.map((host) => host[k]!);
-    const total = (select: (host: (typeof hosts)[number]) => number) =>
-      hosts.reduce((sum, host) => sum + select(host), 0);
-    sums.hessians.forEach((_, i) => (sums.hessians[i] = total(({ hessians }) => hessians[i]!)));
-    sums.gradientSquares.forEach(
-      (_, i) => (sums.gradientSquares[i] = total(({ gradientSquares }) => gradientSquares[i]!)),
-    );
-    sums.predicted = total(({ predicted }) => predicted);
-    sums.rows = total(({ rows }) => rows);
-  });
+  const lists = outputSums.flatMap(({ hessians, gradientSquares, predicted, rows }) => [
+    hessians,
+    gradientSquares,
+    Float64Array.of(predicted, rows),
+  ]);
+  const cells = concatArrays(lists, Float64Array);
+  await collective(world, 'estimates', (comm) => allReduceSums(world, comm, cells));
+  let at = 0;
+  for (const sums of outputSums) {
+    for (const list of [sums.hessians, sums.gradientSquares])
+      list.set(cells.subarray(at, (at += list.length)));
+    sums.predicted = cells[at++]!;
+    sums.rows = cells[at++]!;
+  }
 }
 
 const roundEstimate = (x: number) => Number(x.toPrecision(4));
@@ -157,7 +157,7 @@ export function addEstimates<Values, Facts extends LinearFacts>(
     const { host } = session;
     const mark = host.arena.mark();
     const outputSums = sumSandwichMoments(host, { ...model, loss: fitResult.facts.loss }, sample);
-    await allReduceSums(session, outputSums);
+    await reduceMoments(session, outputSums);
     const estimates = outputSums.map((sums) => computeEstimate(session, sums, { data, columns }));
     host.arena.release(mark);
     // A training that diverged has no estimates: its scores are not finite.

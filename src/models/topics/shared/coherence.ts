@@ -5,7 +5,7 @@
 //
 // A pair scores −1 if its words never co-occur, and 1 if both are in every document. Pairs with a word that occurs in
 // no document are skipped. A topic without pairs scores NaN, and is left out of the mean over topics.
-import { collective } from '../../../base/collective.ts';
+import { allReduceSums, collective } from '../../../base/collective.ts';
 import { allocateZeros, type KernelMemory } from './arena-topics.ts';
 import { runInference, type InferenceInput } from './run-inference.ts';
 import { rankTopWordsAcrossHosts } from './words.ts';
@@ -87,21 +87,17 @@ export async function computeCoherence(
 ): Promise<Coherence> {
   const { session, placed, data } = inference;
   return collective(session.world, 'coherence', async (comm) => {
-    const { host } = session;
+    const { host, world } = session;
     const { words, topics } = placed.model;
-    const best = await rankTopWordsAcrossHosts(host, placed, { top, comm });
+    const best = await rankTopWordsAcrossHosts(host, placed, { top, world, comm });
     const lists = Array.from({ length: topics }, (_, k) => best(k).map(({ item }) => item));
     const pairs = buildPairIndex(host, words, lists, top);
     await runInference(inference, { kind: 'cooccurrence', ...pairs });
     const cells = topics * top * top;
-    const localCounts = host.arena.u8.slice(pairs.counts, pairs.counts + cells * 4);
-    const hostCounts = (await comm.gather(localCounts)).map(
-      (bytes) => new Int32Array(bytes.slice().buffer),
-    );
+    const counts = host.arena.i32.subarray(pairs.counts / 4, pairs.counts / 4 + cells);
+    await allReduceSums(world, comm, counts);
     const at = (k: number, i: number, j: number) => (k * top + i) * top + j;
     const wordCounts = Int32Array.from(lists, ({ length }) => length);
-    return coherenceFromCounts(wordCounts, data.documents, (k, i, j) =>
-      hostCounts.reduce((sum, counts) => sum + counts[at(k, i, j)]!, 0),
-    );
+    return coherenceFromCounts(wordCounts, data.documents, (k, i, j) => counts[at(k, i, j)]!);
   });
 }

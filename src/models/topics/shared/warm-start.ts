@@ -5,7 +5,7 @@
 // Usually the batch has new documents. The saved counts then stay a prior in all passes, and the result is their sum
 // with the batch's counts: absent words keep theirs. But if the batch has each word at least as often as the model, it
 // is assumed to include the earlier documents, as when an interrupted training resumes. Its counts replace the saved ones.
-import { collective } from '../../../base/collective.ts';
+import { allReduceSums, collective } from '../../../base/collective.ts';
 import { msg } from '../../../base/message.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
@@ -38,14 +38,8 @@ async function countTokens({ host: { arena }, world }: Session, data: Corpus) {
     }
   }
   arena.release(mark);
-  const hostTokens = await collective(world, 'tokens', (comm) =>
-    comm.gather(new Uint8Array(tokens.buffer)),
-  );
-  const sums = new Float64Array(data.words);
-  for (const bytes of hostTokens) {
-    new Float64Array(bytes.slice().buffer).forEach((count, word) => (sums[word]! += count));
-  }
-  return sums;
+  await collective(world, 'tokens', (comm) => allReduceSums(world, comm, tokens));
+  return tokens;
 }
 
 /** @throws ERR_CONFIG if the model has a different number of topics, or none of the batch's words */

@@ -6,7 +6,8 @@
 //               skipped whenever λ < 1
 //
 // and its documents, by θ_dk.
-import type { Communicator } from '../../../base/collective.ts';
+import { allReduceList, type Communicator } from '../../../base/collective.ts';
+import type { World } from '../../../base/world.ts';
 import {
   RankedItem,
   RANKED_BYTES,
@@ -112,17 +113,20 @@ export function rankTopWords(
 export async function rankTopWordsAcrossHosts(
   memory: KernelMemory,
   placed: ArenaTopics,
-  { comm, ...ranking }: WordRanking & { readonly comm: Communicator },
+  { world, comm, ...ranking }: WordRanking & { readonly world: World; readonly comm: Communicator },
 ): Promise<RankedLists> {
   const local = await rankTopWords(memory, placed, ranking);
   if (placed.model.first === undefined) return local;
   const length = ranking.chosen?.length ?? placed.model.topics;
-  const perHost = await comm.allGather(Array.from({ length }, (_, list) => local(list)));
-  return (list) =>
-    perHost
-      .flatMap((lists) => lists[list]!)
-      .sort((a, b) => b.score - a.score || a.item - b.item)
-      .slice(0, ranking.top);
+  const lists = await allReduceList(world, comm, {
+    items: Array.from({ length }, (_, list) => local(list)),
+    merge: (byHost) =>
+      byHost
+        .flat()
+        .sort((a, b) => b.score - a.score || a.item - b.item)
+        .slice(0, ranking.top),
+  });
+  return (list) => lists[list]!;
 }
 
 /**

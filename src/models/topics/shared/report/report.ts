@@ -168,7 +168,7 @@ export async function reportTopics(
   const ranking = toWordRanking(trained, defaultTableSpec);
   const topWords = isSharded
     ? await collective(world, 'top words', (comm) =>
-        rankTopWordsAcrossHosts(host, placed, { ...ranking, comm }),
+        rankTopWordsAcrossHosts(host, placed, { ...ranking, world, comm }),
       )
     : undefined;
   if (world.rank > 0) return undefined;
