@@ -14,6 +14,9 @@ import { createTestPrng } from '../helpers/lab.ts';
 import { createDiskFixture } from '../helpers/on-disk.ts';
 import { findModel, specsFor } from '../helpers/registry.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
+import { planColumnFile } from '../../src/models/linear/shared/column-file.ts';
+import { checkTopicSize } from '../../src/models/topics/shared/stored.ts';
+import { joinValidation } from '../../src/models/core/holdout/holdout.ts';
 
 const { folder, disk } = createDiskFixture();
 const train = (line: string, threads = [1]) =>
@@ -100,6 +103,25 @@ test('a data set with too many rows is refused, a typed table before its rows ar
   } finally {
     Object.assign(limits, { rowsMax });
   }
+});
+
+test('counts that would wrap around are refused before training', () => {
+  const describe = (rows: number) => ({
+    ...narrow,
+    classes: [],
+    rows,
+    blocks: [denseBlock({ rows, target: 0, x: 0 })],
+  });
+  const arena = {} as never;
+  const plan = (columns: number) => planColumnFile({ arena }, { ...describe(1e8), columns }, 1024);
+  assert.is(plan(600).units.size, 1024);
+  assert.throws(() => plan(700), /column-wise copy must fit/);
+  assert.throws(
+    () => joinValidation(arena, describe(2e9), { validation: describe(2e8) }),
+    /found 2,200,000,000/,
+  );
+  checkTopicSize({ tokens: 1e10 }, 100);
+  assert.throws(() => checkTopicSize({ tokens: 1e10 }, 4), /a topic must have fewer/);
 });
 
 test.run();

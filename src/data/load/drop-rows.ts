@@ -1,9 +1,10 @@
-// Drops the rows without weight from freshly loaded samples, in place. All rows must be in the memory of this host.
+// Drops the rows without weight from freshly loaded samples, in place. All rows must be on this host.
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { sumBy, upTo } from '../../base/lists.ts';
 import { takeGroupsAndTimes } from '../../engine/dataset/rows/row-values.ts';
 import { skipRows } from '../../base/row-counts.ts';
+import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
 
 /** Moves the given rows, in ascending order, to the start of a block. */
 function compactBlock(
@@ -46,19 +47,20 @@ function dropAbsentClasses(classes: readonly string[], labels: readonly Int32Arr
 }
 
 /** Keeps only `rows`, which ascend. Classes that none of them has are dropped too, unless `fixedClasses` is set. */
-export function keepRows(
+export async function keepRows(
   arena: Arena,
   data: Samples,
   { rows, fixedClasses }: { readonly rows: Int32Array; readonly fixedClasses: boolean },
-): Samples {
+): Promise<Samples> {
   const isKept = new Uint8Array(data.rows);
   for (const row of rows) isKept[row] = 1;
   let first = 0;
-  const blocks = data.blocks.flatMap((block) => {
+  const compacted = await transformBlocks(arena, data, (block) => {
     const remaining = upTo(block.rows).filter((row) => isKept[first + row]);
     first += block.rows;
-    return remaining.length === 0 ? [] : [compactBlock(arena, data, block, remaining)];
+    return compactBlock(arena, data, block, remaining);
   });
+  const blocks = compacted.filter((block) => block.rows > 0);
   const view = (at: number, count: number) => arena.i32.subarray(at / 4, at / 4 + count);
   const targets = data.targets?.map((target) => {
     const labels = view(target.place, data.rows);

@@ -10,6 +10,7 @@ import type { Arena } from '../../engine/memory/arena.ts';
 import type { Samples } from '../../engine/dataset/dataset.ts';
 import { sumBy } from '../../base/lists.ts';
 import {
+  loadColumn,
   clearColumn,
   readColumn,
   findColumn,
@@ -20,6 +21,7 @@ import { keepRows } from './drop-rows.ts';
 import type { SamplesOptions } from './sample-options.ts';
 import { rescaleWeights, sumWeights, type Gather } from './weight-scale.ts';
 import { listOffsets } from '../offsets/saved.ts';
+import { transformBlocks } from '../../engine/dataset/rows/file-blocks.ts';
 
 export type RowColumnOptions = Pick<SamplesOptions, 'rowColumns' | 'weightRules' | 'like'>;
 
@@ -51,8 +53,8 @@ function describeInvalid(
 }
 
 /** The weights of this host's rows; invalid ones are 0. */
-function readWeights(arena: Arena, data: Samples, column: number): Float64Array {
-  const weights = new Float64Array(readColumn(arena, data, column));
+async function readWeights(arena: Arena, data: Samples, column: number): Promise<Float64Array> {
+  const weights = new Float64Array(await loadColumn(arena, data, column));
   for (let row = 0; row < weights.length; row++) if (!isWeight(weights[row]!)) weights[row] = 0;
   return weights;
 }
@@ -67,7 +69,7 @@ export async function checkWeights(
   { rowColumns, weightRules }: RowColumnOptions,
 ) {
   const name = rowColumns!['weights']!;
-  const values = readColumn(arena, data, findColumn(data, name, 'sample-weight'));
+  const values = await loadColumn(arena, data, findColumn(data, name, 'sample-weight'));
   const rows = listPositiveRows(values);
   const invalid =
     (rows.length < values.length &&
@@ -99,12 +101,12 @@ export function describeWeights({ weights }: Samples, dropped: number): string[]
 }
 
 /** Sets a column to 0, and marks it as one that later files may lack. */
-function reserveColumn(arena: Arena, data: Samples, column: number): Samples {
+async function reserveColumn(arena: Arena, data: Samples, column: number): Promise<Samples> {
   const { schema } = data;
   const features = schema?.features.map((feature) =>
     feature.to === column ? ({ ...feature, mean: 0, aside: true } as const) : feature,
   );
-  const blocks = data.blocks.map(clearColumn(arena, data, column));
+  const blocks = await transformBlocks(arena, data, clearColumn(arena, data, column));
   return { ...data, blocks, ...(schema && { schema: { ...schema, features: features! } }) };
 }
 
@@ -131,14 +133,21 @@ async function takeWeights(
   if (name === undefined) return data;
   const column = findColumn(data, name, 'sample-weight');
   const isLegacy = weightRules?.legacy === true;
-  const weights = await storeWeights({ arena, gather }, readWeights(arena, data, column), isLegacy);
+  const weights = await storeWeights(
+    { arena, gather },
+    await readWeights(arena, data, column),
+    isLegacy,
+  );
   // A column that is the exposure too is read from later data.
   const isExposed = name === rowColumns?.['exposure'];
   const keepsColumn = isExposed || like?.schema?.features.some((feature) => feature.name === name);
   const isRemoved = data.schema?.named === true && data.columns > 1 && !keepsColumn && !isLegacy;
   const rest = isRemoved
-    ? removeColumn(arena, data, column)
-    : { ...reserveColumn(arena, data, column), ...(!isExposed && { weightColumn: column }) };
+    ? await removeColumn(arena, data, column)
+    : {
+        ...(await reserveColumn(arena, data, column)),
+        ...(!isExposed && { weightColumn: column }),
+      };
   return { ...rest, weights };
 }
 
@@ -158,22 +167,25 @@ export async function takeTestWeights(
     );
   }
   await checkWeights(context, data, { rowColumns });
-  const weights = await storeWeights(context, readWeights(context.arena, data, column));
+  const weights = await storeWeights(context, await readWeights(context.arena, data, column));
   const isAppended = column >= like!.columns;
-  const rest = isAppended ? removeColumn(context.arena, data, column) : data;
+  const rest = isAppended ? await removeColumn(context.arena, data, column) : data;
   return { ...(await clearWeightColumn(context.arena, rest, like)), weights };
 }
 
 /** The logarithms of the exposures in a column. @throws ERR_DATA unless all are positive */
-export function readOffsets(arena: Arena, data: Samples, column: number): Float64Array {
-  const values = readColumn(arena, data, column);
+function toOffsets(data: Samples, column: number, values: Float32Array): Float64Array {
   const name = data.columnNames[column] ?? String(column + data.base);
   const invalid = describeInvalid(data, values, { option: 'exposure', name });
   if (invalid !== undefined) throw new SystemError('ERR_DATA', invalid);
   return Float64Array.from(values, Math.log);
 }
 
-/** Moves weights and exposures out of the columns of rows in memory. @throws ERR_CONFIG, ERR_DATA */
+/** `toOffsets` for rows in memory. */
+export const readOffsets = (arena: Arena, data: Samples, column: number): Float64Array =>
+  toOffsets(data, column, readColumn(arena, data, column));
+
+/** Moves weights and exposures out of the columns. @throws ERR_CONFIG, ERR_DATA */
 export async function takeRowColumns(
   context: RowColumnContext,
   data: Samples,
@@ -181,11 +193,13 @@ export async function takeRowColumns(
 ): Promise<Samples> {
   const { arena, gather } = context;
   const { exposure } = options.rowColumns ?? {};
-  const offsets = exposure && readOffsets(arena, data, findColumn(data, exposure, 'exposure'));
+  const loadOffsets = async (column: number) =>
+    toOffsets(data, column, await loadColumn(arena, data, column));
+  const offsets = exposure && (await loadOffsets(findColumn(data, exposure, 'exposure')));
   let rest = await takeWeights(context, data, options);
   if (offsets) {
     const exposureColumn = findColumn(rest, exposure, 'exposure');
-    const reserved = reserveColumn(arena, rest, exposureColumn);
+    const reserved = await reserveColumn(arena, rest, exposureColumn);
     rest = { ...reserved, offsets: allocateRowValues(arena, offsets), exposureColumn };
   }
   if (data.storage !== 'csr') return rest;
@@ -209,7 +223,7 @@ export async function addWeights(
   const remaining =
     rows.length === data.rows
       ? data
-      : { ...keepRows(arena, data, { rows, fixedClasses }), rowNumbers: rows };
+      : { ...(await keepRows(arena, data, { rows, fixedClasses })), rowNumbers: rows };
   return {
     ...remaining,
     weights: await storeWeights(
@@ -228,7 +242,9 @@ export async function prepareLocalRows(arena: Arena, data: Samples, options: Row
   const { rows, dropped, warnings } = await checkWeights(context, data, options);
   const fixedClasses = options.like !== undefined;
   const remaining =
-    dropped === 0 ? data : { ...keepRows(arena, data, { rows, fixedClasses }), rowNumbers: rows };
+    dropped === 0
+      ? data
+      : { ...(await keepRows(arena, data, { rows, fixedClasses })), rowNumbers: rows };
   const taken = await takeRowColumns(context, remaining, options);
   return { data: taken, notes: describeWeights(taken, dropped), warnings };
 }

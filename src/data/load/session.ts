@@ -143,6 +143,8 @@ export type Session = LoadHost & {
    * close the file, unless the load fails.
    */
   spillTo(directory: string, spillOptions?: SpillOptions): Promise<Session>;
+  /** Closes the file of `spillTo`, if the rows in it are given up. */
+  discardSpill(): Promise<void>;
   /** Allocates space for parsed values, in the arena or the spill file: see spill/locations.ts. */
   allocateNumbers(bytes: number): number;
   /** Sets the total number of bytes to read, for `onProgress`. */
@@ -365,6 +367,7 @@ export async function withSession<R>(
         spill ? reserveFileLocation(spill, bytes) : arena.allocate(bytes),
       broadcast: async (compute) =>
         (await comm.allGather(world.rank === 0 ? await compute() : null))[0]!,
+      discardSpill: closeFile,
       async spillTo(directory, spillOptions) {
         await closeFile();
         file = await openSpill(directory, world.rank);

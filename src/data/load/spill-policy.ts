@@ -106,5 +106,5 @@ export async function applySpillPolicy(
   const chosen = location ?? locations.find((other) => other !== null);
   if (!chosen) return session;
   const { directory, ...spillOptions } = chosen;
-  return session.spillTo(directory, spillOptions);
+  return { ...(await session.spillTo(directory, spillOptions)), whole: session.whole };
 }

@@ -1,6 +1,6 @@
 // Loads data with sample weights or exposures from files. If training rows weigh 0, the files are read again
 // without them, so that column types, categories, words, classes and the shares of the hosts are those of the others.
-import { toFault, SystemError } from '../../base/errors.ts';
+import { toFault } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import type { Probes } from '../probe/shapes.ts';
@@ -12,7 +12,6 @@ import type { LoadedSamples, SamplesOptions } from './sample-options.ts';
 import { gatherShards, type Session } from './session.ts';
 import { selectLocalRows } from './shares.ts';
 import { hasColumn } from '../table/find-columns.ts';
-import type { SpillPolicy } from './spill-policy.ts';
 
 type SampleLoader = (
   session: Session,
@@ -62,7 +61,7 @@ async function loadPositive(session: Session, { load, probes, options }: Weighte
   const { rows, dropped, warnings } = await checkWeights(createContext(reader), data, options);
   // A row of a table is still here if its weight is invalid, or 0 in a rare notation.
   if (dropped === 0 || (!reader.whole && session.world.size > 1)) return { data, warnings };
-  const remaining = keepRows(session.arena, data, {
+  const remaining = await keepRows(session.arena, data, {
     rows,
     fixedClasses: options.like !== undefined,
   });
@@ -89,6 +88,7 @@ async function loadWeighted(session: Session, files: WeightedLoad) {
     return { data: all, dropped: 0, warnings: checked.warnings };
   }
   arena.release(mark);
+  await session.discardSpill();
   const { data, warnings } = await loadPositive(session, files);
   const hasNumbers =
     checked?.rows.length === data.rows &&
@@ -112,11 +112,9 @@ async function loadTestWeights(session: Session, { load, probes, options }: Weig
   if (!isPresent) return undefined;
   const mark = session.arena.mark();
   try {
-    const spillPolicy = options.spillPolicy && refuseSpill(options.spillPolicy);
     const data = await load(session, probes, {
       ...options,
       like: addWeightFeature(like, name),
-      spillPolicy,
     });
     const context = createContext(session);
     return { ...data, ...(await takeTestWeights(context, data, options)), labels: data.labels };
@@ -128,17 +126,10 @@ async function loadTestWeights(session: Session, { load, probes, options }: Weig
       doubt: true,
     });
     session.arena.release(mark);
+    await session.discardSpill();
     return undefined;
   }
 }
-
-const refuseSpill = (policy: SpillPolicy): SpillPolicy => ({
-  ...policy,
-  async choose(estimate) {
-    if ((await policy.choose(estimate)) === undefined) return undefined;
-    throw new SystemError('ERR_CONFIG', msg`--sample-weight needs the rows in memory`);
-  },
-});
 
 /**
  * Undefined for a test set without weights.

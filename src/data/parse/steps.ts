@@ -51,9 +51,16 @@ function listStepExtents(
   }
   if (op === 'i32_remap') return { from: step.n * 4, to: step.n * 4 };
   if (op === 'table_fill_rows') return { x: step.rows * step.stride * 4 };
+  if (op === 'table_weighted_rows') return { x: step.rows * step.stride * (step.bytes ? 1 : 4) };
   if (op === 'table_fill_entries') return { index: step.n * 4, value: step.n * 4 };
   if (op === 'word_documents') return { index: step.n * 4 };
-  if (op !== 'table_weigh' && op !== 'csr_sort_rows' && op !== 'bag_rows') return {};
+  if (
+    op !== 'table_weigh' &&
+    op !== 'table_weighted_entries' &&
+    op !== 'csr_sort_rows' &&
+    op !== 'bag_rows'
+  )
+    return {};
   const bytes = (arena.i32[step.rowStart / 4 + step.rows] ?? 0) * 4;
   return op === 'bag_rows' ? { index: bytes, count: bytes } : { index: bytes, value: bytes };
 }
@@ -64,6 +71,8 @@ const readOnlyOps = new Set<KernelStep['op']>([
   'i32_count',
   'i32_find',
   'word_documents',
+  'table_weighted_rows',
+  'table_weighted_entries',
 ]);
 
 /** Runs a step whose values are in memory, and returns its result, if any. */

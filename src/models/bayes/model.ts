@@ -18,7 +18,6 @@ import { countRowPartitions, estimateRowPartitions } from '../core/parallel/part
 import { countSumPartitions } from '../core/parallel/single-host.ts';
 import { rejectNumericLabels, requireClasses } from '../core/prepare/labels.ts';
 import { storeFloats } from '../core/prepare/row-columns.ts';
-import { weightsInMemory } from '../core/prepare/sample-weights.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import { countEntries, run, runLocal } from '../core/train/run.ts';
@@ -207,7 +206,7 @@ export const naiveBayes = defineModel<'samples', typeof options, BayesFacts>({
       fitPrior: values.priors !== undefined && msg`with --priors`,
     };
   },
-  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
+  mustNotSpill: () => undefined,
   countPartitions: countRowPartitions,
   choosePartitions: countWidePartitions,
   needs(estimate, values) {

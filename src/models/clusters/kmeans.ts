@@ -52,7 +52,7 @@ import { chooseClusterCount, maxAutoClusters } from './cluster-count.ts';
 import { describeClusters } from './describe.ts';
 import { kmeansProgram } from './lloyd.ts';
 import { lockStepUnusedOptions } from '../core/options/unused.ts';
-import { weightsInMemory, weightsOption } from '../core/prepare/sample-weights.ts';
+import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import type { Points } from '../../base/option-text.ts';
 import type { FormValues } from '../core/options/forms.ts';
@@ -271,8 +271,7 @@ export const kmeans = defineModel<'samples', typeof options, ClusterFacts>({
     if (centers !== undefined) return msg`--centers sets the initial centers`;
     return clusters === 'auto' ? 'the number of clusters depends on the data' : undefined;
   },
-  mustNotSpill({ batchSize, sampleWeight }) {
-    if (sampleWeight !== undefined) return weightsInMemory;
+  mustNotSpill({ batchSize }) {
     return batchSize > 0 ? msg`--batch-size keeps rows` : undefined;
   },
   countPartitions: countRowPartitions,

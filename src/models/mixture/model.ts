@@ -32,7 +32,7 @@ import { sumOverHosts } from '../core/parallel/host-sums.ts';
 import { computeScales, momentBytes } from '../core/parallel/moments.ts';
 import { countRowPartitions, estimateRowPartitions } from '../core/parallel/partition-count.ts';
 import { withFeatureStats } from '../core/prepare/feature-stats.ts';
-import { weightsInMemory, weightsOption } from '../core/prepare/sample-weights.ts';
+import { weightsOption } from '../core/prepare/sample-weights.ts';
 import { allocateArray, f64 } from '../core/solver/buffers.ts';
 import type { FitResult } from '../core/train/fit-result.ts';
 import {
@@ -220,7 +220,7 @@ export const gaussianMixture = defineModel<'samples', typeof options, Facts>({
     min: 0,
   }),
   unused: () => lockStepUnusedOptions,
-  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
+  mustNotSpill: () => undefined,
   countPartitions: countRowPartitions,
   needs(estimate, values) {
     const partitions = estimateRowPartitions(estimate);

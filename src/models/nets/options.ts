@@ -19,7 +19,7 @@ import { trialShare } from '../core/holdout/trial-folds.ts';
 import { optimizers, schedules } from './optimizer.ts';
 import type { TrainRequest } from '../core/model.ts';
 import { evalMetricOption, validationOption } from '../core/holdout/holdout.ts';
-import { weightsInMemory, weightsOption } from '../core/prepare/sample-weights.ts';
+import { weightsOption } from '../core/prepare/sample-weights.ts';
 import type { Unused } from '../core/options/unused.ts';
 
 export const formula =
@@ -276,14 +276,7 @@ export const likelyTask = <T extends string>(
   { task }: { readonly task: T | 'auto' },
 ) => (task !== 'auto' ? task : labels === 'number' ? 'regression' : 'classification');
 
-export function mustNotSpill({
-  sampleWeight,
-  validation,
+export const mustNotSpill = ({
   evalMetric = 'loss',
-}: Partial<Pick<DnnOptionValues, 'sampleWeight' | 'validation' | 'evalMetric'>>):
-  | Message
-  | undefined {
-  if (evalMetric !== 'loss') return msg`--eval-metric keeps rows`;
-  if (validation !== undefined) return msg`--validation keeps rows`;
-  return sampleWeight === undefined ? undefined : weightsInMemory;
-}
+}: Partial<Pick<DnnOptionValues, 'evalMetric'>>): Message | undefined =>
+  evalMetric === 'loss' ? undefined : msg`--eval-metric keeps rows`;

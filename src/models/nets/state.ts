@@ -374,7 +374,12 @@ export function getSpillWindows({
   const reader = createRowReader(ctx, data, { directory: 0, grain: 1 });
   const { steps } = state;
   const windows = {
-    ...createWindows(data, { rows: workerGroup.rows, steps, holdoutFraction: options.held }),
+    ...createWindows(data, {
+      rows: workerGroup.rows,
+      steps,
+      holdoutFraction: options.held,
+      heldFrom: options.heldFrom,
+    }),
     take: createRangeLoader(ctx, reader),
   };
   state.windows.set(workerGroup.index, windows);

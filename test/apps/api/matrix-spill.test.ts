@@ -46,6 +46,13 @@ test('matrix on disk: unlabelled rows are left out, and the arrays may change af
   assert.ok(Math.abs(model.summary.objective - expected.summary.objective) < 2e-6);
 });
 
+test('matrix on disk: sample weights count, and rows of weight 0 are dropped', async () => {
+  const weighted = { ...options, sampleWeight: upTo(rows).map((row) => row % 3) };
+  const { summary } = await new Kmeans({ ...weighted, memory }).fit(flat);
+  assert.match(summary.notes.join(), spillNote);
+  assert.is(summary.objective, (await new Kmeans(weighted).fit(flat)).summary.objective);
+});
+
 test('matrix on disk: a matrix already copied to the host spills if training needs the memory', async () => {
   const narrow = { data, shape: [data.length / 8, 8] } as const;
   const model = await new Kmeans({ ...options, copy: true, memory: 15e6 }).fit(narrow);

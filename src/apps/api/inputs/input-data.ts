@@ -86,9 +86,7 @@ function withMatrixOnHost<T>(
   );
   if (job === 'fit') checkRowLimit(countMatrixRows(matrix.X));
   const { createSpillPolicy: _policy, ...inMemory } = inputOptions;
-  // Rows of weight 0 are dropped in memory.
-  const isWeighted = (input.values?.weights ?? inputOptions.rowColumns?.['weights']) !== undefined;
-  const maySpill = hasDisk() && !isWeighted && (options.memory !== undefined || !isSmall(matrix));
+  const maySpill = hasDisk() && (options.memory !== undefined || !isSmall(matrix));
   const checkUnchanged = options.copy === false ? watchInput(matrix) : undefined;
   const result = runOnSharedHost(job, options, undefined, async ({ arena }, session) => {
     if (isUncaptured)

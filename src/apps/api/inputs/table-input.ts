@@ -131,7 +131,7 @@ export async function loadCollected(
   const loadOptions = {
     ...options,
     label: isForTraining(options) ? target : options.label,
-    spillPolicy: hasDisk() && !values.weights ? await createSpillPolicy?.(session) : undefined,
+    spillPolicy: hasDisk() ? await createSpillPolicy?.(session) : undefined,
     signal: session.signal,
   };
   const read = await loadTable(session.host, table, loadOptions);

@@ -4,7 +4,8 @@ import { msg } from '../../../base/message.ts';
 import type { Arena } from '../../memory/arena.ts';
 import type { SampleBlock, Samples } from '../dataset.ts';
 import type { Schema } from '../schema.ts';
-import { transformBlocks } from './file-blocks.ts';
+import { mapStoredBlocks, transformBlocks } from './file-blocks.ts';
+import { concatArrays } from '../../../base/concat.ts';
 
 /** Index of a column, given by its name or, in data without names, by its number. @throws ERR_CONFIG */
 export function findColumn(
@@ -21,7 +22,7 @@ export function findColumn(
   throw new SystemError('ERR_CONFIG', msg`${rule}, got "${name}"`);
 }
 
-/** The values of a column in this host's rows. */
+/** The values of a column in this host's rows, which are in memory. */
 export function readColumn(
   { i32, f32, u8 }: Arena,
   { blocks, storage, stride, scale }: Samples,
@@ -42,6 +43,16 @@ export function readColumn(
     }
   }
   return values;
+}
+
+/** Like `readColumn`, for rows that may be spilled. */
+export async function loadColumn(
+  arena: Arena,
+  data: Samples,
+  column: number,
+): Promise<Float32Array> {
+  const read = (block: SampleBlock) => readColumn(arena, { ...data, blocks: [block] }, column);
+  return concatArrays(await mapStoredBlocks(arena, data, 'read', read), Float32Array);
 }
 
 /** Removes the entries of a column from a sparse block, and lowers the later columns by `shift`. */
@@ -101,15 +112,15 @@ function removeFeature(schema: Schema, column: number): Schema {
   };
 }
 
-/** Removes a numeric column from rows in memory, which are then laid out as if the table had never had it. */
-export function removeColumn(arena: Arena, data: Samples, column: number): Samples {
+/** Removes a numeric column from the rows, which are then laid out as if the table had never had it. */
+export async function removeColumn(arena: Arena, data: Samples, column: number): Promise<Samples> {
   const { storage, schema } = data;
   const columns = data.columns - 1;
   const cells = storage === 'u8' ? arena.u8 : arena.f32;
   const lanes = 16 / cells.BYTES_PER_ELEMENT;
   const width = columns + (schema?.targets?.length ?? 0);
   const stride = storage === 'csr' ? 0 : Math.ceil(width / lanes) * lanes;
-  const blocks = data.blocks.map((block) => {
+  const blocks = await transformBlocks(arena, data, (block) => {
     if (storage === 'csr') return removeEntries(arena, block, column, 1);
     const x = block.x / cells.BYTES_PER_ELEMENT;
     for (let row = 0; row < block.rows; row++) {

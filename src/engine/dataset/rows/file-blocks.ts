@@ -221,30 +221,51 @@ export function createFileBlockSource(
   };
 }
 
-/** Applies `transform`, which may drop entries but not change sparse values, to each block. Spilled blocks are read in and written back. */
-export async function transformBlocks(
+/** Maps the blocks as they are stored. A spilled one is in memory during its call, and with `write` is then written back. */
+export async function mapStoredBlocks<T>(
   arena: Arena,
   data: Samples,
-  transform: (block: SampleBlock) => SampleBlock,
-): Promise<readonly SampleBlock[]> {
+  mode: 'read' | 'write',
+  visit: (block: SampleBlock) => T,
+): Promise<T[]> {
   const { spill, blocks, storage } = data;
-  if (spill === undefined) return blocks.map(transform);
+  if (spill === undefined) return blocks.map(visit);
   const mark = arena.mark();
   const at = arena.allocate(maxBy(blocks, (block) => valueBytes(data, block), 0));
-  const changed: SampleBlock[] = [];
+  const results: T[] = [];
   for (const block of blocks) {
     if (!isInFile(storage === 'csr' ? block.index : block.x)) {
-      changed.push(transform(block));
+      results.push(visit(block));
       continue;
     }
-    withSpill(arena, { spill, mode: 'write' }, (file) => {
+    withSpill(arena, { spill, mode }, (file) => {
       const plan = planCopy(arena, data, block, at);
-      changed.push({ ...block, nonzeros: transform(loadBlock(arena, file, plan)).nonzeros });
-      for (const { source, ...array } of plan.arrays)
+      results.push(visit(loadBlock(arena, file, plan)));
+      for (const { source, ...array } of mode === 'write' ? plan.arrays : [])
         if (isInFile(source)) file.write({ fileOffset: toFileOffset(source), ...array });
     });
     await new Promise((resolve) => setImmediate(resolve));
   }
   arena.release(mark);
-  return changed;
+  return results;
 }
+
+/** Applies `transform` to each block in place. It may drop rows and entries, but not change sparse values. */
+export async function transformBlocks(
+  arena: Arena,
+  data: Samples,
+  transform: (block: SampleBlock) => SampleBlock,
+): Promise<readonly SampleBlock[]> {
+  const changed = await mapStoredBlocks(arena, data, 'write', transform);
+  return changed.map(({ rows, nonzeros }, i) => ({ ...data.blocks[i]!, rows, nonzeros }));
+}
+
+/** Like `arena.copy`, but the source may be in the spill file. */
+export const createLocationCopier =
+  (arena: Arena, spill: SampleFile | undefined): Arena['copy'] =>
+  (address, source, bytes) => {
+    if (!isInFile(source)) return arena.copy(address, source, bytes);
+    withSpill(arena, { spill: spill!, mode: 'read' }, (file) =>
+      file.read({ fileOffset: toFileOffset(source), address, bytes }),
+    );
+  };

@@ -23,7 +23,14 @@ function chooseRowsPerPart(data: Exclude<Dataset, Corpus>): number {
 /** Returns a range of rows as an in-memory data set. Spilled rows are copied from the file. */
 function loadRows(tools: KernelContext, data: Samples, range: Range): Samples {
   const { spill, ...rest } = data;
-  const part = { ...rest, first: 0, rows: range.last - range.first };
+  const [{ weights, offsets }, skipped] = [data, 8 * (range.first - data.first)];
+  const part = {
+    ...rest,
+    first: 0,
+    rows: range.last - range.first,
+    ...(weights && { weights: { ...weights, at: weights.at + skipped } }),
+    ...(offsets !== undefined && { offsets: offsets + skipped }),
+  };
   if (spill === undefined) return { ...part, blocks: sliceSamples(tools.arena, data, range) };
   const copier = createBlockCopier(tools, data, spill);
   const blocks = copier.slice(data, range);

@@ -105,19 +105,22 @@ type WindowOptions = {
   readonly rows: Range;
   readonly steps: number;
   readonly holdoutFraction?: number;
+  /** If given, the rows from this one on are held out instead of a fraction. */
+  readonly heldFrom?: number | undefined;
 };
 
 /** Splits the rows of a file into windows. */
 export function createWindows(
   data: Samples,
-  { rows, steps, holdoutFraction = 0 }: WindowOptions,
+  { rows, steps, holdoutFraction = 0, heldFrom }: WindowOptions,
 ): Windows {
   const windows = countWindows(data, steps);
-  const count = rows.last - rows.first;
+  const count = (heldFrom ?? rows.last) - rows.first;
   const bytes = count * rowBytes(data);
   const preferred = Math.min(blocksPerWindow * windows, bytes / blockBytes.min);
   const blocks = Math.min(count, Math.ceil(Math.max(preferred, bytes / blockBytes.max)));
-  const countHoldoutBefore = (row: number) => Math.floor(row * holdoutFraction);
+  const countHoldoutBefore = (row: number) =>
+    heldFrom !== undefined ? 0 : Math.floor(row * holdoutFraction);
   const [holdoutRanges, trainRanges]: [Range[], Range[]] = [[], []];
   for (let i = 0; i < blocks; i++) {
     const { first, last } = splitRange(count, blocks, i);
@@ -125,6 +128,7 @@ export function createWindows(
     if (from > first) holdoutRanges.push({ first: rows.first + first, last: rows.first + from });
     if (from < last) trainRanges.push({ first: rows.first + from, last: rows.first + last });
   }
+  if (heldFrom !== undefined) holdoutRanges.push({ first: heldFrom, last: rows.last });
   const trainRows = countRangeRows(trainRanges);
   const boundaries = Array.from({ length: windows }, (_, window) =>
     Math.floor((trainRows * splitRange(steps, windows, window).last) / steps),

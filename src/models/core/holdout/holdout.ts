@@ -21,6 +21,7 @@ import { readLabels } from '../prepare/read-labels.ts';
 import type { Holdout } from './inner-splits.ts';
 import { countWeights } from '../prepare/sample-weights.ts';
 import type { RowWeights } from '../../metrics/weights.ts';
+import { checkRowLimit } from '../../../base/row-counts.ts';
 
 export const validationOption = {
   validation: text('validation set for early stopping, instead of a held-out fraction', {
@@ -125,6 +126,7 @@ export function joinValidation(
   }
   const groups = joinGroups(data, labelled);
   const rows = data.rows + labelled.rows;
+  checkRowLimit('training and validation sets', rows);
   const both: Samples = {
     ...data,
     rows,

@@ -1,4 +1,4 @@
-// Takes a subset of a data set's rows as a new data set. Rows in memory are copied; spilled rows stay on disk.
+// Takes a subset of a data set's rows as a new data set. Rows are copied, but segments of spilled rows stay on disk.
 import type {
   Corpus,
   Dataset,
@@ -10,10 +10,11 @@ import type {
 import { sliceSamples } from '../../../engine/dataset/rows/slice.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { splitRange } from '../../../base/ranges.ts';
-import { allocateExactLabels, readExactLabels } from '../../../data/exact-labels.ts';
+import { allocateExactLabels } from '../../../data/exact-labels.ts';
 import { readLabels } from '../prepare/read-labels.ts';
 import type { RowAttributes } from '../../splits/attributes.ts';
 import { takeGroupsAndTimes } from '../../../engine/dataset/rows/row-values.ts';
+import { createLocationCopier } from '../../../engine/dataset/rows/file-blocks.ts';
 
 /** Finds the block of each row, and the row's index in that block. */
 function* locateRows<Block>(
@@ -48,7 +49,7 @@ export function readRowAttributes(arena: Arena, data: Samples): RowAttributes {
 
 /** Copies the targets and sparse entries of rows. `valuesAddress`: address of a block's values; absent for dense rows. */
 function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'index'>>(
-  { i32, u8, allocate }: Arena,
+  { i32, copy, allocate }: Arena,
   locations: readonly { readonly block: Block; readonly at: number }[],
   valuesAddress: ((block: Block) => number) | undefined,
 ) {
@@ -71,10 +72,10 @@ function takeEntries<Block extends Pick<SampleBlock, 'target' | 'rowStart' | 'in
     i32[target / 4 + i] = i32[block.target / 4 + at]!;
     i32[rowStart / 4 + i] = entry;
     const [from, to] = entryRange(location);
-    const copy = (target: number, source: number) =>
-      u8.copyWithin(target + entry * 4, source + from * 4, source + to * 4);
-    copy(index, block.index);
-    copy(values, valuesAddress?.(block) ?? 0);
+    const take = (target: number, source: number) =>
+      copy(target + entry * 4, source + from * 4, (to - from) * 4);
+    take(index, block.index);
+    take(values, valuesAddress?.(block) ?? 0);
     entry += to - from;
   });
   i32[rowStart / 4 + locations.length] = entry;
@@ -91,26 +92,10 @@ function takeExactLabels(
   return { exact: allocateExactLabels(arena, labels) };
 }
 
-export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>): Samples {
-  const { i32, f64 } = arena;
-  const count = rows.length;
-  // Kernels read dense rows 16 bytes at a time.
+/** Copies what rows have outside their blocks. */
+function takeRowValues(arena: Arena, data: Samples, rows: ArrayLike<number>): Partial<Samples> {
+  const [{ i32, f64 }, count] = [arena, rows.length];
   const alloc = (bytes: number) => arena.allocate(bytes + 16);
-  const rowBytes = data.stride * (data.storage === 'u8' ? 1 : 4);
-  const locations = [...locateRows(data.blocks, (block) => block.rows, rows)];
-  const isSparse = data.storage === 'csr';
-  const { own, values } = takeEntries(
-    arena,
-    locations,
-    isSparse ? ({ value }) => value : undefined,
-  );
-  const x = alloc(count * rowBytes);
-  if (!isSparse) {
-    locations.forEach(({ block, at }, i) => {
-      const from = block.x + at * rowBytes;
-      arena.copy(x + i * rowBytes, from, rowBytes);
-    });
-  }
   const { weights, offsets, targets, rowNumbers } = data;
   const takeTarget = (target: Target): Target => {
     const place = alloc(count * 4);
@@ -132,16 +117,42 @@ export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>
     return { ...all, at, total, sum: (all.sum * total) / all.total };
   };
   return {
-    ...data,
-    rows: count,
-    first: 0,
-    nonzeros: own.nonzeros,
-    blocks: [{ ...own, ...takeExactLabels(arena, locations), rows: count, x, value: values }],
     ...takeGroupsAndTimes(data, rows),
     ...(rowNumbers && { rowNumbers: Int32Array.from(rows, (row) => rowNumbers[row]!) }),
     ...(weights && { weights: takeWeights(weights) }),
     ...(offsets !== undefined && { offsets: takeF64(offsets) }),
     ...(targets && { targets: targets.map(takeTarget) }),
+  };
+}
+
+/** Copies rows to memory, also from a spill file. */
+export function takeSamples(arena: Arena, data: Samples, rows: ArrayLike<number>): Samples {
+  const copy = createLocationCopier(arena, data.spill);
+  const count = rows.length;
+  // Kernels read dense rows 16 bytes at a time.
+  const alloc = (bytes: number) => arena.allocate(bytes + 16);
+  const rowBytes = data.stride * (data.storage === 'u8' ? 1 : 4);
+  const locations = [...locateRows(data.blocks, (block) => block.rows, rows)];
+  const isSparse = data.storage === 'csr';
+  const { own, values } = takeEntries(
+    { ...arena, copy },
+    locations,
+    isSparse ? ({ value }) => value : undefined,
+  );
+  const x = alloc(count * rowBytes);
+  if (!isSparse) {
+    locations.forEach(({ block, at }, i) => {
+      const from = block.x + at * rowBytes;
+      copy(x + i * rowBytes, from, rowBytes);
+    });
+  }
+  return {
+    ...data,
+    rows: count,
+    first: 0,
+    nonzeros: own.nonzeros,
+    blocks: [{ ...own, ...takeExactLabels(arena, locations), rows: count, x, value: values }],
+    ...takeRowValues(arena, data, rows),
   };
 }
 
@@ -231,34 +242,24 @@ function splitIntoSegments(arena: Arena, data: Samples): readonly Segment[] {
 
 /** Makes a data set from some segments. Their values stay in the file. */
 function takeSegments(arena: Arena, data: Samples, segments: readonly Segment[]): Samples {
-  const { i32, allocate } = arena;
   const sum = (select: (block: SampleBlock) => number) =>
     segments.reduce((all, { block }) => all + select(block), 0);
   const rows = sum((block) => block.rows);
-  const takeTarget = (target: Target): Target => {
-    const place = allocate(rows * 4);
-    let to = place / 4;
-    for (const { first, block } of segments) {
-      const from = target.place / 4 + first;
-      i32.copyWithin(to, from, from + block.rows);
-      to += block.rows;
-    }
-    const { exact } = target;
-    if (exact === undefined) return { ...target, place };
-    const blocks = segments.map(({ first, block }) => ({ ...block, exact: exact + 8 * first }));
-    return {
-      ...target,
-      place,
-      exact: allocateExactLabels(arena, readExactLabels(arena, { blocks })),
-    };
+  const listRows = () => {
+    const list = new Int32Array(rows);
+    let at = 0;
+    for (const { first, block } of segments)
+      for (let i = 0; i < block.rows; i++) list[at++] = first + i;
+    return list;
   };
+  const hasRowValues = (data.targets ?? data.weights ?? data.offsets) !== undefined;
   return {
     ...data,
     rows,
     first: 0,
     nonzeros: sum((block) => block.nonzeros),
     blocks: segments.map(({ block }) => block),
-    ...(data.targets && { targets: data.targets.map(takeTarget) }),
+    ...(hasRowValues && takeRowValues(arena, data, listRows())),
   };
 }
 

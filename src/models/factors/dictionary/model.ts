@@ -36,7 +36,7 @@ import { defineCoding, encodeRows, factorize, relativeError } from '../factorize
 import { factorizeRows } from '../factorize/program.ts';
 import { computeMeanAndStdDev, warnIfScalesDiffer } from '../../core/parallel/moments.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
-import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions, estimateRowPartitions } from '../../core/parallel/partition-count.ts';
 import { msg } from '../../../base/message.ts';
 
@@ -187,7 +187,7 @@ export const sparseCoding = defineModel<'samples', typeof options, SparseCodingF
     ...lockStepUnusedOptions,
     transformNNonzeroCoefs: transformAlgorithm !== 'omp' && msg`without --transform-algorithm omp`,
   }),
-  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
+  mustNotSpill: () => undefined,
   // A mini-batch is a contiguous slice of each partition.
   shuffles: (flags) => Number(flags['batch-size'] ?? 0) > 0,
   countPartitions: countRowPartitions,

@@ -9,7 +9,6 @@ import { defineModel } from '../../core/define.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
 import type { TrainedModel } from '../../core/model.ts';
 import { countEntries } from '../../core/train/run.ts';
-import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import type { SizeEstimate } from '../../core/train/size-estimate.ts';
 import { throwWarmStartError } from '../../core/warm-start/warm-start-checks.ts';
 import { estimateStandardizeBytes } from '../../linear/shared/scaled-rows.ts';
@@ -121,10 +120,7 @@ export const fm = defineModel<'samples', typeof fmOptions, FmFacts>({
     (await hasRandomOrder(session, data)),
   choosePartitions: (data, options) => (trainsSerially(data, options) ? 1 : undefined),
   spreads: ({ storage }) => storage === 'csr',
-  mustNotSpill({ sampleWeight, validation }) {
-    if (sampleWeight !== undefined) return weightsInMemory;
-    return validation === undefined ? undefined : msg`--validation keeps rows`;
-  },
+  mustNotSpill: () => undefined,
   needs: estimateBytes,
   state: checkFmState,
   axes: declareAxes,

@@ -34,7 +34,7 @@ import { defineCoding, encodeRows, factorize, relativeError } from '../factorize
 import { factorizeRows } from '../factorize/program.ts';
 import { summarizeParts, computePartShares, listParts } from './parts.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
-import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
 
 const defaultLimits = { passes: 500, tolerance: 1e-5 };
@@ -225,7 +225,7 @@ export const nmf = defineModel<'samples', typeof options, ColumnFacts & NmfFacts
     l1Ratio: lambda === 0 && msg`without --lambda`,
     solver: betaLoss === 'kullback-leibler' && msg`with --beta-loss kullback-leibler`,
   }),
-  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
+  mustNotSpill: () => undefined,
   countPartitions: countRowPartitions,
   choosePartitions: chooseFactorPartitions,
   needs(sizeEstimate, { nComponents: rank, betaLoss: loss, solver, init }) {

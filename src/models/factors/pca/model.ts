@@ -11,7 +11,7 @@ import { flag, integer, number, orShare, standardizeFlag } from '../../core/opti
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { momentBytes } from '../../core/parallel/moments.ts';
 import { countRowPartitions } from '../../core/parallel/partition-count.ts';
-import { weightsInMemory, weightsOption } from '../../core/prepare/sample-weights.ts';
+import { weightsOption } from '../../core/prepare/sample-weights.ts';
 import type { SizeEstimate } from '../../core/train/size-estimate.ts';
 import type { StateRules } from '../../store/stored-rules.ts';
 import { chooseFactorPartitions, estimatePartitions } from '../partitions.ts';
@@ -74,8 +74,7 @@ const common = {
     min: 0,
   }),
   unused: () => lockStepUnusedOptions,
-  mustNotSpill: ({ sampleWeight }: { readonly sampleWeight: string | undefined }) =>
-    sampleWeight === undefined ? undefined : weightsInMemory,
+  mustNotSpill: () => undefined,
   countPartitions: countRowPartitions,
   choosePartitions: chooseFactorPartitions,
   state(stored: StateRules) {

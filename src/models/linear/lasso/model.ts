@@ -53,7 +53,6 @@ import {
   type LassoValues,
 } from './options.ts';
 import { balancePenalties, pathIgnoresWarmStart } from '../shared/lambdas.ts';
-import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import { estimateBufferBytes, type SizeEstimate } from '../../core/train/size-estimate.ts';
 import {
   estimateDiskColumnBytes,
@@ -317,17 +316,18 @@ async function train(
 
 const singleHostRanges = (threads: number) => [{ first: 0, last: threads }];
 
-/** Bytes needed besides the rows. Returns 0 (no estimate) for other losses and for --updates independent. */
+/** Bytes needed besides the rows. Returns 0 (no estimate) for --updates independent. */
 function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: string }): number {
   const { data, threads, hosts = 1 } = estimate;
   const { loss = 'squared_error', updates } = values;
-  if (loss !== 'squared_error' || updates === 'independent') return 0;
+  if (updates === 'independent') return 0;
   const limits = { tolerance: defaultTolerance, passes: defaultPasses };
   const options = toLassoSolverOptions(applyDefaultFolds(values, data), limits);
-  if (usesNewton(data, options, hosts))
+  // Huber's loss takes the memory of a deviance.
+  if (loss !== 'squared_error' || usesNewton(data, options, hosts))
     return estimateLinearBytes(
       estimate,
-      { loss: { kind: 'squared' }, alpha: options.alpha },
+      { loss: { kind: loss === 'squared_error' ? 'squared' : 'deviance' }, alpha: options.alpha },
       options,
     );
   const partitions = chooseColumnPartitions(data);
@@ -358,11 +358,12 @@ function estimateBytes(estimate: SizeEstimate, values: LassoValues & { loss?: st
 }
 
 function mustNotSpill(values: LassoValues & { readonly loss?: string }): Message | undefined {
-  const { sampleWeight, interval, updates, loss = 'squared_error' } = values;
-  if (sampleWeight !== undefined) return weightsInMemory;
+  const { cv, interval, updates, loss = 'squared_error' } = values;
   if (interval !== undefined) return msg`--interval keeps rows`;
   if (updates === 'independent') return msg`--updates independent keeps rows`;
-  return loss === 'squared_error' ? undefined : msg`--loss ${loss} keeps rows`;
+  return loss === 'squared_error' || cv === 0
+    ? undefined
+    : msg`--cv with --loss ${loss} keeps rows`;
 }
 
 /** For `choosePartitions`. A step sums the gradient of all columns, then takes many short iterations on the working set. */
@@ -389,7 +390,8 @@ const commonDefinition = {
   choosePartitions,
   rebalancing: 'rounded' as const,
   triesColumns: true,
-  writes: estimateColumnFileBytes,
+  writes: (data: Samples, { loss = 'squared_error' }: LassoValues & { readonly loss?: string }) =>
+    loss === 'squared_error' ? estimateColumnFileBytes(data) : 0,
   formula: [
     '1/(2n) ‖y − Xβ − b‖² + λ (ρ ‖β‖₁ + (1 − ρ)/2 ‖β‖²)',
     'λ: --alpha; ρ: the L1 ratio, 1 for lasso; b is not regularized',

@@ -25,7 +25,6 @@ import type { FitResult } from '../../core/train/fit-result.ts';
 import { logisticOptions } from './options.ts';
 import { checkLogisticState } from '../stored.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import {
   type LinearSolution,
   estimateLinearBytes,
@@ -209,8 +208,7 @@ export const logistic = defineModel<
     ...(updates === 'joint' && unusedIfJoint),
     pathRatio: path === 0 && msg`without --path`,
   }),
-  mustNotSpill({ updates, sampleWeight }) {
-    if (sampleWeight !== undefined) return weightsInMemory;
+  mustNotSpill({ updates }) {
     return updates === 'independent' ? msg`--updates independent keeps rows` : undefined;
   },
   needs: (estimate, options) =>

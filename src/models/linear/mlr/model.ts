@@ -35,7 +35,7 @@ import {
   locateWeights,
 } from '../shared/predict.ts';
 import { checkMlrState } from '../stored.ts';
-import { weightOf, weightsInMemory } from '../../core/prepare/sample-weights.ts';
+import { weightOf } from '../../core/prepare/sample-weights.ts';
 import { toSoftmaxWeights, toBinaryWeights } from './binary.ts';
 import { planSteps } from '../solvers/sgd/step-sizes.ts';
 import { canDrift, clocksPerPass, mlrSgd, type MlrSgdOptions } from '../solvers/sgd/program.ts';
@@ -277,7 +277,7 @@ export const mlr = defineModel<'samples', typeof mlrOptions, ColumnFacts & Class
     solver === 'batch' && method === 'auto'
       ? chooseLinearPartitions(data, describeObjective(data, { method, l1Ratio }), hosts)
       : undefined,
-  mustNotSpill: ({ sampleWeight }) => (sampleWeight === undefined ? undefined : weightsInMemory),
+  mustNotSpill: () => undefined,
   needs(estimate, options) {
     const { data } = estimate;
     if (options.solver === 'batch')

@@ -11,6 +11,8 @@ import { withSpill } from '#node/engine/dataset/spill/file';
 import { align, readInteger } from '../../../engine/memory/address.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';
+import { SystemError } from '../../../base/errors.ts';
+import { formatBytes } from '../../../base/format.ts';
 
 /** One thread's buffer for the columns that it reads from a file. */
 export type ColumnBuffer = {
@@ -107,6 +109,13 @@ export function planColumnFile(
     units.set(p, next);
     next += Math.ceil(bytes / fileUnitBytes);
     maxBytes = Math.max(maxBytes, bytes);
+  }
+  if (next > 2 ** 32) {
+    const rule = `a host's rows and their column-wise copy must fit into ${formatBytes(2 ** 32 * fileUnitBytes)} of disk`;
+    throw new SystemError(
+      'ERR_LIMIT',
+      `${rule}; found ${formatBytes(next * fileUnitBytes)}\nuse more hosts`,
+    );
   }
   return { units, bytes: maxBytes };
 }

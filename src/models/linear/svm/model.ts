@@ -30,7 +30,6 @@ import { type WeightAddresses, computeLinearAccuracy, locateWeights } from '../s
 import { explainSvm, predictSvm } from './predict.ts';
 import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import type { Objective } from '../solvers/choose.ts';
 import { chooseLinearPartitions } from '../solvers/hosts.ts';
 import { countOutputs } from '../solvers/problem.ts';
@@ -178,9 +177,8 @@ export const svm = defineModel<'samples', typeof svmOptions, ColumnFacts & SvmFa
     options.kernel === 'linear'
       ? chooseLinearPartitions(data, describeObjective(options), hosts)
       : undefined,
-  mustNotSpill({ kernel, sampleWeight, ...options }) {
+  mustNotSpill({ kernel, ...options }) {
     if (hasInterceptColumn(options)) return interceptColumnInMemory;
-    if (sampleWeight !== undefined) return weightsInMemory;
     return kernel === 'linear' ? undefined : msg`--kernel rbf keeps rows`;
   },
   needs: (estimate, options) =>

@@ -27,7 +27,6 @@ import { addStandardization } from '../shared/standardize.ts';
 import { svrOptions } from './options.ts';
 import { defaultPasses, defaultTolerance, solveMargin } from './solve.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import { estimateDeviation } from '../../../data/label-scaling.ts';
 import { computeInlierFraction } from '../shared/outlier-tolerance.ts';
 import type { Loss } from '../solvers/problem.ts';
@@ -128,9 +127,8 @@ export const svr = defineModel<'samples', typeof svrOptions, ColumnFacts & Regre
   countPartitions: countRowPartitions,
   choosePartitions: (data, options, hosts) =>
     chooseLinearPartitions(data, { loss: describeLoss(options), alpha: 0 }, hosts),
-  mustNotSpill({ sampleWeight, interval, ...options }) {
+  mustNotSpill({ interval, ...options }) {
     if (hasInterceptColumn(options)) return interceptColumnInMemory;
-    if (sampleWeight !== undefined) return weightsInMemory;
     return interval === undefined ? undefined : msg`--interval keeps rows`;
   },
   needs: (estimate, options) =>

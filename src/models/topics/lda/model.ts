@@ -35,7 +35,7 @@ import {
   type HoldoutScore,
   type InferenceInput,
 } from '../shared/run-inference.ts';
-import { ldaState } from '../shared/stored.ts';
+import { checkTopicSize, ldaState } from '../shared/stored.ts';
 import { resultFields } from './layout.ts';
 import {
   defaultBeta,
@@ -124,6 +124,7 @@ type TopicsFit = FitResult<LdaFacts> & { readonly tensors: readonly Tensor[] };
 
 async function trainTopics(session: Session, request: LdaRequest): Promise<TopicsFit> {
   checkHasTokens(request);
+  checkTopicSize(request.data, request.options.nComponents);
   const { data, seed, audit } = request;
   const { from, partitions = defaultPartitionCount(session.world) } = request;
   const baseOptions = resolveLdaOptions(request, partitions, session.checkpointer);

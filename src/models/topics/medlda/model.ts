@@ -38,7 +38,7 @@ import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../.
 import { withArenaScope } from '../shared/arena-topics.ts';
 import { toPageRequest, reportTopics } from '../shared/report/report.ts';
 import { countTensorNames } from '../shared/disk-counts.ts';
-import { medldaState } from '../shared/stored.ts';
+import { checkTopicSize, medldaState } from '../shared/stored.ts';
 import { scoreHoldout, inferMixtures } from '../shared/run-inference.ts';
 import { medldaChains } from '../shared/inference-settings.ts';
 import { resultFields, type MedldaBuffers, viewCountLists } from './layout.ts';
@@ -90,6 +90,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
   const { world } = session;
   const { request, sets } = expandLabelSets(session, original);
   checkCorpus(request);
+  checkTopicSize(request.data, request.options.nComponents);
   const { data, seed, audit } = request;
   const { from } = request;
   const baseOptions = resolveMedldaOptions(request);

@@ -1,5 +1,6 @@
 // Checks the saved topics of lda and medlda: see src/models/store/stored.ts.
 import type { StateRules } from '../../store/stored-rules.ts';
+import { SystemError } from '../../../base/errors.ts';
 
 const maxCount = 2 ** 31;
 
@@ -34,4 +35,14 @@ export function medldaState(stored: StateRules): void {
   checkCounts(stored, 'mean', words, topics);
   stored.integers('mean_totals', topics, [0, maxCount]);
   stored.floats('class_weights', [stored.texts('classes').length, topics]);
+}
+
+/** @throws ERR_LIMIT if even equal topics would have more tokens than an i32 counts */
+export function checkTopicSize({ tokens }: { readonly tokens: number }, topics: number): void {
+  if (tokens / topics < maxCount) return;
+  const rule = `a topic must have fewer than ${maxCount} tokens`;
+  throw new SystemError(
+    'ERR_LIMIT',
+    `${rule}; found ${tokens} tokens for ${topics} topics\nuse more topics or fewer documents`,
+  );
 }
