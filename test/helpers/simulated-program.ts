@@ -50,15 +50,11 @@ export function createProgramSimulator<Options>(name: string, program: AnyProgra
     const sent = endpoints.map((endpoint) =>
       endpoint.statistics().reduce((sum, { bytesSent }) => sum + bytesSent, 0),
     );
-    const messages = endpoints.map((endpoint) =>
-      endpoint.statistics().reduce((sum, link) => sum + link.packetsSent + link.packetsReceived, 0),
-    );
     const allocated = hosts.map(({ arena }) => arena.mark());
     return {
       fault: findFault(),
       isFinished: hosts.every(({ finished }) => finished),
       sent,
-      messages,
       allocated,
     };
   }

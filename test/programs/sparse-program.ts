@@ -8,6 +8,8 @@ import { stepwise } from '../../src/engine/program/steps.ts';
 
 export type SparseOptions = {
   readonly length: number;
+  /** Further elements, which no partition uses. */
+  readonly unused?: number;
   /** Clocks with transfers. */
   readonly clocks: number;
   /** Which elements a partition uses: random ones, all, or those that no other uses. */
@@ -115,7 +117,7 @@ function requestPattern(ctx: Context): void {
     count: elements.length,
   }));
   state.pattern = ctx.createSparsePattern({
-    length,
+    length: length + (options.unused ?? 0),
     indices: indices.slice(mistake === 'lists' ? 1 : 0),
     width,
     vectors: 2,
@@ -157,6 +159,7 @@ function requestTransfers(ctx: Context, pattern: SparsePattern): void {
 export const program = defineProgram({
   name: 'sparse',
   tables: () => [],
+  deltaBytes: () => 0,
   start: (): State => ({ locals: [] }),
   /** Returns the number of elements that the worker's partitions own. */
   push(ctx: Context, task: 'transfer' | 'count'): number {

@@ -76,6 +76,22 @@ test('a host sends one value per shared element, for any number of partitions', 
   assert.ok(sent < 500, `elements of one partition take ${sent} bytes`);
 });
 
+test('a host holds the bitmaps of its own partitions, not those of the cluster', () => {
+  const unused = 2 ** 21;
+  const measure = (hosts: number) => {
+    const cluster = { threads: new Array<number>(hosts).fill(1), partitions: 8 * hosts };
+    const { allocated, isFinished } = simulate(
+      { length: 100, unused, clocks: 0, uses: 'some' },
+      cluster,
+    );
+    assert.ok(isFinished);
+    return Math.max(...allocated);
+  };
+  // Four more hosts have 32 more bitmaps. Only the buffers of an all-reduce grow, by less than one.
+  const addedBitmaps = (measure(8) - measure(4)) / (unused / 8);
+  assert.ok(addedBitmaps < 1, `${addedBitmaps}`);
+});
+
 const misuses = [
   ['index', /indices are 0 to 49, got 50/],
   ['lists', /2 partitions need as many indices, got 1/],
