@@ -77,7 +77,8 @@ export function pushRound<Answer>(
       }
       answers.push(process(block));
       if (row === rows.first && t < round.last - 1) ctx.signal(previous);
-      else ctx.flush();
+      // What the last block shares with the scheduler goes with the report.
+      else if (answers.length < blocks.length) ctx.flush();
     }
     return answers;
   };
