@@ -167,6 +167,8 @@ export const limits = {
   recordBytes: 64 * MiB,
   /** Table rows are sent in payloads of up to this size. A row of a sparse table is never split, even if larger. */
   wireBytes: 1 * MiB,
+  /** Payloads for one host are joined up to this size: copying them costs less than another message. */
+  wireJoinBytes: 64 * 1024,
   /** Largest payload of table rows: one row of a sparse table with all its entries. */
   wireBytesMax: 4 * MiB,
   /** A round of the replicated tables is split into chunks within these sizes. A row is never split. */

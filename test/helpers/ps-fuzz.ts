@@ -160,6 +160,8 @@ function createHosts(
   const tuning = {
     epochsSpare,
     earlyBytes,
+    // Small limits leave batches and values in several parts.
+    joinBytes: [0, 200, 65_536][seed % 3]!,
     burstBytes,
     ...(machines && { machines }),
     ...(sliceMs !== undefined && { sliceMs }),

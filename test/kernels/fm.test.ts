@@ -1,5 +1,6 @@
 // The kernels of factorization machines against float64, for ranks around the vector widths.
 import { test } from 'uvu';
+import { limits } from '../../src/base/limits.ts';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { allClose, createTestPrng, floats, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 import {
@@ -93,6 +94,17 @@ function createPartialMachine(rank: number, classes: number) {
     counts[Math.floor(at / machine.width)]! < minCount && at % (rank + 1) < rank;
   return { ...machine, table: machine.table.map((value, at) => (isRareFactor(at) ? 0 : value)) };
 }
+
+onEveryBuild('fm_classify, fm_penalties: a feature may be in all rows of any data set', (lab) => {
+  const list = Int32Array.of(limits.rowsMax, 2 ** 30, 2 ** 24, 40);
+  const [map, histogram] = [lab.output(16), lab.output(new Int32Array(512))];
+  lab.kernels.fm_classify(0, 4, 32, 4, 1, 0, lab.input(list), 0, map, histogram);
+  // Eight buckets for each power of two, downwards from 254.
+  same(lab.i32(map, 4), [6, 14, 62, 212], 'buckets');
+  const weightPenalty = lab.kernels.fm_penalties(list[0]!, 0, 1, 1, 1) & ~0xffff;
+  same(new Float32Array(Int32Array.of(weightPenalty).buffer), [2 ** -31], 'penalty');
+  lab.check('fm_classify');
+});
 
 onEveryBuild('fm_place orders features by count, and sharded ones by number', (lab) => {
   const machine = createPartialMachine(3, 3);

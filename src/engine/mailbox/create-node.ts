@@ -14,14 +14,13 @@ import type { StateMachines } from './machines.ts';
 import { ServerNode, type NodeOutbox, type RowRequest } from './server-node.ts';
 import { Outbox } from './outbox.ts';
 import { areShardsDue } from './pacer.ts';
-import { createNodeStore, toShardTable } from './store.ts';
+import { createNodeStore, toShardTable, type StoreTuning } from './store.ts';
 
 /** Extra batches that may be in flight beyond one per clock of staleness, for early sending. */
 const epochsSpare = 8;
 /** Overrides for simulations: small limits that a short run can reach, and replacement state machines. */
-export type NodeTuning = {
+export type NodeTuning = StoreTuning & {
   readonly epochsSpare?: number;
-  readonly earlyBytes?: number;
   readonly burstBytes?: number;
   /** See createClockPacer. */
   readonly strideMs?: number;
@@ -49,7 +48,7 @@ export function createNodeWithPorts(
 ) {
   const { plan, control } = actor;
   const { consistency, staleness } = plan.policy;
-  const store = createNodeStore(actor, cluster, tuning.earlyBytes);
+  const store = createNodeStore(actor, cluster, tuning);
   const requestRings = Array.from({ length: plan.workers }, (_, worker) =>
     createReceiver<RowRequestMessage>(
       openRingReader(actor.arena, ringAddress(actor.arena.layout, worker, 'reports')),

@@ -2,6 +2,7 @@
 // It runs on the mailbox thread, and takes the table lock for memory that workers may be using.
 import { assert } from '../../base/assert.ts';
 import { concatArrays } from '../../base/concat.ts';
+import { limits } from '../../base/limits.ts';
 import { createPrng } from '../../base/prng.ts';
 import { splitRange, type Range } from '../../base/ranges.ts';
 import type { Steps } from '../../base/steps.ts';
@@ -21,6 +22,7 @@ import {
   padded,
   parseSections,
 } from '../parameter-server/wire/format.ts';
+import { joinPayloads } from '../parameter-server/wire/join.ts';
 import { takeSlotDeltas } from '../parameter-server/wire/slots.ts';
 import { setPayload } from '../parameter-server/wire/set.ts';
 import { getStaging, listRows } from '../parameter-server/wire/writer.ts';
@@ -33,6 +35,7 @@ import { selectRows } from '../parameter-server/row-lists.ts';
 import type { ShardTable } from '../parameter-server/shard.ts';
 import {
   logAddress,
+  findOwnedRows,
   findWorkerPartitions,
   type ClusterPlan,
   type RunPlan,
@@ -47,9 +50,11 @@ const drawStream = -2;
 
 export function toShardTable(plan: RunPlan, table: TablePlan): ShardTable {
   const { rows, access, cache, reducer } = table;
+  // The rows of a replicated table have no owner.
+  const { first, last } = findOwnedRows(plan.cluster, access === 'replicated' ? 0 : rows);
   return {
-    // The rows of a replicated table have no owner.
-    rows: access === 'replicated' ? 0 : rows,
+    first,
+    rows: last - first,
     isFullyCached: access !== 'rows',
     bounded: cache !== undefined,
     reduced: reducer !== undefined,
@@ -83,6 +88,7 @@ type StoreContext = {
   readonly ranks: readonly number[];
   readonly foldContext: ReturnType<typeof createFoldContext>;
   readonly caches: ReturnType<typeof createCacheLookup>;
+  readonly joinBytes: number;
   countSent(payloads: Payloads): Payloads;
 };
 
@@ -99,6 +105,7 @@ function createFlush(
     foldContext,
     caches,
     countSent,
+    joinBytes,
     earlyBytes,
   }: StoreContext & { readonly earlyBytes: number },
 ): NodeStore['flush'] {
@@ -132,7 +139,7 @@ function createFlush(
         yield;
       }
     }
-    return payloads;
+    return joinPayloads(payloads, joinBytes);
   }
   return ({ early, last }) =>
     lock.inSteps('write', function* () {
@@ -161,7 +168,7 @@ function createFlush(
 const createValuePacker =
   (
     { plan: { tables }, lock }: ActorContext,
-    { foldContext, countSent }: StoreContext,
+    { foldContext, countSent, joinBytes }: StoreContext,
   ): NodeStore['values'] =>
   (pushed, isFinal) =>
     lock.inSteps('read', function* () {
@@ -178,14 +185,14 @@ const createValuePacker =
           yield;
         }
       }
-      return payloads;
+      return joinPayloads(payloads, joinBytes);
     });
 
 /** Sends and folds the delta logs of this host's partitions, in an ordered run. */
 function createLogFlush(
   { arena, plan, control }: ActorContext,
   cluster: ClusterPlan,
-  { ranks, foldContext, countSent }: StoreContext,
+  { ranks, foldContext, countSent, joinBytes }: StoreContext,
 ): Pick<NodeStore, 'flushOrdered' | 'clearReplaced' | 'foldLocal'> {
   const { tables } = plan;
   const { rank, size } = cluster;
@@ -205,7 +212,10 @@ function createLogFlush(
           yield;
         }
       }
-      return { parts, silent: logs.every((log) => log.isEmpty()) };
+      return {
+        parts: parts.map((payloads) => joinPayloads(payloads, joinBytes)),
+        silent: logs.every((log) => log.isEmpty()),
+      };
     },
     clearReplaced: () =>
       clearReplacedTables(foldContext, tables, { index: rank, sliceCount: size }).map(
@@ -261,10 +271,12 @@ function createRowLists(
   };
 }
 
+export type StoreTuning = { readonly earlyBytes?: number; readonly joinBytes?: number };
+
 export function createNodeStore(
   actor: ActorContext,
   cluster: ClusterPlan,
-  earlyBytes = earlyBytesMax,
+  { earlyBytes = earlyBytesMax, joinBytes = limits.wireJoinBytes }: StoreTuning = {},
 ): NodeStore {
   const { plan, lock } = actor;
   const { tables } = plan;
@@ -281,7 +293,7 @@ export function createNodeStore(
     return payloads;
   };
   const ranks = Array.from({ length: cluster.size }, (_, owner) => owner);
-  const shared = { ranks, foldContext, caches, countSent };
+  const shared = { ranks, foldContext, caches, countSent, joinBytes };
   const currentClock = () => actor.control.minClock();
   const check = (payload: Uint8Array, owner: number) => {
     const error = checkPayload(payload, tables, ownedRows(cluster, owner));

@@ -1,4 +1,4 @@
-// A set of rows of one table, as a two-level bitmap: one bit per row, and one summary bit per word that may have bits
+// A set of rows within a range of one table, as a two-level bitmap: one bit per row, and one summary bit per word that may have bits
 // set. The summary finds the changed rows of a large table without a scan of the whole bitmap.
 import { assert } from '../../base/assert.ts';
 
@@ -25,8 +25,8 @@ function setBits(words: Int32Array, first: number, last: number): void {
   set(end * 32, last);
 }
 
-/** The bits that are set in the words at the ascending `indices`; by default in all words. */
-function listBits(words: Int32Array, indices?: Int32Array): Int32Array {
+/** The bits that are set in the words at the ascending `indices`; by default in all words. Bit 0 is `offset`. */
+function listBits(words: Int32Array, indices?: Int32Array, offset = 0): Int32Array {
   const { length } = indices ?? words;
   let count = 0;
   for (let k = 0; k < length; k++) count += bitCount(words[indices ? indices[k]! : k]!);
@@ -34,7 +34,7 @@ function listBits(words: Int32Array, indices?: Int32Array): Int32Array {
   for (let k = 0, next = 0; k < length; k++) {
     const i = indices ? indices[k]! : k;
     for (let bits = words[i]!; bits !== 0; bits &= bits - 1)
-      list[next++] = 32 * i + 31 - Math.clz32(bits & -bits);
+      list[next++] = offset + 32 * i + 31 - Math.clz32(bits & -bits);
   }
   return list;
 }
@@ -45,11 +45,13 @@ export class RowSet {
   readonly #used: Int32Array;
   /** `#used` as a list, until rows are added. */
   #wordList: Int32Array | undefined;
+  readonly #first: number;
   readonly rows: number;
 
-  constructor(rows: number) {
+  constructor(rows: number, first = 0) {
     assert(Number.isInteger(rows) && rows >= 0, 'a set is over rows');
     this.rows = rows;
+    this.#first = first;
     this.#words = new Int32Array(Math.ceil(rows / 32));
     this.#used = new Int32Array(Math.ceil(this.#words.length / 32));
   }
@@ -60,21 +62,23 @@ export class RowSet {
       this.#addRows(list.rows);
       return;
     }
-    const last = list.first + list.count;
-    assert(list.first >= 0 && last <= this.rows, 'the run is of the table');
-    setBits(this.#words, list.first, last);
-    setBits(this.#used, list.first >>> 5, Math.ceil(last / 32));
+    const first = list.first - this.#first;
+    const last = first + list.count;
+    assert(first >= 0 && last <= this.rows, 'the run is of the table');
+    setBits(this.#words, first, last);
+    setBits(this.#used, first >>> 5, Math.ceil(last / 32));
   }
 
   #addRows(rows: Int32Array): void {
     const words = this.#words;
     const size = this.rows | 0;
+    const first = this.#first | 0;
     // The summary bits of nearby rows share a word, which is collected in a register.
     for (let i = 0; i < rows.length;) {
-      const block = rows[i]! >> 10;
+      const block = (rows[i]! - first) >> 10;
       let used = 0;
       for (; i < rows.length; i++) {
-        const row = rows[i]!;
+        const row = rows[i]! - first;
         if (row >> 10 !== block) break;
         if (row < 0 || row >= size) assert(false, 'the row is of the table');
         words[row >> 5]! |= 1 << row;
@@ -92,13 +96,14 @@ export class RowSet {
       return all;
     }
     const words = this.#words;
+    const first = this.#first | 0;
     const taken = new Int32Array(rows.length);
     let count = 0;
     for (let i = 0; i < rows.length; i++) {
-      const row = rows[i]!;
+      const row = rows[i]! - first;
       const word = words[row >> 5]!;
       words[row >> 5] = word & ~(1 << row);
-      taken[count] = row;
+      taken[count] = first + row;
       count += (word >> row) & 1;
     }
     return taken.subarray(0, count);
@@ -113,7 +118,7 @@ export class RowSet {
 
   /** this ← this ∪ other, or with `within`, this ∪ (other ∩ within). With `without`, its rows are left out. */
   addAll(other: RowSet, within = other, without?: RowSet): void {
-    assert(other.rows === this.rows, 'sets over one table');
+    assert(other.rows === this.rows && other.#first === this.#first, 'sets over one table');
     const [words, used, others, allowed] = [this.#words, this.#used, other.#words, within.#words];
     const [excluded, mask] = without ? [without.#words, -1] : [others, 0];
     const indices = other.#listWords();
@@ -138,7 +143,7 @@ export class RowSet {
 
   /** The rows, ascending. */
   toRows(): Int32Array {
-    return listBits(this.#words, this.#listWords());
+    return listBits(this.#words, this.#listWords(), this.#first);
   }
 
   toString(): string {

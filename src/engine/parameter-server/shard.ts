@@ -15,6 +15,8 @@ import { RowSet, type RowList } from './row-set.ts';
 import { VectorClock } from './vector-clock.ts';
 
 export type ShardTable = {
+  /** This shard has `rows` rows of the table, from `first` on; by default from 0. */
+  readonly first?: number;
   readonly rows: number;
   readonly isFullyCached: boolean;
   /** True if hosts cache only a limited number of rows. They get no final values. */
@@ -30,7 +32,7 @@ export type ShardTable = {
 export type ShardConfig = {
   readonly rank: number;
   readonly size: number;
-  /** For each table: its total number of rows, and whether every host holds all of its rows. */
+  /** For each table: this shard's rows, and whether every host holds all of them. */
   readonly tables: readonly ShardTable[];
   /** True: values are pushed as clocks advance. False: they are sent only in answer to requests. */
   readonly eager: boolean;
@@ -151,13 +153,13 @@ export class Shard {
   /** Adds a table that has not been written to yet. */
   addTable(table: ShardTable): void {
     this.#tables.push(table);
-    this.#listed.push(new RowSet(table.rows));
-    this.#changed.push(new RowSet(table.rows));
+    this.#listed.push(new RowSet(table.rows, table.first));
+    this.#changed.push(new RowSet(table.rows, table.first));
     // A host that asks for every row and evicts none needs no subscriptions: it gets those that changed since it last asked.
     const tracksAll = table.isFullyCached || (table.onDemand && !table.bounded);
     for (const { cached, dirty } of this.#peers) {
-      cached.push(tracksAll ? undefined : new RowSet(table.rows));
-      dirty.push(new RowSet(table.rows));
+      cached.push(tracksAll ? undefined : new RowSet(table.rows, table.first));
+      dirty.push(new RowSet(table.rows, table.first));
     }
   }
 

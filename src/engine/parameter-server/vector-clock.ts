@@ -3,6 +3,9 @@ import { assert } from '../../base/assert.ts';
 
 export class VectorClock {
   readonly #clocks: number[];
+  /** The two lowest clocks. A shard asks for the minimum once for every host, after each host's batch. */
+  #lowest = 0;
+  #secondLowest = 0;
 
   constructor(size: number) {
     assert(size >= 1, 'a clock has parties');
@@ -19,6 +22,11 @@ export class VectorClock {
   advance(participant: number, clock: number): void {
     assert(clock >= this.at(participant), 'a clock never goes back');
     this.#clocks[participant] = clock;
+    this.#lowest = this.#secondLowest = Infinity;
+    for (const each of this.#clocks) {
+      this.#secondLowest = Math.min(this.#secondLowest, Math.max(this.#lowest, each));
+      this.#lowest = Math.min(this.#lowest, each);
+    }
   }
 
   /** Clocks by participant. */
@@ -28,13 +36,13 @@ export class VectorClock {
 
   /** Clocks that all participants have finished. */
   min(): number {
-    return Math.min(...this.#clocks);
+    return this.#lowest;
   }
 
   /** Clocks that all others have finished. If `participant` is the only one, its own clocks. */
   minExcept(participant: number): number {
     if (this.#clocks.length === 1) return this.at(participant);
-    return Math.min(...this.#clocks.filter((_, other) => other !== participant));
+    return this.at(participant) === this.#lowest ? this.#secondLowest : this.#lowest;
   }
 
   toString(): string {

@@ -97,4 +97,17 @@ test('ps: a vector clock tracks the minimum of its entries (property)', () => {
   assertProperty(fc.property(advances, same), { seed: 1, numRuns: 300 });
 });
 
+test('RowSet: a set over a range far into a table takes and returns the rows of the table', () => {
+  const first = 2 ** 31 - 3001;
+  const toRows = (...offsets: number[]) => Int32Array.from(offsets, (offset) => first + offset);
+  const [set, copy] = [new RowSet(3000, first), new RowSet(3000, first)];
+  set.addList({ rows: toRows(2999, 0, 1024) });
+  set.addList({ first: first + 31, count: 2 });
+  copy.addAll(set);
+  assert.equal(copy.take(toRows(1024, 5, 31)), toRows(1024, 31));
+  assert.equal(copy.take('all'), toRows(0, 32, 2999));
+  for (const outside of [-1, 3000])
+    assert.throws(() => set.addList({ rows: toRows(outside) }), /of the table/);
+});
+
 test.run();

@@ -81,4 +81,21 @@ test('replicated tables: waiting workers take chunks over from the mailbox', () 
   );
 });
 
+test('owned rows: a clock costs one message each way per host, not per table or partition', () => {
+  const tables = upTo(4).map((i) => ({
+    ...createTable(9, 6),
+    name: `t${i}`,
+    accumulators: 0,
+    access: 'snapshot' as const,
+  }));
+  for (const policy of [
+    { consistency: 'bsp', staleness: 0 },
+    { consistency: 'essp', staleness: 1 },
+  ] as const)
+    for (const received of recordHeaders(createPlan([2, 2, 2], { tables, policy, passes: 1 }))
+      .headers)
+      // Batches and values of two peers in 12 clocks, and their final values.
+      assert.ok(received.length <= 2 * (2 * 12 + 1), `${received.length} messages`);
+});
+
 test.run();

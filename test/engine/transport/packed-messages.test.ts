@@ -1,7 +1,7 @@
 // The messages of clocks and collectives keep all their fields in the compact encoding. `Required` flags a field that is added later.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import type { RouterMessage } from '../../../src/engine/mailbox/messages.ts';
+import type { ReplicaMessage, RouterMessage } from '../../../src/engine/mailbox/messages.ts';
 import type { ExchangeRequest } from '../../../src/engine/runtime/messages.ts';
 import { decodeHeader, encodeHeader } from '../../../src/engine/transport/frame.ts';
 
@@ -22,8 +22,18 @@ const exchange: Required<ExchangeRequest> = {
   receives: [],
 };
 const shared = { kind: 'shared', to: 0, ranges: [2 ** 31, 3, 0, 512] };
+const sums: Required<ReplicaMessage> = {
+  kind: 'sums',
+  run: 1,
+  round: 2047,
+  chunk: 0,
+  clock: 2048,
+  straggler: 63,
+  lastClock: 0,
+  hash: 2 ** 32 - 1,
+};
 
-for (const message of [segment, exchange, shared]) {
+for (const message of [segment, exchange, shared, sums]) {
   test(`packed messages: a message round-trips, and a truncated one is rejected (${message.kind})`, () => {
     const bytes = encodeHeader(message);
     assert.ok(bytes.length <= 20, `${bytes.length} bytes`);
