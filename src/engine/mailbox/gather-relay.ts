@@ -33,6 +33,10 @@ export type RelayOutput =
 const countGroups = (size: number) =>
   Math.min(Math.floor(Math.sqrt(size)), Math.ceil(size / directHostsMax));
 
+/** About how many packets a host sends in a gather of short parts. */
+export const countGatherPartners = (size: number): number =>
+  Math.ceil(size / countGroups(size)) + countGroups(size) - 2;
+
 function listGroup(size: number, rank: number): readonly number[] {
   const groups = countGroups(size);
   const { first, last } = splitRange(size, groups, findPartIndex(size, groups, rank));

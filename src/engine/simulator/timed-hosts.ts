@@ -11,6 +11,7 @@ import type { JobHost, RunResult } from '../supervisor/host.ts';
 import { noFaults } from './faults.ts';
 import { createJobHosts, type HostRun, type HostsOptions } from './job-hosts.ts';
 import { PhaseTimer } from './phase-timer.ts';
+import { findProtocol, type Protocol, type ProtocolCounts } from './protocol-costs.ts';
 import { simulateRun } from './simulated-runs.ts';
 
 export type TimedHostsOptions = Pick<HostsOptions, 'createTaskRunner' | 'module' | 'memories'> & {
@@ -26,7 +27,8 @@ export type PassCount = { readonly passes: number; readonly planned: number | un
 /** What a job has cost so far. */
 export class TimeAccount {
   readonly timer: PhaseTimer;
-  readonly sums = { runMs: 0, bytes: 0, packets: 0, clocks: 0 };
+  readonly sums = { runMs: 0, bytes: 0 };
+  readonly counts: Partial<Record<Protocol, ProtocolCounts>> = {};
   /** Bytes that each host has sent and received outside runs. */
   readonly gatheredBytes: Readonly<Record<'sent' | 'received', Float64Array>>;
   /** Known when the first run starts. */
@@ -40,6 +42,11 @@ export class TimeAccount {
   constructor(hosts: number) {
     this.timer = new PhaseTimer(hosts, () => performance.now());
     this.gatheredBytes = { sent: new Float64Array(hosts), received: new Float64Array(hosts) };
+  }
+
+  count(protocol: Protocol, packets: number, clocks: number): void {
+    const before = this.counts[protocol] ?? { packets: 0, clocks: 0 };
+    this.counts[protocol] = { packets: before.packets + packets, clocks: before.clocks + clocks };
   }
 }
 
@@ -84,8 +91,8 @@ async function measureRun(
   const scale = planned / passes;
   if (runs.length > 1) {
     account.sums.bytes += scale * virtual.busiest.bytes;
-    account.sums.packets += scale * virtual.busiest.packets;
-    account.sums.clocks += scale * virtual.clocks;
+    const protocol = findProtocol(results[0]!.plan);
+    account.count(protocol, scale * virtual.busiest.packets, scale * virtual.clocks);
   }
   return { results, ms: scale * (1000 * virtual.seconds + virtual.schedulerMs) };
 }
@@ -135,6 +142,7 @@ export function createTimedHosts(
     onMessage(from, to, bytes) {
       account.gatheredBytes.sent[from]! += bytes;
       account.gatheredBytes.received[to]! += bytes;
+      if (from === 0) account.count('gathers', 1, 0);
     },
     async runAll(runs) {
       const { results, ms } = await measure(runs);

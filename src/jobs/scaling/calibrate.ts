@@ -56,7 +56,7 @@ export async function calibrate(calibration: Calibration): Promise<CalibrationRe
   await awaitAllHosts(jobs).catch((error: unknown) => {
     if (!account.trainsAlone) throw error;
   });
-  const { runMs, bytes, packets, clocks } = account.sums;
+  const { runMs, bytes } = account.sums;
   const { loadMs = account.trainsAlone ? timer.elapsedMs : 0, trainsAlone, cut } = account;
   return {
     hosts: hosts.length,
@@ -65,8 +65,7 @@ export async function calibrate(calibration: Calibration): Promise<CalibrationRe
     loadMs: loadMs / threads,
     computeMs: timer.elapsedMs - loadMs + runMs,
     bytes: bytes + Math.max(...account.gatheredBytes.sent, ...account.gatheredBytes.received),
-    packets,
-    clocks,
+    counts: account.counts,
     cut,
   };
 }

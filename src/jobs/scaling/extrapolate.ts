@@ -1,7 +1,14 @@
 // Predicts the time of a training on 1 to 64 hosts from measurements on 1, 2 and 8. Pure.
 //
 // Loading and computing follow Amdahl's law, a + b / hosts, through the last two measurements. Communication is
-// counted on the busiest host, and is taken not to overlap computing.
+// counted on the busiest host, and is taken not to overlap computing. Packets and hops follow each protocol's topology.
+import { sumBy } from '../../base/lists.ts';
+import {
+  describeProtocol,
+  protocols,
+  type Protocol,
+  type ProtocolCounts,
+} from '../../engine/simulator/protocol-costs.ts';
 
 export type Measurement = {
   readonly hosts: number;
@@ -12,8 +19,7 @@ export type Measurement = {
   readonly computeMs: number;
   /** Traffic of the busiest host, in the direction that has more. */
   readonly bytes: number;
-  readonly packets: number;
-  readonly clocks: number;
+  readonly counts: Readonly<Partial<Record<Protocol, ProtocolCounts>>>;
 };
 
 export type Network = {
@@ -45,7 +51,7 @@ const predictedHosts = [1, 2, 4, 8, 16, 32, 64] as const;
 /** An all-reduce sends less than twice as much on many hosts as on two. Traffic that grows faster is taken as linear. */
 const boundedGrowth = 2.5;
 
-type Quantity = Exclude<keyof Measurement, 'trainsAlone'>;
+type Quantity = Exclude<keyof Measurement, 'trainsAlone' | 'counts'>;
 
 function createCurves(few: Measurement, many: Measurement) {
   const through = (quantity: Quantity, basis: (hosts: number) => number, hosts: number) => {
@@ -58,14 +64,40 @@ function createCurves(few: Measurement, many: Measurement) {
   const amdahl = (quantity: Quantity, hosts: number) =>
     Math.max(inverse(quantity, hosts), (many[quantity] * many.hosts) / Math.max(hosts, many.hosts));
   const bytesCurve = many.bytes > boundedGrowth * few.bytes ? linear : inverse;
-  return (hosts: number): Measurement => ({
+  return (hosts: number): Omit<Measurement, 'counts'> => ({
     hosts,
     trainsAlone: few.trainsAlone && many.trainsAlone,
     loadMs: amdahl('loadMs', hosts),
     computeMs: amdahl('computeMs', hosts),
     bytes: bytesCurve('bytes', hosts),
-    packets: linear('packets', hosts),
-    clocks: inverse('clocks', hosts),
+  });
+}
+
+/** The clocks of a protocol, and the exchanges of data that explain the rest of its packets. */
+function countExchanges(protocol: Protocol, { hosts, counts }: Measurement) {
+  const { packets = 0, clocks = 0 } = counts[protocol] ?? {};
+  const { clock, exchange } = describeProtocol(protocol, hosts);
+  return { clocks, exchanges: (packets - clocks * clock.packets) / exchange.packets };
+}
+
+/** The time of the busiest host's packets, and of the hops that it waits for. */
+function estimateLatencyMs(
+  [few, many]: readonly [Measurement, Measurement],
+  hosts: number,
+  { packetMs, latencyMs }: Network,
+): number {
+  const step = (1 / hosts - 1 / few.hosts) / (1 / many.hosts - 1 / few.hosts);
+  return sumBy(protocols, (protocol) => {
+    const [first, last] = [countExchanges(protocol, few), countExchanges(protocol, many)];
+    const estimate = (count: keyof typeof first) =>
+      first[count] + step * (last[count] - first[count]);
+    // Replicas drift apart faster on more hosts. A model that makes up for it has clocks in proportion to them.
+    const mergesMore = protocol === 'replicas' && last.clocks > first.clocks && hosts > many.hosts;
+    const clocks = mergesMore ? (last.clocks * hosts) / many.hosts : estimate('clocks');
+    const { clock, exchange } = describeProtocol(protocol, hosts);
+    const total = (cost: keyof typeof clock) =>
+      Math.max(0, clocks * clock[cost] + estimate('exchanges') * exchange[cost]);
+    return total('packets') * packetMs + total('hops') * latencyMs;
   });
 }
 
@@ -106,11 +138,9 @@ export function extrapolate(
   const singleMs = startMs + warmUpMs + single.loadMs + single.computeMs;
   return predictedHosts.map((hosts) => {
     const measured = [single, few!, many!].find((each) => each.hosts === hosts);
-    const { loadMs, computeMs, bytes, packets, clocks, trainsAlone } = measured ?? estimate(hosts);
-    // Packets to different hosts travel at the same time, and each clock adds a step for the reports.
-    const steps = hosts === 1 ? 0 : clocks + packets / (hosts - 1);
+    const { loadMs, computeMs, bytes, trainsAlone } = measured ?? estimate(hosts);
     const bandwidth = bytes / network.bytesPerMs;
-    const latency = packets * network.packetMs + steps * network.latencyMs;
+    const latency = hosts === 1 ? 0 : estimateLatencyMs([few!, many!], hosts, network);
     const loading = Math.min(loadMs, single.loadMs / hosts);
     const computing = Math.min(computeMs, single.computeMs / hosts);
     const fixedMs = startMs * (hosts === 1 ? 1 : 1 + extraStarts) + warmUpMs;

@@ -23,7 +23,7 @@ function predict(
   measure: (hosts: number) => Partial<Measurement>,
   costs: Partial<FixedCosts> = {},
 ) {
-  const idle = { trainsAlone: false, loadMs: 0, computeMs: 0, bytes: 0, packets: 0, clocks: 0 };
+  const idle = { trainsAlone: false, loadMs: 0, computeMs: 0, bytes: 0, counts: {} };
   const measurements = [1, 2, 8].map((hosts) => ({ ...idle, hosts, ...measure(hosts) }));
   const times = extrapolate(measurements, { network, startMs: 0, warmUpMs: 0, ...costs });
   return {
@@ -49,12 +49,53 @@ test('the traffic of an all-reduce levels off, that of a gather keeps growing', 
 test('latency counts once for each step, not for each packet', () => {
   const measure = (hosts: number) => ({
     computeMs: 64 / hosts,
-    packets: 100 * (hosts - 1),
-    clocks: 50,
+    counts: { shards: { packets: 100 * (hosts - 1), clocks: 50 } },
   });
   const { seconds, limits } = predict(measure, { network: { ...network, latencyMs: 10 } });
   assert.equal([seconds[1], seconds[6]], [1.532, 1.501]);
   assert.match(limits, /^computing latency/);
+});
+
+/** The predicted packets and hops on 64 hosts. */
+const countOn64Hosts = (measure: (hosts: number) => Measurement['counts']) =>
+  [{ packetMs: 1000 }, { latencyMs: 1000 }].map((cost) =>
+    predict((hosts) => ({ counts: measure(hosts) }), {
+      network: { ...network, ...cost },
+    }).seconds.at(-1),
+  );
+
+test('collectives and gathers trade packets for hops on many hosts, but owned rows go to every peer', () => {
+  const count = (hosts: number) => ({ packets: hosts - 1, clocks: 0 });
+  assert.equal(
+    countOn64Hosts((hosts) => ({ shards: count(hosts) })),
+    [63, 1],
+  );
+  assert.equal(
+    countOn64Hosts((hosts) => ({ gathers: count(hosts) })),
+    [14, 2],
+  );
+  assert.equal(
+    countOn64Hosts((hosts) => ({ collectives: count(hosts) })),
+    [9, 3],
+  );
+  const order = (hosts: number) => ({
+    collectives: { packets: Math.min(3, hosts - 1), clocks: 1 },
+  });
+  assert.equal(countOn64Hosts(order), [3, 10]);
+});
+
+test('the clocks of replicated tables keep growing if they grew in the calibration', () => {
+  const count = (hosts: number, clocks: number) => ({
+    replicas: { packets: 2 * (1 - 1 / hosts) * clocks, clocks },
+  });
+  assert.equal(
+    countOn64Hosts((hosts) => count(hosts, 32)),
+    [63, 128],
+  );
+  assert.equal(
+    countOn64Hosts((hosts) => count(hosts, Math.max(128, 32 * hosts))),
+    [64 * 63, 64 * 128],
+  );
 });
 
 test('if rank 0 trains alone, more hosts only add loading time', () => {

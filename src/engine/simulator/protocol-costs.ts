@@ -1,0 +1,62 @@
+// How the packets and the latency of each protocol depend on the number of hosts. src/jobs/scaling extrapolates with it.
+import { maxBy, upTo } from '../../base/lists.ts';
+import { countPartners, planTopology } from '../collectives/levels.ts';
+import { findTreeNode as findControlNode } from '../mailbox/control-tree.ts';
+import { countGatherPartners } from '../mailbox/gather-relay.ts';
+import { findTreeNode as findMergeNode } from '../parameter-server/replicas/merge-tree.ts';
+import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
+
+/** Scheduled runs, replicated tables, owned rows, and the collectives between runs. */
+export const protocols = ['collectives', 'replicas', 'shards', 'gathers'] as const;
+export type Protocol = (typeof protocols)[number];
+
+/** `packets`: of the busiest host, in the direction that has more. */
+export type ProtocolCounts = Readonly<Record<'packets' | 'clocks', number>>;
+
+export function findProtocol(plan: RunPlan): Protocol {
+  if (plan.scheduled) return 'collectives';
+  return readsOnlyReplicas(plan) ? 'replicas' : 'shards';
+}
+
+/** The packets that the busiest host sends, and the network hops that it waits for, one after the other. */
+type Cost = Readonly<Record<'packets' | 'hops', number>>;
+
+function measureDepth(hosts: number, findNode: (rank: number) => { parent: number | undefined }) {
+  const climb = (rank: number): number => {
+    const { parent } = findNode(rank);
+    return parent === undefined ? 0 : 1 + climb(parent);
+  };
+  return maxBy(upTo(hosts), climb);
+}
+
+/** The fixed cost of a clock on two or more hosts, and that of each exchange of data. */
+export function describeProtocol(
+  protocol: Protocol,
+  hosts: number,
+): Readonly<Record<'clock' | 'exchange', Cost>> {
+  switch (protocol) {
+    case 'collectives': {
+      const workers = upTo(hosts).map((first) => ({ first, last: first + 1 }));
+      const findNode = (rank: number) => findControlNode({ rank, hosts: workers });
+      return {
+        clock: { packets: findNode(0).children.length, hops: 2 * measureDepth(hosts, findNode) },
+        exchange: { packets: countPartners(hosts), hops: planTopology(0, hosts).sharded.length },
+      };
+    }
+    case 'replicas': {
+      // A chunk crosses each edge of its tree twice. A clock has at least one, and further ones travel at the same time.
+      const packets = (2 * (hosts - 1)) / hosts;
+      const hops = 2 * measureDepth(hosts, (rank) => findMergeNode(0, rank, hosts));
+      return { clock: { packets, hops }, exchange: { packets, hops: 0 } };
+    }
+    case 'shards':
+      return { clock: { packets: 0, hops: 1 }, exchange: { packets: hosts - 1, hops: 1 } };
+    case 'gathers': {
+      const packets = countGatherPartners(hosts);
+      return {
+        clock: { packets: 0, hops: 0 },
+        exchange: { packets, hops: packets < hosts - 1 ? 2 : 1 },
+      };
+    }
+  }
+}
