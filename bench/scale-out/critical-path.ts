@@ -27,7 +27,7 @@ type Sample = {
 export type Probe = {
   readonly nodeOptions: readonly string[];
   readonly env: NodeJS.ProcessEnv;
-  readonly onSpawn: (child: ChildProcess) => void;
+  readonly onSpawn?: (child: ChildProcess) => void;
 };
 
 function sampleProcessTree(pid: string, seconds: Sample['seconds'] = {}): Sample['seconds'] {

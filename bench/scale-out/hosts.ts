@@ -32,8 +32,9 @@ type HostsOptions = {
   readonly network?: readonly NetHost[];
   /** Threads, and cores, of each host; default 1. */
   readonly threads?: number;
-  /** Measures the critical path of a single host, whose threads then share one core. */
+  /** Instruments each host, whose threads then share one core. */
   readonly probe?: Probe;
+  readonly timeoutMs?: number;
 };
 
 export async function findFreePort(): Promise<number> {
@@ -56,7 +57,7 @@ export async function warmFiles(words: readonly string[]): Promise<void> {
 }
 
 /** Several times the longest run: a command that hangs must not hold up the others. */
-const timeoutMs = 180_000;
+const defaultTimeoutMs = 180_000;
 
 /** Like `Promise.all`, but a failure waits for the other processes, which would disturb the next run. */
 export const awaitAll = (runs: readonly Promise<string>[]) =>
@@ -67,7 +68,11 @@ export async function runPinned(
   firstCore: number,
   command: readonly string[],
   env: NodeJS.ProcessEnv = {},
-  { cores = 1, onSpawn }: { cores?: number; onSpawn?: Probe['onSpawn'] | undefined } = {},
+  {
+    cores = 1,
+    timeoutMs = defaultTimeoutMs,
+    onSpawn,
+  }: { cores?: number; timeoutMs?: number; onSpawn?: Probe['onSpawn'] | undefined } = {},
 ): Promise<string> {
   const list = Array.from({ length: cores }, (_, i) => (firstCore + i) % availableParallelism());
   const words = ['-c', list.join(), ...command];
@@ -93,7 +98,7 @@ const sumSeconds = (folder: string) =>
 export async function trainPinned(
   hosts: number,
   args: readonly string[],
-  { network, threads = 1, probe }: HostsOptions = {},
+  { network, threads = 1, probe, timeoutMs = defaultTimeoutMs }: HostsOptions = {},
 ): Promise<HostsRun> {
   process.stderr.write(
     `${args.join(' ')} on ${hosts} × ${threads}${network ? ', over the link' : ''} …\n`,
@@ -125,7 +130,7 @@ export async function trainPinned(
           rank * threads,
           command,
           { ...probe?.env, PERPETUUM_BENCH_USAGE },
-          { cores: probe ? 1 : threads, onSpawn: probe?.onSpawn },
+          { cores: probe ? 1 : threads, timeoutMs, onSpawn: probe?.onSpawn },
         );
       }),
     );

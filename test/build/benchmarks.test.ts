@@ -103,14 +103,19 @@ test('npm run bench: a step that hangs or fails does not stop the next', () =>
     assert.equal(run({ fault: 'crash' }), { ran: 'a1', has: `a1 ${second}`, failure: 'exit 1' });
   }));
 
-/** Generates the pages in `folder` from the committed results, with these steps' jobs replaced. */
-function generatePages(folder: string, steps: Record<string, object[]> = {}): void {
+/** Generates the pages in `folder` from the committed results, with these steps' jobs and these reports replaced. */
+function generatePages(
+  folder: string,
+  steps: Record<string, object[]> = {},
+  reports: Record<string, string> = {},
+): void {
   copy(folder, 'bench/results');
   const results = join(folder, 'bench/results');
   for (const [step, jobs] of Object.entries(steps)) {
     write(results, `${step}.jsonl`, jobs.map((job) => JSON.stringify(job)).join('\n'));
     write(results, 'run.json', JSON.stringify({ machine: 'Z80', peers: {}, incomplete: [] }));
   }
+  for (const [name, text] of Object.entries(reports)) write(results, `${name}.md`, text);
   evaluate(
     `(await import('./build/docs/benchmarks/pages.mjs')).writePages(${JSON.stringify(folder)});`,
   );
@@ -157,6 +162,16 @@ test('benchmarks page: the time of an unfinished run is labelled as a bound', ()
     const page = read(folder, 'docs/benchmarks.md');
     assert.match(page, '| over 25 | 2 (PCA) | failed |');
     assert.match(page, '| 24 | over 8 (PCA) | at most 3.00 |');
+  }));
+
+test('benchmarks page: weak scaling comes from its own report, and names its commit', () =>
+  withFolder((folder) => {
+    const head = '- machine: Z80\n- Node 26\n- commit: abc1234\n\n## Times\n\n| job |\n| --- |';
+    const row = '| fm | 1,000 | 16 | 8 | 0.75 | 512 | 60 | 7 | 0.4 |';
+    generatePages(folder, {}, { 'weak-scaling': `${head}\n${row}\n` });
+    const page = read(folder, 'docs/benchmarks.md');
+    assert.match(page, '| `fm` | 1,000 | 16 | 8 | 0.75 | 512 | 60 |\n');
+    assert.match(page, 'weak-scaling.md): commit abc1234');
   }));
 
 test('benchmarks page: it, its charts and the README agree with the committed results', () =>

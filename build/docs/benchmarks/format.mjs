@@ -37,3 +37,6 @@ export const groupByModel = (jobs) =>
     name,
     jobs.filter(({ model }) => model === name),
   ]);
+
+export const cite = (name, report) =>
+  `From [${code(name)}](../bench/results/${name}.md): ${formatOrigin(report)}.`;

@@ -13,6 +13,7 @@ import {
   describeScaling,
   describeScalingLosses,
   describeTwoHosts,
+  describeWeakScaling,
   readTurns,
 } from './scaling.mjs';
 import { describeDataSize, describeManyRows, describeModelSize } from './size.mjs';
@@ -40,7 +41,7 @@ const blocks = {
   speed: [describeSpeed],
   'wide-tiles': [describeWideTiles],
   accuracy: [describeAccuracy],
-  scaling: [describeScaling],
+  scaling: [describeScaling, describeWeakScaling],
   'parameter-server': [describeParameterServer],
   'model-size': [describeModelSize],
   'data-size': [describeDataSize],

@@ -1,6 +1,7 @@
-// The sections on threads and hosts, from `scale-out`. A ratio compares two runs of the same turn.
+// The sections on threads and hosts, from `scale-out` and `weak-scaling`. A ratio compares two runs of the same turn.
 import { median } from '../svg.mjs';
 import {
+  cite,
   code,
   formatMedian,
   formatRatio,
@@ -104,5 +105,29 @@ export function describeTwoHosts(results) {
   return [
     `On ${turns[0].data}, ${code(model)} takes ${formatSeconds(turns, baseline)} s on one host, and two hosts are ${formatRatios(speedups)} times as fast.\n` +
       `The speedups of all [${jobs.length} measured jobs](docs/benchmarks.md#threads-and-hosts) range from ${range}. Each host is a process on its own core of one machine: ${results.run.machine.split(',')[0]}.`,
+  ];
+}
+
+export function describeWeakScaling(results) {
+  if (!results.hasReport('weak-scaling')) return [];
+  const report = results.readReport('weak-scaling');
+  const header = [
+    'job',
+    'rows per host',
+    'hosts',
+    'CPU s',
+    'efficiency, bound',
+    'clocks',
+    "rank 0's traffic, MB",
+  ];
+  const rows = report.tables[0].rows.map((row) =>
+    row.with(0, code(row[0])).slice(0, header.length),
+  );
+  return [
+    '### Weak scaling',
+    "Here every host has the same number of rows. Efficiency is the CPU time of a job's first row over that of the busiest host, for the whole command: **higher is better**.\n" +
+      'It is an upper bound, from single runs. The hosts share the cores, so their timers are slowed in proportion. On one host, `logistic` gets `--partitions 2`, so that it uses the solver of several hosts.',
+    formatTable(header, rows),
+    cite('weak-scaling', report),
   ];
 }

@@ -1,11 +1,8 @@
 // The sections on the runs of sheer size, which have their own commits.
-import { code, formatDigits, formatOrigin, formatTable, groupByModel } from './format.mjs';
+import { cite, code, formatDigits, formatTable, groupByModel } from './format.mjs';
 
 /** A cell lists the megabytes of each host. */
 const formatPeak = (cell) => `${formatDigits(Math.max(...cell.split(', ').map(Number)), 5)} MB`;
-
-const cite = (name, report) =>
-  `From [${code(name)}](../bench/results/${name}.md): ${formatOrigin(report)}.`;
 
 export function describeModelSize(results) {
   const report = results.readReport('large');
