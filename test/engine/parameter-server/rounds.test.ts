@@ -290,4 +290,19 @@ test('ReplicaExchange: messages that break the protocol fail an assertion', () =
   assert.throws(step(...packed, { ...merged, kind: 'applied' }), /only a merged chunk/);
 });
 
+test('ReplicaExchange: a host waits for its missing children, and then for its parent', () => {
+  const config = { rank: 1, size: 11, firstClock: 0, window: 4, countChunks: () => 1 };
+  const exchange = new ReplicaExchange(config);
+  exchange.step({ kind: 'clock', clock: 1 });
+  const awaited = [1, 9, 10].map((from) => {
+    exchange.step({ kind: 'deltas', round: 0, chunk: 0, from });
+    return exchange.awaited;
+  });
+  assert.equal(awaited, [
+    { child: 9, parent: undefined },
+    { child: 10, parent: undefined },
+    { child: undefined, parent: 0 },
+  ]);
+});
+
 test.run();
