@@ -117,7 +117,7 @@ export { topics_word_totals, topics_top, topics_overlap, topics_cooccur, topics_
 export { trees_values, trees_sample, trees_cuts, trees_bins, trees_transpose, trees_weights } from './trees/bins';
 export { trees_inputs, trees_compile } from './trees/compile';
 export { boost_find } from './trees/find';
-export { forest_draw, forest_begin, forest_grow } from './trees/forest';
+export { forest_list_draws, forest_draw, forest_begin, forest_grow } from './trees/forest';
 export { boost_gradients, boost_cells, boost_mark_rows, boost_spread, boost_add, boost_prior, boost_start } from './trees/gradients';
 export { grower_begin, grower_run } from './trees/grower/run';
 export { boost_fill, boost_pack, boost_merge } from './trees/histograms';

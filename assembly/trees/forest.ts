@@ -22,16 +22,26 @@ function searchCumulative(n: i32, ends: usize, target: f64): i32 {
   return first;
 }
 
+@inline
+function drawRow(n: i32, random: usize, ends: usize): i32 {
+  const fraction = uniform(random);
+  return ends ? searchCumulative(n, ends, fraction * load<f64>(ends + (<usize>(n - 1) << 3))) : <i32>(fraction * <f64>n);
+}
+
+/** Lists the rows that forest_draw would draw in `rows` (i32), and leaves the generator in the same state. */
+export function forest_list_draws(n: i32, draws: i32, random: usize, ends: usize, rows: usize): void {
+  for (; draws > 0; draws--, rows += 4) store<i32>(rows, drawRow(n, random, ends));
+}
+
 /**
  * Draws a bootstrap sample of n rows: writes how often each was drawn to `counts` (i32), and sets the bits of the drawn
  * rows in `bag`, unless their weight (f32) is 0. It draws `draws` rows by the cumulative weights `ends` (f64), or
  * uniformly if that is 0. With 0 draws it takes every row once. random: the generator's state.
  */
 export function forest_draw(n: i32, draws: i32, random: usize, ends: usize, weights: usize, counts: usize, bag: usize): void {
-  const totalWeight = ends ? load<f64>(ends + (<usize>(n - 1) << 3)) : <f64>n;
   for (let at = counts, end = counts + (<usize>n << 2); at < end; at += 4) store<i32>(at, i32(draws == 0));
   for (let i = draws; i > 0; i--) {
-    const target = uniform(random) * totalWeight, at = counts + (<usize>(ends ? searchCumulative(n, ends, target) : <i32>target) << 2);
+    const at = counts + (<usize>drawRow(n, random, ends) << 2);
     store<i32>(at, load<i32>(at) + 1);
   }
   for (let i = 0; i < n; i++) {

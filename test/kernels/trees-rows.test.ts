@@ -104,6 +104,41 @@ onEveryBuild('trees: a sample of f32 rows keeps its zeros', (lab) => {
   lab.check('sample');
 });
 
+onEveryBuild('trees: the last of 2^31 − 1 rows are sampled by their global numbers', (lab) => {
+  const [rows, sample] = [2 ** 31 - 1, 2_000_000];
+  // The last sampled row is the third of the index.
+  const first = Number((BigInt(sample - 1) * BigInt(rows)) / BigInt(sample)) - 2;
+  const index = (directory(lab, storages.dense) - 16 * first) >>> 0;
+  const [all, nonzero, end] = [lab.output(4 * d), lab.output(4), lab.output(new Int32Array(1))];
+  lab.kernels.trees_sample(rows, sample, sample - 1, sample, index, 1, d, 1, all);
+  lab.kernels.trees_values(
+    storages.dense,
+    rows,
+    sample,
+    sample - 1,
+    sample,
+    index,
+    1,
+    0,
+    1,
+    end,
+    nonzero,
+  );
+  assert.equal([...lab.f32(all, d), ...lab.f32(nonzero, 1)], [4, 0, NaN, 4]);
+});
+
+onEveryBuild('forests: the listed draws are the counted ones', (lab) => {
+  for (const ends of [0, lab.input(Float64Array.of(1, 1, 4, 4.5, 9))]) {
+    const seed = () => lab.output(Int32Array.of(3, 4));
+    const [first, second, counts, rows] = [seed(), seed(), lab.output(4 * n), lab.output(4 * 30)];
+    lab.kernels.forest_draw(n, 30, first, ends, 0, counts, lab.output(1));
+    lab.kernels.forest_list_draws(n, 30, second, ends, rows);
+    const listed = cells.map((_, i) => lab.i32(rows, 30).filter((row) => row === i).length);
+    assert.equal([...listed, ...lab.i32(second, 2)], [...lab.i32(counts, n), ...lab.i32(first, 2)]);
+  }
+  lab.check('draws');
+});
+
 onEveryBuild(
   'trees: hashed and sorted values give the same cuts, with or without their zeros',
   (lab) => {

@@ -232,6 +232,7 @@ export const kernelArguments = {
   trees_transpose: ['count', 'd', 'n', 'first', 'width', 'bins', 'to'],
   trees_weights: ['count', 'labels', 'classes', 'weights'],
   trees_inputs: ['count', 'nodes', 'd', 'columns'],
+  forest_list_draws: ['n', 'draws', 'random', 'ends', 'rows'],
   forest_draw: ['n', 'draws', 'random', 'ends', 'weights', 'counts', 'bag'],
   forest_begin: ['state', 'counts', 'classSeed'],
   forest_grow: ['state', 'budget'],

@@ -1,6 +1,6 @@
 // Out-of-memory errors of trainings. They suggest what would fit: more processes, or other models.
 import { statSync } from 'node:fs';
-import { SystemError } from '../../base/errors.ts';
+import { editMessage, SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { formatBytes } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
@@ -145,6 +145,9 @@ function createShardingError(
   });
 }
 
+const addAdvice = ({ model: { memoryAdvice } }: PlannedTraining, message: Message): Message =>
+  memoryAdvice === undefined ? message : msg`${message}\n${memoryAdvice}`;
+
 /** @throws ERR_LIMIT that suggests what would fit: more processes, or other models */
 export async function throwOutOfMemory(
   training: PlannedTraining,
@@ -154,7 +157,10 @@ export async function throwOutOfMemory(
   const shardingError = createShardingError(training, estimate, shortfall);
   if (shardingError !== undefined) throw shardingError;
   const remedy = await suggestRemedy(training, estimate, shortfall.availableBytes);
-  throw new SystemError('ERR_LIMIT', msg`${formatShortfall(training, shortfall)}\n${remedy}`);
+  throw new SystemError(
+    'ERR_LIMIT',
+    addAdvice(training, msg`${formatShortfall(training, shortfall)}\n${remedy}`),
+  );
 }
 
 /** The error for a training whose estimate exceeds the memory of one process, but would fit into several. */
@@ -207,6 +213,6 @@ export function explainMemoryFailure(
   return (
     createEstimatedError(training, data) ??
     createRuntimeError(training, data, thrown.wantedBytes) ??
-    thrown
+    editMessage(thrown, (message) => addAdvice(training, message))
   );
 }

@@ -59,7 +59,7 @@ const roundMetrics = (metrics: Metrics): Metrics =>
 export async function evaluateTrees(
   session: Session,
   trained: TrainedModel<TreesMetadata>,
-  rows: Pick<ScoreInput, 'data' | 'bags' | 'trainingBins'>,
+  rows: Pick<ScoreInput, 'data' | 'bags' | 'hasLocalBags' | 'trainingBins'>,
 ): Promise<Metrics> {
   if (trained.facts.task === 'ranking') return evaluateRanking(session, trained, rows.data);
   const { exposure, classes } = trained.facts;

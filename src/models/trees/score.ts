@@ -64,6 +64,12 @@ export const rankCell = 4;
 /** Bytes of a tree's bag, with a bit for each row. */
 export const bagBytes = (rows: number): number => Math.ceil(rows / 8);
 
+/** The size of a bag, and the bit of this host's first row. */
+export const locateBagRows = (data: Samples, isLocal = false) => ({
+  bagBytes: bagBytes(isLocal ? countLocalRows(data) : data.rows),
+  firstRow: isLocal ? 0 : data.first,
+});
+
 /** The most entries of sparse rows that are scored together. */
 const countTileEntries = ({ columns }: Samples): number => Math.max(columns, 2 ** 16);
 
@@ -197,6 +203,8 @@ export type ScoreInput = {
   readonly data: Samples;
   /** Address of the trees' bags, for out-of-bag scores. */
   readonly bags?: number;
+  /** True if they have only this host's rows. */
+  readonly hasLocalBags?: boolean;
   /** With `bags`: see `RowEncodings`. */
   readonly trainingBins?: RowEncodings['trainingBins'];
   readonly groups?: Groups | undefined;
@@ -207,7 +215,7 @@ export type ScoreInput = {
 export async function scoreRows(
   session: Session,
   trained: TrainedModel<TreesMetadata>,
-  { data, bags = 0, trainingBins, groups, exposures, sums = false }: ScoreInput,
+  { data, bags = 0, hasLocalBags, trainingBins, groups, exposures, sums = false }: ScoreInput,
 ) {
   const { link, offset, trees, outputs, classes } = trained.facts;
   const at = (name: string) => tensorAddress(trained, name);
@@ -222,8 +230,7 @@ export async function scoreRows(
     outputs,
     K: classes.length,
     bags,
-    bagBytes: bagBytes(data.rows),
-    firstRow: data.first,
+    ...locateBagRows(data, hasLocalBags),
     groups,
     sums,
     exposures: exposures === undefined ? 0 : storeFloats(session.host.arena, exposures),

@@ -65,6 +65,8 @@ export const { packOrders, unpackReports } =
   stubModule<typeof import('../../../engine/runtime/scheduled/batches.ts')>();
 export const { encodeReport, openReport } =
   stubModule<typeof import('../../../engine/runtime/scheduled/attachments.ts')>();
+export const { gatherSamples } =
+  stubModule<typeof import('../../../models/trees/forest/gather-samples.ts')>();
 export const { createRowCache } =
   stubModule<typeof import('../../../engine/parameter-server/row-cache.ts')>();
 export const { markRecordRows } =

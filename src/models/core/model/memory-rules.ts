@@ -9,6 +9,8 @@ export type MemoryRules<Data extends Dataset> = {
   mustNotSpill?(options: ModelOptions): Message | undefined;
   /** Bytes that a training allocates besides its data, computed from the data's sizes. */
   needs?(sizeEstimate: SizeEstimate<Data>, options: ModelOptions): number;
+  /** A line for out-of-memory errors: the model's own way to need less. */
+  readonly memoryAdvice?: Message;
   /** Bytes that a training adds to the file that holds its rows. */
   writes?(data: Data, options: ModelOptions, hosts?: number): number;
   /**

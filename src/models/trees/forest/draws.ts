@@ -1,12 +1,18 @@
 // Bootstrap samples. As in scikit-learn, a tree draws rows with probabilities in proportion to their weights.
 // A sample depends on the seed and the tree's number alone, so a warm start can draw it again.
+import { collective } from '../../../base/collective.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { mix } from '../../../base/mix.ts';
 import { createPrng, type Prng } from '../../../base/prng.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import type { Context } from '../../../engine/program/program.ts';
+import type { Session } from '../../core/model.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { BinnedRows } from '../bins.ts';
 import { bagBytes } from '../score.ts';
+import { usesSparseRows } from './memory.ts';
+import { countDraws, isBootstrapped, type ForestOptions } from './options.ts';
 
 export type BootstrapPlan = ReturnType<typeof planBootstrap>;
 
@@ -52,10 +58,17 @@ function fillGroupBag(
   return ends[left]!;
 }
 
-/**
- * Draws the sample of a tree into `counts` and its bitmap in `bags`. `random`: the address of the kernels' generator, which
- * it seeds. Returns the generator for the tree's other choices.
- */
+/** Seeds the kernels' generator at the address `random`. Returns the generator for the tree's other choices. */
+export function seedTree(
+  { u32 }: Arena,
+  { seed, tree, random }: Readonly<Record<'seed' | 'tree' | 'random', number>>,
+): Prng {
+  const prng = createPrng(seed, tree);
+  u32.set([prng.uint32(), prng.uint32()], random / 4);
+  return prng;
+}
+
+/** Draws the sample of a tree into `counts` and its bitmap in `bags`. `random` and the result: see `seedTree`. */
 export function drawSample(
   {
     arena,
@@ -70,8 +83,7 @@ export function drawSample(
   const { bootstrap, draws, groupBags, weights } = options;
   const bag = bags + tree * bagBytes(rows);
   arena.wipe(bag, bagBytes(rows));
-  const prng = createPrng(seed, tree);
-  arena.u32.set([prng.uint32(), prng.uint32()], random / 4);
+  const prng = seedTree(arena, { seed, tree, random });
   const ends = groupBags ? fillGroupBag(arena, groupBags, { tree, bag }) : (bootstrap?.ends ?? 0);
   kernels.forest_draw(rows, draws, random, ends, weights, counts, bag);
   return prng;
@@ -96,3 +108,54 @@ export function hashSampling(
   if (groupBags) add(groupBags.table, rows);
   return hash;
 }
+
+/** Like `hashSampling`, from this host's dense rows: a sum over the rows. All hosts must call this. */
+export async function hashShardedSampling(
+  { host: { arena }, world }: Session,
+  data: Samples,
+  { labels, bins, bootstrap, draws, seed }: Sampling & { readonly seed: number },
+): Promise<number> {
+  const [{ u8, u32 }, rows] = [arena, countLocalRows(data)];
+  let sum = 0;
+  for (let i = 0, row = data.first; i < rows; i++, row++) {
+    const hash = mix(mix(row, u32[labels / 4 + i]!), u8[bins + (row % data.columns) * rows + i]!);
+    sum = (sum + (bootstrap ? mix(hash, u32[bootstrap.ends / 4 + 2 * row + 1]!) : hash)) | 0;
+  }
+  const sums = await collective(world, 'sampling', (comm) => comm.allGather(sum));
+  return mix(mix(seed, draws), sumBy(sums) >>> 0);
+}
+
+/** True if trees draw fewer rows than there are, and depend on no others. */
+export const isSubsampled = (data: Samples, options: Partial<ForestOptions>): boolean =>
+  isBootstrapped(options) &&
+  countDraws(options, data.rows) < data.rows &&
+  !usesSparseRows(data) &&
+  (data.groups ?? data.targets ?? options.interval) === undefined;
+
+/** Bytes of the samples of a host's trees; undefined if the host gathers all rows instead, because they are fewer. */
+export function countSampleBytes(
+  data: Samples,
+  options: Partial<ForestOptions>,
+  hosts: number,
+): number | undefined {
+  if (hosts === 1 || !isSubsampled(data, options)) return undefined;
+  const rows = Math.ceil((options.nEstimators ?? 1) / hosts) * countDraws(options, data.rows);
+  // A row has its bins, a label, a weight and a count.
+  return rows < data.rows ? rows * (data.columns + 12) : undefined;
+}
+
+/** The distinct rows that a tree has drawn, as a table of their own, and its generator's state after the draws. */
+export type TreeSample = Readonly<
+  Record<'rows' | 'bins' | 'labels' | 'weights' | 'counts' | 'randomLow' | 'randomHigh', number>
+>;
+
+/** What a host has instead of all rows: see gather-samples.ts. */
+export type GatheredSamples = {
+  /** By tree: the host that grows it, and there its sample. */
+  readonly owners: readonly number[];
+  readonly samples: Readonly<Record<number, TreeSample>>;
+  /** Address of the bags of all trees, with this host's rows only. */
+  readonly bags: number;
+  /** True if the run resumes from a checkpoint with the bags of all rows, which needs room for them. */
+  readonly restoresBags: boolean;
+};

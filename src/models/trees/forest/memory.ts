@@ -73,13 +73,19 @@ export function divideMemory(left: number, data: Samples, limit: ForestLimit, th
   return { growers: Math.max(1, Math.min(threads, Math.floor(growers))), forest };
 }
 
+/** `data` has as many rows as this host works on. `reservedBytes` will be allocated before the trees grow. */
 export async function agreeOnBudget(
   session: Session,
   data: Samples,
-  limit: ForestLimit,
+  { reservedBytes, ...limit }: ForestLimit & { readonly reservedBytes: number },
 ): Promise<ForestBudget> {
   const [{ arena }, threads] = [session.host, countMaxGrowers(session, data)];
-  const localBudget = divideMemory(arena.layout.bytes - arena.mark(), data, limit, threads);
+  const localBudget = divideMemory(
+    arena.layout.bytes - arena.mark() - reservedBytes,
+    data,
+    limit,
+    threads,
+  );
   const all = await collective(session.world, 'forest', (comm) => comm.allGather(localBudget));
   return {
     forest: Math.min(...all.map(({ forest }) => forest)),

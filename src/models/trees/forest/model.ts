@@ -18,15 +18,17 @@ import { defineModel } from '../../core/define.ts';
 import type { Model, Session, TrainRequest } from '../../core/model.ts';
 import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
-import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import type { SizeEstimate } from '../../core/train/size-estimate.ts';
 import { binnedBytes } from '../bins.ts';
 import { predictTrees } from '../predict.ts';
 import { remapTrees } from '../remap.ts';
+import { bagBytes } from '../score.ts';
 import { validateStoredTrees } from '../stored.ts';
 import { treeWeights } from '../table.ts';
+import { countSampleBytes } from './draws.ts';
 import { sparseCopyBytes, usesSparseRows } from './memory.ts';
 import {
+  countDraws,
   decisionTreeOptions,
   extraTreesOptions,
   listUnusedForestOptions,
@@ -46,6 +48,27 @@ const createTraining = <Values>(complete: (options: Values) => ForestOptions) =>
 const explain: NonNullable<Model<Samples, ForestFacts>['explain']> = async (...args) =>
   (await import('../explain/explain.ts')).explainTrees(...args);
 
+/** It includes only one thread's row lists: more threads grow trees only if memory is left. */
+function estimateForestBytes(estimate: SizeEstimate, options: Partial<ForestOptions>): number {
+  const { data, hosts = 1 } = estimate;
+  const binned = binnedBytes(estimate, { width: 1, sparse: usesSparseRows(data) }, options);
+  const all = { ...data, rows: hosts * data.rows, nonzeros: hosts * data.nonzeros };
+  const sampleBytes = countSampleBytes(all, options, hosts);
+  // Out-of-bag scores take about as much for a row as a thread's lists.
+  if (sampleBytes !== undefined)
+    return (
+      binned +
+      sampleBytes +
+      options.nEstimators! * bagBytes(data.rows) +
+      33 * (data.rows + countDraws(options, all.rows))
+    );
+  const copy = data.spill && usesSparseRows(data) ? sparseCopyBytes(data) : 0;
+  // Every host bins its own rows, and then gathers those of all hosts.
+  return (hosts > 1 ? binned : 0) + hosts * (binned + copy + data.rows * 33);
+}
+
+const samplingEffect = 'each of several hosts holds only the rows that its trees draw';
+
 const common = {
   ...({ purpose: 'column', input: 'samples', coded: true, multiTarget: true } as const),
   labelsBy: ({ task = 'auto' }: Readonly<Record<string, unknown>>) =>
@@ -54,18 +77,10 @@ const common = {
   unused: listUnusedForestOptions,
   refuseWarmStart: ({ interval }: Partial<ForestOptions>) =>
     interval === undefined ? undefined : msg`--interval does not support warm start`,
-  mustNotSpill({ sampleWeight, interval }: Partial<ForestOptions>) {
-    if (sampleWeight !== undefined) return weightsInMemory;
+  mustNotSpill({ interval }: Partial<ForestOptions>) {
     return interval === undefined ? undefined : msg`--interval keeps rows`;
   },
-  // The estimate includes only one thread's row lists: more threads grow trees only if memory is left.
-  needs(estimate: SizeEstimate, options: Partial<ForestOptions>) {
-    const { data, hosts = 1 } = estimate;
-    const binned = binnedBytes(estimate, { width: 1, sparse: usesSparseRows(data) }, options);
-    const copy = data.spill && usesSparseRows(data) ? sparseCopyBytes(data) : 0;
-    // Every host bins its own rows, and then gathers those of all hosts.
-    return (hosts > 1 ? binned : 0) + hosts * (binned + copy + data.rows * 33);
-  },
+  needs: estimateForestBytes,
   state: validateStoredTrees,
   axes: () => ({ remap: remapTrees }),
   sampleWeights: treeWeights,
@@ -86,6 +101,8 @@ export const randomForest = defineModel<'samples', typeof randomForestOptions, F
   classPrefix: 'RandomForest',
   everyday: ['nEstimators', 'task', 'interval', 'classWeight', 'sampleWeight'],
   options: randomForestOptions,
+  needs: (estimate, options) => estimateForestBytes(estimate, withBootstrap(options)),
+  memoryAdvice: msg`with a small --max-samples, ${samplingEffect}`,
   unused: (options, data) => listUnusedForestOptions(withBootstrap(options), data),
   train: createTraining((options) => ({
     ...withBootstrap(options),
@@ -102,6 +119,7 @@ export const extraTrees = defineModel<'samples', typeof extraTreesOptions, Fores
   classPrefix: 'ExtraTrees',
   everyday: ['nEstimators', 'task', 'minSamplesLeaf', 'classWeight', 'sampleWeight'],
   options: extraTreesOptions,
+  memoryAdvice: msg`with --bootstrap and a small --max-samples, ${samplingEffect}`,
   train: createTraining((options) => ({
     ...options,
     model: 'extra-trees',

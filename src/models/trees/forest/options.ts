@@ -134,7 +134,7 @@ export const isBootstrapped = ({
   bootstrap || interval !== undefined;
 
 /** The draws of a tree from so many rows; 0 if it takes each row once. */
-export function countDraws(options: ForestOptions, rows: number): number {
+export function countDraws(options: Partial<ForestOptions>, rows: number): number {
   const { maxSamples = 'all' } = options;
   if (!isBootstrapped(options)) return 0;
   if (maxSamples === 'all') return rows;

@@ -12,14 +12,15 @@ import {
   takeUnweighted,
 } from '../../resample.ts';
 import { evaluateTrees } from '../predict.ts';
-import { bagBytes } from '../score.ts';
+import { bagBytes, locateBagRows } from '../score.ts';
 import type { TreesMetadata } from '../stored.ts';
 import { takeTrainingBins, type TrainingBins } from '../target-encoding/rows.ts';
 
-/** Rows, and the address of a bitmap for each tree: the rows of all hosts that it was grown on. */
+/** Rows, and the address of a bitmap for each tree: the rows that it was grown on, by default of all hosts. */
 export type Bagged = {
   readonly data: Samples;
   readonly bags: number;
+  readonly hasLocalBags?: boolean;
   readonly trainingBins: TrainingBins | undefined;
 };
 
@@ -34,20 +35,23 @@ export type OutOfBag = { readonly error: number; readonly metrics: Metrics };
  */
 export async function resampleBags(
   { host: { arena }, world }: Session,
-  { data, bags, trainingBins }: Bagged,
+  { data, bags, trainingBins, hasLocalBags = false }: Bagged,
   { trees, maxRows = Infinity }: { readonly trees: number; readonly maxRows?: number },
 ): Promise<Bagged & { readonly sources?: Int32Array }> {
   const weights = getResamplingWeights(arena, data);
-  if (weights === undefined) return { data, bags, trainingBins };
+  if (weights === undefined) return { data, bags, trainingBins, hasLocalBags };
   const limit = Math.min(maxRows, limitResample(data));
   const { rows, first, count } = await resampleShards(world, weights, () => limit);
-  const [fromBytes, toBytes] = [bagBytes(data.rows), bagBytes(count)];
+  const [{ bagBytes: fromBytes, firstRow }, toBytes] = [
+    locateBagRows(data, hasLocalBags),
+    bagBytes(count),
+  ];
   const resampled = allocateCleared(arena, trees * toBytes + 16);
   const { u8 } = arena;
   for (let tree = 0; tree < trees; tree++) {
     const [from, to] = [bags + tree * fromBytes, resampled + tree * toBytes];
     for (let i = 0; i < rows.length; i++) {
-      const [row, copy] = [data.first + rows[i]!, first + i];
+      const [row, copy] = [firstRow + rows[i]!, first + i];
       u8[to + (copy >> 3)]! |= ((u8[from + (row >> 3)]! >> (row & 7)) & 1) << (copy & 7);
     }
   }

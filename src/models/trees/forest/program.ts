@@ -1,5 +1,5 @@
-// Grows a forest: every host has all binned rows, and every worker grows trees of its own. A tree depends on the data, the
-// seed and its number alone.
+// Grows a forest: every host has all binned rows or the samples of its trees, and every worker grows trees of its own.
+// A tree depends on the data, the seed and its number alone.
 //
 //   worker    grows tree after tree in its own memory (assembly/trees/forest.ts)
 //   schedule  assigns each tree its offset in the forest, in tree order
@@ -31,7 +31,7 @@ import {
 import { bagBytes } from '../score.ts';
 import type { WarmStartTrees } from '../table.ts';
 import { copyFirstTrees, treeBuffers, viewTrees, writeTreeStart } from '../tree-buffers.ts';
-import { drawSample, type Sampling } from './draws.ts';
+import { drawSample, seedTree, type GatheredSamples, type Sampling } from './draws.ts';
 import type { MultiTarget } from './multi-target.ts';
 import {
   countItems,
@@ -70,6 +70,8 @@ export type GrowOptions = Sampling & {
   /** True if the trees `first` were grown on samples of these same rows. */
   readonly hasSameRows: boolean;
   readonly room: ForestBudget;
+  /** If set, the binned rows are only this host's. */
+  readonly gathered?: GatheredSamples | undefined;
   /** Set if the forest predicts several targets instead of one label. */
   readonly several: MultiTarget | undefined;
 };
@@ -152,9 +154,9 @@ const forestSize = (setup: Pick<Setup<GrowOptions>, 'data' | 'options'>): TreeSi
   fitForestSize(setup.options.room.forest, largestTree(setup), largestForest(setup));
 
 function forestBuffers(setup: Setup<GrowOptions>) {
-  const { trees } = setup.options;
+  const { trees, gathered } = setup.options;
   return {
-    bags: u8(trees * bagBytes((setup.data as Samples).rows)),
+    bags: u8(gathered?.restoresBags === false ? 0 : trees * bagBytes((setup.data as Samples).rows)),
     ...treeBuffers({ ...forestSize(setup), trees }),
     /** The forest's trees, nodes and words. */
     results: f64(3),
@@ -171,9 +173,9 @@ function shareOfForest({ data, options }: Setup<GrowOptions>, trees: number): Tr
 }
 
 /** The job's fields that decide which splits a tree takes. */
-function describeLimits({ arena, options, data }: Worker): FieldValues<typeof ForestJob> {
+function describeLimits({ arena, options }: Worker, rows: number): FieldValues<typeof ForestJob> {
   const { tries, depth, minLeaf, minSplit = 0, minDecrease = 0, isEntropy, isRandom } = options;
-  const [{ rows }, { ccpAlpha = 0 }] = [data as Samples, options];
+  const { ccpAlpha = 0 } = options;
   const maxLeaves = Math.min(options.maxLeaves ?? 0, rows);
   return {
     tries,
@@ -194,7 +196,7 @@ function describeLimits({ arena, options, data }: Worker): FieldValues<typeof Fo
 /** Creates the kernels' job, and allocates the worker's memory for `trees` trees. */
 function createGrower(ctx: Worker, trees: number): Grower {
   const { arena, data, options } = ctx;
-  const { rows } = data as Samples;
+  const rows = options.gathered ? options.draws : (data as Samples).rows;
   const { bins, kinds, cuts, labels, weights, columns, several } = options;
   const { classes: K, outputs } = countOutputs(ctx);
   const allocate = (bytes: number) => arena.allocate(bytes + 16);
@@ -206,7 +208,7 @@ function createGrower(ctx: Worker, trees: number): Grower {
     rows,
     columns: columns.length,
     classes: K,
-    ...describeLimits(ctx),
+    ...describeLimits(ctx, rows),
     bins,
     kinds,
     cuts,
@@ -277,10 +279,25 @@ function describeSparseRows({
   };
 }
 
+/** Draws a tree's rows, or points the job to those that were gathered. */
+function openSample(ctx: Worker, { job, counts }: Grower, tree: number) {
+  const [{ arena, seed, buffers }, { gathered }] = [ctx, ctx.options];
+  const random = job.at + ForestJob.fields.randomLow.offset;
+  if (gathered === undefined)
+    return {
+      counts,
+      prng: drawSample(ctx, { tree, bags: buffers.bags.byteOffset, random, counts }),
+    };
+  const prng = seedTree(arena, { seed, tree, random });
+  const { counts: drawn, ...fields } = gathered.samples[tree]!;
+  job.set(fields);
+  return { counts: drawn, prng };
+}
+
 /** Grows tree `tree` after the worker's earlier trees in memory; returns its numbers of nodes and words. */
 function growTree(ctx: Worker, grower: Grower, tree: number): TreeSize {
   const { arena, kernels, options } = ctx;
-  const { job, counts, room } = grower;
+  const { job, room } = grower;
   let grown: TreeSize = { nodes: 0, words: 0 };
   const cells = () => {
     const next = room.cells(grown);
@@ -289,8 +306,7 @@ function growTree(ctx: Worker, grower: Grower, tree: number): TreeSize {
     return Math.min(budget, next);
   };
   let cellBudget = cells();
-  const random = job.at + ForestJob.fields.randomLow.offset;
-  const prng = drawSample(ctx, { tree, bags: ctx.buffers.bags.byteOffset, random, counts });
+  const { prng, counts } = openSample(ctx, grower, tree);
   // Restores the order of the columns, which the previous tree has shuffled: a tree must depend on its number alone.
   arena.copy(job.get('order'), grower.columns, 4 * options.columns.length);
   kernels.forest_begin(job.at, counts, options.ranksByTopClass ? 0 : prng.uint32());
@@ -317,7 +333,7 @@ function copyTrees(ctx: Worker, { room }: Grower, behind: TreeSize): void {
 function gatherTrees(ctx: Worker, shards: readonly ForestProgress[]): void {
   if (ctx.hosts.length === 1) return;
   const views = shards.map((progress) => viewForest(ctx, progress));
-  for (const name of [...treeParts, 'bags'] as const) {
+  for (const name of ctx.options.gathered ? treeParts : ([...treeParts, 'bags'] as const)) {
     const ends = views.map((view) => view[name].byteLength);
     ctx.allGather({
       at: ctx.buffers[name].byteOffset + ends[0]!,
@@ -328,19 +344,20 @@ function gatherTrees(ctx: Worker, shards: readonly ForestProgress[]): void {
 
 /** Distributes trees to the workers that grow them: the first workers of each host. */
 function* assignTrees(ctx: Setup<GrowOptions>, done: number): Generator<Work> {
-  const { trees, room } = ctx.options;
+  const { trees, room, gathered } = ctx.options;
   const countGrowers = ({ first, last }: Range, host: number) =>
     Math.min(last - first, room.growers[host] ?? 1);
   const growers = ctx.hosts.reduce((sum, workers, host) => sum + countGrowers(workers, host), 0);
   const count = Math.min(trees - done, growers * treesPerPhase(ctx, growers));
-  let grower = 0;
+  let [grower, end] = [0, done];
   for (const [host, workers] of ctx.hosts.entries()) {
-    for (let worker = workers.first; worker < workers.last; worker++) {
-      const isGrower = worker - workers.first < countGrowers(workers, host);
-      const { first, last } = isGrower
-        ? splitRange(count, growers, grower++)
-        : { first: 0, last: 0 };
-      yield { kind: 'grow', first: done + first, last: done + last };
+    const [start, own] = [end, countGrowers(workers, host)];
+    grower += own;
+    if (gathered) while (gathered.owners[end] === host) end++;
+    else end = done + splitRange(count, growers, grower - 1).last;
+    for (let i = 0; i < workers.last - workers.first; i++) {
+      const { first, last } = i < own ? splitRange(end - start, own, i) : { first: 0, last: 0 };
+      yield { kind: 'grow', first: start + first, last: start + last };
     }
   }
 }
@@ -355,7 +372,13 @@ function throwTooLarge({ nodes }: TreeSize): never {
 
 type Ctx = TypedScheduleContext<GrowOptions, StepState<Work, TreeSizes>, Buffers>;
 /** Size of the forest so far. */
-type ForestProgress = { trees: number; nodes: number; words: number };
+type ForestProgress = {
+  trees: number;
+  nodes: number;
+  words: number;
+  /** Set in a checkpoint without bags. */
+  lacksBags?: boolean;
+};
 
 /** The parts of the buffers that hold the forest so far. */
 const viewForest = ({ data, buffers }: Pick<Ctx, 'data' | 'buffers'>, done: ForestProgress) => ({
@@ -369,13 +392,18 @@ function recordProgress({ buffers }: Ctx, capacity: TreeSize, done: ForestProgre
   writeTreeStart(buffers, done);
 }
 
-function redrawBags(ctx: Ctx, trees: number): void {
-  const { arena, buffers, data } = ctx;
+/** Fills the bags of trees that this run has not grown. */
+function redrawBags(ctx: Ctx, done: ForestProgress): void {
+  const { arena, data, options } = ctx;
+  if (options.gathered) return;
   const [random, counts] = [arena.allocate(8), arena.allocate(4 * (data as Samples).rows)];
-  for (let tree = 0; tree < trees; tree++) {
+  // Any of other rows may have been among the training rows of a warm start's trees.
+  const bags = viewForest(ctx, done).bags.fill(255);
+  for (let tree = options.hasSameRows ? 0 : options.first!.trees; tree < done.trees; tree++) {
     ctx.poll();
-    drawSample(ctx, { tree, bags: buffers.bags.byteOffset, random, counts });
+    drawSample(ctx, { tree, bags: bags.byteOffset, random, counts });
   }
+  ctx.shareArray(bags);
 }
 
 /** In a warm start, copies the trees of the earlier model. */
@@ -385,11 +413,8 @@ function beginForest(ctx: Ctx, capacity: TreeSize): ForestProgress {
   recordProgress(ctx, capacity, done);
   if (first === undefined) return done;
   copyFirstTrees(ctx, first);
-  const views = viewForest(ctx, done);
-  // Any of other rows may have been among these trees' training rows.
-  if (ctx.options.hasSameRows) redrawBags(ctx, first.trees);
-  else views.bags.fill(255);
-  for (const view of Object.values(views)) ctx.shareArray(view);
+  for (const view of Object.values(viewTrees(ctx.buffers, done))) ctx.shareArray(view);
+  redrawBags(ctx, done);
   return done;
 }
 
@@ -413,6 +438,7 @@ function* growPhase(
   });
   const shards = [...ctx.hosts.map(({ first }) => starts[first]!), { ...done }];
   yield starts.map((offsets): Work => ({ kind: 'place', offsets, shards }));
+  if (ctx.options.gathered) done.lacksBags = true;
   ctx.report({ pass: done.trees, passes: ctx.options.trees, nodes: done.nodes });
   return false;
 }
@@ -443,8 +469,13 @@ export const forestGrow = defineTypedProgram({
       *begin() {
         return beginForest(ctx, capacity);
       },
+      restored(state) {
+        if (state.lacksBags) redrawBags(ctx, state);
+        delete state.lacksBags;
+      },
       pass: (state) => growPhase(ctx, capacity, state),
-      checkpoint: (state) => toParts(viewForest(ctx, state)),
+      checkpoint: (state) =>
+        toParts(state.lacksBags ? viewTrees(ctx.buffers, state) : viewForest(ctx, state)),
     });
     ctx.buffers.results.set([done.trees, done.nodes, done.words]);
     ctx.shareArray(viewForest(ctx, done).starts);

@@ -7,8 +7,8 @@ import type { Session } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
 import type { BinnedRows } from '../bins.ts';
 
-/** Bytes that all hosts together send in a round. */
-const roundBytes = 16 * 2 ** 20;
+/** Bytes that a host receives in a round. */
+export const roundBytes = 16 * 2 ** 20;
 
 /** `count` arrays of `bytes` bytes each, back to back at `at`. */
 type Arrays = { readonly at: number; readonly bytes: number; readonly count?: number };

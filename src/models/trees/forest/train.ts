@@ -19,12 +19,20 @@ import { hasEndedEarly, run } from '../../core/train/run.ts';
 import { countSplitFeatures } from '../feature-count.ts';
 import { checkInterval, checkTargets } from '../../core/options/regression-loss.ts';
 import { concatHosts } from '../../core/parallel/host-scan.ts';
+import { countLocalRows } from '../../core/parallel/rows.ts';
 import { countWeights, sumGivenWeights } from '../../core/prepare/sample-weights.ts';
 import { treeTensors, type TreesMetadata } from '../stored.ts';
 import { locateWarmStartTrees, buildBinnedTable } from '../table.ts';
 import { createTargetEncoder, type EncodedColumns } from '../target-encoding/encoder.ts';
 import { forestGrow, largestForest, type GrowOptions } from './program.ts';
-import { hashSampling, planBootstrap } from './draws.ts';
+import {
+  countSampleBytes,
+  hashSampling,
+  hashShardedSampling,
+  isSubsampled,
+  planBootstrap,
+  type Sampling,
+} from './draws.ts';
 import {
   evaluateAllOutOfBag,
   evaluateAllInBag,
@@ -34,6 +42,7 @@ import {
 import { losesToBaseline, tuneShape, tuningMinTrees } from './tuning.ts';
 import { agreeOnBudget, usesSparseRows } from './memory.ts';
 import { replicateBins } from '#node/models/trees/forest/replicate';
+import { gatherSamples } from '#node/models/trees/forest/gather-samples';
 import { addIntervals } from './samples.ts';
 import { writeTargets, separateTrees, inferCommonTask } from './multi-target.ts';
 import { mergeTargets } from '../../core/save/targets.ts';
@@ -66,12 +75,27 @@ const createTrainer =
       partitions = defaultPartitionCount(session.world),
       options: { model: name },
     }: Request,
-    { facts, encoded }: { readonly facts: Facts; readonly encoded: EncodedColumns | undefined },
+    {
+      facts,
+      encoded,
+      isSharded,
+    }: {
+      readonly facts: Facts;
+      readonly isSharded: boolean;
+      readonly encoded: EncodedColumns | undefined;
+    },
   ) =>
   async (options: GrowOptions) => {
     const treeNs = 10 * options.tries * data.rows * Math.log2(data.rows + 1);
     const stepNs = (treeNs * options.trees) / partitions;
-    const result = await run(session, forestGrow, { data, seed, partitions, options, stepNs });
+    const gathered = isSharded ? await gatherSamples(session, data, { options, seed }) : undefined;
+    const result = await run(session, forestGrow, {
+      data,
+      seed,
+      partitions,
+      options: { ...options, gathered },
+      stepNs,
+    });
     const [trees = 0, nodes = 0, words = 0] = result.buffers.results;
     const tensors = treeTensors({ trees, nodes, words }, (name) => result.buffers[name].byteOffset);
     const encodings = encoded?.redirectSplits(tensors) ?? [];
@@ -88,9 +112,21 @@ const createTrainer =
         facts: metadata,
         tensors: [...trained, ...encodings],
       };
-      return { data: rows, trained: model, trainingBins: encoded?.trainingBins };
+      return {
+        data: rows,
+        trained: model,
+        trainingBins: encoded?.trainingBins,
+        hasLocalBags: isSharded,
+      };
     });
-    return { run: result, grown, trees, nodes, words, bags: result.buffers.bags.byteOffset };
+    return {
+      run: result,
+      grown,
+      trees,
+      nodes,
+      words,
+      bags: gathered?.bags ?? result.buffers.bags.byteOffset,
+    };
   };
 
 /** The number of trees after the training. `--n-estimators` includes those of a warm start's model, `before`. */
@@ -145,7 +181,7 @@ function describeSplits(
   };
 }
 
-/** Bins this host's rows, and gathers those of all hosts. `draws`: how rows with weights or groups are drawn. */
+/** Bins this host's rows. `draws`: how rows with weights or groups are drawn. */
 async function buildForestTable(session: Session, { data, options, seed, from }: Request) {
   const { arena } = session.host;
   const isDrawn = isBootstrapped(options);
@@ -166,12 +202,30 @@ async function buildForestTable(session: Session, { data, options, seed, from }:
   });
   const encoder = await createTargetEncoder(session, data, { binned, width: 1, seed, from });
   const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
-  return { binned: await replicateBins(session, data, binned), columns, draws, encoded };
+  return { local: { ...binned, ...draws }, columns, encoded };
+}
+
+/** Gathers the rows of all hosts, unless they stay sharded, and compares them with those of a warm start's model. */
+async function shareRows(
+  session: Session,
+  { data, options, seed, from }: Request,
+  { local, isSharded }: { readonly local: Sampling; readonly isSharded: boolean },
+) {
+  const rows = isSharded ? local : { ...local, ...(await replicateBins(session, data, local)) };
+  // An earlier model may have either hash.
+  const hashes = [
+    ...(isSubsampled(data, options)
+      ? [await hashShardedSampling(session, data, { ...local, seed })]
+      : []),
+    ...(isSharded ? [] : [hashSampling(session.host.arena, data, { ...rows, seed })]),
+  ];
+  const hasSameRows = from === undefined || hashes.includes(from.facts.samplingHash ?? -1);
+  return { binned: rows, samplingHash: hashes[0]!, hasSameRows };
 }
 
 /** Checks the request and bins its rows. Returns the options for growing the trees, and a function that grows them. */
 async function prepareForest(session: Session, request: Request) {
-  const { data, options: userOptions, seed, from, passes = Infinity } = request;
+  const { data, options: userOptions, from, passes = Infinity } = request;
   const { targets } = data;
   const several = targets && (await writeTargets(session, data, targets));
   const task = targets ? inferCommonTask(targets) : resolveTask(data, userOptions.task);
@@ -183,11 +237,15 @@ async function prepareForest(session: Session, request: Request) {
   if (targets) checkSingleTarget(userOptions, isNumber);
   checkInterval({ ...userOptions, task });
   if (isNumber && userOptions.criterion === 'poisson') await checkCounts(session, request);
-  const { binned, columns, draws, encoded } = await buildForestTable(session, request);
+  const { local, columns, encoded } = await buildForestTable(session, request);
+  const sampleBytes = countSampleBytes(data, userOptions, session.world.size);
+  const isSharded = sampleBytes !== undefined;
+  const { binned, samplingHash, hasSameRows } = await shareRows(session, request, {
+    local,
+    isSharded,
+  });
   const first = locateWarmStartTrees(from);
   const before = first?.trees ?? 0;
-  const samplingHash = hashSampling(session.host.arena, data, { ...binned, ...draws, seed });
-  const hasSameRows = from === undefined || from.facts.samplingHash === samplingHash;
   const facts = {
     task,
     features: data.columns,
@@ -200,7 +258,6 @@ async function prepareForest(session: Session, request: Request) {
     ...binned,
     columns,
     ...describeSplits(userOptions, { rows: data.rows, columns: columns.length, isNumber }),
-    ...draws,
     first,
     hasSameRows,
     hasSets: data.schema?.features.some(({ kind }) => kind === 'code') === true,
@@ -211,9 +268,11 @@ async function prepareForest(session: Session, request: Request) {
     several,
     trees: countTrees(session, { before, trees: userOptions.nEstimators, passes }),
   };
-  const room = await agreeOnBudget(session, data, largestForest({ data, options: unsized }));
+  const rows = isSharded ? Math.max(countLocalRows(data), local.draws) : data.rows;
+  const limit = { ...largestForest({ data, options: unsized }), reservedBytes: sampleBytes ?? 0 };
+  const room = await agreeOnBudget(session, { ...data, rows }, limit);
   const trainerFor = (trialSession: Session) =>
-    createTrainer(trialSession, request, { facts, encoded });
+    createTrainer(trialSession, request, { facts, encoded, isSharded });
   return { options: { ...unsized, room }, trainerFor, isNumber };
 }
 

@@ -5,7 +5,6 @@ import { countClassRows } from '../../core/prepare/label-values.ts';
 import { countWeights, weightOf } from '../../core/prepare/sample-weights.ts';
 import { runCheckpointedTrial } from '../../core/train/checkpoint-hooks.ts';
 import { sumBy } from '../../../base/lists.ts';
-import { planBootstrap } from './draws.ts';
 import { evaluateAllOutOfBag, type OutOfBag, type TargetForest } from './out-of-bag.ts';
 import type { GrowOptions } from './program.ts';
 
@@ -38,13 +37,9 @@ export async function tuneShape(
   },
 ): Promise<Shape> {
   const { arena } = session.host;
-  const sampled = () => ({
-    bootstrap: options.bootstrap ?? planBootstrap(arena, new Float32Array(rows).fill(1)),
-    draws: Math.min(options.draws, maxTrialRows),
-  });
   const measure = async (own: Session, shape: Shape) => {
     const mark = arena.mark();
-    const sample = rows > maxTrialRows && sampled();
+    const sample = rows > maxTrialRows && { draws: Math.min(options.draws, maxTrialRows) };
     const grow = trainerFor(own);
     const { grown, bags } = await grow({ ...options, ...shape, ...sample, trees: trialTrees });
     let error = 0;
