@@ -41,9 +41,10 @@ function drawStrata(weights: Float64Array, span: WeightSpan, count: number) {
     if (position >= limit) break;
     if (position < before) first += 1;
     while (end <= position && row < weights.length - 1) end += weights[++row]!;
-    rows[i] = row;
+    // Only this host's part of the array is touched.
+    if (i >= first) rows[i - first] = row;
   }
-  return { rows: rows.subarray(first, i), first };
+  return { rows: rows.subarray(0, i - first), first };
 }
 
 /** The indices of at most `maxRows` rows, ascending. */

@@ -73,6 +73,11 @@ for (const [line, hosts = 1] of [
   [`elastic-net ${table} --loss poisson --exposure e --alpha 0.01 --test ${dense}`],
   [`elastic-net ${table} --loss huber --alpha 0.01`, 2],
   [`naive-bayes ${table}`],
+  [`boosting ${table} --validation ${dense}`],
+  [`boosting ${table} --loss poisson --exposure e --validation ${dense} --test ${dense}`, 3],
+  [`boosting ${table} --label a --validation ${dense}`, 2],
+  [`boosting ${libsvm} --validation ${sparse}`, 3],
+  [`random-forest ${table}`, 2],
   [`kmeans ${table} --n-clusters 3`],
   ...['pca', 'truncated-svd', 'nmf', 'sparse-coding', 'gaussian-mixture'].map(
     (model) => [`${model} ${table} --n-components 2`] as const,

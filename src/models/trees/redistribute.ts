@@ -1,5 +1,6 @@
 // Moves rows between hosts, so that each has a contiguous range of a new row order. Trees need this for ranking groups,
 // which must not be split, and for validation rows, which follow all training rows. Only rows that change hosts travel.
+// Out of core, the values that arrive are appended to the spill file.
 import { collective, type Communicator } from '../../base/collective.ts';
 import { concatArrays } from '../../base/concat.ts';
 import { limits } from '../../base/limits.ts';
@@ -9,6 +10,8 @@ import { allocateRowValues } from '../../engine/dataset/rows/row-values.ts';
 import type { SampleBlock, Samples } from '../../engine/dataset/dataset.ts';
 import { rowBytes } from '../../engine/dataset/rows/file-blocks.ts';
 import { sliceSamples } from '../../engine/dataset/rows/slice.ts';
+import { withSpill } from '#node/engine/dataset/spill/file';
+import { toFileLocation } from '../../engine/dataset/spill/locations.ts';
 import type { Arena } from '../../engine/memory/arena.ts';
 import type { Session } from '../core/model.ts';
 import { localSamples } from '../core/parallel/rows.ts';
@@ -25,7 +28,7 @@ function stripRowValues(data: Samples): Samples {
 }
 
 const pickNumbers = (numbers: Float64Array, rows: Int32Array) =>
-  Float64Array.from(rows, (row) => numbers[row]!);
+  new Float64Array(rows.length).map((_, i) => numbers[rows[i]!]!);
 
 /** A block whose memory has moved by `shift` bytes. Addresses that its storage does not use stay 0. */
 function relocateBlock({ storage }: Samples, block: SampleBlock, shift: number): SampleBlock {
@@ -48,6 +51,8 @@ type Exchange = {
   readonly rank: number;
   readonly data: Samples;
   readonly numbers: Batch['numbers'];
+  /** The size of the spill file so far. */
+  fileBytes: number;
 };
 
 /** A block, and the address at which its memory began on the sender. */
@@ -67,9 +72,36 @@ function packRows({ arena, data, numbers }: Exchange, rows: Int32Array) {
   return { header, copy, values: new Uint8Array(picked.buffer) };
 }
 
+/** Stores the `copy` of a block that has arrived, and returns its new addresses. */
+function storeBlock(
+  exchange: Exchange,
+  copy: Uint8Array,
+  block: SampleBlock,
+  mark: number,
+): SampleBlock {
+  const { arena, data, fileBytes: fileOffset } = exchange;
+  const keep = (from: number, bytes: number) => {
+    const at = arena.allocate(bytes + 16);
+    arena.u8.set(copy.subarray(from - mark, from - mark + bytes), at);
+    return at;
+  };
+  if (data.spill === undefined) return relocateBlock(data, block, keep(mark, copy.length) - mark);
+  withSpill({ u8: copy }, { spill: data.spill, mode: 'write' }, (file) =>
+    file.write({ fileOffset, address: 0, bytes: copy.length }),
+  );
+  exchange.fileBytes += copy.length;
+  const { rows, target, rowStart, exact } = block;
+  return {
+    ...relocateBlock(data, block, toFileLocation(fileOffset) - mark),
+    target: keep(target, 4 * rows),
+    ...(data.storage === 'csr' && { rowStart: keep(rowStart, 4 * rows + 4) }),
+    ...(exact !== undefined && { exact: keep(exact, 8 * rows) }),
+  };
+}
+
 /** Sends each host its list of rows, and returns the batches that this host has received. */
 async function sendRows(exchange: Exchange, lists: readonly number[][]): Promise<Batch[]> {
-  const { arena, comm, data, numbers } = exchange;
+  const { comm, numbers } = exchange;
   const packed = lists.map((rows) => packRows(exchange, Int32Array.from(rows)));
   const send = (part: keyof (typeof packed)[0]) => comm.allToAll(packed.map((each) => each[part]));
   const [headers, copies, values] = [
@@ -80,11 +112,9 @@ async function sendRows(exchange: Exchange, lists: readonly number[][]): Promise
   return headers.flatMap((header, from) => {
     const { block, mark } = JSON.parse(new TextDecoder().decode(header)) as Header;
     if (block === null) return [];
-    const at = arena.allocate(copies[from]!.length);
-    arena.u8.set(copies[from]!, at);
     const all = new Float64Array(new Uint8Array(values[from]!).buffer);
     return {
-      blocks: [relocateBlock(data, block, at - mark)],
+      blocks: [storeBlock(exchange, copies[from]!, block, mark)],
       numbers: numbers.map((_, i) => all.subarray(i * block.rows, (i + 1) * block.rows)),
     };
   });
@@ -95,8 +125,10 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
   const { comm, rank, numbers } = exchange;
   const [positions, ends] = [numbers[0]!, shards.map(({ last }) => last)];
   const findHost = (row: number) => lowerBound(ends, positions[row]! + 1);
-  const leaving: number[] = [];
-  for (let row = 0; row < positions.length; row++) if (findHost(row) !== rank) leaving.push(row);
+  const rows = new Int32Array(positions.length);
+  let count = 0;
+  for (let row = 0; row < positions.length; row++) if (findHost(row) !== rank) rows[count++] = row;
+  const leaving = rows.subarray(0, count);
   const maxRows = Math.max(...(await comm.allGather(leaving.length)));
   const received: Batch[] = [];
   for (let from = 0; from < maxRows; from += step) {
@@ -104,10 +136,10 @@ async function exchangeRows(exchange: Exchange, shards: readonly Range[], step: 
     for (const row of leaving.slice(from, from + step)) lists[findHost(row)]!.push(row);
     received.push(...(await sendRows(exchange, lists)));
   }
-  return received;
+  return { received, fileBytes: exchange.fileBytes };
 }
 
-/** With more runs of consecutive rows than this, the rows are copied instead of being sliced. */
+/** With more runs of consecutive rows than this, rows in memory are copied instead of being sliced. */
 const slicesMax = 256;
 
 /** The blocks of the given rows, in their order. */
@@ -116,7 +148,7 @@ function selectBlocks(arena: Arena, data: Samples, rows: Int32Array): readonly S
   for (const row of rows) {
     const run = runs.at(-1);
     if (run?.last === row) run.last += 1;
-    else if (runs.push({ first: row, last: row + 1 }) > slicesMax) {
+    else if (runs.push({ first: row, last: row + 1 }) > slicesMax && !data.spill) {
       return takeSamples(arena, data, rows).blocks;
     }
   }
@@ -124,7 +156,7 @@ function selectBlocks(arena: Arena, data: Samples, rows: Int32Array): readonly S
 }
 
 /**
- * Reorders rows in memory. `positions`: where each row of this host goes. `shards`: the positions that each host gets.
+ * Reorders rows. `positions`: where each row of this host goes. `shards`: the positions that each host gets.
  * All hosts must call this.
  */
 export async function redistributeRows(
@@ -137,11 +169,15 @@ export async function redistributeRows(
   const addresses = [weights?.at, offsets].filter((at) => at !== undefined);
   const numbers = [
     positions,
-    ...addresses.map((at) => arena.f64.slice(at / 8, at / 8 + local.rows)),
+    ...addresses.map((at) => arena.f64.subarray(at / 8, at / 8 + local.rows)),
   ];
   const step = Math.ceil(limits.shuffleRoundBytes / rowBytes(data));
-  const received = await collective(world, 'rows', (comm) =>
-    exchangeRows({ arena, comm, rank: world.rank, data: local, numbers }, shards, step),
+  const { received, fileBytes } = await collective(world, 'rows', (comm) =>
+    exchangeRows(
+      { arena, comm, rank: world.rank, data: local, numbers, fileBytes: data.spill?.bytes ?? 0 },
+      shards,
+      step,
+    ),
   );
   const batches = [{ blocks: local.blocks, numbers }, ...received];
   const [all, ...values] = numbers.map((_, i) =>
@@ -160,6 +196,7 @@ export async function redistributeRows(
     ...local,
     rows: data.rows,
     first,
+    ...(data.spill && { spill: { ...data.spill, bytes: fileBytes } }),
     blocks: selectBlocks(arena, joined, order),
     ...(weights && { weights: { ...weights, at: moved[0]! } }),
     ...(offsets !== undefined && { offsets: moved.at(-1)! }),

@@ -26,9 +26,8 @@ export function selectRowColumns(
 export function readExposures(arena: Arena, data: Samples, column: number): Float32Array {
   const { offsets } = data;
   if (offsets === undefined) return readColumn(arena, data, column).map((x) => (x > 0 ? x : 1));
-  return Float32Array.from(
-    arena.f64.subarray(offsets / 8, offsets / 8 + countLocalRows(data)),
-    Math.exp,
+  return new Float32Array(countLocalRows(data)).map((_, row) =>
+    Math.exp(arena.f64[offsets / 8 + row]!),
   );
 }
 

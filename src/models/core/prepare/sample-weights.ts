@@ -25,9 +25,6 @@ export const weightsOption = {
   >,
 };
 
-/** The reason that `mustNotSpill` gives with --sample-weight. */
-export const weightsInMemory = msg`--sample-weight keeps rows`;
-
 /** Sums each number over all hosts. */
 async function sumOverHosts(
   { world }: Session,

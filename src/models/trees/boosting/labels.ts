@@ -33,7 +33,7 @@ export async function resampleLabels(
   const counts = getResamplingWeights(arena, data);
   if (counts !== undefined) {
     const { rows, first, count } = await resampleShards(world, counts, () => limitResample(data));
-    return { labels: Float32Array.from(rows, (row) => all[row]!), first, count };
+    return { labels: new Float32Array(rows.length).map((_, i) => all[rows[i]!]!), first, count };
   }
   const labels = weights === 0 ? all : dropWeightless(all, arena.f32.subarray(weights / 4));
   const { before, total } = await scanHosts(world, 1, (sums) => (sums[0]! += labels.length));

@@ -14,7 +14,6 @@ import { preferSingleHost } from '../../core/parallel/single-host.ts';
 import { withFeatureStats } from '../../core/prepare/feature-stats.ts';
 import { labellingForTask } from '../../core/prepare/labels.ts';
 import type { Session, ColumnFacts } from '../../core/model.ts';
-import { weightsInMemory } from '../../core/prepare/sample-weights.ts';
 import { addSeenWeight } from '../../core/warm-start/evidence.ts';
 import { lockStepUnusedOptions } from '../../core/options/unused.ts';
 import { evaluateTrees, predictTrees } from '../predict.ts';
@@ -93,10 +92,8 @@ export const boosting = defineModel<'samples', typeof options, ColumnFacts & Tre
   },
   refuseWarmStart: ({ interval }) =>
     interval === undefined ? undefined : msg`--interval does not support warm start`,
-  mustNotSpill({ sampleWeight, exposure, interval, validation, task }) {
-    if (sampleWeight !== undefined || exposure !== undefined) return weightsInMemory;
+  mustNotSpill({ interval, task }) {
     if (interval !== undefined) return msg`--interval keeps rows`;
-    if (validation !== undefined) return msg`--validation keeps rows`;
     return task === 'ranking' ? msg`--task ranking keeps rows` : undefined;
   },
   countPartitions: countRowPartitions,
