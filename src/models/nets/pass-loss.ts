@@ -13,11 +13,16 @@ export const lossTableSpec = (passes: number): TableSpec => {
 export const toLossUnits = (loss: number): number =>
   Number.isFinite(loss) ? Math.min(Math.round(loss * unit), 2 ** 45) : 2 ** 45;
 
+/** Beyond this, rows are counted in groups, so that an i32 still holds the total of a mean loss of 128. */
+const maxCountedRows = 2 ** 24;
+
 /** The increment of the table for `rows` out of `totalRows` rows. A diverged loss is clamped, so the total fits an i32. */
 export const lossRow = (units: number, rows: number, totalRows: number): readonly number[] => {
-  const whole = Math.floor(units / unit);
+  const counted = Math.ceil(rows / Math.ceil(totalRows / maxCountedRows));
+  const scaled = Math.round(units * (counted / rows));
+  const whole = Math.floor(scaled / unit);
   const limit = Math.floor(((2 ** 31 - 1) * rows) / totalRows);
-  return [Math.min(whole, limit), units - whole * unit, rows];
+  return [Math.min(whole, limit), scaled - whole * unit, counted];
 };
 
 type ReadRow = (pass: number) => ArrayLike<number>;

@@ -299,4 +299,10 @@ test('scores: a diverged epoch ranks last, even with many rows', () => {
   assert.ok(meanLoss(read, 1) > 1e4 && meanLoss(read, 2) > 1e4, `${meanLoss(read, 1)}`);
 });
 
+test('scores: the mean loss of a billion rows is not clamped', () => {
+  const half = lossRow(5e8 * toLossUnits(6.9), 5e8, 1e9);
+  const mean = meanLoss(() => Int32Array.from(half, (x) => 2 * x), 0);
+  assert.ok(Math.abs(mean - 6.9) < 2 ** -20, `${mean}`);
+});
+
 test.run();

@@ -87,6 +87,7 @@ import {
   stagingBytes,
 } from './windows.ts';
 import { buildBlock, partitionWords, getWordTable, tableSizes, wordPieces } from './words.ts';
+import { checkTopicTotals } from '../shared/stored.ts';
 
 /** Result of a phase: false if its check finds that token counts were lost. */
 type CountCheck = boolean | void;
@@ -257,6 +258,7 @@ function* sampleRound(ctx: Scheduler, round: Round, position: Sweep): Walk<numbe
   if (round.last % position.mergeInterval !== 0) return 0;
   const [totals, copies] = [buffers.totals.byteOffset, buffers.copies.byteOffset];
   const distance = kernels.lda_fold(topics, grid, results[resultFields.sampled]!, totals, copies);
+  if (distance < 0) checkTopicTotals(buffers.totals);
   assert(distance >= 0, 'lda: Σ_k n_k is the tokens that have a topic');
   ctx.shareArray(buffers.totals);
   return distance / (grid * tokens);

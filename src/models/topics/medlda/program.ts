@@ -52,6 +52,7 @@ import {
 import { hostClasses, type WeightArgs } from './weights.ts';
 import { type PhaseResult, phases } from './worker.ts';
 import { checkTotals } from '../lda/measure.ts';
+import { checkTopicTotals } from '../shared/stored.ts';
 
 type Scheduler = Scheduling<MedldaOptions, MedldaBuffers, PhaseResult>;
 
@@ -110,6 +111,7 @@ function* sweep(ctx: Scheduler, pass: number): Walk<number> {
     if (pass === 1) assignedTokens += changed;
     const tables = [totals.byteOffset, copies.byteOffset] as const;
     const distance = kernels.lda_fold(options.topics, grid, assignedTokens, ...tables);
+    if (distance < 0) checkTopicTotals(totals);
     assert(distance >= 0, 'medlda: Σ_k n_k is the tokens that have a topic');
     ctx.shareArray(totals);
     drift = Math.max(drift, distance / (grid * tokens));

@@ -37,12 +37,18 @@ export function medldaState(stored: StateRules): void {
   stored.floats('class_weights', [stored.texts('classes').length, topics]);
 }
 
+function refuseTopicSize(found: string): never {
+  const rule = `a topic must have fewer than ${maxCount} tokens`;
+  throw new SystemError('ERR_LIMIT', `${rule}; ${found}\nuse more topics or fewer documents`);
+}
+
 /** @throws ERR_LIMIT if even equal topics would have more tokens than an i32 counts */
 export function checkTopicSize({ tokens }: { readonly tokens: number }, topics: number): void {
-  if (tokens / topics < maxCount) return;
-  const rule = `a topic must have fewer than ${maxCount} tokens`;
-  throw new SystemError(
-    'ERR_LIMIT',
-    `${rule}; found ${tokens} tokens for ${topics} topics\nuse more topics or fewer documents`,
-  );
+  if (tokens / topics >= maxCount) refuseTopicSize(`found ${tokens} tokens for ${topics} topics`);
+}
+
+/** @throws ERR_LIMIT if a topic has grown past that during the training, so that its total has wrapped around */
+export function checkTopicTotals(totals: Int32Array): void {
+  const topic = totals.findIndex((total) => total < 0);
+  if (topic >= 0) refuseTopicSize(`topic ${topic} has grown to ${totals[topic]! >>> 0}`);
 }
