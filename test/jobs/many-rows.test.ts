@@ -10,12 +10,13 @@ import { denseBlock, sampleDefaults } from '../../src/engine/dataset/dataset.ts'
 import { estimateMemory } from '../../src/jobs/memory/estimate.ts';
 import { estimateBufferBytes } from '../../src/models/core/train/size-estimate.ts';
 import { primalProgram } from '../../src/models/linear/solvers/primal/program.ts';
+import { kmeansProgram } from '../../src/models/clusters/lloyd.ts';
 import { createTestPrng } from '../helpers/lab.ts';
 import { createDiskFixture } from '../helpers/on-disk.ts';
 import { findModel, specsFor } from '../helpers/registry.ts';
 import { parseTrainJob, trainOnSite } from '../helpers/resumed.ts';
 import { planColumnFile } from '../../src/models/linear/shared/column-file.ts';
-import { checkTopicSize } from '../../src/models/topics/shared/stored.ts';
+import { checkTopicSize, checkTopicTotals } from '../../src/models/topics/shared/stored.ts';
 import { joinValidation } from '../../src/models/core/holdout/holdout.ts';
 
 const { folder, disk } = createDiskFixture();
@@ -40,16 +41,20 @@ test('out of core, logistic keeps 8 bytes of a dense row in memory', () => {
   assert.is((onDisk / 25e7).toFixed(1), '8.0');
 });
 
-test('a solver indexes only the rows of its host', () => {
+test('a solver has an index and buffers only for the rows of its host', () => {
   const blocks = [denseBlock({ rows: 1e6, target: 0, x: 0 })];
-  const options = { loss: { kind: 'logistic' }, alpha: 0, path: 0, maxCells: 64 };
-  const measure = (rows: number) =>
-    estimateBufferBytes(
-      primalProgram,
-      { data: { ...narrow, rows, blocks }, threads: 1 },
-      { options, partitions: 64 },
-    );
-  assert.is(measure(1e9), measure(1e6));
+  for (const [program, options] of [
+    [primalProgram, { loss: { kind: 'logistic' }, alpha: 0, path: 0, maxCells: 64 }],
+    [kmeansProgram, { clusters: 8, addresses: { centres: 0 } }],
+  ]) {
+    const measure = (rows: number) =>
+      estimateBufferBytes(
+        program,
+        { data: { ...narrow, rows, blocks }, threads: 1 },
+        { options, partitions: 64 },
+      );
+    assert.is(measure(1e9), measure(1e6), program.name);
+  }
 });
 
 test('a line search on recomputed scores gives the in-memory model', async () => {
@@ -122,6 +127,11 @@ test('counts that would wrap around are refused before training', () => {
   );
   checkTopicSize({ tokens: 1e10 }, 100);
   assert.throws(() => checkTopicSize({ tokens: 1e10 }, 4), /a topic must have fewer/);
+  checkTopicTotals(Int32Array.of(0, 2 ** 31 - 1));
+  assert.throws(
+    () => checkTopicTotals(Int32Array.of(0, 2 ** 31)),
+    /topic 1 has grown to 2147483648/,
+  );
 });
 
 test.run();

@@ -35,7 +35,7 @@ const computeNorms = solver.task(
     if (shuffles) ctx.reader.shuffle({ first, last }, weights);
     if (ctx.shape.isDense && ctx.shape.clusters > MAX_DIRECT_CENTRES)
       scan((chunk) => callKernel(ctx, 'rows_distances', { s, point, out: chunk.norms }, chunk));
-    ctx.buffers.near.fill(1, first, last);
+    ctx.buffers.near.fill(1, first - ctx.data.first, last - ctx.data.first);
     const rowWeights = ctx.arena.f64.subarray(weights / 8, weights / 8 + last - first);
     term[0] = weights === 0 ? last - first : rowWeights.reduce((sum, weight) => sum + weight, 0);
     return { mass: term[0] };

@@ -20,7 +20,11 @@ import { pairArrayBytes } from '../../engine/memory/bindings/data.ts';
 const candidatesPerCentre = 3;
 
 const drawCandidates = solver.task('draw', { narrow: selectDraws }, (ctx, rows, draws: Draws) =>
-  copyDrawnRows(ctx, rows, { draws, values: ctx.buffers.near, into: ctx.buffers.candidates }),
+  copyDrawnRows(ctx, rows, {
+    draws,
+    values: ctx.buffers.near.subarray(rows.first - ctx.data.first),
+    into: ctx.buffers.candidates,
+  }),
 );
 
 /** Sums the weights of the rows that are nearest to each candidate. */
@@ -30,7 +34,7 @@ const countMembers = solver.task(
   ({ arena: { f64 }, data, buffers: { nearest } }, { first, last, term }) => {
     const weights = weightsAddress(data, first);
     for (let i = 0; i < last - first; i++)
-      term[nearest[first + i]!]! += weights === 0 ? 1 : f64[weights / 8 + i]!;
+      term[nearest[first - data.first + i]!]! += weights === 0 ? 1 : f64[weights / 8 + i]!;
   },
 );
 
@@ -127,7 +131,8 @@ const sumDistances = solver.task('distances', {}, ({ arena, data, buffers }, { f
   const weights = weightsAddress(data, first);
   let mass = 0;
   for (let i = 0; i < last - first; i++)
-    mass += buffers.near[first + i]! * (weights === 0 ? 1 : arena.f64[weights / 8 + i]!);
+    mass +=
+      buffers.near[first - data.first + i]! * (weights === 0 ? 1 : arena.f64[weights / 8 + i]!);
   return { mass };
 });
 

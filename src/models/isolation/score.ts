@@ -26,12 +26,12 @@ type Driver = typeof solver.Driver;
 
 const computeScores = solver.task('scores', {}, (ctx, { first, last }) => {
   const lengths = ctx.options.lengths + 8 * (first - ctx.data.first);
-  const outputs = ctx.buffers.outputs.byteOffset + 8 * first;
+  const outputs = ctx.buffers.outputs.byteOffset + 8 * (first - ctx.data.first);
   return { sum: ctx.kernels.isolation_scores(last - first, lengths, outputs) };
 });
 
 const labelRows = solver.task('label', {}, (ctx, { first, last }, threshold: number) => {
-  const outputs = ctx.buffers.outputs.byteOffset + 8 * first;
+  const outputs = ctx.buffers.outputs.byteOffset + 8 * (first - ctx.data.first);
   return { anomalies: ctx.kernels.isolation_label(last - first, threshold, outputs) };
 });
 

@@ -78,10 +78,6 @@ export const onParts = (topology: Topology, parts: number): Assignment =>
 /** Gives each worker one item: its own number. For phases that call collectives. */
 export const onWorkers = (topology: Topology): Assignment => onParts(topology, topology.workers);
 
-/** `count` items, all of them on every host. */
-export const onEveryHost = ({ hosts }: Topology, count: number): Assignment =>
-  hosts.flatMap(({ first, last }) => ranges(count, last - first).map(rangeItems));
-
 /** Gives each host's first worker one item: the host's number. With `only`, just on that host. */
 export const onHosts = ({ hosts }: Topology, only?: number): Assignment =>
   hosts.flatMap(({ first, last }, host) => {

@@ -36,7 +36,7 @@ export function pickDraws(
 export const selectDraws = (draws: Draws, { first, last }: Range): Draws =>
   draws.filter(({ partition }) => partition >= first && partition < last);
 
-/** Writes a partition's drawn rows to the dense matrix `into`, and sends them to the driver. */
+/** Writes a partition's drawn rows to the dense matrix `into`, and sends them to the driver. `values` begin at its first row. */
 export function copyDrawnRows(
   ctx: Pick<Context<unknown>, 'kernels'> & {
     readonly data: Samples;
@@ -50,12 +50,7 @@ export function copyDrawnRows(
     if (partition !== index) continue;
     const row =
       first +
-      kernels.f32_draw(
-        last - first,
-        values.subarray(first).byteOffset,
-        weightsAddress(data, first),
-        offset,
-      );
+      kernels.f32_draw(last - first, values.byteOffset, weightsAddress(data, first), offset);
     const copy = viewRecord(into, to, data.columns);
     scan(
       ({ storage, directory, d, scale, work }) =>

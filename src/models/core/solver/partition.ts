@@ -37,9 +37,16 @@ export const selectBatch = ({ first, last }: Range, { part = 0, parts = 1 }: Bat
 type PartitionContext = Pick<Context<unknown>, 'partitions'> &
   WithBuffers<Layout> & { readonly data: Samples; readonly work: Uint8Array };
 
+/** `firstRow`: the row with which the per-row buffers begin. */
+type RowSource<PerRow> = {
+  readonly perRow: PerRow;
+  readonly firstRow: number;
+  readonly visitRows: RowVisitor;
+};
+
 export function createPartition<PerRow extends Layout>(
   ctx: PartitionContext,
-  { perRow, visitRows }: { readonly perRow: PerRow; readonly visitRows: RowVisitor },
+  { perRow, firstRow, visitRows }: RowSource<PerRow>,
   index: number,
 ): Partition<PerRow> {
   const { data } = ctx;
@@ -60,7 +67,8 @@ export function createPartition<PerRow extends Layout>(
         weights: weightsAddress(data, first),
         work: ctx.work.byteOffset,
       };
-      for (const { name, at, rowBytes } of buffers) chunk[name] = at + first * rowBytes;
+      for (const { name, at, rowBytes } of buffers)
+        chunk[name] = at + (first - firstRow) * rowBytes;
       visit(chunk as Chunk<PerRow>);
     });
   return { ...rows, index, scan };

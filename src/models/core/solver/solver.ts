@@ -73,8 +73,10 @@ type Definition<Options, Shape, Shared, Local, PerRow> = {
   readonly constants?: readonly NoInfer<keyof Shared>[];
   /** Buffers that each host maintains for itself. Every task sees them, and only `shareArray` sends them. */
   local?(shape: Shape): Local;
-  /** Buffers with the given length for each row. Only the host of a row has its values. */
+  /** Buffers with the given length for each row of this host. */
   perRow?(shape: Shape): PerRow;
+  /** The per-row buffers have room for the rows of all hosts, so that the driver can gather them. */
+  readonly gathersRows?: boolean;
   /** Names of the sharded states, which have a piece for each partition. */
   readonly pieces?: readonly string[];
   /** Rows per kernel call: about a millisecond of work. Default: `countChunkRows`. */
@@ -194,8 +196,11 @@ export class Solver<
 
   #layOut(setup: Setup<Options>) {
     const [definition, shape] = [this.#definition, this.#computeShape(setup)];
+    const { rows } = definition.gathersRows
+      ? (setup.data as Samples)
+      : localSamples(setup.data as Samples);
     const perRow = Object.entries<Layout[string]>(definition.perRow?.(shape) ?? {}).map(
-      ([name, { type, length }]) => [name, { type, length: length * (setup.data as Samples).rows }],
+      ([name, { type, length }]) => [name, { type, length: length * rows }],
     );
     const whole = { ...definition.buffers(shape), ...definition.local?.(shape) };
     return { ...whole, ...Object.fromEntries(perRow) } as Shared & Local & PerRow;
@@ -226,7 +231,8 @@ export class Solver<
         use(rows);
       });
     };
-    const source = { perRow: this.#definition.perRow?.(shape) ?? {}, visitRows: visit };
+    const firstRow = this.#definition.gathersRows ? 0 : data.first;
+    const source = { perRow: this.#definition.perRow?.(shape) ?? {}, firstRow, visitRows: visit };
     const partitions: Partition<Layout>[] = [];
     const partition = (index: number) =>
       (partitions[index] ??= createPartition(worker, source, index));

@@ -62,6 +62,7 @@ const historySize = 8;
 const solver = new Solver({
   name: 'dml',
   shape: computeShape,
+  gathersRows: true,
   perRow: ({ width }) => ({ z: f32(width), u: f32(width) }),
   buffers: ({ d, rank, width, near, far, data }) => ({
     ...factorBuffers(data, width),

@@ -78,7 +78,11 @@ const measureRows = solver.task(
 );
 
 const drawAtoms = solver.task('draw', { narrow: selectDraws }, (ctx, rows, draws: Draws) =>
-  copyDrawnRows(ctx, rows, { draws, values: ctx.buffers.sizes, into: ctx.buffers.drawn }),
+  copyDrawnRows(ctx, rows, {
+    draws,
+    values: ctx.buffers.sizes.subarray(rows.first),
+    into: ctx.buffers.drawn,
+  }),
 );
 
 const gatherCodes = solver.task('gather', {}, (ctx, { first, last }) => {

@@ -32,6 +32,8 @@ export const solver = new Solver({
   hasPlainTasks: () => true,
   constants: ['origin', 'unitScales'],
   local: ({ d, k, isDrawn }) => ({ drawn: f32(isDrawn ? k * d : 0) }),
+  // A checkpoint has the codes of all rows.
+  gathersRows: true,
   perRow: ({ width, isDrawn, hasMomentum }) => ({
     w: f32(width),
     previousW: f32(hasMomentum ? width : 0),

@@ -5,6 +5,7 @@ import { align } from '../../../../engine/memory/address.ts';
 import type { Setup } from '../../../../engine/program/program.ts';
 import type { ScheduleKind } from '../../../../engine/scheduler/schedule.ts';
 import { f32, f64, i32, u8, viewRecord } from '../../../core/solver/buffers.ts';
+import { countLocalRows } from '../../../core/parallel/rows.ts';
 import { Solver } from '../../../core/solver/solver.ts';
 import { blockBytes } from '../../shared/block.ts';
 import { maxNewGramSlots, addressEntryBytes } from '../../shared/gram.ts';
@@ -90,6 +91,7 @@ export const foldCells = 3;
 /** The sizes that determine the memory layout. */
 type Shape = {
   readonly rows: number;
+  readonly localRows: number;
   readonly columns: number;
   readonly partitions: number;
   readonly hosts: number;
@@ -124,6 +126,7 @@ function getShape(setup: Setup<LassoOptions>): Shape {
   const hostPartitions = countHostPartitions(setup);
   return {
     rows,
+    localRows: countLocalRows(data),
     columns,
     partitions,
     hosts: hosts.length,
@@ -173,8 +176,8 @@ const listDriverBuffers = ({ columns, slots, folds, lambdas }: Shape) => ({
   out: f32(columns + 4),
 });
 
-function listHostBuffers({ rows, columns, partitions, hosts, slots, loaders }: Shape) {
-  const perRow = f64(rows + 4 * partitions);
+function listHostBuffers({ rows, localRows, columns, partitions, hosts, slots, loaders }: Shape) {
+  const perRow = f64(localRows + 4 * partitions);
   const newSlots = Math.min(slots, maxNewGramSlots);
   return {
     // By partition: the addresses of its columns and of its part of `mask` (0 if all rows weigh 1), and its `cell`s.
@@ -182,11 +185,12 @@ function listHostBuffers({ rows, columns, partitions, hosts, slots, loaders }: S
     masks: i32(partitions),
     sums: f64(partitions * sumCells),
 
-    // By row, with four rows of padding after each partition: label, weight (0 if held out), residual, and mask · v.
+    // By row of this host, with four rows of padding after each partition: label, weight (0 if held out), and mask · v.
     labels: perRow,
     mask: perRow,
-    v: perRow,
     z: perRow,
+    // The residuals, likewise, but with room for the rows of all hosts: a checkpoint gathers them.
+    v: f64(rows + 4 * partitions),
 
     // By column: the sums of the last task, and the mean.
     totals: f64(columns),

@@ -52,7 +52,8 @@ export function readPartitionColumns(ctx: Worker, partition: number): Columns {
 const getViews = defineState(({ buffers, data, partitions }: Worker) =>
   Array.from({ length: partitions }, (_, p) => {
     const { first, last } = splitRange(data.rows, partitions, p);
-    const view = (vector: Float64Array) => vector.subarray(first + 4 * p, last + 4 * (p + 1));
+    const view = (vector: Float64Array, firstRow = data.first) =>
+      vector.subarray(first - firstRow + 4 * p, last - firstRow + 4 * (p + 1));
     const sums = viewRecord(buffers.sums, p, sumCells);
     return {
       first,
@@ -60,7 +61,7 @@ const getViews = defineState(({ buffers, data, partitions }: Worker) =>
       sums,
       y: view(buffers.labels),
       mask: view(buffers.mask),
-      v: view(buffers.v),
+      v: view(buffers.v, 0),
       z: view(buffers.z),
     };
   }),
