@@ -336,8 +336,6 @@ export const limits = {
   hostSilenceMs: 30_000,
   /** Hosts of one run. */
   hostsMax: 256,
-  /** Longest part of a gather between runs that is relayed. Forwarding it costs about as much as a packet. */
-  relayedPartBytesMax: 4 * KiB,
   /** Time to wait for further reports of lost hosts, before deciding what caused a run to end. */
   causeGraceMs: 1_000,
   /** Default number of restarts for a launch with checkpoints. */

@@ -76,7 +76,7 @@ export class GatherRelay {
 
   /** False for a part that the caller must send itself. */
   carries({ length }: Uint8Array): boolean {
-    return this.#group.length < this.#size && length <= limits.relayedPartBytesMax;
+    return this.#group.length < this.#size && length <= limits.relayedBytesMax;
   }
 
   /**

@@ -84,7 +84,7 @@ for (const size of [9, 16, 23]) {
   test(`relayed gathers: short and long parts arrive, though hosts leave once they have theirs (${size} hosts)`, async () => {
     const { below } = createPrng(size);
     const { links, sent, deliver } = createHosts(size, Infinity);
-    const lengths = [0, 3, limits.relayedPartBytesMax, limits.relayedPartBytesMax + 1];
+    const lengths = [0, 3, limits.relayedBytesMax, limits.relayedBytesMax + 1];
     const draw = () => new Uint8Array(lengths[below(4)]!).fill(below(256));
     // Odd ranks have one part for all, as a host that reports a fault in an all-to-all does.
     const parts = links.map((_, rank) =>
