@@ -207,10 +207,13 @@ function scanHistogram(job: ForestJob, column: i32, minCode: i32, maxCode: i32):
   if (hasMissing) scanCells(job, column, minCode, last, missing, 1);
 }
 
+/** The f32 of a class's cell stops counting at 2^24. Sorted rows are summed in f64. */
+const CELL_ROWS_MAX = 1 << 23;
+
 /** Tries the splits by a column. `codes` has the node's bins, which are between `minCode` and `maxCode`. */
 export function tryColumn(job: ForestJob, column: i32, lo: i32, m: i32, minCode: i32, maxCode: i32): void {
   const K = job.classes, range = maxCode - minCode + 1;
-  const sorts = K > 0 ? <i64>range * K > 4 * <i64>m : m <= RANK_SORT_MAX;
+  const sorts = K > 0 ? <i64>range * K > 4 * <i64>m || m > CELL_ROWS_MAX : m <= RANK_SORT_MAX;
   if (!sorts) {
     fillCells(job, lo, m, minCode, maxCode);
     scanHistogram(job, column, minCode, maxCode);

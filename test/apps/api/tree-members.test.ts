@@ -4,6 +4,7 @@ import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../../src/base/lists.ts';
 import * as P from '../../../src/index.ts';
 import { allClose, close } from '../../helpers/lab.ts';
+import { longTest } from '../../helpers/long.ts';
 import { assertRefused } from '../../helpers/refused-calls.ts';
 
 test.after(P.close);
@@ -221,6 +222,19 @@ test('the Poisson criterion takes counts far from 0, and refuses negative or sev
     warmStart,
   });
   await assertRefused(() => more.fit(X, amounts), 'cannot continue this model');
+});
+
+longTest('tree: a bin with more than 2^24 rows of one class is counted exactly', async () => {
+  const rows = 20_000_000;
+  const [values, labels] = [new Float32Array(2 * rows), new Int32Array(rows)];
+  // The first column is the label. The second finds only half of the positives.
+  for (let i = 0; i < rows; i++) {
+    labels[i] = values[2 * i] = Number(i % 101 === 0);
+    values[2 * i + 1] = Number(i % 202 !== 0);
+  }
+  const stump = new P.DecisionTreeClassifier({ ...one, maxDepth: 1 });
+  const { tree } = await stump.fit({ values, rows, columns: 2 }, labels);
+  assert.is(tree.feature[0], 0);
 });
 
 test.run();
