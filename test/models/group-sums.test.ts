@@ -3,8 +3,31 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { sumBy, upTo } from '../../src/base/lists.ts';
 import { createPrng } from '../../src/base/prng.ts';
-import { sumGroups, sumOwnedGroups } from '../../src/models/core/parallel/group-sums.ts';
+import type { World } from '../../src/base/world.ts';
+import { concatHosts } from '../../src/models/core/parallel/host-scan.ts';
+import {
+  addTerms,
+  chooseGrids,
+  measureTerms,
+  reduceGroups,
+  type TermVisitor,
+} from '../../src/models/core/parallel/group-sums.ts';
 import { fakeWorlds } from '../helpers/worlds.ts';
+
+async function sumOwnedGroups(
+  world: World,
+  { groups, columns }: Record<'groups' | 'columns', number>,
+  visit: TermVisitor,
+) {
+  const sizes = new Float64Array(2 * columns);
+  const parts = [new Float64Array(groups * columns), new Float64Array(groups * columns)] as const;
+  measureTerms(sizes, visit);
+  addTerms(parts, await chooseGrids(world, sizes), visit);
+  return reduceGroups(world, groups, parts);
+}
+
+const sumGroups: typeof sumOwnedGroups = async (world, ...rest) =>
+  concatHosts(world, await sumOwnedGroups(world, ...rest));
 
 /** Deals the terms to the hosts. The second column gets them at a far smaller scale. */
 const sumOnHosts = (hosts: number, terms: readonly number[]) =>

@@ -55,7 +55,7 @@ export function* visitSampleInMemory(
 }
 
 /** The row of an entry of a row index (assembly/data.ts). */
-function readIndexedRow(
+export function readIndexedRow(
   arena: Arena,
   { storage, columns, scale }: Samples,
   entry: number,

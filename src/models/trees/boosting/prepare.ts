@@ -115,7 +115,7 @@ export async function prepareBoosting(
   const facts = createFacts(data, given, loss);
   const isRobust = loss.kind === 'huber' || loss.kind === 'quantile';
   const encoding = { binned, width, seed: request.seed, from, groups, exposures, isRobust };
-  const encoder = await createTargetEncoder(session, data, { ...encoding, hasBlocks: true });
+  const encoder = createTargetEncoder(session, data, { ...encoding, hasBlocks: true });
   const boostOptions: BoostOptions = {
     ...binned,
     outputs: facts.outputs,

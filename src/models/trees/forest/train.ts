@@ -200,7 +200,7 @@ async function buildForestTable(session: Session, { data, options, seed, from }:
     // Rows that are drawn by their weights must not count by them as well.
     ...(isDrawn && { weigh: (local) => local.map((weight) => Number(weight > 0)) }),
   });
-  const encoder = await createTargetEncoder(session, data, { binned, width: 1, seed, from });
+  const encoder = createTargetEncoder(session, data, { binned, width: 1, seed, from });
   const encoded = await encoder?.encode({ held: 0, heldFrom: undefined });
   return { local: { ...binned, ...draws }, columns, encoded };
 }

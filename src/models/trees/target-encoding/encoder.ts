@@ -7,34 +7,23 @@
 // bin (../encodings.ts). Boosting also splits on the categories themselves: blocks.ts.
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
-import type { Arena } from '../../../engine/memory/arena.ts';
+import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
+import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { findTensor } from '../../core/warm-start/axes.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { countLocalRows } from '../../core/parallel/rows.ts';
-import { countWeights } from '../../core/prepare/sample-weights.ts';
-import { visitSample } from '../../core/holdout/visit-sample.ts';
-import { toBinIndex, type Encoding } from '../encodings.ts';
+import type { Encoding } from '../encodings.ts';
 import type { Groups } from '../groups.ts';
 import { locateWarmStartTrees } from '../table.ts';
-import { declareColumn, overwriteColumn, writeStrided, type BinnedTable } from './binned-column.ts';
-import { buildCategoryBlocks, type CategoryBlocks } from './blocks.ts';
-import { readResponses, type ResponseOptions } from './responses.ts';
-import { findSparseValue, type TrainingBins } from './rows.ts';
-import {
-  areBinsOrdered,
-  computePrior,
-  fitBinTable,
-  foldCount,
-  type Categories,
-} from './statistics.ts';
+import { declareColumn, type BinnedTable } from './binned-column.ts';
+import { planCategoryBlocks, type CategoryBlocks } from './blocks.ts';
+import { countCategoryRows, fitEncodings, runTasks } from './fit.ts';
+import type { Column } from './program.ts';
+import { describeResponses, storeResponses, type ResponseOptions } from './responses.ts';
+import type { TrainingBins } from './rows.ts';
+import { areBinsOrdered, foldCount } from './statistics.ts';
 import { attachEncodings, viewEncodings } from './tensor.ts';
-import {
-  encodeHoldout,
-  findFold,
-  planFolds,
-  isHeldOut,
-  type Holdout,
-} from '../../core/holdout/inner-splits.ts';
+import { encodeHoldout, planFolds, type Holdout } from '../../core/holdout/inner-splits.ts';
 import type { TreesMetadata } from '../stored.ts';
 
 type EncoderOptions = BinnedTable &
@@ -48,57 +37,46 @@ type EncoderOptions = BinnedTable &
     readonly groups?: Groups | undefined;
   };
 
-type Column = Categories & { readonly column: number };
-
-/** Reads the columns to encode. Missing values are the last category. */
-async function readColumns(session: Session, data: Samples): Promise<readonly Column[]> {
-  const columns = (data.schema?.features ?? []).flatMap((feature) => {
-    if (feature.kind !== 'code' || feature.categories.length <= MAX_CODES) return [];
-    const codes = new Uint32Array(countLocalRows(data));
-    return [{ column: feature.to, codes, count: feature.categories.length + 1 }];
-  });
-  if (columns.length === 0) return columns;
-  await visitSample(
-    session,
-    data,
-    1,
-    ({ localIndex, cells, from, count: entries, columns: indices }) => {
-      for (const { column, codes, count } of columns) {
-        const code = indices
-          ? findSparseValue(column, { indices, values: cells }, [from, from, entries])
-          : cells[from + column]!;
-        codes[localIndex] = toBinIndex(code, count);
-      }
-    },
+const listColumns = ({ schema }: Samples): readonly Column[] =>
+  (schema?.features ?? []).flatMap((feature) =>
+    feature.kind === 'code' && feature.categories.length > MAX_CODES
+      ? [{ column: feature.to, count: feature.categories.length + 1 }]
+      : [],
   );
-  return columns;
-}
 
-/** The fold of each of this host's rows; `foldCount` for a held-out row. */
-async function assignFolds(
-  session: Session,
-  data: Samples,
-  { seed, groups, ...holdout }: Holdout & Pick<EncoderOptions, 'seed' | 'groups'>,
-): Promise<Uint8Array> {
-  const { arena } = session.host;
+type Context = Parameters<typeof runTasks>[0];
+
+/** Finds the codes and the fold of each of this host's rows. */
+async function readRows(
+  context: Context,
+  holdout: Holdout,
+  { seed, groups }: EncoderOptions,
+): Promise<void> {
+  const { session, data } = context;
   const rule = encodeHoldout(holdout, seed, data.first);
   const plan = { ...(await planFolds(session, data, { count: foldCount, seed })), seed };
-  const assign = (row: number) =>
-    isHeldOut(arena, rule, row) ? foldCount : findFold(arena, plan, data.first + row);
-  const folds = new Uint8Array(countLocalRows(data));
-  if (groups === undefined) return folds.map((_, row) => assign(row));
-  const { i32 } = arena;
-  for (let at = groups.starts / 4; at < groups.starts / 4 + groups.count; at++)
-    folds.fill(assign(i32[at]!), i32[at], i32[at + 1]);
-  return folds;
+  const task = { kind: 'read', rule, plan, first: data.first, groups } as const;
+  await runTasks(
+    context,
+    Array.from({ length: session.host.threads }, () => task),
+  );
 }
 
-/** The bin of each row, from the result of `fitBinTable`. */
-function lookUpBins(table: Uint8Array, codes: Uint32Array, folds: Uint8Array): Uint8Array {
-  const bins = new Uint8Array(folds.length);
-  for (let row = 0; row < bins.length; row++)
-    bins[row] = table[codes[row]! * (foldCount + 1) + folds[row]!]!;
-  return bins;
+/** Turns the codes into the entries of the blocks, in place. */
+async function writeBlocks(
+  context: Context,
+  { tables, ...blocks }: ReturnType<typeof planCategoryBlocks>,
+): Promise<CategoryBlocks> {
+  const { session, data, rows } = context;
+  const { arena } = session.host;
+  const usual = allocateCleared(arena, data.columns + blocks.encodings.length);
+  const starts = arena.allocate(4 * (countLocalRows(data) + 1));
+  const mark = arena.mark();
+  await runTasks(context, [
+    { kind: 'entries', starts, tables: tables.map((table) => allocateIntegers(arena, table)) },
+  ]);
+  arena.release(mark);
+  return { ...blocks, rows: { starts, entries: rows.codes, usual } };
 }
 
 export type EncodedColumns = {
@@ -148,62 +126,43 @@ export type TargetEncoder = {
 };
 
 /** Returns undefined if the data has no column to encode. */
-export async function createTargetEncoder(
+export function createTargetEncoder(
   session: Session,
   data: Samples,
   options: EncoderOptions,
-): Promise<TargetEncoder | undefined> {
-  const {
-    host: { arena },
-    world,
-  } = session;
-  const columns = await readColumns(session, data);
+): TargetEncoder | undefined {
+  const [{ arena }, { binned, width }] = [session.host, options];
+  const columns = listColumns(data);
   if (columns.length === 0) return undefined;
   const isLegacy = session.checkpointer?.hasLegacyTrees === true;
   const categories = Math.max(...columns.map(({ count }) => count));
-  const responses = readResponses(arena, data, { ...options, categories, isLegacy });
+  const shape = describeResponses(data, { categories, isLegacy });
   const style = isLegacy ? 'legacy' : options.hasBlocks === true ? 'blocks' : 'alone';
   for (const column of columns)
-    declareColumn(arena, options.binned, column.column, areBinsOrdered(responses, column, style));
+    declareColumn(arena, binned, column.column, areBinsOrdered(shape, column, style));
   const rowCount = countLocalRows(data);
   const trainingBins = {
     at: arena.allocate(rowCount * columns.length + 16),
     columns: columns.length,
   };
   return {
-    async encode({ held, heldFrom, heldMask }) {
-      const rows = {
-        responses,
-        folds: await assignFolds(session, data, { ...options, held, heldFrom, heldMask }),
-      };
-      const prior = await computePrior(world, rows);
-      const added: Encoding[] = [];
-      for (const [j, { column, codes, count }] of columns.entries()) {
-        const table = await fitBinTable(world, { ...rows, ...prior, style }, { codes, count });
-        const bins = Uint8Array.from(
-          { length: count },
-          (_, code) => table[code * (foldCount + 1) + foldCount]!,
-        );
-        const rowBins = lookUpBins(table, codes, rows.folds);
-        writeStrided(arena.u8, rowBins, { first: trainingBins.at + j, stride: columns.length });
-        overwriteColumn(arena, options, {
-          column,
-          rowBins,
-          zeroBin: bins[0]!,
-        });
-        added.push({ column, bins });
-      }
-      const [features, { folds }] = [data.columns, rows];
-      const blocks =
-        style === 'blocks'
-          ? await buildCategoryBlocks(arena, world, {
-              columns,
-              features,
-              folds,
-              weights: countWeights(arena, data),
-            })
-          : undefined;
-      const model = { added, blocks, features, from: options.from };
+    async encode(holdout) {
+      const beforeCodes = arena.mark();
+      const codes = arena.allocate(4 * rowCount * columns.length + 16);
+      const afterCodes = arena.mark();
+      const responses = storeResponses(arena, data, { ...options, shape });
+      const arrays = { codes, folds: arena.allocate(rowCount + 16), trainingBins: trainingBins.at };
+      const context = { session, data, rows: { binned, width, columns, responses, ...arrays } };
+      await readRows(context, holdout, options);
+      const added = await fitEncodings(context, style);
+      const planned = planCategoryBlocks(
+        style === 'blocks' ? await countCategoryRows(context) : [],
+        data.columns,
+      );
+      const hasBlocks = planned.encodings.length > 0;
+      arena.release(hasBlocks ? afterCodes : beforeCodes);
+      const blocks = hasBlocks ? await writeBlocks(context, planned) : undefined;
+      const model = { added, blocks, features: data.columns, from: options.from };
       return {
         facts: { targetEncoded: true },
         trainingBins,

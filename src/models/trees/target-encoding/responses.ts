@@ -1,4 +1,5 @@
 // The values whose means are a category's target statistics: a number, or the indicators of the classes.
+import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Samples, Target } from '../../../engine/dataset/dataset.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
@@ -13,14 +14,17 @@ const clippedSpreads = 5;
 
 type AddTerm = (dimension: number, term: number) => void;
 
-export type Responses = {
-  /** The number of classes and targets, and of the statistics that represent them. */
-  readonly outputs: number;
-  readonly dimensions: number;
-  /** The weights of this host's rows; undefined if all are 1. */
-  readonly weights: Float64Array | undefined;
-  /** Passes the terms of a row's response, times `factor`, to `add`. */
-  visit(row: number, factor: number, add: AddTerm): void;
+/** The number of classes and targets, and of the statistics that represent them. */
+export type ResponseShape = Readonly<Record<'outputs' | 'dimensions', number>> & {
+  readonly isLegacy: boolean;
+};
+
+/** The responses of this host's rows. `at` and `weights` are addresses of an f64 for each row. */
+export type Responses = ResponseShape & {
+  readonly columns: readonly Readonly<Record<'at' | 'classes' | 'scale' | 'firstOutput', number>>[];
+  /** 0 if all weights are 1. `counts` are the sample weights, and `weights` include the exposures. */
+  readonly counts: number;
+  readonly weights: number;
 };
 
 export type ResponseOptions = {
@@ -37,7 +41,7 @@ type Labels = {
 };
 
 function readTarget(arena: Arena, { place, classes, scaling }: Target, rows: number): Labels {
-  const values = (classes.length > 0 ? arena.i32 : arena.f32).slice(place / 4, place / 4 + rows);
+  const values = (classes.length > 0 ? arena.i32 : arena.f32).subarray(place / 4, place / 4 + rows);
   return { values, classes: classes.length, scale: scaling?.labelScale ?? 1 };
 }
 
@@ -73,40 +77,62 @@ function createProjection(outputs: number, dimensions: number, isLegacy: boolean
   };
 }
 
+/** Copies numbers into the arena as f64, and returns their address. */
+export function storeNumbers(arena: Arena, values: ArrayLike<number>): number {
+  const at = arena.allocate(8 * values.length + 16);
+  arena.f64.set(values, at / 8);
+  return at;
+}
+
+/** Of two classes, the indicator of the second says everything. */
+const countOutputs = (classes: number) => (classes > 2 ? classes : 1);
+
 /** `categories`: the most that a column has. `isLegacy`: for a checkpoint in which outputs share 16 statistics. */
-export function readResponses(
+export function describeResponses(
+  data: Samples,
+  { categories, isLegacy }: { readonly categories: number; readonly isLegacy: boolean },
+): ResponseShape {
+  const outputs = sumBy(
+    (data.targets ?? [data]).map(({ classes }) => countOutputs(classes.length)),
+  );
+  const { min, max, total } = dimensionLimits;
+  const fitting = isLegacy ? min : Math.max(min, Math.floor(total / categories));
+  return { outputs, dimensions: Math.min(outputs, max, fitting), isLegacy };
+}
+
+export function storeResponses(
   arena: Arena,
   data: Samples,
-  options: ResponseOptions & { readonly categories: number; readonly isLegacy: boolean },
+  options: ResponseOptions & { readonly shape: ResponseShape },
 ): Responses {
-  const columns = data.targets?.map((target) =>
-    readTarget(arena, target, countLocalRows(data)),
-  ) ?? [readLabelColumn(arena, data, options)];
+  const labels = data.targets?.map((target) => readTarget(arena, target, countLocalRows(data))) ?? [
+    readLabelColumn(arena, data, options),
+  ];
   let outputs = 0;
-  // Of two classes, the indicator of the second says everything.
-  const firsts = columns.map(({ classes }) => {
-    const first = outputs;
-    outputs += classes > 2 ? classes : 1;
-    return first;
+  const columns = labels.map(({ values, classes, scale }) => {
+    const firstOutput = outputs;
+    outputs += countOutputs(classes);
+    return { at: storeNumbers(arena, values), classes, scale, firstOutput };
   });
-  const { min, max, total } = dimensionLimits;
-  const fitting = options.isLegacy ? min : Math.max(min, Math.floor(total / options.categories));
-  const dimensions = Math.min(outputs, max, fitting);
-  const project = createProjection(outputs, dimensions, options.isLegacy);
-  const [counts, { exposures }] = [countWeights(arena, data), options];
+  const [counted, { exposures, shape }] = [countWeights(arena, data), options];
+  const counts = counted ? storeNumbers(arena, counted) : 0;
   const weights = exposures
-    ? Float64Array.from(exposures, (exposure, row) => exposure * (counts?.[row] ?? 1))
+    ? storeNumbers(arena, counted?.map((count, row) => exposures[row]! * count) ?? exposures)
     : counts;
-  return {
-    outputs,
-    dimensions,
-    weights,
-    visit(row, factor, add) {
-      for (let t = 0; t < columns.length; t++) {
-        const { values, classes, scale } = columns[t]!;
-        if (classes > 2) project(firsts[t]! + values[row]!, factor, add);
-        else project(firsts[t]!, (factor * values[row]!) / scale, add);
-      }
-    },
+  return { ...shape, columns, counts, weights };
+}
+
+/** Returns a function that passes the terms of a row's response, times `factor`, to `add`. */
+export function createResponseReader(
+  { f64 }: Arena,
+  { outputs, dimensions, columns, isLegacy }: Responses,
+) {
+  const project = createProjection(outputs, dimensions, isLegacy);
+  return (row: number, factor: number, add: AddTerm): void => {
+    for (const { at, classes, scale, firstOutput } of columns) {
+      const value = f64[at / 8 + row]!;
+      if (classes > 2) project(firstOutput + value, factor, add);
+      else project(firstOutput, (factor * value) / scale, add);
+    }
   };
 }

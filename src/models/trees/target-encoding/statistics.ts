@@ -7,19 +7,13 @@
 //
 // Each host owns a range of the categories. Only it has their sums by fold; the others receive the totals and the bins.
 import { MAX_CODES } from '../../../engine/dataset/schema.ts';
-import type { World } from '../../../base/world.ts';
-import { sumGroups, sumOwnedGroups } from '../../core/parallel/group-sums.ts';
-import { concatHosts } from '../../core/parallel/host-scan.ts';
 import { fitQuantizer } from './quantizer.ts';
-import type { Responses } from './responses.ts';
+import type { ResponseShape } from './responses.ts';
 
 /** Number of folds. A row whose fold is `foldCount` is held out: it adds to no statistic, and reads the complete ones. */
 export const foldCount = 8;
 /** Limits of λ, in rows. */
 const smoothingRange = [1, 1000] as const;
-
-/** This host's rows. */
-export type Rows = { readonly responses: Responses; readonly folds: Uint8Array };
 
 type Prior = {
   readonly means: Float64Array;
@@ -31,57 +25,20 @@ type Prior = {
 
 const sumSquares = (values: Float64Array) => values.reduce((sum, x) => sum + x * x, 0);
 
-/** The moments of the training rows of all hosts. */
-export async function computePrior(world: World, { responses, folds }: Rows): Promise<Prior> {
-  const { dimensions, weights } = responses;
-  const response = new Float64Array(dimensions);
-  const addResponse = (k: number, term: number) => void (response[k]! += term);
-  const total = await sumGroups(world, { groups: 1, columns: 3 + dimensions }, (add) => {
-    for (let row = 0; row < folds.length; row++) {
-      if (folds[row] === foldCount) continue;
-      const weight = weights?.[row] ?? 1;
-      responses.visit(row, 1, addResponse);
-      let squares = 0;
-      for (let k = 0; k < dimensions; k++) {
-        if (response[k] === 0) continue;
-        squares += weight * response[k]! * response[k]!;
-        add(0, 3 + k, weight * response[k]!);
-        response[k] = 0;
-      }
-      add(0, 0, weight);
-      add(0, 1, weight * weight);
-      add(0, 2, squares);
-    }
-  });
+/** The moments of the training rows, from Σ w, Σ w², Σ w |y|² and Σ w y. */
+export function computePrior(total: Float64Array): Prior {
   const weight = total[0]! || 1;
   const means = total.slice(3).map((sum) => sum / weight);
   const variance = Math.max(0, total[2]! / weight - sumSquares(means));
   return { means, variance, rowWeight: total[1]! / weight || 1 };
 }
 
-/** A column: the category of each of this host's rows, from 0 to `count` − 1. */
-export type Categories = { readonly codes: Uint32Array; readonly count: number };
+/** A column's number of categories. */
+type Categories = { readonly count: number };
 
-/** Σ w, then Σ w (y − ȳ), for each category that this host owns: in each fold, and in all together. */
-async function sumResponses(
-  world: World,
-  { responses, folds, means }: Rows & Pick<Prior, 'means'>,
-  { codes, count }: Categories,
-): Promise<Readonly<Record<'byFold' | 'totals', Float64Array>>> {
-  const { dimensions, weights } = responses;
-  const size = 1 + dimensions;
-  const shape = { groups: count, groupRows: foldCount, columns: size };
-  const byFold = await sumOwnedGroups(world, shape, (add) => {
-    let cell = 0;
-    const addResponse = (k: number, term: number) => add(cell, 1 + k, term);
-    for (let row = 0; row < folds.length; row++) {
-      if (folds[row] === foldCount) continue;
-      cell = codes[row]! * foldCount + folds[row]!;
-      const weight = weights?.[row] ?? 1;
-      add(cell, 0, weight);
-      responses.visit(row, weight, addResponse);
-    }
-  });
+/** Turns Σ w and Σ w y of each category and fold into Σ w and Σ w (y − ȳ). Returns the totals of the categories. */
+export function centerSums(byFold: Float64Array, { means }: Prior): Float64Array {
+  const size = 1 + means.length;
   const totals = new Float64Array(byFold.length / foldCount);
   for (let all = 0, at = 0; all < totals.length; all += size) {
     for (let fold = 0; fold < foldCount; fold++, at += size) {
@@ -89,7 +46,7 @@ async function sumResponses(
       for (let k = 0; k < size; k++) totals[all + k]! += byFold[at + k]!;
     }
   }
-  return { byFold, totals };
+  return totals;
 }
 
 /** λ, from E[|Σ w (y − ȳ)|² / Σ w] = σ² Σ w² / Σ w + τ² Σ w for each category. */
@@ -149,12 +106,12 @@ const countOverflow = ({ count }: Categories): number => Math.min(MAX_CODES, cou
 
 /** True if all bins are ranges of a single statistic. Otherwise some are categories, or clusters. */
 export const areBinsOrdered = (
-  { dimensions }: Responses,
+  { dimensions }: ResponseShape,
   column: Categories,
   style: BinStyle,
 ): boolean => dimensions === 1 && (style !== 'alone' || countOverflow(column) === MAX_CODES);
 
-type Fit = Rows & Prior & { readonly style: BinStyle };
+export type Fit = Prior & { readonly responses: ResponseShape; readonly style: BinStyle };
 
 /** The number of bins that the statistics are quantized to. */
 function countSharedBins(sums: Float64Array, fit: Fit, column: Categories): number {
@@ -181,17 +138,19 @@ function selectFrequent(
     .slice(0, limit);
 }
 
+/** `sums`: the totals of all categories. `byFold`: the sums of those that this host owns, from `first` on. */
+type ColumnSums = Categories & {
+  readonly sums: Float64Array;
+  readonly byFold: Float64Array;
+  readonly first: number;
+};
+
 /**
- * Computes the statistics of a column, and quantizes them. Returns for each category its bin in each fold, then its bin
- * by the statistics of all training rows. All hosts must call this.
+ * Computes the statistics of a column, and quantizes them. Returns for each owned category its bin in each fold, then its
+ * bin by the statistics of all training rows.
  */
-export async function fitBinTable(
-  world: World,
-  rows: Fit,
-  column: Categories,
-): Promise<Uint8Array> {
-  const { byFold, totals } = await sumResponses(world, rows, column);
-  const sums = await concatHosts(world, totals);
+export function fitOwnedBins(rows: Fit, column: ColumnSums): Uint8Array {
+  const { sums, byFold, first } = column;
   const smoothing = estimateSmoothing(sums, rows);
   const { dimensions } = rows.responses;
   const size = 1 + dimensions;
@@ -214,15 +173,16 @@ export async function fitBinTable(
   for (const code of frequent) weights[code] = 0;
   const refines = dimensions > 1 && rows.style !== 'legacy';
   const quantizer = fitQuantizer({ values, weights, dimensions }, shared, refines);
+  const totals = sums.subarray(first * size, first * size + byFold.length / foldCount);
   const ownedBins = new Uint8Array((totals.length / size) * (foldCount + 1));
   for (let all = 0, at = 0; all < totals.length; all += size) {
     for (let fold = 0; fold < foldCount; fold++)
       ownedBins[at++] = quantizer.findBin(computePoint(totals, all, all * foldCount + fold * size));
     ownedBins[at++] = quantizer.findBin(computePoint(totals, all));
   }
-  const bins = await concatHosts(world, ownedBins);
-  frequent.forEach((code, i) =>
-    bins.fill(quantizer.bins + i, code * (foldCount + 1), (code + 1) * (foldCount + 1)),
-  );
-  return bins;
+  frequent.forEach((code, i) => {
+    const at = (code - first) * (foldCount + 1);
+    if (at >= 0) ownedBins.fill(quantizer.bins + i, at, at + foldCount + 1);
+  });
+  return ownedBins;
 }
