@@ -2,6 +2,10 @@
 import { parquetWriteBuffer } from 'hyparquet-writer';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import { limits } from '../../src/base/limits.ts';
+import type { Probe } from '../../src/data/probe/shapes.ts';
+import { createRowPermutation } from '../../src/data/shuffle/permutation.ts';
+import type { LoaderTask } from '../../src/data/tasks.ts';
 import { upTo } from '../../src/base/lists.ts';
 import type { FilePlan } from '../../src/data/load/parse-tasks.ts';
 import { withSession, type LoadHost } from '../../src/data/load/session.ts';
@@ -27,7 +31,7 @@ async function parseMocked(hosts: number, rows = 1000) {
     ...createParseProgress(),
     rows,
     lines: rows,
-    pieces: [{ ...emptyParsedBlock, rows }],
+    pieces: [{ ...emptyParsedBlock, rows, nonzeros: 39 * rows }],
   };
   const pool = { threads: 1, chunkBytes: 2 ** 20, run: () => Promise.resolve(result) };
   const probe = { path: 'mocked', bytes: 100.5 * hosts * 2 ** 20, dataAt: 0, dataLine: 1 };
@@ -43,6 +47,7 @@ async function parseMocked(hosts: number, rows = 1000) {
         parseShare(session, plans),
       );
       assert.is(parsed.rows, 100.5 * hosts * rows);
+      assert.is(parsed.nonzeros, 39 * parsed.rows);
       assert.is(parsed.local.first, Math.floor(100.5 * world.rank) * rows);
       assert.is(parsed.pieces[0]!.firstLine, 1 + parsed.pieces[0]!.task * rows);
       if (world.rank === 1) counts.blocks = parsed.pieces.length + parsed.local.blocks.length;
@@ -55,6 +60,55 @@ test('load: ten times the hosts and data add no tasks, blocks or bytes per peer'
   const [few, many] = [await parseMocked(4), await parseMocked(40)];
   assert.equal([many.tasks, many.blocks], [few.tasks, few.blocks]);
   assert.ok(many.bytesPerPeer <= few.bytesPerPeer, JSON.stringify([few, many]));
+});
+
+test('load: counts are exact up to 2³¹ − 1 rows, and more are refused after the first pass', async () => {
+  const rows = Math.floor(limits.rowsMax / 402);
+  await parseMocked(4, rows);
+  assert.match(
+    await parseMocked(4, rows + 1).then(() => 'loaded', String),
+    'at most 2,147,483,647 rows',
+  );
+});
+
+test('load: typed parts that declare 2³¹ rows are refused before any is parsed', async () => {
+  const host = getTestHost();
+  const paths = upTo(4).map(() => put(host, formats.parquet(10)));
+  const run = async (task: LoaderTask): Promise<unknown> => {
+    if (task.kind === 'batch')
+      return { kind: 'batch', results: await Promise.all(task.tasks.map(run)) };
+    assert.is.not(task.kind, 'parse');
+    if (task.kind !== 'typed') return host.pool.run(task);
+    const probe = (await host.pool.run(task)) as Probe;
+    return { ...probe, typed: { ...probe.typed, chunks: [{ first: 0, last: 2 ** 29 }] } };
+  };
+  const load = loadPlainSamples({ ...host, pool: { ...host.pool, run: run as never } }, paths, {});
+  assert.match(await load.then(() => 'loaded', String), 'found 2,147,483,648');
+});
+
+test('load: a symmetric matrix of 2³¹ entries is refused before they are placed', async () => {
+  const host = getTestHost();
+  const path = put(host, '%%MatrixMarket matrix coordinate real symmetric\n2 2 1\n2 1 5\n');
+  const run = async (task: LoaderTask) =>
+    task.kind === 'parse'
+      ? { ...(await host.pool.run(task)), rows: 2 ** 31, mirrored: 2 ** 31 - 1 }
+      : host.pool.run(task);
+  const load = loadPlainSamples({ ...host, pool: { ...host.pool, run: run as never } }, [path], {
+    labels: 'none',
+  });
+  assert.match(await load.then(() => 'loaded', String), 'including mirrored ones');
+});
+
+test('shuffle: the permutation of 2³¹ − 1 rows moves each once', () => {
+  const permutation = createRowPermutation(limits.rowsMax, 1);
+  let end = 0;
+  for (const { from, to, count } of [...permutation.listGroups()]
+    .flat()
+    .sort((a, b) => a.to - b.to)) {
+    assert.ok(to === end && permutation.findSource(to + count - 1) === from + count - 1);
+    end += count;
+  }
+  assert.is(end, limits.rowsMax);
 });
 
 const spellLines = (rows: number, spell: (row: number) => string) =>
@@ -105,7 +159,7 @@ test('load: an error has its line in a file that three hosts share', async () =>
     put(getTestHost(), text),
   );
   for (const reason of await reasons(await loadShares(threads, () => paths, {}, { chunkBytes })))
-    assert.match(reason, /^ERR_DATA file1:903:/, reason);
+    assert.match(reason, /^ERR_DATA file\d+:903:5:/, reason);
 });
 
 test.run();

@@ -9,6 +9,8 @@ import { parseFiles } from './files.ts';
 import type { FilePlan } from './parse-tasks.ts';
 import type { Session } from './session.ts';
 import { positionedError } from '../parse/codes.ts';
+import { SystemError } from '../../base/errors.ts';
+import { limits } from '../../base/limits.ts';
 import { sumBy } from '../../base/lists.ts';
 import { allocateCleared } from '../../engine/memory/arena.ts';
 
@@ -65,7 +67,19 @@ export async function loadCoordinates(
   const { arena, pool, spill } = session;
   const counts = allocateCleared(arena, rows * 4);
   const counted: Sink = { kind: 'count', counts, rows, columns };
-  const { dropped, files } = await parseFiles(session, [{ ...plan, sink: () => counted }]);
+  const {
+    dropped,
+    files,
+    rows: entries,
+  } = await parseFiles(session, [{ ...plan, sink: () => counted }]);
+  // Entries are numbered as i32. The size line is within that limit, but mirror images may double them.
+  if (entries > limits.rowsMax) {
+    const rule = `a coordinate matrix has at most ${limits.rowsMax} entries, including mirrored ones`;
+    throw new SystemError(
+      'ERR_LIMIT',
+      `${plan.probe.path}: ${rule}; found ${entries}\nconvert it to libsvm`,
+    );
+  }
   const blockEntries = Math.max(1024, pool.chunkBytes >> 3);
   const blockLimits = { counts, rows, blockRows: BLOCK_ROWS, blockEntries };
   const rowBlocks = await session.ask({ kind: 'rows', ...blockLimits });

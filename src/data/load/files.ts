@@ -16,9 +16,15 @@ import type { ParseResult, ParsedBlock, TaskFailure } from '../tasks.ts';
 import type { Format, Probes } from '../probe/shapes.ts';
 import { isSharded, type Session } from './session.ts';
 import { sumBy } from '../../base/lists.ts';
-import { sumRowCounts } from '../../base/row-counts.ts';
+import { checkRowLimit, sumRowCounts } from '../../base/row-counts.ts';
 import { distinctLabels, gatherLabels } from './labels.ts';
-import { listFileShares, weighTask, type FilePlan, type FileShare } from './parse-tasks.ts';
+import {
+  countTypedRows,
+  listFileShares,
+  weighTask,
+  type FilePlan,
+  type FileShare,
+} from './parse-tasks.ts';
 import { countProbedRows, mergeTotals, toTotals, type ParseTotals } from './parse-totals.ts';
 
 /** A parsed block with its position: the file, and the line that its line numbers are relative to. */
@@ -79,6 +85,11 @@ export async function probeFiles(
     const actual = `${first.path} is ${first.format}, this is ${other.format}`;
     throw new SystemError('ERR_DATA', `${rule}; ${actual}; force it with the format option`);
   }
+  // Typed tables declare their rows, so too many are refused before any is read.
+  checkRowLimit(
+    first.path,
+    sumBy(inspections, ({ probe: { typed } }) => (typed ? countTypedRows(typed) : 0)),
+  );
   return [first, ...others];
 }
 
@@ -279,6 +290,8 @@ export async function parseFiles(
   return { ...totals, rowCounts, pieces, files, first: sumBy(earlier, (host) => host.totals.rows) };
 }
 
+/** Called after a pass, before its 32-bit counts are merged. @throws ERR_DATA without rows, ERR_LIMIT for too many */
 export function requireRows(rows: number, path: string): void {
+  checkRowLimit(path, rows);
   if (rows === 0) throw positionedError(path, 1, 1, 'the file has no rows', 'the end of the file');
 }
