@@ -4,6 +4,8 @@ import { createReadStream } from 'node:fs';
 import { readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
+import { estimateInputBytes } from '../base/small-files.ts';
+import { listNamedPaths, type PartSources } from './convert/part-files.ts';
 
 export { isReadFromFolder } from './folder-inputs.ts';
 export { verifyCopies } from './input-copies.ts';
@@ -22,6 +24,19 @@ export async function* walkFiles(path: string): AsyncGenerator<{ path: string; b
   if (stats.isFile()) yield { path, bytes: stats.size };
   if (!stats.isDirectory()) return;
   for (const name of (await readdir(path)).sort()) yield* walkFiles(join(path, name));
+}
+
+/** The bytes of the parts that `paths` stand for: unpacked if a local file states that, else as they are stored. */
+export async function sumPartBytes(
+  paths: readonly string[],
+  sources: PartSources,
+): Promise<number> {
+  let sum = 0;
+  for (const { path } of (await listNamedPaths(paths, sources)).flatMap(({ parts }) => parts)) {
+    const bytes = sources.remote?.get(path)?.bytes ?? estimateInputBytes([path]);
+    sum += Number.isFinite(bytes) ? bytes : (await stat(path)).size;
+  }
+  return sum;
 }
 
 async function hashFile(path: string, signal: AbortSignal): Promise<string> {

@@ -6,7 +6,6 @@ import { fitRatingOffset } from './preprocessing.ts';
 import { countRatings, extendRatings } from './load/extend-ids.ts';
 import { probeFiles, requireFormat, requireRows } from './load/files.ts';
 import { applySpillPolicy, maySpill } from './load/spill-policy.ts';
-import { mergeExtents } from './load/parse-totals.ts';
 import { countIdEntries } from './load/ids.ts';
 import {
   readIntegerIds,
@@ -179,11 +178,11 @@ async function planRatingSpill(
     session,
     plans,
     options.spillPolicy,
-    ({ pieces, rows: count }) => {
+    ({ extent, rows: count }) => {
       const estimateIdCount = (side: Side) => {
         if (named) return countIdEntries(session, named.tables[side]);
         // If the range of the ids is too wide, they are numbered like texts, and their count is not known yet.
-        const { size } = computeIdRange(mergeExtents(pieces), side);
+        const { size } = computeIdRange(extent, side);
         return size > 0 && size <= maxIdSpan(count) ? size : 1;
       };
       const unmeasured = { userBase: 0, itemBase: 0, mean: 0, minimum: 0, maximum: 0 };

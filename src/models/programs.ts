@@ -7,7 +7,6 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'bayes-sums': async () => (await import('./bayes/program.ts')).bayesSums,
   'kmeans': async () => (await import('./clusters/lloyd.ts')).kmeansProgram,
   'feature-counts': async () => (await import('./core/parallel/feature-counts.ts')).featureCountsProgram,
-  'target-encoding': async () => (await import('./trees/target-encoding/program.ts')).encodingProgram,
   'host-sums': async () => (await import('./core/parallel/host-sums.ts')).hostSumsProgram,
   'column-moments': async () => (await import('./core/parallel/moments.ts')).columnMoments,
   'neighbours-place': async () => (await import('./core/parallel/points.ts')).appendPointsProgram,
@@ -52,6 +51,7 @@ const loaders: Readonly<Record<string, () => Promise<AnyProgram>>> = {
   'trees-shap': async () => (await import('./trees/explain/shap.ts')).treesShap,
   'forest-grow': async () => (await import('./trees/forest/program.ts')).forestGrow,
   'trees-score': async () => (await import('./trees/score.ts')).treesScore,
+  'target-encoding': async () => (await import('./trees/target-encoding/program.ts')).encodingProgram,
 };
 
 export async function findProgram(name: string): Promise<AnyProgram | undefined> {

@@ -1,7 +1,7 @@
 // How samples are read from files, and what the reading returns.
 import type { Labelling, Samples } from '../../engine/dataset/dataset.ts';
 import type { FileFormatOptions, Format } from '../probe/shapes.ts';
-import type { SpillPolicy } from './spill-policy.ts';
+import type { SizePreview, SpillPolicy } from './spill-policy.ts';
 import type { LoadOptions } from './session.ts';
 import type { Preprocessing } from '../preprocessing.ts';
 import type { RowCounts } from '../../base/row-counts.ts';
@@ -44,6 +44,8 @@ export type SamplesOptions = LoadOptions &
     readonly manyCategories?: boolean | 'recurring' | undefined;
     /** CSV, for checkpoints of earlier versions: columns with millions of values are left out. */
     readonly legacyCounts?: boolean | undefined;
+    /** For libsvm, and tables with one target. */
+    readonly preview?: SizePreview | undefined;
     /** CSV: integers in the columns that ratings have as user and item are ids, not amounts. */
     readonly hasRatingIds?: boolean | undefined;
     /** CSV, for checkpoints of 1.0.0 and before: many tags are split into words. */

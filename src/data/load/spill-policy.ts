@@ -1,12 +1,11 @@
 // Decides before parsing whether rows stay in memory or spill to a file. Their number is estimated from a few chunks.
 import type { Ratings, Samples } from '../../engine/dataset/dataset.ts';
-import { splitLabelTexts, type ParseResult, type ParsedBlock, type ParseTask } from '../tasks.ts';
+import { sampleJointly, sampleOwnChunks, type ChunkSample } from './chunk-sample.ts';
 import { countTextBytes, type Probe } from '../probe/shapes.ts';
-import { listFileShares, weighFile, weighTask, type FilePlan } from './parse-tasks.ts';
+import type { FilePlan } from './parse-tasks.ts';
 import type { SpillFile } from '../../engine/dataset/spill/locations.ts';
-import { isSharded, type Session } from './session.ts';
-import { limits } from '../../base/limits.ts';
-import { sumBy, upTo } from '../../base/lists.ts';
+import type { Session } from './session.ts';
+import { sumBy } from '../../base/lists.ts';
 import type { Message } from '../../base/message.ts';
 
 /** A data set without its blocks: the sizes estimated before parsing. */
@@ -32,45 +31,6 @@ export type SpillPolicy = {
   choose(sizeEstimate: SizeEstimate): Promise<SpillLocation | undefined>;
 };
 
-/** The blocks of some chunks, and their totals scaled up to all chunks. */
-export type ChunkSample = {
-  readonly pieces: readonly ParsedBlock[];
-  readonly rows: number;
-  readonly nonzeros: number;
-  readonly bytesOnly: boolean;
-  readonly classes: readonly string[];
-};
-
-/** Number of chunks sampled; each takes a few milliseconds. */
-const sampledChunks = 16;
-
-/** Most rows sampled from a chunk of a typed table, which may be far larger than a chunk of text. */
-const sampledRows = 4096;
-
-function shortenTask(task: ParseTask): ParseTask {
-  const { typed, chunkBytes } = task.source;
-  if (typed === undefined) return task;
-  const { first, last } = typed.chunk;
-  const fitting = Math.ceil(((last - first) * limits.chunkBytes) / Math.max(1, chunkBytes));
-  const rows = Math.min(last - first, sampledRows, fitting);
-  const part = {
-    typed: { ...typed, chunk: { ...typed.chunk, last: first + rows } },
-    chunkBytes: Math.ceil((chunkBytes * rows) / (last - first)),
-  };
-  return { ...task, source: { ...task.source, ...part } };
-}
-
-function extrapolate(results: readonly ParseResult[], factor: number): ChunkSample {
-  const pieces = results.flatMap((result) => result.pieces);
-  return {
-    pieces,
-    rows: Math.ceil(factor * sumBy(pieces, ({ rows }) => rows)),
-    nonzeros: Math.ceil(factor * sumBy(pieces, ({ nonzeros }) => nonzeros)),
-    bytesOnly: results.every((result) => result.bytesOnly),
-    classes: [...new Set(pieces.flatMap(({ labels }) => splitLabelTexts(labels)))],
-  };
-}
-
 /** True if the files are large enough for spilling to be considered. */
 export function maySpill(
   probes: readonly Pick<Probe, 'bytes' | 'typed'>[],
@@ -88,23 +48,35 @@ export async function applySpillPolicy(
 ): Promise<Session> {
   const probes = plans.map(({ probe }) => probe);
   if (!maySpill(probes, spillPolicy)) return session;
-  const bytes = sumBy(plans, (plan) => weighFile(session, plan));
-  const measured = plans.map((plan) => ({ ...plan, measured: true as const }));
-  const listTasks = async (isDivided: boolean) =>
-    (await listFileShares(session, measured, isDivided)).flatMap(({ tasks }) => tasks);
-  // A host samples the chunks that it has to fetch anyway.
-  const own = await listTasks(isSharded(session));
-  const pool = own.length > 0 ? own : await listTasks(false);
-  if (pool.length === 0) return session;
-  const count = Math.min(pool.length, sampledChunks);
-  const sampledTasks = upTo(count).map((i) => pool[Math.floor((i * pool.length) / count)]!);
-  const shortened = sampledTasks.map(shortenTask);
-  const factor = bytes / sumBy(shortened, weighTask);
-  const sample = extrapolate(await session.askEach(shortened), factor);
+  const sample = await sampleOwnChunks(session, plans);
+  if (sample === undefined) return session;
   const location = await spillPolicy.choose(estimateSize(sample));
   const locations = await session.comm.allGather(location ?? null);
   const chosen = location ?? locations.find((other) => other !== null);
   if (!chosen) return session;
   const { directory, ...spillOptions } = chosen;
   return { ...(await session.spillTo(directory, spillOptions)), whole: session.whole };
+}
+
+/** Gets the estimated size of a training set on all hosts, before its rows are parsed. It may throw to end the load. */
+export type SizePreview = (estimate: SampleSizeEstimate) => Promise<void>;
+
+/** Like `applySpillPolicy`, after a call of `preview`. */
+export async function planSampleStorage(
+  session: Session,
+  plans: readonly FilePlan[],
+  {
+    spillPolicy,
+    preview,
+    like,
+  }: {
+    readonly spillPolicy?: SpillPolicy | undefined;
+    readonly preview?: SizePreview | undefined;
+    readonly like?: unknown;
+  },
+  estimateSize: (sample: ChunkSample) => SampleSizeEstimate,
+): Promise<Session> {
+  const sample = preview && like === undefined && (await sampleJointly(session, plans));
+  if (sample) await preview(estimateSize(sample));
+  return applySpillPolicy(session, plans, spillPolicy, estimateSize);
 }

@@ -1,15 +1,16 @@
 // Samples from libsvm and CSV text.
 import { SystemError } from '../../base/errors.ts';
+import { maxBy } from '../../base/lists.ts';
 import { limits } from '../../base/limits.ts';
 import { sampleDefaults, type Labelling, type SampleBlock } from '../../engine/dataset/dataset.ts';
 import type { Probe } from '../probe/shapes.ts';
 import type { KernelStep, ParsedBlock } from '../tasks.ts';
 import { assignGroupIds, assignClasses, pickUnknownClasses } from './classes.ts';
-import { applySpillPolicy, type ChunkSample } from './spill-policy.ts';
+import type { ChunkSample } from './chunk-sample.ts';
+import { planSampleStorage } from './spill-policy.ts';
 import type { Session } from './session.ts';
 import { selectLocalRows, parseShare } from './shares.ts';
 import { isForTraining, type LoadedSamples, type SamplesOptions } from './sample-options.ts';
-import { maxBy } from '../../base/lists.ts';
 import {
   EMPTY_LINES,
   QUERIES,
@@ -17,7 +18,7 @@ import {
   UNSORTED,
 } from '../../engine/memory/bindings/parse/libsvm.ts';
 import { chooseIndexOffsets, allocateIndexOffsets } from './libsvm-offsets.ts';
-import { allocateOnes, hasSharedOnes } from '../../engine/dataset/shared-ones.ts';
+import { allocateOnes } from '../../engine/dataset/shared-ones.ts';
 
 /** Keeps only the sizes and addresses of a parsed block. */
 export const toSampleBlock = ({
@@ -116,9 +117,9 @@ export async function loadLibsvm(
     ones: options.sharesOnes ? allocateChunkOnes(initialSession, probes) : undefined,
   };
   const plans = probes.map((probe) => ({ probe, rules }));
-  const session = await applySpillPolicy(initialSession, plans, options.spillPolicy, (sample) => {
-    const highest = maxBy(sample.pieces, (piece) => piece.highest, 0);
-    const hasOnlyOnes = sample.pieces.every(hasSharedOnes);
+  const session = await planSampleStorage(initialSession, plans, options, (sample) => {
+    const highest = Math.max(sample.extent.highest, 0);
+    const { hasOnlyOnes } = sample;
     const sparse = { storage: 'csr', stride: 0, base: 1, columns: highest, hasOnlyOnes } as const;
     return { ...baseSizeEstimate(sample, labels), ...sparse };
   });

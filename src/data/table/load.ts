@@ -17,7 +17,7 @@ import {
   pickUnknownClasses,
 } from '../load/classes.ts';
 import { selectLocalRows, completeShare, type ParsedShare } from '../load/shares.ts';
-import { applySpillPolicy } from '../load/spill-policy.ts';
+import { planSampleStorage } from '../load/spill-policy.ts';
 import {
   unifyDenseBlocks,
   denseLayout,
@@ -170,9 +170,9 @@ async function parseRows(
   plans: readonly FilePlan[],
   options: SamplesOptions & Layout,
 ) {
-  const { like, labels = 'class', spillPolicy, columns, sparse } = options;
+  const { like, labels = 'class', columns, sparse } = options;
   if (like?.storage === 'f32') initialSession.setWide();
-  const session = await applySpillPolicy(initialSession, plans, spillPolicy, (sample) => {
+  const session = await planSampleStorage(initialSession, plans, options, (sample) => {
     const dense = !sparse && { ...denseLayout(columns, !sample.bytesOnly), nonzeros: 0 };
     return { ...baseSizeEstimate(sample, labels), storage: 'csr', columns, ...dense };
   });
@@ -257,6 +257,7 @@ export async function loadTable(
   const options = { ...baseOptions, labels, path: first.path, ...chooseLayout(training, like) };
   const { columns, sparse } = options;
   const { plans, labelled } = await createRowPlans(initialSession, probes, training, options);
+  if (targets) options.preview = undefined;
   const { session, parsed } = await parseRows(initialSession, plans, options);
   const [{ rows, nonzeros }, { blocks: pieces, first: firstRow }] = [parsed, parsed.local];
   const cells = await sumTallies(session, parsed, { fields: asCsvShape(first).fields, mapping });

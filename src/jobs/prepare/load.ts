@@ -35,7 +35,7 @@ import {
   formatUnusedTimeWarning,
 } from '../evaluate/holdout-evaluation.ts';
 import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
-import { createPartitionRule } from '../read/load-partitions.ts';
+import { createReadHooks, readUnlessAlone } from '../read/first-read.ts';
 
 async function resolveModel(name: string): Promise<Trainable | Chooser> {
   if (name === 'auto') return (await import('../../models/auto/model.ts')).auto;
@@ -311,35 +311,38 @@ async function loadAndTrain(
   const { job, resumed, world, model, from } = prepared;
   const hooks = filterHooks(world, loadRequest.hooks);
   const mark = host.arena.mark();
-  const partitionRule = await createPartitionRule({ job, model, world, hooks });
+  const [firstHooks, laterHooks] = createReadHooks(hooks);
+  const [training, profiles] = [{ job, model, world, host, hooks }, new Map<string, unknown>()];
   const read = (own: JobHooks) =>
-    readTrainingData(host, model, { job, hooks: own, world, from, partitionRule });
-  const loaded = await (balancer?.load(hooks, read) ?? read(hooks));
-  const { partitions, reloads } = await choosePartitionCount(
-    { job, model, world, host, hooks },
-    { loaded, resumed },
-  );
+    readUnlessAlone({ ...training, hooks: own, from, resumed, profiles });
+  const loaded = await (balancer?.load(firstHooks, read) ?? read(firstHooks));
+  const { partitions, reloads } = loaded
+    ? await choosePartitionCount(training, { loaded, resumed })
+    : { partitions: 1, reloads: true };
   const partitioned = withPartitions(prepared, partitions);
-  if (!reloads) return train(await finishLoading(host, loadRequest, partitioned, loaded));
-  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
-  for (const data of [loaded.data, loaded.test]) await removeSpill(data, warn);
-  host.arena.release(mark);
-  const reloadAndTrain = async (updated: PreparedJob) => {
-    const quiet = { ...hooks, onEvent: () => undefined };
-    const rows = await readTrainingData(host, model, {
-      job,
-      hooks: quiet,
-      world: updated.world,
-      from,
-    });
+  const trainOn = async (updated: PreparedJob, rows: TrainingData) => {
+    profiles.clear();
     return train(await finishLoading(host, loadRequest, updated, rows));
   };
-  if (partitions !== 1) return reloadAndTrain(partitioned);
+  if (loaded && !reloads) return trainOn(partitioned, loaded);
+  const warn = (text: string) => hooks.onEvent({ kind: 'warning', text });
+  for (const data of [loaded?.data, loaded?.test]) await removeSpill(data, warn);
+  host.arena.release(mark);
+  const reading = {
+    job,
+    from,
+    profiles,
+    hooks: loaded ? { ...hooks, onEvent: () => undefined } : laterHooks,
+  };
+  const readFor = (updated: PreparedJob) =>
+    readTrainingData(host, model, { ...reading, world: updated.world });
+  if (partitions !== 1) return trainOn(partitioned, await readFor(partitioned));
   const { runOnRankZero } = await import('../host/rank-zero.ts');
   const trainSingleHost = async () => {
     const alone = await switchToSingleHost(host, loadRequest, prepared);
-    const count = countDataPartitions({ ...alone, options: job.options }, measureData(loaded.data));
-    return reloadAndTrain(withPartitions(alone, count));
+    const rows = await readFor(alone);
+    const count = countDataPartitions({ ...alone, options: job.options }, measureData(rows.data));
+    return trainOn(withPartitions(alone, count), rows);
   };
   return runOnRankZero(host, { world, hooks: loadRequest.hooks }, trainSingleHost);
 }

@@ -82,7 +82,7 @@ async function readInferringLabels(
   reader: Reader,
 ): Promise<LoadedSamples> {
   const mark = reader.arena.mark();
-  const profiles = new Map<string, unknown>();
+  const { profiles = new Map<string, unknown>() } = options;
   const load = (labels: 'class' | 'number', isNumericLabel?: SamplesOptions['isNumericLabel']) => {
     reader.arena.release(mark);
     return loadSamples(

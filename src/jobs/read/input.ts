@@ -77,6 +77,8 @@ export type ReadContext = Pick<
   SamplesOptions,
   | 'partitions'
   | 'partitionRule'
+  | 'preview'
+  | 'profiles'
   | 'whole'
   | 'spillPolicy'
   | 'sharesOnes'

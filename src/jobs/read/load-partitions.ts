@@ -1,8 +1,7 @@
 // The partitions by which hosts divide the rows when they first read them. partition-count.ts then checks this choice.
 import { sumBy } from '../../base/lists.ts';
-import { defaultPartitionCount, type DataSize, type World } from '../../base/world.ts';
+import { defaultPartitionCount, type World } from '../../base/world.ts';
 import type { LooseModel } from '../../models/core/model.ts';
-import { countDataPartitions } from '../../models/core/parallel/partition-count.ts';
 import { listValidationFiles } from './job-files.ts';
 import type { JobHooks, TrainJob } from '../job.ts';
 import { canReadAgain } from './read-again.ts';
@@ -31,13 +30,4 @@ export function countInitialPartitions({ job, model, world }: Load): number {
     ? sumBy(world.shares ?? [1])
     : model.countPartitions?.({ entries: 0, columns: 0 }, job.options);
   return job.partitions ?? defaultPartitionCount(world, min);
-}
-
-/** The loader's sizes are preliminary, so it may follow them only if a wrong choice can be read again. */
-export async function createPartitionRule(load: Load) {
-  const { job, model, world } = load;
-  const choose = (size: DataSize) =>
-    countDataPartitions({ model, options: job.options, world }, size);
-  const isOpen = world.size > 1 && (job.partitions ?? world.partitions) === undefined;
-  return isOpen && (await canReloadJob(load)) ? { choose } : undefined;
 }

@@ -1,5 +1,5 @@
-// Fixes the number of partitions of a job. It depends on the size of the data, which is known only after the first read.
-// Several hosts read the data again if they hold other rows than their partitions have. With one partition, rank 0 trains alone.
+// Fixes the number of partitions of a job, which depends on the size of the data. With one, rank 0 trains alone.
+// first-read.ts anticipates this choice. Where it could not, hosts that hold the wrong rows read the data again.
 import { splitRange } from '../../base/ranges.ts';
 import { hostPartitionRange, type World } from '../../base/world.ts';
 import { collective } from '../../base/collective.ts';
@@ -12,7 +12,7 @@ import { canReloadJob, countInitialPartitions } from './load-partitions.ts';
 import type { TrainingData } from './training-data.ts';
 import { countDataPartitions, measureData } from '../../models/core/parallel/partition-count.ts';
 
-type Training = SizedTraining & { readonly job: TrainJob };
+export type Training = SizedTraining & { readonly job: TrainJob };
 
 /** Rank 0 trains alone only if that needs at most this fraction of its memory. The rest covers estimation errors. */
 const singleHostShare = 0.5;
@@ -33,11 +33,15 @@ function estimateSingleHostBytes({ job, model, host }: Training, loaded: Trainin
 }
 
 /** True if the whole training fits into rank 0's memory. False for simulated and recorded runs: they use all hosts. */
-async function fitsFirstHost(training: Training, loaded: TrainingData): Promise<boolean> {
+async function fitsFirstHost(
+  training: Training,
+  { loaded, estimateUnread }: Loaded,
+): Promise<boolean> {
   const { job, world, host } = training;
   if (host.workAlone === undefined) return false;
+  const unread = world.rank === 0 ? ((await estimateUnread?.()) ?? 0) : 0;
   const { budgetBytes } = computeMemoryBudget(host, job);
-  const fits = estimateSingleHostBytes(training, loaded) <= singleHostShare * budgetBytes;
+  const fits = estimateSingleHostBytes(training, loaded) + unread <= singleHostShare * budgetBytes;
   const agrees = job.record === undefined && (fits || world.rank > 0);
   return (await collective(world, 'room', (comm) => comm.allGather(agrees))).every(Boolean);
 }
@@ -47,10 +51,16 @@ function matchesCheckpoint({ states: [state] }: ResumeInfo, count: number): bool
   return state === undefined || (count === 1 ? state.kept.hosts : state.kept.partitions) === count;
 }
 
-type Loaded = { readonly loaded: TrainingData; readonly resumed: ResumeInfo | undefined };
+type Loaded = {
+  readonly loaded: TrainingData;
+  readonly resumed: ResumeInfo | undefined;
+  /** Bytes of the data sets that `loaded` does not have yet. */
+  readonly estimateUnread?: () => Promise<number>;
+};
 
 /** The model's number of partitions for several hosts, if it has one. */
-async function chooseForHosts(training: Training, { loaded, resumed }: Loaded) {
+export async function chooseForHosts(training: Training, state: Loaded) {
+  const { loaded, resumed } = state;
   const { job, model, world } = training;
   const askModel = (hosts: number) => {
     const count = model.choosePartitions?.(loaded.data as never, job.options, hosts);
@@ -59,7 +69,7 @@ async function chooseForHosts(training: Training, { loaded, resumed }: Loaded) {
     return isUsable ? count : undefined;
   };
   let count = askModel(world.size);
-  if (count === 1 && !(await fitsFirstHost(training, loaded))) {
+  if (count === 1 && !(await fitsFirstHost(training, state))) {
     // All hosts train after all. The partitions of one host give its bits.
     count = askModel(1);
     if (count === 1) return undefined;

@@ -74,7 +74,7 @@ function selectPairOptions(model: LooseModel, options: TrainJob['options']): Par
   };
 }
 
-type ReadRequest = Pick<ReadContext, 'partitionRule'> & {
+type ReadRequest = Pick<ReadContext, 'partitionRule' | 'preview' | 'profiles'> & {
   readonly job: TrainJob;
   readonly hooks: JobHooks;
   readonly world: World;
@@ -100,6 +100,8 @@ export async function readTrainingData(
     world,
     partitions: countInitialPartitions({ job, model, world, hooks }),
     partitionRule: request.partitionRule,
+    preview: request.preview,
+    profiles: request.profiles,
     input: keepNamedColumns(job.input, job),
     ...(isSplitByGroup && { group: apart.group, groupRole: 'split' as const }),
     ...tableOptions,

@@ -25,7 +25,6 @@ import {
   type Training,
 } from '../memory/estimate.ts';
 import type { LoadedTraining } from '../save/train-result.ts';
-import type { TrainingData } from '../read/training-data.ts';
 import { describeMove } from './event.ts';
 import { recordFileVersions } from './file-versions.ts';
 import { listShares, Monitor } from './monitor.ts';
@@ -118,10 +117,7 @@ export class Balancer {
   }
 
   /** Reads the data of an attempt. @throws ERR_ABORTED for a move; ERR_DATA if a file has changed under a paused run */
-  async load(
-    hooks: JobHooks,
-    read: (hooks: JobHooks) => Promise<TrainingData>,
-  ): Promise<TrainingData> {
+  async load<Data>(hooks: JobHooks, read: (hooks: JobHooks) => Promise<Data>): Promise<Data> {
     const { files, comparesLoads } = this.#context;
     if (this.#states.size === 0)
       return comparesLoads && !this.#world.shares ? this.#watchLoad(hooks, read) : read(hooks);
@@ -135,10 +131,7 @@ export class Balancer {
     return data;
   }
 
-  async #watchLoad(
-    hooks: JobHooks,
-    read: (hooks: JobHooks) => Promise<TrainingData>,
-  ): Promise<TrainingData> {
+  async #watchLoad<Data>(hooks: JobHooks, read: (hooks: JobHooks) => Promise<Data>): Promise<Data> {
     const world = this.#world;
     const partitions =
       this.#context.job.partitions ?? world.partitions ?? assumedPartitions * sumBy(world.threads);

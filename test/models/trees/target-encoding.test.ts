@@ -155,6 +155,8 @@ const boost = (label: string, options = '') =>
 const grow = (label: string, options = '') =>
   toLine('random-forest', label, `--trees 3 ${options}`);
 const cases = [
+  // Two workers fit two columns at once.
+  boost('amount', '--categorical query'),
   boost('kind', `--weights w --validation ${other}`),
   grow('amount,noise', '--weights w --interval 80'),
 ];
