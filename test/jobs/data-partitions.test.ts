@@ -127,6 +127,17 @@ test('partitions: a custom program ends early with idle workers, but rank 0 need
     assert.match(await run([1, 3]).then(String, String), /need at least 4 partitions/);
   }));
 
+test('simulated hosts report a schedule that fails before its first clock', () =>
+  withFolder(async (folder) => {
+    const program = join(folder, 'fails.mjs');
+    const schedule = "schedule() { throw new Error('no first clock'); }";
+    writeFileSync(
+      program,
+      `export const program = { name: 'fails', tables: () => [], start: () => null, push() {}, pull() {}, ${schedule} };`,
+    );
+    assert.match(await train(`${program} ${numbers}`, [1, 1]).catch(String), 'no first clock');
+  }));
+
 test('partitions: each has its own random stream, up to the maximum count', async () => {
   const draws = upTo(3 * limits.partitionsMax).map((i) => {
     const prng = createPushPrng(1, Math.floor(i / 3), i % 3);

@@ -145,8 +145,6 @@ async function runToEnd(
       observer?.observe(time.nowMs);
       return (events++ === 0 || performance.now() < endMs) && !isOver();
     });
-    const fault = hosts.find((host) => host.fault !== undefined)?.fault;
-    if (fault !== undefined) throw fromFault(fault);
     if (done === 0 && !isOver()) {
       const where = hosts.map((host, rank) => `rank ${rank}: ${host.describe()}`).join('\n');
       throw new SystemError('ERR_INTERNAL', `the simulated hosts are deadlocked\n${where}`);
@@ -154,6 +152,9 @@ async function runToEnd(
     await new Promise((resolve) => setImmediate(resolve));
     if (signal.aborted) throw new SystemError('ERR_ABORTED', 'the simulation was stopped');
   }
+  // A host may fail while it starts, before any event.
+  const fault = hosts.find((host) => host.fault !== undefined)?.fault;
+  if (fault !== undefined) throw fromFault(fault);
 }
 
 export type SimulatedRun = {
