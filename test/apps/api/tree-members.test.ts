@@ -233,7 +233,7 @@ longTest('tree: a bin with more than 2^24 rows of one class is counted exactly',
     values[2 * i + 1] = Number(i % 202 !== 0);
   }
   const stump = new P.DecisionTreeClassifier({ ...one, maxDepth: 1 });
-  const { tree } = await stump.fit({ values, rows, columns: 2 }, labels);
+  const { tree } = await stump.fit({ data: values, shape: [rows, 2] }, labels);
   assert.is(tree.feature[0], 0);
 });
 
