@@ -16,7 +16,7 @@ const { values } = parseArgs({
     jobs: { type: 'string', default: smoke ? 'kmeans' : Object.keys(growthJobs).join() },
     hosts: { type: 'string', default: smoke ? '4' : '4,16,64' },
     workers: { type: 'string', default: '1' },
-    rows: { type: 'string', default: '256' },
+    rows: { type: 'string' },
     heap: { type: 'string', default: '' },
     options: { type: 'string', default: '' },
     sources: { type: 'boolean' },
@@ -24,7 +24,11 @@ const { values } = parseArgs({
   },
 });
 const heapPhases = phases.filter((phase) => values.heap.split(',').includes(phase));
-const setup = { workers: +values.workers, rows: +values.rows, options: values.options };
+const setup = {
+  workers: +values.workers,
+  rows: Number(values.rows) || undefined,
+  options: values.options,
+};
 
 const trafficHeader = ['messages', 'kB', 'its rank', 'over the median'];
 const formatTraffic = (messages: readonly number[], bytes: readonly number[]) => [

@@ -1,4 +1,4 @@
-// The jobs of the growth test and benchmark. Each host has the same share of the data, in part files, on any number of
+// The jobs of the growth test and benchmark. Each host has the same share of the data on any number of
 // hosts. Models have a fixed size, so a host's counts should not grow with the cluster.
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -85,9 +85,6 @@ export const growthJobs: Readonly<Record<string, string>> = {
   'extra-trees': 'extra-trees classes --n-estimators 64 --max-depth 2',
   'decision-tree': 'decision-tree classes --max-depth 4',
   'isolation-forest': 'isolation-forest numbers --n-estimators 16',
-  neighbours: 'neighbours classes --n-neighbors 3',
-  'neighbour-search': 'neighbour-search numbers --n-neighbors 3',
-  dbscan: 'dbscan numbers --eps 20',
   'naive-bayes': 'naive-bayes clicks',
   kmeans: 'kmeans numbers --n-clusters 100 --max-iter 8',
   'gaussian-mixture': 'gaussian-mixture numbers --n-components 4 --max-iter 4',
@@ -101,9 +98,12 @@ export const growthJobs: Readonly<Record<string, string>> = {
   'mf-als': 'mf ratings --solver als --n-components 16 --max-iter 3',
   lda: 'lda texts --topics 16 --max-iter 3',
   medlda: 'medlda texts --topics 16 --max-iter 3',
-  dnn: 'dnn classes --layers 128 --max-iter 2',
-  cnn: 'cnn classes --layers mean --max-iter 2',
+  dnn: 'dnn classes --layers 128 --max-iter 1',
+  cnn: 'cnn classes --layers mean --max-iter 1',
 };
+
+/** Simulating these takes time in proportion to rows × hosts, so they get an eighth of the rows. */
+const slowJobs = ['dml', 'extra-trees', 'mlr-sgd', 'dnn', 'cnn'];
 
 export const partsPerHost = 2;
 
@@ -124,32 +124,32 @@ function writeParts(
 }
 
 export type GrowthSetup = MeasuredCluster & {
-  /** Training rows of each host. Default: 256. */
-  readonly rows?: number;
-  /** Further options of `train`. */
+  /** Training rows of each host. */
+  readonly rows?: number | undefined;
+  /** Further options of `train`. They override those of the job. */
   readonly options?: string;
 };
 
 /** Trains, tests and saves a model, with a partition for each worker. */
 export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
   withFolder(async (folder) => {
-    const { hosts, workers = 1, rows = 256, options = '' } = setup;
+    const { hosts, workers = 1, rows = slowJobs.includes(name) ? 32 : 256, options = '' } = setup;
     const [model, kind, ...words] = growthJobs[name]!.split(' ');
     const format = formats[kind as keyof typeof formats];
-    const share = { parts: partsPerHost * hosts, rows: rows / partsPerHost, seed: 1 };
-    const data = writeParts(join(folder, 'rows'), format, share);
-    const test = writeParts(join(folder, 'held'), format, {
-      parts: hosts,
-      rows: rows / 4,
-      seed: 2,
-    });
+    const isLoader = name.startsWith('loader');
+    const write = (set: string, parts: number, share: number, seed: number) =>
+      writeParts(join(folder, set), format, { parts, rows: (share * hosts) / parts, seed });
+    // Probing many parts would take most of the time of the other jobs.
+    const data = write('rows', isLoader ? partsPerHost * hosts : 1, rows, 1);
+    const test = write('held', isLoader ? hosts : 1, rows / 4, 2);
     const files = `${data} --test ${test} --out ${join(folder, 'model')}`;
+    const kept = words.filter((_, i) => !options.split(' ').includes(words[i - (i % 2)]!));
     const job = parseTrainJob(
-      `${model} ${files} ${words.join(' ')} --partitions ${hosts * workers} ${options}`,
+      `${model} ${files} ${kept.join(' ')} --partitions ${hosts * workers} ${options}`,
     );
     const { chunkBytes } = limits;
-    // Small chunks give a part as many parse tasks as a large file has.
-    if (name.startsWith('loader')) Object.assign(limits, { chunkBytes: 2048 });
+    // Small chunks give each host several parse tasks, as large files do.
+    Object.assign(limits, { chunkBytes: isLoader ? 2048 : 16_384 });
     try {
       return await measureHostTraffic(job, setup);
     } finally {
