@@ -2,11 +2,13 @@
 // draw. Pages are plain and uncompressed, so that a typed array is written as it is.
 import { appendFileSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import type { ColumnChunk, RowGroup } from 'hyparquet';
 import { ByteWriter } from 'hyparquet-writer/src/bytewriter.js';
 import { writePageHeader } from 'hyparquet-writer/src/datapage.js';
 import { writeMetadata } from 'hyparquet-writer/src/metadata.js';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
+
+type RowGroup = Parameters<typeof writeMetadata>[1]['row_groups'][number];
+type ColumnChunk = RowGroup['columns'][number];
 
 const fields = ['a', 'b', 'c', 'd', 'label'].map(
   (name) =>

@@ -27,6 +27,7 @@ const bounds = {
   messagesPerClock: { read: (counts) => counts.messagesPerClock, limit: times(2.2) },
   // On four hosts, the sums of sparse rows are still sparse.
   trainBytes: { read: busiest('bytes', 'train'), limit: times(2.2), minHosts: 16 },
+  // Each level of an all-to-all has room for a short message of every host, and rank 0 a delta log for every worker.
   trainMemory: { read: memory('train'), limit: times(1.2, 40 * kB) },
   evaluateMessages: { read: busiest('messages', 'evaluate'), limit: times(3) },
   evaluateBytes: { read: busiest('bytes', 'evaluate'), limit: times(1.4, 8 * kB) },
