@@ -4,7 +4,8 @@ const hooks = require('node:perf_hooks');
 const threads = require('node:worker_threads');
 
 // Workers may have no environment.
-const factor = threads.getEnvironmentData('slowdown') ?? Number(process.env.PERPETUUM_BENCH_SLOWDOWN);
+const factor =
+  threads.getEnvironmentData('slowdown') ?? Number(process.env.PERPETUUM_BENCH_SLOWDOWN);
 threads.setEnvironmentData('slowdown', factor);
 
 const now = performance.now.bind(performance);
@@ -19,7 +20,9 @@ for (const [name, start] of Object.entries({ setTimeout, setInterval }))
 
 threads.Worker = new Proxy(threads.Worker, {
   construct(Worker, [entry, options = {}]) {
-    const preload = options.execArgv && { execArgv: [...options.execArgv, '--require', __filename] };
+    const preload = options.execArgv && {
+      execArgv: [...options.execArgv, '--require', __filename],
+    };
     return new Worker(entry, { ...options, ...preload });
   },
 });
