@@ -180,7 +180,7 @@ test('mf --audit checks every pair of blocks in a stratum and finds no conflict'
   assert.is(done.metrics['auditedPairs'], (2 * 6 * (6 * 5)) / 2);
 });
 
-test('schedule: a remote push without deltas sends only its report, and repeats no earlier deltas', () =>
+test('schedule: a remote push sends one packet, with or without short deltas, and repeats no earlier deltas', () =>
   withCluster([1, 1], async (hosts) => {
     const rare = await importProgram('rare-deltas-program');
     const countPackets = async () => (await hosts[1].linkStatistics())[0].packetsSent;
@@ -189,7 +189,7 @@ test('schedule: a remote push without deltas sends only its report, and repeats 
     const wanted = request('rare-deltas-program', { clocks: 70 });
     await Promise.all(hosts.map((host) => host.run(rare, wanted, hooks)));
     assert.equal(findLastProgress(events), { count: 2 * 10 });
-    assert.is((await countPackets()) - before, 70 + 10);
+    assert.is((await countPackets()) - before, 70);
   }));
 
 test.run();
