@@ -45,13 +45,13 @@ export function isEmpty<Cell>(cell: Cell): bool {
 }
 
 @inline
-export function gradientOf<Cell>(cell: Cell): f64 {
+export function cellGradient<Cell>(cell: Cell): f64 {
   if (isVector<Cell>()) return <f64>i64x2.extract_lane(<v128>cell, 1);
   else return <f64><i32>(<i64>cell >> 32);
 }
 
 @inline
-export function hessianOf<Cell>(cell: Cell): i64 {
+export function cellHessian<Cell>(cell: Cell): i64 {
   if (isVector<Cell>()) return i64x2.extract_lane(<v128>cell, 0);
   else return <i64><u32>cell;
 }

@@ -2,7 +2,7 @@
 // G_L² / (H_L + λ) + G_R² / (H_R + λ) − G² / (H + λ), and a leaf has the value −G / (H + λ).
 // An L1 penalty α moves each G towards 0 by α. That only lowers a leaf's gain, so the prefilters ignore it.
 import { MISSING } from './bins';
-import { WIDE_CELL, addCells, emptyCell, gradientOf, hessianOf, isEmpty, subtractCells } from './cells';
+import { WIDE_CELL, addCells, emptyCell, cellGradient, cellHessian, isEmpty, subtractCells } from './cells';
 
 /** What `boost_find` reads and writes. */
 @binding
@@ -65,7 +65,7 @@ function leafGain(G: f64, H: f64, bounds: i32, job: FindJob): f64 {
 
 @inline
 function hasEnoughRows<Cell>(job: FindJob, cell: Cell): bool {
-  return <f64>hessianOf<Cell>(cell) >= job.sureHessian || (<i32>hessianOf<Cell>(cell) & job.rowMask) >= job.minRows;
+  return <f64>cellHessian<Cell>(cell) >= job.sureHessian || (<i32>cellHessian<Cell>(cell) & job.rowMask) >= job.minRows;
 }
 
 /**
@@ -76,9 +76,9 @@ function hasEnoughRows<Cell>(job: FindJob, cell: Cell): bool {
 @inline
 function offerSplit<Cell>(job: FindJob, left: Cell, total: Cell, extraLambda: f64, noiseGain: f64, sign: i32, bounds: i32): bool {
   const g = job.gradientUnit, h = job.hessianUnit, lambda = job.lambda + extraLambda, minHessian = job.minHessian;
-  const right = subtractCells<Cell>(total, left), HL = h * <f64>hessianOf<Cell>(left), HR = h * <f64>hessianOf<Cell>(right);
+  const right = subtractCells<Cell>(total, left), HL = h * <f64>cellHessian<Cell>(left), HR = h * <f64>cellHessian<Cell>(right);
   if (HL < minHessian || HR < minHessian) return false;
-  const GL = g * gradientOf<Cell>(left), GR = g * gradientOf<Cell>(right);
+  const GL = g * cellGradient<Cell>(left), GR = g * cellGradient<Cell>(right);
   const gain = leafGain(GL, HL + lambda, bounds, job) + leafGain(GR, HR + lambda, bounds, job) - noiseGain;
   if (!(gain > job.gain) || !hasEnoughRows<Cell>(job, left) || !hasEnoughRows<Cell>(job, right)) return false;
   if (sign != 0 && <f64>sign * (boundedValue(GR, HR + lambda, job) - boundedValue(GL, HL + lambda, job)) < 0) return false;
@@ -233,7 +233,7 @@ function findCategoricalSplit<Cell>(
     if (code == bins) code = MISSING;
     const cell = code == MISSING ? missing : load<Cell>(cells + <usize>code * sizeof<Cell>());
     if (isEmpty<Cell>(cell)) continue;
-    const G = g * gradientOf<Cell>(cell), H = h * <f64>hessianOf<Cell>(cell), bits = reinterpret<i32>(<f32>(G / (H + smoothing)));
+    const G = g * cellGradient<Cell>(cell), H = h * <f64>cellHessian<Cell>(cell), bits = reinterpret<i32>(<f32>(G / (H + smoothing)));
     maxGain += G * G / H;
     store<u16>(work + (<usize>code << 1), (bits ^ (bits >> 31 | i32.MIN_VALUE)) >>> 16);
     store<u8>(order + n++, code);
@@ -246,7 +246,7 @@ function findCategoricalSplit<Cell>(
   }
   for (let i: usize = 0; i < n; i++) {
     const code = <i32>load<u8>(order + i), cell = code == MISSING ? missing : load<Cell>(cells + <usize>code * sizeof<Cell>());
-    const mean = g * gradientOf<Cell>(cell) / (h * <f64>hessianOf<Cell>(cell) + smoothing);
+    const mean = g * cellGradient<Cell>(cell) / (h * <f64>cellHessian<Cell>(cell) + smoothing);
     store<f64>(work + (<usize>code << 3), mean);
     let at = order + i;
     for (; at > order && load<f64>(work + (<usize>load<u8>(at - 1) << 3)) > mean; at--) store<u8>(at, load<u8>(at - 1));
@@ -290,7 +290,7 @@ function findSplit<Cell>(
   const base = cells - load<u32>(offsets), first = offsets + (<usize>load<i32>(columns) << 2);
   let total = emptyCell<Cell>();
   for (let cell = base + load<u32>(first), end = base + load<u32>(first, 4); cell < end; cell += sizeof<Cell>()) total = addCells<Cell>(total, load<Cell>(cell));
-  const G = find.gradientUnit * gradientOf<Cell>(total), H = find.hessianUnit * <f64>hessianOf<Cell>(total), lambda = find.lambda;
+  const G = find.gradientUnit * cellGradient<Cell>(total), H = find.hessianUnit * <f64>cellHessian<Cell>(total), lambda = find.lambda;
   const bounds = i32(signs != 0), parentGain = H + lambda > 0 ? leafGain(G, H + lambda, bounds, find) : 0;
   find.gain = parentGain + least;
   find.G = G;
@@ -300,7 +300,7 @@ function findSplit<Cell>(
     const column = load<i32>(columns + (<usize>i << 2)), kind = load<i32>(kinds + (<usize>column << 2));
     const offset = offsets + (<usize>column << 2), from = base + load<u32>(offset);
     // One side of every split lacks bin 0. In sparse data, the other bins of most columns are too light for a child.
-    if (find.hessianUnit * <f64>hessianOf<Cell>(subtractCells<Cell>(total, load<Cell>(from))) < find.minHessian) continue;
+    if (find.hessianUnit * <f64>cellHessian<Cell>(subtractCells<Cell>(total, load<Cell>(from))) < find.minHessian) continue;
     const missing = load<Cell>(base + load<u32>(offset, 4) - sizeof<Cell>());
     if (kind < 0) findCategoricalSplit<Cell>(find, column, -kind, from, missing, total, smoothing, bounds, work);
     else findNumericSplit<Cell>(find, column, kind, from, missing, total, signs ? load<i32>(signs + (<usize>column << 2)) : 0, bounds);
