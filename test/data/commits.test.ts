@@ -1,54 +1,12 @@
 // Which files of a folder are read: the same ones on disk, in a bucket, and through wildcards.
-import { mkdirSync, writeFileSync } from 'node:fs';
-import { basename, dirname, join } from 'node:path';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { expandParts, type PartSources } from '../../src/data/convert/part-files.ts';
-import { expandWildcard } from '../../src/data/convert/wildcards.ts';
-import { openRemoteFiles } from '../../src/data/remote/files.ts';
 import { withFolder } from '../helpers/command.ts';
-import {
-  createBucketVariables,
-  serveFiles,
-  withVariables,
-  type Fault,
-} from '../helpers/file-server.ts';
-import { formatMessage } from '../../src/base/message.ts';
+import type { Fault } from '../helpers/file-server.ts';
+import { fill, list, listInBucket, listOnDisk, type Files } from '../helpers/part-listings.ts';
 
-type Files = Readonly<Record<string, string>>;
-
-async function list(named: readonly string[], sources: PartSources = {}) {
-  let notes = '';
-  const parts = await expandParts(named, {
-    ...sources,
-    notify: ({ text }) => (notes += formatMessage(text)),
-  });
-  return { names: parts.map(({ path }) => basename(path)), notes };
-}
-
-const listOnDisk = (files: Files, pattern: string) =>
-  withFolder(async (folder) => {
-    for (const [name, text] of Object.entries(files)) {
-      mkdirSync(dirname(join(folder, name)), { recursive: true });
-      writeFileSync(join(folder, name), text);
-    }
-    return list(await expandWildcard(join(folder, pattern)));
-  });
-
-async function listInBucket(files: Files, pattern: string, fault?: Fault) {
-  const server = await serveFiles(
-    Object.fromEntries(Object.entries(files).map(([name, text]) => [`lake/t/${name}`, text])),
-  );
-  server.fault = fault;
-  return withVariables(createBucketVariables(server.url), async () => {
-    const named = [`s3://lake/t/${pattern}`];
-    const { files: remote, close } = await openRemoteFiles(named, new AbortController().signal);
-    return list(named, { remote }).finally(close);
-  }).finally(server.close);
-}
-
-const fill = (...names: string[]): Files =>
-  Object.fromEntries(names.map((name) => [name, 'a,y\n1,u\n']));
 const commit = (added: string[], removed: string[] = []) => JSON.stringify({ added, removed });
 const batch = (name: string) => `v1\n{"path":"hdfs://elsewhere/${name}","action":"add"}`;
 const [a, b, c] = ['part-0-tid-1-a.csv', 'part-0-tid-2-a.csv', 'part-1-tid-2-a.csv'] as const;

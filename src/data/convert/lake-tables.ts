@@ -2,6 +2,7 @@
 // logs say which rows are live. We do not read those logs.
 import { readdir, realpath } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { isFolder } from './paths.ts';
 
 /** `log`: a folder in the table's root. `entry`: the name of some file in it, if the folder's name is too common. */
 const lakeFormats = [
@@ -54,5 +55,8 @@ export async function describeLocalLakeTable(
     let root = await realpath(folder).catch(() => undefined);
     for (; root !== undefined && !roots.has(root); root = dirname(root)) roots.add(root);
   }
-  return describeLakeTable(roots, (root, log) => readdir(join(root, log)).catch(() => undefined));
+  // A log that cannot be read still marks its table.
+  return describeLakeTable(roots, async (root, log) =>
+    (await isFolder(join(root, log))) ? readdir(join(root, log)).catch(() => []) : undefined,
+  );
 }

@@ -7,7 +7,8 @@ import type { FileList, FileLists, PartFile, RemoteFiles } from '../../base/file
 import { readFirstBytes } from '../../base/files/bytes.ts';
 import { isCompressed } from '../../base/packed-formats.ts';
 import type { LoadNote } from '../tasks.ts';
-import { selectCommitted, type Store } from './commits.ts';
+import type { Store } from './commit-logs.ts';
+import { selectCommitted } from './commits.ts';
 import { describeLocalLakeTable } from './lake-tables.ts';
 import { isLeftover } from './leftovers.ts';
 import {
@@ -48,8 +49,11 @@ async function rejectLakeTable(path: string, folders: readonly string[]): Promis
 }
 
 const disk: Store = {
-  list: (folder) => readdir(folder).catch(() => []),
-  read: (path) => readFile(path, 'utf8').catch(() => ''),
+  list: (folder) =>
+    readdir(folder).catch(({ code, message }: NodeJS.ErrnoException) =>
+      code === 'ENOENT' || code === 'ENOTDIR' ? [] : { refusal: message },
+    ),
+  read: (path) => readFile(path, 'utf8').catch(({ message }: Error) => ({ refusal: message })),
 };
 
 /**

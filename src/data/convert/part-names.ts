@@ -22,14 +22,21 @@ const SERIAL = /[\da-f-]*\d[\da-f-]*/gi;
 /** A path that ends in a date: 2026, 2026-01-05, 20260105T13, 2026/01/05/13. */
 const DATE_FOLDER = /(^|[/\\])(19|20)\d\d([-_.:T ]?\d\d|[-_/\\]\d\d?){0,5}Z?$/;
 const MARKER =
-  /^(_(SUCCESS|temporary|(common_|spark_)?metadata|delta_log|(started|committed)[-_][\w-]+)|.*\.crc|.*\$folder\$)$/;
+  /^(_(SUCCESS|(common_|spark_)?metadata|delta_log|(started|committed)[-_][\w-]+)|.*\.crc|.*\$folder\$)$/;
+/** Of Hadoop, its S3A magic committer, Spark, Hive, EMR and Beam. */
+const STAGING =
+  /(^|[/\\])(_temporary|(__magic_job|\.(spark|hive)-staging|\.emrfs_staging|\.temp-beam)[^/\\]*|__magic)($|[/\\])/;
+
+/** True for the staging folder of a job, and for all paths in it. */
+export const isStaged = (path: string): boolean => STAGING.test(path);
 
 /** True for a part of the output of predict or recommend. */
 export const isOwnPart = (name: string): boolean =>
   /^part-\d+-\d+-perpetuum-[\da-f]{12}\./.test(name);
 
 /** True for the bookkeeping files that writers put next to their parts. */
-export const isMarkerFile = (path: string): boolean => MARKER.test(basename(path));
+export const isMarkerFile = (path: string): boolean =>
+  MARKER.test(basename(path)) || isStaged(basename(path));
 
 /** False for markers, logs, unfinished output and documentation. */
 export const isDataFile = ({ name }: Named): boolean =>
@@ -93,8 +100,8 @@ export function isTableFolder(
   { all, files }: Readonly<Record<'all' | 'files', readonly Named[]>>,
   { mayBeDocuments, areBareTables }: Evidence,
 ): boolean {
-  const isMarked = all.some(({ name }) =>
-    /(^|\/)_(SUCCESS$|committed_|temporary\/|spark_metadata\/)/.test(name),
+  const isMarked = all.some(
+    ({ name }) => /(^|\/)_(SUCCESS$|committed_|spark_metadata\/)/.test(name) || isStaged(name),
   );
   const root = folder.replace(/[/\\]+$/, '');
   const folders = files.flatMap(({ name }) =>

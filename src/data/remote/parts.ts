@@ -5,7 +5,8 @@ import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
 import type { PartFile } from '../../base/files/address.ts';
 import { formatTruncatedList } from '../../base/lists.ts';
-import { selectCommitted, type Store } from '../convert/commits.ts';
+import type { Refusal, Store } from '../convert/commit-logs.ts';
+import { selectCommitted } from '../convert/commits.ts';
 import { describeLakeTable } from '../convert/lake-tables.ts';
 import { isDataFile, isTableFolder, sortParts } from '../convert/part-names.ts';
 import type { Connection } from './connection.ts';
@@ -61,28 +62,37 @@ function indexFolders(objects: readonly ListedObject[]) {
   return folders;
 }
 
+/** Handles a rejection as `ignoreRefusal` does, but keeps what the server said. */
+const toRefusal = (thrown: Error): Refusal =>
+  ignoreRefusal(thrown) ?? {
+    refusal: (thrown.cause instanceof Error ? thrown.cause : thrown).message,
+  };
+
 function createStore(connection: Connection, known: Listing): Store {
   const folders = indexFolders(known.objects);
-  const listKeys = async (prefix: string) =>
-    (await listObjects(connection, prefix).catch(ignoreRefusal)) ?? [];
+  const listNames = async (folder: string, start = '') => [
+    ...(indexFolders(await listObjects(connection, folder + start)).get(folder) ?? []),
+  ];
+  const list = async (folder: string) => {
+    const names = [...(folders.get(folder) ?? [])];
+    if (folder.startsWith(known.prefix)) return names;
+    if (names.length === 0) return listNames(folder);
+    // A folder outside the listing may be huge, so only its markers are listed, unless it has commits to check.
+    const markers = await listNames(folder, '_');
+    if (markers.some((name) => name.startsWith('_committed_'))) return listNames(folder);
+    const hidden = await listNames(folder, '.').catch(ignoreRefusal);
+    return [...names, ...markers, ...(hidden ?? [])];
+  };
   return {
-    async list(folder) {
-      const { key } = splitAddress(`${folder}/`);
-      const names = [...(folders.get(key) ?? [])];
-      if (key.startsWith(known.prefix)) return names;
-      // A folder outside the listing may be huge, so only its markers are listed, unless it has commits to check.
-      const markers = names.length === 0 ? undefined : await listKeys(`${key}_`);
-      const hasCommits = markers?.some((marker) => marker.key.startsWith(`${key}_committed_`));
-      const more = markers === undefined || hasCommits ? await listKeys(key) : markers;
-      return [...names, ...(indexFolders(more).get(key) ?? [])];
-    },
-    async read(path) {
-      const reading = connection.openSibling(path).send(
-        () => ({ method: 'GET' }),
-        ({ body }) => readText(body),
-      );
-      return (await reading.catch(ignoreRefusal)) ?? '';
-    },
+    list: (folder) => list(splitAddress(`${folder}/`).key).catch(toRefusal),
+    read: (path) =>
+      connection
+        .openSibling(path)
+        .send(
+          () => ({ method: 'GET' }),
+          ({ body }) => readText(body),
+        )
+        .catch(toRefusal),
   };
 }
 
