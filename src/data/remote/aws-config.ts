@@ -14,13 +14,6 @@ export type AwsKeys = {
   readonly sessionToken?: string;
 };
 
-export function extractKeys(section: Section): AwsKeys | undefined {
-  const { aws_access_key_id: accessKeyId, aws_secret_access_key: secretAccessKey } = section;
-  if (!accessKeyId || !secretAccessKey) return undefined;
-  const { aws_session_token: sessionToken } = section;
-  return { accessKeyId, secretAccessKey, ...(sessionToken && { sessionToken }) };
-}
-
 /** `[ profile  "a b" ]` is named `profile a b`. */
 const normalizeName = (header: string) => header.trim().replace(/^(\S+)\s+(["']?)(.*)\2$/, '$1 $3');
 

@@ -1,19 +1,30 @@
 // Finds S3 credentials: in environment variables, then in the profile in ~/.aws, then by a web identity token. No
-// metadata service is queried; container and instance roles need `aws configure export-credentials`.
+// metadata service is queried; the other sources in aws-settings.ts need `aws configure export-credentials`.
 import { existsSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { attempt } from '../../base/attempt.ts';
 import { SystemError } from '../../base/errors.ts';
-import { extractKeys, parseAwsConfig, type AwsKeys, type Section } from './aws-config.ts';
-import { defaultRegion, resolveEndpoint, type Endpoint, type Environment } from './endpoint.ts';
-import { findProfileRole, findWebIdentity, type Role } from './roles.ts';
+import { defaultRegion, type Endpoint } from './amazon-hosts.ts';
+import { parseAwsConfig, type AwsKeys, type Section } from './aws-config.ts';
+import {
+  listHalfSettings,
+  listUnsupportedSources,
+  listUnsupportedValues,
+  listUnusedIdentities,
+  readKeys,
+  readSetting,
+  type Environment,
+} from './aws-settings.ts';
+import { resolveEndpoint } from './endpoint.ts';
+import { findProfileRole, findWebIdentity, type Role, type RoleSettings } from './roles.ts';
 
 export type AwsAccount = Endpoint & {
   /** Without keys or a role, requests are not signed, as public buckets allow. */
   readonly keys: AwsKeys | undefined;
   readonly role?: Role | undefined;
-  readonly warning?: string;
+  /** Names the settings that are not honoured. */
+  readonly warning?: string | undefined;
   readonly region: string | undefined;
   /** PEM certificates to trust instead of Node's. */
   readonly ca?: string | undefined;
@@ -23,11 +34,10 @@ export type AwsAccount = Endpoint & {
 
 /** Paths of the AWS config and credentials files. The defaults are omitted if the home folder is unknown. */
 function listProfileFiles(env: Environment): readonly string[] {
-  const { AWS_CONFIG_FILE, AWS_SHARED_CREDENTIALS_FILE, HOME, USERPROFILE } = env;
-  const home = HOME || USERPROFILE;
+  const home = env['HOME'] || env['USERPROFILE'];
   const files = [
-    AWS_CONFIG_FILE || '~/.aws/config',
-    AWS_SHARED_CREDENTIALS_FILE || '~/.aws/credentials',
+    readSetting('configFile', { env }) ?? '~/.aws/config',
+    readSetting('credentialsFile', { env }) ?? '~/.aws/credentials',
   ];
   return files.flatMap((path) => {
     if (!/^~[\\/]/.test(path)) return [path];
@@ -46,13 +56,41 @@ function readCaBundle(path: string | undefined, read: ReadFile): string | undefi
   throw new SystemError('ERR_CONFIG', `${rule}\ncheck the path, or unset it`);
 }
 
+type Identity = Pick<AwsAccount, 'keys' | 'role'> & { readonly notes: readonly string[] };
+
+/** The first identity that the settings give. `notes` name those that an AWS tool might have preferred. */
+function chooseIdentity(name: string, settings: RoleSettings): Identity {
+  const { env, profile, envKeys } = settings;
+  // As in the AWS command line, keys in the environment come first: they may be the exported ones of this role.
+  if (envKeys && readSetting('credentialSource', { profile }) !== 'Environment') {
+    const arn = readSetting('role', { profile });
+    const note = `role_arn ${arn} of the AWS profile is not assumed: AWS_ACCESS_KEY_ID takes precedence`;
+    return { keys: envKeys, notes: arn ? [note] : [] };
+  }
+  const role = findProfileRole(name, settings);
+  if (role) return { keys: undefined, role, notes: [] };
+  const keys = envKeys ?? readKeys({ profile });
+  const web = findWebIdentity(settings);
+  if (!keys && typeof web === 'object')
+    return { keys, role: web, notes: listUnsupportedSources({ profile }) };
+  const notes = [
+    ...listUnusedIdentities({ profile }),
+    // Containers and instances come last in every SDK.
+    ...(keys ? listHalfSettings({ env }) : listUnusedIdentities({ env })),
+    ...(web && keys
+      ? ['AWS_ROLE_ARN is not assumed: the keys of the AWS profile take precedence']
+      : []),
+    ...(typeof web === 'string' && !keys ? [web] : []),
+  ];
+  return { keys, notes };
+}
+
 /**
  * `read` returns the text of a file, or '' if it does not exist.
  * @throws ERR_CONFIG for an unknown profile, or a setting that is not understood
  */
 export function resolveAwsAccount(env: Environment, read: ReadFile): AwsAccount {
-  const { AWS_REGION, AWS_DEFAULT_REGION, AWS_ENDPOINT_URL_S3, AWS_ENDPOINT_URL } = env;
-  const named = env['AWS_PROFILE'] || env['AWS_DEFAULT_PROFILE'];
+  const named = readSetting('profile', { env });
   const files = listProfileFiles(env);
   const parsed = files.map((path) => parseAwsConfig(read(path)));
   const merge = (...names: readonly string[]): Section | undefined => {
@@ -60,45 +98,37 @@ export function resolveAwsAccount(env: Environment, read: ReadFile): AwsAccount 
     return found.length === 0 ? undefined : (Object.assign({}, ...found) as Section);
   };
   const findProfile = (name: string) => merge(name, `profile ${name}`);
-  const found = findProfile(named || 'default');
-  const envKeys = extractKeys({
-    aws_access_key_id: env['AWS_ACCESS_KEY_ID'] ?? '',
-    aws_secret_access_key: env['AWS_SECRET_ACCESS_KEY'] ?? '',
-    aws_session_token: env['AWS_SESSION_TOKEN'] ?? '',
-  });
+  const profile = findProfile(named ?? 'default');
+  const envKeys = readKeys({ env });
   // A misspelt profile may be the one that names the endpoint.
-  const needsProfile = envKeys === undefined || !(AWS_ENDPOINT_URL_S3 || AWS_ENDPOINT_URL);
-  if (needsProfile && named && found === undefined) {
+  const needsProfile = envKeys === undefined || !readSetting('s3Endpoint', { env });
+  if (needsProfile && named && profile === undefined) {
     const rule = `AWS_PROFILE must name a profile in ${files.join(' or ')}, got "${named}"`;
     throw new SystemError('ERR_CONFIG', `${rule}\naws configure list-profiles names them`);
   }
-  const profile = found ?? {};
   const profileFlag = named ? ` --profile ${named}` : '';
   const exportCommand = `eval "$(aws configure export-credentials${profileFlag} --format env)"`;
-  const region = AWS_REGION || AWS_DEFAULT_REGION || profile['region'];
-  const sections = { env, profile, services: merge(`services ${profile['services']}`) };
-  const endpoint = resolveEndpoint(sections);
-  const isAmazon = endpoint.endpoint === undefined;
-  const settings = {
-    ...sections,
-    isAmazon,
+  const sources = {
+    env,
+    profile,
+    services: merge(`services ${readSetting('services', { profile })}`),
+  };
+  const region = readSetting('region', sources)?.replace(/^aws-global$/, defaultRegion);
+  const { notes: unused, ...endpoint } = resolveEndpoint(sources);
+  const { notes, ...identity } = chooseIdentity(named ?? 'default', {
+    ...sources,
+    isAmazon: endpoint.endpoint === undefined,
     region: region ?? defaultRegion,
     envKeys,
     exportCommand,
     findProfile,
-  };
-  // As in the AWS command line, keys in the environment come first: they may be the exported ones of this role.
-  const isOverridden = envKeys !== undefined && profile['credential_source'] !== 'Environment';
-  const role = isOverridden ? undefined : findProfileRole(named || 'default', settings);
-  const keys = role ? undefined : (envKeys ?? extractKeys(profile));
-  const warning = `role_arn ${profile['role_arn']} of the AWS profile is not assumed: AWS_ACCESS_KEY_ID takes precedence`;
+  });
   return {
-    keys,
-    region,
+    ...identity,
     ...endpoint,
-    role: keys ? undefined : (role ?? findWebIdentity(settings)),
-    ...(isOverridden && profile['role_arn'] && { warning }),
-    ca: readCaBundle(env['AWS_CA_BUNDLE'] || profile['ca_bundle'], read),
+    region,
+    warning: [...notes, ...unused, ...listUnsupportedValues(sources)].join('\n') || undefined,
+    ca: readCaBundle(readSetting('caBundle', sources), read),
     exportCommand,
   };
 }

@@ -6,28 +6,15 @@
 // signatures meant for a private server are never sent there.
 import { SystemError } from '../../base/errors.ts';
 import { redactAddress } from '../../base/files/address.ts';
+import type { Endpoint, HostVariant } from './amazon-hosts.ts';
 import type { Section } from './aws-config.ts';
-
-export type Environment = Readonly<Record<string, string | undefined>>;
-
-export type EndpointSettings = {
-  readonly env: Environment;
-  readonly profile: Section;
-  /** The [services] section that the profile names; undefined if there is no such section. */
-  readonly services: Section | undefined;
-};
-
-export type Endpoint = {
-  /** Custom endpoint, for MinIO, R2, Ceph and others. */
-  readonly endpoint: string | undefined;
-  /** The start of Amazon's host name: `s3`, or that of its FIPS or dual-stack endpoints. */
-  readonly service?: string;
-};
-
-export const defaultRegion = 'us-east-1';
-
-export const formatAmazonHost = (service: string, region: string): string =>
-  `${service}.${region}.amazonaws.com${region.startsWith('cn-') ? '.cn' : ''}`;
+import {
+  findSetting,
+  hasValue,
+  readSetting,
+  type Found,
+  type SettingSources,
+} from './aws-settings.ts';
 
 /** Variables of other S3 clients, and misspellings. */
 const foreignVariable = /^(AWS_S3|S3|AWS)_ENDPOINT(_?URL)?(_S3)?$/i;
@@ -40,14 +27,14 @@ function endpointError(problem: string): SystemError {
 }
 
 /** @throws ERR_CONFIG unless `value` is the URL of a server */
-export function checkUrl(setting: string, value: string): string {
+function checkUrl({ label, value }: Found): string {
   if (/^https?:\/\/[^\s/?#@][^\s?#@]*$/i.test(value) && URL.canParse(value)) return value;
-  const rule = `${setting} must be an http:// or https:// URL without a user or query`;
+  const rule = `${label} must be an http:// or https:// URL without a user or query`;
   throw endpointError(`${rule}, got "${redactAddress(value)}"`);
 }
 
 /** @throws ERR_CONFIG if a setting seems to name an endpoint; only called if none of the known ones does */
-function rejectForeignSettings({ env, profile, services = {} }: EndpointSettings): void {
+function rejectForeignSettings({ env = {}, profile = {}, services = {} }: SettingSources): void {
   const findKey = (section: Section) => Object.keys(section).find((key) => foreignKey.test(key));
   const variable = Object.keys(env).find((name) => env[name] && foreignVariable.test(name));
   const [inProfile, inServices] = [findKey(profile), findKey(services)];
@@ -59,29 +46,52 @@ function rejectForeignSettings({ env, profile, services = {} }: EndpointSettings
   if (setting) throw endpointError(`${setting} is not a valid S3 endpoint`);
 }
 
-function findCustomEndpoint(settings: EndpointSettings): string | undefined {
-  const { env, profile, services } = settings;
-  const variable = ['AWS_ENDPOINT_URL_S3', 'AWS_ENDPOINT_URL'].find((name) => env[name]);
-  if (variable !== undefined) return checkUrl(variable, env[variable]!);
-  const section = `[services ${profile['services']}]`;
-  if (profile['services'] !== undefined && services === undefined) {
-    throw endpointError(`the AWS profile names ${section}, which is not in the config file`);
+/** The custom endpoint of a service. @throws ERR_CONFIG if it is no URL */
+export function findCustomEndpoint(
+  key: 's3Endpoint' | 'stsEndpoint',
+  sources: SettingSources,
+): string | undefined {
+  if (hasValue('ignoreEndpoints', sources)) return undefined;
+  const section = readSetting('services', sources);
+  const variable = findSetting(key, { env: sources.env ?? {} });
+  if (variable === undefined && section !== undefined && sources.services === undefined) {
+    const problem = `the AWS profile names [services ${section}], which is not in the config file`;
+    throw endpointError(problem);
   }
-  const [specific, general] = [services?.['s3.endpoint_url'], profile['endpoint_url']];
-  if (specific !== undefined) return checkUrl(`endpoint_url in ${section}`, specific);
-  if (general !== undefined) return checkUrl('endpoint_url in the AWS profile', general);
-  rejectForeignSettings(settings);
-  return undefined;
+  const found = findSetting(key, sources);
+  if (found === undefined && key === 's3Endpoint') rejectForeignSettings(sources);
+  return found && checkUrl(found);
 }
 
-/** @throws ERR_CONFIG for an endpoint setting that is not understood */
-export function resolveEndpoint(settings: EndpointSettings): Endpoint {
-  const { env, profile } = settings;
-  const isOn = (key: string) =>
-    (env[`AWS_${key.toUpperCase()}`] || profile[key])?.toLowerCase() === 'true';
-  const fips = isOn('use_fips_endpoint') ? '-fips' : '';
-  return {
-    endpoint: isOn('ignore_configured_endpoint_urls') ? undefined : findCustomEndpoint(settings),
-    service: `s3${fips}${isOn('use_dualstack_endpoint') ? '.dualstack' : ''}`,
+/** The settings that choose among Amazon's endpoints. */
+const variantKeys = ['fips', 'dualStack', 's3DualStack', 'accelerate'] as const;
+
+/** `notes`: the settings that have no effect. @throws ERR_CONFIG for an endpoint setting that is not understood */
+export function resolveEndpoint(
+  sources: SettingSources,
+): Endpoint & { readonly notes: readonly string[] } {
+  const endpoint = findCustomEndpoint('s3Endpoint', sources);
+  const addressing = (['path', 'virtual'] as const).find((style) =>
+    hasValue('addressing', sources, style),
+  );
+  if (endpoint !== undefined) {
+    const notes = variantKeys
+      .filter((key) => hasValue(key, sources))
+      .map((key) => `${findSetting(key, sources)!.label} has no effect with a custom endpoint`);
+    return { endpoint, addressing, notes };
+  }
+  const variant: HostVariant = {
+    isFips: hasValue('fips', sources),
+    isDualStack: hasValue(
+      readSetting('s3DualStack', sources) ? 's3DualStack' : 'dualStack',
+      sources,
+    ),
+    isAccelerated: hasValue('accelerate', sources),
+    isLegacy: hasValue('s3Generation', sources, 'legacy'),
   };
+  if (variant.isFips && variant.isAccelerated) {
+    const rule = `use_accelerate_endpoint cannot be combined with ${findSetting('fips', sources)!.label}`;
+    throw new SystemError('ERR_CONFIG', `${rule}\nremove one of them`);
+  }
+  return { endpoint, variant, addressing, notes: [] };
 }

@@ -1,8 +1,17 @@
 // Finds the IAM role that the AWS settings name. A profile's role is assumed or is an error, since any other identity
 // may see other data. Pure.
 import { SystemError } from '../../base/errors.ts';
-import { extractKeys, type AwsKeys, type Section } from './aws-config.ts';
-import { checkUrl, formatAmazonHost, type EndpointSettings } from './endpoint.ts';
+import { locateTokenService } from './amazon-hosts.ts';
+import type { AwsKeys, Section } from './aws-config.ts';
+import {
+  hasValue,
+  listUnusedIdentities,
+  readKeys,
+  readSetting,
+  type SettingKey,
+  type SettingSources,
+} from './aws-settings.ts';
+import { findCustomEndpoint } from './endpoint.ts';
 
 /** A role, and what entitles this process to it at the token service `endpoint`: a token, keys, or another role. */
 export type Role = Readonly<Record<'endpoint' | 'role' | 'sessionName', string>> & {
@@ -13,7 +22,7 @@ export type Role = Readonly<Record<'endpoint' | 'role' | 'sessionName', string>>
   readonly seconds?: number | undefined;
 };
 
-type RoleSettings = EndpointSettings & {
+export type RoleSettings = Required<SettingSources> & {
   readonly isAmazon: boolean;
   readonly region: string;
   readonly envKeys: AwsKeys | undefined;
@@ -22,23 +31,30 @@ type RoleSettings = EndpointSettings & {
 };
 
 /** A token goes to Amazon only if the data does: a private store needs its token service named. */
-function findTokenService({ env, services, isAmazon, region }: RoleSettings): string | undefined {
-  const named = env['AWS_ENDPOINT_URL_STS'] || services?.['sts.endpoint_url'];
-  if (named) return checkUrl('AWS_ENDPOINT_URL_STS', named);
-  return isAmazon ? `https://${formatAmazonHost('sts', region)}` : undefined;
+function findTokenService(settings: RoleSettings) {
+  const { isAmazon, region } = settings;
+  const endpoint = findCustomEndpoint('stsEndpoint', settings);
+  if (endpoint !== undefined) return { endpoint, region };
+  if (!isAmazon) return undefined;
+  return locateTokenService(region, {
+    isFips: hasValue('fips', settings),
+    isDualStack: hasValue('dualStack', settings),
+    isLegacy: hasValue('stsGeneration', settings, 'legacy'),
+  });
 }
 
-/** The role of the environment variables. */
-export function findWebIdentity(settings: RoleSettings): Role | undefined {
-  const {
-    AWS_ROLE_ARN: role,
-    AWS_WEB_IDENTITY_TOKEN_FILE: tokenFile,
-    AWS_ROLE_SESSION_NAME,
-  } = settings.env;
+const defaultSessionName = 'perpetuum';
+
+/** The role of AWS_ROLE_ARN, or a note that says why it cannot be assumed. */
+export function findWebIdentity(settings: RoleSettings): Role | string | undefined {
+  const role = readSetting('role', { env: settings.env });
+  const tokenFile = readSetting('tokenFile', settings);
   if (!role || !tokenFile) return undefined;
-  const endpoint = findTokenService(settings);
-  const sessionName = AWS_ROLE_SESSION_NAME || 'perpetuum';
-  return endpoint === undefined ? undefined : { endpoint, role, tokenFile, sessionName };
+  const service = findTokenService(settings);
+  if (service === undefined)
+    return 'AWS_ROLE_ARN is not assumed: name the token service of this store in AWS_ENDPOINT_URL_STS';
+  const sessionName = readSetting('sessionName', settings) ?? defaultSessionName;
+  return { ...service, role, tokenFile, sessionName };
 }
 
 /** `dependents`: the profiles that have this one as their source. @throws ERR_CONFIG if the role cannot be assumed */
@@ -47,35 +63,40 @@ export function findProfileRole(
   settings: RoleSettings,
   dependents: readonly string[] = [],
 ): Role | undefined {
-  const { env, region, envKeys, exportCommand, findProfile } = settings;
-  const profile = findProfile(name) ?? {};
-  const { role_arn: role, source_profile: parent, credential_source: provider } = profile;
+  const { env, envKeys, exportCommand, findProfile } = settings;
+  const profile = findProfile(name);
+  const read = (key: SettingKey) => readSetting(key, { profile });
+  const [role, parent, provider] = [read('role'), read('sourceProfile'), read('credentialSource')];
   if (!role) return undefined;
   const refuse = (reason: string, remedy = `run ${exportCommand}`): never => {
     const rule = `role_arn ${role} of the AWS profile "${name}" cannot be assumed: ${reason}`;
     throw new SystemError('ERR_CONFIG', `${rule}\n${remedy}`);
   };
   if (dependents.includes(name)) refuse('source_profile forms a cycle', 'name a profile with keys');
-  if (profile['mfa_serial']) refuse('mfa_serial needs a prompt');
+  if (read('mfaSerial')) refuse('mfa_serial needs a prompt');
+  if (parent && provider) refuse('it has source_profile and credential_source', 'remove one');
+  const tokenFile =
+    !parent && !provider && (read('tokenFile') ?? readSetting('tokenFile', { env }));
   const common = {
     role,
-    endpoint:
-      findTokenService(settings) ??
-      refuse('the token service of this store is unknown', 'set it in AWS_ENDPOINT_URL_STS'),
-    sessionName: profile['role_session_name'] || 'perpetuum',
-    seconds: Number(profile['duration_seconds']) || undefined,
+    ...(findTokenService(settings) ??
+      refuse('the token service of this store is unknown', 'set it in AWS_ENDPOINT_URL_STS')),
+    sessionName:
+      readSetting('sessionName', { profile, ...(tokenFile && { env }) }) ?? defaultSessionName,
+    seconds: Number(read('duration')) || undefined,
   };
-  const tokenFile = profile['web_identity_token_file'] || env['AWS_WEB_IDENTITY_TOKEN_FILE'];
-  if (tokenFile && !parent && !provider) return { ...common, tokenFile };
+  if (tokenFile) return { ...common, tokenFile };
   const findSource = () => {
     if (provider === 'Environment') return envKeys ?? refuse('AWS_ACCESS_KEY_ID is not set');
     if (provider) return refuse(`credential_source ${provider} is not supported`);
     if (!parent) return refuse('it has no source', 'add source_profile or web_identity_token_file');
+    const source = { profile: findProfile(parent) };
+    const reasons = [`its source_profile "${parent}" has no keys`, ...listUnusedIdentities(source)];
     return (
-      extractKeys(findProfile(parent) ?? {}) ??
+      readKeys(source) ??
       findProfileRole(parent, settings, [...dependents, name]) ??
-      refuse(`its source_profile "${parent}" has no keys`)
+      refuse(reasons.join('; '))
     );
   };
-  return { ...common, region, source: findSource(), externalId: profile['external_id'] };
+  return { ...common, source: findSource(), externalId: read('externalId') };
 }

@@ -4,10 +4,10 @@ import { AwsV4Signer } from 'aws4fetch';
 import { SystemError } from '../../base/errors.ts';
 import { isS3, redactAddress } from '../../base/files/address.ts';
 import { limits } from '../../base/limits.ts';
+import { defaultRegion, formatBucketUrl } from './amazon-hosts.ts';
 import type { AwsKeys } from './aws-config.ts';
 import type { AwsAccount } from './credentials.ts';
 import type { Role } from './roles.ts';
-import { defaultRegion, formatAmazonHost } from './endpoint.ts';
 
 type Headers = Readonly<Record<string, string>>;
 type Refusal = { readonly status: number; readonly headers: IncomingHttpHeaders };
@@ -107,31 +107,22 @@ const encodeSegment = (name: string) =>
     (character) => `%${character.charCodeAt(0).toString(16).toUpperCase()}`,
   );
 
-/** URL of an S3 object. With a custom endpoint, the bucket is the first path segment. */
-export function objectUrl(
+export const objectUrl = (
   bucket: string,
   key: string,
-  {
-    region,
-    endpoint,
-    service = 's3',
-  }: Pick<AwsAccount, 'endpoint' | 'service'> & { readonly region: string },
-): URL {
-  const path = key.split('/').map(encodeSegment).join('/');
-  if (endpoint !== undefined) {
-    return new URL(`${endpoint.replace(/\/+$/, '')}/${bucket}/${path}`);
-  }
-  const host = formatAmazonHost(service, region);
-  // Amazon's certificate does not cover a bucket with a dot in its name.
-  if (bucket.includes('.')) return new URL(`https://${host}/${bucket}/${path}`);
-  return new URL(`https://${bucket}.${host}/${path}`);
-}
+  server: Parameters<typeof formatBucketUrl>[1],
+): URL =>
+  new URL(`${formatBucketUrl(bucket, server)}/${key.split('/').map(encodeSegment).join('/')}`);
 
-function formatRemedy({ keys, role, exportCommand }: AwsAccount): string {
+function suggestRemedy({ keys, role, exportCommand, endpoint, addressing }: AwsAccount): string {
   if (role !== undefined) return `check the permissions of the role ${role.role}`;
-  if (keys !== undefined) return 'check the permissions and the region of these credentials';
-  const rule = 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
-  return `${rule}, name a profile in AWS_PROFILE, or run ${exportCommand}`;
+  if (keys === undefined) {
+    const rule = 'no credentials were found: set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY';
+    return `${rule}, name a profile in AWS_PROFILE, or for an instance role and other sources run ${exportCommand}`;
+  }
+  const remedy = 'check the permissions and the region of these credentials';
+  if (endpoint === undefined || addressing !== undefined) return remedy;
+  return `${remedy}, and whether the store needs addressing_style = virtual in the AWS profile`;
 }
 
 /** An object in Amazon S3 or an S3-compatible store. */
@@ -180,7 +171,7 @@ function createS3Target(address: string, readAccount: () => AwsAccount): RemoteT
       region = bucketRegion;
       return true;
     },
-    remedy: formatRemedy(account),
+    remedy: [account.warning, suggestRemedy(account)].filter(Boolean).join('\n'),
   };
 }
 

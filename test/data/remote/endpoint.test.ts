@@ -8,7 +8,7 @@ import { promisify } from 'node:util';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { resolveAwsAccount } from '../../../src/data/remote/credentials.ts';
-import type { Environment } from '../../../src/data/remote/endpoint.ts';
+import type { Environment } from '../../../src/data/remote/aws-settings.ts';
 import { fetchText } from '../../../src/data/remote/folder.ts';
 import { objectUrl } from '../../../src/data/remote/target.ts';
 import { built, freePort, withFolder } from '../../helpers/command.ts';

@@ -3,7 +3,7 @@ import { test } from 'uvu';
 import * as assert from 'uvu/assert';
 import { redactAddress, redactSecrets } from '../../../src/base/files/address.ts';
 import { resolveAwsAccount } from '../../../src/data/remote/credentials.ts';
-import type { Environment } from '../../../src/data/remote/endpoint.ts';
+import type { Environment } from '../../../src/data/remote/aws-settings.ts';
 import { objectUrl, resolveTarget } from '../../../src/data/remote/target.ts';
 import { computeSignature } from '../../oracle/signature.ts';
 
