@@ -7,6 +7,7 @@
 //
 // Names are PREFIX-PID-…: the remains of a killed test are removed when the next one begins.
 import { spawnSync } from 'node:child_process';
+import { writeFileSync } from 'node:fs';
 
 const PREFIX = 'perpetuum-net';
 
@@ -109,6 +110,7 @@ const shape = (name: string, mbit: number) => [
 export type NetHost = {
   readonly name: string;
   readonly address: string;
+  readonly address6: string;
   /** Prefix of a command that runs there. */
   readonly within: readonly string[];
   /** Limits the rate in both directions of the link. */
@@ -119,7 +121,9 @@ export type NetHost = {
   deafTo(other: NetHost): void;
   /** Answers all TCP packets with a reset: connections break. */
   reset(): void;
-  /** Reverts `loss`, `deafTo` and `reset`. */
+  /** A firewall: drops new TCP connections from other hosts, except to these ports or ranges. */
+  openOnly(ports: readonly (number | string)[]): void;
+  /** Reverts `loss`, `deafTo`, `reset` and `openOnly`. */
   hearAll(): void;
   /** Pulls the plug, at the switch or at its own end. */
   cut(end?: 'switch' | 'own'): void;
@@ -141,6 +145,7 @@ function createNetHost(base: string, index: number): NetHost {
   return {
     name,
     address,
+    address6: `fd77::${index + 1}`,
     within: ['ip', 'netns', 'exec', name],
     rate: (mbit) => void must('tc', shape(name, mbit)),
     loss: (perMille) =>
@@ -148,6 +153,11 @@ function createNetHost(base: string, index: number): NetHost {
     deafTo: (other) => void rules([`add rule inet t input ip saddr ${other.address} drop`]),
     reset: () =>
       void rules(['add rule inet t input iif eth0 ip protocol tcp reject with tcp reset']),
+    openOnly: (ports) =>
+      void rules([
+        ...ports.map((port) => `add rule inet t input tcp dport ${port} accept`),
+        'add rule inet t input iif eth0 tcp flags & (syn | ack) == syn drop',
+      ]),
     hearAll: () => void rules(['flush chain inet t input']),
     cut: (end = 'switch') =>
       end === 'own' ? link(name, 'eth0', 'down') : link(switchName, `port${index}`, 'down'),
@@ -182,8 +192,10 @@ function createNet(size: number): Net {
         `link set port${i} master bridge up`,
       ]),
     ]);
-    for (const { name, address, within } of hosts) {
+    for (const { name, address, address6, within } of hosts) {
       batch(name, ['link set lo up', `address add ${address}/24 dev eth0`, 'link set eth0 up']);
+      // Fails on a system without IPv6, where only the tests that need it should.
+      runCommand('ip', ['-n', name, 'address', 'add', `${address6}/64`, 'dev', 'eth0', 'nodad']);
       const rules = [
         'add table inet t',
         'add chain inet t input { type filter hook input priority 0; }',
@@ -195,6 +207,20 @@ function createNet(size: number): Net {
     throw error;
   }
   return { hosts, end };
+}
+
+/** The host, with its own /etc/hosts: `localhost` and these lines, which are written to `path`. */
+export function withHostsFile(host: NetHost, path: string, lines: readonly string[]): NetHost {
+  writeFileSync(path, ['127.0.0.1 localhost', ...lines, ''].join('\n'));
+  const mount = [
+    'unshare',
+    '--mount',
+    'sh',
+    '-c',
+    'mount --bind "$0" /etc/hosts && exec "$@"',
+    path,
+  ];
+  return { ...host, within: [...host.within, ...mount] };
 }
 
 /** Runs `body` over a network that is gone afterwards. */

@@ -5,6 +5,7 @@
 //                                    ◀──  all there: the table of members, to everyone
 //
 // If a link breaks before all have joined, its rank is free again. A refused host does not affect the others.
+import { formatAddress, isLoopback, type ClusterConfig } from '../../base/cluster-config.ts';
 import type { Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
 
@@ -13,9 +14,14 @@ export type HostInfo = {
   readonly rank: number;
   readonly threads: number;
   readonly incarnation: number;
-  /** Address at which the host accepts connections. If `host` is empty, its connection's source address is used. */
+  /**
+   * Address at which the host accepts connections. In a join, an empty `host` stands for all interfaces. In the table of
+   * members it stands for the machine of rank 0, which each host reaches at an address of its own.
+   */
   readonly host: string;
   readonly port: number;
+  /** Its machine's name, for messages. */
+  readonly name?: string | undefined;
 };
 
 export type Join = HostInfo & {
@@ -28,6 +34,9 @@ type RendezvousConfig = {
   /** Rank 0 itself. */
   readonly self: Join;
   readonly deadlineMs: number;
+  /** For messages: the address of rank 0 as it was given, and the names of all hosts. */
+  readonly host?: string;
+  readonly hostNames?: ClusterConfig['hostNames'];
 };
 
 type RendezvousInput =
@@ -55,13 +64,16 @@ const isText = (value: unknown): value is string => typeof value === 'string' &&
 /** Parses a member from a received header; returns the reason if it is invalid. */
 export function parseHostInfo(header: unknown): HostInfo | string {
   if (typeof header !== 'object' || header === null) return 'it is not a map';
-  const { rank, threads, incarnation, host, port } = header as Record<string, unknown>;
+  const { rank, threads, incarnation, host, port, name } = header as Record<string, unknown>;
   if (!isCount(rank, limits.hostsMax - 1)) return 'the rank is invalid';
   if (!isCount(threads, limits.workersMax)) return 'the number of threads is invalid';
   if (!isCount(incarnation, Number.MAX_SAFE_INTEGER)) return 'the incarnation is invalid';
   if (!isText(host) || !isCount(port, 65535)) return 'the address is invalid';
-  return { rank, threads, incarnation, host, port };
+  return { rank, threads, incarnation, host, port, ...(isText(name) && { name }) };
 }
+
+const toHostInfo = ({ size: _size, version: _version, runId: _runId, ...member }: Join): HostInfo =>
+  member;
 
 /** Parses a join from a received header; returns the reason if it is invalid. */
 export function parseJoin(header: unknown): Join | string {
@@ -89,10 +101,9 @@ export class Rendezvous {
   #over = false;
 
   constructor(config: RendezvousConfig) {
-    const { rank, threads, incarnation, host, port, size } = config.self;
     this.#config = config;
-    this.#slots = Array.from({ length: size }, () => undefined);
-    this.#slots[0] = { member: { rank, threads, incarnation, host, port }, link: undefined };
+    this.#slots = Array.from({ length: config.self.size }, () => undefined);
+    this.#slots[0] = { member: toHostInfo(config.self), link: undefined };
   }
 
   /** Processes an input. A run of one host is complete at the first tick. */
@@ -120,8 +131,7 @@ export class Rendezvous {
   #join(link: number, join: Join): readonly RendezvousOutput[] {
     const reason = findJoinMismatch(this.#config.self, join) ?? this.#findRankConflict(join);
     if (reason !== undefined) return [{ kind: 'refuse', link, reason }];
-    const { rank, threads, incarnation, host, port } = join;
-    this.#slots[rank] = { member: { rank, threads, incarnation, host, port }, link };
+    this.#slots[join.rank] = { member: toHostInfo(join), link };
     return this.#settle();
   }
 
@@ -143,12 +153,17 @@ export class Rendezvous {
 
   #fail(): readonly RendezvousOutput[] {
     this.#over = true;
-    const missing = [...this.#slots.keys()].filter((rank) => this.#slots[rank] === undefined);
+    const { self, host = self.host, hostNames } = this.#config;
+    const missing = [...this.#slots.keys()]
+      .filter((rank) => this.#slots[rank] === undefined)
+      .map((rank) => (hostNames === undefined ? rank : `${rank} (${hostNames[rank]})`));
     const ranks = missing.length === 1 ? 'rank' : 'ranks';
     const who = `${ranks} ${missing.join(', ')} of ${this.#slots.length} hosts did not join`;
-    const remedy = 'check their output, and that they can reach rank 0';
-    return [
-      { kind: 'failed', fault: { code: 'ERR_PEER_LOST', message: `${who} in time; ${remedy}` } },
-    ];
+    const where = `rank 0 listens at ${formatAddress({ host, port: self.port })}`;
+    const remedy = isLoopback(self.host)
+      ? 'check their output; for other machines, give rank 0 an address that is not loopback'
+      : `check their output, and that the firewall of rank 0 opens TCP port ${self.port}`;
+    const message = `${who} in time; ${where}\n${remedy}`;
+    return [{ kind: 'failed', fault: { code: 'ERR_PEER_LOST', message } }];
   }
 }

@@ -16,8 +16,9 @@
 //
 // A frame names the incarnations of both ends. Frames of other incarnations are ignored. A peer that returns with a
 // later incarnation has lost the session's state, and counts as lost.
-import { SystemError } from '../../base/errors.ts';
+import { SystemError, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { formatMessage } from '../../base/message.ts';
 import { assert } from '../../base/assert.ts';
 import { decodeHeader, encodeHeader, frameBytes, type Frame } from './frame.ts';
 import type { Packet } from './network.ts';
@@ -31,6 +32,10 @@ const empty = new Uint8Array(0);
 const ended: ReadonlySet<Phase> = new Set(['left', 'lost', 'closed'] as const);
 /** A separate acknowledgement is sent once the unacknowledged bytes reach 1/16 of the peer's soft limit. */
 const ACK_SHARE = 16;
+
+/** The header of a goodbye: the reason why this end gives up, if it does. */
+const encodeGoodbye = (fault: Fault | undefined) =>
+  encodeHeader(fault === undefined ? null : { ...fault, message: formatMessage(fault.message) });
 
 export class Session {
   readonly #config: SessionConfig;
@@ -121,7 +126,7 @@ export class Session {
         if (this.#closing) return;
         this.#closing = true;
         this.#progressAtMs = this.#nowMs;
-        this.#queue.push('goodbye', encodeHeader(input.fault ?? null), empty);
+        this.#queue.push('goodbye', encodeGoodbye(input.fault), empty);
         return this.#pump();
       case 'tick':
         return this.#onTick();

@@ -93,20 +93,28 @@ export async function joinHosts(
   hooks: JobHooks,
 ): Promise<World> {
   const sending = (job.command === 'train' && job.sending) || defaultSendOptions;
-  const { rankZero, ...placement } = job.cluster;
-  const mesh = { ...placement, ...rankZero, threads: host.threads, version: PERPETUUM_VERSION };
+  const { rankZero, host: name, ...placement } = job.cluster;
+  const mesh = {
+    ...placement,
+    ...rankZero,
+    name,
+    threads: host.threads,
+    version: PERPETUUM_VERSION,
+  };
   const joining = host.join(mesh, sending, {
     listening(port) {
       if (placement.rank === 0) hooks.onEvent({ kind: 'listening', host: rankZero.host, port });
     },
     log: (text) => warnLater(text, hooks),
   });
-  const world = await joining.catch((cause: unknown) => {
+  try {
+    const world = await joining;
+    await checkSharedSettings(world, job);
+    return world;
+  } catch (cause) {
     const isMissed = cause instanceof SystemError && cause.code === 'ERR_PEER_LOST';
     if (!isMissed || job.launch?.isKubernetesJob !== true) throw cause;
     // The Job replaces a pod that lost a peer without counting it, so pods that never meet would restart for ever.
     throw new SystemError('ERR_TIMEOUT', getMessage(cause), { cause });
-  });
-  await checkSharedSettings(world, job);
-  return world;
+  }
 }

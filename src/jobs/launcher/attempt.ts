@@ -163,11 +163,13 @@ export class Attempt {
       host: rank.host,
       hostsHere: rank.localRanks,
       rankZero,
-      bind: bindAddress(rankZero.host, rank.host),
+      bind: bindAddress(rankZero.host, rank),
       secret,
       insecure,
       runId: this.#runId,
       joinTimeoutMs,
+      portRange: this.#plan.portRange,
+      hostNames: this.#plan.ranks.map(({ host }) => host),
     };
     return { ...this.#job, threads, cluster };
   }

@@ -77,7 +77,8 @@ function createReader(variables: Variables, source: string) {
 
 /** Address at which others find rank 0, if the variables give one. */
 function readMaster({ text, integer }: ReturnType<typeof createReader>) {
-  return { host: text('MASTER_ADDR'), port: integer('MASTER_PORT', 1, 65535) };
+  const host = text('MASTER_ADDR')?.replace(/^\[(.*)\]$/, '$1');
+  return { host, port: integer('MASTER_PORT', 1, 65535) };
 }
 
 function readTorchrun(variables: Variables): RankEnvironment | undefined {
@@ -100,7 +101,7 @@ function readTorchrun(variables: Variables): RankEnvironment | undefined {
     ...position,
     master: { host, port: isPortTaken ? adjacent : port },
     rankVariable: 'RANK',
-    launch: `${run ?? ''} ${host}:${port}`.trim(),
+    launch: `${run ?? ''} port ${port}`.trim(),
     pmi: undefined,
     host: undefined,
     cores: undefined,

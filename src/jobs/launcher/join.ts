@@ -4,6 +4,7 @@ import { createHmac } from 'node:crypto';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
+import type { PortRange } from '../../base/ports.ts';
 import { readPidNamespace } from '../../base/running.ts';
 import { bindAddress, isLoopback, type ClusterConfig } from '../../base/cluster-config.ts';
 import { readRankEnvironment, type RankEnvironment, type Variables } from './environment.ts';
@@ -24,6 +25,7 @@ export type JoinOptions = {
   readonly secret: string | undefined;
   readonly insecure: boolean;
   readonly joinTimeoutMs?: number | undefined;
+  readonly portRange?: PortRange | undefined;
 };
 
 /** What a rank knows about its run before it contacts the others. */
@@ -63,7 +65,10 @@ function parseMaster(text: string): { host: string; port: number } {
   throw usageError(msg`--master must be HOST:PORT of rank 0, got "${text}"`, next);
 }
 
-/** How ranks find each other: by given addresses, by a file, or by their launcher. */
+/**
+ * How ranks find each other: by given addresses, by a file, or by their launcher. A run's id never includes the name of
+ * rank 0, which each host may spell differently.
+ */
 export type Discovery =
   | { readonly kind: 'known'; readonly rankZero: ClusterConfig['rankZero']; readonly runId: string }
   | { readonly kind: 'here'; readonly launch: string }
@@ -94,32 +99,36 @@ function readExplicitDiscovery({
     cores: undefined,
     host: undefined,
   };
-  return {
-    rankInfo,
-    discovery: { kind: 'known', rankZero: parseMaster(master), runId: `options-${master}` },
-  };
+  const rankZero = parseMaster(master);
+  return { rankInfo, discovery: { kind: 'known', rankZero, runId: `options-${rankZero.port}` } };
 }
 
-const derivedPorts = { from: 15_000, count: 15_000 };
+/** Ports of a rank 0 that is given none and cannot announce one. They are many, since jobs must not draw the same. */
+const derivedPorts: PortRange = { first: 15_000, last: 29_999 };
 
-/** Derives a port from the FNV-1a hash of a text. The port is below the ephemeral range. */
-function derivePort(text: string): number {
+/** Derives a port from the FNV-1a hash of a text. */
+function derivePort(text: string, { first, last } = derivedPorts): number {
   let hash = 0x811c9dc5;
   for (const character of text) {
     hash = Math.imul(hash ^ (character.codePointAt(0) ?? 0), 0x01000193) >>> 0;
   }
-  return derivedPorts.from + (hash % derivedPorts.count);
+  return first + (hash % (last - first + 1));
 }
+
+type DiscoveryOptions = Pick<JoinOptions, 'portRange'> & {
+  readonly secured: boolean;
+  /** Returns a unique id of the launcher's process; undefined if the system does not reveal it. */
+  readonly launcherId: () => string | undefined;
+};
 
 /**
  * Chooses how the ranks of a launcher's run find each other. On one machine they use a file. On several machines they
  * use a known address with the user's secret, or the launcher's PMI.
- * `launcherId` returns a unique id of the launcher's process; undefined if the system does not reveal it.
  * @throws ERR_CONFIG if none of these ways is possible
  */
 export function chooseDiscovery(
   environment: RankEnvironment,
-  { secured, launcherId }: { secured: boolean; launcherId: () => string | undefined },
+  { secured, launcherId, portRange }: DiscoveryOptions,
 ): Discovery {
   const { source, size, master, pmi } = environment;
   const { host, port } = master;
@@ -127,11 +136,11 @@ export function chooseDiscovery(
     const launch = environment.launch ?? launcherId();
     if (launch !== undefined) return { kind: 'here', launch: `${source} ${launch}` };
   }
-  const launch = environment.launch ?? (port === undefined ? undefined : `${host}:${port}`);
+  const launch = environment.launch ?? (port === undefined ? undefined : `port ${port}`);
   const known = host !== undefined && launch !== undefined;
   if (known && (secured || isLoopback(host))) {
     const runId = `${source}-${launch}`;
-    return { kind: 'known', rankZero: { host, port: port ?? derivePort(runId) }, runId };
+    return { kind: 'known', rankZero: { host, port: port ?? derivePort(runId, portRange) }, runId };
   }
   if (pmi !== undefined) return { kind: 'pmi', descriptor: pmi };
   if (host === undefined) {
@@ -139,14 +148,14 @@ export function chooseDiscovery(
     const what = 'MASTER_ADDR is missing, and the ranks are on several machines';
     throw usageError(`${source}: ${what}`, next);
   }
-  const rule = msg`a run of ${size} hosts (${source}) needs --secret FILE, the same on all of them`;
-  throw usageError(rule, formatSecretRemedy(source));
+  throw missingSecretError(environment);
 }
 
-function formatSecretRemedy(source: string): Message {
+function missingSecretError({ size, source }: RankInfo): SystemError {
+  const rule = msg`a run of ${size} hosts (${source}) needs --secret FILE, the same on all of them`;
   const make = 'head -c 32 /dev/urandom > secret; chmod 600 secret';
   const other = source === 'Slurm' ? msg`srun --mpi=pmi2` : msg`--insecure on a private network`;
-  return msg`${make}; or ${other}`;
+  return usageError(rule, msg`${make}; or ${other}`);
 }
 
 /** Combines the user's secret with the secret of the rendezvous. */
@@ -175,7 +184,7 @@ export function joinRun(
   if (environment?.source === 'Slurm' && isTypedInPtyShell(variables)) return undefined;
   const { rank, size } = rankInfo;
   const timeoutMs = options.joinTimeoutMs ?? limits.joinTimeoutMs;
-  const { insecure } = options;
+  const { insecure, portRange } = options;
   const secretFile = options.secret === undefined ? undefined : readSecret(options.secret);
   const secured = secretFile !== undefined || insecure;
   // If the variables were set by hand, the process that set them may end before the ranks.
@@ -184,17 +193,16 @@ export function joinRun(
   const launcher =
     environment && !byHand ? findLauncher(process.pid, environment.rankVariable) : undefined;
   const launcherId = () => launcher && `${launcher.id} in ${readPidNamespace()}`;
-  const discovery = explicit?.discovery ?? chooseDiscovery(environment!, { secured, launcherId });
+  const discovery =
+    explicit?.discovery ?? chooseDiscovery(environment!, { secured, launcherId, portRange });
   const host = rankInfo.host ?? hostname;
-  const common = { rank, size, host, hostsHere: rankInfo.localSize, joinTimeoutMs: timeoutMs };
+  const position = { rank, size, host, hostsHere: rankInfo.localSize };
+  const common = { ...position, joinTimeoutMs: timeoutMs, ...(portRange && { portRange }) };
   const base = { rankInfo, host, warning: secretFile?.warning, launcher };
   if (discovery.kind === 'known') {
     const { rankZero, runId } = discovery;
-    if (!secured && !isLoopback(rankZero.host)) {
-      const rule = msg`a run of ${size} hosts (${rankInfo.source}) needs --secret FILE, the same on all of them`;
-      throw usageError(rule, formatSecretRemedy(rankInfo.source));
-    }
-    const bind = bindAddress(rankZero.host, rank === 0 ? rankZero.host : host);
+    if (!secured && !isLoopback(rankZero.host)) throw missingSecretError(rankInfo);
+    const bind = bindAddress(rankZero.host, common);
     const known = { ...common, rankZero, bind, secret: secretFile?.secret, insecure, runId };
     return {
       ...base,
@@ -223,8 +231,7 @@ export function joinRun(
         await (rank === 0 ? rendezvous.begin() : rendezvous.find()),
         secretFile?.secret,
       );
-      const { rankZero } = result;
-      const bind = bindAddress(rankZero.host, rank === 0 ? rankZero.host : host);
+      const bind = bindAddress(result.rankZero.host, common);
       // Traffic within this machine need not be encrypted, but ranks are still authenticated.
       return { ...common, ...result, bind, insecure: insecure || discovery.kind === 'here' };
     },

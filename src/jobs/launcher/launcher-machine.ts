@@ -75,7 +75,7 @@ export type LauncherConfig = Omit<MonitorConfig, 'activity'> & {
   readonly activity?: string;
   /** Names of the hosts, by rank. */
   readonly hosts: readonly string[];
-  /** Port for rank 0 to listen on; 0 is any free port. */
+  /** Port for rank 0 to listen on; 0 lets it choose one. */
   readonly port: number;
 };
 

@@ -3,6 +3,7 @@ import { SystemError } from '../../base/errors.ts';
 import { msg } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
 import { isLoopback } from '../../base/cluster-config.ts';
+import { formatPortRange, type PortRange } from '../../base/ports.ts';
 import { hostAddress, type HostSpec } from './hosts.ts';
 
 export type RankPlan = {
@@ -23,14 +24,16 @@ export type LaunchPlan = {
   readonly spares: readonly RankPlan[];
   /** The name by which the others reach rank 0. */
   readonly rankZeroHost: string;
-  /** Port of rank 0; 0 means any free port. */
+  /** Port of rank 0; 0 lets it choose one, like the other hosts. */
   readonly port: number;
+  readonly portRange?: PortRange | undefined;
 };
 
 export type PlanOptions = {
   /** --threads of the job. */
   readonly threads: number | undefined;
   readonly port: number | undefined;
+  readonly portRange?: PortRange | undefined;
   /** Number of spare hosts: the last ones of the list, which take no part at first. */
   readonly spares?: number | undefined;
 };
@@ -38,7 +41,7 @@ export type PlanOptions = {
 const local = '127.0.0.1';
 
 /** N hosts on this machine. */
-export function planLocal(size: number, { threads, port }: PlanOptions): LaunchPlan {
+export function planLocal(size: number, { threads, port, portRange }: PlanOptions): LaunchPlan {
   const ranks = Array.from({ length: size }, (_, rank) => ({
     rank,
     host: 'localhost',
@@ -46,7 +49,7 @@ export function planLocal(size: number, { threads, port }: PlanOptions): LaunchP
     threads,
     localRanks: size,
   }));
-  return { ranks, spares: [], rankZeroHost: local, port: port ?? 0 };
+  return { ranks, spares: [], rankZeroHost: local, port: port ?? 0, portRange };
 }
 
 /**
@@ -56,7 +59,7 @@ export function planLocal(size: number, { threads, port }: PlanOptions): LaunchP
 export function planHosts(
   hosts: readonly HostSpec[],
   hostname: string,
-  { threads, port, spares = 0 }: PlanOptions,
+  { threads, port, portRange, spares = 0 }: PlanOptions,
 ): LaunchPlan {
   if (spares >= hosts.length) {
     const rule = msg`--spares ${spares} leaves no active host: only ${hosts.length} are listed`;
@@ -85,7 +88,7 @@ export function planHosts(
   const isAllLocal = ranks.every(({ ssh }) => ssh === undefined);
   const first = ranks[0]?.host ?? local;
   const rankZeroHost = isAllLocal || first === 'localhost' ? local : first;
-  const all = { ranks, spares: [], rankZeroHost, port: port ?? hosts[0]?.port ?? 0 };
+  const all = { ranks, spares: [], rankZeroHost, port: port ?? hosts[0]?.port ?? 0, portRange };
   const members = ranks.slice(0, ranks.length - spares).map(({ rank }) => rank);
   return { ...restrictPlan(all, members), spares: ranks.slice(members.length) };
 }
@@ -112,7 +115,7 @@ export function countRankThreads({ threads, localRanks }: RankPlan, cores: numbe
 
 /** Output of --dry-run. `formatCommand` gives the command line of a rank, ready for a shell. */
 export function formatPlan(
-  { ranks, spares, rankZeroHost, port }: LaunchPlan,
+  { ranks, spares, rankZeroHost, port, portRange }: LaunchPlan,
   job: string,
   formatCommand: (rank: RankPlan) => string,
 ): string {
@@ -124,7 +127,8 @@ export function formatPlan(
   const size = `${ranks.length} ${ranks.length === 1 ? 'host' : 'hosts'}`;
   const where = `${rankZeroHost}, port ${port === 0 ? 'chosen when it starts' : port}`;
   const meet = ranks.length === 1 ? '' : `; rank 0 listens on ${where}`;
+  const ports = portRange ? `ports: the first free one of ${formatPortRange(portRange)}\n` : '';
   const names = spares.map(({ host }) => host).join(', ');
   const waiting = spares.length === 0 ? '' : `spare: ${names}\n`;
-  return `${size}${meet}\njob: ${job}\n${lines.join('')}${waiting}`;
+  return `${size}${meet}\n${ports}job: ${job}\n${lines.join('')}${waiting}`;
 }

@@ -2,7 +2,7 @@
 // launcher (pmi-rendezvous.ts), or by a file of their machine (file-rendezvous.ts). No port is guessed, and processes of
 // another launch cannot join.
 //
-//   rank 0     begin: listens at any free port ── announce ──▶ ┐
+//   rank 0     begin: listens at a free port ──── announce ──▶ ┐
 //   rank 1…    find ◀───────────────────────────────────────── ┘  port, secret
 import type { ClusterConfig } from '../../base/cluster-config.ts';
 
@@ -12,7 +12,7 @@ export type RendezvousResult = Pick<ClusterConfig, 'rankZero' | 'runId'> & {
 };
 
 export type Rendezvous = {
-  /** For rank 0: returns its own address with port 0, which stands for any free port. */
+  /** For rank 0: returns its own address with port 0, which lets it choose one. */
   begin(): Promise<RendezvousResult>;
   /** For rank 0: publishes its port. @throws ERR_PEER_LOST when the others cannot be told. */
   announce(port: number): Promise<void>;

@@ -104,6 +104,7 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     log: 'log',
     memory: 'memory',
     set: 'options',
+    'port-range': 'portRange',
     secret: 'secret',
     insecure: 'insecure',
     'join-timeout': 'joinTimeout',
@@ -113,6 +114,7 @@ const namedCounterparts: Readonly<Record<string, readonly string[]>> = {
     host: 'hosts',
     hosts: 'hosts',
     port: 'port',
+    'port-range': 'portRange',
     secret: 'secret',
     insecure: 'insecure',
     'max-restarts': 'maxRestarts',
@@ -198,7 +200,7 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
     'train world-size',
     'train master',
     ...['predict', 'evaluate', 'recommend'].flatMap((command) =>
-      ['host-rank', 'world-size', 'master', 'secret', 'insecure', 'join-timeout'].map(
+      ['host-rank', 'world-size', 'master', 'port-range', 'secret', 'insecure', 'join-timeout'].map(
         (name) => `${command} ${name}`,
       ),
     ),

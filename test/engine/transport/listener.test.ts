@@ -12,7 +12,7 @@ async function withListener(use) {
   const clock = { nowMs: 60_000 };
   const [logs, sockets] = [[], []];
   const listener = new Listener({
-    listen: { host: '127.0.0.1', port: 0 },
+    listen: { host: '127.0.0.1', ports: [0] },
     key: { kind: 'plain', checksums: false },
     log: (text) => logs.push(text),
     nowMs: () => clock.nowMs,

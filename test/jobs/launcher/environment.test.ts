@@ -48,12 +48,12 @@ function describeEnvironment(text: string): string {
 const table: readonly (readonly [string, string])[] = [
   ['', '-'],
   ['RANK=3', '-'],
-  [torch, '1/4 torchrun @10.0.0.1:4711 10.0.0.1:4711'],
-  [`${torch} LOCAL_WORLD_SIZE=2`, '1/4 torchrun @10.0.0.1:4711 10.0.0.1:4711 local=2'],
+  [torch, '1/4 torchrun @10.0.0.1:4711 port 4711'],
+  [`${torch} LOCAL_WORLD_SIZE=2`, '1/4 torchrun @10.0.0.1:4711 port 4711 local=2'],
   // Its own store has that port.
   [
     `${torch} TORCHELASTIC_USE_AGENT_STORE=True TORCHELASTIC_RUN_ID=none`,
-    '1/4 torchrun @10.0.0.1:4712 none 10.0.0.1:4711',
+    '1/4 torchrun @10.0.0.1:4712 none port 4711',
   ],
   ['RANK=0 WORLD_SIZE=1', '-'],
   ['RANK=0 WORLD_SIZE=2 MASTER_PORT=1', 'torchrun: MASTER_ADDR is missing'],
@@ -92,7 +92,7 @@ const table: readonly (readonly [string, string])[] = [
   [`${pmi} MPIR_CVAR_CH3_INTERFACE_HOSTNAME=a`, '0/2 MPICH @: - pmi=6 host=a'],
   ['PMI_RANK=1', 'MPICH: PMI_SIZE is missing'],
   // The nearest launcher decides: torchrun under srun, mpiexec and mpirun in a batch job.
-  [`${torch} ${step}`, '1/4 torchrun @10.0.0.1:4711 10.0.0.1:4711'],
+  [`${torch} ${step}`, '1/4 torchrun @10.0.0.1:4711 port 4711'],
   [`${batch} ${pmi} MPI_LOCALNRANKS=2`, '0/2 MPICH @: - pmi=6 local=2'],
   [`${helper} ${pmi} MPI_LOCALNRANKS=1`, '0/2 MPICH @: - pmi=6'],
   [`${helper} ${ompi} SLURM_JOB_NODELIST=n1`, '1/2 Open MPI @n1: -'],
@@ -131,7 +131,7 @@ const ways: readonly (readonly [string, Parameters<typeof way>[1], string])[] = 
   [`${near.ompi} PMIX_NAMESPACE=j1`, { secured: true }, 'here: Open MPI j1'],
   [near.pmi, { launcher: '7-99' }, 'here: MPICH 7-99'],
   [near.pmi, {}, 'pmi 6'],
-  [`${torch} LOCAL_WORLD_SIZE=4`, {}, 'here: torchrun 10.0.0.1:4711'],
+  [`${torch} LOCAL_WORLD_SIZE=4`, {}, 'here: torchrun port 4711'],
   [`${step} SLURM_STEP_TASKS_PER_NODE=4`, {}, 'here: Slurm 77.0'],
   // Several: by the launcher, or at an address that all know, with a secret.
   [pmi, { launcher: '7-99' }, 'pmi 6'],
@@ -140,14 +140,14 @@ const ways: readonly (readonly [string, Parameters<typeof way>[1], string])[] = 
   [step, { secured: true }, 'known: n1:21099 Slurm-77.0'],
   [step.replace('STEP_ID=0', 'STEP_ID=1'), { secured: true }, 'known: n1:28480 Slurm-77.1'],
   [step, {}, missingSecretMessage('Slurm', 4)],
-  [torch, { secured: true }, 'known: 10.0.0.1:4711 torchrun-10.0.0.1:4711'],
+  [torch, { secured: true }, 'known: 10.0.0.1:4711 torchrun-port 4711'],
   [torch, {}, missingSecretMessage('torchrun', 4)],
-  [torch.replace('10.0.0.1', 'localhost'), {}, 'known: localhost:4711 torchrun-localhost:4711'],
+  [torch.replace('10.0.0.1', 'localhost'), {}, 'known: localhost:4711 torchrun-port 4711'],
   [`${ompi} PMIX_NAMESPACE=j1`, { secured: true }, `Open MPI: ${unnamed}`],
   [`${ompi} PMIX_NAMESPACE=j1 MASTER_ADDR=a`, { secured: true }, 'known: a:19421 Open MPI-j1'],
   // Two launches at the same time have no port in common, and no name.
   [`${pmi} MASTER_ADDR=a`, { secured: true }, 'pmi 6'],
-  [`${pmi} MASTER_ADDR=a MASTER_PORT=9`, { secured: true }, 'known: a:9 MPICH-a:9'],
+  [`${pmi} MASTER_ADDR=a MASTER_PORT=9`, { secured: true }, 'known: a:9 MPICH-port 9'],
 ];
 for (const [text, given, expected] of ways) {
   test(`selects the rendezvous method: ${text} ${JSON.stringify(given)}`, () =>
@@ -190,7 +190,7 @@ test('join: loopback needs no secret', async () => {
     bind: '127.0.0.1',
     secret: undefined,
     insecure: false,
-    runId: 'options-127.0.0.1:4711',
+    runId: 'options-4711',
     joinTimeoutMs: 60_000,
   });
 });
@@ -203,7 +203,7 @@ test('join: a non-loopback address requires --secret or --insecure', async () =>
   const words = 'a run of 2 hosts (options) needs --secret FILE, the same on all of them';
   assert.is(why(far), words);
   const place = await joinRun({ ...far, insecure: true }, {}, 'me')?.resolveCluster();
-  assert.equal([place?.insecure, place?.secret, place?.bind], [true, undefined, '0.0.0.0']);
+  assert.equal([place?.insecure, place?.secret, place?.bind], [true, undefined, '::']);
   assert.ok(why(none, torch).startsWith('a run of 4 hosts (torchrun) needs --secret FILE'));
 });
 
@@ -250,6 +250,12 @@ for (const [options, words] of wrong) {
   test(`join: rejects ${JSON.stringify(options)}`, () =>
     assert.is(why({ ...none, ...options }), words));
 }
+
+test('join: a port that is derived from the job lies in --port-range', async () => {
+  const options = { ...none, insecure: true, portRange: { first: 4000, last: 4009 } };
+  const place = await joinRun(options, variables(step), 'me')?.resolveCluster();
+  assert.equal([place?.rankZero.port, place?.portRange], [4009, options.portRange]);
+});
 
 test('join: parses a bracketed IPv6 address', async () => {
   const place = await joinRun({ ...local, master: '[::1]:9' }, {}, 'me')?.resolveCluster();

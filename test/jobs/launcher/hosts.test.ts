@@ -279,11 +279,13 @@ test('plan: spare hosts take no cores from active hosts', () => {
 test('hosts bind to loopback if rank 0 does, otherwise to all interfaces', () => {
   assert.ok(['localhost', '127.0.0.1', '127.1.2.3', '::1'].every(isLoopback));
   assert.not(['10.0.0.1', 'host', '127.evil.org', '::', '0.0.0.0'].some(isLoopback));
-  assert.is(bindAddress('127.0.0.1', 'localhost'), '127.0.0.1');
-  assert.is(bindAddress('127.0.0.2', '127.0.0.3'), '127.0.0.3');
-  assert.is(bindAddress('127.0.0.1', 'n1'), '127.0.0.1');
-  assert.is(bindAddress('10.0.0.1', 'n1'), '0.0.0.0');
-  assert.is(bindAddress('fe80::1', 'n1'), '::');
+  const bind = (zero: string, host: string, rank = 1) => bindAddress(zero, { rank, host });
+  assert.is(bind('127.0.0.1', 'localhost'), '127.0.0.1');
+  assert.is(bind('127.0.0.2', '127.0.0.3'), '127.0.0.3');
+  assert.is(bind('127.0.0.1', 'n1'), '127.0.0.1');
+  assert.is(bind('10.0.0.1', 'n1'), '::');
+  assert.is(bind('name', 'n1'), '::');
+  assert.is(bind('127.0.0.1', '::1', 0), '127.0.0.1');
   assert.is(hostAddress({ name: 'me@host' }), 'host');
 });
 

@@ -81,7 +81,7 @@ test('network: unauthenticated peers are refused with a reason, and the run cont
       await ranks[0]!.waitForText('"clock"');
 
       const master = { host: hosts[0]!.address, port };
-      const runId = `options-${master.host}:${port}`;
+      const runId = `options-${port}`;
       const intrude = (more: object): Promise<ProcessResult> => {
         const argument = { secret, runId, ...master, ...more };
         const words = [JSON.stringify(argument)];

@@ -5,6 +5,7 @@ import { hostname } from 'node:os';
 import { configError, fromFault, SystemError, type Fault } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
 import { requirePackageFile } from '../../../base/package-files.ts';
+import { parsePortRange } from '../../../base/ports.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
 import type { JobDone, JobHooks, TrainDone, TrainJob } from '../../../jobs/job.ts';
 import { listRevectorizerFlags } from '../../../base/revectorizer.ts';
@@ -19,9 +20,11 @@ import type { Watcher } from '../../../jobs/launcher/watcher.ts';
 import type { TrainCallOptions } from './train-options.ts';
 
 /** @throws ERR_CONFIG for invalid hosts */
-export function planLaunch({ hosts, threads, port, spares }: TrainCallOptions): LaunchPlan {
+export function planLaunch(options: TrainCallOptions): LaunchPlan {
+  const { hosts, threads, port, spares } = options;
+  const portRange = parsePortRange(options.portRange);
   if (Array.isArray(hosts) && hosts.length > 0) {
-    return planHosts(parseHostList(hosts.join()), hostname(), { threads, port, spares });
+    return planHosts(parseHostList(hosts.join()), hostname(), { threads, port, portRange, spares });
   }
   if (
     typeof hosts !== 'number' ||
@@ -35,7 +38,7 @@ export function planLaunch({ hosts, threads, port, spares }: TrainCallOptions): 
     );
   }
   if (spares !== undefined) throw configError('spares needs hosts with names', hosts);
-  return planLocal(hosts, { threads, port });
+  return planLocal(hosts, { threads, port, portRange });
 }
 
 /** Feeds the launcher its ticks, and an interrupt when `signal` fires. */

@@ -53,6 +53,7 @@ const clusterKeys: OptionKeys<ClusterOptions> = {
   hosts: true,
   ssh: true,
   port: true,
+  portRange: true,
   secret: true,
   insecure: 'boolean',
   maxRestarts: true,

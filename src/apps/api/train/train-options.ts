@@ -65,8 +65,10 @@ export type ClusterOptions = {
   readonly hosts?: number | readonly string[];
   /** The ssh command with its options. Default: `'ssh'`. */
   readonly ssh?: string;
-  /** The port on which rank 0 listens. Default: a free one. */
+  /** The port on which rank 0 listens. Default: one of `portRange`. */
   readonly port?: number;
+  /** Ports for the hosts to listen on; each takes the first free one. Default: `'14700-14999'`, or any port on loopback. */
+  readonly portRange?: string;
   /** File with the hosts' shared secret, of 16 bytes or more. Default: a new secret for each run. */
   readonly secret?: string;
   /** Turns off the encryption between hosts. */

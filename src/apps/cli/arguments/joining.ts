@@ -1,5 +1,6 @@
 // Options and rules for predict, evaluate and recommend on several hosts.
 import { isFolderPath } from '../../../base/files/folder-path.ts';
+import { parsePortRange } from '../../../base/ports.ts';
 import type { Job } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
 import { secondsToMs, type Command } from './command.ts';
@@ -8,9 +9,11 @@ import { joinOptions } from './train-options.ts';
 import { readArguments, usageError } from './values.ts';
 
 export function parseJoinOptions(given: Flags): JoinOptions {
-  const { hostRank, worldSize, master, secret, insecure } = resolveValues(joinOptions, given);
+  const values = resolveValues(joinOptions, given);
+  const { hostRank, worldSize, master, secret, insecure } = values;
+  const portRange = parsePortRange(values.portRange);
   const joinTimeoutMs = secondsToMs(given['join-timeout']);
-  return { rank: hostRank, size: worldSize, master, secret, insecure, joinTimeoutMs };
+  return { rank: hostRank, size: worldSize, master, secret, insecure, joinTimeoutMs, portRange };
 }
 
 /** @throws ERR_CONFIG if several hosts cannot share the job */

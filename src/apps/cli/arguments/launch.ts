@@ -1,5 +1,6 @@
 // perpetuum launch: its own options, then `--`, then the command for all hosts.
 import { limits } from '../../../base/limits.ts';
+import { parsePortRange } from '../../../base/ports.ts';
 import { integer, text } from '../../../models/core/options/options.ts';
 import { secondsToMs } from './command.ts';
 import { checkDistributable, parseJoinOptions } from './joining.ts';
@@ -7,7 +8,7 @@ import { switchFlag, type OptionValues } from './option.ts';
 import type { Launch } from './request.ts';
 import { parseWatchOptions } from './train.ts';
 import { defineWrapperCommand } from './wrapper-command.ts';
-import { joinTimeout, watchOptions } from './train-options.ts';
+import { joinTimeout, portRange, watchOptions } from './train-options.ts';
 import { usageError } from './values.ts';
 
 const example = 'for example perpetuum launch --local 2 -- train mlr data.csv';
@@ -36,7 +37,12 @@ const options = {
   }),
   serviceAccount: text('with --kubernetes: service account of the pods', { placeholder: 'NAME' }),
   plainJob: switchFlag('with --kubernetes: use an Indexed Job, for clusters without JobSet'),
-  port: integer('port of rank 0', { defaultText: 'any free port', min: 1, max: 65535 }),
+  port: integer('port of rank 0', {
+    defaultText: 'from --port-range; 29511 with --kubernetes',
+    min: 1,
+    max: 65535,
+  }),
+  portRange,
   secret: text("file with the hosts' shared secret: 16 bytes or more", {
     placeholder: 'FILE',
     defaultText: 'generated for each run',
@@ -134,7 +140,18 @@ export const launch = defineWrapperCommand({
     const watch = { ...wrapped.watch, ...parseWatchOptions(given).watch };
     return {
       kind: 'launch',
-      launch: { hosts, port, secret, insecure, ssh, dryRun, maxRestarts, spares, line },
+      launch: {
+        hosts,
+        port,
+        portRange: parsePortRange(values.portRange),
+        secret,
+        insecure,
+        ssh,
+        dryRun,
+        maxRestarts,
+        spares,
+        line,
+      },
       wrapped: {
         ...wrapped,
         join: { ...parseJoinOptions({}), joinTimeoutMs },

@@ -1,4 +1,5 @@
 // The request of a command line, as data.
+import type { PortRange } from '../../../base/ports.ts';
 import type { Dataset } from '../../../engine/dataset/dataset.ts';
 import type { DistributedJob, Job, TrainJob } from '../../../jobs/job.ts';
 import type { JoinOptions } from '../../../jobs/launcher/join.ts';
@@ -79,6 +80,7 @@ export type Launch = {
         readonly isPlainJob: boolean;
       };
   readonly port: number | undefined;
+  readonly portRange?: PortRange | undefined;
   readonly secret: string | undefined;
   readonly insecure: boolean;
   readonly ssh: string;

@@ -1,5 +1,6 @@
 // The options of a training, grouped by topic. Other commands share some of them.
 import { limits } from '../../../base/limits.ts';
+import { defaultPortRange, formatPortRange } from '../../../base/ports.ts';
 import { choice, integer, number, text } from '../../../models/core/options/options.ts';
 import { runTable } from '../../../models/core/options/run-options.ts';
 import { evaluationOptions } from './evaluation-options.ts';
@@ -138,6 +139,11 @@ export const joinTimeout = number(
   { ...seconds, default: limits.joinTimeoutMs / 1000 },
 );
 
+export const portRange = text('ports for the hosts to listen on; each takes the first free one', {
+  placeholder: 'FIRST-LAST',
+  defaultText: `${formatPortRange(defaultPortRange)}; any port on loopback`,
+});
+
 /** Options for a host that an external launcher starts. */
 export const joinOptions = {
   hostRank: integer('rank of this host, from 0', {
@@ -154,6 +160,7 @@ export const joinOptions = {
     placeholder: 'HOST:PORT',
     defaultText: 'set by the launcher',
   }),
+  portRange,
   secret: text("file with the hosts' shared secret: 16 bytes or more", {
     placeholder: 'FILE',
     defaultText: 'none; required except on loopback',

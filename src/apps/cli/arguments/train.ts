@@ -73,6 +73,7 @@ export const generalTrainOptions: readonly CommandOption[] = groups.flatMap(
 /** Options that custom algorithms could declare before `train` had them. The algorithm's own meaning prevails. */
 export const overridableOptions: readonly string[] = [
   'json-version',
+  'port-range',
   'rebalance',
   'time-gap',
   ...releasedFlags.values(),
@@ -319,7 +320,7 @@ function parseTrain(args: readonly string[], models: readonly ModelInfo[]): JobR
       general,
       createTrainJob({ name, model, data, given: all, general, search }, options),
     ),
-    join: parseJoinOptions(given),
+    join: parseJoinOptions(general),
     ...parseWatchOptions(given, options.log),
   };
 }

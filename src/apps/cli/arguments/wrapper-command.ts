@@ -27,8 +27,11 @@ function checkWrappedLine({ join }: JobRequest, wrapper: string): void {
   if (reserved !== undefined) {
     throw usageError(`${reserved} is set by ${wrapper} itself`, `remove ${reserved}`);
   }
-  const misplaced =
-    join?.secret !== undefined ? '--secret' : join?.insecure ? '--insecure' : undefined;
+  const misplaced = [
+    join?.secret !== undefined && '--secret',
+    join?.insecure === true && '--insecure',
+    join?.portRange !== undefined && '--port-range',
+  ].find((name) => name !== false);
   if (misplaced !== undefined) {
     throw usageError(`${misplaced} is an option of ${wrapper}`, 'put it before --');
   }

@@ -49,7 +49,10 @@ type KubernetesHosts = Extract<Launch['hosts'], { readonly kind: 'kubernetes' }>
 type LaunchedHosts = Exclude<Launch['hosts'], KubernetesHosts>;
 
 function createPlan(
-  { hosts, ...options }: Pick<Launch, 'port' | 'spares'> & { readonly hosts: LaunchedHosts },
+  {
+    hosts,
+    ...options
+  }: Pick<Launch, 'port' | 'portRange' | 'spares'> & { readonly hosts: LaunchedHosts },
   threads: number | undefined,
 ): LaunchPlan {
   switch (hosts.kind) {

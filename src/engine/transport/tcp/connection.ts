@@ -5,6 +5,7 @@
 // When the socket is full, frames wait here until it drains.
 import type { Socket } from 'node:net';
 import { crc32 } from 'node:zlib';
+import { isLoopback } from '../../../base/cluster-config.ts';
 import { freeBuffer } from '../../../base/free.ts';
 import { limits } from '../../../base/limits.ts';
 import { FrameParser, frameBytes, headBytes, encodeTail, writeFrame, writeHead } from '../frame.ts';
@@ -36,6 +37,10 @@ const empty = new Uint8Array(0);
 const resolved = Promise.resolve();
 
 const isLong = (frame: Frame) => frame.payload.length >= LONG_BYTES;
+
+/** Address of a socket's other end. A listener on all interfaces sees an IPv4 address with the prefix `::ffff:`. */
+export const readRemoteHost = ({ remoteAddress = '' }: Socket): string =>
+  remoteAddress.replace(/^::ffff:(?=\d+\.)/, '');
 
 export class Connection {
   readonly #socket: Socket;
@@ -82,7 +87,12 @@ export class Connection {
 
   /** Address of the other end. */
   get remoteHost(): string {
-    return this.#socket.remoteAddress ?? '';
+    return readRemoteHost(this.#socket);
+  }
+
+  /** True if both ends are on this machine. */
+  get isLocal(): boolean {
+    return isLoopback(this.remoteHost) || this.#socket.remoteAddress === this.#socket.localAddress;
   }
 
   /** The other end has authenticated: new handlers take over, and payloads are allowed. */

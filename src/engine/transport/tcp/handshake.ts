@@ -53,6 +53,8 @@ export type Caller = {
   readonly welcome: (members: readonly HostInfo[]) => void;
   /** Refuses a caller whose rank is taken. The caller may try again: the process with that rank may have died unnoticed. */
   readonly refuse: (reason: string) => void;
+  /** Tells a caller that listens on loopback to call again when it listens on all interfaces. */
+  readonly askForAllInterfaces: () => void;
 };
 
 /** Identifies the other end of an accepted connection. `done` is called once. */
@@ -70,8 +72,8 @@ export function acceptHandshake(
     if (typeof result === 'string') refuse(result);
     done(result);
   };
-  const refuse = (reason: string, final = true) => {
-    connection.write(plainFrame('refuse', { reason, final }));
+  const refuse = (reason: string, final = true, needsAllInterfaces = false) => {
+    connection.write(plainFrame('refuse', { reason, final, needsAllInterfaces }));
     void connection.end(limits.handshakeMs / 10);
   };
   const onHello = (frame: Frame) => {
@@ -88,7 +90,8 @@ export function acceptHandshake(
     const proof = computeProof(key, 'welcome', [localNonce, nonce]);
     const welcome = (members: readonly HostInfo[]) =>
       connection.write(plainFrame('welcome', { nonce, rank: self.rank, members, proof }));
-    settle({ join, connection, welcome, refuse: (why) => refuse(why, false) });
+    const askForAllInterfaces = () => refuse('other machines cannot reach this host', false, true);
+    settle({ join, connection, welcome, refuse: (why) => refuse(why, false), askForAllInterfaces });
   };
   const connection = open({
     onFrame: (frame) => {
@@ -103,10 +106,22 @@ export function acceptHandshake(
   return connection;
 }
 
+export type DialFailure = {
+  readonly kind: 'failed';
+  readonly reason: string;
+  /** Trying again would not help. */
+  readonly isPermanent: boolean;
+  /** A host of Perpetuum has answered, so the network is not at fault. */
+  readonly hasAnswered: boolean;
+  /** See `Caller.askForAllInterfaces`. */
+  readonly needsAllInterfaces: boolean;
+  /** The IP addresses of the name that was dialled. */
+  readonly resolved: readonly string[];
+};
+
 export type DialResult =
   | { readonly kind: 'welcome'; readonly connection: Connection; readonly members: HostInfo[] }
-  /** `isPermanent`: trying again would not help. */
-  | { readonly kind: 'failed'; readonly reason: string; readonly isPermanent: boolean };
+  | DialFailure;
 
 type DialOptions = Target & {
   /** The rank that is expected to answer. */
@@ -130,15 +145,20 @@ export function dial(options: DialOptions, done: (result: DialResult) => void): 
     if (result.kind === 'failed') connection.destroy();
     done(result);
   };
-  const fail = (reason: string, isPermanent = false) =>
-    settle({ kind: 'failed', reason, isPermanent });
+  const resolved: string[] = [];
+  socket.on('lookup', (error: Error | null, address: string) => error ?? resolved.push(address));
+  const fail = (reason: string, isPermanent = false, needsAllInterfaces = false) => {
+    const hasAnswered = remoteNonce !== undefined;
+    settle({ kind: 'failed', reason, isPermanent, hasAnswered, needsAllInterfaces, resolved });
+  };
   const deadline = (what: string, ms: number) =>
     setTimeout(() => fail(`${what} in ${Math.round(ms)} ms`), ms);
   let timer = deadline('no answer', limits.handshakeMs);
   const onFrame = (frame: Frame) => {
     const fields = decodeFields(frame);
-    const { nonce, reason, final, members } = fields;
-    if (frame.kind === 'refuse') return fail(`it refuses: ${String(reason)}`, final !== false);
+    const { nonce, reason, final, members, needsAllInterfaces } = fields;
+    if (frame.kind === 'refuse')
+      return fail(`it refuses: ${String(reason)}`, final !== false, needsAllInterfaces === true);
     if (frame.kind === 'challenge' && isNonce(nonce)) {
       remoteNonce = nonce.slice();
       const proof = computeProof(key, 'hello', [remoteNonce, localNonce]);

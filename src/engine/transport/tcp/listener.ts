@@ -1,17 +1,20 @@
 // The listening socket that accepts a host's connections. Callers must identify themselves in time. Until
 // then they get almost no memory, and their number is limited.
+import { once } from 'node:events';
 import { createServer, type Server, type Socket } from 'node:net';
-import { SystemError } from '../../../base/errors.ts';
+import { allInterfaces, formatAddress } from '../../../base/cluster-config.ts';
+import { getMessage, SystemError } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
+import { msg } from '../../../base/message.ts';
 import type { Join } from '../rendezvous.ts';
-import { Connection } from './connection.ts';
+import { Connection, readRemoteHost } from './connection.ts';
 import { acceptHandshake, type Caller } from './handshake.ts';
 import { ThrottledLog } from './throttled-log.ts';
 import { acceptLink, acceptPlainLink, formatSocketError, type Key } from './security.ts';
 
-/** An address to listen at (port 0: any), a listening server, or its descriptor. */
+/** An address with the ports to try (0: any), a listening server, or its descriptor. */
 export type ListenAddress =
-  | { readonly host: string; readonly port: number }
+  | { readonly host: string; readonly ports: readonly number[] }
   | { readonly server: Server }
   | { readonly fd: number };
 
@@ -49,27 +52,34 @@ export class Listener {
   }
 
   /** Resolves with the port. @throws ERR_CONFIG when the address cannot be listened at */
-  open(): Promise<number> {
-    const { listen } = this.#options;
-    const port = (): number => {
-      const address = this.#server.address();
-      return typeof address === 'object' && address !== null ? address.port : 0;
-    };
-    if (this.#server.listening) return Promise.resolve(port());
-    return new Promise((resolve, reject) => {
-      const fail = (error: Error) => {
-        const rule = `cannot listen for other hosts: ${error.message}`;
-        reject(new SystemError('ERR_CONFIG', `${rule}; choose another address or port`));
-      };
-      this.#server.once('error', fail);
-      this.#server.once('listening', () => {
-        this.#server.off('error', fail);
-        this.#server.on('error', (error) => this.#options.log(`listening: ${error.message}`));
-        resolve(port());
-      });
-      if ('fd' in listen) this.#server.listen({ fd: listen.fd });
-      else if ('host' in listen) this.#server.listen({ host: listen.host, port: listen.port });
-    });
+  async open(): Promise<number> {
+    const { listen, log } = this.#options;
+    try {
+      if ('fd' in listen) await once(this.#server.listen({ fd: listen.fd }), 'listening');
+      else if ('host' in listen) await this.#listenOnFirstFree(listen.host, listen.ports);
+      else if (!this.#server.listening) await once(this.#server, 'listening');
+    } catch (cause) {
+      const rule = msg`cannot listen for other hosts: ${getMessage(cause)}`;
+      const remedy = msg`give rank 0 another address or port, or --port-range a free port for each host of this machine`;
+      throw new SystemError('ERR_CONFIG', msg`${rule}\n${remedy}`);
+    }
+    this.#server.on('error', (error) => log(`listening: ${error.message}`));
+    const address = this.#server.address();
+    return typeof address === 'object' && address !== null ? address.port : 0;
+  }
+
+  async #listenOnFirstFree(host: string, ports: readonly number[]): Promise<void> {
+    // Without a host, Node.js listens on IPv6 and IPv4, or on IPv4 alone if the system lacks IPv6.
+    const bind = host === allInterfaces ? {} : { host };
+    for (const port of ports) {
+      try {
+        return void (await once(this.#server.listen({ ...bind, port }), 'listening'));
+      } catch (error) {
+        // Windows answers EACCES for the ports that it has reserved.
+        const { code } = error as NodeJS.ErrnoException;
+        if (port === ports.at(-1) || (code !== 'EADDRINUSE' && code !== 'EACCES')) throw error;
+      }
+    }
   }
 
   /** Sets this host's identity, which callers are checked against. Until then, all callers are refused. */
@@ -124,11 +134,11 @@ export class Listener {
     if (this.#closed) return void raw.destroy();
     const { key } = this.#options;
     const socket = key.kind === 'plain' ? acceptPlainLink(raw, () => pending.connection!) : raw;
-    const host = socket.remoteAddress ?? 'somewhere';
+    const host = readRemoteHost(socket) || 'somewhere';
     const pending: PendingConnection = {
       socket,
       host,
-      from: `${host}:${socket.remotePort ?? 0}`,
+      from: formatAddress({ host, port: socket.remotePort ?? 0 }),
       sinceMs: this.#options.nowMs(),
     };
     this.#pending.add(pending);

@@ -2,32 +2,38 @@
 //
 //   1. Every rank listens on a port (listener.ts). Ranks 1… connect to rank 0, which waits for all of them
 //      (rendezvous) and then tells every rank the addresses of all.
-//   2. Each rank connects to the ranks below it; the connection to rank 0 already exists.
-//      A rank that waits for such a connection probes the peer's port: if it is closed, the peer has ended.
-//   3. A single timer drives all sessions. Nothing is left running after close.
+//   2. Each rank connects to the ranks below it; the connection to rank 0 already exists. A rank has joined when it is
+//      connected to all others.
+//   3. A single timer drives all sessions. A rank that waits for a reconnect probes the peer's port: if it is closed,
+//      the peer has ended. Nothing is left running after close.
 import type { Server } from 'node:net';
 import { SystemError, fromFault, type Fault } from '../../../base/errors.ts';
 import { limits } from '../../../base/limits.ts';
-import type { ClusterConfig } from '../../../base/cluster-config.ts';
+import { allInterfaces, isLoopback, type ClusterConfig } from '../../../base/cluster-config.ts';
+import { msg } from '../../../base/message.ts';
+import { defaultPortRange, listPorts } from '../../../base/ports.ts';
 import type { LinkStatistics, Network, NetworkListener, Packet } from '../network.ts';
 import { Rendezvous, type Join, type HostInfo } from '../rendezvous.ts';
 import { sessionDefaults, type SessionConfig } from '../session-types.ts';
 import type { Connection } from './connection.ts';
 import { Listener, type ListenAddress } from './listener.ts';
 import { dial, type DialResult, type Caller } from './handshake.ts';
+import { formatDialled, suggestRankZeroRemedy } from './join-faults.ts';
 import { Peer } from './peer.ts';
 import { ThrottledLog } from './throttled-log.ts';
 import { deriveKey, type Key } from './security.ts';
 
 type CommonOptions = Pick<
   ClusterConfig,
-  'rank' | 'size' | 'bind' | 'secret' | 'insecure' | 'runId'
+  'rank' | 'size' | 'bind' | 'secret' | 'insecure' | 'runId' | 'portRange' | 'hostNames'
 >;
 
 export type MeshOptions = CommonOptions & {
   /** Address of rank 0, as the others reach it. Rank 0 itself listens at `bind`. */
   readonly host: string;
   readonly port: number;
+  /** This host's name, for messages. */
+  readonly name?: string;
   /** A listening socket, in place of `bind` (and, for rank 0, `port`). */
   readonly listen?: { readonly server: Server } | { readonly fd: number };
   /** Called with the port that this host listens at, before any host has joined: useful with port 0. */
@@ -59,8 +65,15 @@ type JoinedHosts = {
   readonly connections: readonly (Connection | undefined)[];
 };
 
-const wildcards: ReadonlySet<string> = new Set(['0.0.0.0', '::', '']);
+const wildcards: ReadonlySet<string> = new Set(['0.0.0.0', allInterfaces, '']);
 const nowMs = () => performance.now();
+
+/** The ports that a host tries. No firewall is in the way on loopback, so any port will do there. */
+function choosePorts({ rank, port, bind, portRange }: MeshOptions): readonly number[] {
+  if (rank === 0 && port !== 0) return [port];
+  if (portRange === undefined && isLoopback(bind)) return [0];
+  return listPorts(portRange ?? defaultPortRange, port);
+}
 
 /**
  * Joins the hosts of a run, and waits until all have joined.
@@ -71,7 +84,7 @@ const nowMs = () => performance.now();
  *     await mesh.close();
  *
  * @throws ERR_CONFIG for an invalid setting, or when this host does not belong to the run of rank 0; ERR_PEER_LOST when
- * some ranks did not join in time (it names them), or when another process holds this host's rank.
+ * some ranks did not join in time (it names them), two hosts cannot connect, or another process holds this host's rank.
  */
 export async function joinMesh(options: MeshOptions): Promise<Mesh> {
   const { rank, size, host, bind, secret, insecure, runId, version, threads, log } = options;
@@ -81,24 +94,24 @@ export async function joinMesh(options: MeshOptions): Promise<Mesh> {
   }
   const addresses = size === 1 ? [] : rank === 0 ? [bind] : [bind, host];
   const key = deriveKey({ secret, insecure, runId, addresses });
-  const listen: ListenAddress = options.listen ?? {
-    host: bind,
-    port: rank === 0 ? options.port : 0,
-  };
+  const listen: ListenAddress = options.listen ?? { host: bind, ports: choosePorts(options) };
   const acceptor = size > 1 ? new Listener({ listen, key, log, nowMs }) : undefined;
   const port = (await acceptor?.open()) ?? 0;
-  const address = { threads, host: wildcards.has(bind) ? '' : bind, port };
+  const address = { threads, host: wildcards.has(bind) ? '' : bind, port, name: options.name };
   const self: Join = { rank, size, version, runId, incarnation: Date.now(), ...address };
   acceptor?.setIdentity(self);
   options.onListening?.(port);
   const context = { options, key, self, acceptor, throttledLog: new ThrottledLog(log) };
   try {
     if (size === 1) return new TcpMesh(context, { members: [self], connections: [] });
-    return new TcpMesh(context, await (rank === 0 ? awaitPeers(context) : joinRankZero(context)));
+    const joined = await (rank === 0 ? awaitPeers(context) : joinRankZero(context));
+    if (joined !== 'needsAllInterfaces') return await new TcpMesh(context, joined).awaitLinks();
   } catch (error) {
     acceptor?.close();
     throw error;
   }
+  acceptor?.close();
+  return joinMesh({ ...options, bind: allInterfaces });
 }
 
 type JoinContext = {
@@ -112,8 +125,8 @@ type JoinContext = {
 
 /** Rank 0: waits for all others. */
 function awaitPeers({ options, self, acceptor, throttledLog }: JoinContext): Promise<JoinedHosts> {
-  const { log, joinTimeoutMs = limits.joinTimeoutMs } = options;
-  const rendezvous = new Rendezvous({ self, deadlineMs: nowMs() + joinTimeoutMs });
+  const { log, host, hostNames, joinTimeoutMs = limits.joinTimeoutMs } = options;
+  const rendezvous = new Rendezvous({ self, host, hostNames, deadlineMs: nowMs() + joinTimeoutMs });
   const callers: Caller[] = [];
   return new Promise((resolve, reject) => {
     const feed = (input: Parameters<Rendezvous['step']>[0]) => {
@@ -141,8 +154,10 @@ function awaitPeers({ options, self, acceptor, throttledLog }: JoinContext): Pro
       feed({ kind: 'tick' });
     }, limits.sessionTickMs);
     acceptor?.admit((caller) => {
-      const link = callers.push(caller) - 1;
       const { connection, join } = caller;
+      // The caller knows rank 0 as localhost, but hosts on other machines may have to reach it.
+      if (self.host === '' && isLoopback(join.host)) return caller.askForAllInterfaces();
+      const link = callers.push(caller) - 1;
       connection.promote({
         onFrame: (frame) => {
           log(`rank ${join.rank} sent a ${frame.kind} before its handshake completed`);
@@ -154,8 +169,9 @@ function awaitPeers({ options, self, acceptor, throttledLog }: JoinContext): Pro
           feed({ kind: 'unlinked', link });
         },
       });
-      const host = join.host === '' ? connection.remoteHost : join.host;
-      feed({ kind: 'join', link, join: { ...join, host } });
+      // The source address of a local connection, such as 127.0.0.1, may mean nothing to other machines.
+      const source = connection.isLocal ? '' : connection.remoteHost;
+      feed({ kind: 'join', link, join: { ...join, host: join.host || source } });
     });
   });
 }
@@ -167,13 +183,14 @@ async function joinRankZero({
   self,
   acceptor,
   throttledLog,
-}: JoinContext): Promise<JoinedHosts> {
+}: JoinContext): Promise<JoinedHosts | 'needsAllInterfaces'> {
   const { host, port, joinTimeoutMs = limits.joinTimeoutMs } = options;
   const beganMs = nowMs();
   const deadlineMs = beganMs + joinTimeoutMs;
   const timer = setInterval(() => acceptor?.tick(), limits.sessionTickMs);
   try {
     let pauseMs: number = limits.reconnectMinMs;
+    let hasAnswered = false;
     for (;;) {
       // Even the last attempt has time for an answer: a timeout would hide why rank 0 refuses.
       const welcomeMs = Math.max(limits.reconnectMaxMs, deadlineMs - nowMs());
@@ -184,13 +201,15 @@ async function joinRankZero({
         const members = result.members.map((m) => (m.rank === 0 ? { ...m, host, port } : m));
         return { members, connections: [result.connection] };
       }
-      const what = `rank ${self.rank} cannot join rank 0 at ${host}:${port}: ${result.reason}`;
+      if (result.needsAllInterfaces && self.host !== '') return 'needsAllInterfaces';
+      hasAnswered ||= result.hasAnswered;
+      const address = formatDialled(target, result.resolved);
+      const what = `rank ${self.rank} cannot join rank 0 at ${address}: ${result.reason}`;
       if (result.isPermanent) throw new SystemError('ERR_CONFIG', what);
+      // Even a DNS failure is retried until the deadline: the name may be right, and rank 0's machine not up yet.
       if (nowMs() + pauseMs >= deadlineMs) {
-        // A DNS failure is retried until the deadline: the name may be right, and rank 0's machine not up yet.
-        const isUnknown = /ENOTFOUND|EAI_/.test(result.reason);
-        const remedy = `\n${host} cannot be resolved: give rank 0 a name or an address that all hosts know`;
-        throw new SystemError('ERR_PEER_LOST', `${what}${isUnknown ? remedy : ''}`);
+        const remedy = suggestRankZeroRemedy(target, result, hasAnswered);
+        throw new SystemError('ERR_PEER_LOST', msg`${what}\n${remedy}`);
       }
       // Early failures are not logged: rank 0 may simply not be listening yet.
       if (nowMs() - beganMs >= limits.reconnectMaxMs) throttledLog.log(what);
@@ -213,6 +232,11 @@ class TcpMesh implements Mesh {
   /** Events that arrived before a listener was attached. Flow control limits their number. */
   #early: ((listener: NetworkListener) => void)[] = [];
   #closing: Promise<void> | undefined;
+  /** Peers that have never been connected. */
+  #unlinked: number;
+  /** Resolves when all peers are connected, or with the fault of one that was lost before. */
+  readonly #linking: Promise<Fault | undefined>;
+  #endLinking: (fault?: Fault) => void = () => undefined;
 
   constructor(context: JoinContext, { members, connections }: JoinedHosts) {
     const { self, acceptor } = context;
@@ -220,8 +244,12 @@ class TcpMesh implements Mesh {
     this.rank = self.rank;
     this.size = self.size;
     this.threads = members.map(({ threads }) => threads);
-    this.#peers = members.map((member) =>
-      member.rank === self.rank ? undefined : this.#createPeer(member),
+    this.#unlinked = self.size - 1;
+    this.#linking = new Promise((resolve) => (this.#endLinking = resolve));
+    const rankZeroHost = self.rank === 0 ? '127.0.0.1' : context.options.host;
+    const located = members.map((member) => ({ ...member, host: member.host || rankZeroHost }));
+    this.#peers = located.map((member) =>
+      member.rank === self.rank ? undefined : this.#createPeer(member, located[self.rank]!),
     );
     const { heartbeatMs = limits.heartbeatMs } = context.options.session ?? {};
     // Each tick wakes the thread, and takes a core from a worker for a moment.
@@ -233,6 +261,14 @@ class TcpMesh implements Mesh {
     });
     acceptor?.admit((caller) => this.#onCaller(caller, members));
     this.#tick(); // calls the ranks below
+  }
+
+  /** Waits until every peer is connected. @throws ERR_PEER_LOST, after telling the other peers why */
+  async awaitLinks(): Promise<this> {
+    const fault = await this.#linking;
+    if (fault === undefined) return this;
+    await this.close(fault);
+    throw fromFault(fault);
   }
 
   attach(listener: NetworkListener): void {
@@ -276,7 +312,8 @@ class TcpMesh implements Mesh {
     throw new SystemError('ERR_INTERNAL', `${rule}, and none to ${rank}`);
   }
 
-  #createPeer(member: HostInfo): Peer {
+  /** `own`: this host, at the address that the others know. */
+  #createPeer(member: HostInfo, own: HostInfo): Peer {
     const { options, self, key } = this.#context;
     const { rank } = member;
     const config: SessionConfig = {
@@ -298,6 +335,7 @@ class TcpMesh implements Mesh {
       config,
       member,
       self,
+      own,
       key,
       nowMs,
       log: options.log,
@@ -313,7 +351,13 @@ class TcpMesh implements Mesh {
         });
       },
       room: () => this.#emit((listener) => listener.onDrain(rank)),
-      lost: (fault) => this.#emit((listener) => listener.lost(rank, fault)),
+      linked: () => {
+        if (--this.#unlinked === 0) this.#endLinking();
+      },
+      lost: (fault) => {
+        this.#endLinking(fault);
+        this.#emit((listener) => listener.lost(rank, fault));
+      },
     });
   }
 

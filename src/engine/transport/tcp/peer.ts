@@ -8,7 +8,8 @@ import type { Join, HostInfo } from '../rendezvous.ts';
 import type { SessionConfig, SessionInput, SessionOutput } from '../session-types.ts';
 import { Session } from '../session.ts';
 import type { Connection } from './connection.ts';
-import { dial } from './handshake.ts';
+import { dial, type DialFailure } from './handshake.ts';
+import { createMissingLinkFault, formatDialled } from './join-faults.ts';
 import { probePort } from './probe-port.ts';
 import { ThrottledLog } from './throttled-log.ts';
 import type { Key } from './security.ts';
@@ -17,11 +18,15 @@ type PeerOptions = {
   readonly config: SessionConfig;
   readonly member: HostInfo;
   readonly self: Join;
+  /** This host at the address that the others know, for messages. */
+  readonly own: HostInfo;
   readonly key: Key;
   readonly nowMs: () => number;
   readonly log: (text: string) => void;
   /** The payload is valid during the call; `bytes` must be passed to `consumed`. */
   readonly deliver: (packet: Packet, bytes: number) => void;
+  /** Called once, at the first connection. */
+  readonly linked: () => void;
   readonly room: () => void;
   readonly lost: (fault: Fault) => void;
 };
@@ -33,6 +38,7 @@ export class Peer {
   readonly #failures: ThrottledLog;
   #connection: Connection | undefined;
   #cancelDial: (() => void) | undefined;
+  #dialFailure: DialFailure | undefined;
   /** Queue of the session's outputs. It keeps them in order even if a listener sends during a delivery. */
   #outputs: SessionOutput[] = [];
   #isDispatching = false;
@@ -130,8 +136,10 @@ export class Peer {
       },
     });
     this.#step({ kind: 'connected' });
+    if (this.#connections > 1) return;
     // Probes the port once while the peer is known to be alive: behind a gateway, the port always looks closed.
-    if (this.#connections === 1 && !this.#options.config.isInitiator) this.#probe();
+    if (!this.#options.config.isInitiator) this.#probe();
+    this.#options.linked();
   }
 
   /** Says goodbye; resolves when the peer has everything, or is gone. */
@@ -198,7 +206,7 @@ export class Peer {
   }
 
   #handleOutput(output: SessionOutput): void {
-    const { deliver, room, lost } = this.#options;
+    const { deliver, room, lost, own, member } = this.#options;
     switch (output.kind) {
       case 'write':
         return this.#connection?.write(output.frame);
@@ -215,7 +223,10 @@ export class Peer {
         return this.#detach()?.destroy();
       case 'lost':
         this.#cancelDial?.();
-        return lost(output.fault);
+        if (this.#connections > 0) return lost(output.fault);
+        return lost(
+          createMissingLinkFault({ self: own, peer: member, failure: this.#dialFailure }),
+        );
       case 'left':
         if (output.dropped > 0)
           this.#log(`rank ${this.rank} has left; packets not delivered to it: ${output.dropped}`);
@@ -252,7 +263,10 @@ export class Peer {
     this.#cancelDial = dial(target, (result) => {
       this.#cancelDial = undefined;
       if (result.kind === 'welcome') return this.attach(result.connection);
-      this.#failures.log(`rank ${rank} at ${host}:${port}: ${result.reason}`);
+      this.#dialFailure = result;
+      this.#failures.log(
+        `rank ${rank} at ${formatDialled(member, result.resolved)}: ${result.reason}`,
+      );
       this.#step({ kind: 'disconnected', reason: result.reason });
       if (result.reason.includes('ECONNREFUSED')) this.#step({ kind: 'refused' });
     });

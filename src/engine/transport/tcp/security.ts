@@ -122,6 +122,8 @@ export function acceptLink(raw: Socket, key: Buffer): PendingSocket {
 
 /** Text of a socket error, without OpenSSL's source locations. */
 export function formatSocketError(error: Error): string {
+  // A name with several addresses fails with an error for each, and no message of its own.
+  if (error instanceof AggregateError) return error.errors.map(formatSocketError).join(', ');
   return 'reason' in error && typeof error.reason === 'string' ? error.reason : error.message;
 }
 
