@@ -5,38 +5,38 @@
 //
 // Dense rows are first added up in a *padded* histogram, in which every column has `size` cells, a power of two. A cell's
 // index there is bin & (size − 1), so the missing bin 255 has the last cell.
-import { WIDE_CELL, addToCell, emptyCell, loadRow } from './cells';
+import { WIDE_CELL, addCells, addToCell, emptyCell, loadRow } from './cells';
 
 /**
- * Adds eight columns of some rows to a padded histogram of 256 packed cells. [gradients, end) has the rows' cells, and their
+ * Adds eight columns of some rows to a padded histogram of 256 cells. [gradients, end) has the rows' cells, and their
  * bins are `stride` bytes apart. Rows that are all in bin 0, as at the edge of an image, are summed in a register.
  */
-function addEight(gradients: usize, end: usize, bins: usize, stride: usize, to: usize): void {
-  let zeros: i64 = 0;
+function addEight<Cell>(gradients: usize, end: usize, bins: usize, stride: usize, to: usize): void {
+  let zeros = emptyCell<Cell>();
   for (; gradients < end; gradients += 8, bins += stride) {
-    const g = load<i64>(gradients);
+    const g = loadRow<Cell>(gradients);
     if (load<u64>(bins) == 0) {
-      zeros += g;
+      zeros = addCells<Cell>(zeros, g);
       continue;
     }
-    let cell = to + (<usize>load<u8>(bins) << 3);
-    store<i64>(cell, load<i64>(cell) + g);
-    cell = to + (<usize>load<u8>(bins, 1) << 3);
-    store<i64>(cell, load<i64>(cell, 2048) + g, 2048);
-    cell = to + (<usize>load<u8>(bins, 2) << 3);
-    store<i64>(cell, load<i64>(cell, 4096) + g, 4096);
-    cell = to + (<usize>load<u8>(bins, 3) << 3);
-    store<i64>(cell, load<i64>(cell, 6144) + g, 6144);
-    cell = to + (<usize>load<u8>(bins, 4) << 3);
-    store<i64>(cell, load<i64>(cell, 8192) + g, 8192);
-    cell = to + (<usize>load<u8>(bins, 5) << 3);
-    store<i64>(cell, load<i64>(cell, 10240) + g, 10240);
-    cell = to + (<usize>load<u8>(bins, 6) << 3);
-    store<i64>(cell, load<i64>(cell, 12288) + g, 12288);
-    cell = to + (<usize>load<u8>(bins, 7) << 3);
-    store<i64>(cell, load<i64>(cell, 14336) + g, 14336);
+    let cell = to + (<usize>load<u8>(bins) << alignof<Cell>());
+    store<Cell>(cell, addCells<Cell>(load<Cell>(cell), g));
+    cell = to + (<usize>load<u8>(bins, 1) << alignof<Cell>());
+    store<Cell>(cell, addCells<Cell>(load<Cell>(cell, 256 * sizeof<Cell>()), g), 256 * sizeof<Cell>());
+    cell = to + (<usize>load<u8>(bins, 2) << alignof<Cell>());
+    store<Cell>(cell, addCells<Cell>(load<Cell>(cell, 512 * sizeof<Cell>()), g), 512 * sizeof<Cell>());
+    cell = to + (<usize>load<u8>(bins, 3) << alignof<Cell>());
+    store<Cell>(cell, addCells<Cell>(load<Cell>(cell, 768 * sizeof<Cell>()), g), 768 * sizeof<Cell>());
+    cell = to + (<usize>load<u8>(bins, 4) << alignof<Cell>());
+    store<Cell>(cell, addCells<Cell>(load<Cell>(cell, 1024 * sizeof<Cell>()), g), 1024 * sizeof<Cell>());
+    cell = to + (<usize>load<u8>(bins, 5) << alignof<Cell>());
+    store<Cell>(cell, addCells<Cell>(load<Cell>(cell, 1280 * sizeof<Cell>()), g), 1280 * sizeof<Cell>());
+    cell = to + (<usize>load<u8>(bins, 6) << alignof<Cell>());
+    store<Cell>(cell, addCells<Cell>(load<Cell>(cell, 1536 * sizeof<Cell>()), g), 1536 * sizeof<Cell>());
+    cell = to + (<usize>load<u8>(bins, 7) << alignof<Cell>());
+    store<Cell>(cell, addCells<Cell>(load<Cell>(cell, 1792 * sizeof<Cell>()), g), 1792 * sizeof<Cell>());
   }
-  for (let offset: usize = 0; offset < 16_384; offset += 2048) addToCell<i64>(to + offset, zeros);
+  for (let column: usize = 0; column < 8; column++) addToCell<Cell>(to + column * 256 * sizeof<Cell>(), zeros);
 }
 
 /** Like addEight, for four columns of `column` bytes each. */
@@ -65,7 +65,7 @@ function addTwo<Cell>(gradients: usize, end: usize, bins: usize, stride: usize, 
 /** Adds `width` columns of some rows to a padded histogram, a few columns at a time: their cells stay in the L1 cache. */
 function addColumns<Cell>(gradients: usize, end: usize, bins: usize, stride: usize, width: usize, to: usize, column: usize): void {
   const last = bins + width;
-  for (; !isVector<Cell>() && column == 2048 && last - bins >= 8; bins += 8, to += 16_384) addEight(gradients, end, bins, stride, to);
+  for (; column == 256 * sizeof<Cell>() && last - bins >= 8; bins += 8, to += column << 3) addEight<Cell>(gradients, end, bins, stride, to);
   for (; last - bins >= 4; bins += 4, to += column << 2) addFour<Cell>(gradients, end, bins, stride, to, column);
   if (last - bins >= 2) {
     addTwo<Cell>(gradients, end, bins, stride, to, column);
