@@ -131,8 +131,9 @@ export { sparse_starts, sparse_zero_bins, sparse_bins, sparse_fill, sparse_rest,
 export { trees_score_compiled } from './trees/walk-compiled';
 export { trees_score_sparse } from './trees/walk-sparse';
 export { trees_score } from './trees/walk';
-export { f64_add, i64_add, i32_max, words_or, words_pack, words_unpack, integers_pack, integers_unpack } from './wire/collectives';
+export { f64_add, i64_add, i32_max, words_or, words_pack, words_unpack } from './wire/collectives';
 export { halves_encode, halves_decode } from './wire/halves';
+export { integers_pack, integers_unpack } from './wire/integers';
 export { marks_list, marks_set, marks_of_rows, marks_prefix } from './wire/marks';
 export { owners_mark, owners_claim, owners_count, owners_sort, owners_permute, owners_place, owners_renumber, owners_mask } from './wire/owners';
 export { rows_nonzeros, rows_pack, rows_add, rows_set, entries_pack, entries_add, sparse_counts, sparse_pack, rows_importance, rows_plan } from './wire/rows';

@@ -63,30 +63,3 @@ export function words_unpack(n: i32, packed: usize, words: usize): void {
     }
   }
 }
-
-/**
- * Encodes n i32 in blocks of 16: a byte with the width that the block needs, 1 to 4 bytes, then its values in that width.
- * `out` holds 4 n + ⌈n / 16⌉ bytes. Returns the number of bytes written.
- */
-export function integers_pack(n: i32, words: usize, out: usize): i32 {
-  let to = out;
-  for (; n > 0; n -= 16) {
-    const end = words + (<usize>min(n, 16) << 2);
-    let bits = i32x4.splat(n < 16 ? i32.MAX_VALUE : 0);
-    for (let at = words; at + 16 <= end; at += 16) bits = v128.or(bits, v128.xor(v128.load(at), i32x4.shr_s(v128.load(at), 31)));
-    const both = i64x2.extract_lane(bits, 0) | i64x2.extract_lane(bits, 1), width = <usize>(40 - clz(<u32>(both | both >> 32))) >> 3;
-    store<u8>(to++, width);
-    for (; width == 2 && words < end; words += 32, to += 16) v128.store(to, i16x8.narrow_i32x4_s(v128.load(words), v128.load(words, 16)));
-    for (; words < end; words += 4, to += width) store<i32>(to, load<i32>(words));
-  }
-  return <i32>(to - out);
-}
-
-/** Decodes what `integers_pack` wrote into n words. */
-export function integers_unpack(n: i32, packed: usize, words: usize): void {
-  for (; n > 0; n -= 16) {
-    const end = words + (<usize>min(n, 16) << 2), width = <usize>load<u8>(packed++), shift = 32 - 8 * <i32>width;
-    for (; width == 2 && words + 16 <= end; words += 16, packed += 8) v128.store(words, v128.load16x4_s(packed));
-    for (; words < end; words += 4, packed += width) store<i32>(words, load<i32>(packed) << shift >> shift);
-  }
-}

@@ -1,7 +1,8 @@
-// assembly/wire/collectives.ts against plain arrays.
+// assembly/wire/collectives.ts and integers.ts against plain arrays.
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { createTestPrng, lengths, noise, onEveryBuild, same } from '../helpers/lab.ts';
+import { createPrng } from '../../src/base/prng.ts';
+import { createTestPrng, lengths, noise, onEveryBuild, same, type Lab } from '../helpers/lab.ts';
 
 onEveryBuild('f64_add and i64_add add elementwise', (lab) => {
   for (const n of lengths) {
@@ -43,21 +44,38 @@ onEveryBuild('words_pack keeps the nonzero words, and words_unpack restores them
   }
 });
 
-onEveryBuild('integers_pack narrows whole blocks, and integers_unpack restores them', (lab) => {
+function roundTrip(lab: Lab, words: Int32Array): number {
+  const n = words.length;
+  lab.reset();
+  const [packed, restored] = [lab.output(4 * n + Math.floor(n / 32)), lab.output(4 * n)];
+  const bytes = lab.kernels.integers_pack(n, lab.input(words, 4), packed);
+  lab.kernels.integers_unpack(n, packed, restored);
+  lab.check(`${n} words`);
+  same(lab.i32(restored, n), words, `${n} words`);
+  return bytes;
+}
+
+onEveryBuild('integers_pack gives low and high words their own widths, without loss', (lab) => {
   // prettier-ignore
-  const widths = [[127, 1], [-128, 1], [128, 2], [-32_768, 2], [32_768, 3], [-(2 ** 23) - 1, 4], [-(2 ** 31), 4]] as const;
-  for (const n of lengths) {
-    for (const [largest, width] of widths) {
-      lab.reset();
-      const words = Int32Array.from({ length: n }, (_, i) => (i % 16 === n % 16 ? largest : i - 9));
-      const blocks = Math.ceil(n / 16);
-      const [packed, restored] = [lab.output(4 * n + blocks), lab.output(4 * n)];
-      const bytes = lab.kernels.integers_pack(n, lab.input(words, 4), packed);
-      assert.is(bytes, blocks + width * n + (4 - width) * (n % 16));
-      lab.kernels.integers_unpack(n, packed, restored);
-      lab.check(`${n} words up to ${largest}`);
-      same(lab.i32(restored, n), words, `${n} words up to ${largest}`);
+  const widths = [[0, 0], [127, 1], [-128, 1], [128, 2], [-32_768, 2], [32_768, 3], [-(2 ** 23) - 1, 4], [-(2 ** 31), 4]] as const;
+  for (const n of [0, 1, 31, 32, 33, 64, 102]) {
+    for (const [low, lowWidth] of widths) {
+      for (const [high, highWidth] of widths) {
+        const pairs = BigInt64Array.from({ length: n }, (_, i) =>
+          i % 16 === n % 16 ? (BigInt(high) << 32n) + BigInt(low) : 0n,
+        );
+        const bytes = Math.floor(n / 32) * (1 + 16 * (lowWidth + highWidth)) + 4 * (n % 32);
+        assert.is(roundTrip(lab, new Int32Array(pairs.buffer, 0, n)), bytes, `${low}, ${high}`);
+      }
     }
+  }
+});
+
+onEveryBuild('integers_unpack restores random words of every width', (lab) => {
+  const prng = createPrng(3);
+  for (let shift = 0; shift < 32; shift++) {
+    const draw = (_: unknown, i: number) => prng.uint32() >> (i % 2 ? shift : 31 - shift);
+    roundTrip(lab, Int32Array.from({ length: 100 }, draw));
   }
 });
 
