@@ -1,7 +1,7 @@
 // The cells of boosting's histograms: exact sums of the rows' quantized gradients g and hessians h (gradients.ts).
 //
 //   packed   i64: Σ g · 2^32 + Σ h, like a row's cell     all rows share 32 bits, so each gets fewer as they multiply
-//   wide     v128: Σ h and Σ g, an i64 each               every row has 30 bits, up to 2^32 rows
+//   wide     v128: Σ h and Σ g, an i64 each               a row may have 30 bits, up to 2^32 rows
 //
 // `Cell` is one of these two types. Both add up as arrays of i64.
 

@@ -36,15 +36,27 @@ test('boosting: the scales of the gradients do not fall with the number of rows'
   const session = { host: { arena } } as unknown as Session;
   for (const rows of [1e7, 1e8, 2 ** 31 - 1]) {
     const plan = await planHistograms(session, describeRows(rows), { kinds: 0, weights: 0 });
-    const bounds = { turn: 0, loss: rows / 2, sizes: [rows, rows, 1], weight: rows } as const;
-    for (const kind of ['logistic', 'softmax', 'quantile', 'huber', 'tweedie', 'rank'] as const)
-      assert.equal(computeScales({ ...plan, loss: { kind, shape: 1 } }, bounds), [
-        2 ** 30,
-        2 ** 30,
-      ]);
+    const bounds = { turn: 0, loss: rows / 32, sizes: [rows, rows, 1], weight: rows } as const;
+    const kinds = ['logistic', 'softmax', 'quantile', 'huber', 'tweedie', 'rank'] as const;
+    for (const kind of kinds) {
+      const scales = computeScales({ ...plan, loss: { kind, shape: 1 } }, bounds);
+      assert.equal(scales, [2 ** 16, 2 ** 16]);
+    }
     // A single row could have the whole squared error.
-    assert.ok(computeScales({ ...plan, loss: { kind: 'squared', shape: 0 } }, bounds)[0] > 2 ** 12);
+    const [scale] = computeScales({ ...plan, loss: { kind: 'squared', shape: 0 } }, bounds);
+    assert.ok(scale > 2 ** 14 && scale * Math.sqrt(2 * bounds.loss) < 2 ** 30);
   }
+});
+
+test('boosting: wide cells have room for the heaviest row, and for the bits that count rows', () => {
+  const rows = 1e8;
+  const bounds = { turn: 0, loss: rows, sizes: [0, 0], weight: rows } as const;
+  const loss = { kind: 'logistic', shape: 0 } as const;
+  const heavy = computeScales({ loss, wide: { rows, maxWeight: 2 ** 20 } }, bounds);
+  assert.equal(heavy, [2 ** 10, 2 ** 10]);
+  const leafRows = { min: 1000, bits: 11 };
+  const counted = computeScales({ loss, leafRows, wide: { rows, maxWeight: 1 } }, bounds);
+  assert.equal(counted, [2 ** 16, 2 ** 27]);
 });
 
 test('boosting: out of core, a row of 4 columns is estimated at 28 bytes', () => {

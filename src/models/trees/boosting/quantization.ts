@@ -30,7 +30,9 @@ export async function planHistograms(
   const shape = { columns: data.columns, cellBytes: isWide ? WIDE_CELL : PACKED_CELL };
   return {
     ...createHistogramLayout(session.host.arena, kinds, shape),
-    maxWeight: isWide ? await findMaxWeight(session, data, weights) : undefined,
+    wide: isWide
+      ? { rows: data.rows, maxWeight: await findMaxWeight(session, data, weights) }
+      : undefined,
   };
 }
 
@@ -45,12 +47,13 @@ export type GradientBounds = {
   readonly weight: number;
 };
 
-type Options = Pick<BoostOptions, 'loss' | 'maxWeight'>;
+type Options = Pick<BoostOptions, 'loss' | 'wide' | 'leafRows'>;
 
-/** Bounds on the |gradients| and hessians that must fit into 32 bits: of all rows together, or with wide cells of one row. */
-function boundCell(
-  { loss: { kind, shape }, maxWeight }: Options,
+/** Bounds on the |gradients| and the hessians of all rows together. With `maxWeight`, on those of any single row. */
+function boundGradients(
+  { kind, shape }: Options['loss'],
   { turn, loss, sizes: [gradients, hessians, row = gradients], weight: total }: GradientBounds,
+  maxWeight?: number,
 ): readonly [gradients: number, hessians: number] {
   const weight = maxWeight ?? total;
   switch (kind) {
@@ -73,12 +76,29 @@ function boundCell(
   }
 }
 
-/** The largest scales at which no cell can overflow. */
-export function computeScales(options: Options, bounds: GradientBounds): RoundParams['scales'] {
-  const [gradients, hessians] = boundCell(options, bounds);
-  // A wide cell reads a row's hessian as signed.
-  const range = options.maxWeight === undefined ? 2 ** 31 : 2 ** 30;
+/** The largest scales at which gradients and hessians within these bounds fit into their ranges. */
+const fitScales = (
+  [gradients, hessians]: readonly [number, number],
+  [gradientRange, hessianRange]: readonly [number, number],
+): RoundParams['scales'] => [
+  gradientRange / Math.max(gradients, 1e-30),
   // A power of two, so that integer weights stay exact.
-  const h = 2 ** Math.floor(Math.log2(range / Math.max(hessians, 1e-30)));
-  return [2 ** 30 / Math.max(gradients, 1e-30), h];
+  2 ** Math.floor(Math.log2(hessianRange / Math.max(hessians, 1e-30))),
+];
+
+/** The range of an average row with wide cells, as that of 16,384 rows in packed ones. More bits would only add traffic. */
+const rowRange = 2 ** 16;
+
+/** The scales of a round. No cell can overflow at them. */
+export function computeScales(
+  { loss, wide, leafRows }: Options,
+  bounds: GradientBounds,
+): RoundParams['scales'] {
+  const sums = boundGradients(loss, bounds);
+  if (wide === undefined) return fitScales(sums, [2 ** 30, 2 ** 31]);
+  const range = rowRange * wide.rows;
+  const wanted = fitScales(sums, [range, range * 2 ** (leafRows?.bits ?? 0)]);
+  // A wide cell reads a row's hessian as signed.
+  const largest = fitScales(boundGradients(loss, bounds, wide.maxWeight), [2 ** 30, 2 ** 30]);
+  return [Math.min(wanted[0], largest[0]), Math.min(wanted[1], largest[1])];
 }

@@ -20,8 +20,8 @@ export type BoostOptions = BinnedRows &
     /** Trees per round: one, or one per class. */
     readonly outputs: number;
     readonly loss: Loss;
-    /** The largest weight of a row. Set if the cells are wide. */
-    readonly maxWeight: number | undefined;
+    /** For histograms with wide cells: the rows of all hosts, and the largest weight of one. */
+    readonly wide: Readonly<Record<'rows' | 'maxWeight', number>> | undefined;
     /** For the loss `rank`: the groups within which rows are ranked. */
     readonly groups: Groups | undefined;
     /** Maximum number of rounds. `patience`: maximum number of rounds without an improvement on held-out rows. */
