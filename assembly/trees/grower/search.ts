@@ -150,12 +150,13 @@ function pickBest(at: usize, count: i32, stride: i32): usize {
   return best;
 }
 
-/** Keeps this host's best candidate for each node. */
+/** Keeps this host's best candidate for each node, if it has columns. */
 export function pickHostCandidates(g: Grower): void {
-  const parts = countSearchParts(g), count = 2 * g.fillCount;
+  if (hostBytes(g, g.host) == 0) return;
+  const parts = countSearchParts(g), count = 2 * g.fillCount, first = getItem(g.searchersBefore, g.host) * count;
   for (let i = 0; i < count; i++) {
     const best = pickBest(g.candidates + <usize>((i & ~1) * parts + (i & 1)) * SPLIT_BYTES, parts, 2);
-    copySplit(g.hostCandidates + <usize>(g.host * count + i) * SPLIT_BYTES, best);
+    copySplit(g.hostCandidates + <usize>(first + i) * SPLIT_BYTES, best);
   }
 }
 
@@ -164,7 +165,7 @@ export function acceptCandidates(g: Grower): void {
   for (let i = 0, count = 2 * g.fillCount; i < count; i++) {
     const fill = fillAt(g, i >> 1), node = nodeAt(g, i & 1 ? fill.sibling : fill.node), G = node.G, H = node.H;
     if (i & 1 && !fill.sibling) continue;
-    copySplit(changetype<usize>(node), pickBest(g.hostCandidates + <usize>i * SPLIT_BYTES, g.hosts, count));
+    copySplit(changetype<usize>(node), pickBest(g.hostCandidates + <usize>i * SPLIT_BYTES, getItem(g.searchersBefore, g.hosts), count));
     // A child keeps the sums from its parent's split: it may not have been searched.
     if (node.level > 0) {
       node.G = G;

@@ -70,6 +70,8 @@ export class Grower {
   host: i32;
   hosts: i32;
   hostColumns: usize;
+  /** For each host, how many hosts before it have columns to search; then their total. */
+  searchersBefore: usize;
   workers: i32;
   shards: i32;
   copies: i32;
@@ -99,7 +101,7 @@ export class Grower {
   /** Input and output of the reduce-scatter. */
   terms: usize;
   reduced: usize;
-  /** Two candidates for each search task, and two for each host and fill. */
+  /** Two candidates for each search task, and two for each searching host and fill. */
   candidates: usize;
   hostCandidates: usize;
   residuals: usize;

@@ -12,6 +12,7 @@ import type { Samples } from '../../../src/engine/dataset/dataset.ts';
 import type { AnyProgram, Context } from '../../../src/engine/program/program.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import { countLocalRows } from '../../../src/models/core/parallel/rows.ts';
+import { countSearchersBefore } from '../../../src/models/trees/boosting/layout.ts';
 import { trainCopying, trainWithCheckpoints, withLargeStates } from '../../helpers/large-states.ts';
 import { longTest } from '../../helpers/long.ts';
 import { trainOn } from '../../helpers/models.ts';
@@ -127,6 +128,10 @@ test('trees: hosts without rows or columns take part', async () => {
     const few = `${line} --partitions 2`;
     assert.equal(await train(few, [1, 1, 1, 1]), await train(few, [1]));
   }
+});
+
+test('boosting: only hosts with columns propose splits', () => {
+  assert.equal(countSearchersBefore([0, 0, 2, 2, 3, 3]), [0, 0, 1, 1, 2, 2]);
 });
 
 test('trees: a warm start gives the same model on two hosts as on one', async () => {

@@ -3,7 +3,6 @@
 //
 // Several hosts reduce-scatter histograms by column, as in LightGBM's data-parallel learner: each host gets the sums
 // over all rows for its own columns, and searches them.
-import { upTo } from '../../../base/lists.ts';
 import { mix } from '../../../base/mix.ts';
 import { createPrng } from '../../../base/prng.ts';
 import type { Range } from '../../../base/ranges.ts';
@@ -21,7 +20,7 @@ import { createRoundCache } from './block-rounds.ts';
 import { growerBytes, type BoostContext, type BoostWorker, type GroupContext } from './buffers.ts';
 import { planCapacity, planTasks, type Capacity } from './grower-plan.ts';
 import { initGrower } from './grower-state.ts';
-import { listHostColumns } from './layout.ts';
+import { countSearchersBefore, listHostColumns } from './layout.ts';
 import type { RoundParams } from './phases.ts';
 import type { BoostOptions } from './worker-group.ts';
 
@@ -107,8 +106,9 @@ export const createLocalGrower = (context: BoostContext) =>
 /** Returns a function that queues the collective of a request, if it has one. The leader contributes the host's terms. */
 function createExchange(ctx: BoostWorker, state: number, isLeader: boolean) {
   const { arena, options, hosts } = ctx;
-  const hostCells = listHostColumns(options, hosts).map((column) => options.offsets[column]! / 8);
-  const [ranks, sparse] = [upTo(hosts.length + 1), options.sparse !== undefined];
+  const hostColumns = listHostColumns(options, hosts);
+  const hostCells = hostColumns.map((column) => options.offsets[column]! / 8);
+  const [searchers, sparse] = [countSearchersBefore(hostColumns), options.sparse !== undefined];
   const read = viewStruct(arena, Grower, state).get;
   return (request: number): void => {
     if (request === REDUCE_HISTOGRAMS) {
@@ -117,7 +117,10 @@ function createExchange(ctx: BoostWorker, state: number, isLeader: boolean) {
       ctx.reduceScatter({ type: 'i64', length: shards.at(-1)!, terms, into, shards, sparse });
     } else if (request === GATHER_CANDIDATES) {
       const bytes = 2 * read('fillCount') * Split.bytes;
-      ctx.allGather({ at: read('hostCandidates'), shards: ranks.map((rank) => rank * bytes) });
+      ctx.allGather({
+        at: read('hostCandidates'),
+        shards: searchers.map((count) => count * bytes),
+      });
     } else if (request === REDUCE_RESIDUALS) {
       const [into, length] = [read('residuals'), read('leafCount') * read('counters')];
       const terms = isLeader ? into : undefined;

@@ -21,7 +21,7 @@ import type { SparseBins } from '../bins.ts';
 import type { GroupContext } from './buffers.ts';
 import { countDenseColumns } from './grower-plan.ts';
 import type { Capacity, planTasks } from './grower-plan.ts';
-import { histogramBytes, listHostColumns } from './layout.ts';
+import { countSearchersBefore, histogramBytes, listHostColumns } from './layout.ts';
 import { countLeafCounters, getCategorySmoothing, getMinGain, maxLogStep } from './loss.ts';
 
 type Fields = FieldValues<typeof Grower>;
@@ -109,10 +109,11 @@ function allocateMemory(ctx: GroupContext, plan: GrowerPlan): Fields {
   const { host, workers, trees, maxNodes, maxFills, poolSize, shards, copies } = plan;
   const [bytes, hostColumns] = [histogramBytes(options), listHostColumns(options, hosts)];
   const hostBytes = options.offsets[hostColumns[host + 1]!]! - options.offsets[hostColumns[host]!]!;
-  const isDistributed = hosts.length > 1;
+  const [isDistributed, searchersBefore] = [hosts.length > 1, countSearchersBefore(hostColumns)];
   return {
     choices: allocate(trees * options.columns.length * 4),
     hostColumns: allocateIntegers(arena, hostColumns),
+    searchersBefore: allocateIntegers(arena, searchersBefore),
     sliceColumns: allocateIntegers(arena, plan.sliceColumns),
     workerStates: allocateWorkers(ctx, plan),
     trees: allocate(trees * Tree.bytes),
@@ -126,7 +127,7 @@ function allocateMemory(ctx: GroupContext, plan: GrowerPlan): Fields {
     terms: isDistributed ? allocate(maxFills * bytes) : 0,
     reduced: isDistributed ? allocate(maxFills * hostBytes) : 0,
     candidates: allocate(2 * (maxFills + 2 * workers) * Split.bytes),
-    hostCandidates: allocate(2 * maxFills * hosts.length * Split.bytes),
+    hostCandidates: allocate(2 * maxFills * searchersBefore.at(-1)! * Split.bytes),
     residuals: allocate(shards * options.leaves * countLeafCounters(options.loss) * 8),
   };
 }

@@ -53,3 +53,11 @@ export const listHostColumns = (
     findColumnFrom(offsets, (offsets.at(-1)! * last) / hosts.at(-1)!.last),
   ),
 ];
+
+/** For each host, how many hosts before it have columns; then their total. The others have no splits to propose. */
+export function countSearchersBefore(hostColumns: readonly number[]): number[] {
+  let searchers = 0;
+  return hostColumns.map(
+    (first, host) => (searchers += Number(first > (hostColumns[host - 1] ?? 0))),
+  );
+}
