@@ -27,6 +27,8 @@ type Context = PartSources & {
   readonly comm: Communicator;
   /** Each host reads on its own, so it cannot fetch a missing file from rank 0. */
   readonly needsAll: boolean;
+  /** Only the files that both hosts have are compared. */
+  readonly allowsMissing?: boolean;
 };
 
 function differenceError(path: string, actual: string, needsAll = false): SystemError {
@@ -34,7 +36,7 @@ function differenceError(path: string, actual: string, needsAll = false): System
   const rule = `${path}: the file must be identical on all hosts${otherwise}`;
   const remedy = isAddress(path)
     ? 'start again once it is complete'
-    : 'copy the data again, or use a shared disk or a bucket';
+    : 'copy it again, or use a shared disk or a bucket';
   return new SystemError('ERR_DATA', `${rule}; ${actual}\n${remedy}`);
 }
 
@@ -82,18 +84,18 @@ async function describeFiles(
 function matchFiles(
   expected: readonly InputFile[],
   own: readonly InputFile[],
-  { rank, needsAll }: Context,
+  { rank, needsAll, allowsMissing }: Context,
 ) {
   const others = new Map(own.map((file) => [file.key, file]));
   const copies = expected.map((file) => {
     const copy = others.get(file.key);
     others.delete(file.key);
-    requireSameSize(file, { rank, size: copy?.bytes ?? 'none' }, needsAll);
+    if (copy !== undefined || !allowsMissing) requireSameSize(file, { rank, size: copy?.bytes ?? 'none' }, needsAll);
     return copy;
   });
   const extra = [...others.values()].find(({ bytes }) => bytes > 0);
   // If rank 0 has nothing at the path, reading it gives the better message.
-  if (extra === undefined || expected.length === 0) return copies;
+  if (extra === undefined || expected.length === 0 || allowsMissing) return copies;
   throw differenceError(extra.path, `it is on rank ${rank}, and missing on rank 0`, true);
 }
 

@@ -18,23 +18,26 @@ const borrowHost = (host: Host) =>
     },
   });
 
-/** Returns the result of rank 0, and the warnings of all hosts. `adapt` gives a host its own job. */
+/** Returns the result of rank 0, and the warnings and facts of all hosts. `adapt` gives a host its own job. */
 export async function runInProcess(
   words: readonly string[],
   hosts = 1,
   adapt: (job: Job, rank: number) => Job = (job) => job,
-): Promise<{ done: JobDone; warnings: string[] }> {
+): Promise<{ done: JobDone; warnings: string[]; facts: string[] }> {
   const threads = words[0] === 'explain' ? [] : ['--threads', '1'];
   const request = parseCommandLine([...words, ...threads], trainable);
   if (request.kind !== 'job') throw new Error(`not a job: ${words.join(' ')}`);
-  const warnings: string[] = [];
-  const onEvent = (event: JobEvent) =>
-    void (event.kind === 'warning' && warnings.push(formatMessage(event.text)));
+  const [warnings, facts]: [string[], string[]] = [[], []];
+  const onEvent = (event: JobEvent) => {
+    if (event.kind === 'warning') warnings.push(formatMessage(event.text));
+    if (event.kind === 'facts') facts.push(formatMessage(event.text));
+  };
   const hooks = { onEvent, signal: new AbortController().signal };
   if (hosts === 1)
     return {
       done: await runJob({ ...request.job, threads: 1 } as Job, { ...hooks, makeHost }),
       warnings,
+      facts,
     };
   const [done] = await withCluster(Array<number>(hosts).fill(1), (all) =>
     Promise.all(
@@ -44,5 +47,5 @@ export async function runInProcess(
       }),
     ),
   );
-  return { done: done!, warnings };
+  return { done: done!, warnings, facts };
 }

@@ -19,7 +19,7 @@ import {
   type ReadContext,
 } from '../read/input.ts';
 import type { DistributedJob, JobHooks, PredictJob } from '../job.ts';
-import { openModel } from './saved-model.ts';
+import { findSavedProgram, openModel } from './saved-model.ts';
 import { extractPreprocessing } from '../../data/preprocessing.ts';
 
 export type AppliedModel = Awaited<ReturnType<typeof openModel>> & {
@@ -54,6 +54,11 @@ export function withModel<T>(
       : singleHostWorld(threads);
     const opened = await openModel(modelDirectory, host.arena, readsRows);
     if (world.size > 1) await checkSameModel(world, modelDirectory, opened.card);
+    if (world.size > 1 && 'program' in opened.trained.facts) {
+      const { verifyProgramCopies } = await import('#node-lazy/jobs/custom/program-copies');
+      const model = (await findSavedProgram(modelDirectory))!;
+      await verifyProgramCopies(world, { model, data: [], options: {} }, hooks);
+    }
     const lacksFiles =
       world.size > 1 &&
       !(await (

@@ -1,6 +1,8 @@
 // Runs a user's program for tasks other than training: reading its files, predicting, and computing the loss.
+import { createHash } from 'node:crypto';
 import { SystemError } from '../../base/errors.ts';
-import { collective } from '../../base/collective.ts';
+import { collective, type Communicator } from '../../base/collective.ts';
+import { sumBy } from '../../base/lists.ts';
 import { defaultPartitionCount, hostPartitionRange } from '../../base/world.ts';
 import { countRecords, type Dataset, type Samples } from '../../engine/dataset/dataset.ts';
 import { localData } from '../../models/core/save/metadata.ts';
@@ -65,6 +67,26 @@ const runLocally = (
 /** Hooks that forward the program's output. */
 const forwardOutput = (session: Session) => ({ onEvent: session.onEvent.bind(session) });
 
+/** Hosts take their rows by position, and `load` may read more than the job's files. @throws ERR_DATA if they disagree */
+async function requireSameRows(
+  comm: Communicator,
+  { path }: ProgramOrigin,
+  { rows, metadata = null }: Pick<Samples, 'rows' | 'metadata'>,
+): Promise<void> {
+  const hash = createHash('sha256').update(JSON.stringify(metadata)).digest('base64');
+  const hosts = await comm.allGather({ rows, hash });
+  const first = hosts[0]!;
+  const rank = hosts.findIndex((host) => host.rows !== first.rows || host.hash !== first.hash);
+  if (rank < 0) return;
+  const actual =
+    hosts[rank]!.rows === first.rows
+      ? `the metadata of prepare differs between ranks 0 and ${rank}`
+      : `rank 0 has ${first.rows} rows, and rank ${rank} has ${hosts[rank]!.rows}`;
+  const rule = `${path}: load and prepare must give the same result on all hosts; ${actual}`;
+  const remedy = 'give each host the same copy of the files that they read, and seed their random numbers';
+  throw new SystemError('ERR_DATA', `${rule}\n${remedy}`);
+}
+
 /**
  * Runs the reader of a program that reads its own files. The result counts all rows, but holds only the rows of this
  * host's partitions.
@@ -82,7 +104,7 @@ export function runProgramReader(
     ...run,
     ...hostPartitionRange(world, partitions, world.rank),
   };
-  return collective(world, 'rows', async () => {
+  return collective(world, 'rows', async (comm) => {
     const source = { ...origin.source, part: 'reader' as const };
     const done = await runLocally(
       session,
@@ -94,7 +116,9 @@ export function runProgramReader(
       return { rows: cells[2 * part]!, at: cells[2 * part + 1]! };
     });
     const metadata = readMetadata(host.arena, bufferAddress(done, metadataBuffer));
-    return { ...data, loaded, metadata, rows: loaded.reduce((sum, { rows }) => sum + rows, 0) };
+    const rows = sumBy(loaded, (part) => part.rows);
+    if (world.size > 1) await requireSameRows(comm, origin, { rows, metadata });
+    return { ...data, loaded, metadata, rows };
   });
 }
 

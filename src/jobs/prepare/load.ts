@@ -164,6 +164,20 @@ export function resolveThresholdSpec({ wish }: TrainJob, data: Dataset): Thresho
   return { ...wish, ...(label !== undefined && { label }) };
 }
 
+/** @throws ERR_DATA, on all hosts, if their copies of the program or of the job's files differ */
+async function verifyHosts(
+  world: World,
+  job: TrainJob,
+  { model, hooks }: { readonly model: Trainable | Chooser; readonly hooks: JobHooks },
+): Promise<void> {
+  if (isProgramPath(job.model)) {
+    const { verifyProgramCopies } = await import('#node-lazy/jobs/custom/program-copies');
+    await verifyProgramCopies(world, job, hooks);
+  }
+  if ((model as LooseModel).readsFiles !== true)
+    await (await import('#node-lazy/jobs/host/cluster')).verifyJobFiles(world, job, hooks);
+}
+
 /** The steps before the data is read: joins the hosts, finds checkpoints and model, and adapts the job to them. */
 async function prepareJob(
   host: JobHost,
@@ -184,9 +198,8 @@ async function prepareJob(
     };
   });
   await checkSpill(located, model);
-  // A program that reads its own files may expect other ones on each host.
-  if (located.cluster !== undefined && world.size > 1 && (model as LooseModel).readsFiles !== true)
-    await (await import('#node-lazy/jobs/host/cluster')).verifyJobFiles(world, located, hooks);
+  if (located.cluster !== undefined && world.size > 1)
+    await verifyHosts(world, located, { model, hooks });
   const job = await resolveNeighbourWeights(host, model, { job: located, hooks, world });
   const from = await openWarmStart(job, model, { world, arena: host.arena });
   // After a search, rank 0 trains alone and has all rows.
