@@ -1,13 +1,18 @@
 // The cgroup limits of this process on Linux, as set by containers, services and batch systems. They are needed because
 // the OS reports the whole machine's cores and memory, even if a container may use only a part.
 import { readFileSync } from 'node:fs';
+import { totalmem } from 'node:os';
 import { attempt } from './attempt.ts';
+import { minBy } from './lists.ts';
+
+/** A cgroup whose processes may take `bytes` together. */
+type MemoryGroup = { readonly folder: string; readonly bytes: number };
 
 type ResourceLimits = {
   /** Processor time, in cores; Infinity without a limit. */
   readonly cores: number;
-  /** Memory; Infinity without a limit. */
-  readonly bytes: number;
+  /** The groups around this process that limit its memory. */
+  readonly memoryGroups: readonly MemoryGroup[];
 };
 
 /** Returns the text of a file, undefined where it cannot be read. */
@@ -31,30 +36,48 @@ function parseLimit(text: string | undefined): number {
   return limit > 0 ? limit : Infinity;
 }
 
+/** Above memory.high the kernel throttles a group so much that it counts as a limit too. */
+const readMemoryV2 = (read: ReadFile, folders: readonly string[]): readonly MemoryGroup[] =>
+  folders.map((folder) => ({
+    folder,
+    bytes: minBy(['max', 'high'], (name) => parseLimit(read(`${folder}/memory.${name}`))),
+  }));
+
+function readMemoryV1(read: ReadFile, folders: readonly string[]): readonly MemoryGroup[] {
+  const visible = folders.map((folder) => ({
+    folder,
+    bytes: parseLimit(read(`${folder}/memory.limit_in_bytes`)),
+  }));
+  // The statistics also show the limit of an ancestor that a container cannot see.
+  const statistics = read(`${folders.at(-1)}/memory.stat`) ?? '';
+  const bytes = parseLimit(/^hierarchical_memory_limit (\d+)/m.exec(statistics)?.[1]);
+  return bytes < visible.at(-1)!.bytes ? [...visible, { folder: '', bytes }] : visible;
+}
+
 /** Reads both cgroup v1 and v2: a machine may have some limits in each. */
 export function readResourceLimits(read: ReadFile): ResourceLimits {
-  let [cores, bytes] = [Infinity, Infinity];
+  let cores = Infinity;
+  const memoryGroups: MemoryGroup[] = [];
   const groups = read('/proc/self/cgroup') ?? '';
   for (const [, controllers = '', group = ''] of groups.matchAll(/^\d+:([^:]*):(.*)$/gm)) {
     const kinds = controllers.split(',');
     const has = (kind: string) => kinds.includes(kind);
     if (controllers === '') {
+      memoryGroups.push(...readMemoryV2(read, listCgroupFolders(cgroupRoot, group)));
       for (const folder of listCgroupFolders(cgroupRoot, group)) {
-        bytes = Math.min(bytes, parseLimit(read(`${folder}/memory.max`)));
         const [quota, period] = (read(`${folder}/cpu.max`) ?? '').split(' ');
         cores = Math.min(cores, parseLimit(quota) / parseLimit(period ?? '100000'));
       }
     }
-    for (const folder of has('memory') ? listCgroupFolders(`${cgroupRoot}/memory`, group) : []) {
-      bytes = Math.min(bytes, parseLimit(read(`${folder}/memory.limit_in_bytes`)));
-    }
+    if (has('memory'))
+      memoryGroups.push(...readMemoryV1(read, listCgroupFolders(`${cgroupRoot}/memory`, group)));
     for (const folder of has('cpu') ? listCgroupFolders(`${cgroupRoot}/cpu`, group) : []) {
       const period = parseLimit(read(`${folder}/cpu.cfs_period_us`));
       if (period === Infinity) continue;
       cores = Math.min(cores, parseLimit(read(`${folder}/cpu.cfs_quota_us`)) / period);
     }
   }
-  return { cores, bytes };
+  return { cores, memoryGroups: memoryGroups.filter(({ bytes }) => bytes < Infinity) };
 }
 
 let cachedLimits: ResourceLimits | undefined;
@@ -64,3 +87,10 @@ export function getResourceLimits(): ResourceLimits {
   cachedLimits ??= readResourceLimits(readSystemFile);
   return cachedLimits;
 }
+
+/** The memory of the machine, or the lowest limit of a cgroup around this process. */
+export const getMemoryLimit = (): number =>
+  Math.min(
+    totalmem(),
+    minBy(getResourceLimits().memoryGroups, ({ bytes }) => bytes),
+  );

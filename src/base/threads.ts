@@ -1,6 +1,5 @@
 // The number of worker threads. The command line, the library and jobs all need it, so it is in `base`.
-import { totalmem } from 'node:os';
-import { getResourceLimits } from './resource-limits.ts';
+import { getMemoryLimit } from './resource-limits.ts';
 import { usefulCores } from './cores.ts';
 import { configError } from './errors.ts';
 import { msg } from './message.ts';
@@ -35,7 +34,7 @@ let memoryBytes: number | undefined;
 export function defaultThreads(files: readonly string[] = []): number {
   return chooseThreadCount({
     cores: usefulCores(),
-    bytes: (memoryBytes ??= Math.min(totalmem(), getResourceLimits().bytes)),
+    bytes: (memoryBytes ??= getMemoryLimit()),
     ...(files.length > 0 && { fileBytes: estimateInputBytes(files) }),
   });
 }

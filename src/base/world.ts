@@ -30,6 +30,8 @@ export type World = {
   readonly threads: readonly number[];
   /** True if some hosts compete for the cores of one machine. */
   readonly sharesCores?: boolean;
+  /** Bytes of every host, by rank: its share of its machine and its cgroups. Absent if hosts have not joined. */
+  readonly memoryShares?: readonly number[];
   /** Number of partitions, if a checkpoint or the size of the data has fixed it. */
   readonly partitions?: number;
   /** Partitions by rank, if work has been moved between the hosts: see assignment.ts. */

@@ -90,7 +90,8 @@ function matchFiles(
   const copies = expected.map((file) => {
     const copy = others.get(file.key);
     others.delete(file.key);
-    if (copy !== undefined || !allowsMissing) requireSameSize(file, { rank, size: copy?.bytes ?? 'none' }, needsAll);
+    if (copy !== undefined || !allowsMissing)
+      requireSameSize(file, { rank, size: copy?.bytes ?? 'none' }, needsAll);
     return copy;
   });
   const extra = [...others.values()].find(({ bytes }) => bytes > 0);

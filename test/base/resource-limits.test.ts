@@ -11,8 +11,10 @@ import {
 
 const [MB, GB] = [2 ** 20, 2 ** 30];
 const group = '/sys/fs/cgroup';
-const among = (files: Readonly<Record<string, string>>) =>
-  readResourceLimits((path) => files[path]);
+function among(files: Readonly<Record<string, string>>) {
+  const { cores, memoryGroups } = readResourceLimits((path) => files[path]);
+  return { cores, bytes: Math.min(...memoryGroups.map(({ bytes }) => bytes)) };
+}
 
 test('resource limits: reads the cgroup v2 limits of a container', () => {
   const files = {
@@ -34,6 +36,26 @@ test('resource limits: the tightest limit of a cgroup and its ancestors applies'
     [`${group}/batch.slice/job.scope/cpu.max`]: '400000 100000\n',
   };
   assert.equal(among(files), { cores: 4, bytes: 2 * GB });
+});
+
+test('resource limits: each kind of memory limit counts, at each level', () => {
+  const kinds = [
+    ['0::/a/b', group, 'memory.max'],
+    ['0::/a/b', group, 'memory.high'],
+    ['4:memory:/a/b', `${group}/memory`, 'memory.limit_in_bytes'],
+  ];
+  const levels = ['', '/a', '/a/b'];
+  for (const [line, root, name] of kinds)
+    for (const level of levels) {
+      const loose = levels.map((other) => [`${root}${other}/${name}`, `${2 * GB}\n`] as const);
+      const files = { '/proc/self/cgroup': line!, ...Object.fromEntries(loose) };
+      assert.is(among({ ...files, [`${root}${level}/${name}`]: `${GB}\n` }).bytes, GB);
+    }
+  const hidden = {
+    '/proc/self/cgroup': '4:memory:/pods/a',
+    [`${group}/memory/memory.stat`]: `rss 1\nhierarchical_memory_limit ${GB}\n`,
+  };
+  assert.is(among(hidden).bytes, GB);
 });
 
 test('resource limits: reads cgroup v1 limits when the group path is not mounted', () => {

@@ -163,7 +163,7 @@ test('hosts spill shards that exceed their address space', async () => {
     createSpillPolicy({
       job: { data: ['rows'], options: { 'n-clusters': 3 }, memory, spill },
       model: resolved(model),
-      host: { arena, loaders: 0, threads: 1 } as unknown as JobHost,
+      host: { arena, loaders: 0, threads: 1, world: singleHostWorld(1) } as unknown as JobHost,
       hooks: { signal: new AbortController().signal, onEvent: () => undefined },
       world: hosts === 1 ? singleHostWorld(1) : { ...singleHostWorld(1), size: 2, threads: [1, 1] },
     })!;
@@ -204,7 +204,7 @@ test('data that exceeds one address space is split across enough processes', asy
   const createRequest = (job: Partial<TrainJob>) => ({
     job: { data: ['ratings'], options: { 'n-components': 128, solver: 'sgd' }, ...job } as TrainJob,
     model: resolved('mf'),
-    host: { arena, loaders: 0, threads: 1 } as unknown as JobHost,
+    host: { arena, loaders: 0, threads: 1, world: singleHostWorld(1) } as unknown as JobHost,
     hooks: { signal: new AbortController().signal, onEvent: () => undefined },
     world: singleHostWorld(1),
   });
@@ -255,7 +255,7 @@ test('a sharded model requests more processes when its host runs out of memory',
     const asked = {
       job: job as unknown as TrainJob,
       model: resolved(model),
-      host: { arena, loaders: 0, threads: 1 } as unknown as JobHost,
+      host: { arena, loaders: 0, threads: 1, world: singleHostWorld(1) } as unknown as JobHost,
       hooks: { signal: new AbortController().signal, onEvent: () => undefined },
       world: { ...singleHostWorld(1), size },
     };

@@ -4,6 +4,7 @@ import { collective } from '../../base/collective.ts';
 import { detectPlacement, sharesCores } from '../../base/core-sharing.ts';
 import { fromFault, type Fault } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { detectMemoryPools, divideMemory } from '../../base/memory-sharing.ts';
 import type { World } from '../../base/world.ts';
 import type { JoinOptions, JoinCallbacks, MailboxActor } from '../mailbox/actor.ts';
 import type { MailboxSummary } from '../mailbox/run.ts';
@@ -54,9 +55,13 @@ export class Membership {
       readRemote: (file, from, bytes) => this.#call((actor) => actor.read(file, from, bytes)),
     };
     const placements = await collective(world, 'cores', (comm) =>
-      comm.allGather(detectPlacement(mesh.threads)),
+      comm.allGather({ ...detectPlacement(mesh.threads), pools: detectMemoryPools() }),
     );
-    return { ...world, sharesCores: sharesCores(placements) };
+    return {
+      ...world,
+      sharesCores: sharesCores(placements),
+      memoryShares: divideMemory(placements),
+    };
   }
 
   /** Idle time since the last call, in runs and in gathers between them. */

@@ -83,7 +83,8 @@ async function requireSameRows(
       ? `the metadata of prepare differs between ranks 0 and ${rank}`
       : `rank 0 has ${first.rows} rows, and rank ${rank} has ${hosts[rank]!.rows}`;
   const rule = `${path}: load and prepare must give the same result on all hosts; ${actual}`;
-  const remedy = 'give each host the same copy of the files that they read, and seed their random numbers';
+  const remedy =
+    'give each host the same copy of the files that they read, and seed their random numbers';
   throw new SystemError('ERR_DATA', `${rule}\n${remedy}`);
 }
 

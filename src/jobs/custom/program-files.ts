@@ -38,7 +38,10 @@ const findQuoted = (text: string, pattern: RegExp) =>
  * `code`: the module, its local imports and its kernels. `named`: other files that the program may read, since
  * its code names them by a relative path, or `options` do. The `inner` of a file is the same on all hosts, wherever they keep the program.
  */
-export async function listProgramFiles({ path: entry, userKernels }: ProgramOrigin, options: ModelOptions) {
+export async function listProgramFiles(
+  { path: entry, userKernels }: ProgramOrigin,
+  options: ModelOptions,
+) {
   const code = new Map([[await realpath(entry), 'the program']]);
   const named = new Map<string, string>();
   // The loop also visits the modules that it adds.

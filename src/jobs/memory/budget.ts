@@ -1,6 +1,5 @@
 // The memory that a job may take for its data, on one host.
-import { totalmem } from 'node:os';
-import { getResourceLimits } from '../../base/resource-limits.ts';
+import { getMemoryLimit } from '../../base/resource-limits.ts';
 import { SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
@@ -27,19 +26,28 @@ export function estimateRowBytes(sizes: SizeEstimate) {
   return { numbers: rows * stride * (storage === 'u8' ? 1 : 4), others: labels };
 }
 
+/** The default of --memory: the bytes for data, out of the `total` of a process. */
+export const computeDefaultMemory = (total: number, threads: number): number =>
+  Math.min(defaultShare * total, total - estimateOverheadBytes(threads));
+
+/** The default of a host among others. Processes share the pages of Node itself, so some room is always left. */
+const computeSharedMemory = (total: number, threads: number): number =>
+  Math.max((1 - defaultShare) * total, computeDefaultMemory(total, threads));
+
 /**
  * All in bytes. `allowed`: --memory, or the default limit. `addresses`: the host's free address space. `budgetBytes`: the
- * smaller of the two. `most`: all that the machine or container has for data.
+ * smaller of the two. `total`: the host's share of its machine or container. `most`: all of that which is left for data.
  */
 export function computeMemoryBudget(
-  { arena, loaders, threads }: Pick<JobHost, 'arena' | 'loaders' | 'threads'>,
+  { arena, loaders, threads, world }: Pick<JobHost, 'arena' | 'loaders' | 'threads' | 'world'>,
   { memory }: Pick<TrainJob, 'memory'>,
 ) {
   const addresses = estimatedShare * (arenaEnd(arena.layout, loaders) - arena.mark());
-  const total = Math.min(totalmem(), getResourceLimits().bytes);
+  const total = world.memoryShares?.[world.rank] ?? getMemoryLimit();
   const most = total - estimateOverheadBytes(threads);
-  const allowed = memory ?? Math.min(defaultShare * total, most);
-  return { allowed, addresses, budgetBytes: Math.min(addresses, allowed), most };
+  const allowed =
+    memory ?? (world.size > 1 ? computeSharedMemory : computeDefaultMemory)(total, threads);
+  return { allowed, addresses, budgetBytes: Math.min(addresses, allowed), total, most };
 }
 
 /** The budget of rows and solver. Only the rows must fit beside all loaders, whose memory the solver takes over. */
@@ -50,10 +58,8 @@ export function computeTrainingBudget(
 ) {
   const [loading, { numbers, others }] = [computeMemoryBudget(host, job), estimateRowBytes(sizes)];
   if (numbers + others > loading.addresses) return loading;
-  return computeMemoryBudget(
-    { arena: host.arena, threads: host.threads, loaders: Math.min(1, host.loaders) },
-    job,
-  );
+  const { arena, threads, world } = host;
+  return computeMemoryBudget({ arena, threads, world, loaders: Math.min(1, host.loaders) }, job);
 }
 
 /** Bytes of the budget that are not allocated yet, once the data is loaded and the loaders have freed their scratch. */
@@ -61,25 +67,30 @@ export function countFreeBytes(
   host: Parameters<typeof computeMemoryBudget>[0],
   job: Pick<TrainJob, 'memory'>,
 ): number {
-  const { arena, threads } = host;
-  const { addresses, allowed } = computeMemoryBudget({ arena, threads, loaders: 0 }, job);
+  const { arena, threads, world } = host;
+  const { addresses, allowed } = computeMemoryBudget({ arena, threads, world, loaders: 0 }, job);
   return Math.min(addresses, allowed - (host.arena.mark() - host.arena.layout.arenaAt));
 }
 
 /** No training needs more than this multiple of the size of its text. */
 export const textExpansion = 8;
 
-/** Files of at least this size may not fit in memory, so their rows are counted before loading. */
-export const computePrescanThreshold = (
+/**
+ * Files of at least this size may not fit in memory, so their rows are counted before loading. Hosts count together, so
+ * the one with the least memory decides for all.
+ */
+export function computePrescanThreshold(
   host: Parameters<typeof computeMemoryBudget>[0],
   job: Pick<TrainJob, 'memory'>,
-) =>
-  job.memory === undefined
-    ? Math.min(
-        limits.rowCountThresholdBytes,
-        computeMemoryBudget(host, job).budgetBytes / textExpansion,
-      )
-    : 0;
+): number {
+  if (job.memory !== undefined) return 0;
+  const { memoryShares = [], threads } = host.world;
+  const least = Math.min(
+    computeMemoryBudget(host, job).budgetBytes,
+    ...memoryShares.map((total, rank) => computeSharedMemory(total, threads[rank]!)),
+  );
+  return Math.min(limits.rowCountThresholdBytes, least / textExpansion);
+}
 
 /** Bytes available for data on an empty host. */
 export const computeEmptyCapacity = ({

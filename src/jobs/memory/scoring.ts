@@ -58,7 +58,7 @@ type ScoringContext = {
   readonly host: JobHost;
   /** Its hosts share the rows. */
   readonly session?: Pick<Session, 'world'>;
-  readonly job: Pick<PredictJob | EvaluateJob | RecommendJob, 'command' | 'memory' | 'cluster'> &
+  readonly job: Pick<PredictJob | EvaluateJob | RecommendJob, 'command' | 'memory'> &
     Partial<Pick<EvaluateJob, 'page'>>;
 };
 
@@ -85,16 +85,11 @@ export function createScoringSpillPolicy({
     const { allowed, budgetBytes } = computeMemoryBudget(host, job);
     const { rank, threads } = session?.world ?? { rank: 0, threads: [1] };
     const share = threads[rank]! / sumBy(threads);
-    // Sizes are those of all hosts' rows. Without --memory, the hosts of a machine divide its memory.
-    const ownBytes = allowed / (memory === undefined ? (job.cluster?.hostsHere ?? 1) : 1);
+    // Sizes are those of all hosts' rows.
     const isEvaluation = isBatched && command === 'evaluate';
     const check = (sizes: SizeEstimate) =>
-      checkEvaluationFits(sizes, ownBytes / share, job.page !== undefined);
-    return spillBeyond(
-      minBytes,
-      Math.min(budgetBytes, ownBytes) / share / 2,
-      isEvaluation ? check : undefined,
-    );
+      checkEvaluationFits(sizes, allowed / share, job.page !== undefined);
+    return spillBeyond(minBytes, budgetBytes / share / 2, isEvaluation ? check : undefined);
   }
   if (memory !== undefined)
     throw uselessOptionError(

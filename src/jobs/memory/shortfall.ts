@@ -4,12 +4,18 @@ import { editMessage, SystemError } from '../../base/errors.ts';
 import { msg, type Message } from '../../base/message.ts';
 import { formatBytes } from '../../base/format.ts';
 import { limits } from '../../base/limits.ts';
+import { getMemoryLimit } from '../../base/resource-limits.ts';
 import type { Dataset, Samples } from '../../engine/dataset/dataset.ts';
 import type { SizeEstimate } from '../../data/load/spill-policy.ts';
 import { isPipe } from '#node/data/convert/pipe';
 import { listDefaults } from '../../models/core/options/options.ts';
 import { loadModels } from '../../models/registry.ts';
-import { estimatedShare, computeMemoryBudget, computeEmptyCapacity } from './budget.ts';
+import {
+  estimatedShare,
+  computeDefaultMemory,
+  computeMemoryBudget,
+  computeEmptyCapacity,
+} from './budget.ts';
 import { canReadFromDisk } from './disk.ts';
 import {
   estimateMemory,
@@ -110,7 +116,9 @@ function chooseNextProcessCount(
   const { size } = world;
   if ((job.cluster?.hostsHere ?? 1) < size || !canRestart(training)) return undefined;
   // `--memory` is a limit per host.
-  const { allowed } = computeMemoryBudget(host, { memory: job.memory && job.memory * size });
+  const allowed = job.memory
+    ? job.memory * size
+    : computeDefaultMemory(getMemoryLimit(), host.threads);
   const max = Math.floor(allowed / (host.arena.layout.bytes + limits.processBytes));
   const enough = Math.max(2 * size, Math.ceil((size * wantedBytes) / computeEmptyCapacity(host)));
   return max > size ? Math.min(max, enough, limits.hostsMax) : undefined;
@@ -156,10 +164,16 @@ export async function throwOutOfMemory(
 ): Promise<never> {
   const shardingError = createShardingError(training, estimate, shortfall);
   if (shardingError !== undefined) throw shardingError;
+  const { total } = computeMemoryBudget(training.host, training.job);
+  const isShared = training.job.memory === undefined && Math.ceil(total) < getMemoryLimit();
+  const sharing = `\nthe hosts of a machine or container divide its memory: this one has ${formatBytes(total)}`;
   const remedy = await suggestRemedy(training, estimate, shortfall.availableBytes);
   throw new SystemError(
     'ERR_LIMIT',
-    addAdvice(training, msg`${formatShortfall(training, shortfall)}\n${remedy}`),
+    addAdvice(
+      training,
+      msg`${formatShortfall(training, shortfall)}\n${remedy}${isShared ? sharing : ''}`,
+    ),
   );
 }
 

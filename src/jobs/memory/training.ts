@@ -94,27 +94,33 @@ function splitStorage(
     };
   }
   // No rows stay in memory in two cases: the training rewrites them, so passes read only the rewritten form; or
-  // there are several hosts, which may share one machine's memory.
+  // there are several hosts, which need room for what they exchange.
   const resident = spillBytes > 0 || world.size > 1 ? 0 : Math.min(residentShare, free / numbers);
   const bytes = (1 - resident) * numbers + spillBytes;
   return { kept: resident, budgetBytes: reading, bytes, passBytes: bytes };
 }
 
 /**
- * True if a training is attempted although its estimate exceeds the memory. With --memory it never is. Several hosts
- * always try, because they may have more memory. One host tries if the rows cannot go to disk and might still fit.
+ * True if a training is attempted although its estimate exceeds the memory. With --memory it never is. A host among
+ * others tries unless even one thread would exceed its whole share. One host tries if the rows cannot go to disk and
+ * might still fit.
  */
 function shouldTryAnyway(
   training: Training,
   sizes: SizeEstimate,
   { numbers, inMemory }: MemoryEstimate,
 ): boolean {
-  const { job, host, world } = training;
+  const { job, model, host, world } = training;
   if (job.memory !== undefined) return false;
-  if (world.size > 1) return true;
-  const { addresses, most } = computeMemoryBudget(host, job);
-  if (findNoSpillReason(training) === undefined || numbers > addresses || inMemory > most)
-    return false;
+  const { addresses, total, most } = computeMemoryBudget(host, job);
+  const canSpill = findNoSpillReason(training) === undefined;
+  if (world.size > 1 || host.world.size > 1) {
+    const parallelism = { ...computeParallelism(training), threads: 1 };
+    const least = estimateMemory(model, job.options, sizes, parallelism);
+    const onDisk = canSpill ? least.onDisk : Infinity;
+    return Math.min(least.inMemory, onDisk, host.arena.layout.bytes) <= total;
+  }
+  if (canSpill || numbers > addresses || inMemory > most) return false;
   const isTooLarge = estimatedShare * inMemory > addresses;
   return !(isTooLarge && countRequiredProcesses(training, sizes) !== undefined);
 }
@@ -139,10 +145,7 @@ function estimateForFittingThreads(
   return estimate(onDisk > 2 * inMemory ? onDisk : Math.max(1, inMemory));
 }
 
-/**
- * Chooses memory or disk once the sizes of the data are known. With several hosts, which may share a machine, only this
- * host's address space and the user's per-host limit count.
- */
+/** Chooses memory or disk once the sizes of the data are known. */
 async function chooseStorage(
   training: Training,
   totalSizes: SizeEstimate,
@@ -150,9 +153,7 @@ async function chooseStorage(
   const { job, model, host, hooks, world } = training;
   hooks.onSizes?.(totalSizes);
   const sizes = estimateLocalShare(training, totalSizes);
-  const available = computeTrainingBudget(host, job, sizes);
-  const capacity =
-    world.size > 1 ? Math.min(available.addresses, job.memory ?? Infinity) : available.budgetBytes;
+  const { budgetBytes: capacity, allowed } = computeTrainingBudget(host, job, sizes);
   const need = estimateForFittingThreads(training, sizes, capacity);
   const { inMemory, onDisk } = need;
   const fits = inMemory <= capacity;
@@ -161,13 +162,16 @@ async function chooseStorage(
   if (fits && !isSorted) return undefined;
   const reason = findNoSpillReason(training);
   if (reason !== undefined || onDisk > capacity) {
-    if (fits || shouldTryAnyway(training, sizes, need)) return undefined;
+    if (fits) return undefined;
     const minimum = reason === undefined ? onDisk : inMemory;
-    return throwOutOfMemory(training, sizes, {
-      neededBytes: minimum,
-      availableBytes: capacity,
-      reason: reason ?? describeModelState(model),
-    });
+    if (!shouldTryAnyway(training, sizes, need))
+      return throwOutOfMemory(training, sizes, {
+        neededBytes: minimum,
+        availableBytes: capacity,
+        reason: reason ?? describeModelState(model),
+      });
+    // An attempt that is short of memory, not of addresses, has the best chance with the rows on disk.
+    if (minimum >= inMemory || capacity < allowed) return undefined;
   }
   const directory = await findDiskFolder();
   const { bytes, passBytes, ...split } = splitStorage(training, need, capacity);
@@ -212,6 +216,6 @@ export function createSpillPolicy(training: Training): SpillPolicy | undefined {
   const option = memory !== undefined ? msg`--memory` : spill ? msg`--spill` : undefined;
   const requestedBy = option && { option };
   if (spill !== undefined) return { ...requestedBy, ...spillAlways(spill) };
-  const minBytes = computePrescanThreshold(host, job) * world.size;
+  const minBytes = computePrescanThreshold(host, job) * (model.whole ? 1 : world.size);
   return { ...requestedBy, minBytes, choose: (sizes) => chooseStorage(training, sizes) };
 }

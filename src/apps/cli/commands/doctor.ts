@@ -1,12 +1,13 @@
 // perpetuum doctor: checks whether this machine can run perpetuum, and how it could be faster.
 import { execFileSync } from 'node:child_process';
 import { statfsSync } from 'node:fs';
-import { cpus, freemem, totalmem } from 'node:os';
+import { cpus, freemem } from 'node:os';
 import { readSystemFile } from '../../../base/resource-limits.ts';
 import { addressSpaceRemedy } from '../../../base/address-space.ts';
 import { SystemError, toFault, type Fault } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
 import { formatBytes } from '../../../base/format.ts';
+import { getMemoryLimit } from '../../../base/resource-limits.ts';
 import { limits } from '../../../base/limits.ts';
 import { usableCores } from '../../../base/cores.ts';
 import { defaultThreads } from '../../../base/threads.ts';
@@ -83,15 +84,9 @@ function availableMemory(): number {
   }
 }
 
-/** process.constrainedMemory is missing in the types of Node 20; 0 means no limit. */
-function memoryLimit(): number {
-  const limit = process.constrainedMemory?.() ?? 0;
-  return limit > 0 && limit < totalmem() ? limit : totalmem();
-}
-
 function checkMemory(): Check {
   const free = availableMemory();
-  const found = `${formatBytes(memoryLimit())}, ${formatBytes(free)} free`;
+  const found = `${formatBytes(getMemoryLimit())}, ${formatBytes(free)} free`;
   if (free >= freeMemoryBytes) return { state: 'ok', what: 'memory', found };
   return { state: 'advice', what: 'memory', found, advice: 'close other programs' };
 }
