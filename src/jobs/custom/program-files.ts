@@ -59,7 +59,7 @@ export async function listProgramFiles(
         if (await isFile(file)) named.set(file, `${inner} ${name} ${i}`);
   }
   for (const [name, value] of Object.entries(options))
-    if (typeof value === 'string' && (await isFile(value))) named.set(value, `--${name}`);
+    if (typeof value === 'string' && (await isFile(value))) named.set(value, `option ${name}`);
   if (userKernels?.startsWith('file:')) code.set(toPath(userKernels), 'kernels of the program');
   const toParts = (files: Iterable<readonly [string, string]>): readonly PartFile[] =>
     [...files].map(([path, inner]) => ({ path, inner }));
