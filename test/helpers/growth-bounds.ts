@@ -58,12 +58,6 @@ const exceptions: readonly Exception[] = [
     loadMemory: times(4),
   },
   {
-    jobs: 'mlr-sgd dnn cnn',
-    reason: 'every host owns rows of each table, and exchanges them with every other in each clock',
-    messagesPerClock: times(1, 4.2),
-    trainBytes: times(5),
-  },
-  {
     jobs: 'extra-trees decision-tree',
     reason: 'without --max-samples, every tree needs the rows of all hosts',
     trainBytes: times(4),

@@ -1,6 +1,7 @@
-// A seed of the parameter server's fuzz: real tables, kernels, workers and server nodes of 1 to 5 hosts over the
+// A seed of the parameter server's fuzz: real tables, kernels, workers and server nodes of some hosts over the
 // simulated network, while faults happen; and the checkers of their properties.
 import type { StateMachines } from '../../src/engine/mailbox/machines.ts';
+import { usesRounds } from '../../src/engine/mailbox/round-plan.ts';
 import { compileKernels } from '../../src/engine/memory/kernels.ts';
 import { findOwnedRows } from '../../src/engine/runtime/plan.ts';
 import { BoundedMemory } from '../engine/checkers/bounded-memory.ts';
@@ -32,6 +33,7 @@ type FuzzReport = {
   readonly last: () => readonly string[];
   readonly reads: number;
   readonly events: number;
+  readonly hasRounds: boolean;
   readonly finished: number;
   readonly faults: number;
   /** For a plan with fractions: bytes of every table of every host that finished. */
@@ -88,7 +90,7 @@ class Checkers implements Report {
   constructor(plan: FuzzPlan, memoryBytes: number, lockStep: boolean, bounds: readonly number[]) {
     this.memory = new BoundedMemory(memoryBytes, this.findings);
     const getStaleness = (table: number) =>
-      isBarrier(plan, this.#clock) ? 0 : (bounds[table] ?? 0);
+      isBarrier(plan, this.#clock) ? 0 : (bounds[table] ?? plan.staleness);
     this.staleness = new StalenessBound(
       { stalenessOf: getStaleness, exact: lockStep },
       this.findings,
@@ -250,6 +252,7 @@ export function runPlan(plan: FuzzPlan, options: FuzzOptions = {}): FuzzReport {
     findings: findings.lines,
     hash: trace.hash,
     events,
+    hasRounds: alive.some(({ host }) => usesRounds(host.plan)),
     reads: checkers?.reads ?? 0,
     finished: ended.length,
     faults: alive.length - ended.length,

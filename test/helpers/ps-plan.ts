@@ -20,6 +20,8 @@ export type FuzzPlan = {
   readonly consistency: Consistency;
   readonly staleness: number;
   readonly tables: readonly TableSpec[];
+  /** If set, pushes create the last table in this clock. */
+  readonly createdAt?: number | undefined;
   /** Increments are integers, so that sums are exact in any order; else they have fractions. */
   readonly exact: boolean;
   readonly audit: boolean;
@@ -97,9 +99,9 @@ export function drawSettings(prng: Prng): Partial<SessionSettings> {
   };
 }
 
-export function drawPlan(seed: number): FuzzPlan {
+export function drawPlan(seed: number, hosts?: number): FuzzPlan {
   const prng = createPrng(seed, 7);
-  const size = 2 + prng.below(4);
+  const size = hosts ?? 2 + prng.below(4);
   const threads = Array.from({ length: size }, () => 1 + prng.below(3));
   const workers = threads.reduce((a, b) => a + b);
   const partitions = workers + prng.below(1 + Math.min(6, workers));

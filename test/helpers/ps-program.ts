@@ -45,7 +45,9 @@ export function isBarrier({ barrierEvery }: FuzzPlan, clock: number): boolean {
 }
 
 export function fuzzProgram(plan: FuzzPlan, report?: Report) {
-  const { tables, clocks, exact } = plan;
+  const { tables, clocks, exact, createdAt } = plan;
+  const planned = createdAt === undefined ? tables : tables.slice(0, -1);
+  const listTables = ({ clock }: Push) => (clock > (createdAt ?? 0) ? tables : planned);
   const drawAmount = (prng: Prng) => (exact ? 1 + prng.below(2) : prng.uniform() - 0.3);
 
   const declared = (ctx: Push, table: number): readonly number[] => {
@@ -103,7 +105,7 @@ export function fuzzProgram(plan: FuzzPlan, report?: Report) {
   /** Declares rows of each table that wants it, in scratch from list `place` on. */
   const declare = (ctx: Push, place: number) => {
     const reads: Record<string, { at: number; count: number }> = {};
-    tables.forEach(({ name, rows, access }, table) => {
+    listTables(ctx).forEach(({ name, rows, access }, table) => {
       if (access !== 'rows') return;
       const at = ctx.scratch.at + 4 * readsMax * (place + table);
       const count = Math.min(rows, readsMax);
@@ -115,7 +117,7 @@ export function fuzzProgram(plan: FuzzPlan, report?: Report) {
 
   return defineProgram<unknown, PartitionWork, null>({
     name: 'fuzz',
-    tables: () => tables,
+    tables: () => planned,
     clocks: () => clocks,
     deltaBytes: () => 64 * 1024,
     start: () => null,
@@ -129,9 +131,10 @@ export function fuzzProgram(plan: FuzzPlan, report?: Report) {
       if (failure?.partition === partition && failure.clock === ctx.clock) {
         throw new SystemError('ERR_PROGRAM', failureWords);
       }
-      tables.forEach((_, table) => read(ctx, table, partition));
+      if (ctx.clock === createdAt) ctx.createTable(tables.at(-1)!);
+      listTables(ctx).forEach((_, table) => read(ctx, table, partition));
       add(ctx, 0, partition, [0]);
-      tables.forEach(({ rows, columns }, table) => {
+      listTables(ctx).forEach(({ rows, columns }, table) => {
         if (table === 0) return;
         for (let n = ctx.prng.below(3); n > 0; n--) {
           add(ctx, table, ctx.prng.below(rows), drawColumns(ctx.prng, columns));

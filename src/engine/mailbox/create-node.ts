@@ -14,6 +14,9 @@ import type { StateMachines } from './machines.ts';
 import { ServerNode, type NodeOutbox, type RowRequest } from './server-node.ts';
 import { Outbox } from './outbox.ts';
 import { areShardsDue } from './pacer.ts';
+import { addRounds, isHandedOver } from './round-handover.ts';
+import { RoundNode } from './round-node.ts';
+import { usesRounds } from './round-plan.ts';
 import { createNodeStore, toShardTable, type StoreTuning } from './store.ts';
 
 /** Extra batches that may be in flight beyond one per clock of staleness, for early sending. */
@@ -32,6 +35,8 @@ export type NodeTuning = StoreTuning & {
 type NodePorts = {
   readonly network: Pick<Network, 'rank' | 'size' | 'send'>;
   readonly outbox: NodeOutbox;
+  /** True if the run begins with rounds, which give every host all rows of the planned tables. */
+  readonly hasRounds?: boolean;
   /** Hook to record or replay the number of clocks that all workers of the host have finished. */
   readonly hostClock?: (finished: number) => number;
   /** Hook to record or replay the sum of the clocks that the workers have finished. */
@@ -43,7 +48,7 @@ const identity = (value: number): number => value;
 export function createNodeWithPorts(
   actor: ActorContext,
   cluster: ClusterPlan,
-  { network, outbox, hostClock = identity, foldedClocks = identity }: NodePorts,
+  { network, outbox, hasRounds, hostClock = identity, foldedClocks = identity }: NodePorts,
   tuning: NodeTuning = {},
 ) {
   const { plan, control } = actor;
@@ -59,7 +64,10 @@ export function createNodeWithPorts(
   const node = new ServerNode(
     {
       run: cluster.run,
-      tables: plan.tables.map((table) => toShardTable(plan, table)),
+      tables: plan.tables.map((table) => ({
+        ...toShardTable(plan, table),
+        ...(hasRounds && { isFullyCached: true }),
+      })),
       eager: isEager(plan),
       asynchronous: consistency === 'async',
       ordered: plan.lockStep,
@@ -77,7 +85,8 @@ export function createNodeWithPorts(
         wake: () => control.wakeWorkers(),
         lastClock: () => control.lastClock(),
         setLastClock: (clock) => control.setLastClock(clock),
-        setShardClock: (clock) => control.setShardClock(clock),
+        // A node that takes over from rounds (round-handover.ts) begins to count at 0.
+        setShardClock: (clock) => control.setShardClock(Math.max(clock, control.shardClock())),
         setTableClock: (table, clock) => control.setTableClock(table, clock),
         // A request id encodes its worker: see takeRequests.
         grant(id) {
@@ -156,8 +165,12 @@ export function createServerNode(
       return outbox.isEmpty;
     },
   };
+  const hasRounds = usesRounds(actor.plan);
   const hostClock = (finished: number): number => {
-    if (!areShardsDue(actor, node.clock, finished)) return node.clock;
+    const isDue = hasRounds
+      ? isHandedOver(actor, finished)
+      : areShardsDue(actor, node.clock, finished);
+    if (!isDue) return node.clock;
     if (finished > node.clock) replayLog?.write('clock', finished);
     return finished;
   };
@@ -165,8 +178,9 @@ export function createServerNode(
     replayLog?.write('folded', folded);
     return folded;
   };
-  const ports = { network, outbox: recordingOutbox ?? outbox, hostClock, foldedClocks };
+  const ports = { network, outbox: recordingOutbox ?? outbox, hasRounds, hostClock, foldedClocks };
   const { node, takeRequests, store } = createNodeWithPorts(actor, cluster, ports, tuning);
-  const inputs = createRecordedInputs(node, replayLog);
-  return { node, inputs, outbox, store, takeRequests };
+  const server = { node, inputs: createRecordedInputs(node, replayLog) };
+  const rounds = hasRounds && new RoundNode(actor, cluster, { store, outbox });
+  return { ...(rounds ? addRounds(actor, rounds, server) : server), outbox, store, takeRequests };
 }

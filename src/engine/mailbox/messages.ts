@@ -6,6 +6,7 @@
 //   client ── drop ──▶ owner                      rows that its cache has evicted
 //   client ◀── values ── owner                    rows, in parts, with the client's batches up to `appliedEpoch`
 //   host ── deltas, sums ──▶ host, ◀── merged ──  changes of replicated tables (replica-node.ts)
+//   host ── round ──▶ partner                     on many hosts: deltas or values of several owners (round-node.ts)
 //   host ── table ──▶ everyone                    a table that was created during the run
 //   rank 0 ── last ──▶ everyone                   the clock after which the run ends early
 //   host ── ending ──▶ rank 0                     a request to end the run early
@@ -77,6 +78,17 @@ export type ReplicaMessage = {
   readonly hash: number;
   readonly run: number;
 };
+
+/** A packet of one step of a round of owned rows: see round-node.ts. */
+export type RoundMessage = {
+  readonly kind: 'round';
+  /** Triples [owner, from, bytes]; the payload has their bytes, one after the other. */
+  readonly parts: readonly number[];
+  /** The sender's last packet of this step. */
+  readonly last: boolean;
+  /** In a bulk-synchronous run: none of the hosts that the sender has heard of had deltas. */
+  readonly silent: boolean;
+} & Pick<ReplicaMessage, 'clock' | 'straggler' | 'lastClock' | 'run'>;
 
 /** A part of a message of a collective operation; the payload has its bytes. */
 export type Segment = {

@@ -1,9 +1,11 @@
 // The parts of its host that a server node uses: the tables (store.ts), and the control words that workers wait on.
 import { assert } from '../../base/assert.ts';
+import type { Range } from '../../base/ranges.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { CreatedTable } from '../runtime/created-tables.ts';
 import type { RowList } from '../parameter-server/row-set.ts';
 import type { PushedRows, ShardTable } from '../parameter-server/shard.ts';
+import type { TablePlan } from '../parameter-server/types.ts';
 
 export type TouchedRows = { readonly table: number; readonly rows: RowList };
 export type Payloads = readonly Uint8Array[];
@@ -12,9 +14,13 @@ export type Payloads = readonly Uint8Array[];
 export type NodeStore = {
   /**
    * Takes the deltas of all finished clocks, by owner, and the changed rows of this host's shard. An early flush takes
-   * only some deltas, the most important first. The last flush takes all.
+   * only some deltas, the most important first. The last flush takes all. `tables`: by default all.
    */
-  flush(options: { readonly early: boolean; readonly last: boolean }): Steps<{
+  flush(options: {
+    readonly early: boolean;
+    readonly last: boolean;
+    readonly tables?: readonly TablePlan[];
+  }): Steps<{
     readonly parts: readonly Payloads[];
     readonly own: readonly TouchedRows[];
   }>;
@@ -24,6 +30,14 @@ export type NodeStore = {
   clearReplaced(): readonly TouchedRows[];
   /** Ordered runs: adds this host's deltas of this clock to the rows that it owns. */
   foldLocal(): Steps<readonly TouchedRows[]>;
+  /** Adds other hosts' deltas to those that this host has not sent yet. Its copy of the tables does not change. */
+  addSums(payload: Uint8Array): void;
+  /** Takes these sums for the rows of some owners, which may include this host. `isExact`: they are not rounded. */
+  takeSums(options: {
+    readonly tables: readonly TablePlan[];
+    readonly owners: Range;
+    readonly isExact: boolean;
+  }): Steps<Payloads>;
   /** Adds a batch's deltas to the rows that this host owns. */
   apply(payload: Uint8Array): readonly TouchedRows[];
   /** Current values of rows. The final ones are never rounded. */
@@ -40,6 +54,7 @@ export type NodeStore = {
   newTables(): readonly { readonly created: CreatedTable; readonly table: ShardTable }[];
   /** Records the index-th created table, as another host describes it. */
   registerTable(index: number, created: CreatedTable): void;
+  countSent(payloads: Payloads): void;
   /** Bytes sent, by table. */
   readonly bytesSent: readonly number[];
 };

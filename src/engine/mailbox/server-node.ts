@@ -345,6 +345,7 @@ export class ServerNode {
       );
     for (const to of this.#peers) {
       const payloads = parts[to] ?? [];
+      this.#store.countSent(payloads);
       const count = Math.max(1, payloads.length);
       for (let i = 0; i < count; i++) {
         const last = i === count - 1;
@@ -442,6 +443,7 @@ export class ServerNode {
   *#sendValues(push: Extract<ShardOutput, { kind: 'push' }>): Steps {
     const { to, clock, includes, answers, final } = push;
     const payloads = yield* this.#store.values(push.rows, final);
+    this.#store.countSent(payloads);
     const count = Math.max(1, payloads.length);
     for (let i = 0; i < count; i++) {
       const last = i === count - 1;

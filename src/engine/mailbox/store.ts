@@ -15,7 +15,12 @@ import {
 import { foldRows, clearReplacedTables } from '../parameter-server/fold.ts';
 import type { FoldContext, TablePlan } from '../parameter-server/types.ts';
 import { addPayload } from '../parameter-server/wire/apply.ts';
-import { takeDeltas, takeTouched, type FlushOptions } from '../parameter-server/wire/deltas.ts';
+import {
+  accumulatePayload,
+  takeDeltas,
+  takeTouched,
+  type FlushOptions,
+} from '../parameter-server/wire/deltas.ts';
 import {
   checkPayload,
   HEADER_BYTES,
@@ -89,59 +94,53 @@ type StoreContext = {
   readonly foldContext: ReturnType<typeof createFoldContext>;
   readonly caches: ReturnType<typeof createCacheLookup>;
   readonly joinBytes: number;
-  countSent(payloads: Payloads): Payloads;
 };
 
 /** Bytes of rows that are packed in one step. */
 const stepBytes = 2 ** 22;
 const countStepRows = ({ rowBytes }: TablePlan) => Math.max(1, Math.floor(stepBytes / rowBytes));
 
+/**
+ * Takes the deltas of tables for the rows of some owners out of the accumulators; the caller holds the lock. With a byte limit,
+ * a table is not split into steps, because the rows to send are chosen from all of its rows.
+ */
+function* packDeltas(
+  { size, remoteRows }: ClusterPlan,
+  { foldContext, caches, joinBytes }: StoreContext,
+  { tables, owners }: { readonly tables: readonly TablePlan[]; readonly owners: Range },
+  options: FlushOptions,
+): Steps<Payloads> {
+  const payloads: Uint8Array[] = [];
+  for (const table of tables) {
+    const remote = remoteRows[table.id];
+    if (remote?.deltas === undefined) continue;
+    const { last } = splitRange(table.rows, size, owners.last - 1);
+    const cached = caches()[table.id];
+    const from = { table, deltas: remote.deltas, marks: remote.touched };
+    const rowsPerStep = options.bytesMax === undefined ? countStepRows(table) : table.rows;
+    for (let { first } = splitRange(table.rows, size, owners.first); first < last;) {
+      const count = foldContext.kernels.marks_prefix(last - first, rowsPerStep, from.marks + first);
+      const slice = { first, last: (first += count) };
+      const taken = cached
+        ? takeSlotDeltas(foldContext, cached, slice)
+        : takeDeltas(foldContext, from, slice, options);
+      payloads.push(...taken);
+      yield;
+    }
+  }
+  return joinPayloads(payloads, joinBytes);
+}
+
 /** Takes deltas and changed rows out of the accumulators; an early flush takes `earlyBytes` for each owner. */
 function createFlush(
   { plan, lock }: ActorContext,
   cluster: ClusterPlan,
-  {
-    ranks,
-    foldContext,
-    caches,
-    countSent,
-    joinBytes,
-    earlyBytes,
-  }: StoreContext & { readonly earlyBytes: number },
+  context: StoreContext & { readonly earlyBytes: number },
 ): NodeStore['flush'] {
-  const { tables } = plan;
+  const { ranks, foldContext, earlyBytes } = context;
   const { size, rank, remoteRows, sending } = cluster;
   const prng = createPrng(plan.seed, drawStream);
-  /**
-   * The deltas of all tables for an owner. With a byte limit, a table is not split into steps, because the rows to send
-   * are chosen from all of its rows.
-   */
-  function* packOwnerDeltas(owner: number, options: FlushOptions): Steps<Payloads> {
-    const payloads: Uint8Array[] = [];
-    for (const table of tables) {
-      const remote = remoteRows[table.id];
-      if (remote?.deltas === undefined) continue;
-      const range = splitRange(table.rows, size, owner);
-      const cached = caches()[table.id];
-      const from = { table, deltas: remote.deltas, marks: remote.touched };
-      const rowsPerStep = options.bytesMax === undefined ? countStepRows(table) : table.rows;
-      for (let first = range.first; first < range.last;) {
-        const count = foldContext.kernels.marks_prefix(
-          range.last - first,
-          rowsPerStep,
-          from.marks + first,
-        );
-        const slice = { first, last: (first += count) };
-        const taken = cached
-          ? takeSlotDeltas(foldContext, cached, slice)
-          : takeDeltas(foldContext, from, slice, options);
-        payloads.push(...countSent(taken));
-        yield;
-      }
-    }
-    return joinPayloads(payloads, joinBytes);
-  }
-  return ({ early, last }) =>
+  return ({ early, last, tables = plan.tables }) =>
     lock.inSteps('write', function* () {
       const options = {
         // The last flush uses full precision, so that it includes the rounding errors that earlier ones held back.
@@ -152,7 +151,8 @@ function createFlush(
       };
       const parts: Payloads[] = [];
       for (const owner of ranks) {
-        parts.push(owner === rank ? [] : yield* packOwnerDeltas(owner, options));
+        const rows = { tables, owners: { first: owner, last: owner + 1 } };
+        parts.push(owner === rank ? [] : yield* packDeltas(cluster, context, rows, options));
       }
       const localRows = tables.flatMap((table): TouchedRows[] => {
         const marks = remoteRows[table.id]?.touched ?? 0;
@@ -164,11 +164,39 @@ function createFlush(
     });
 }
 
+/** Sums the deltas of several hosts in this host's accumulators. */
+function createSums(
+  { plan, lock, control }: ActorContext,
+  cluster: ClusterPlan,
+  context: StoreContext,
+): Pick<NodeStore, 'addSums' | 'takeSums'> {
+  const { remoteRows, sending } = cluster;
+  const into = {
+    deltas: remoteRows.map(({ deltas }) => deltas!),
+    marks: remoteRows.map(({ touched }) => touched),
+  };
+  return {
+    addSums(payload) {
+      const error = checkPayload(payload, plan.tables.slice(0, plan.planned));
+      if (error) throw error;
+      lock.write(() => accumulatePayload(context.foldContext, payload, into, control.minClock()));
+    },
+    takeSums: ({ isExact, ...rows }) =>
+      lock.inSteps('write', () =>
+        packDeltas(cluster, context, rows, {
+          encoding: isExact ? 'full' : sending.encoding,
+          // If the deltas of two hosts cancel, each still has its own in its copy, and needs the owner's row.
+          keepsEmptyRows: true,
+        }),
+      ),
+  };
+}
+
 /** Packs the values of this host's rows for the hosts that cache them. */
 const createValuePacker =
   (
     { plan: { tables }, lock }: ActorContext,
-    { foldContext, countSent, joinBytes }: StoreContext,
+    { foldContext, joinBytes }: StoreContext,
   ): NodeStore['values'] =>
   (pushed, isFinal) =>
     lock.inSteps('read', function* () {
@@ -181,7 +209,7 @@ const createValuePacker =
         ] as const;
         for (let from = 0; from < rows.length; from += rowsPerStep) {
           const slice = rows.subarray(from, from + rowsPerStep);
-          payloads.push(...countSent(packValues(foldContext, spec, slice, encoding)));
+          payloads.push(...packValues(foldContext, spec, slice, encoding));
           yield;
         }
       }
@@ -192,7 +220,7 @@ const createValuePacker =
 function createLogFlush(
   { arena, plan, control }: ActorContext,
   cluster: ClusterPlan,
-  { ranks, foldContext, countSent, joinBytes }: StoreContext,
+  { ranks, foldContext, joinBytes }: StoreContext,
 ): Pick<NodeStore, 'flushOrdered' | 'clearReplaced' | 'foldLocal'> {
   const { tables } = plan;
   const { rank, size } = cluster;
@@ -208,7 +236,7 @@ function createLogFlush(
       const parts = ranks.map((): Uint8Array[] => []);
       for (const [owner, payloads] of parts.entries()) {
         for (const log of owner === rank ? [] : logs) {
-          payloads.push(...countSent(packLog(foldContext, log, tables, ownedRows(cluster, owner))));
+          payloads.push(...packLog(foldContext, log, tables, ownedRows(cluster, owner)));
           yield;
         }
       }
@@ -286,14 +314,8 @@ export function createNodeStore(
   const created = openTableDirectory(actor);
   const bytesSent: number[] = tables.map(() => 0);
   const deltas = () => remoteRows.map((remote) => remote.deltas);
-  const countSent = (payloads: Payloads) => {
-    for (const { table, bodyBytes } of payloads.flatMap(parseSections)) {
-      bytesSent[table] = (bytesSent[table] ?? 0) + HEADER_BYTES + padded(bodyBytes);
-    }
-    return payloads;
-  };
   const ranks = Array.from({ length: cluster.size }, (_, owner) => owner);
-  const shared = { ranks, foldContext, caches, countSent, joinBytes };
+  const shared = { ranks, foldContext, caches, joinBytes };
   const currentClock = () => actor.control.minClock();
   const check = (payload: Uint8Array, owner: number) => {
     const error = checkPayload(payload, tables, ownedRows(cluster, owner));
@@ -302,8 +324,14 @@ export function createNodeStore(
 
   return {
     bytesSent,
+    countSent(payloads) {
+      for (const { table, bodyBytes } of payloads.flatMap(parseSections)) {
+        bytesSent[table] = (bytesSent[table] ?? 0) + HEADER_BYTES + padded(bodyBytes);
+      }
+    },
     flush: createFlush(actor, cluster, { ...shared, earlyBytes }),
     ...createLogFlush(actor, cluster, shared),
+    ...createSums(actor, cluster, shared),
     apply(payload) {
       check(payload, rank);
       const touched = lock.write(() => addPayload(foldContext, payload, tables, currentClock()));

@@ -48,6 +48,12 @@ export function adoptTables(context: DirectoryContext, clock: number): readonly 
   return adopted;
 }
 
+/** The clock in which the first table was created; Infinity if this host knows of none. */
+export function findFirstCreatedClock({ arena, plan }: DirectoryContext): number {
+  const head = plan.created / 4;
+  return Atomics.load(arena.i32, head) > 0 ? arena.i32[head + 4]! : Infinity;
+}
+
 function misuseError(name: string, actual: string): SystemError {
   const rule = 'every worker calls createTable with the same table at the same clock';
   return new SystemError('ERR_PROGRAM', `table "${name}": ${rule}, ${actual}`);

@@ -1,20 +1,23 @@
 // How the packets and the latency of each protocol depend on the number of hosts. src/jobs/scaling extrapolates with it.
 import { maxBy, upTo } from '../../base/lists.ts';
-import { countPartners, planTopology } from '../collectives/levels.ts';
+import { countPartners, directHostsMax, planTopology } from '../collectives/levels.ts';
 import { findTreeNode as findControlNode } from '../mailbox/control-tree.ts';
 import { countGatherPartners } from '../mailbox/gather-relay.ts';
+import { usesRounds } from '../mailbox/round-plan.ts';
 import { findTreeNode as findMergeNode } from '../parameter-server/replicas/merge-tree.ts';
 import { readsOnlyReplicas, type RunPlan } from '../runtime/plan.ts';
 
-/** Scheduled runs, replicated tables, owned rows, and the collectives between runs. */
-export const protocols = ['collectives', 'replicas', 'shards', 'gathers'] as const;
+/** Scheduled runs, replicated tables, owned rows between pairs or in rounds, and the collectives between runs. */
+export const protocols = ['collectives', 'replicas', 'shards', 'rounds', 'gathers'] as const;
 export type Protocol = (typeof protocols)[number];
 
 /** `packets`: of the busiest host, in the direction that has more. */
 export type ProtocolCounts = Readonly<Record<'packets' | 'clocks', number>>;
 
+/** Judged for the smallest predicted cluster that exchanges in levels. */
 export function findProtocol(plan: RunPlan): Protocol {
   if (plan.scheduled) return 'collectives';
+  if (usesRounds(plan, 2 * directHostsMax)) return 'rounds';
   return readsOnlyReplicas(plan) ? 'replicas' : 'shards';
 }
 
@@ -34,13 +37,14 @@ export function describeProtocol(
   protocol: Protocol,
   hosts: number,
 ): Readonly<Record<'clock' | 'exchange', Cost>> {
+  const inLevels = { packets: countPartners(hosts), hops: planTopology(0, hosts).sharded.length };
   switch (protocol) {
     case 'collectives': {
       const workers = upTo(hosts).map((first) => ({ first, last: first + 1 }));
       const findNode = (rank: number) => findControlNode({ rank, hosts: workers });
       return {
         clock: { packets: findNode(0).children.length, hops: 2 * measureDepth(hosts, findNode) },
-        exchange: { packets: countPartners(hosts), hops: planTopology(0, hosts).sharded.length },
+        exchange: inLevels,
       };
     }
     case 'replicas': {
@@ -51,6 +55,8 @@ export function describeProtocol(
     }
     case 'shards':
       return { clock: { packets: 0, hops: 1 }, exchange: { packets: hosts - 1, hops: 1 } };
+    case 'rounds':
+      return { clock: { packets: 0, hops: 1 }, exchange: inLevels };
     case 'gathers': {
       const packets = countGatherPartners(hosts);
       return {

@@ -64,7 +64,7 @@ const countOn64Hosts = (measure: (hosts: number) => Measurement['counts']) =>
     }).seconds.at(-1),
   );
 
-test('collectives and gathers trade packets for hops on many hosts, but owned rows go to every peer', () => {
+test('collectives, rounds and gathers trade packets for hops on many hosts, but requested rows go to every peer', () => {
   const count = (hosts: number) => ({ packets: hosts - 1, clocks: 0 });
   assert.equal(
     countOn64Hosts((hosts) => ({ shards: count(hosts) })),
@@ -76,6 +76,10 @@ test('collectives and gathers trade packets for hops on many hosts, but owned ro
   );
   assert.equal(
     countOn64Hosts((hosts) => ({ collectives: count(hosts) })),
+    [9, 3],
+  );
+  assert.equal(
+    countOn64Hosts((hosts) => ({ rounds: count(hosts) })),
     [9, 3],
   );
   const order = (hosts: number) => ({

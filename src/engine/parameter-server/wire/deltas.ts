@@ -7,7 +7,8 @@ import { rows_importance } from '../../memory/bindings/wire/rows.ts';
 import { recordKind, type DeltaRecord } from '../delta-log.ts';
 import { locateSparseRow } from '../sparse-rows.ts';
 import type { TablePlan, FoldContext, RowRange } from '../types.ts';
-import { encodings, valueBytes, type Encoding } from './format.ts';
+import { addSection, stageSection } from './apply.ts';
+import { encodings, parseSections, sectionKind, valueBytes, type Encoding } from './format.ts';
 import { packList, packRowIds, type PackSource } from './pack-rows.ts';
 import { listRows, createPayloadWriter, getStaging, type PayloadWriter } from './writer.ts';
 
@@ -21,6 +22,23 @@ export function markRecordRows(
   if (kind === recordKind.range) ctx.kernels.marks_of_rows(count, rowBytes, values, marks + first);
   else if (kind === recordKind.rows) ctx.kernels.marks_set(count, 1, keys, marks);
   else ctx.arena.u8[marks + first] = 1;
+}
+
+/** Adds the deltas of a checked payload to the accumulators of their tables, and marks their rows. */
+export function accumulatePayload(
+  ctx: FoldContext,
+  payload: Uint8Array,
+  into: { readonly deltas: readonly TablePlan[]; readonly marks: readonly number[] },
+  clock: number,
+): void {
+  for (const section of parseSections(payload)) {
+    const { table, kind, first, count } = section;
+    const [staged, marks] = [stageSection(ctx, payload, section, into.deltas), into.marks[table]!];
+    addSection(ctx, staged, clock);
+    if (kind === sectionKind.range) ctx.arena.u8.fill(1, marks + first, marks + first + count);
+    else if (kind === sectionKind.part) ctx.arena.u8[marks + first] = 1;
+    else ctx.kernels.marks_set(count, 1, staged.keys, marks);
+  }
 }
 
 /**
@@ -70,6 +88,8 @@ export type FlushOptions = {
   readonly order?: 'first' | 'random' | 'magnitude' | undefined;
   /** Random numbers for `random`. */
   readonly prng?: Prng | undefined;
+  /** If true, a marked row is named even if its deltas add up to zero. */
+  readonly keepsEmptyRows?: boolean;
 };
 
 /** Importance of a sparse row's delta: the delta's L1 norm divided by the row's L1 norm. */
@@ -219,7 +239,8 @@ export function takeDeltas(
   const { table, deltas, marks } = tables;
   const isFixed = table.type === 'i32' || table.encoding !== 'full';
   const encoding = encodings[isFixed ? table.encoding : options.encoding];
-  const source = { table: deltas, encoding, clearsSource: true, skipsEmptyRows: true, marks };
+  const skipsEmptyRows = options.keepsEmptyRows !== true;
+  const source = { table: deltas, encoding, clearsSource: true, skipsEmptyRows, marks };
   const writer = createPayloadWriter(ctx);
   if (options.bytesMax === undefined) {
     const mark = encoding === encodings.full ? 0 : 1;
