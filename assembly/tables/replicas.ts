@@ -7,7 +7,7 @@
 //   record    unit (bf16) │ the accumulators' increments (bf16) │ the values' differences in units (i8) │ norms (bf16)
 //
 // A host's own records have no norms. A sum over hosts has Σ‖d‖², and a merged row with a history has Σ‖d‖² and ‖Σd‖².
-// Kernels may write, and read, up to 16 bytes past a segment.
+// Kernels may write, and read, up to 16 bytes past a segment, and read 8 before it.
 import { hsum } from '../simd';
 import { item, setItem } from './lists';
 
@@ -130,26 +130,88 @@ function addTo(at: usize, x: v128): void {
   v128.store(at, f32x4.add(v128.load(at), x));
 }
 
-/** Writes the row at `delta` as a record, with its values multiplied by `factor`. */
+/** The lanes of a row's last group of four values that are accumulators. Further accumulators follow that group. */
+// @ts-ignore: decorator
+@inline
+function maskLastAccumulators(values: i32, accumulators: i32): v128 {
+  return v128.andnot(i32x4.le_s(i32x4(0, 1, 2, 3), i32x4.splat(((values - 1) & 3) + accumulators)), maskLastGroup(values));
+}
+
+/** The increments of a record, in the lanes that their accumulators have in the last group. Other lanes are arbitrary. */
+// @ts-ignore: decorator
+@inline
+function loadLastIncrements(values: i32, record: usize): v128 {
+  return i32x4.shl(v128.load16x4_u(record - (((values - 1) & 3) << 1)), 16);
+}
+
+/** The bits of |x|. As integers they have the order of the magnitudes, and infinity and NaN come last. */
+// @ts-ignore: decorator
+@inline
+function toMagnitude(x: v128): v128 {
+  return v128.and(x, i32x4.splat(0x7fffffff));
+}
+
+// @ts-ignore: decorator
+@inline
+function findLargestLane(x: v128): i32 {
+  x = i32x4.max_s(x, v128.shuffle<i32>(x, x, 2, 3, 0, 1));
+  return i32x4.extract_lane(i32x4.max_s(x, v128.shuffle<i32>(x, x, 1, 0, 3, 2)), 0);
+}
+
+/** Rounds a group times `scale` to integers: adding 1.5 · 2²³ leaves them in the low bits. */
+// @ts-ignore: decorator
+@inline
+function roundGroup(at: usize, scale: v128): v128 {
+  const magic = f32x4.splat(12582912);
+  return i32x4.sub(f32x4.add(f32x4.mul(v128.load(at), scale), magic), magic);
+}
+
+/** Writes the row at `delta` as a record, with its values multiplied by `factor`. `top`: the bits of their largest magnitude. */
+// @ts-ignore: decorator
+@inline
+function encodeRecord(values: i32, accumulators: i32, factor: f32, top: i32, delta: usize, out: usize): void {
+  // The unit is rounded down by less than 1/127, so the largest value is at most 127 units.
+  const unit = reinterpret<i32>(reinterpret<f32>(max(top, reinterpret<i32>(<f32>1e-30))) * factor * <f32>(1.0 / 126)) >>> 16;
+  const scale = f32x4.splat(factor / reinterpret<f32>(unit << 16)), end = delta + (<usize>values << 2);
+  store<u16>(out, unit);
+  out += 2;
+  for (let at = end, stop = end + (<usize>accumulators << 2); at < stop; at += 4, out += 2) {
+    const bits = load<i32>(at);
+    store<u16>(out, (bits & ~(bits >> 31)) >> 16);
+  }
+  for (; delta + 48 < end; delta += 64, out += 16) {
+    const low = i16x8.narrow_i32x4_s(roundGroup(delta, scale), roundGroup(delta + 16, scale));
+    v128.store(out, i8x16.narrow_i16x8_s(low, i16x8.narrow_i32x4_s(roundGroup(delta + 32, scale), roundGroup(delta + 48, scale))));
+  }
+  for (; delta < end; delta += 16, out += 4) {
+    const rounded = roundGroup(delta, scale), words = i16x8.narrow_i32x4_s(rounded, rounded);
+    v128.store32_lane(out, i8x16.narrow_i16x8_s(words, words), 0);
+  }
+}
+
 // @ts-ignore: decorator
 @inline
 function writeRecord(values: i32, accumulators: i32, factor: f32, delta: usize, out: usize): void {
-  const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
-  let top = f32x4.pmax(f32x4.splat(1e-30), f32x4.abs(v128.and(v128.load(delta + last), mask)));
-  for (let at: usize = 0; at < last; at += 16) top = f32x4.pmax(top, f32x4.abs(v128.load(delta + at)));
-  top = f32x4.pmax(top, v128.shuffle<f32>(top, top, 2, 3, 0, 1));
-  top = f32x4.pmax(top, v128.shuffle<f32>(top, top, 1, 0, 3, 2));
-  // The unit is rounded down by less than 1/127, so the largest value is at most 127 units.
-  const unit = reinterpret<i32>(f32x4.extract_lane(top, 0) * factor * <f32>(1.0 / 126)) >>> 16;
-  store<u16>(out, unit);
-  for (let k = 0; k < accumulators; k++) store<u16>(out + 2 * k, max(0, item(delta, values + k)) >> 16, 2);
-  // Adding 1.5 · 2²³ leaves the rounded value in the low bits.
-  const scale = f32x4.splat(factor / reinterpret<f32>(unit << 16)), magic = f32x4.splat(12582912);
-  out += 2 + 2 * accumulators;
-  for (let at: usize = 0; at <= last; at += 16, out += 4) {
-    const rounded = f32x4.add(f32x4.mul(v128.load(delta + at), scale), magic);
-    v128.store32_lane(out, i8x16.shuffle(rounded, rounded, 0, 4, 8, 12, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0), 0);
-  }
+  const last = <usize>((values - 1) & ~3) << 2;
+  let top = toMagnitude(v128.and(v128.load(delta + last), maskLastGroup(values)));
+  for (let at = delta; at < delta + last; at += 16) top = i32x4.max_s(top, toMagnitude(v128.load(at)));
+  encodeRecord(values, accumulators, factor, findLargestLane(top), delta, out);
+}
+
+/** Stores a group of replica − base at `out`, and returns its magnitudes. */
+// @ts-ignore: decorator
+@inline
+function subtractGroup(replica: usize, base: usize, out: usize): v128 {
+  const delta = f32x4.sub(v128.load(replica), v128.load(base));
+  v128.store(out, delta);
+  return toMagnitude(delta);
+}
+
+/** The lanes in which a difference is more than the last bits of its base. Subtracting from the exponent divides by 2²⁰. */
+// @ts-ignore: decorator
+@inline
+function findChanged(magnitudes: v128, base: usize): v128 {
+  return i32x4.gt_s(magnitudes, i16x8.sub_sat_u(toMagnitude(v128.load(base)), i32x4.splat(20 << 23)));
 }
 
 /**
@@ -160,21 +222,36 @@ function writeRecord(values: i32, accumulators: i32, factor: f32, delta: usize, 
 export function replica_pack(
   first: i32, count: i32, values: i32, accumulators: i32, rowBytes: i32, order: usize, replica: usize, base: usize, work: usize, out: usize,
 ): i32 {
-  const recordBytes = 2 + 2 * accumulators + values, negligible = f32x4.splat(1.0 / 1048576);
+  const recordBytes = 2 + 2 * accumulators + values, last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
   let end = beginSegment(count, out);
   for (let i = 0; i < count; i++) {
-    const row = findRow(order, first + i), offset = <usize>row * <usize>rowBytes;
-    let isSame = i32x4.splat(-1), bad = i32x4.splat(0);
-    for (let at: usize = 0; at < <usize>rowBytes; at += 16) {
-      const agreed = v128.load(base + offset + at), delta = f32x4.sub(v128.load(replica + offset + at), agreed);
-      v128.store(work + at, delta);
-      isSame = v128.and(isSame, f32x4.le(f32x4.abs(delta), f32x4.mul(negligible, f32x4.abs(agreed))));
-      bad = v128.or(bad, f32x4.sub(delta, delta));
+    const row = findRow(order, first + i), offset = <usize>row * <usize>rowBytes, now = replica + offset, agreed = base + offset;
+    // `top` covers the values, and `rest` the groups with accumulators.
+    let rest = subtractGroup(now + last, agreed + last, work + last), changed = findChanged(rest, agreed + last);
+    let top = v128.and(rest, mask), at: usize = 0;
+    for (; at + 64 <= last; at += 64) {
+      const x = now + at, y = agreed + at, to = work + at;
+      const a = subtractGroup(x, y, to), b = subtractGroup(x + 16, y + 16, to + 16);
+      const c = subtractGroup(x + 32, y + 32, to + 32), d = subtractGroup(x + 48, y + 48, to + 48);
+      top = i32x4.max_s(top, i32x4.max_s(i32x4.max_s(a, b), i32x4.max_s(c, d)));
+      // One lane is enough, and mostly the last group has it.
+      if (v128.any_true(changed)) continue;
+      changed = v128.or(v128.or(findChanged(a, y), findChanged(b, y + 16)), v128.or(findChanged(c, y + 32), findChanged(d, y + 48)));
     }
-    if (v128.any_true(bad)) return -1 - row;
-    if (i32x4.all_true(isSame)) continue;
+    for (; at < last; at += 16) {
+      const magnitudes = subtractGroup(now + at, agreed + at, work + at);
+      top = i32x4.max_s(top, magnitudes);
+      changed = v128.or(changed, findChanged(magnitudes, agreed + at));
+    }
+    for (at = last + 16; at < <usize>rowBytes; at += 16) {
+      const magnitudes = subtractGroup(now + at, agreed + at, work + at);
+      rest = i32x4.max_s(rest, magnitudes);
+      changed = v128.or(changed, findChanged(magnitudes, agreed + at));
+    }
+    if (!v128.any_true(changed)) continue;
+    if (v128.any_true(i32x4.gt_s(i32x4.max_s(top, rest), i32x4.splat(0x7f7fffff)))) return -1 - row;
     mark(out, i);
-    writeRecord(values, accumulators, 1, work, end);
+    encodeRecord(values, accumulators, 1, findLargestLane(top), work, end);
     end += recordBytes;
   }
   return <i32>(end - out);
@@ -183,8 +260,9 @@ export function replica_pack(
 /** The bytes of the segment at `segment`. */
 export function replica_measure(count: i32, recordBytes: i32, segment: usize): i32 {
   const bitBytes = (count + 7) >> 3;
-  let records = 0;
-  for (let i = 0; i < bitBytes; i++) records += popcnt<i32>(load<u8>(segment + i));
+  let records = 0, i = 0;
+  for (; i + 8 <= bitBytes; i += 8) records += <i32>popcnt<i64>(load<i64>(segment + i));
+  for (; i < bitBytes; i++) records += popcnt<i32>(load<u8>(segment + i));
   return bitBytes + records * recordBytes;
 }
 
@@ -227,31 +305,46 @@ function beginSources(count: i32, sources: i32, segments: usize): usize {
   return segments;
 }
 
-/** Sums the sources' records of position `i` at `sum`, and returns Σ‖d‖² over their hosts; −1 if no source has one. */
+/** Adds a group of a record to `sum`, and returns its squares. */
+// @ts-ignore: decorator
+@inline
+function sumGroup(codes: usize, unit: v128, sum: usize): v128 {
+  const delta = decodeGroup(codes, unit);
+  addTo(sum, delta);
+  return f32x4.mul(delta, delta);
+}
+
+/** Sums the records that up to 32 sources have of position `i` at `sum`, and returns Σ‖d‖² over their hosts; −1 if no source has one. */
 // @ts-ignore: decorator
 @inline
 function sumRecords(i: i32, values: i32, accumulators: i32, rowBytes: i32, segments: usize, segmentsEnd: usize, sum: usize): f32 {
-  const headBytes = 2 + 2 * accumulators, last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
-  let squares = f32x4.splat(0), summedSquares: f32 = 0, isChanged = false;
-  for (let reader = segments; reader < segmentsEnd; reader += SOURCE_BYTES) {
-    const source = changetype<Source>(reader);
-    if (!isMarked(source.bits, i)) continue;
-    if (!isChanged) for (let at: usize = 0; at < <usize>rowBytes; at += 16) v128.store(sum + at, f32x4.splat(0));
-    isChanged = true;
+  const headBytes = 2 + 2 * accumulators, last = <usize>((values - 1) & ~3) << 2;
+  const mask = maskLastGroup(values), accumulatorMask = maskLastAccumulators(values, accumulators);
+  // Which sources have a record is random, so a branch for each would often be mispredicted.
+  let present = 0;
+  for (let reader = segmentsEnd; reader > segments; ) present = 2 * present + <i32>isMarked(changetype<Source>((reader -= SOURCE_BYTES)).bits, i);
+  if (!present) return -1;
+  if (rowBytes > 16) for (let at = sum; at < sum + rowBytes; at += 16) v128.store(at, f32x4.splat(0));
+  let squares = f32x4.splat(0), lastSum = squares, summedSquares: f32 = 0;
+  for (; present; present &= present - 1) {
+    const source = changetype<Source>(segments + ctz(present) * SOURCE_BYTES);
     const record = source.next, normBytes = source.normBytes, unit = f32x4.splat(loadHalf(record));
-    source.next = record + headBytes + values + normBytes;
-    let withRecord = squares;
-    for (let at: usize = 0; at <= last; at += 16) {
-      let delta = decodeGroup(record + headBytes + (at >> 2), unit);
-      if (at == last) delta = v128.and(delta, mask);
-      addTo(sum + at, delta);
-      withRecord = f32x4.add(withRecord, f32x4.mul(delta, delta));
+    let codes = record + headBytes, to = sum;
+    source.next = codes + values + normBytes;
+    const delta = v128.and(decodeGroup(codes + (last >> 2), unit), mask);
+    lastSum = f32x4.add(lastSum, v128.or(delta, v128.and(loadLastIncrements(values, record), accumulatorMask)));
+    let norms = f32x4.mul(delta, delta);
+    for (; to + 64 <= sum + last; to += 64, codes += 16) {
+      const low = f32x4.add(sumGroup(codes, unit, to), sumGroup(codes + 4, unit, to + 16));
+      norms = f32x4.add(norms, f32x4.add(low, f32x4.add(sumGroup(codes + 8, unit, to + 32), sumGroup(codes + 12, unit, to + 48))));
     }
+    for (; to < sum + last; to += 16, codes += 4) norms = f32x4.add(norms, sumGroup(codes, unit, to));
     if (normBytes) summedSquares += loadHalf(record + headBytes + values);
-    else squares = withRecord;
-    for (let k = 0, at = sum + 4 * values; k < accumulators; k++, at += 4) store<f32>(at, load<f32>(at) + loadHalf(record + 2 + 2 * k));
+    else squares = f32x4.add(squares, norms);
+    for (let k = -values & 3, at = sum + last + 16; k < accumulators; k++, at += 4) store<f32>(at, load<f32>(at) + loadHalf(record + 2 + 2 * k));
   }
-  return isChanged ? hsum(squares) + summedSquares : -1;
+  v128.store(sum + last, lastSum);
+  return hsum(squares) + summedSquares;
 }
 
 /** Sums the next segments of the `sources` readers at `segments` into one of Σd and Σ‖d‖², and returns its bytes. `work` holds a row. */
@@ -358,6 +451,14 @@ export function replica_merge(
   return <i32>(end - out);
 }
 
+// @ts-ignore: decorator
+@inline
+function applyGroup(all: usize, unit: v128, own: usize, ownUnit: v128, base: usize, replica: usize): void {
+  const delta = decodeGroup(all, unit);
+  addTo(base, delta);
+  addTo(replica, f32x4.sub(delta, decodeGroup(own, ownUnit)));
+}
+
 /**
  * base += merged, and replica += merged − sent, which keeps the steps that were taken since the segment `sent` was packed.
  * Unless `history` is 0, the merged records have norms, and are copied there.
@@ -368,34 +469,42 @@ export function replica_apply(
   order: usize, replica: usize, base: usize, history: usize, sent: usize, merged: usize,
 ): void {
   const headBytes = 2 + 2 * accumulators, recordBytes = headBytes + values, historyBytes = <usize>countHistoryBytes(recordBytes);
-  const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values);
-  let own = sent + ((count + 7) >> 3), all = merged + ((count + 7) >> 3);
-  for (let i = 0; i < count; i++) {
-    if (!isMarked(merged, i)) continue;
-    const offset = <usize>findRow(order, first + i) * <usize>rowBytes, hasSent = isMarked(sent, i);
-    const unit = f32x4.splat(loadHalf(all)), ownUnit = f32x4.splat(hasSent ? loadHalf(own) : 0);
-    for (let at: usize = 0; at <= last; at += 16) {
-      let delta = decodeGroup(all + headBytes + (at >> 2), unit);
-      let others = f32x4.sub(delta, decodeGroup((hasSent ? own : all) + headBytes + (at >> 2), ownUnit));
-      if (at == last) {
-        delta = v128.and(delta, mask);
-        others = v128.and(others, mask);
+  const last = <usize>((values - 1) & ~3) << 2, mask = maskLastGroup(values), accumulatorMask = maskLastAccumulators(values, accumulators);
+  let next = sent + ((count + 7) >> 3), all = merged + ((count + 7) >> 3);
+  // Which rows have records is random, so nothing branches on their bits.
+  for (let start = 0; start < count; start += 32) {
+    const sentBits = load<i32>(sent + (start >> 3));
+    for (let bits = load<i32>(merged + (start >> 3)) & (-1 >>> max(0, start + 32 - count)); bits; bits &= bits - 1) {
+      const i = start + ctz(bits), offset = <usize>findRow(order, first + i) * <usize>rowBytes;
+      // Without an own record, `own` is the merged one and counts 0 times.
+      const hasSent = -((sentBits >> ctz(bits)) & 1), own = all + ((next - all) & hasSent), ownLanes = i32x4.splat(hasSent);
+      const unit = f32x4.splat(loadHalf(all)), ownUnit = v128.and(f32x4.splat(loadHalf(own)), ownLanes);
+      let x = all + headBytes, y = own + headBytes, agreed = base + offset, now = replica + offset;
+      const stop = agreed + last;
+      for (; agreed + 64 <= stop; x += 16, y += 16, agreed += 64, now += 64) {
+        applyGroup(x, unit, y, ownUnit, agreed, now);
+        applyGroup(x + 4, unit, y + 4, ownUnit, agreed + 16, now + 16);
+        applyGroup(x + 8, unit, y + 8, ownUnit, agreed + 32, now + 32);
+        applyGroup(x + 12, unit, y + 12, ownUnit, agreed + 48, now + 48);
       }
-      addTo(base + offset + at, delta);
-      addTo(replica + offset + at, others);
+      for (; agreed < stop; x += 4, y += 4, agreed += 16, now += 16) applyGroup(x, unit, y, ownUnit, agreed, now);
+      const delta = v128.or(v128.and(decodeGroup(x, unit), mask), v128.and(loadLastIncrements(values, all), accumulatorMask));
+      const ownDelta = v128.or(v128.and(decodeGroup(y, ownUnit), mask), v128.and(loadLastIncrements(values, own), accumulatorMask));
+      addTo(agreed, delta);
+      addTo(now, f32x4.sub(delta, v128.and(ownDelta, ownLanes)));
+      for (let k = -values & 3, at: usize = 16; k < accumulators; k++, at += 4) {
+        const increment = loadHalf(all + 2 + 2 * k);
+        store<f32>(agreed + at, load<f32>(agreed + at) + increment);
+        store<f32>(now + at, load<f32>(now + at) + (hasSent ? increment - loadHalf(own + 2 + 2 * k) : increment));
+      }
+      if (history) {
+        const past = history + <usize>(first + i) * historyBytes;
+        for (let at: usize = 0; at < historyBytes; at += 16) v128.store(past + at, v128.load(all + at));
+        all += HISTORY_NORM_BYTES;
+      }
+      all += recordBytes;
+      next += recordBytes & hasSent;
     }
-    for (let k = 0, at = offset + 4 * values; k < accumulators; k++, at += 4) {
-      const increment = loadHalf(all + 2 + 2 * k);
-      store<f32>(base + at, load<f32>(base + at) + increment);
-      store<f32>(replica + at, load<f32>(replica + at) + (hasSent ? increment - loadHalf(own + 2 + 2 * k) : increment));
-    }
-    if (history) {
-      const past = history + <usize>(first + i) * historyBytes;
-      for (let at: usize = 0; at < historyBytes; at += 16) v128.store(past + at, v128.load(all + at));
-      all += HISTORY_NORM_BYTES;
-    }
-    all += recordBytes;
-    if (hasSent) own += recordBytes;
   }
 }
 

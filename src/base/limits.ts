@@ -440,6 +440,8 @@ assert(
 );
 // Scratch holds a payload beside its decoded values, row lists, and rows being merged.
 assert(limits.runScratchBytes >= 5 * limits.wireBytesMax, 'scratch holds a payload being applied');
+// The kernels keep a bit for a host and for each of its children.
+assert(limits.replicaFanIn < 32, 'the sources of a chunk fit a word');
 // A reducer needs whole rows, however they are sent.
 assert(limits.reducedColumnsMax * 8 < limits.wireBytes, 'a payload holds a reduced row');
 assert(limits.batchWorkersMax * 16 < limits.frameHeaderBytesMax / 2, 'a header lists a batch');
