@@ -2,12 +2,13 @@
 import { createPrng } from '../../base/prng.ts';
 import { SystemError } from '../../base/errors.ts';
 import { splitRange } from '../../base/ranges.ts';
-import type { Steps } from '../../base/steps.ts';
+import { STEP_NUMBERS, type Steps } from '../../base/steps.ts';
 import { allocateCleared, type Arena } from '../memory/arena.ts';
 import { getThreadKernels } from '../memory/kernels.ts';
 import type { Initial, RowRange, TablePlan } from './types.ts';
 
-const stepRows = 256;
+/** Rows of a step if each takes a call of a user's function. */
+const calledRows = 256;
 
 type Fill = {
   readonly initial: Initial;
@@ -61,6 +62,8 @@ export function* fillTable(arena: Arena, table: TablePlan, fill: Fill): Steps {
   const fillRows = createRowFiller(arena, table, fill);
   const held = table.cache?.own ?? { first: 0, last: table.rows };
   const { first, last } = splitRange(held.last - held.first, fill.parts, fill.part);
+  const stepRows =
+    typeof fill.initial === 'function' ? calledRows : Math.ceil(STEP_NUMBERS / table.columns);
   for (let row = first; row < last; row += stepRows) {
     fillRows({ first: held.first + row, last: held.first + Math.min(last, row + stepRows) });
     yield;
