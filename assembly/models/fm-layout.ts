@@ -134,16 +134,16 @@ export function fm_initialize(
 }
 
 /**
- * Writes the features [first, last) as the zeroed rows of a saved model, from `out` on. The frequent positions below `replicated`
- * are in the table `head`, and the others in `tail`, which is the address that position 0 would have.
+ * Writes the features [first, last), or unless `list` is 0 those at these places of it, as the zeroed rows of a saved model, from `out` on.
+ * The frequent positions below `replicated` are in the table `head`, and the others in `tail`, which is the address that position 0 would have.
  */
 export function fm_expand(
   first: i32, last: i32, rank: i32, outputs: i32, replicated: i32, frequentBytes: i32, rareBytes: i32,
-  map: usize, head: usize, tail: usize, rare: usize, out: usize,
+  list: usize, map: usize, head: usize, tail: usize, rare: usize, out: usize,
 ): void {
   const rankBytes = <usize>padRank(rank) << 2, factorBytes = <usize>rank << 2;
   for (let j = first; j < last; j++, out += <usize>outputs * (factorBytes + 4)) {
-    const code = item(map, j);
+    const code = item(map, list ? item(list, j) : j);
     if (code == 0) continue;
     const row = code < 0 ? rare + <usize>-code * <usize>rareBytes : (code <= replicated ? head : tail) + <usize>(code - 1) * <usize>frequentBytes;
     const weights = code < 0 ? row : row + <usize>outputs * rankBytes;

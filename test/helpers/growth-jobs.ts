@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { limits } from '../../src/base/limits.ts';
 import { upTo } from '../../src/base/lists.ts';
 import { createPrng, type Prng } from '../../src/base/prng.ts';
+import { readCardAt } from '../../src/models/store/saved.ts';
 import { withFolder } from './command.ts';
 import { measureHostTraffic, type MeasuredCluster } from './host-traffic.ts';
 import { parseTrainJob } from './resumed.ts';
@@ -151,7 +152,7 @@ export const measureGrowthJob = (name: string, setup: GrowthSetup) =>
     // Small chunks give each host several parse tasks, as large files do.
     Object.assign(limits, { chunkBytes: isLoader ? 2048 : 16_384 });
     try {
-      return await measureHostTraffic(job, setup);
+      return { ...(await measureHostTraffic(job, setup)), card: (await readCardAt(job.out!)).card };
     } finally {
       Object.assign(limits, { chunkBytes });
     }

@@ -25,8 +25,10 @@ import { decodeHeader, encodeHeader, frameBytes } from '../../src/engine/transpo
 import type { Network, NetworkListener } from '../../src/engine/transport/network.ts';
 import { releasePayload } from '../../src/engine/transport/payloads.ts';
 import { createInlineLoader } from '../../src/jobs/host/inline-host.ts';
-import type { TrainJob } from '../../src/jobs/job.ts';
+import type { Trained, TrainJob } from '../../src/jobs/job.ts';
 import { trainJob } from '../../src/jobs/train/train.ts';
+import { hashModel } from '../../src/models/store/weights.ts';
+import { isShardedTensor } from '../../src/models/store/windows.ts';
 import { readLiveBytes } from './garbage.ts';
 
 export const phases = ['load', 'train', 'evaluate', 'save'] as const;
@@ -46,6 +48,8 @@ export class HostCounts {
   readonly arenaBytes: Record<Phase, number[]>;
   /** The peak of a host's live objects and buffers between runs. It is a mean, because the hosts share one heap. */
   readonly heapBytes: Record<Phase, number> = { load: 0, train: 0, evaluate: 0, save: 0 };
+  /** By rank: the hash of the model's tensors that every host must have. */
+  readonly copyHashes: string[] = [];
   readonly size: number;
   readonly #sources = new Map<string, Source & Traffic>();
 
@@ -182,7 +186,13 @@ function watchHost(host: JobHost, counts: HostCounts, allGather: World['allGathe
     makeHost: () => watched,
     // Before the training, the test set is compared with the training set.
     onCanEndEarly: () => enter('evaluate'),
-    onTrained: () => Promise.resolve(enter('save')),
+    async onTrained({ outcome: { trained } }: Trained) {
+      enter('save');
+      const tensors = trained.tensors.filter(
+        (tensor) => !isShardedTensor(tensor) && !tensor.isRootOnly,
+      );
+      counts.copyHashes[rank] = await hashModel(arena, { ...trained, tensors });
+    },
   };
   return { hooks, getPhase: () => phase };
 }

@@ -79,11 +79,12 @@ function layOut(lab: Lab, machine: ReturnType<typeof createMachine>, replicated:
   kernels.fm_initialize(3, 1, rank, outputs, wide, ...source, listed, countsAt, 0, saved, frequent);
   const rest = [listed + 16, countsAt, 0, saved, rare + narrow] as const;
   kernels.fm_initialize(2, 0, rank, outputs, narrow, ...source, ...rest);
-  const expand = () => {
-    const out = lab.output(new Float32Array(features * width));
-    const tables = [map, frequent, frequent, rare, out] as const;
-    kernels.fm_expand(0, features, rank, outputs, replicated, wide, narrow, ...tables);
-    return lab.f32(out, features * width);
+  const expand = (list?: Int32Array) => {
+    const count = list?.length ?? features;
+    const out = lab.output(new Float32Array(count * width));
+    const tables = [list ? lab.input(list) : 0, map, frequent, frequent, rare, out] as const;
+    kernels.fm_expand(0, count, rank, outputs, replicated, wide, narrow, ...tables);
+    return lab.f32(out, count * width);
   };
   return { map, listed, uses, frequent, rare, wide, narrow, expand };
 }
@@ -116,6 +117,12 @@ onEveryBuild('fm_place orders features by count, and sharded ones by number', (l
     same(lab.i32(listed, 6), [...order, 0, 3, 1], 'features');
     same(lab.i32(uses, 6), [...order.map((j) => counts[j]!), 0, 2, 1], 'uses');
     same(expand(), machine.table, 'the saved rows');
+    const readRow = (j: number) => machine.table.slice(j * machine.width, (j + 1) * machine.width);
+    same(
+      expand(Int32Array.of(1, 4)),
+      [1, 4].flatMap((j) => [...readRow(j)]),
+      'the listed rows',
+    );
     lab.check('layout');
   }
 });

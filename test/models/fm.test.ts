@@ -90,6 +90,17 @@ test('fm: under bsp, threads, hosts and sharding change neither the model nor it
   }
 });
 
+test('fm: under bsp, two hosts save the same model of several targets as one', async () => {
+  const path = join(folder, 'targets.csv');
+  const lines = upTo(200).map((i) => `${i % 7},${i % 11},${(i % 7) * (i % 11)},${i % 77}\n`);
+  writeFileSync(path, `x,y,a,b\n${lines.join('')}`);
+  const options = '--task regression --lambda 1 --consistency bsp --max-iter 2 --partitions 2';
+  const job = parseTrainJob(`fm ${path} --label a,b ${options}`);
+  const trainOn = (threads: number[]) => trainOnSite(job, { threads }, () => ({}));
+  const [one, two] = [await trainOn([1]), await trainOn([1, 1])];
+  assert.equal([two.hosts, two.modelHash], [2, one.modelHash]);
+});
+
 test('fm: with a part of its table sharded, it is as accurate, and passes the audit', async () => {
   const options = '--max-iter 6 --batch-size 200';
   const { metrics } = await train(options);

@@ -16,6 +16,12 @@ import { nullDestination, reserveFolder } from '../../src/models/store/model-fol
 import type { ModelCard } from '../../src/models/store/card.ts';
 import { limits } from '../../src/base/limits.ts';
 import { toTrainedTables } from '../../src/models/custom/scorer.ts';
+import { SystemError } from '../../src/base/errors.ts';
+import { formatMessage } from '../../src/base/message.ts';
+import type { JobHost } from '../../src/engine/supervisor/host.ts';
+import type { JobHooks, TrainJob } from '../../src/jobs/job.ts';
+import { createModelSaver } from '../../src/jobs/save/model-saver.ts';
+import { withLimits } from '../helpers/filled-model.ts';
 import { withFolder } from '../helpers/command.ts';
 import { serveFiles } from '../helpers/file-server.ts';
 import { fakeWorlds, onAll } from '../helpers/worlds.ts';
@@ -50,7 +56,7 @@ function createShard({ rank, size }: Pick<World, 'rank' | 'size'>) {
   const tensors: Tensor[] = [
     { name: 'vectors', shape: [rows, columns], at, ...(size > 1 && { own }) },
     { name: 'bias', shape: [3], at: bias },
-    { name: 'mixed', shape: [rows, columns], at: 0, lay },
+    { name: 'mixed', shape: [rows, columns], at: 0, lay, isScattered: true },
   ];
   const trained: TrainedModel = { model: 'mlr', facts: {}, tensors };
   return { arena, trained };
@@ -218,6 +224,50 @@ test('sharded models: a failure on one host aborts the save on all, and keeps th
     assert.is(readFileSync(join(folder, 'model.json'), 'utf8'), before);
     assert.equal(readdirSync(folder).sort(), ['model.json', 'weights.safetensors']);
   }));
+
+/** Ends a training in which every host has the whole model. Returns the hash, the number of parts, and the warnings. */
+async function finishWithCopies(worlds: readonly World[], out: string, failingRank?: number) {
+  const warnings: string[] = [];
+  const onEvent: JobHooks['onEvent'] = (event) =>
+    void (event.kind === 'warning' && warnings.push(formatMessage(event.text)));
+  const hooks = { onEvent, signal: new AbortController().signal };
+  const job = { out, options: {}, data: [] } as unknown as TrainJob;
+  const [done] = await onAll(worlds, async (world) => {
+    const { arena, trained } = createShard(singleHostWorld(1));
+    const [vectors, bias] = trained.tensors as [Tensor, Tensor];
+    const lay = ({ first }: Range) => {
+      if (world.rank === failingRank) throw new Error('no rows');
+      return { at: vectors.at + 4 * columns * first };
+    };
+    const tensors = [vectors, bias, { ...vectors, name: 'mixed', at: 0, lay }];
+    const saver = createModelSaver(job, { host: { arena } as JobHost, world }, hooks);
+    const scored = { trained: { ...trained, tensors } } as never;
+    return (await saver.tryInShares(scored)) ?? (world.rank === 0 ? saver.finish(scored) : null);
+  });
+  const { modelHash, parts = [] } = await checkValues(out);
+  assert.equal(done, { status: 'fulfilled', value: { modelHash, out } });
+  return { modelHash, parts: parts.length, warnings };
+}
+
+test('multipart models: hosts that have copies write shares, and rank 0 does without any of them', () =>
+  withLimits({ partBytes: 3_000_000 }, () =>
+    withFolder(async (folder) => {
+      const alone = await finishWithCopies(fakeWorlds(1), join(folder, 'alone'));
+      // Without its lock, other hosts do not know the folder.
+      assert.equal(await finishWithCopies(fakeWorlds(3), join(folder, 'unseen')), alone);
+      const out = join(folder, 'm');
+      const { release } = await reserveFolder(out);
+      assert.equal(await finishWithCopies(fakeWorlds(3), out), { ...alone, parts: 3 });
+      const failed = await finishWithCopies(fakeWorlds(3), out, 2);
+      assert.equal({ ...failed, warnings: [] }, alone);
+      assert.match(failed.warnings.join(), /no rows; rank 0 saves the model alone/);
+      const allGather = () => Promise.reject(new SystemError('ERR_PEER_LOST', 'rank 1 is lost'));
+      const lost = await finishWithCopies([{ ...fakeWorlds(3)[0]!, allGather }], out);
+      assert.is(lost.modelHash, alone.modelHash);
+      release();
+      assert.is(readdirSync(out).length, 1 + alone.parts);
+    }),
+  ));
 
 const scattered = (world: World) => {
   const { arena, trained } = createShard(world);

@@ -77,7 +77,7 @@ export const modelArguments = {
   fm_classify: ['first', 'last', 'minCount', 'rank', 'outputs', 'savedBytes', 'counts', 'saved', 'map', 'histogram'],
   fm_place: ['first', 'last', 'replicated', 'frequent', 'counts', 'map', 'next', 'features', 'uses'],
   fm_initialize: ['count', 'hasFactors', 'rank', 'outputs', 'rowBytes', 'savedBytes', 'seed', 'range', 'rate', 'root', 'constant', 'linear', 'earlierShare', 'earlierSquare', 'squaredNorm', 'features', 'counts', 'peaks', 'saved', 'out'],
-  fm_expand: ['first', 'last', 'rank', 'outputs', 'replicated', 'frequentBytes', 'rareBytes', 'map', 'head', 'tail', 'rare', 'out'],
+  fm_expand: ['first', 'last', 'rank', 'outputs', 'replicated', 'frequentBytes', 'rareBytes', 'list', 'map', 'head', 'tail', 'rare', 'out'],
   fm_split: ['rows', 'rowStart', 'feature', 'value', 'map', 'frequent', 'frequentValues', 'rare', 'rareValues', 'ends', 'work'],
   fm_update: ['rows', 'rank', 'classes', 'mean', 'deviation', 'seed', 'held', 'rate', 'interceptRate', 'outlierSquare', 'frequent', 'frequentValues', 'rare', 'rareValues', 'ends', 'target', 'weight', 'intercept', 'totals', 'work'],
   fm_count: ['storage', 'count', 'd', 'scale', 'directory', 'counts', 'peaks', 'squares', 'work'],

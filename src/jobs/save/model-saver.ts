@@ -1,8 +1,9 @@
 // Saves the model of a training. If a run is asked to end, its model is saved before it is scored, because scoring may
 // take longer than a batch scheduler waits. If the write fails, the model stays in memory and the write is retried.
 //
-//   onTrained the model is trained but not scored yet; it is saved at once if the run is asked to end
-//   finish    saves the model with its scores, at the end
+//   onTrained    the model is trained but not scored yet; it is saved at once if the run is asked to end
+//   tryInShares  on all hosts: if each has a copy of a large model, each hashes and writes a share
+//   finish       otherwise saves the model with its scores: on all hosts if it is sharded, else on rank 0
 import { getMessage, SystemError } from '../../base/errors.ts';
 import { formatMessage, msg, splitLines, type Message } from '../../base/message.ts';
 import { limits } from '../../base/limits.ts';
@@ -10,7 +11,7 @@ import type { EarlyEnd } from '../../base/signals.ts';
 import type { World } from '../../base/world.ts';
 import type { TrainedModel, TrainOutcome } from '../../models/core/model.ts';
 import { saveModel } from '#node/models/store/saved';
-import { hashModel } from '../../models/store/weights.ts';
+import { hashModel, isSavedInParts, type CardFields } from '../../models/store/weights.ts';
 import { isShardedModel } from '../../models/store/windows.ts';
 import type { JobHost } from '../../engine/supervisor/host.ts';
 import type { JobHooks, TrainDone, TrainJob } from '../job.ts';
@@ -28,6 +29,8 @@ export type ModelSaver = {
   /** @returns the reason if the run cannot end with a model; otherwise undefined */
   endEarly(by: EarlyEnd): string | undefined;
   onTrained(trained: TrainedModel): Promise<void>;
+  /** Undefined if rank 0 must save the model: it is one file, other hosts lack a tensor, or one has failed. */
+  tryInShares(scored: ScoredOutcome): Promise<SaveResult | undefined>;
   finish(scored: ScoredOutcome): Promise<SaveResult>;
 };
 
@@ -80,28 +83,47 @@ function createWriter(
   warn: (text: Message) => void,
 ) {
   const { options, fallbackOut } = job;
-  const write = (directory: string, trained: TrainedModel, training: object) =>
-    saveModel(directory, arena, trained, {
-      version: PERPETUUM_VERSION,
-      options,
-      training: { ...training },
-      world,
-    });
+  const findHolders = (trained: TrainedModel) => (isShardedModel(trained) ? world : undefined);
+  const write = (
+    directory: string,
+    trained: TrainedModel,
+    rest: { readonly training: CardFields['training']; readonly world?: World | undefined },
+  ) => saveModel(directory, arena, trained, { version: PERPETUUM_VERSION, options, ...rest });
+  /** Only hashes the model if there is no `path`. */
+  const writeScored = async (
+    path: string | undefined,
+    scored: ScoredOutcome,
+    writers = findHolders(scored.trained),
+  ): Promise<SaveResult> => {
+    const { trained } = scored;
+    if (path === undefined)
+      return { modelHash: await hashModel(arena, trained, writers), out: null };
+    const training = createTrainingMetadata(job, scored);
+    return { modelHash: await write(path, trained, { training, world: writers }), out: path };
+  };
   /** Writes to `path`, or to the fallback `fallbackOut` if that fails. */
   const writeWithFallback = async (path: string, scored: ScoredOutcome): Promise<SaveResult> => {
-    const training = createTrainingMetadata(job, scored);
     try {
-      return { modelHash: await write(path, scored.trained, training), out: path };
+      return await writeScored(path, scored);
     } catch (thrown) {
       if (fallbackOut === undefined || isPeerLost(thrown)) throw thrown;
-      const modelHash = await write(fallbackOut, scored.trained, training).catch(() => {
+      const saved = await writeScored(fallbackOut, scored).catch(() => {
         throw thrown;
       });
       warn(msg`${splitLines(getMessage(thrown))[0]}; the model is in ${fallbackOut}`);
-      return { modelHash, out: fallbackOut };
+      return saved;
     }
   };
-  return { write, writeSomewhere: writeWithFallback };
+  const tryInShares: ModelSaver['tryInShares'] = async (scored) => {
+    const { trained } = scored;
+    const isCopied = world.size > 1 && !trained.tensors.some(({ isRootOnly }) => isRootOnly);
+    if (!isCopied || !isSavedInParts(trained)) return undefined;
+    return writeScored(job.out, scored, world).catch((thrown: unknown) => {
+      warn(msg`${splitLines(getMessage(thrown))[0]}; rank 0 saves the model alone`);
+      return undefined;
+    });
+  };
+  return { write, writeScored, writeWithFallback, tryInShares };
 }
 
 export function createModelSaver(job: TrainJob, context: SaveContext, hooks: JobHooks): ModelSaver {
@@ -116,17 +138,21 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
   /** The reason why the finished model is not saved yet. */
   let saveProblem: string | undefined;
 
-  const { write, writeSomewhere: writeWithFallback } = createWriter(job, context, warn);
+  const { write, writeScored, writeWithFallback, tryInShares } = createWriter(job, context, warn);
   const saveUnscored = async () => {
     if (unscored === undefined || out === undefined || !isMain) return;
     const { data, seed, threads } = job;
     try {
-      await write(out, unscored, { data, seed, threads, stoppedEarly: by });
+      await write(out, unscored, { training: { data, seed, threads, stoppedEarly: by } });
       onEvent({ kind: 'saved', out });
       onEvent({ kind: 'facts', text: `model saved to ${out}; evaluating it now` });
     } catch (thrown) {
       warn(msg`${getMessage(thrown)}\nthe model stays in memory until it has been evaluated`);
     }
+  };
+  const endEarlySaves = async () => {
+    unscored = undefined;
+    await earlySave;
   };
   return {
     endEarly(cause) {
@@ -145,12 +171,10 @@ export function createModelSaver(job: TrainJob, context: SaveContext, hooks: Job
       unscored = trained;
       if (by !== undefined) await (earlySave ??= saveUnscored());
     },
+    tryInShares: (scored) => endEarlySaves().then(() => tryInShares(scored)),
     async finish(scored) {
-      await earlySave;
-      unscored = undefined;
-      if (out === undefined) {
-        return { modelHash: await hashModel(host.arena, scored.trained, world), out: null };
-      }
+      await endEarlySaves();
+      if (out === undefined) return writeScored(out, scored);
       for (;;) {
         try {
           const saved = await writeWithFallback(out, scored);

@@ -144,14 +144,15 @@ export async function finishTraining(
   const { session, saver, outcome, end, test, trainedMs, lagMs } = fitResult;
   // Every host has the centers, and their description is longer than they are. So it is not broadcast.
   const { clusters, ...summary } = await summarizeResult(loaded, fitResult);
-  const save = () => saver.finish({ ...outcome, ...end, test });
-  // If the model's rows are sharded across the hosts, every host takes part in saving it.
-  const saved = isShardedModel(outcome.trained) ? await save() : undefined;
+  const scored = { ...outcome, ...end, test };
+  // If the model's rows are sharded across the hosts, it cannot be saved without any of them.
+  const sharded = isShardedModel(outcome.trained) ? await saver.finish(scored) : undefined;
+  // Read before the model is saved: nothing may fail after that, even if a lost host stops the run.
+  const traffic = world.rank === 0 ? await readTraffic(host) : undefined;
+  if (world.rank === 0) allHooks.onEvent({ kind: 'finished' });
+  const saved = sharded ?? (await saver.tryInShares(scored));
   const done = await broadcast(world, async (): Promise<TrainDone> => {
-    // Read before the model is saved: nothing may fail after that, even if a lost host stops the run.
-    const traffic = await readTraffic(host);
-    allHooks.onEvent({ kind: 'finished' });
-    const { modelHash, out } = saved ?? (await save());
+    const { modelHash, out } = saved ?? (await saver.finish(scored));
     const timeShares = computeTimeShares(loaded);
     return {
       ...summary,
@@ -162,7 +163,7 @@ export async function finishTraining(
         total: seconds(startMs, performance.now()),
       },
       memoryBytesMax: process.resourceUsage().maxRSS * 1024,
-      ...traffic,
+      ...traffic!,
       modelHash,
       eventLoopLagP99Ms: lagMs,
       out,

@@ -1,9 +1,9 @@
 // Saves the weights of a large model in several files, called parts. Each host writes its own rows straight from
-// memory. Rows that are scattered over the hosts, as in mf, are exchanged so that each host writes a range.
-// Rank 0 also writes the rows of hosts that cannot access the folder. The card lists the parts and is written last: only
-// then is the model complete.
+// memory, and a share of the tensors that every host has. Rows that are scattered over the hosts, as in mf, are exchanged so that
+// each host writes a range. Rank 0 also writes the rows of hosts that cannot access the folder.
+// The card lists the parts and is written last: only then is the model complete.
 //
-//   weights-1f….safetensors   vectors: rows 0 … 3,999,743           by rank 0, with the tensors that every host has
+//   weights-1f….safetensors   vectors: rows 0 … 3,999,743           by rank 0
 //   weights-7c….safetensors   vectors: rows 3,999,744 …             by rank 1
 //   model.json                parts: [{ file, bytes, sha256 }, …]
 //
@@ -61,9 +61,11 @@ function splitIntoSlices(
 
 /** The hosts that write the tensor with this index, each with its rows. */
 function assignWriters(tensor: Tensor, index: number, hosts: readonly HostInfo[]) {
-  const { rows } = tensorSize(tensor);
+  const { rows, rowBytes } = tensorSize(tensor);
   const all = { first: 0, last: rows };
-  if (!isShardedTensor(tensor)) return [{ rows: all, writer: 0, isCollected: false }];
+  const isSharded = isShardedTensor(tensor);
+  if (!isSharded && rows <= rowsPerBlock(rowBytes))
+    return [{ rows: all, writer: 0, isCollected: false }];
   if (tensor.own !== undefined) {
     return hosts.map(({ ranges, canWrite }, host) => {
       return { rows: ranges[index] ?? all, writer: canWrite ? host : 0, isCollected: !canWrite };
@@ -73,7 +75,7 @@ function assignWriters(tensor: Tensor, index: number, hosts: readonly HostInfo[]
   return writers.map((writer, i) => ({
     rows: splitRange(rows, writers.length, i),
     writer,
-    isCollected: true,
+    isCollected: isSharded,
   }));
 }
 

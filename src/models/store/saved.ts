@@ -80,17 +80,17 @@ async function withFolder<T>(
 }
 
 /**
- * Saves a model, replaces an older one at `path`, and returns the hash. `world`: the hosts of the job. If the model
- * is distributed over them, all of them call this function, and rank 0 gets the hash.
+ * Saves a model, replaces an older one at `path`, and returns the hash. `world`: the hosts that save it together, each
+ * with its shard or with a copy of the whole. All of them call this function, and rank 0 gets the hash.
  * @throws ERR_CONFIG or ERR_LIMIT, on all hosts; the older model then stays
  */
 export const saveModel = (
   path: string,
   arena: Arena,
   trained: TrainedModel,
-  { world, ...card }: CardFields & { readonly world?: World },
+  { world, ...card }: CardFields & { readonly world?: World | undefined },
 ): Promise<string> =>
-  withHostGroup(arena, trained, world, async (group) => {
+  withHostGroup(arena, world, async (group) => {
     const withDestination = isAddress(path)
       ? (await import('./remote-model.ts')).withBucket
       : withFolder;

@@ -1,5 +1,6 @@
 // Serialises and hashes a model's weights. This also runs in browsers; the file system code is in saved.ts.
 import { limits } from '../../base/limits.ts';
+import { sumBy } from '../../base/lists.ts';
 import { collective } from '../../base/collective.ts';
 import { singleHostWorld, type World } from '../../base/world.ts';
 import { writeSafetensors } from './safetensors.ts';
@@ -14,7 +15,7 @@ import {
   weightsName,
   type WeightsDestination,
 } from './model-folder.ts';
-import { streamTensor, isShardedModel } from './windows.ts';
+import { streamTensor } from './windows.ts';
 import type { HostGroup } from './host-group.ts';
 
 /** Content of a card besides the model itself. */
@@ -31,25 +32,28 @@ export function viewTensorValues(
   return (type === 'I32' ? arena.i32 : arena.f32).subarray(at / 4, at / 4 + count);
 }
 
-/** Calls `save` with the hosts that save the model: all hosts if it is sharded over them, else only this one. */
+/** Calls `save` with all hosts of `job`, or without it with only this one. */
 export function withHostGroup<T>(
   arena: Arena,
-  trained: TrainedModel,
   job: World | undefined,
   save: (group: HostGroup) => Promise<T>,
 ): Promise<T> {
-  const world = job !== undefined && isShardedModel(trained) ? job : singleHostWorld(1);
+  const world = job ?? singleHostWorld(1);
   return collective(world, 'weights', (comm) => save({ arena, rank: world.rank, comm }));
 }
+
+/** True if a model is too large for one file. */
+export const isSavedInParts = ({ tensors }: TrainedModel): boolean =>
+  sumBy(tensors, tensorBytes) > limits.partBytes;
 
 /** Writes the weights, in parts if they are large; returns the card's fields about them. */
 export async function writeWeights(
   group: HostGroup,
-  { tensors }: TrainedModel,
+  trained: TrainedModel,
   destination: WeightsDestination | undefined,
 ): Promise<Pick<ModelCard, 'modelHash' | 'parts'>> {
-  const bytes = tensors.reduce((sum, tensor) => sum + tensorBytes(tensor), 0);
-  if (bytes > limits.partBytes) {
+  const { tensors } = trained;
+  if (isSavedInParts(trained)) {
     const { writeParts } = await import('#node-lazy/models/store/parts');
     const { modelHash, parts } = await writeParts(group, tensors, destination);
     return { modelHash, parts };
@@ -73,7 +77,7 @@ export async function writeWeights(
 
 /** The hash that identifies a model: SHA-256 of its weights.safetensors, or of its parts. `world`: see saveModel. */
 export const hashModel = (arena: Arena, trained: TrainedModel, world?: World): Promise<string> =>
-  withHostGroup(arena, trained, world, async (group) => {
+  withHostGroup(arena, world, async (group) => {
     return (await writeWeights(group, trained, nullDestination)).modelHash;
   });
 
@@ -95,7 +99,7 @@ export async function serializeModelFiles(
     return Promise.resolve();
   };
   const destination = { open: async () => ({ ...(await nullDestination.open()), write }) };
-  const weights = await withHostGroup(arena, trained, undefined, (group) =>
+  const weights = await withHostGroup(arena, undefined, (group) =>
     writeWeights(group, trained, destination),
   );
   const { model, facts } = trained;

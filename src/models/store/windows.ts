@@ -4,6 +4,7 @@
 //   rank 0     rows 0 … 4 ─┐
 //   rank 1     rows 5 … 9 ─┴─▶ gatherTensorRows(rows 3 … 6) ─▶ rank 0
 import { assert } from '../../base/assert.ts';
+import { copyBytes } from '../../base/copy.ts';
 import { freeBuffer } from '../../base/free.ts';
 import { limits } from '../../base/limits.ts';
 import type { Range } from '../../base/ranges.ts';
@@ -15,7 +16,8 @@ import type { Tensor, TrainedModel } from '../core/model.ts';
 import type { HostGroup } from './host-group.ts';
 
 /** True if a tensor may be distributed over hosts, so that none has all of its rows. */
-export const isShardedTensor = ({ own, lay }: Tensor) => own !== undefined || lay !== undefined;
+export const isShardedTensor = ({ own, isScattered = false }: Tensor) =>
+  own !== undefined || isScattered;
 
 /** True if the model is distributed over the hosts of a job, which then save it together. */
 export const isShardedModel = ({ tensors }: TrainedModel): boolean => tensors.some(isShardedTensor);
@@ -62,10 +64,16 @@ export function assembleRows(
   const totalBytes = parts.reduce((sum, { bytes }) => sum + bytes.length, 0);
   assert(totalBytes === out.length, `each row of "${tensor.name}" is on one host`);
   for (const { first: from, list, bytes } of parts) {
-    if (list === undefined && bytes.length > 0) out.set(bytes, (from - first) * rowBytes);
+    if (list === undefined && bytes.length > 0) copyBytes(bytes, out, (from - first) * rowBytes);
     if (list !== undefined) scatterRows(out, list, { bytes, first, width: rowBytes / 4 });
   }
   return out;
+}
+
+/** The rows of a range that is wholly on this host. Scattered ones are copied: predictions use the buffer of their `lay` too. */
+export function orderLocalRows(local: RowBytes, tensor: Tensor, range: Range): Uint8Array {
+  const isWhole = local.bytes.length === (range.last - range.first) * tensorSize(tensor).rowBytes;
+  return isWhole && !tensor.isScattered ? local.bytes : assembleRows([local], tensor, range);
 }
 
 /** Minimum row length, in 4-byte words, for copying with `set`. A plain loop is faster for shorter rows. */
@@ -95,7 +103,7 @@ export async function* streamTensor(group: HostGroup, tensor: Tensor): AsyncGene
   for (const window of iterateWindows(tensor)) {
     const bytes = gatherTensorRows
       ? await gatherTensorRows(group, tensor, window)
-      : assembleRows([readLocalRows(group.arena, tensor, window)], tensor, window);
+      : orderLocalRows(readLocalRows(group.arena, tensor, window), tensor, window);
     yield bytes;
     freeBuffer(bytes);
   }

@@ -1,10 +1,12 @@
 // At a fixed share of the data, a host's messages, bytes and memory stay within test/helpers/growth-bounds.ts as the
 // cluster grows. `npm run bench -- --only growth --jobs NAME --sources` shows where a count comes from.
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
-import { limits } from '../../../src/base/limits.ts';
-import { sumBy } from '../../../src/base/lists.ts';
+import { sumBy, upTo } from '../../../src/base/lists.ts';
 import { withFolder } from '../../helpers/command.ts';
+import { withLimits } from '../../helpers/filled-model.ts';
 import { findExcessGrowth } from '../../helpers/growth-bounds.ts';
 import { growthJobs, measureGrowthJob, partsPerHost } from '../../helpers/growth-jobs.ts';
 import { measureHostTraffic, type HostCounts } from '../../helpers/host-traffic.ts';
@@ -14,13 +16,14 @@ import { models } from '../../helpers/registry.ts';
 import { parseTrainJob } from '../../helpers/resumed.ts';
 
 const quickJobs = ['loader', 'fm', 'logistic-sparse', 'kmeans'];
+const wholeModels = ['neighbours', 'dbscan', 'neighbour-search'];
 /** These also run on 256 hosts, which takes about a minute each. */
 const largeJobs = ['boosting', 'logistic'];
 
 test('growth: every model whose hosts train together has a job', () => {
   const covered = Object.values(growthJobs).map((line) => line.split(' ')[0]);
   const others = models.map(({ name }) => name).filter((name) => !covered.includes(name));
-  assert.equal(others, ['neighbours', 'dbscan', 'neighbour-search']);
+  assert.equal(others, wholeModels);
 });
 
 for (const job of Object.keys(growthJobs)) {
@@ -33,6 +36,7 @@ for (const job of Object.keys(growthJobs)) {
       assert.ok(counts.messagesPerClock > 0, 'the hosts train together');
       assert.is(results.at(-1)?.modelHash, results[0]!.modelHash);
       assert.equal(results.at(-1)?.clusters, results[0]!.clusters);
+      assert.is(new Set(counts.copyHashes).size, 1, 'any host can write a part of the model');
       if (before) assert.equal(findExcessGrowth(job, before, counts), []);
       before = counts;
     }
@@ -63,16 +67,44 @@ for (const job of ['loader', 'loader-strings']) {
 }
 
 longTest('growth: no host gathers a model that is saved in parts', async () => {
-  const { partBytes } = limits;
-  Object.assign(limits, { partBytes: 2 ** 20 });
   const options = '--n-components 127 --cache-rows 1000 --batch-size 256';
-  const { counts } = await measureGrowthJob('fm', { hosts: 16, rows: 64, options }).finally(() =>
-    Object.assign(limits, { partBytes }),
+  const { counts } = await withLimits({ partBytes: 2 ** 20 }, () =>
+    measureGrowthJob('fm', { hosts: 16, rows: 64, options }),
   );
   // Of 16 MiB, only the blocks that two hosts share are sent.
   const bytes = Math.max(...counts.sum('bytes', 'save'));
   assert.ok(bytes < 2 ** 20, `${bytes}`);
 });
+
+test('growth: each host expands, hashes and writes only its share of a replicated model in parts', async () => {
+  const [hosts, modelBytes] = [4, 2 ** 25];
+  const measure = (components: number) => {
+    const options = `--n-components ${components} --min-factor-count 32`;
+    return withLimits({ partBytes: modelBytes / 2 }, () =>
+      measureGrowthJob('fm', { hosts, rows: 64, options }),
+    );
+  };
+  const [small, { counts, card }] = [await measure(1), await measure(255)];
+  assert.is(card.modelHash, counts.copyHashes[0]);
+  assert.is(card.parts?.length, hosts);
+  // Shares end with whole blocks of 256 KiB.
+  for (const { bytes } of card.parts!) assert.ok(bytes < modelBytes / hosts + 2 ** 19, `${bytes}`);
+  assert.ok(Math.max(...counts.sum('bytes', 'save')) < 2 ** 16, 'no rows are sent');
+  const addedBytes = counts.arenaBytes.save[1]! - small.counts.arenaBytes.save[1]!;
+  assert.ok(addedBytes < modelBytes / 2, `${addedBytes}`);
+});
+
+test('models that need all rows on each host: any host can write a part', () =>
+  withFolder(async (folder) => {
+    const path = join(folder, 'rows.csv');
+    const lines = upTo(300).map((i) => `${(i * 7) % 31},${(i * 11) % 37},${i % 2}\n`);
+    writeFileSync(path, `x,y,label\n${lines.join('')}`);
+    for (const model of wholeModels) {
+      const job = parseTrainJob(`${model} ${path} --partitions 3`);
+      const { copyHashes } = (await measureHostTraffic(job, { hosts: 3 })).counts;
+      assert.is(new Set(copyHashes).size, 1, model);
+    }
+  }));
 
 test('mf on more hosts than its data has blocks: every host takes part in the rotation', () =>
   withFolder(async (folder) => {

@@ -255,8 +255,8 @@ export async function evaluateModel<Data extends Dataset>(
     const rows = trained.facts.task === 'ranking' ? data : repeatByWeight(session, data);
     return { metrics: await model.evaluate(session, trained, rows as Data) };
   }
-  const isSharded = trained.tensors.some(({ own }) => own !== undefined);
-  const local = (isSharded && (await model.fetchShards?.(session, trained, data))) || trained;
+  const lacksRows = trained.tensors.some(({ own, pick }) => (own ?? pick) !== undefined);
+  const local = (lacksRows && (await model.fetchShards?.(session, trained, data))) || trained;
   const predict = (localSession: Session, part: Dataset) =>
     predictRows(localSession, model, local, part as Data, { probabilities: true });
   // Ratings have no report.

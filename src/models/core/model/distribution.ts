@@ -39,7 +39,7 @@ export type Distribution<Data, Facts extends AnyFacts> = {
   skipsShuffle?(session: Session, request: TrainRequest<Data>): Promise<boolean>;
   /** True if `train` cannot score test data on this many hosts. It warns of that itself. */
   skipsTest?(data: Data, options: ModelOptions, hosts: number): boolean;
-  /** For a sharded model: returns one with the rows that `predict` needs for this host's data. All hosts must call it. */
+  /** For tensors with `own` or `pick`: returns a model with the rows that `predict` needs for this host's data. All hosts must call it. */
   fetchShards?(
     session: Session,
     trained: TrainedModel<Facts>,

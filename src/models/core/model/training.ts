@@ -35,11 +35,17 @@ export type Tensor = {
   readonly type?: TensorType;
   /** The rows on this host, if the tensor is distributed over the hosts. */
   readonly own?: Range;
+  /** True if only rank 0 has the tensor. Other hosts then cannot write parts of the model. */
+  readonly isRootOnly?: boolean;
   /**
    * Set if the rows are not stored in order. Gathers this host's rows in [first, last). Saving calls it for one range
    * at a time, so it may reuse one buffer.
    */
   readonly lay?: (rows: Range) => GatheredRows;
+  /** With `lay`: true if the rows are scattered over the hosts. Otherwise every host has them all. */
+  readonly isScattered?: boolean;
+  /** With `lay`, for predictions that need few rows: writes the `count` rows that the i32 at `list` name to `out`. */
+  readonly pick?: (list: number, count: number, out: number) => void;
   /** Set if the rows stay in the saved model's files instead of being loaded. `at` is then unused. */
   readonly files?: readonly OnDiskRows[];
 };

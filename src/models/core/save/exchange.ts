@@ -8,6 +8,7 @@ import { withHostGroup } from '../../store/weights.ts';
 import {
   isShardedTensor,
   assembleRows,
+  orderLocalRows,
   readLocalRows,
   iterateWindows,
   type RowBytes,
@@ -49,12 +50,10 @@ export async function gatherTensorRows(
   const all = isSent ? await comm.gather(sent, to) : undefined;
   freeBuffer(sent);
   if (rank !== to) return none;
-  // Rows produced by `lay` must be copied: the next range overwrites their buffer.
-  const isWhole = local.bytes.length === (last - first) * tensorSize(tensor).rowBytes;
-  if (!isSent && tensor.lay === undefined && isWhole) return local.bytes;
-  const parts = all?.map((message, from) => (from === to ? local : decodeRows(message))) ?? [local];
+  if (all === undefined) return orderLocalRows(local, tensor, { first, last });
+  const parts = all.map((message, from) => (from === to ? local : decodeRows(message)));
   const merged = assembleRows(parts, tensor, { first, last });
-  all?.forEach(freeBuffer);
+  all.forEach(freeBuffer);
   return merged;
 }
 
@@ -78,7 +77,7 @@ export async function exchangeSlices(
 }
 
 async function copyToAll({ arena, comm }: HostGroup, from: Tensor): Promise<Tensor> {
-  const { own: _, lay: __, ...tensor } = from;
+  const { own: _, lay: __, isScattered: ___, ...tensor } = from;
   const at = arena.allocate(tensorBytes(tensor));
   const { rowBytes } = tensorSize(tensor);
   for (const window of iterateWindows(tensor)) {
@@ -96,7 +95,7 @@ export const replicateTensors = <Facts extends AnyFacts>(
   trained: TrainedModel<Facts>,
   isRead: (name: string) => boolean,
 ): Promise<TrainedModel<Facts>> =>
-  withHostGroup(host.arena, trained, world, async (group) => {
+  withHostGroup(host.arena, world, async (group) => {
     const tensors: Tensor[] = [];
     for (const tensor of trained.tensors) {
       const isMissing = isShardedTensor(tensor) && isRead(tensor.name);

@@ -2,6 +2,7 @@
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { withTarget } from '../../../engine/dataset/targets.ts';
 import { tensorBytes } from '../../store/tensors.ts';
+import { copyTensor } from '../../store/windows.ts';
 import { averageMetrics } from '../../metrics/compare.ts';
 import type { Arena } from '../../../engine/memory/arena.ts';
 import { columnMetadata } from '../define.ts';
@@ -15,10 +16,12 @@ import { mergeTargets, type TargetModel } from '../save/targets.ts';
 /** Moves the tensors down to `mark`, and frees all other memory after it. */
 function keepOnly(arena: Arena, mark: number, tensors: readonly Tensor[]): readonly Tensor[] {
   const copies = tensors.map((tensor) =>
-    arena.u8.slice(tensor.at, tensor.at + tensorBytes(tensor)),
+    tensor.lay
+      ? new Uint8Array(copyTensor(arena, tensor).buffer)
+      : arena.u8.slice(tensor.at, tensor.at + tensorBytes(tensor)),
   );
   arena.release(mark);
-  return tensors.map((tensor, i) => {
+  return tensors.map(({ lay: _, pick: __, ...tensor }, i) => {
     const at = arena.allocate(copies[i]!.length + 16);
     arena.u8.set(copies[i]!, at);
     return { ...tensor, at };

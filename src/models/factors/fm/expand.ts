@@ -1,12 +1,16 @@
-// Turns the tables of a finished run into the model's tensors, which have a row for every feature.
+// Turns the tables of a finished run into the model's tensors, which have a row for every feature. Most hosts of a cluster write none
+// or few of these rows, so there they are expanded only when they are saved or predicted with.
+import { assert } from '../../../base/assert.ts';
 import { lowerBound } from '../../../base/lists.ts';
 import { splitRange, type Range } from '../../../base/ranges.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import { forEachRange } from '../../../base/steps.ts';
-import { allocateCleared } from '../../../engine/memory/arena.ts';
+import { allocateCleared, type Arena } from '../../../engine/memory/arena.ts';
 import type { RunResult } from '../../../engine/supervisor/host.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import { callKernel } from '../../core/solver/buffers.ts';
+import { tensorSize } from '../../store/tensors.ts';
+import { iterateWindows } from '../../store/windows.ts';
 import { exchangeRows } from './fetch-rows.ts';
 import type { FmLayout } from './layout.ts';
 import { shardsModel, type FmRequest } from './options.ts';
@@ -34,6 +38,28 @@ async function fetchShardedRows(session: Session, table: Table, layout: FmLayout
   return origin(at, first);
 }
 
+/** See `fm_expand`. */
+type Expand = (rows: Range & Readonly<Record<'list' | 'out', number>>) => void;
+
+function expandOnDemand(arena: Arena, tensor: Tensor, expand: Expand): Tensor {
+  const { rowBytes } = tensorSize(tensor);
+  const [{ last: windowRows } = { last: 0 }] = iterateWindows(tensor);
+  const at = arena.allocate(windowRows * rowBytes);
+  const write: Expand = (rows) => {
+    arena.wipe(rows.out, (rows.last - rows.first) * rowBytes);
+    expand(rows);
+  };
+  return {
+    ...tensor,
+    lay({ first, last }) {
+      assert(last - first <= windowRows, 'rows are read a window at a time');
+      write({ first, last, list: 0, out: at });
+      return { at };
+    },
+    pick: (list, count, out) => write({ first: 0, last: count, list, out }),
+  };
+}
+
 /** Of a large model, each host gets a range of the features. All hosts must call this. */
 export async function expandTables(
   session: Session,
@@ -58,15 +84,22 @@ export async function expandTables(
     tail: sharded ? await fetchShardedRows(session, sharded, layout, own) : 0,
     rare: rare.at,
   };
-  const width = outputs * (rank + 1);
-  const at = allocateCleared(host.arena, 4 * width * (own.last - own.first) + 16);
-  const steps = forEachRange(own.last - own.first, width, (first, last) => {
-    const rows = { first: own.first + first, last: own.first + last, out: at + 4 * width * first };
-    callKernel(host, 'fm_expand', rows, operands);
-  });
+  const expand: Expand = (rows) => callKernel(host, 'fm_expand', rows, operands);
+  const embeddings = { name: 'embeddings', shape: [data.columns, outputs, rank + 1], at: 0 };
+  const intercept = { name: 'intercept', shape: [outputs], at: rare.at };
+  // A warm start goes on to change the rows.
+  if (world.size > 1 && !isSharded && from === undefined)
+    return [expandOnDemand(host.arena, embeddings, expand), intercept];
+  const { rowBytes } = tensorSize(embeddings);
+  const at = allocateCleared(host.arena, rowBytes * (own.last - own.first) + 16);
+  const steps = forEachRange(own.last - own.first, rowBytes / 4, (first, last) =>
+    expand({
+      first: own.first + first,
+      last: own.first + last,
+      list: 0,
+      out: at + rowBytes * first,
+    }),
+  );
   await runCooperatively(steps, signal);
-  return [
-    { name: 'embeddings', shape: [data.columns, outputs, rank + 1], at, ...(isSharded && { own }) },
-    { name: 'intercept', shape: [outputs], at: rare.at },
-  ];
+  return [{ ...embeddings, at, ...(isSharded && { own }) }, intercept];
 }

@@ -1,12 +1,14 @@
-// Fetches the embeddings that some data needs, if the table is on disk or sharded over the hosts. The result is a model
-// with only those rows, and with the tensors `marks` and `before` that number them (assembly/linear/non-empty.ts).
+// Fetches the embeddings that some data needs, if the table is on disk, sharded over the hosts, or not expanded yet. The result
+// is a model with only those rows, and with the tensors `marks` and `before` that number them (assembly/linear/non-empty.ts).
 import { collective } from '../../../base/collective.ts';
 import { limits } from '../../../base/limits.ts';
 import { lowerBound } from '../../../base/lists.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
+import { forEachRange } from '../../../base/steps.ts';
 import type { Samples } from '../../../engine/dataset/dataset.ts';
 import { iterateParts } from '../../../engine/dataset/rows/parts.ts';
 import { allocateCleared } from '../../../engine/memory/arena.ts';
+import { allocateIntegers } from '../../../engine/memory/integer-arrays.ts';
 import { findTensor, viewFloats } from '../../core/warm-start/axes.ts';
 import type { Session, Tensor, TrainedModel } from '../../core/model.ts';
 import { localSamples } from '../../core/parallel/rows.ts';
@@ -59,6 +61,16 @@ function copyRows({ host, signal }: Session, table: Tensor, rows: Int32Array, in
   return runCooperatively(steps(), signal);
 }
 
+/** Expands rows from the tables of the training. `into` is in the arena. */
+function pickRows({ host, signal }: Session, table: Tensor, rows: Int32Array, into: Uint8Array) {
+  const { rowBytes } = tensorSize(table);
+  const list = allocateIntegers(host.arena, rows);
+  const steps = forEachRange(rows.length, rowBytes / 4, (first, last) =>
+    table.pick!(list + 4 * first, last - first, into.byteOffset + first * rowBytes),
+  );
+  return runCooperatively(steps, signal);
+}
+
 /** Gets ascending rows from their owners. A round is an all-to-all of requests and one of answers, of limited size. */
 export function exchangeRows(session: Session, table: Tensor, rows: Int32Array, into: Uint8Array) {
   const { rowBytes } = tensorSize(table);
@@ -98,7 +110,7 @@ export async function fetchRows(
   data: Samples,
 ): Promise<TrainedModel<FmFacts>> {
   const table = findTensor(trained, 'embeddings')!;
-  if ((table.files ?? table.own) === undefined) return trained;
+  if ((table.files ?? table.own ?? table.pick) === undefined) return trained;
   const { arena, kernels } = session.host;
   const { rows, rowBytes } = tensorSize(table);
   const words = Math.ceil(rows / 32);
@@ -108,7 +120,8 @@ export async function fetchRows(
   const count = kernels.occurring_count(words, marks, before);
   const at = arena.allocate(count * rowBytes + 16);
   const into = arena.u8.subarray(at, at + count * rowBytes);
-  await (table.own ? exchangeRows : copyRows)(session, table, listMarked(bits, count), into);
+  const fetch = table.pick ? pickRows : table.own ? exchangeRows : copyRows;
+  await fetch(session, table, listMarked(bits, count), into);
   const fetched: readonly Tensor[] = [
     { name: table.name, shape: table.shape.with(0, count), at },
     { name: 'marks', shape: [words], type: 'I32', at: marks },

@@ -78,6 +78,7 @@ export function createFactorTensors(trained: MfRun, tensors: readonly Tensor[]):
         : { table: `${side}s`, from: skip, width: options.rank, unit: Math.sqrt(scale) };
     return {
       ...tensor,
+      isScattered: true,
       lay(ids) {
         const count = copyRows(side, slice, ids);
         if (count === ids.last - ids.first) return { at };

@@ -144,7 +144,7 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
   };
 }
 
-/** A run's counts as tensors, on every host. Inference uses `mean_*`, the word counts summed over the last passes. */
+/** A run's counts as tensors. Inference uses `mean_*`, the word counts summed over the last passes. */
 function countTensors(trained: WithBuffers<MedldaBuffers>): Tensor[] {
   const tensor = (name: string, { length, byteOffset }: Int32Array): Tensor => {
     return { name, shape: [length], at: byteOffset, type: 'I32' };
@@ -156,7 +156,7 @@ function countTensors(trained: WithBuffers<MedldaBuffers>): Tensor[] {
   return [
     ...sparse('word'),
     tensor('topic_totals', trained.buffers.totals),
-    ...sparse('doc'),
+    ...sparse('doc').map((counts) => ({ ...counts, isRootOnly: true })),
     ...sparse('mean'),
     tensor('mean_totals', trained.buffers.meanTotals),
   ];
