@@ -340,6 +340,8 @@ export const limits = {
   causeGraceMs: 1_000,
   /** Default number of restarts for a launch with checkpoints. */
   restartsDefault: 3,
+  /** Default number of counted failures of one rank that a Kubernetes Job survives. */
+  podRestartsDefault: 20,
   /** Time that a host waits for all others to join. */
   joinTimeoutMs: 60_000,
   /** Longest single futex wait for a condition that may change without a wake-up. */

@@ -10,6 +10,9 @@ export type PortRange = { readonly first: number; readonly last: number };
  */
 export const defaultPortRange: PortRange = { first: 14_700, last: 14_999 };
 
+/** Default port of rank 0 in Kubernetes. */
+export const podsPort = 29_511;
+
 export const formatPortRange = ({ first, last }: PortRange): string =>
   first === last ? `${first}` : `${first}-${last}`;
 

@@ -9,7 +9,7 @@ import type { DistributedJob } from '../job.ts';
 import type { FromHost } from './channel.ts';
 import type { LauncherOutput } from './launcher-machine.ts';
 import { createLinePrefix, LinePrefixer, isHostSpecific } from './line-prefix.ts';
-import { countRankThreads, type LaunchPlan, type RankPlan } from './plan.ts';
+import { countRankThreads, usesSsh, type LaunchPlan, type RankPlan } from './plan.ts';
 import { forkRank, type RankListener, type RankProcess } from './rank-process.ts';
 import type { Renderer } from './renderer.ts';
 import { entryName, packCode } from './remote/bootstrap.ts';
@@ -50,8 +50,7 @@ export function createRankStarter(
   plan: LaunchPlan,
   { hostEntry, startHost, ssh, job }: HostProgram & { readonly job: DistributedJob },
 ): RankStarter {
-  const remote = [...plan.ranks, ...plan.spares].some((rank) => rank.ssh !== undefined);
-  const code = remote ? packCode(hostEntry) : Buffer.alloc(0);
+  const code = usesSsh(plan) ? packCode(hostEntry) : Buffer.alloc(0);
   const start = {
     entry: entryName(hostEntry),
     cwd: process.cwd(),

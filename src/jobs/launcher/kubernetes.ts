@@ -10,9 +10,10 @@
 //
 // The Job controller never restarts an index that has succeeded, and replaces ignored failures without limit. So that
 // the Job always ends: it succeeds with rank 0; a pod whose Job has saved the model exits at once (finished-job.ts); and a
-// join timeout is a counted failure (src/jobs/host/cluster.ts).
+// join timeout is a counted failure (src/jobs/host/cluster.ts). A broken program is not retried (monitor-machine.ts).
 import { exitCodeOf } from '../../base/errors.ts';
 import { limits } from '../../base/limits.ts';
+import { podsPort } from '../../base/ports.ts';
 import { earlyEndCodes } from '../../base/signals.ts';
 import { jobUidVariable } from './environment.ts';
 
@@ -21,8 +22,10 @@ export type Manifest = { readonly [name: string]: Json };
 
 export type KubernetesOptions = {
   readonly hosts: number;
-  /** Prefix of the names of all objects in the manifest: letters, digits and hyphens. */
+  /** The name of all objects in the manifest. */
   readonly name: string;
+  /** Labels of all objects, and of the pods. */
+  readonly labels?: Readonly<Record<string, string>>;
   readonly image: string;
   /** PersistentVolumeClaim with the data, if the job needs one. */
   readonly claim: string | undefined;
@@ -31,7 +34,13 @@ export type KubernetesOptions = {
   readonly serviceAccount?: string | undefined;
   /** The unchanged arguments of the training. */
   readonly line: readonly string[];
+  /** Options of `launch` that the pods carry out, each as `--name` or `--name=VALUE`. */
+  readonly podOptions?: readonly string[];
   readonly secret: Uint8Array;
+  /** Port of rank 0. */
+  readonly port?: number | undefined;
+  /** Counted failures of one rank that the Job survives. */
+  readonly restartsMax?: number | undefined;
   /** The training's --threads and --memory. Default: one thread, and the most memory that a host can use. */
   readonly threads: number | undefined;
   readonly memory: number | undefined;
@@ -41,8 +50,6 @@ export type KubernetesOptions = {
   readonly isPlainJob: boolean;
 };
 
-const port = 29_511;
-const restartsMax = 20;
 /** Time for the last pass, the scores, and a few seconds to exit. */
 const graceSeconds = (limits.lastPassMs + limits.lastScoresMs) / 1000 + 5;
 /** The longest delay before the Job controller replaces a pod. The delay doubles with each failure, ignored or not. */
@@ -59,7 +66,7 @@ const lostCodes = [exitCodeOf('ERR_PEER_LOST'), earlyEndCodes.SIGTERM];
 /** Memory of a host: 4 GiB of shared memory, plus room for Node itself. */
 const hostBytes = 5 * 2 ** 30;
 /** The user and group `node` of Node's images. */
-const nodeGroup = 1000;
+const nodeId = 1000;
 const secretMount = '/etc/perpetuum';
 
 const rankField = "metadata.annotations['batch.kubernetes.io/job-completion-index']";
@@ -72,28 +79,49 @@ function createResources({ threads = 1, memory = hostBytes }: KubernetesOptions)
 
 /** The training's arguments, with the options that the pods need and the user has not given. */
 function createArguments(options: KubernetesOptions): readonly string[] {
-  const { hosts, line, threads = 1, joinTimeoutMs = podsJoinMs } = options;
-  const unlessGiven = (name: string, value: number) =>
-    line.some((word) => word === name || word.startsWith(`${name}=`)) ? [] : [name, `${value}`];
-  const joining = ['--secret', `${secretMount}/secret`].concat(
-    unlessGiven('--join-timeout', joinTimeoutMs / 1000),
-  );
+  const { hosts, line, podOptions = [], threads = 1, joinTimeoutMs = podsJoinMs } = options;
+  const toName = (word: string) => word.split('=')[0];
+  const joining = [
+    ['--secret', `${secretMount}/secret`],
+    ['--join-timeout', `${joinTimeoutMs / 1000}`],
+  ];
+  const added = [
+    ['--threads', `${threads}`],
+    ...(hosts === 1 ? [] : joining),
+    ...podOptions.map((word) => [word]),
+  ].filter(([option]) => !line.some((word) => toName(word) === toName(option!)));
+  // Words after `--` are not options.
+  const end = line.includes('--') ? line.indexOf('--') : line.length;
   // Escapes $ as $$, because Kubernetes expands $(NAME).
-  return line
-    .map((word) => word.replaceAll('$', () => '$$'))
-    .concat(unlessGiven('--threads', threads), hosts === 1 ? [] : joining);
+  return line.toSpliced(end, 0, ...added.flat()).map((word) => word.replaceAll('$', () => '$$'));
 }
 
+const createLabels = ({ labels = {} }: KubernetesOptions) =>
+  Object.keys(labels).length === 0 ? undefined : { labels };
+
+const createMetadata = (options: KubernetesOptions): Manifest => ({
+  name: options.name,
+  ...createLabels(options),
+});
+
 function createPodSpec(options: KubernetesOptions, master: string): Manifest {
-  const { name, hosts, image, claim, envSecret, serviceAccount } = options;
+  const { name, hosts, image, claim, envSecret, serviceAccount, port = podsPort } = options;
   return {
     ...(serviceAccount && { serviceAccountName: serviceAccount }),
     subdomain: name,
     restartPolicy: 'Never',
     terminationGracePeriodSeconds: graceSeconds,
-    // Lets the user of the image read the secret, and write to the volume. By default every start of a pod would change
-    // the group and mode of all files in the volume.
-    securityContext: { fsGroup: nodeGroup, fsGroupChangePolicy: 'OnRootMismatch' },
+    // With the container's context, this meets the Pod Security level "restricted".
+    securityContext: {
+      runAsNonRoot: true,
+      runAsUser: nodeId,
+      runAsGroup: nodeId,
+      seccompProfile: { type: 'RuntimeDefault' },
+      // Lets the user read the secret, and write to the volume. By default every start of a pod would change the group
+      // and mode of all files in the volume.
+      fsGroup: nodeId,
+      fsGroupChangePolicy: 'OnRootMismatch',
+    },
     containers: [
       {
         name: 'train',
@@ -101,6 +129,7 @@ function createPodSpec(options: KubernetesOptions, master: string): Manifest {
         args: createArguments(options),
         workingDir: claim ? '/data' : '/tmp',
         resources: createResources(options),
+        securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: ['ALL'] } },
         env: [
           { name: 'RANK', valueFrom: { fieldRef: { fieldPath: rankField } } },
           { name: 'WORLD_SIZE', value: `${hosts}` },
@@ -124,7 +153,8 @@ function createPodSpec(options: KubernetesOptions, master: string): Manifest {
 
 /** Only a pod that failed on its own counts as a failure: not an evicted pod, nor a pod that lost a peer. */
 function createJobSpec(options: KubernetesOptions, master: string): Manifest {
-  const { hosts } = options;
+  const { hosts, restartsMax = limits.podRestartsDefault } = options;
+  const metadata = createLabels(options);
   const exits = (values: readonly number[]): Json => ({
     containerName: 'train',
     operator: 'In',
@@ -146,7 +176,7 @@ function createJobSpec(options: KubernetesOptions, master: string): Manifest {
         { action: 'FailJob', onExitCodes: exits(finalCodes) },
       ],
     },
-    template: { spec: createPodSpec(options, master) },
+    template: { ...(metadata && { metadata }), spec: createPodSpec(options, master) },
   };
 }
 
@@ -158,7 +188,7 @@ function createJobSet(options: KubernetesOptions): readonly Manifest[] {
     {
       apiVersion: 'jobset.x-k8s.io/v1alpha2',
       kind: 'JobSet',
-      metadata: { name },
+      metadata: createMetadata(options),
       spec: {
         // The JobSet makes the headless Service of this name.
         network: { enableDNSHostnames: true, subdomain: name, publishNotReadyAddresses: true },
@@ -169,12 +199,12 @@ function createJobSet(options: KubernetesOptions): readonly Manifest[] {
 }
 
 function createPlainJob(options: KubernetesOptions): readonly Manifest[] {
-  const { name } = options;
+  const { name, port = podsPort } = options;
   return [
     {
       apiVersion: 'v1',
       kind: 'Service',
-      metadata: { name },
+      metadata: createMetadata(options),
       spec: {
         clusterIP: 'None',
         publishNotReadyAddresses: true,
@@ -185,18 +215,20 @@ function createPlainJob(options: KubernetesOptions): readonly Manifest[] {
     {
       apiVersion: 'batch/v1',
       kind: 'Job',
-      metadata: { name },
+      metadata: createMetadata(options),
       spec: createJobSpec(options, `${name}-0.${name}`),
     },
   ];
 }
 
 export function createManifests(options: KubernetesOptions): readonly Manifest[] {
-  const { name, secret, isPlainJob } = options;
+  const { secret, isPlainJob } = options;
   const secretManifest: Manifest = {
     apiVersion: 'v1',
     kind: 'Secret',
-    metadata: { name },
+    metadata: createMetadata(options),
+    // A second manifest of the same name must not change the secret under a running Job.
+    immutable: true,
     data: { secret: Buffer.from(secret).toString('base64') },
   };
   return [secretManifest, ...(isPlainJob ? createPlainJob(options) : createJobSet(options))];
@@ -206,6 +238,9 @@ const isScalar = (value: Json): value is string | number | boolean => typeof val
 
 /** Characters that JSON leaves unescaped, but that YAML forbids or reads as line breaks. */
 const unsafeCharacters = /[\u007f-\u009f\u2028\u2029\ufeff\ufffe\uffff]/g;
+
+/** Keys that need no quotes: words that YAML does not read as a boolean or null. */
+const plainKeyPattern = /^(?!(?:y|n|yes|no|on|off|true|false|null)$)[a-z][\w-]*$/i;
 
 /** Strings are always quoted, so that none is parsed as a number. */
 const formatScalar = (value: Json): string =>
@@ -225,7 +260,7 @@ function yamlLines(value: Json): readonly string[] {
   }
   return Object.entries(value).flatMap(([name, child]) => {
     const lines = yamlLines(child);
-    const key = /^[\w-]+$/.test(name) ? name : formatScalar(name);
+    const key = plainKeyPattern.test(name) ? name : formatScalar(name);
     const isInline = isScalar(child) || (Array.isArray(child) && child.every(isScalar));
     return isInline ? [`${key}: ${lines[0]}`] : [`${key}:`, ...lines.map((line) => `  ${line}`)];
   });

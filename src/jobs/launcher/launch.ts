@@ -19,7 +19,7 @@ import {
   type AttemptSettings,
 } from './attempt.ts';
 import type { LauncherInput } from './launcher-machine.ts';
-import { restrictPlan, type LaunchPlan } from './plan.ts';
+import { restrictPlan, usesSsh, type LaunchPlan } from './plan.ts';
 import type { Renderer } from './renderer.ts';
 import { deliverReport, type ReportTargets } from './reports.ts';
 import {
@@ -72,8 +72,7 @@ function createMachine({ plan, job, isCustomProgram, deadlineMs, restartsMax }: 
 function createSettings(options: LaunchOptions, machine: RestartMachine): AttemptSettings {
   const { plan, secret, insecure, joinTimeoutMs, renderer } = options;
   // Links within this machine need no encryption, but processes are still authenticated.
-  const all = [...plan.ranks, ...plan.spares];
-  const isLocal = all.every(({ ssh }) => ssh === undefined) && isLoopback(plan.rankZeroHost);
+  const isLocal = !usesSsh(plan) && isLoopback(plan.rankZeroHost);
   return {
     start: createRankStarter(plan, options),
     secret: secret ?? generateSecret(),

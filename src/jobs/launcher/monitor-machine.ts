@@ -27,6 +27,7 @@ import {
   formatEndingNote,
   formatModelStatus,
   orphanedFault,
+  createBrokenProgramVerdict,
   createFinalOutputs,
   createRemark,
   createSignalVerdict,
@@ -86,6 +87,8 @@ export type MonitorConfig = {
   readonly isCustomProgram: boolean;
   /** The host is one of several, and not rank 0: it may train without ever reporting a clock. */
   readonly follows?: boolean;
+  /** The host is a pod of `launch --kubernetes`. */
+  readonly isPod?: boolean;
 };
 
 type Progress = Extract<JobEvent, { kind: 'progress' }>;
@@ -165,7 +168,7 @@ export class MonitorMachine {
       case 'done':
         return this.#onDone(message.done);
       case 'fault': {
-        this.#verdict ??= createVerdict(message.fault);
+        this.#verdict ??= this.#faultVerdict(message.fault);
         return this.#close();
       }
     }
@@ -257,6 +260,14 @@ export class MonitorMachine {
     return createFinalOutputs(this.#verdict);
   }
 
+  /** The verdict on a fault of the host. After the join, its only timeouts are those of a push that does not return. */
+  #faultVerdict(fault: Fault): Verdict {
+    const { isPod, isCustomProgram } = this.#config;
+    const isStuck = fault.code === 'ERR_TIMEOUT' && isCustomProgram && this.#loading !== undefined;
+    const isBroken = isStuck || fault.code === 'ERR_PROGRAM';
+    return isPod && isBroken ? createBrokenProgramVerdict(fault) : createVerdict(fault);
+  }
+
   /** The verdict on a run that was asked to end, but did not end in time. */
   #lateVerdict(): Verdict {
     const by = this.#endRequest;
@@ -308,6 +319,6 @@ export class MonitorMachine {
     const next = suggestRemedy(exit, isCustomProgram);
     const message = msg`the host process ${describeExit(exit)} ${this.#describeProgress()}${output}\n${next}`;
     const silent = isCustomProgram && signal !== 'SIGKILL' ? 'ERR_PROGRAM' : 'ERR_INTERNAL';
-    return createVerdict({ code: detectLimit(exit) ?? silent, message });
+    return this.#faultVerdict({ code: detectLimit(exit) ?? silent, message });
   }
 }

@@ -71,6 +71,7 @@ function createMachine({ job, deadlineMs, membership }: MonitorOptions): Monitor
     isCustomProgram: job.command === 'train' && isProgramPath(job.model),
     hasCheckpoints: job.command === 'train' && job.checkpoint !== undefined,
     follows: (membership?.rankInfo.rank ?? 0) > 0,
+    isPod: 'launch' in job && job.launch?.isKubernetesJob === true,
   });
 }
 

@@ -107,6 +107,10 @@ export function restrictPlan(plan: LaunchPlan, members: readonly number[]): Laun
   return { ...plan, ranks, rankZeroHost };
 }
 
+/** True if a host or a spare is started over ssh. */
+export const usesSsh = ({ ranks, spares }: LaunchPlan): boolean =>
+  [...ranks, ...spares].some(({ ssh }) => ssh !== undefined);
+
 /** Number of threads for a rank on a machine with `cores` cores. */
 export function countRankThreads({ threads, localRanks }: RankPlan, cores: number): number {
   const fair = Math.max(1, Math.floor(cores / localRanks));

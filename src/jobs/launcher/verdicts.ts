@@ -29,6 +29,15 @@ export function createSignalVerdict(name: StopSignal, where: string): Verdict {
   return { code: 128 + stopSignals[name], fault: { code: 'ERR_ABORTED', message } };
 }
 
+/**
+ * The verdict on a broken program in a Kubernetes Job, which decides by the exit code alone. It retries code 1, since
+ * that is also the code of a killed or hung host. So the program is reported like one that cannot be loaded.
+ */
+export function createBrokenProgramVerdict(fault: Fault): Verdict {
+  const message = msg`${fault.message}\nthe program is broken (${fault.code}), so the Job does not retry it`;
+  return createVerdict({ ...fault, code: 'ERR_CONFIG', message });
+}
+
 /** The final outputs of a state machine: the failure, if any, and the exit. */
 export function createFinalOutputs({ code, fault }: Verdict) {
   const exit = { kind: 'exit', code } as const;

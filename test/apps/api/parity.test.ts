@@ -208,6 +208,8 @@ const reasons: Readonly<Record<string, readonly string[]>> = {
   'it prints a manifest or a plan, and trains nothing': [
     'kubernetes',
     'image',
+    'name',
+    'label',
     'claim',
     'env-secret',
     'service-account',

@@ -9,6 +9,11 @@ import {
   formatYaml,
   type Manifest,
 } from '../../../src/jobs/launcher/kubernetes.ts';
+import { checkName, deriveName, parseLabels } from '../../../src/jobs/launcher/kubernetes-names.ts';
+import { MonitorMachine } from '../../../src/jobs/launcher/monitor-machine.ts';
+import type { JobEvent } from '../../../src/jobs/job.ts';
+import type { ErrorCode } from '../../../src/base/errors.ts';
+import { loadModels } from '../../../src/models/registry.ts';
 import {
   built,
   freePort,
@@ -22,6 +27,7 @@ import { exampleData } from '../../helpers/models.ts';
 const options = {
   hosts: 2,
   name: 'run',
+  labels: { team: 'ml' },
   image: 'perpetuum',
   claim: 'data',
   envSecret: 'lake',
@@ -35,11 +41,11 @@ const options = {
 
 /** Fields of the API that manifests may have, by type: a name in brackets is a list of that type. */
 const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
-  Secret: { apiVersion: 'text', kind: 'text', metadata: 'Meta', data: 'Texts' },
+  Secret: { apiVersion: 'text', kind: 'text', metadata: 'Meta', immutable: 'flag', data: 'Texts' },
   Service: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'ServiceSpec' },
   Job: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'JobSpec' },
   JobSet: { apiVersion: 'text', kind: 'text', metadata: 'Meta', spec: 'JobSetSpec' },
-  Meta: { name: 'text' },
+  Meta: { name: 'text', labels: 'Texts' },
   ServiceSpec: {
     clusterIP: 'text',
     publishNotReadyAddresses: 'flag',
@@ -68,7 +74,7 @@ const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
   PodRule: { action: 'text', onExitCodes: 'Codes', onPodConditions: '[Condition]' },
   Condition: { type: 'text', status: 'text' },
   Codes: { containerName: 'text', operator: 'text', values: '[number]' },
-  PodTemplate: { spec: 'Pod' },
+  PodTemplate: { metadata: 'Meta', spec: 'Pod' },
   Pod: {
     serviceAccountName: 'text',
     subdomain: 'text',
@@ -78,7 +84,17 @@ const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     containers: '[Container]',
     volumes: '[Volume]',
   },
-  PodSecurity: { fsGroup: 'number', fsGroupChangePolicy: 'text' },
+  PodSecurity: {
+    runAsNonRoot: 'flag',
+    runAsUser: 'number',
+    runAsGroup: 'number',
+    seccompProfile: 'Seccomp',
+    fsGroup: 'number',
+    fsGroupChangePolicy: 'text',
+  },
+  Seccomp: { type: 'text' },
+  ContainerSecurity: { allowPrivilegeEscalation: 'flag', capabilities: 'Capabilities' },
+  Capabilities: { drop: '[text]' },
   Resources: { requests: 'Texts', limits: 'Texts' },
   Container: {
     name: 'text',
@@ -86,6 +102,7 @@ const types: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     args: '[text]',
     workingDir: 'text',
     resources: 'Resources',
+    securityContext: 'ContainerSecurity',
     env: '[Variable]',
     envFrom: '[EnvSource]',
     volumeMounts: '[Mount]',
@@ -186,6 +203,15 @@ test('kubernetes: pods get the requested thread count and join timeout', () => {
   assert.is(added(line, { hosts: 1 }), '--threads 1');
   const own = [...line, '--threads=8', '--join-timeout', '20'];
   assert.is(added(own, { threads: 8, joinTimeoutMs: 20_000 }), secret);
+  const podOptions = ['--quiet', '--profile=a'];
+  assert.is(added([...line, '--profile'], { hosts: 1, podOptions }), '--threads 1 --quiet');
+  const dashes = findContainer({
+    ...options,
+    hosts: 1,
+    line: ['train', '--', 'a'],
+    isPlainJob: true,
+  });
+  assert.equal(dashes.args, ['train', '--threads', '1', '--', 'a']);
 });
 
 test('kubernetes: evictions and lost peers do not count against the backoff limit', () => {
@@ -215,6 +241,53 @@ test('kubernetes: the Job succeeds with rank 0, backs off per index, and leaves 
     assert.match(text, /backoffLimitPerIndex: 20\n *maxFailedIndexes: 0\n/);
     assert.match(text, 'fsGroupChangePolicy: "OnRootMismatch"');
   }
+});
+
+test('kubernetes: pods meet the restricted level, and all objects have the labels', () => {
+  for (const isPlainJob of [false, true]) {
+    const manifests = createManifests({ ...options, isPlainJob, labels: { on: '1', 7: '' } });
+    const text = formatYaml(manifests);
+    assert.match(text, /runAsNonRoot: true\n *runAsUser: 1000\n/);
+    assert.match(text, /seccompProfile:\n *type: "RuntimeDefault"/);
+    assert.match(text, /allowPrivilegeEscalation: false\n *capabilities:\n *drop: \["ALL"\]/);
+    assert.match(text, 'immutable: true');
+    assert.is(text.match(/labels:\n *"7": ""\n *"on": "1"\n/g)?.length, manifests.length + 1);
+  }
+});
+
+test('kubernetes: names and labels that the API would refuse are errors', async () => {
+  for (const { name } of await loadModels()) checkName(deriveName(name, {}));
+  for (const name of ['1a', 'A', 'a-', 'a.b', 'a_b', 'a'.repeat(46)])
+    assert.throws(() => checkName(name), `got "${name}"`);
+  const valid = ['kueue.x-k8s.io/queue-name=gpu', 'A_b.c=', `a=${'x'.repeat(63)}`];
+  assert.is(Object.keys(parseLabels(valid)).length, 3);
+  const invalid = ['a', '=b', 'a=b c', 'a=b=c', '/a=b', 'A/a=b', 'a/b/c=d', 'a-=b', 'job-name=a'];
+  for (const label of [...invalid, `a=${'x'.repeat(64)}`, 'team=other'])
+    assert.throws(() => parseLabels(['team=ml', label]), `got "${label}"`);
+});
+
+test('kubernetes: a pod fails its Job for a broken program, but not for a passing fault', () => {
+  const exit = (
+    last: ErrorCode | 'SIGKILL' | 'SIGABRT',
+    { hasJoined = true, isPod = true } = {},
+  ) => {
+    const config = { deadlineMs: undefined, silentTicksMax: 9, activity: 'training', isPod };
+    const machine = new MonitorMachine({ ...config, hasCheckpoints: false, isCustomProgram: true });
+    const event = { kind: 'load', bytesDone: 1, bytesTotal: 1 } as JobEvent;
+    if (hasJoined) machine.step({ kind: 'message', message: { kind: 'event', event } });
+    const isSignal = last === 'SIGKILL' || last === 'SIGABRT';
+    if (!isSignal)
+      machine.step({
+        kind: 'message',
+        message: { kind: 'fault', fault: { code: last, message: '' } },
+      });
+    const signal = isSignal ? last : null;
+    const end = machine.step({ kind: 'hostExit', code: null, signal, outputTail: [] }).at(-1);
+    return end?.kind === 'exit' && end.code;
+  };
+  assert.equal([exit('ERR_PROGRAM'), exit('ERR_TIMEOUT'), exit('SIGABRT')], [2, 2, 2]);
+  assert.equal([exit('SIGKILL'), exit('ERR_TIMEOUT', { hasJoined: false })], [1, 1]);
+  assert.equal([exit('ERR_PEER_LOST'), exit('ERR_PROGRAM', { isPod: false })], [4, 1]);
 });
 
 test('kubernetes: a join timeout exits with a code that counts as a failure', async () => {

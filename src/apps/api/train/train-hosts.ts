@@ -13,9 +13,10 @@ import { gainsFromWideTiles } from '../../../jobs/host/dense.ts';
 import { forkHost } from '../../../jobs/launcher/fork-host.ts';
 import { parseHostList } from '../../../jobs/launcher/hosts.ts';
 import { launch, type LaunchOptions } from '../../../jobs/launcher/launch.ts';
-import { planHosts, planLocal, type LaunchPlan } from '../../../jobs/launcher/plan.ts';
+import { planHosts, planLocal, usesSsh, type LaunchPlan } from '../../../jobs/launcher/plan.ts';
 import { splitShellWords } from '../../../jobs/launcher/remote/ssh.ts';
 import { readSecret } from '../../../jobs/launcher/secret.ts';
+import { listUnusedOptions } from '../../../jobs/launcher/unused-options.ts';
 import type { Watcher } from '../../../jobs/launcher/watcher.ts';
 import type { TrainCallOptions } from './train-options.ts';
 
@@ -63,14 +64,17 @@ type Launch = {
 
 /** Resolves when all host processes have ended. @throws the fault that ended the run */
 export async function trainOnHosts(
-  { ssh = 'ssh', secret, insecure = false, maxRestarts, joinTimeout }: TrainCallOptions,
+  options: TrainCallOptions,
   { plan, job, hooks: { signal, onEvent }, watcher }: Launch,
 ): Promise<TrainDone> {
+  const { ssh = 'ssh', secret, insecure = false, maxRestarts, joinTimeout } = options;
   const aborted = new SystemError('ERR_ABORTED', 'the run was stopped before it finished');
   if (signal.aborted) throw aborted;
   const hostEntry = requirePackageFile('./host-actor.cjs');
   const secretFile = secret === undefined ? undefined : readSecret(secret);
   if (secretFile?.warning !== undefined) onEvent({ kind: 'warning', text: secretFile.warning });
+  const hosts = { size: plan.ranks.length, usesSsh: usesSsh(plan) };
+  for (const text of listUnusedOptions(options, hosts)) onEvent({ kind: 'warning', text });
   const end: { done?: JobDone; fault?: Fault } = {};
   await launch({
     plan,

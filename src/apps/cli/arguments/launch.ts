@@ -1,17 +1,43 @@
 // perpetuum launch: its own options, then `--`, then the command for all hosts.
 import { limits } from '../../../base/limits.ts';
-import { parsePortRange } from '../../../base/ports.ts';
+import { parsePortRange, podsPort } from '../../../base/ports.ts';
 import { integer, text } from '../../../models/core/options/options.ts';
-import { secondsToMs } from './command.ts';
+import { listNoEffectWarnings, secondsToMs } from './command.ts';
 import { checkDistributable, parseJoinOptions } from './joining.ts';
-import { switchFlag, type OptionValues } from './option.ts';
-import type { Launch } from './request.ts';
+import { commonOptions, repeatable, switchFlag, toOptionList } from './option.ts';
+import type { Flags, OptionValues } from './option.ts';
+import type { JobRequest, Launch } from './request.ts';
 import { parseWatchOptions } from './train.ts';
 import { defineWrapperCommand } from './wrapper-command.ts';
 import { joinTimeout, portRange, watchOptions } from './train-options.ts';
 import { usageError } from './values.ts';
 
 const example = 'for example perpetuum launch --local 2 -- train mlr data.csv';
+
+const kubernetesOptions = {
+  image: text('with --kubernetes: container image', {
+    placeholder: 'NAME',
+    defaultText: 'perpetuum',
+  }),
+  name: text('with --kubernetes: name of the job and its other objects', {
+    placeholder: 'NAME',
+    defaultText: 'perpetuum-MODEL-HASH, with a hash of the command',
+  }),
+  label: repeatable(
+    text('with --kubernetes: label of the job and its pods, such as a queue of Kueue', {
+      placeholder: 'KEY=VALUE',
+    }),
+  ),
+  claim: text('with --kubernetes: persistent volume claim to mount at /data', {
+    placeholder: 'NAME',
+    defaultText: 'data; none if all paths are URLs',
+  }),
+  envSecret: text('with --kubernetes: Secret with environment variables, such as S3 keys', {
+    placeholder: 'NAME',
+  }),
+  serviceAccount: text('with --kubernetes: service account of the pods', { placeholder: 'NAME' }),
+  plainJob: switchFlag('with --kubernetes: use an Indexed Job, for clusters without JobSet'),
+};
 
 const options = {
   local: integer('run this many hosts on this machine', { min: 1, max: limits.workersMax }),
@@ -24,21 +50,9 @@ const options = {
     min: 1,
     max: limits.hostsMax,
   }),
-  image: text('with --kubernetes: container image', {
-    placeholder: 'NAME',
-    defaultText: 'perpetuum',
-  }),
-  claim: text('with --kubernetes: persistent volume claim to mount at /data', {
-    placeholder: 'NAME',
-    defaultText: 'data; none if all paths are URLs',
-  }),
-  envSecret: text('with --kubernetes: Secret with environment variables, such as S3 keys', {
-    placeholder: 'NAME',
-  }),
-  serviceAccount: text('with --kubernetes: service account of the pods', { placeholder: 'NAME' }),
-  plainJob: switchFlag('with --kubernetes: use an Indexed Job, for clusters without JobSet'),
+  ...kubernetesOptions,
   port: integer('port of rank 0', {
-    defaultText: 'from --port-range; 29511 with --kubernetes',
+    defaultText: `from --port-range; ${podsPort} with --kubernetes`,
     min: 1,
     max: 65535,
   }),
@@ -49,7 +63,7 @@ const options = {
   }),
   insecure: switchFlag('unencrypted connections between hosts, for a private network'),
   maxRestarts: integer('maximum number of restarts from the last checkpoint after a host is lost', {
-    defaultText: `${limits.restartsDefault} with --checkpoint or --spares, else 0`,
+    defaultText: `${limits.restartsDefault} with --checkpoint or --spares, ${limits.podRestartsDefault} with --kubernetes, else 0`,
     min: 0,
     max: 1000,
   }),
@@ -64,7 +78,43 @@ const options = {
   dryRun: switchFlag('print the launch plan without starting anything'),
 };
 
-function parseHostSource(values: OptionValues<typeof options>): Launch['hosts'] {
+/** The typed options that the command in a pod has, too. Kubernetes has no launcher that could carry them out. */
+function listPodOptions(given: Flags, { job }: JobRequest): readonly string[] {
+  const { insecure } = options;
+  const shared = toOptionList({
+    portRange,
+    insecure,
+    ...(job.command === 'train' && watchOptions),
+  });
+  return [...shared, ...commonOptions].flatMap(({ name, alone }) => {
+    const value = given[name];
+    if (value === undefined) return [];
+    return value === true || value === alone ? `--${name}` : `--${name}=${String(value)}`;
+  });
+}
+
+/** Warnings about options that have different values before and after `--`. */
+function listOverridden(given: Flags, { join, watch }: JobRequest): readonly string[] {
+  const { dashboard, tokenFile, profile } = watch ?? {};
+  const after = {
+    dashboard,
+    'token-file': tokenFile,
+    profile,
+    'join-timeout': join?.joinTimeoutMs,
+  };
+  const before: Flags = { ...given, 'join-timeout': secondsToMs(given['join-timeout']) };
+  const names = Object.entries(after).flatMap(([name, value]) =>
+    value !== undefined && value !== before[name] ? [name] : [],
+  );
+  const [unused, used] = given['kubernetes'] ? ['before', 'after'] : ['after', 'before'];
+  return listNoEffectWarnings(before, names, `${unused} --: the value ${used} it is used`);
+}
+
+function parseHostSource(
+  values: OptionValues<typeof options>,
+  given: Flags,
+  wrapped: JobRequest,
+): Launch['hosts'] {
   const { local, host, hosts, kubernetes: size } = values;
   const count = [local, host, hosts, size].filter((value) => value !== undefined).length;
   if (count !== 1) {
@@ -72,27 +122,16 @@ function parseHostSource(values: OptionValues<typeof options>): Launch['hosts'] 
     const rule = `perpetuum launch needs one of ${ways}`;
     throw usageError(`${rule}, got ${count === 0 ? 'none' : count}`, example);
   }
-  const { image, claim, envSecret, serviceAccount, plainJob } = values;
   if (size !== undefined) {
-    const pods = {
-      image: image ?? 'perpetuum',
-      claim,
-      envSecret,
-      serviceAccount,
-      isPlainJob: plainJob,
-    };
-    return { kind: 'kubernetes', size, ...pods };
+    const { image = 'perpetuum', name, claim, envSecret, serviceAccount } = values;
+    const pods = { image, name, labels: values.label, claim, envSecret, serviceAccount };
+    const podOptions = listPodOptions(given, wrapped);
+    return { kind: 'kubernetes', size, ...pods, podOptions, isPlainJob: values.plainJob };
   }
-  const podOptions = {
-    image,
-    claim,
-    'env-secret': envSecret,
-    'service-account': serviceAccount,
-    'plain-job': plainJob,
-  };
-  const [podOption] = Object.entries(podOptions).find(([, value]) => value) ?? [];
-  if (podOption !== undefined) {
-    throw usageError(`--${podOption} needs --kubernetes N`, 'add --kubernetes 3');
+  const misplaced = toOptionList(kubernetesOptions).find(({ name }) => name in given)?.name;
+  if (misplaced !== undefined) {
+    const column = misplaced === 'label' ? '; to name the label column, put --label after --' : '';
+    throw usageError(`--${misplaced} needs --kubernetes N`, `add --kubernetes 3${column}`);
   }
   if (local !== undefined) return { kind: 'local', size: local };
   return host === undefined ? { kind: 'file', path: hosts! } : { kind: 'list', text: host };
@@ -132,12 +171,23 @@ export const launch = defineWrapperCommand({
   read({ options: values, given }, wrapped, line) {
     checkDistributable(wrapped.job);
     const { port, secret, insecure, ssh = 'ssh', dryRun, maxRestarts, spares } = values;
-    const hosts = parseHostSource(values);
+    const hosts = parseHostSource(values, given, wrapped);
     if (spares !== undefined && hosts.kind !== 'list' && hosts.kind !== 'file') {
       throw usageError('--spares needs named hosts', 'give -H a,b,c or --hosts FILE');
     }
     const joinTimeoutMs = secondsToMs(given['join-timeout']) ?? wrapped.join?.joinTimeoutMs;
     const watch = { ...wrapped.watch, ...parseWatchOptions(given).watch };
+    const warnings = [
+      ...(wrapped.warnings ?? []),
+      ...listOverridden(given, wrapped),
+      ...(hosts.kind === 'kubernetes'
+        ? listNoEffectWarnings(
+            given,
+            ['dry-run'],
+            'with --kubernetes, which only prints a manifest',
+          )
+        : []),
+    ];
     return {
       kind: 'launch',
       launch: {
@@ -155,6 +205,7 @@ export const launch = defineWrapperCommand({
       wrapped: {
         ...wrapped,
         join: { ...parseJoinOptions({}), joinTimeoutMs },
+        ...(warnings.length > 0 && { warnings }),
         ...(Object.keys(watch).length > 0 && { watch }),
       },
     };

@@ -73,6 +73,11 @@ export type Launch = {
     | {
         readonly kind: 'kubernetes';
         readonly size: number;
+        readonly name: string | undefined;
+        /** Each as KEY=VALUE. */
+        readonly labels: readonly string[];
+        /** Options of `launch` that the pods carry out, as arguments. */
+        readonly podOptions: readonly string[];
         readonly image: string;
         readonly claim: string | undefined;
         readonly envSecret: string | undefined;

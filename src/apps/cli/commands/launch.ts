@@ -5,35 +5,29 @@ import { hostname } from 'node:os';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { SystemError, type Fault } from '../../../base/errors.ts';
-import { msg, splitLines } from '../../../base/message.ts';
+import { msg, splitLines, type Message } from '../../../base/message.ts';
 import { defaultThreads } from '../../../base/threads.ts';
 import { limits } from '../../../base/limits.ts';
 import { isProgramPath } from '../../../base/program-path.ts';
-import { isAddress } from '../../../base/files/address.ts';
-import { listJobPaths } from '../../../jobs/read/job-files.ts';
 import { parseHostFile, parseHostList } from '../../../jobs/launcher/hosts.ts';
 import { launch } from '../../../jobs/launcher/launch.ts';
 import {
   planHosts,
   planLocal,
+  usesSsh,
   formatPlan,
   countRankThreads,
   type LaunchPlan,
 } from '../../../jobs/launcher/plan.ts';
 import { sshCommand, splitShellWords } from '../../../jobs/launcher/remote/ssh.ts';
-import { generateSecret, readSecret } from '../../../jobs/launcher/secret.ts';
-import type {
-  DistributedRequest,
-  Launch,
-  LaunchRequest,
-  TrainingRequest,
-} from '../arguments/request.ts';
-import { looksLikePath } from '../arguments/train.ts';
+import { readSecret } from '../../../jobs/launcher/secret.ts';
+import { listUnusedOptions } from '../../../jobs/launcher/unused-options.ts';
+import type { Launch, LaunchRequest, TrainingRequest } from '../arguments/request.ts';
 import { createScreen, type Environment } from '../environment.ts';
 import { formatCommand } from './demo.ts';
 import { quoteForShell } from '../../../base/format.ts';
 import { Renderer } from '../render.ts';
-import { attachWatchers } from '../watching.ts';
+import { attachWatchers, type WatchedRun } from '../watching.ts';
 
 function readHosts(path: string): string {
   try {
@@ -45,8 +39,7 @@ function readHosts(path: string): string {
   }
 }
 
-type KubernetesHosts = Extract<Launch['hosts'], { readonly kind: 'kubernetes' }>;
-type LaunchedHosts = Exclude<Launch['hosts'], KubernetesHosts>;
+type LaunchedHosts = Exclude<Launch['hosts'], { readonly kind: 'kubernetes' }>;
 
 function createPlan(
   {
@@ -77,95 +70,45 @@ function resolvePaths(options: Launch): Launch {
   };
 }
 
-/** False if everything that the job reads and writes is at a URL. */
-function usesLocalFiles({ job, watch }: DistributedRequest, line: readonly string[]): boolean {
-  const folders =
-    job.command === 'train'
-      ? [
-          job.out,
-          job.fallbackOut,
-          job.checkpoint?.directory,
-          job.spill,
-          job.record,
-          job.warmStart,
-          watch?.log,
-        ]
-      : [job.modelDirectory, job.command === 'evaluate' ? job.page?.file : job.out];
-  // Custom algorithms and some options of models name files, too.
-  const files = line.map((word) => word.replace(/^--[\w-]+=/, '')).filter(looksLikePath);
-  return [...listJobPaths(job), ...folders, ...files].some((path) => path && !isAddress(path));
+/** Warnings about the options that have no effect on these hosts. */
+function listWarnings(
+  { launch: options, wrapped: { job, watch, join, warnings = [] } }: LaunchRequest,
+  hosts: Parameters<typeof listUnusedOptions>[1],
+): readonly Message[] {
+  const { port, portRange, secret, insecure } = options;
+  const ssh = options.ssh === 'ssh' ? undefined : options.ssh;
+  const given = { port, portRange, secret, insecure, ssh, joinTimeout: join?.joinTimeoutMs };
+  const unwatched = `${job.command} has no log, dashboard or profile: these are for train`;
+  return [
+    ...warnings,
+    ...listUnusedOptions(given, hosts),
+    ...(job.command === 'train' || watch === undefined ? [] : [unwatched]),
+  ];
 }
 
-async function printManifests(
-  { hosts, secret, line }: Omit<Launch, 'hosts'> & { readonly hosts: KubernetesHosts },
-  request: DistributedRequest,
-  environment: Environment,
-): Promise<number> {
-  const { backoffMaxMs, createManifests, formatYaml } =
-    await import('../../../jobs/launcher/kubernetes.ts');
-  const { job, threads, join, view } = request;
-  const claim = hosts.claim ?? (usesLocalFiles(request, line) ? 'data' : undefined);
-  const subject = job.command === 'train' ? job.model : job.command;
-  const name = isProgramPath(subject) ? 'perpetuum' : `perpetuum-${subject}`;
-  const sharedSecret = secret === undefined ? generateSecret() : readSecret(secret).secret;
-  const { memory } = job;
-  const resources = { threads, memory, joinTimeoutMs: join?.joinTimeoutMs };
-  const pods = {
-    ...hosts,
-    ...resources,
-    hosts: hosts.size,
-    claim,
-    name,
-    line,
-    secret: sharedSecret,
-  };
-  if (hosts.size > 1 && (join?.joinTimeoutMs ?? Infinity) <= backoffMaxMs) {
-    const risk = `Kubernetes waits up to ${backoffMaxMs / 1000} s before it replaces a pod`;
-    const text = `${risk}: with this --join-timeout, the other hosts may time out first`;
-    new Renderer(createScreen(environment, view.noColor), view).show({ kind: 'warning', text });
-  }
-  environment.streams.out.write(formatYaml(createManifests(pods)));
-  return 0;
+function formatDryRun(plan: LaunchPlan, { line, ssh }: Launch, hostEntry: URL): string {
+  const local = [process.execPath, fileURLToPath(hostEntry)];
+  return formatPlan(plan, formatCommand(line), (rank) =>
+    (rank.ssh === undefined ? local : sshCommand(splitShellWords(ssh), rank.ssh, 'node -e …'))
+      .map(quoteForShell)
+      .join(' '),
+  );
 }
 
-function listWarnings({ job, watch, warnings = [] }: DistributedRequest): readonly string[] {
-  if (job.command === 'train' || watch === undefined) return warnings;
-  return [...warnings, `${job.command} has no log, dashboard or profile: these are for train`];
-}
-
-export async function runLaunch(
-  { launch: options, wrapped }: LaunchRequest,
-  environment: Environment,
-  command: readonly string[],
-  onOutOfMemory?: (fault: Fault) => void,
-): Promise<number> {
-  const { deadlineMs, view, threads } = wrapped;
-  const { hostEntry, startHost, streams } = environment;
-  const { hosts: hostSource } = options;
-  if (hostSource.kind === 'kubernetes') {
-    return printManifests({ ...options, hosts: hostSource }, wrapped, environment);
-  }
-  const plan = createPlan({ ...options, hosts: hostSource }, threads);
-  const ssh = splitShellWords(options.ssh);
-  const secretFile = options.secret === undefined ? undefined : readSecret(options.secret);
-  if (options.dryRun) {
-    const local = [process.execPath, fileURLToPath(hostEntry)];
-    const text = formatPlan(plan, formatCommand(options.line), (rank) =>
-      (rank.ssh === undefined ? local : sshCommand(ssh, rank.ssh, 'node -e …'))
-        .map(quoteForShell)
-        .join(' '),
-    );
-    streams.out.write(text);
-    return 0;
-  }
-  const renderer = new Renderer(createScreen(environment, view.noColor), view);
-  for (const text of [secretFile?.warning, ...listWarnings(wrapped)])
-    if (text !== undefined) renderer.show({ kind: 'warning', text });
-  const hosts = plan.ranks.map(({ rank, host }) => ({ rank, host }));
+/** Opens the log, dashboard and profile of a training. */
+async function watchLaunch(
+  { launch: options, wrapped: { job, watch } }: LaunchRequest,
+  {
+    plan,
+    command,
+    renderer,
+  }: Pick<WatchedRun, 'command' | 'renderer'> & { readonly plan: LaunchPlan },
+) {
+  if (job.command !== 'train') return { job, watcher: undefined };
   const [first] = plan.ranks;
-  const threadsPerHost = first ? countRankThreads(first, defaultThreads()) : wrapped.job.threads;
-  const run = {
-    hosts,
+  return attachWatchers(watch, {
+    job: { ...job, threads: first ? countRankThreads(first, defaultThreads()) : job.threads },
+    hosts: plan.ranks.map(({ rank, host }) => ({ rank, host })),
     rank: 0,
     logs: 1,
     command,
@@ -173,14 +116,42 @@ export async function runLaunch(
     renderer,
     showsProgressBlock: renderer.isLive,
     isListed: true,
+  });
+}
+
+export async function runLaunch(
+  request: LaunchRequest,
+  environment: Environment,
+  command: readonly string[],
+  onOutOfMemory?: (fault: Fault) => void,
+): Promise<number> {
+  const { launch: options, wrapped } = request;
+  const { deadlineMs, view, threads } = wrapped;
+  const { hostEntry, startHost, streams } = environment;
+  const { hosts: hostSource } = options;
+  const secretFile = options.secret === undefined ? undefined : readSecret(options.secret);
+  const renderer = new Renderer(createScreen(environment, view.noColor), view);
+  const warn = (texts: readonly Message[]) => {
+    for (const text of [secretFile?.warning, ...texts])
+      if (text !== undefined) renderer.show({ kind: 'warning', text });
   };
-  const { job, watcher } =
-    wrapped.job.command === 'train'
-      ? await attachWatchers(wrapped.watch, {
-          ...run,
-          job: { ...wrapped.job, threads: threadsPerHost },
-        })
-      : { job: wrapped.job, watcher: undefined };
+  if (hostSource.kind === 'kubernetes') {
+    const { formatManifest, listPodWarnings } = await import('./launch-kubernetes.ts');
+    const pods = { ...options, hosts: hostSource };
+    const manifest = formatManifest(pods, wrapped, secretFile?.secret);
+    const unused = listWarnings(request, { size: hostSource.size, usesSsh: false });
+    warn([...unused, ...listPodWarnings(pods, wrapped)]);
+    streams.out.write(manifest);
+    return 0;
+  }
+  const plan = createPlan({ ...options, hosts: hostSource }, threads);
+  const ssh = splitShellWords(options.ssh);
+  warn(listWarnings(request, { size: plan.ranks.length, usesSsh: usesSsh(plan) }));
+  if (options.dryRun) {
+    streams.out.write(formatDryRun(plan, options, hostEntry));
+    return 0;
+  }
+  const { job, watcher } = await watchLaunch(request, { plan, command, renderer });
   return launch({
     plan,
     job: { ...job, launch: { id: randomUUID(), isKubernetesJob: false } },
