@@ -110,6 +110,7 @@ const longest = [
   'bench',
   'apps-api-installed',
   'docs-start',
+  'jobs-launcher-control-plane',
 ];
 
 /** The longest files start first, so that all processes end at about the same time. */
