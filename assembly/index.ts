@@ -5,7 +5,7 @@ export { dual_select, dual_shuffle, dual_moments, dual_copy } from './dual/batch
 export { dual_softmax_ascend, dual_crammer_ascend, dual_multiclass_measure, dual_change } from './dual/multiclass';
 export { dual_scalar_ascend, dual_scalar_measure } from './dual/scalar';
 export { lda_count, lda_document_bytes, lda_place, lda_mh_bytes, lda_mh_place, lda_blocks, lda_rows, lda_starts, lda_list } from './lda/build';
-export { lda_documents, lda_words, lda_totals, lda_rises, lda_length_rises, lda_document_slopes, lda_word_slopes, lda_total_slopes, lda_alpha, lda_fold, lda_gain, lda_lost, lda_export_documents, lda_export_words } from './lda/likelihood';
+export { lda_documents, lda_words, lda_totals, lda_rises, lda_length_rises, lda_document_slopes, lda_word_slopes, lda_total_slopes, lda_alpha, lda_gain, lda_export_documents, lda_export_words } from './lda/likelihood';
 export { lda_pack, lda_unpack } from './lda/pack';
 export { lda_mh_begin, lda_mh_sample } from './lda/proposals';
 export { lda_begin, lda_sample } from './lda/sample';
@@ -23,7 +23,7 @@ export { rows_floats, rows_stride, row_scale_twice, f32_mirror, sparse_times, sp
 export { rows_add_nonnegative, rows_add_shrunk, rows_add_revised } from './linalg/reduce';
 export { rows_gather, rows_oldest, f32_add_checked, f32_rows_add, i32_rows_add, rows_repack } from './linalg/rows';
 export { entries_sort, entries_rank, sparse_row_merge } from './linalg/sparse-row';
-export { f32_dot, f32_dot_wide, f32_axpy, f32_add, i32_add, f32_scale, f32_sum_squares, f32_draw, f32_finite } from './linalg/vector';
+export { f32_dot, f32_dot_wide, f32_axpy, f32_add, i32_add, i32_distance, i32_nonzeros, i32_add_atomic, f32_scale, f32_sum_squares, f32_draw, f32_finite } from './linalg/vector';
 export { f64_dot, f64_axpy, f64_sum_parts, f64_divide, f64_xpay, f64_sum, f64_sum_abs, f64_max_abs, f64_excess_squares, f64_shift, f64_scale, f32_widen } from './linalg/vector64';
 export { active_number, active_select, active_gradient } from './linear/active-rows';
 export { block_violation, block_active, block_gather, f64_gather, f64_scatter, f64_subtract, block_sweep, block_newton, block_line, block_apply } from './linear/block';

@@ -200,39 +200,11 @@ export function lda_alpha(k: i32, least: f64, slopes: usize, alpha: usize, alpha
   return sum;
 }
 
-/**
- * Ends a stratum. During the stratum, each of G parts changed its own copy s̃_p (K × i32) of the totals s. This adds
- * up all changes: s += Σ_p s̃_p − s. Returns Σ_p ‖s̃_p − s‖₁ for the new s, or −1 if s does not add up to `tokens`.
- */
-export function lda_fold(k: i32, g: i32, tokens: f64, totals: usize, copies: usize): f64 {
-  let distance: f64 = 0, total: f64 = 0;
-  for (let i = 0; i < k; i++) {
-    const at = totals + (<usize>i << 2), before = load<i32>(at);
-    let updated = before;
-    for (let p = 0; p < g; p++) updated += load<i32>(copies + (<usize>(p * k + i) << 2)) - before;
-    for (let p = 0; p < g; p++) distance += <f64>abs(load<i32>(copies + (<usize>(p * k + i) << 2)) - updated);
-    store<i32>(at, updated);
-    total += <f64>updated;
-  }
-  return total == tokens ? distance : -1;
-}
-
 /** Writes the changes of K counts (i32) to `gains`. */
 export function lda_gain(k: i32, before: usize, after: usize, gains: usize): void {
   for (let at: usize = 0; at < <usize>k << 2; at += 4) {
     store<i32>(gains + at, load<i32>(after + at) - load<i32>(before + at));
   }
-}
-
-/** Returns how many of the K totals differ from the sums over the G parts (K × i32 each). */
-export function lda_lost(k: i32, g: i32, totals: usize, parts: usize): i32 {
-  let lost = 0;
-  for (let i = 0; i < k; i++) {
-    let remaining = load<i32>(totals + (<usize>i << 2));
-    for (let p = 0; p < g; p++) remaining -= load<i32>(parts + (<usize>(p * k + i) << 2));
-    lost += remaining != 0 ? 1 : 0;
-  }
-  return lost;
 }
 
 /**

@@ -98,6 +98,28 @@ export function i32_add(n: i32, x: usize, y: usize): void {
   }
 }
 
+/** Σ |x[i] − y[i]|, as f64 */
+export function i32_distance(n: i32, x: usize, y: usize): f64 {
+  let sum: i64 = 0;
+  for (let at: usize = 0; at < <usize>n << 2; at += 4) sum += abs(<i64>load<i32>(x + at) - <i64>load<i32>(y + at));
+  return <f64>sum;
+}
+
+/** The number of x[i] that are not 0. */
+export function i32_nonzeros(n: i32, x: usize): i32 {
+  let count = 0;
+  for (let at: usize = 0; at < <usize>n << 2; at += 4) count += i32(load<i32>(x + at) != 0);
+  return count;
+}
+
+/** y ← y + x, 32-bit integers, wrapping. Several threads may add to y at once. */
+export function i32_add_atomic(n: i32, x: usize, y: usize): void {
+  for (let at: usize = 0; at < <usize>n << 2; at += 4) {
+    const term = load<i32>(x + at);
+    if (term != 0) atomic.add<i32>(y + at, term);
+  }
+}
+
 /** x ← a·x */
 export function f32_scale(n: i32, a: f32, x: usize): void {
   const av = f32x4.splat(a);

@@ -190,6 +190,8 @@ export const limits = {
   relayWindowBytes: 16 * MiB,
   /** Workers in one message of work or of reports. Each takes up to 16 bytes of the header. */
   batchWorkersMax: 512,
+  /** Bytes of a program's `summedBuffer`. One frame holds them, and a batch of reports. */
+  summedBytesMax: 16 * MiB,
   /** Maximum columns of a table with a reducer. A reducer needs whole rows, so a row must fit into one payload. */
   reducedColumnsMax: 65_536,
   /** Candidates of a hyperparameter search. */

@@ -64,9 +64,7 @@ onEveryBuild('lda_documents, lda_words and lda_totals sum to the joint log-likel
     const table = [chain.counts, chain.rows, chain.lengths, chain.entries] as const;
     assert.is(lab.kernels.lda_words(0, words, beta, ...table, byWord!, sums + 16), 0);
     for (const parts of [byDocument!, byWord!]) {
-      assert.is(lab.kernels.lda_lost(topics, 1, chain.totals, parts), 0);
-      lab.write(parts, 1 + lab.i32(parts, 1)[0]!);
-      assert.is(lab.kernels.lda_lost(topics, 1, chain.totals, parts), 1);
+      assert.is(lab.kernels.i32_distance(topics, chain.totals, parts), 0);
     }
     const [ofDocuments = 0, entries, ofWords = 0, pairs] = lab.f64(sums, 4);
     const ofTopics = lab.kernels.lda_totals(topics, words * beta, chain.totals);
@@ -226,14 +224,14 @@ onEveryBuild('lda_document_bytes: refuses a document that is too long', (lab) =>
   assert.is(lab.kernels.lda_document_bytes(0, 1, 2, 9, starts!, counts!), 8 + 16);
 });
 
-onEveryBuild('lda_fold merges the deltas of replicas and detects a lost token', (lab) => {
-  const totals = lab.output(Int32Array.of(5, 3, 2));
-  const copies = lab.input(Int32Array.of(4, 4, 2, 7, 2, 1));
-  // Gains −1 1 0 and 2 −1 −1: n_k is 6 3 1, off by 2 1 1 and 1 1 0.
-  assert.is(lab.kernels.lda_fold(3, 2, 10, totals, copies), 6);
-  assert.equal([...lab.i32(totals, 3)], [6, 3, 1]);
-  assert.is(lab.kernels.lda_fold(3, 2, 11, totals, copies), -1);
-  lab.check('fold');
+onEveryBuild('i32_add_atomic, i32_distance and i32_nonzeros', (lab) => {
+  const x = lab.input(Int32Array.of(-1, 0, 2 ** 31 - 1, 0, 5));
+  const y = lab.output(Int32Array.of(4, 4, -(2 ** 31), 0, -5));
+  assert.is(lab.kernels.i32_distance(5, x, y), 5 + 4 + (2 ** 32 - 1) + 10);
+  assert.is(lab.kernels.i32_nonzeros(5, x), 3);
+  lab.kernels.i32_add_atomic(5, x, y);
+  assert.equal([...lab.i32(y, 5)], [3, 4, -1, 0, 0]);
+  lab.check('integers');
 });
 
 onEveryBuild('lda_gain computes count deltas', (lab) => {

@@ -10,12 +10,7 @@ import { incrementCount } from '../../base/lists.ts';
 import type { Range } from '../../base/ranges.ts';
 import type { Report } from '../runtime/messages.ts';
 import type { ClusterPlan } from '../runtime/plan.ts';
-import {
-  joinReports,
-  toReportBatch,
-  type OrderBatch,
-  type ReportBatch,
-} from '../runtime/scheduled/batches.ts';
+import { toReportBatch, type OrderBatch, type ReportBatch } from '../runtime/scheduled/batches.ts';
 import type { Subtree, TreeNode } from './control-tree.ts';
 
 type CollectorPorts = {
@@ -144,6 +139,6 @@ export class ReportCollector {
     if (workers.size > 0 || unconfirmed.size > 0 || children.some((missing) => missing > 0)) return;
     if (this.#findLateSender(open) !== undefined) return;
     this.#open.delete(clock);
-    this.#ports.complete(joinReports(batches.sort((a, b) => a.first - b.first)));
+    this.#ports.complete(batches.sort((a, b) => a.first - b.first));
   }
 }

@@ -27,6 +27,7 @@ import type { RouterMessage, RouterMessageBody, SharedData } from './messages.ts
 import { OrderRelay } from './order-relay.ts';
 import type { Outbox } from './outbox.ts';
 import { ReportCollector } from './report-collector.ts';
+import type { ReportJoiner } from './report-sums.ts';
 import { readPacket, splitIntoPackets, storePacket, type SharedMemory } from './shared-ranges.ts';
 import type { ClockStatus } from './clock-status.ts';
 
@@ -42,6 +43,7 @@ type RouterPorts = SharedMemory & {
   readonly scheduler:
     | { readonly inbox: Sender<ReportBatch>; readonly outgoing: Receiver<SchedulerMessage> }
     | undefined;
+  readonly joinReports: ReportJoiner;
   /** `thread`: the index of a worker on this host. */
   raiseSignal(thread: number): void;
   wakeWorker(thread: number): void;
@@ -96,7 +98,7 @@ export class ScheduleRouter {
       cluster,
       flush: (to, clock) => this.#send(to, { kind: 'flush', clock }),
       complete: (batches) => {
-        this.#reports.push(...batches);
+        this.#reports.push(...ports.joinReports(batches));
         this.#deliverReports();
       },
     });

@@ -40,6 +40,7 @@ const knownKeys = [
   'foldsEachPush',
   'exactPrefetch',
   'sharded',
+  'summedBuffer',
   'scorer',
   'reader',
   'model',

@@ -392,6 +392,11 @@ export type Program<Options, Work, State, ScheduleState = unknown, Partial = unk
   /** Folds the partial results in, in worker order, before the next schedule. */
   pull?(ctx: ScheduleContext<Options, ScheduleState>, partials: readonly Partial[]): void;
   /**
+   * For programs with `schedule` and no pipeline: the name of a buffer of i32 that is summed over the hosts in every clock.
+   * It starts at 0. Pushes add to it, with `Atomics.add`; `pull` finds all their additions in it, and may clear it.
+   */
+  readonly summedBuffer?: string;
+  /**
    * Number of clocks that may be scheduled ahead of the one that is pulled next; default 0: each clock is pulled
    * before the next is scheduled. Clocks are pulled in order. A push may then read tables that are up to that many
    * clocks old, from a snapshot that no fold changes (though one clock's rows may reach another host one by one).

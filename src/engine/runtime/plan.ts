@@ -83,6 +83,7 @@ export type RunPlan = ScratchPlan & {
   readonly board: number;
   /** In a scheduled run: address of the workers' signal counters, see scheduled/signals.ts. */
   readonly signals: number;
+  readonly summed: SummedBuffer | undefined;
   /** The program has a schedule. */
   readonly scheduled: boolean;
   /** For a scheduled program: number of clocks that may be scheduled ahead of the clock that is pulled next. */
@@ -94,6 +95,9 @@ export type RunPlan = ScratchPlan & {
   /** For a watched run: address of the threads' gauges, see gauge.ts. */
   readonly gauges?: number;
 };
+
+/** A program's `summedBuffer`: `length` i32 at `at`. On several hosts, `staging` has room for as many. */
+type SummedBuffer = Readonly<Record<'at' | 'length' | 'staging', number>>;
 
 /** A host's bookkeeping for the rows of a table that other hosts own. */
 export type RemoteRowsPlan = {
@@ -203,6 +207,7 @@ type PlannedKey =
   | 'scheduled'
   | 'board'
   | 'signals'
+  | 'summed'
   | 'created'
   | 'tables'
   | 'lockStep'

@@ -152,6 +152,27 @@ function planBuffers(
   return { buffers, bufferBytes, ownBuffers, ownState };
 }
 
+/** Clears the program's `summedBuffer`. @throws ERR_PROGRAM if the run cannot sum it */
+function planSummedBuffer(
+  arena: Arena,
+  { name: program, summedBuffer: name }: AnyProgram,
+  plan: Pick<RunPlan, 'buffers' | 'bufferBytes' | 'scheduled' | 'pipeline' | 'cluster'>,
+): RunPlan['summed'] {
+  if (name === undefined) return undefined;
+  const refuse = (rule: string): never => {
+    throw new SystemError('ERR_PROGRAM', `${program}: summedBuffer ${rule}`);
+  };
+  if (!plan.scheduled || plan.pipeline > 0) refuse('requires a schedule without a pipeline');
+  const names = Object.keys(plan.buffers);
+  if (!names.includes(name))
+    refuse(`must name a buffer, got "${name}"; the program declares ${names.join(', ') || 'none'}`);
+  const [at, bytes] = [plan.buffers[name]!, plan.bufferBytes[name]!];
+  if (bytes % 4 !== 0 || bytes > limits.summedBytesMax)
+    refuse(`must be whole i32, in at most ${limits.summedBytesMax} bytes, got ${bytes} bytes`);
+  arena.wipe(at, bytes);
+  return { at, length: bytes / 4, staging: plan.cluster ? arena.allocate(bytes) : 0 };
+}
+
 /** Allocates the directories of sharded state. A piece gets memory when it is made, or arrives from another host. */
 function planShardedState(
   arena: Arena,
@@ -215,10 +236,9 @@ function allocatePlan(
   const total = topology?.threads.reduce((sum, each) => sum + each, 0) ?? workers;
   const hosts = numberWorkers(topology?.threads ?? [workers], topology && request.shares);
   const requested = { options, data, workers: total, hosts, partitions: request.partitions, seed };
-  const isDistributed = topology !== undefined;
   const partitions = choosePartitions(program, request, {
     setup: requested,
-    isSharded: isDistributed,
+    isSharded: topology !== undefined,
   });
   const setup: Setup<unknown> = { ...requested, partitions };
   checkPartitions(program, request.program, setup);
@@ -269,8 +289,9 @@ function allocatePlan(
   };
   checkReplaced(tables, lockStep && !isScheduled && !request.audit);
   const run = { workers, scheduler: threads, cluster, pipeline, scheduled: isScheduled };
-  const base = { ...request, partitions, ...run, ...planned, lockStep };
-  const plan = { ...base, logs: { at: 0, bytes: 0, first: 0, grows: false } };
+  const summed = planSummedBuffer(arena, program, { ...run, ...buffers });
+  const logs = { at: 0, bytes: 0, first: 0, grows: false };
+  const plan = { ...request, partitions, ...run, ...planned, summed, lockStep, logs };
   return { plan: { ...plan, logs: planLogs(arena, plan, deltaBytes) }, specs, setup };
 }
 

@@ -76,6 +76,7 @@ function open(rank: number, size = 3, waitForLock = (_memory: Uint8Array) => {},
       dropPiece: (space) => void moved.push(`${space} leaves after ${sent.length} packets`),
     },
     tables: [{ rowBytes }],
+    joinReports,
     raiseSignal: () => undefined,
     workers: messages.map((list, worker) => ({
       messages: { take: () => list.shift() },

@@ -4,8 +4,9 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'uvu';
 import * as assert from 'uvu/assert';
+import type { LdaOptions } from '../../../src/models/topics/lda/layout.ts';
 import type { ldaRotation } from '../../../src/models/topics/lda/program.ts';
-import type { AnyProgram } from '../../../src/engine/program/program.ts';
+import type { AnyProgram, Context } from '../../../src/engine/program/program.ts';
 import { noFaults } from '../../../src/engine/simulator/faults.ts';
 import { withFolder } from '../../helpers/command.ts';
 import { createTestPrng } from '../../helpers/lab.ts';
@@ -24,6 +25,7 @@ async function rotated(partitions: number) {
   const known = plantTopics(createTestPrng(5), { topics: 6, documents: 400, length: 40 });
   const passes: { readonly strata: readonly Stratum[]; readonly drift: number }[] = [];
   let strata: Stratum[] = [];
+  const copies: number[][] = [];
   const change = (any: AnyProgram): AnyProgram => {
     const program = any as typeof ldaRotation;
     return {
@@ -40,11 +42,15 @@ async function rotated(partitions: number) {
           const [part, column] = [Math.floor(block / ctx.partitions), block % ctx.partitions];
           strata.at(-1).blocks.push({ part, first: words(column), last: words(column + 1) });
         }
-        return program.push(ctx, work);
+        const result = program.push(ctx, work);
+        for (const part of work.items.map((block) => Math.floor(block / ctx.partitions)))
+          copies[part] = readCounts(ctx, 'copies', part);
+        return result;
       },
       pull(ctx, partials) {
         const stratum = strata.at(-1);
-        if (stratum?.distance === 0) stratum.distance = measureDistance(ctx);
+        if (stratum?.distance === 0)
+          stratum.distance = measureDistance(readCounts(ctx, 'totals', 0), copies);
         program.pull!(ctx, partials);
       },
     } satisfies typeof ldaRotation;
@@ -68,19 +74,20 @@ async function rotated(partitions: number) {
   return { passes, tokens: known.documents.flat().length, words: known.words };
 }
 
-type Pulling = Parameters<NonNullable<typeof ldaRotation.pull>>[0];
+function readCounts(
+  { arena, buffer, options: { topics } }: Context<LdaOptions>,
+  name: string,
+  index: number,
+) {
+  const at = buffer(name) / 4 + index * topics;
+  return Array.from(arena.i32.subarray(at, at + topics));
+}
 
 /** Distance between the totals of topics that each part ends with and the true ones. */
-function measureDistance({ arena, buffer, options: { topics }, partitions }: Pulling): number {
-  const row = (name: string, index: number) => {
-    const at = buffer(name) / 4 + index * topics;
-    return Array.from(arena.i32.subarray(at, at + topics));
-  };
-  const before = row('totals', 0);
-  const copies = Array.from({ length: partitions }, (_, part) => row('copies', part));
+function measureDistance(before: readonly number[], copies: readonly number[][]): number {
   const gained = (k: number) => copies.reduce((sum, copy) => sum + copy[k]! - before[k]!, 0);
   const now = before.map((own, k) => own + gained(k));
-  return copies.flat().reduce((sum, own, i) => sum + Math.abs(own - now[i % topics]!), 0);
+  return copies.flat().reduce((sum, own, i) => sum + Math.abs(own - now[i % now.length]!), 0);
 }
 
 test('T13: the topic total error Δ shrinks, and is zero with one partition', async () => {

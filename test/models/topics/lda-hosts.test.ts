@@ -202,8 +202,8 @@ test('lda: blocks sent in chunks arrive intact, at about 2 bytes per count', asy
     trainParts({ documents, words }, { hosts, parts: 3, passes }, { 'n-components': 20 });
   const [alone, three] = [await train(1), await train(3)];
   assert.is(three.hash, alone.hash);
-  // Three clocks prepare, one enters the window, and four measure and export.
-  assert.is(three.outcome.clocks, 4 + 3 * passes + 4);
+  // Three clocks prepare, one enters the window, and four measure and export. A pass has three strata, and measures its drift.
+  assert.is(three.outcome.clocks, 4 + (3 + 1) * passes + 4);
   const tableBytes = 2 * words * (20 + 1);
   const countBytes = 2 * 4 * words;
   for (const sent of three.sent)

@@ -9,6 +9,7 @@ import { splitRange } from '../../../src/base/ranges.ts';
 import { hostPartitionRange } from '../../../src/base/world.ts';
 import { formatPredictions } from '../../../src/jobs/predict/predictions.ts';
 import type { ModelOptions } from '../../../src/models/core/options/options.ts';
+import { replicateTensors } from '../../../src/models/core/save/exchange.ts';
 import { medlda } from '../../../src/models/topics/medlda/model.ts';
 import type { Host } from '../../../src/engine/supervisor/host.ts';
 import { lastEvent, perpetuum, withFolder } from '../../helpers/command.ts';
@@ -74,7 +75,10 @@ async function fit(host: Host, { options, partitions, passes, onProgress }: Fit)
   const here = test.blocks.reduce((sum, { documents }) => sum + documents, 0);
   const predictions = await medlda.predict(session, trained, test, { probabilities: false });
   const form = { as: 'lines', probabilities: false, raw: false } as const;
-  const hash = hashTensors(host, outcome);
+  const hash = hashTensors(host, {
+    ...outcome,
+    trained: await replicateTensors(session, trained, () => true),
+  });
   return {
     hash,
     topics,

@@ -21,6 +21,7 @@ export type OrderBatch = Batch & {
   readonly prefix: number;
 };
 
+/** Between hosts, `values` may end with sums: see src/engine/mailbox/report-sums.ts. */
 export type ReportBatch = Batch & {
   readonly kind: 'reports';
   /** The microseconds of each push. */

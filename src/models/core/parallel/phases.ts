@@ -9,7 +9,7 @@
 // part or a column part, so they may be updated at the same time, in any order, by any workers, with the same result.
 import { hostPartitions, workerPartitions } from '../../../base/assignment.ts';
 import { upTo } from '../../../base/lists.ts';
-import type { Range } from '../../../base/ranges.ts';
+import { splitRange, type Range } from '../../../base/ranges.ts';
 import type { ScheduleContext, Setup } from '../../../engine/program/program.ts';
 import type { StepState } from '../../../engine/program/steps.ts';
 import { balance, ranges } from '../../../engine/scheduler/rotation.ts';
@@ -60,6 +60,13 @@ export const rangeItems = ({ first, last }: Range): readonly number[] =>
 /** The range of parts that a host has. It may be empty. */
 export const hostParts = ({ hosts }: Topology, parts: number, host: number): Range =>
   hostPartitions(hosts, parts, host);
+
+/** Where each host's share begins, and the last one ends, if `count` items are split into the run's partitions. */
+export function listHostBounds(layout: WorkerLayout, count: number): readonly number[] {
+  const { hosts, partitions } = layout;
+  const ends = hosts.map((_, host) => hostParts(layout, partitions, host).last);
+  return [0, ...ends].map((partition) => splitRange(count, partitions, partition).first);
+}
 
 const listWorkerParts = ({ hosts, workers }: Topology, parts: number): readonly Range[] =>
   upTo(workers).map((worker) => workerPartitions(hosts, parts, worker));
@@ -136,13 +143,13 @@ export function blockConflict(
   return column === b % grid ? `they are blocks that share ${columns} part ${column}` : undefined;
 }
 
-/** Work of a push: a phase for some items. */
+/** Work of a push: a phase for some items. These come last, since an order sends its works' common prefix only once. */
 export type PhaseTask = {
   readonly phase: string;
-  readonly items: readonly number[];
   readonly argument: unknown;
   /** Set if the items are the blocks of a round of a rotation. */
   readonly round?: Round;
+  readonly items: readonly number[];
 };
 export type Scheduler<Options, L extends Layout, Answer = void> = TypedScheduleContext<
   Options,
@@ -157,7 +164,7 @@ export function* runPhase<Answer>(
   assignment: Assignment,
   argument?: unknown,
 ): PhaseSteps<readonly Answer[], Answer> {
-  const answers = yield assignment.map((items) => ({ phase, items, argument }));
+  const answers = yield assignment.map((items) => ({ phase, argument, items }));
   return answers.flat();
 }
 
@@ -174,7 +181,7 @@ export function* runRound<Answer>(
   { round, blocks }: { readonly round: Round; readonly blocks: Assignment },
   argument: unknown,
 ): PhaseSteps<readonly Answer[], Answer> {
-  const answers = yield blocks.map((items) => ({ phase, items, argument, round }));
+  const answers = yield blocks.map((items) => ({ phase, argument, round, items }));
   return answers.flat();
 }
 

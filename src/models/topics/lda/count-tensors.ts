@@ -7,7 +7,7 @@ import { openPieces } from '../../../engine/memory/pieces.ts';
 import { runCooperatively } from '../../../base/run-cooperatively.ts';
 import type { Session, Tensor } from '../../core/model.ts';
 import type { TypedRun } from '../../core/train/run.ts';
-import { callKernel } from '../../core/solver/buffers.ts';
+import { callKernel, type Layout } from '../../core/solver/buffers.ts';
 import {
   blockStart,
   countLocalSizes,
@@ -19,7 +19,10 @@ import {
 import { getWordBlock } from './words.ts';
 
 /** Gives access to a finished run's buffers and pieces, like a program's context. `parts`: the parts on this host. */
-function viewRunMemory({ host: { arena, kernels }, world }: Session, run: TypedRun<LdaBuffers>) {
+function viewRunMemory<L extends Layout>(
+  { host: { arena, kernels }, world }: Session,
+  run: TypedRun<L>,
+) {
   const { plan } = run;
   return {
     arena,
@@ -32,7 +35,9 @@ function viewRunMemory({ host: { arena, kernels }, world }: Session, run: TypedR
   };
 }
 
-type RunMemory = ReturnType<typeof viewRunMemory>;
+/** The buffers that medlda has too. */
+type DocumentBuffers = Pick<LdaBuffers, 'sums' | 'docStarts' | 'docTopics' | 'docCounts'>;
+type RunMemory<L extends Layout = DocumentBuffers> = ReturnType<typeof viewRunMemory<L>>;
 
 /** Addresses of the three arrays that src/models/topics/shared/trained-topics.ts describes. */
 type CountAddresses = { readonly starts: number; readonly topics: number; readonly counts: number };
@@ -44,7 +49,7 @@ const localEntryRange = (memory: RunMemory, cell: number): Range => ({
 });
 
 /** Writes the topics of this host's words, one word after the other. */
-function* exportWords(memory: RunMemory): Generator<void, CountAddresses> {
+function* exportWords(memory: RunMemory<LdaBuffers>): Generator<void, CountAddresses> {
   const { arena, parts } = memory;
   const { first, last } = localEntryRange(memory, sumFields.wordEntries);
   const firstWord = blockStart(memory, parts.first);
@@ -105,7 +110,13 @@ function createListTensors(
   ];
 }
 
-function documentTensors(memory: RunMemory, data: Corpus): readonly Tensor[] {
+/** `cell`: the index of the number of entries in a part's sums. */
+export function createDocumentTensors(
+  session: Session,
+  run: TypedRun<DocumentBuffers>,
+  { data, cell }: { readonly data: Corpus; readonly cell: number },
+): readonly Tensor[] {
+  const memory = viewRunMemory(session, run);
   const { buffers } = memory;
   const addresses: CountAddresses = {
     starts: buffers.docStarts.byteOffset,
@@ -121,11 +132,7 @@ function documentTensors(memory: RunMemory, data: Corpus): readonly Tensor[] {
   }
   const { documents: count, first } = data;
   const localRange = { first, last: first + countLocalSizes(data).documents };
-  return createListTensors(
-    memory,
-    { name: 'doc', count, localRange, cell: sumFields.documentEntries },
-    addresses,
-  );
+  return createListTensors(memory, { name: 'doc', count, localRange, cell }, addresses);
 }
 
 export async function createCountTensors(
@@ -150,6 +157,6 @@ export async function createCountTensors(
       await runCooperatively(exportWords(memory), session.signal),
     ),
     { name: 'topic_totals', shape: [topics], at: buffers.totals.byteOffset, type: 'I32' },
-    ...documentTensors(memory, data),
+    ...createDocumentTensors(session, run, { data, cell: sumFields.documentEntries }),
   ];
 }

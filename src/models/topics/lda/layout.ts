@@ -16,7 +16,7 @@
 //   buffer `blocks`    the boundaries of the word blocks: assembly/lda/build.ts
 //   the word-topic table is sharded over the hosts: words.ts
 //   buffers `lentRows`, `lentLengths`, `lentEntries`    the table plus a warm-start model's counts: sampler.ts
-//   buffer `totals`    n_k, as of the end of the last stratum; `copies`: G copies of it, one for each part
+//   n_k and its copies: ../shared/topic-totals.ts
 import type { Setup } from '../../../engine/program/program.ts';
 import type { StructView } from '../../../engine/memory/struct.ts';
 import { SamplerPlan, padTopics } from '../../../engine/memory/bindings/lda/plan.ts';
@@ -29,6 +29,7 @@ import type {
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import { SystemError } from '../../../base/errors.ts';
+import { topicTotalBuffers } from '../shared/topic-totals.ts';
 import { wordFrequencyBuffers } from '../shared/word-counts.ts';
 
 export type LdaOptions = {
@@ -115,6 +116,7 @@ export type LdaState = {
   readonly plan: StructView<typeof SamplerPlan>;
   /** This worker's V × i32 buffer: word frequencies, later reused as write cursors while it builds a part. */
   readonly perWord: number;
+  readonly perTopic: Int32Array;
   /** Memory for a block of documents that is read from a file. */
   readonly staging: number;
   /** File offsets of the windows' images; empty until the first image is moved. */
@@ -138,13 +140,10 @@ export function ldaBuffers(setup: Setup<LdaOptions>) {
     lentLengths: i32(from ? words : 0),
     // An upper bound, as a word has no more topics than tokens. The exact total is known only after counting.
     lentEntries: i32(from ? 2 * (Math.min(tokens, words * topics) + from.entries) : 0),
-    totals: i32(topics),
-    copies: i32(grid * topics),
+    ...topicTotalBuffers(grid, topics),
     alpha: f64(padded),
     alpha32: f32(padded),
     sums: f64(grid * sumCells),
-    documentTotals: i32(grid * topics),
-    wordTotals: i32(grid * topics),
     slopes: f64(grid * (topics + 2)),
     results: f64(8),
     docStarts: i32(local.documents + 1),

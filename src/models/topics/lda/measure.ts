@@ -1,9 +1,8 @@
 // Measurements of lda: the joint log-likelihood, a check that no count was lost, and updates of α and β; also writes
 // the topics of documents for saving.
-import { assert } from '../../../base/assert.ts';
 import { hostOfWorker, hostParts } from '../../core/parallel/phases.ts';
 import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
-import type { TypedContext } from '../../core/solver/typed-program.ts';
+import { addToSums, checkTotals } from '../shared/topic-totals.ts';
 import {
   asCorpus,
   ldaShape,
@@ -14,7 +13,6 @@ import {
   sumOverParts,
   windowDescriptors,
   type LdaContext,
-  type LdaBuffers,
   type LdaBaseContext,
   viewPartSums,
 } from './layout.ts';
@@ -23,13 +21,6 @@ import { getWordBlock, wordCountsAddress } from './words.ts';
 
 /** Minimum α of a topic, so that a topic without tokens can gain some again. */
 const minAlpha = 1e-6;
-
-/** A part's per-topic totals, over its documents or over its words. */
-function sharePartTotals(ctx: LdaContext, totals: Int32Array, part: number): Int32Array {
-  const own = viewRecord(totals, part, ctx.state.shape.topics);
-  ctx.shareArray(own);
-  return own;
-}
 
 /**
  * Measures the documents of a part's current window; returns false if a count was lost. The first window clears the
@@ -40,22 +31,20 @@ export function measureDocuments(ctx: LdaContext, part: number, window: number):
   const { topics, bits } = ctx.state.shape;
   const descriptor = currentWindow(ctx, part);
   const sums = viewPartSums(ctx, part);
-  const totals = sharePartTotals(ctx, buffers.documentTotals, part);
-  if (window === 0) {
-    sums.fill(0);
-    totals.fill(0);
-  }
+  if (window === 0) sums.fill(0);
   ctx.shareArray(sums);
-  const lost = callKernel(ctx, 'lda_documents', {
-    count: descriptor[windowFields.count]!,
-    k: topics,
-    bits,
-    alphaSum: ctx.buffers.results[resultFields.alphaSum]!,
-    documents: descriptor[windowFields.documents]!,
-    alpha: buffers.alpha,
-    totals,
-    sums,
-  });
+  const lost = addToSums(ctx, 'documents', (totals) =>
+    callKernel(ctx, 'lda_documents', {
+      count: descriptor[windowFields.count]!,
+      k: topics,
+      bits,
+      alphaSum: ctx.buffers.results[resultFields.alphaSum]!,
+      documents: descriptor[windowFields.documents]!,
+      alpha: buffers.alpha,
+      totals,
+      sums,
+    }),
+  );
   return lost === 0;
 }
 
@@ -64,41 +53,27 @@ export function measureBlock(ctx: LdaContext, part: number): boolean {
   const { count, rows, lengths, entries } = getWordBlock(ctx, part);
   const sums = viewPartSums(ctx, part);
   ctx.shareArray(sums);
-  const lost = callKernel(ctx, 'lda_words', {
-    first: 0,
-    last: count,
-    beta: ctx.buffers.results[resultFields.beta]!,
-    counts: wordCountsAddress(ctx, part),
-    rows,
-    lengths,
-    entries,
-    totals: sharePartTotals(ctx, ctx.buffers.wordTotals, part).fill(0),
-    sums: sums.subarray(sumFields.words),
-  });
+  const lost = addToSums(ctx, 'words', (totals) =>
+    callKernel(ctx, 'lda_words', {
+      first: 0,
+      last: count,
+      beta: ctx.buffers.results[resultFields.beta]!,
+      counts: wordCountsAddress(ctx, part),
+      rows,
+      lengths,
+      entries,
+      totals,
+      sums: sums.subarray(sumFields.words),
+    }),
+  );
   return lost === 0;
-}
-
-/** Asserts that the parts' totals, over their documents and over their words, add up to n_k. */
-export function checkTotals(
-  {
-    kernels,
-    partitions,
-    buffers,
-  }: TypedContext<unknown, Pick<LdaBuffers, 'totals' | 'documentTotals' | 'wordTotals'>>,
-  model: string,
-): void {
-  const { totals, documentTotals, wordTotals } = buffers;
-  for (const [name, parts] of Object.entries({ documentTotals, wordTotals })) {
-    const lost = kernels.lda_lost(totals.length, partitions, totals.byteOffset, parts.byteOffset);
-    assert(lost === 0, `${model}: ${name} of ${lost} topics add up to n_k`);
-  }
 }
 
 /** The log-likelihood per token, from the sums of the parts. Checks that their counts add up to n_k exactly. */
 export function computeLikelihood(ctx: LdaBaseContext): number {
   const { kernels, partitions: grid } = ctx;
   const { topics, words } = ldaShape(ctx);
-  checkTotals(ctx, 'lda');
+  checkTotals(ctx);
   const { results } = ctx.buffers;
   const totals = ctx.buffers.totals.byteOffset;
   const topicTerm = kernels.lda_totals(topics, words * results[resultFields.beta]!, totals);

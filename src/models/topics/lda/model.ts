@@ -9,26 +9,21 @@
 // The program is in program.ts, its two samplers in sampler.ts.
 import { SystemError } from '../../../base/errors.ts';
 import { msg } from '../../../base/message.ts';
-import { collective } from '../../../base/collective.ts';
 import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
-import { tensorBytes } from '../../store/tensors.ts';
-import { arenaEnd } from '../../../engine/memory/layout.ts';
 import { defineModel } from '../../core/define.ts';
 import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
 import type { FitResult } from '../../core/train/fit-result.ts';
-import type { PageRequest } from '../../core/predict/listings.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import type { Metrics, OptionSearch } from '../../core/options/options.ts';
 import type { Predictions } from '../../core/predict/predictions.ts';
 import { hasEndedEarly, run } from '../../core/train/run.ts';
 import { lockStepOnly } from '../../core/options/unused.ts';
-import { isShardedTensor, isShardedModel } from '../../store/windows.ts';
 import { computeCoherence } from '../shared/coherence.ts';
 import { countTensorNames } from '../shared/disk-counts.ts';
 import { addSavedCounts, loadWarmStartTopics } from '../shared/warm-start.ts';
 import { withArenaScope } from '../shared/arena-topics.ts';
-import { toPageRequest, reportTopics } from '../shared/report/report.ts';
+import { toPageRequest } from '../shared/report/report.ts';
 import {
   scoreHoldout,
   predictTopics,
@@ -36,6 +31,7 @@ import {
   type InferenceInput,
 } from '../shared/run-inference.ts';
 import { checkTopicSize, ldaState } from '../shared/stored.ts';
+import { fitsOnAllHosts, gatherModel, reportTrainedTopics } from './gather.ts';
 import { resultFields } from './layout.ts';
 import {
   defaultBeta,
@@ -46,14 +42,7 @@ import {
   type LdaRequest,
 } from './options.ts';
 import { ldaRotation } from './program.ts';
-import {
-  corpusFacts,
-  getDocumentTopics,
-  loadModelTopics,
-  prepareInference,
-  listSavedTopics,
-  type LdaFacts,
-} from './saved.ts';
+import { corpusFacts, prepareInference, listSavedTopics, type LdaFacts } from './saved.ts';
 import { createCountTensors } from './count-tensors.ts';
 import { countGridPartitions } from '../../core/parallel/partition-count.ts';
 
@@ -158,11 +147,8 @@ async function trainTopics(session: Session, request: LdaRequest): Promise<Topic
     passes: ldaOptions.passes,
     evaluate: () =>
       withArenaScope(session.host, async () => {
-        const reportInput = { data, page: toPageRequest(request.options) };
-        const { shown, page, ...reportData } = await prepareReport(session, trained, reportInput);
-        const counts = { placed: loadModelTopics(session, shown), ...reportData };
-        const documents = getDocumentTopics(session, shown);
-        const topics = await reportTopics(session, { ...counts, documents }, page);
+        const page = toPageRequest(request.options);
+        const topics = await reportTrainedTopics(session, trained, { data, page });
         return {
           objective: likelihood,
           metrics: { drift, ...auditMetrics(runResult) },
@@ -191,59 +177,7 @@ async function mergeWithSaved(
   return { ...batch, facts, tensors: merged };
 }
 
-/** Copies a model that is sharded over the hosts to every host. `isRead` selects the tensors to copy. */
-async function gatherModel(
-  session: Session,
-  trained: TrainedModel<LdaFacts>,
-  isRead: (name: string) => boolean = () => true,
-): Promise<TrainedModel<LdaFacts>> {
-  if (session.world.size === 1 || !isShardedModel(trained)) return trained;
-  const { replicateTensors } = await import('../../core/save/exchange.ts');
-  return replicateTensors(session, trained, isRead);
-}
-
-/** Share of a host's free memory that a copy of the topics may take. */
-const maxCopyShare = 0.8;
-
-/** True if every host has room for all rows of the tensors that `isRead` names. */
-async function fitsOnAllHosts(
-  { host: { arena, loaders }, world }: Session,
-  { tensors }: TrainedModel<LdaFacts>,
-  isRead: (name: string) => boolean = () => true,
-): Promise<boolean> {
-  const copied = tensors.filter((tensor) => isShardedTensor(tensor) && isRead(tensor.name));
-  const bytes = copied.reduce((sum, tensor) => sum + tensorBytes(tensor), 0);
-  const freeBytes = arenaEnd(arena.layout, loaders) - arena.mark();
-  const fits = bytes === 0 || bytes <= maxCopyShare * freeBytes;
-  return !(await collective(world, 'room', (comm) => comm.allGather(fits))).includes(false);
-}
-
 const isWordTensor = (name: string) => name.startsWith('word_');
-
-type ReportInput = { readonly data: Corpus; readonly page: PageRequest | undefined };
-
-/**
- * The model to show in the report. The table of topics works with a model that is sharded over the hosts. The page and
- * the topics over time need all counts, so the model is then copied to each host.
- */
-async function prepareReport(
-  session: Session,
-  trained: TrainedModel<LdaFacts>,
-  { data, page }: ReportInput,
-): Promise<ReportInput & { readonly shown: TrainedModel<LdaFacts> }> {
-  const dated = await collective(session.world, 'dated', (comm) =>
-    comm.allGather(data.dates !== undefined),
-  );
-  if (page === undefined && !dated.includes(true)) return { shown: trained, data, page };
-  if (await fitsOnAllHosts(session, trained)) {
-    return { shown: await gatherModel(session, trained), data, page };
-  }
-  const reason = 'the whole model does not fit on each host';
-  const omitted = page === undefined ? 'the table has no dates' : 'there is no page';
-  session.warn(`${omitted}: ${reason}; use perpetuum topics`);
-  const { dates: _, ...undated } = data;
-  return { shown: trained, data: undated, page: undefined };
-}
 
 /** To infer the topics of documents, each host needs the counts of all words. */
 const prepareInferenceOnAllHosts = async (

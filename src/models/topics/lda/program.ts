@@ -3,8 +3,8 @@
 //
 //   schedule   stratum t: part a of the documents samples the words of block (a + t) mod G
 //   push       collapsed Gibbs sampling, exact except for n_k: each part works on a copy
-//   pull       adds the changes of all copies to n_k; Δ_t = (1/(G·M)) Σ_p ‖s̃_p − s‖₁, in [0, 2], measures how
-//              far the copies differed from n_k
+//   pull       adds the changes of all copies to n_k; the drift Δ_t, in [0, 2], measures how far the copies differed
+//              from it (../shared/topic-totals.ts)
 //
 // The copies are merged after every stratum. Once Δ_t shows that n_k of a large corpus changes little, they are
 // merged once for each window instead, and hosts need no barrier between strata.
@@ -13,13 +13,14 @@
 // the counts of its model, and for new documents in all later passes too (../shared/warm-start.ts).
 //
 // The seed determines the result: random numbers depend on (seed, pass, stratum, part), a part's copy does not see
-// changes of other parts, and copies are added in the order of parts. So the result is the same for any number of
+// changes of other parts, and the changes are integers. So the result is the same for any number of
 // workers and hosts; it depends on G, the run's partitions.
 //
 // A run can resume after any pass, except with --spill, whose files change during a pass. A checkpoint has the tokens'
 // topics and the topic lists of documents and words, in their exact order, since draws depend on it. Piece p of
 // `documents` has part p's documents, window after window; piece p of `docTopics` has the topics of their tokens.
 import { assert } from '../../../base/assert.ts';
+import { sumBy } from '../../../base/lists.ts';
 import { createPrng } from '../../../base/prng.ts';
 import { walkPasses } from '../../../engine/program/passes.ts';
 import type { Parts, ShardedState } from '../../../engine/program/pass-state.ts';
@@ -45,8 +46,9 @@ import {
   listRounds,
   type Round,
 } from '../../core/parallel/rotation.ts';
-import { viewRecord } from '../../core/solver/buffers.ts';
+import { allocateArray, i32, viewRecord } from '../../core/solver/buffers.ts';
 import { toParts, defineTypedProgram } from '../../core/solver/typed-program.ts';
+import { measureDrift, mergeCopies, submitCopy, viewCopy } from '../shared/topic-totals.ts';
 import { allocateWorkerCounts, sumWordCounts } from '../shared/word-counts.ts';
 import {
   blockStart,
@@ -87,12 +89,11 @@ import {
   stagingBytes,
 } from './windows.ts';
 import { buildBlock, partitionWords, getWordTable, tableSizes, wordPieces } from './words.ts';
-import { checkTopicTotals } from '../shared/stored.ts';
 
-/** Result of a phase: false if its check finds that token counts were lost. */
-type CountCheck = boolean | void;
-type Scheduler = Scheduling<LdaOptions, LdaBuffers, CountCheck>;
-type Walk<T> = Walking<T, CountCheck>;
+/** Result of a phase: a part's term of the drift, or false if a check finds that token counts were lost. */
+type PhaseResult = number | boolean | void;
+type Scheduler = Scheduling<LdaOptions, LdaBuffers, PhaseResult>;
+type Walk<T> = Walking<T, PhaseResult>;
 
 /** Approximate number of tokens in one call of the sampler: a few milliseconds. */
 const tokensPerCall = 65_536;
@@ -116,21 +117,27 @@ const hasStableTotals = ({ data, options, partitions }: Scheduler, drift: number
   drift * partitions <= maxWindowDrift &&
   asCorpus(data).tokens >= Math.max(stableTokens, stableTopicTokens * options.topics);
 
-/** Samples one block, and sends its words to the host that samples them next. */
+/**
+ * Samples one block, and sends its words to the host that samples them next. Returns the part's term of the drift, if the
+ * previous stratum of the pass has ended with a merge.
+ */
 function sampleBlock(
   ctx: LdaContext,
   block: number,
   { firstStep, mergeInterval, depth }: Sweep,
-): CountCheck {
+): number {
   const { arena, buffers, seed, partitions: grid } = ctx;
   const { topics } = ctx.state.shape;
   const [row, column] = [Math.floor(block / grid), block % grid];
   const step = firstStep + findStratum(block, grid);
   receiveBlock(ctx, column, { step, depth });
   const sender = createBlockSender(ctx, { part: row, block: column }, { step, depth });
-  const ownTotals = viewRecord(buffers.copies, row, topics);
-  const copy = ownTotals.byteOffset;
-  if (step % mergeInterval === 0) arena.copy(copy, buffers.totals.byteOffset, topics * 4);
+  const copy = viewCopy(ctx, row).byteOffset;
+  let drift = 0;
+  if (step % mergeInterval === 0) {
+    if (step % (ctx.options.windows * grid) > 0) drift = measureDrift(ctx, row);
+    arena.copy(copy, buffers.totals.byteOffset, topics * 4);
+  }
   const isFirstPass = step < ctx.options.windows * grid;
   const { from } = ctx.options;
   const prior = isFirstPass || from?.isPrior === true ? from : undefined;
@@ -146,7 +153,6 @@ function sampleBlock(
   const [first, last] = [blockStart(ctx, column), blockStart(ctx, column + 1)];
   const tokens = buffers.blockTokens[block]!;
   const calls = ranges(last - first, Math.max(1, Math.ceil(tokens / tokensPerCall)));
-  let isConsistent = true;
   for (const call of calls) {
     ctx.poll();
     const [low, high] = [prng.uint32(), prng.uint32()];
@@ -157,13 +163,13 @@ function sampleBlock(
       prior === undefined
         ? sample()
         : withPriorCounts(ctx, { ...prior, ...words, block: column }, sample);
-    isConsistent &&= changed >= 0;
+    assert(changed >= 0, 'lda: Σ_k n_wk = N_w after a stratum');
     sender?.send(call);
   }
   sender?.close();
   if (prior !== undefined) ctx.kernels.lda_gain(topics, prior.totals, copy, copy);
-  if ((step + 1) % mergeInterval === 0) ctx.shareArray(ownTotals);
-  return isConsistent;
+  if ((step + 1) % mergeInterval === 0) submitCopy(ctx, row);
+  return drift;
 }
 
 /** True if the topics of documents are in memory, and not in files. */
@@ -199,13 +205,14 @@ const phases = {
     allocateBoxes(ctx, part, rotation);
   },
   sample: sampleBlock,
+  drift: measureDrift,
   receive: receiveBlock,
 };
-const run: PhaseRunner<typeof phases, CountCheck> = runPhase;
+const run: PhaseRunner<typeof phases, PhaseResult> = runPhase;
 
 /** Runs a phase for a window of all parts. */
 function* runOnParts(ctx: Scheduler, phase: PartPhase, window = 0): Walk<void> {
-  const checks = yield* runPhase<CountCheck>(phase, onParts(ctx, ctx.partitions), window);
+  const checks = yield* runPhase<PhaseResult>(phase, onParts(ctx, ctx.partitions), window);
   assert(!checks.includes(false), `lda: Σ_k n_dk = N_d and Σ_k n_wk = N_w (${phase})`);
 }
 
@@ -242,26 +249,21 @@ function* prepare(ctx: Scheduler): Walk<void> {
   if (!swapsWindows(ctx)) yield* runOnParts(ctx, 'enter');
 }
 
-/** Samples the strata of a round. Returns Δ_t, or 0 if no merge is due. */
+const sumDrift = ({ partitions, data }: Scheduler, terms: readonly PhaseResult[]): number =>
+  sumBy(terms, Number) / (partitions * asCorpus(data).tokens);
+
+/** Samples the strata of a round. Returns Δ_t of the merge before them, or 0 if the pass had none there. */
 function* sampleRound(ctx: Scheduler, round: Round, position: Sweep): Walk<number> {
-  const { kernels, buffers, partitions: grid } = ctx;
-  const { topics } = ldaShape(ctx);
   const { tokens } = asCorpus(ctx.data);
-  const cost = (block: number) => buffers.blockTokens[block]!;
+  const { blockTokens, results } = ctx.buffers;
+  const cost = (block: number) => blockTokens[block]!;
   const blocks = onRound(ctx, round, cost);
-  const body = runRound<CountCheck>('sample', { round, blocks }, position);
-  const checks = yield* inFlight(ctx, [listUnorderedBlocks(blocks.flat(), round)], body);
-  assert(!checks.includes(false), 'lda: Σ_k n_wk = N_w after a stratum');
-  const { results } = ctx.buffers;
-  const sampled = blocks.flat().reduce((total, block) => total + cost(block), 0);
-  results[resultFields.sampled] = Math.min(tokens, results[resultFields.sampled]! + sampled);
-  if (round.last % position.mergeInterval !== 0) return 0;
-  const [totals, copies] = [buffers.totals.byteOffset, buffers.copies.byteOffset];
-  const distance = kernels.lda_fold(topics, grid, results[resultFields.sampled]!, totals, copies);
-  if (distance < 0) checkTopicTotals(buffers.totals);
-  assert(distance >= 0, 'lda: Σ_k n_k is the tokens that have a topic');
-  ctx.shareArray(buffers.totals);
-  return distance / (grid * tokens);
+  const body = runRound<PhaseResult>('sample', { round, blocks }, position);
+  const terms = yield* inFlight(ctx, [listUnorderedBlocks(blocks.flat(), round)], body);
+  const sampled = Math.min(tokens, results[resultFields.sampled]! + sumBy(blocks.flat(), cost));
+  results[resultFields.sampled] = sampled;
+  if (round.last % position.mergeInterval === 0) mergeCopies(ctx, sampled);
+  return sumDrift(ctx, terms);
 }
 
 /** Samples all windows once, then runs `extraPhases` on their documents. Returns the largest Δ_t. */
@@ -284,7 +286,7 @@ function* sweep(
     for (const phase of extraPhases) yield* runOnParts(ctx, phase, window);
     if (!isInMemory(ctx)) yield* runOnParts(ctx, 'leave', window);
   }
-  return drift;
+  return Math.max(drift, sumDrift(ctx, yield* run('drift', onParts(ctx, grid))));
 }
 
 /** Unpacks the blocks that have come back to their home hosts at the end of a pass. */
@@ -374,6 +376,7 @@ function* steps(ctx: Scheduler): Walk<void> {
 export const ldaRotation = defineTypedProgram({
   name: 'lda-rotation',
   buffers: ldaBuffers,
+  summedBuffer: 'topicSums',
   pieces({ partitions }) {
     const names = [...wordPieces, 'documents', 'docTopics', 'outbox'];
     return {
@@ -388,11 +391,12 @@ export const ldaRotation = defineTypedProgram({
       shape,
       plan: writePlan(ctx, shape),
       perWord: allocateWorkerCounts(ctx),
+      perTopic: allocateArray(ctx, i32(shape.topics)),
       staging: ctx.arena.allocate(stagingBytes(asCorpus(ctx.data))),
       images: [],
     };
   },
   conflict: ({ partitions: grid }, a, b) =>
     blockConflict([a, b], { grid, rows: 'document', columns: 'word' }),
-  ...definePhases<LdaOptions, LdaState, LdaBuffers, CountCheck>(phases, steps),
+  ...definePhases<LdaOptions, LdaState, LdaBuffers, PhaseResult>(phases, steps),
 });

@@ -1,11 +1,20 @@
 // Counts of medlda before and after the passes: builds tokens from bags of words, writes the counts for saving, and
-// computes their likelihood. On each host one worker does this for the host's documents.
+// computes their likelihood. A host keeps the counts of its own documents, and gets those of all words.
 import type { Range } from '../../../base/ranges.ts';
 import type { Context } from '../../../engine/program/program.ts';
-import { callKernel } from '../../core/solver/buffers.ts';
+import { hostOfWorker, hostParts, listHostBounds, rangeItems } from '../../core/parallel/phases.ts';
+import { callKernel, viewRecord } from '../../core/solver/buffers.ts';
 import type { ArraySharing } from '../../core/solver/typed-program.ts';
-import { asCorpus, countLocalSizes } from '../lda/layout.ts';
 import {
+  asCorpus,
+  blockStart,
+  countLocalSizes,
+  sumOverParts,
+  viewPartSums,
+} from '../lda/layout.ts';
+import { partDocumentRange } from '../lda/windows.ts';
+import {
+  sumFields,
   tableRowBytes,
   type MedldaContext,
   type MedldaBaseContext,
@@ -73,25 +82,70 @@ export function writeLocalTokens(
     const weights = options.from.weights + t * options.topics * 4;
     arena.copy(eta.byteOffset + t * tableRowBytes(options), weights, options.topics * 4);
   }
-  ctx.shareArray(tokenStarts.subarray(local.first, local.last + 1));
+  // The scheduler balances the parts by their tokens.
+  for (const part of rangeItems(hostParts(ctx, ctx.partitions, host))) {
+    const { first, last } = partDocumentRange(ctx, part);
+    if (first === last) continue;
+    for (const document of [first, last]) ctx.shareArray(viewRecord(tokenStarts, document, 1));
+  }
 }
 
-/** Converts the dense count tables to the sparse form that is saved. */
-export function exportCounts(ctx: MedldaBaseContext): void {
+/** Counts the entries that `exportDocuments` will write for a part. */
+export function countDocumentEntries(ctx: MedldaContext, part: number): void {
+  const rows = viewRows(ctx, ctx.buffers.documentRows, partDocumentRange(ctx, part));
+  const sums = viewPartSums(ctx, part);
+  sums[sumFields.entries] = ctx.kernels.i32_nonzeros(rows.length, rows.byteOffset);
+  ctx.shareArray(sums);
+}
+
+/** Writes a part's counts in the sparse form that is saved, after this host's earlier parts. Returns their log p(z). */
+export function exportDocuments(ctx: MedldaContext, part: number): number {
+  const { kernels, buffers, options } = ctx;
+  const { topics, alpha } = options;
+  const { first, last } = partDocumentRange(ctx, part);
+  const localParts = hostParts(ctx, ctx.partitions, hostOfWorker(ctx, ctx.worker));
+  const before = sumOverParts(ctx, localParts.first, sumFields.entries);
+  const place = sumOverParts(ctx, part, sumFields.entries);
+  const end = callKernel(ctx, 'medlda_export', {
+    count: last - first,
+    k: topics,
+    rowBytes: tableRowBytes(options),
+    place,
+    rows: viewRows(ctx, buffers.documentRows, { first, last }),
+    starts: buffers.docStarts.subarray(first - asCorpus(ctx.data).first),
+    topics: buffers.docTopics.byteOffset - before * 4,
+    counts: buffers.docCounts.byteOffset - before * 4,
+  });
+  return (
+    kernels.lda_rises(end - place, alpha, buffers.docCounts.byteOffset + (place - before) * 4) -
+    kernels.lda_length_rises(
+      last - first,
+      topics * alpha,
+      buffers.tokenStarts.byteOffset + first * 4,
+    )
+  );
+}
+
+/** Gives every host the rows of all words. Every worker must call it, when the blocks are on their home hosts. */
+export function gatherWords(ctx: MedldaContext): void {
+  const rowBytes = tableRowBytes(ctx.options);
+  const shards = listHostBounds(ctx, ctx.partitions).map(
+    (block) => blockStart(ctx, block) * rowBytes,
+  );
+  for (const { byteOffset: at } of [ctx.buffers.wordRows, ctx.buffers.meanRows])
+    ctx.allGather({ at, shards });
+}
+
+/** Writes the counts of all words in the sparse form that is saved. */
+export function exportWords(ctx: MedldaContext): void {
   const { buffers, options } = ctx;
-  const { documents, words } = asCorpus(ctx.data);
-  const tables = [
-    [words, buffers.wordRows, 'word'],
-    [words, buffers.meanRows, 'mean'],
-    [documents, buffers.documentRows, 'doc'],
-  ] as const;
-  for (const [count, rows, name] of tables) {
+  for (const name of ['word', 'mean'] as const) {
     callKernel(ctx, 'medlda_export', {
-      count,
+      count: asCorpus(ctx.data).words,
       k: options.topics,
       rowBytes: tableRowBytes(options),
       place: 0,
-      rows,
+      rows: buffers[`${name}Rows`],
       starts: buffers[`${name}Starts`],
       topics: buffers[`${name}Topics`],
       counts: buffers[`${name}Counts`],
@@ -99,17 +153,13 @@ export function exportCounts(ctx: MedldaBaseContext): void {
   }
 }
 
-/** log p(w, z) of the counts that `exportCounts` wrote: the first two lines of the objective. */
-export function computeTopicLikelihood(ctx: MedldaBaseContext): number {
-  const { kernels, buffers, options } = ctx;
-  const { topics, alpha, beta } = options;
-  const { documents, words } = asCorpus(ctx.data);
-  const wordCounts = viewCountLists(ctx, 'word').counts;
-  const documentCounts = viewCountLists(ctx, 'doc').counts;
+/** log p(w | z), of the counts that `exportWords` wrote. */
+export function computeWordLikelihood(ctx: MedldaBaseContext): number {
+  const { kernels, buffers } = ctx;
+  const { topics, beta } = ctx.options;
+  const { counts } = viewCountLists(ctx, 'word');
   return (
-    kernels.lda_rises(wordCounts.length, beta, wordCounts.byteOffset) +
-    kernels.lda_totals(topics, words * beta, buffers.totals.byteOffset) +
-    kernels.lda_rises(documentCounts.length, alpha, documentCounts.byteOffset) -
-    kernels.lda_length_rises(documents, topics * alpha, buffers.tokenStarts.byteOffset)
+    kernels.lda_rises(counts.length, beta, counts.byteOffset) +
+    kernels.lda_totals(topics, asCorpus(ctx.data).words * beta, buffers.totals.byteOffset)
   );
 }

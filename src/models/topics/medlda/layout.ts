@@ -9,7 +9,7 @@
 //   buffer `documentRows`  D rows of i32, n_dk        `tokenStarts`  D + 1, where tokens begin
 //   buffer `wordRows`      V rows of i32, n_kw        `wordTokens`   V + 1, running sums of N_w
 //   buffer `meanRows`      V rows of i32, Σ n_kw of the last passes, and `meanTotals`
-//   buffer `totals`        n_k, as of the end of the last stratum; `copies`: G of them, one a part
+//   n_k and its copies: ../shared/topic-totals.ts
 //   buffer `eta`           T rows of f32, the classes' weights     `lambda`  D × T f32
 //
 // With several hosts, each host holds the documents of its workers' parts, at the same offsets as a single host would.
@@ -27,7 +27,7 @@ import {
   tableWidth,
   weightsWorkBytes,
 } from '../../../engine/memory/bindings/medlda/plan.ts';
-import { type TypedArray, f32, f64, i32 } from '../../core/solver/buffers.ts';
+import { allocateArray, type TypedArray, f32, f64, i32 } from '../../core/solver/buffers.ts';
 import {
   type WithBuffers,
   type TypedContext,
@@ -35,8 +35,9 @@ import {
   toParts,
 } from '../../core/solver/typed-program.ts';
 import type { WarmStartTopics } from '../shared/trained-topics.ts';
+import { topicTotalBuffers } from '../shared/topic-totals.ts';
 import { allocateWorkerCounts, wordFrequencyBuffers } from '../shared/word-counts.ts';
-import { asCorpus, sumCells } from '../lda/layout.ts';
+import { asCorpus, blockStart, countLocalSizes, sumCells } from '../lda/layout.ts';
 import { align } from '../../../engine/memory/address.ts';
 
 export type MedldaOptions = {
@@ -60,12 +61,14 @@ export type MedldaOptions = {
 /** Indices of the f64 results that outlive the run; saved states rely on them. `summed`: number of averaged passes. */
 export const resultFields = { objective: 0, drift: 2, summed: 3 } as const;
 
-/** Indices of a part's f64 sums (lda/layout.ts): hinge loss, labelled documents, correctly classified documents. */
-export const sumFields = { hinge: 0, labelled: 1, correct: 2 } as const;
+/** Indices of a part's f64 sums (lda/layout.ts): hinge loss, labelled documents, correctly classified documents;
+ * at the end also the nonzero counts of its documents. */
+export const sumFields = { hinge: 0, labelled: 1, correct: 2, entries: 3 } as const;
 
 export type MedldaState = {
   /** Address of this worker's word counts. */
   readonly perWord: number;
+  readonly perTopic: Int32Array;
   /** The kernels' plan, in this thread's scratch. */
   readonly plan: number;
   /** Address of the random generator's state, a u64. */
@@ -87,6 +90,11 @@ export const viewRows = <T extends TypedArray>(
   { first, last }: Range,
 ) => table.subarray(first * tableWidth(options.topics), last * tableWidth(options.topics)) as T;
 
+export const blockWords = (ctx: MedldaBaseContext, block: number): Range => ({
+  first: blockStart(ctx, block),
+  last: blockStart(ctx, block + 1),
+});
+
 export const tokenStart = ({ buffers }: MedldaBaseContext, document: number): number =>
   buffers.tokenStarts[document]!;
 
@@ -106,7 +114,8 @@ export function medldaBuffers(setup: Setup<MedldaOptions>) {
   const { topics } = options;
   const width = tableWidth(options.topics);
   const wordEntries = Math.min(tokens, words * topics);
-  const documentEntries = Math.min(tokens, documents * topics);
+  const local = countLocalSizes(asCorpus(setup.data));
+  const documentEntries = Math.min(local.tokens, local.documents * topics);
   const meanEntries = Math.min(tokens * options.samples, words * topics);
   const hostSystems = Math.ceil(classesPerGroup(setup) / setup.hosts.length);
   return {
@@ -121,10 +130,7 @@ export function medldaBuffers(setup: Setup<MedldaOptions>) {
     blocks: i32(2 * (grid + 1)),
     wordRows: i32(words * width),
     meanRows: i32(words * width),
-    totals: i32(topics),
-    copies: i32(grid * topics),
-    documentTotals: i32(grid * topics),
-    wordTotals: i32(grid * topics),
+    ...topicTotalBuffers(grid, topics),
     eta: f32(classes.length * width),
     etaSums: f64(classes.length * topics),
     weights: f32(classes.length * topics),
@@ -138,17 +144,14 @@ export function medldaBuffers(setup: Setup<MedldaOptions>) {
     meanTopics: i32(meanEntries),
     meanCounts: i32(meanEntries),
     meanTotals: i32(topics),
-    docStarts: i32(documents + 1),
+    docStarts: i32(local.documents + 1),
     docTopics: i32(documentEntries),
     docCounts: i32(documentEntries),
   };
 }
 
-/** The sparse counts that `exportCounts` writes: of words, of words over the last passes, or of documents. */
-export const viewCountLists = (
-  { buffers }: WithBuffers<MedldaBuffers>,
-  name: 'word' | 'mean' | 'doc',
-) => ({
+/** The sparse counts that `exportWords` writes: of the last pass, or summed over the last passes. */
+export const viewCountLists = ({ buffers }: WithBuffers<MedldaBuffers>, name: 'word' | 'mean') => ({
   starts: buffers[`${name}Starts`],
   topics: buffers[`${name}Topics`].subarray(0, buffers[`${name}Starts`].at(-1)),
   counts: buffers[`${name}Counts`].subarray(0, buffers[`${name}Starts`].at(-1)),
@@ -197,7 +200,7 @@ function layOutScratch({ options, data }: Setup<MedldaOptions>, at: number) {
 export const stateBytes = (setup: Setup<MedldaOptions>): number => layOutScratch(setup, 0).end;
 
 /** Writes a thread's plan to its scratch, and allocates its private arrays. */
-export function writePlan(ctx: MedldaBaseContext): Omit<MedldaState, 'perWord'> {
+export function writePlan(ctx: MedldaBaseContext): Omit<MedldaState, 'perWord' | 'perTopic'> {
   const { arena, buffers, scratch, options } = ctx;
   const { topics, alpha, beta, cost, margin, sets } = options;
   const { words, classes } = asCorpus(ctx.data);
@@ -229,6 +232,7 @@ export function writePlan(ctx: MedldaBaseContext): Omit<MedldaState, 'perWord'> 
 export const createState = (ctx: MedldaBaseContext): MedldaState => ({
   ...writePlan(ctx),
   perWord: allocateWorkerCounts(ctx),
+  perTopic: allocateArray(ctx, i32(ctx.options.topics)),
 });
 
 /** Approximate work per kernel call, in topics × classes × tokens. It takes a few milliseconds. */

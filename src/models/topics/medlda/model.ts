@@ -17,6 +17,8 @@
 // from a known distribution: program.ts, assembly/medlda.
 import { callKernel } from '../../core/solver/buffers.ts';
 import type { WithBuffers } from '../../core/solver/typed-program.ts';
+import { createDocumentTensors } from '../lda/count-tensors.ts';
+import { reportTrainedTopics } from '../lda/gather.ts';
 import { countLocalSizes } from '../lda/layout.ts';
 import { SystemError } from '../../../base/errors.ts';
 import { msg, type Message } from '../../../base/message.ts';
@@ -25,23 +27,16 @@ import { defaultPartitionCount } from '../../../base/world.ts';
 import type { Corpus } from '../../../engine/dataset/dataset.ts';
 import type { Metrics } from '../../core/options/options.ts';
 import type { ClassPredictions } from '../../core/predict/predictions.ts';
-import {
-  corpusFacts,
-  getDocumentTopics,
-  listSavedTopics,
-  loadModelTopics,
-  prepareInference,
-  type TopicFacts,
-} from '../lda/saved.ts';
+import { corpusFacts, listSavedTopics, prepareInference, type TopicFacts } from '../lda/saved.ts';
 import { run } from '../../core/train/run.ts';
 import { auditMetrics, type Session, type Tensor, type TrainedModel } from '../../core/model.ts';
 import { withArenaScope } from '../shared/arena-topics.ts';
-import { toPageRequest, reportTopics } from '../shared/report/report.ts';
+import { toPageRequest } from '../shared/report/report.ts';
 import { countTensorNames } from '../shared/disk-counts.ts';
 import { checkTopicSize, medldaState } from '../shared/stored.ts';
 import { scoreHoldout, inferMixtures } from '../shared/run-inference.ts';
 import { medldaChains } from '../shared/inference-settings.ts';
-import { resultFields, type MedldaBuffers, viewCountLists } from './layout.ts';
+import { resultFields, sumFields, type MedldaBuffers, viewCountLists } from './layout.ts';
 import { tensorAddress } from '../../core/warm-start/warm-start-checks.ts';
 import { classMetadata, defineModel } from '../../core/define.ts';
 import { chooseCorpusPartitions } from '../../core/parallel/single-host.ts';
@@ -119,10 +114,11 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
   };
   const shape = [data.classes.length, topics];
   const weights: Tensor = { name: 'class_weights', shape, at: classWeights.byteOffset };
+  const documents = createDocumentTensors(session, runResult, { data, cell: sumFields.entries });
   const batch = {
     model: 'medlda',
     facts,
-    tensors: [...countTensors(runResult), weights],
+    tensors: [...countTensors(runResult, documents), weights],
   };
   const trained: TrainedModel<MedldaFacts> = warmStart?.merge(batch) ?? batch;
   const objective = results[resultFields.objective]!;
@@ -133,10 +129,8 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
     tensors: trained.tensors,
     passes: program.passes,
     async evaluate() {
-      const counts = { placed: loadModelTopics(session, trained), data };
-      const documents = getDocumentTopics(session, trained);
       const page = toPageRequest(request.options);
-      const reported = await reportTopics(session, { ...counts, documents }, page);
+      const reported = await reportTrainedTopics(session, trained, { data, page });
       const trainAccuracy = await computeTrainAccuracy(session, trained, original.data);
       const metrics = { trainAccuracy, ...others };
       return { objective, metrics, ...(reported && { topics: reported }) };
@@ -145,18 +139,18 @@ async function train(session: Session, original: MedldaRequest): Promise<FitResu
 }
 
 /** A run's counts as tensors. Inference uses `mean_*`, the word counts summed over the last passes. */
-function countTensors(trained: WithBuffers<MedldaBuffers>): Tensor[] {
+function countTensors(trained: WithBuffers<MedldaBuffers>, documents: readonly Tensor[]): Tensor[] {
   const tensor = (name: string, { length, byteOffset }: Int32Array): Tensor => {
     return { name, shape: [length], at: byteOffset, type: 'I32' };
   };
-  const sparse = (name: 'word' | 'doc' | 'mean') =>
+  const sparse = (name: 'word' | 'mean') =>
     Object.entries(viewCountLists(trained, name)).map(([part, array]) =>
       tensor(`${name}_${part}`, array),
     );
   return [
     ...sparse('word'),
     tensor('topic_totals', trained.buffers.totals),
-    ...sparse('doc').map((counts) => ({ ...counts, isRootOnly: true })),
+    ...documents,
     ...sparse('mean'),
     tensor('mean_totals', trained.buffers.meanTotals),
   ];

@@ -8,7 +8,7 @@
 // The first pass assigns topics at random, or from the trained model's counts in a warm start. With several hosts,
 // documents stay where they are and word blocks rotate.
 //
-// Random numbers depend on (seed, round, part or class), copies are added in the order of parts, and systems are
+// Random numbers depend on (seed, round, part or class), the changes of n_k are integers, and systems are
 // summed in a fixed tree over the parts: the result does not depend on threads or hosts.
 //
 // A run can resume after any pass: see checkpointBuffers.
@@ -33,7 +33,7 @@ import {
 import { defineTypedProgram } from '../../core/solver/typed-program.ts';
 import { asCorpus, sumOverParts } from '../lda/layout.ts';
 import { partDocumentRange } from '../lda/windows.ts';
-import { partitionWords, exportCounts, computeTopicLikelihood } from './counts.ts';
+import { partitionWords, computeWordLikelihood } from './counts.ts';
 import {
   checkpointBuffers,
   classesPerGroup,
@@ -47,12 +47,10 @@ import {
   type MedldaOptions,
   type MedldaState,
   type MedldaBuffers,
-  viewCountLists,
 } from './layout.ts';
 import { hostClasses, type WeightArgs } from './weights.ts';
 import { type PhaseResult, phases } from './worker.ts';
-import { checkTotals } from '../lda/measure.ts';
-import { checkTopicTotals } from '../shared/stored.ts';
+import { checkTotals, mergeCopies } from '../shared/topic-totals.ts';
 
 type Scheduler = Scheduling<MedldaOptions, MedldaBuffers, PhaseResult>;
 
@@ -84,7 +82,7 @@ function* prepare(ctx: Scheduler): Walk<void> {
   yield* run('place', onHosts(ctx), { tokenOffsets });
 }
 
-/** Samples one stratum; returns the number of tokens with a new topic. */
+/** Samples one stratum; returns the sum of the parts' terms of the drift after the previous one. */
 function* sampleStratum(ctx: Scheduler, t: number, pass: number): Walk<number> {
   const { partitions: grid } = ctx;
   const cost = (block: number) => {
@@ -102,28 +100,21 @@ const firstRound = ({ partitions: grid }: Scheduler, pass: number): number =>
 
 /** Samples all tokens once; returns the greatest Δ_t of the strata. */
 function* sweep(ctx: Scheduler, pass: number): Walk<number> {
-  const { kernels, partitions: grid, options } = ctx;
+  const { partitions: grid } = ctx;
   const { tokens } = asCorpus(ctx.data);
-  const { totals, copies } = ctx.buffers;
-  let [drift, assignedTokens] = [0, pass > 1 ? tokens : 0];
+  let distance = 0;
   for (let t = 0; t < grid; t++) {
-    const changed = yield* sampleStratum(ctx, t, pass);
-    if (pass === 1) assignedTokens += changed;
-    const tables = [totals.byteOffset, copies.byteOffset] as const;
-    const distance = kernels.lda_fold(options.topics, grid, assignedTokens, ...tables);
-    if (distance < 0) checkTopicTotals(totals);
-    assert(distance >= 0, 'medlda: Σ_k n_k is the tokens that have a topic');
-    ctx.shareArray(totals);
-    drift = Math.max(drift, distance / (grid * tokens));
+    distance = Math.max(distance, yield* sampleStratum(ctx, t, pass));
+    mergeCopies(ctx, pass > 1 || t === grid - 1 ? tokens : undefined);
   }
-  return drift;
+  return Math.max(distance, total(yield* run('drift', onParts(ctx, grid)))) / (grid * tokens);
 }
 
 /** Draws λ of all documents, and checks that no count was lost. */
 function* drawAllLambdas(ctx: Scheduler, round: number, addsToMean: boolean): Walk<void> {
   const lost = yield* run('lambda', onParts(ctx, ctx.partitions), { round, addsToMean });
   assert(total(lost) === 0, 'medlda: Σ_k n_dk = N_d and Σ_k n_kw = N_w');
-  checkTotals(ctx, 'medlda');
+  checkTotals(ctx);
 }
 
 /** Adds up one entry of `sums` over all parts. */
@@ -157,27 +148,28 @@ function* runPass(ctx: Scheduler, state: State): Walk<boolean> {
   return isLast;
 }
 
-/** Writes the result. Rank 0 exports all counts for saving; every host gets the word counts that inference needs. */
+/** Writes the result. Every host gets the counts of all words, which inference needs. */
 function* finish(ctx: Scheduler): Walk<void> {
   const { options, kernels } = ctx;
   const { passes, cost } = options;
   const { tokens } = asCorpus(ctx.data);
-  const { eta, etaSums, weights, meanTotals, results } = ctx.buffers;
+  const { eta, etaSums, weights, meanTotals, sums, results } = ctx.buffers;
   const { plan } = writePlan(ctx);
   const summed = results[resultFields.summed]!;
   const squares = kernels.medlda_mean(summed, etaSums.byteOffset, weights.byteOffset, plan);
   ctx.shareArray(eta);
   ctx.shareArray(weights);
   yield* drawAllLambdas(ctx, firstRound(ctx, passes + 1), false);
-  yield* run('collect', onParts(ctx, ctx.partitions));
-  exportCounts(ctx);
+  yield* run('countEntries', onParts(ctx, ctx.partitions));
+  ctx.shareArray(sums);
+  const documentLikelihood = total(yield* run('exportDocuments', onParts(ctx, ctx.partitions)));
+  yield* run('gatherWords', onWorkers(ctx));
+  yield* run('exportWords', onHosts(ctx));
   const loss = 2 * cost * sumField(ctx, sumFields.hinge) + squares / 2;
-  results[resultFields.objective] = (computeTopicLikelihood(ctx) - loss) / tokens;
+  results[resultFields.objective] =
+    (computeWordLikelihood(ctx) + documentLikelihood - loss) / tokens;
   ctx.shareArray(results);
   ctx.shareArray(meanTotals);
-  for (const name of ['word', 'mean'] as const) {
-    for (const array of Object.values(viewCountLists(ctx, name))) ctx.shareArray(array);
-  }
 }
 
 function* steps(ctx: Scheduler): Walk<void> {
@@ -197,6 +189,7 @@ function* steps(ctx: Scheduler): Walk<void> {
 export const medldaRotation = defineTypedProgram({
   name: 'medlda-rotation',
   buffers: medldaBuffers,
+  summedBuffer: 'topicSums',
   scratchBytes: stateBytes,
   start: createState,
   conflict: ({ partitions: grid }, a, b) =>

@@ -4,12 +4,21 @@ import type { Range } from '../../../base/ranges.ts';
 import { viewStruct } from '../../../engine/memory/struct.ts';
 import { MedldaPlan, tableWidth } from '../../../engine/memory/bindings/medlda/plan.ts';
 import { firstWorkerOfPart } from '../../core/parallel/phases.ts';
-import { viewRecord, callKernel } from '../../core/solver/buffers.ts';
-import { blockStart, asCorpus, viewPartSums } from '../lda/layout.ts';
+import { callKernel } from '../../core/solver/buffers.ts';
+import { asCorpus, viewPartSums } from '../lda/layout.ts';
 import { partDocumentRange } from '../lda/windows.ts';
+import { addToSums, measureDrift, submitCopy, viewCopy } from '../shared/topic-totals.ts';
 import { sumWordCounts } from '../shared/word-counts.ts';
-import { countLocalWords, writeLocalTokens } from './counts.ts';
 import {
+  countDocumentEntries,
+  countLocalWords,
+  exportDocuments,
+  exportWords,
+  gatherWords,
+  writeLocalTokens,
+} from './counts.ts';
+import {
+  blockWords,
   splitIntoCalls,
   tableRowBytes,
   createRandomStream,
@@ -20,7 +29,8 @@ import {
 } from './layout.ts';
 import { drawWeights, sumSystems } from './weights.ts';
 
-/** A phase's result. `count` returns the number of tokens, `sample` the changed tokens, `lambda` the lost counts. */
+/** A phase's result. `count` returns the number of tokens, `sample` and `drift` a term of the drift, `lambda` the lost counts,
+ * and `exportDocuments` a term of the likelihood. */
 export type PhaseResult = number | void;
 
 type SampleArgs = {
@@ -47,6 +57,7 @@ function addPrior(
   for (let k = 0; k < topics; k++) copy[k]! += sign * i32[from.totals / 4 + k]!;
 }
 
+/** Returns the part's term of the drift after the previous stratum, or 0 in the first of a pass. */
 function sampleBlock(
   ctx: MedldaContext,
   block: number,
@@ -55,13 +66,13 @@ function sampleBlock(
   const { partitions: grid, kernels, arena, buffers, options, state } = ctx;
   const [row, column] = [Math.floor(block / grid), block % grid];
   const { from } = options;
-  const copy = viewRecord(buffers.copies, row, options.topics);
+  const drift = row === column ? 0 : measureDrift(ctx, row);
+  const copy = viewCopy(ctx, row);
   arena.copy(copy.byteOffset, buffers.totals.byteOffset, copy.byteLength);
   viewStruct(arena, MedldaPlan, state.plan).set({ totals: copy.byteOffset });
   const prng = createRandomStream(ctx, round, row);
   const words = blockWords(ctx, column);
   const { first: low, last: high } = words;
-  let changed = 0;
   if (!isFirstPass) addPrior(ctx, { low, high, copy }, 1);
   for (const { first, last } of splitIntoCalls(ctx, partDocumentRange(ctx, row))) {
     const [stateLow, stateHigh] = [prng.uint32(), prng.uint32()];
@@ -69,11 +80,10 @@ function sampleBlock(
     if (!isFirstPass) {
       const moved = kernels.medlda_sample(...args);
       assert(moved >= 0, 'medlda: no count is below 0');
-      changed += moved;
-    } else if (from === undefined) changed += kernels.medlda_open(...args);
+    } else if (from === undefined) kernels.medlda_open(...args);
     else {
       const { starts, topics, counts, totals: known } = from;
-      changed += callKernel(ctx, 'medlda_begin', {
+      callKernel(ctx, 'medlda_begin', {
         first,
         last,
         low,
@@ -89,30 +99,22 @@ function sampleBlock(
     }
   }
   if (!isFirstPass) addPrior(ctx, { low, high, copy }, -1);
-  ctx.shareArray(copy);
+  submitCopy(ctx, row);
   const to = firstWorkerOfPart(ctx, grid, (row + grid - 1) % grid);
   ctx.shareArray(viewRows(ctx, buffers.wordRows, words), to);
-  return changed;
+  return drift;
 }
 
-const blockWords = (ctx: MedldaContext, block: number): Range => ({
-  first: blockStart(ctx, block),
-  last: blockStart(ctx, block + 1),
-});
-
-/** Sums table rows into the part's per-topic totals; returns the number of rows whose token count is wrong. */
-function countInconsistentRows(
-  ctx: MedldaContext,
-  rows: Range & { of: 'document' | 'word'; part: number },
-) {
+/** Sums table rows by topic, for `checkTotals`; returns the number of rows whose token count is wrong. */
+function countInconsistentRows(ctx: MedldaContext, rows: Range & { of: 'document' | 'word' }) {
   const { kernels, buffers, options } = ctx;
-  const { first, last, of, part } = rows;
-  const totals = viewRecord(buffers[`${of}Totals`], part, options.topics).fill(0);
-  ctx.shareArray(totals);
+  const { first, last, of } = rows;
   const starts = (of === 'document' ? buffers.tokenStarts : buffers.wordTokens).subarray(first);
   const table = viewRows(ctx, buffers[`${of}Rows`], rows);
-  const addresses = [starts.byteOffset, table.byteOffset, totals.byteOffset] as const;
-  return kernels.medlda_lost(last - first, options.topics, tableRowBytes(options), ...addresses);
+  const sizes = [last - first, options.topics, tableRowBytes(options)] as const;
+  return addToSums(ctx, `${of}s`, (totals) =>
+    kernels.medlda_lost(...sizes, starts.byteOffset, table.byteOffset, totals),
+  );
 }
 
 /** `addsToMean`: the counts of words are added to the mean. */
@@ -139,8 +141,8 @@ function drawLambda(
   }
   const words = blockWords(ctx, part);
   if (addsToMean) addToWordMeans(ctx, words);
-  const documents = countInconsistentRows(ctx, { ...range, of: 'document', part });
-  return documents + countInconsistentRows(ctx, { ...words, of: 'word', part });
+  const documents = countInconsistentRows(ctx, { ...range, of: 'document' });
+  return documents + countInconsistentRows(ctx, { ...words, of: 'word' });
 }
 
 /** Adds a word block's rows to `meanRows`. After a full pass, the rotation has brought the block back to this host. */
@@ -150,19 +152,13 @@ function addToWordMeans(ctx: MedldaContext, words: Range): void {
   ctx.kernels.i32_add(rows.length, rows.byteOffset, means.byteOffset);
 }
 
-/** Sends the rows of a part's documents, and of the word block with the same index, to rank 0 for saving. */
-function collect(ctx: MedldaContext, part: number): void {
-  const { documentRows, wordRows, meanRows } = ctx.buffers;
-  ctx.shareArray(viewRows(ctx, documentRows, partDocumentRange(ctx, part)));
-  for (const table of [wordRows, meanRows])
-    ctx.shareArray(viewRows(ctx, table, blockWords(ctx, part)));
-}
-
 /** Shares the state that the next pass needs: the part's documents, and the block of words with the same number. */
 export function gather(ctx: MedldaContext, part: number): void {
-  collect(ctx, part);
-  const { tokenTopics, lambda } = ctx.buffers;
+  const { documentRows, wordRows, meanRows, tokenTopics, lambda } = ctx.buffers;
   const { first, last } = partDocumentRange(ctx, part);
+  ctx.shareArray(viewRows(ctx, documentRows, { first, last }));
+  for (const table of [wordRows, meanRows])
+    ctx.shareArray(viewRows(ctx, table, blockWords(ctx, part)));
   ctx.shareArray(tokenTopics.subarray(tokenStart(ctx, first), tokenStart(ctx, last)));
   const classes = asCorpus(ctx.data).classes.length;
   ctx.shareArray(lambda.subarray(first * classes, last * classes));
@@ -173,9 +169,13 @@ export const phases = {
   sumWordCounts,
   place: writeLocalTokens,
   sample: sampleBlock,
+  drift: measureDrift,
   lambda: drawLambda,
   sumSystems,
   weights: drawWeights,
-  collect,
+  countEntries: countDocumentEntries,
+  exportDocuments,
+  gatherWords,
+  exportWords,
   gather,
 };
