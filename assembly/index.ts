@@ -121,7 +121,7 @@ export { forest_list_draws, forest_draw, forest_begin, forest_grow } from './tre
 export { boost_gradients, boost_cells, boost_mark_rows, boost_spread, boost_add, boost_prior, boost_start } from './trees/gradients';
 export { grower_begin, grower_run } from './trees/grower/run';
 export { boost_fill, boost_pack, boost_merge } from './trees/histograms';
-export { isolation_mark, isolation_list, isolation_find, isolation_gather, isolation_grow, isolation_scores, isolation_label } from './trees/isolation';
+export { isolation_mark, isolation_list, isolation_gather, isolation_index, isolation_grow, isolation_scores, isolation_label } from './trees/isolation';
 export { boost_rows, boost_part } from './trees/partition';
 export { trees_classes, trees_numbers } from './trees/predict';
 export { trees_quantize } from './trees/quantized';

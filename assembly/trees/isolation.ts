@@ -1,19 +1,23 @@
 // Isolation trees (Liu, Ting and Zhou 2008), in the node format of walk.ts.
 //
-// The rows that some tree draws are first gathered in a table, in their order:
+// The rows that a host's trees draw are first gathered in a table, in their order. A row is a record of 32-bit words:
 //
-//   drawn    i32 for each: its number in the data, ascending
-//   ends     i32 for each, after a 0: where its entries end
-//   entries  { column, value (f32) } for its nonzero values, by ascending column
+//   its number │ n │ n × { column, value (f32) }, for its nonzero values by ascending column
+//   its number │ DENSE │ d values, if it has dense storage and that is shorter
+//
+//   drawn     i32 for each record: the row's number, ascending
+//   records   u32 for each: its address
 //
 // The rows and columns of a tree follow from the seed and its number alone, so any thread can grow it.
-import { openRow, rowColumns, rowValues } from '../data';
+import { openRow, rowColumns, rowValues, STORAGE_F32 } from '../data';
 import { exp64, log64, mix } from '../math';
 import { hashToUniform } from '../random';
 import { CATEGORY, MISSING_LEFT } from './walk';
 
 /** Words of a set of categories. */
 @binding export const SET_WORDS: i32 = 8;
+
+const DENSE: i32 = -1;
 
 // @ts-ignore: decorator
 @inline
@@ -54,61 +58,91 @@ function drawRow(key: u32, rows: i32, bootstrap: bool, i: i32): i32 {
   return bootstrap ? <i32>(<f64>rows * uniformAt(key, i)) : permute(key, rows, i);
 }
 
-/** Sets the bits of the `samples` rows that a tree draws from `rows`. */
-export function isolation_mark(seed: u32, tree: i32, rows: i32, samples: i32, bootstrap: bool, marks: usize): void {
+/** A tree draws `samples` of `rows`. Sets a bit for each of those among the `count` rows from `first` on. */
+export function isolation_mark(
+  seed: u32, tree: i32, rows: i32, samples: i32, bootstrap: bool, first: i32, count: i32, marks: usize,
+): void {
   const key = treeKey(seed, tree, 0);
   for (let i = 0; i < samples; i++) {
-    const row = drawRow(key, rows, bootstrap, i), at = marks + <usize>(row >> 3);
-    store<u8>(at, <i32>load<u8>(at) | (1 << (row & 7)));
+    const bit = drawRow(key, rows, bootstrap, i) - first, at = marks + <usize>(bit >> 3);
+    if (<u32>bit < <u32>count) store<u8>(at, <i32>load<u8>(at) | (1 << (bit & 7)));
   }
 }
 
-/** Lists the rows whose bits are set in `drawn`, and returns their number. */
-export function isolation_list(rows: i32, marks: usize, drawn: usize): i32 {
-  let count = 0;
-  for (let byte = 0; byte <= (rows - 1) >> 3; byte++) {
+/** Lists the marked rows in `drawn`, and returns their number. */
+export function isolation_list(first: i32, count: i32, marks: usize, drawn: usize): i32 {
+  let listed = 0;
+  for (let byte = 0; byte <= (count - 1) >> 3; byte++) {
     for (let bits = <i32>load<u8>(marks + <usize>byte); bits; bits &= bits - 1) {
-      const row = (byte << 3) + ctz(bits);
-      if (row < rows) store<i32>(cell(drawn, count++), row);
+      const bit = (byte << 3) + ctz(bits);
+      if (bit < count) store<i32>(cell(drawn, listed++), first + bit);
     }
   }
-  return count;
+  return listed;
 }
 
-/** The number of drawn rows before `row`: its place in the table. */
-export function isolation_find(drawnCount: i32, drawn: usize, row: i32): i32 {
-  let low = 0, high = drawnCount;
+/** The place in [low, high) of an ascending list at which `row` is, or would be. */
+function findPlace(list: usize, low: i32, high: i32, row: i32): i32 {
   while (low < high) {
     const middle = low + ((high - low) >> 1);
-    if (load<i32>(cell(drawn, middle)) < row) low = middle + 1;
+    if (load<i32>(cell(list, middle)) < row) low = middle + 1;
     else high = middle;
   }
   return low;
 }
 
+/** Bytes of a record whose second word is n. */
+@binding
+function isolationRecordBytes(n: i32, d: i32): usize {
+  return 8 + (n < 0 ? <usize>d << 2 : <usize>n << 3);
+}
+
+function writeRecord(to: usize, row: i32, isDense: bool, d: i32, n: i32, columns: usize, values: usize): void {
+  store<i32>(to, row);
+  store<i32>(to, isDense ? DENSE : n, 4);
+  if (isDense && n < d) memory.fill(to + 8, 0, <usize>d << 2);
+  for (let j = 0; j < n; j++) {
+    const column = load<i32>(cell(columns, j));
+    if (!isDense) store<i32>(cell(to, 2 * j), column, 8);
+    store<f32>(cell(to, isDense ? column : 2 * j + 1), load<f32>(cell(values, j)), 8);
+  }
+}
+
 /**
- * Copies the drawn rows among the `count` rows from `row` on to the table, from entry `end` on. Returns the new end. If
- * `entries` is 0, it only counts. `work`: rowWorkBytes.
+ * Writes the records that each of `hosts` hosts needs of the `count` rows from `row` on.
+ *
+ *   requests    for each host, an ascending list of rows; `ends`: i32 after a 0, where each list ends
+ *   cursors     f64 for each host: the address of its next record. Without `writes`, they only advance
+ *   work        rowWorkBytes
  */
 export function isolation_gather(
-  storage: i32, count: i32, directory: usize, d: i32, scale: f32, row: i32, drawnCount: i32, drawn: usize, end: i32,
-  ends: usize, entries: usize, work: usize,
-): i32 {
-  const last = isolation_find(drawnCount, drawn, row + count);
-  for (let place = isolation_find(drawnCount, drawn, row); place < last; place++) {
-    const entry = directory + (<usize>(load<i32>(cell(drawn, place)) - row) << 4);
-    const n = openRow(storage, entry, d, scale, work);
-    if (entries) {
-      const columns = rowColumns(storage, entry, work), values = rowValues(storage, entry, d, work);
-      for (let j = 0, to = entries + (<usize>end << 3); j < n; j++, to += 8) {
-        store<i32>(to, load<i32>(cell(columns, j)));
-        store<f32>(to, load<f32>(cell(values, j)), 4);
+  storage: i32, count: i32, directory: usize, d: i32, scale: f32, row: i32, hosts: i32, ends: usize, requests: usize,
+  writes: bool, cursors: usize, work: usize,
+): void {
+  for (let host = 0; host < hosts; host++, ends += 4, cursors += 8) {
+    const end = load<i32>(ends, 4);
+    for (let place = findPlace(requests, load<i32>(ends), end, row); place < end; place++) {
+      const drawn = load<i32>(cell(requests, place));
+      if (drawn - row >= count) break;
+      const entry = directory + (<usize>(drawn - row) << 4), n = openRow(storage, entry, d, scale, work);
+      // A stored 0 of a sparse row makes its column a candidate, so it must stay listed.
+      const isDense = storage <= STORAGE_F32 && 2 * n > d, to = load<f64>(cursors);
+      if (writes) {
+        writeRecord(<usize>to, drawn, isDense, d, n, rowColumns(storage, entry, work), rowValues(storage, entry, d, work));
       }
-      store<i32>(cell(ends, place + 1), end + n);
+      store<f64>(cursors, to + <f64>isolationRecordBytes(isDense ? DENSE : n, d));
     }
-    end += n;
   }
-  return end;
+}
+
+/** Writes `drawn` and `records` for a table, and returns the number of its rows. */
+export function isolation_index(d: i32, bytes: usize, table: usize, drawn: usize, records: usize): i32 {
+  let count = 0;
+  for (let at = table; at - table < bytes; at += isolationRecordBytes(load<i32>(at, 4), d), count++) {
+    store<i32>(cell(drawn, count), load<i32>(at));
+    store<usize>(cell(records, count), at);
+  }
+  return count;
 }
 
 /** c(n): the mean depth at which a random tree isolates one of n rows. */
@@ -120,13 +154,11 @@ function meanDepth(n: i32): f64 {
 /** A tree while it grows. */
 @unmanaged
 class Tree {
-  ends: usize;
-  entries: usize;
   isCategory: usize;
   nodes: usize;
   notes: usize;
   words: usize;
-  // The places of its rows in the table, grouped by node, and their values in the column that was read last.
+  // The addresses of its rows' records, grouped by node, and their values in the column that was read last.
   rows: usize;
   values: usize;
   // The columns that it may split on.
@@ -157,19 +189,25 @@ function nextUniform(tree: Tree): f64 {
   return uniformAt(tree.key, tree.draws++);
 }
 
+// @ts-ignore: decorator
+@inline
+function readValue(record: usize, column: i32): f32 {
+  let low = 0, high = load<i32>(record, 4);
+  if (high == DENSE) return load<f32>(cell(record, column), 8);
+  while (low < high) {
+    const middle = (low + high) >> 1, found = load<i32>(cell(record, 2 * middle), 8);
+    if (found == column) return load<f32>(cell(record, 2 * middle), 12);
+    if (found < column) low = middle + 1;
+    else high = middle;
+  }
+  return 0;
+}
+
 /** Reads a column of rows [first, last) into `values`. Returns true if they differ; a missing value differs from others. */
 function readColumn(tree: Tree, first: i32, last: i32, column: i32): bool {
   let least: f32 = Infinity, most: f32 = -Infinity, missing = 0;
   for (let i = first; i < last; i++) {
-    const bounds = cell(tree.ends, load<i32>(cell(tree.rows, i)));
-    let x: f32 = 0, low = load<i32>(bounds), high = load<i32>(bounds, 4);
-    // A binary search, which begins where a row without zeros has the column.
-    for (let middle = low + min(column, high - low - 1); low < high; middle = low + ((high - low) >> 1)) {
-      const entry = tree.entries + (<usize>middle << 3), found = load<i32>(entry);
-      if (found == column) x = load<f32>(entry, 4);
-      if (found <= column) low = middle + 1;
-      if (found >= column) high = middle;
-    }
+    const x = readValue(load<usize>(cell(tree.rows, i)), column);
     store<f32>(cell(tree.values, i), x);
     if (x < least) least = x;
     if (x > most) most = x;
@@ -290,10 +328,10 @@ function listCandidates(tree: Tree, key: u32, d: i32, features: i32, seen: usize
   memory.fill(seen, 0, d);
   tree.candidateCount = 0;
   for (let i = 0; i < tree.samples; i++) {
-    const bounds = cell(tree.ends, load<i32>(cell(tree.rows, i)));
-    for (let entry = load<i32>(bounds); entry < load<i32>(bounds, 4); entry++) {
-      const column = load<i32>(tree.entries + (<usize>entry << 3));
-      if (load<u8>(seen + <usize>column)) continue;
+    const record = load<usize>(cell(tree.rows, i)), n = load<i32>(record, 4);
+    for (let j = 0; j < (n == DENSE ? d : n); j++) {
+      const column = n == DENSE ? j : load<i32>(cell(record, 2 * j), 8);
+      if (load<u8>(seen + <usize>column) || (n == DENSE && load<f32>(cell(record, j), 8) == 0)) continue;
       store<u8>(seen + <usize>column, 1);
       if (features == d || permute(key, d, column) < features) store<i32>(cell(tree.candidates, tree.candidateCount++), column);
     }
@@ -310,12 +348,10 @@ function listCandidates(tree: Tree, key: u32, d: i32, features: i32, seen: usize
  */
 export function isolation_grow(
   seed: u32, tree: i32, rows: i32, samples: i32, bootstrap: bool, d: i32, features: i32, isCategory: usize,
-  drawnCount: i32, drawn: usize, ends: usize, entries: usize, sizes: usize, nodes: usize, notes: usize, words: usize,
+  drawnCount: i32, drawn: usize, records: usize, sizes: usize, nodes: usize, notes: usize, words: usize,
   work: usize,
 ): void {
   const state = changetype<Tree>(work), key = treeKey(seed, tree, 0);
-  state.ends = ends;
-  state.entries = entries;
   state.isCategory = isCategory;
   state.nodes = nodes;
   state.notes = notes;
@@ -332,7 +368,8 @@ export function isolation_grow(
   state.draws = 0;
   for (let i = 0; i < samples; i++) {
     const row = drawRow(key, rows, bootstrap, i);
-    store<i32>(cell(state.rows, i), drawnCount == rows ? row : isolation_find(drawnCount, drawn, row));
+    const place = drawnCount == rows ? row : findPlace(drawn, 0, drawnCount, row);
+    store<usize>(cell(state.rows, i), load<usize>(cell(records, place)));
   }
   listCandidates(state, treeKey(seed, tree, 1), d, features, cell(state.candidates, d));
   growNode(state, 0, 0, samples, 0, 0);

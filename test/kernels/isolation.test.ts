@@ -12,8 +12,8 @@ import { averagePathLength, listLeaves } from '../oracle/isolation.ts';
 function drawRows(lab: Lab, tree: number, rows: number, samples: number) {
   const marks = lab.output(new Uint8Array(Math.ceil(rows / 8)));
   const drawn = lab.output(4 * samples);
-  lab.kernels.isolation_mark(5, tree, rows, samples, 0, marks);
-  const drawnCount = lab.kernels.isolation_list(rows, marks, drawn);
+  lab.kernels.isolation_mark(5, tree, rows, samples, 0, 0, rows, marks);
+  const drawnCount = lab.kernels.isolation_list(0, rows, marks, drawn);
   return { drawn, drawnCount, list: [...lab.i32(drawn, drawnCount)] };
 }
 
@@ -33,13 +33,32 @@ onEveryBuild('isolation_mark draws distinct rows, and each pair equally often', 
   assert.ok(statistic < 45.3, `χ² is ${statistic}`);
 });
 
-/** Numbers, a constant, categories, missing cells, adjacent floats, and huge numbers. Some rows are equal. */
+onEveryBuild('isolation_mark and isolation_list find the drawn rows of a range', (lab) => {
+  const { list } = drawRows(lab, 3, 100, 40);
+  for (const [first, count] of [
+    [0, 0],
+    [13, 9],
+    [37, 63],
+  ] as const) {
+    const [marks, drawn] = [lab.output(new Uint8Array(Math.ceil(count / 8))), lab.output(160)];
+    lab.kernels.isolation_mark(5, 3, 100, 40, 0, first, count, marks);
+    const listed = lab.i32(drawn, lab.kernels.isolation_list(first, count, marks, drawn));
+    assert.equal(
+      [...listed],
+      list.filter((row) => row >= first && row < first + count),
+    );
+  }
+  lab.check('range');
+});
+
+/** Numbers, a constant, categories, missing cells, adjacent floats, and huge numbers. Some rows are equal, and some mostly 0. */
 const table = upTo(90).map((i) => {
   const { uniform, below } = createPrng(i % 80);
   const category = below(8) === 0 ? NaN : 50 * below(6);
   const gaps = [below(3) === 0 ? NaN : below(3), below(4) === 0 ? NaN : 2];
   const extremes = [1 + below(2) * 2 ** -23, 3e38 * (below(3) - 1)];
-  return [uniform(), 7, category, ...gaps, ...extremes].map(Math.fround);
+  const row = [uniform(), 7, category, ...gaps, ...extremes];
+  return row.map((value, j) => (i % 5 === 0 && j > 2 ? 0 : Math.fround(value)));
 });
 const d = table[0]!.length;
 
@@ -49,21 +68,31 @@ function growTree(lab: Lab, tree: number, samples: number) {
   const x = lab.input(Float32Array.from(table.flat()));
   const directory = lab.input(Int32Array.from(upTo(4 * rows), (i) => x + (i >> 2) * 4 * d));
   const work = lab.output(Math.max(rowWorkBytes(d), isolationWorkBytes(samples, d)));
-  const common = { ...drawn, d, work, ends: lab.output(new Int32Array(samples + 1)) };
-  const gather = (row: number, count: number, end: number, entries: number) => {
+  // The first host has no trees.
+  const lists = { hosts: 2, ends: lab.input(Int32Array.of(0, 0, samples)), requests: drawn.drawn };
+  const gather = (row: number, count: number, at: number, writes: boolean) => {
     const chunk = { storage: STORAGE_F32, scale: 1, directory: directory + 16 * row, row, count };
-    return callKernel(lab, 'isolation_gather', { ...common, ...chunk, end, entries });
+    const cursors = lab.output(Float64Array.of(0, at));
+    callKernel(lab, 'isolation_gather', { ...lists, ...chunk, d, work, writes, cursors });
+    assert.is(lab.f64(cursors, 2)[0], 0);
+    return lab.f64(cursors, 2)[1]!;
   };
-  const entries = lab.output(8 * gather(0, rows, 0, 0));
-  const end = gather(31, rows - 31, gather(0, 31, 0, entries), entries);
-  assert.is(end, list.flatMap((row) => table[row]!).filter((value) => value !== 0).length);
-  const before = lab.kernels.isolation_find(drawn.drawnCount, drawn.drawn, 31);
-  assert.is(before, list.filter((row) => row < 31).length);
+  const bytes = gather(0, rows, 0, false);
+  const countNonzeros = (row: number) => table[row]!.filter((value) => value !== 0).length;
+  assert.is(
+    bytes,
+    sumBy(list, (row) => 8 + Math.min(4 * d, 8 * countNonzeros(row))),
+  );
+  const at = lab.output(bytes);
+  assert.is(gather(31, rows - 31, gather(0, 31, at, true), true), at + bytes);
+  const index = { drawn: lab.output(4 * samples), records: lab.output(4 * samples) };
+  const drawnCount = lab.kernels.isolation_index(d, bytes, at, index.drawn, index.records);
+  same([...lab.i32(index.drawn, drawnCount)], list, 'the index');
 
   const isCategory = lab.input(Uint8Array.from(upTo(d), (j) => Number(j === 2)));
   const sizes = lab.output(8);
   const plan = { seed: 5, tree, rows, samples, bootstrap: 0, features: d, isCategory };
-  const args = { ...common, ...plan, entries, sizes };
+  const args = { ...index, ...plan, drawnCount, d, work, sizes };
   callKernel(lab, 'isolation_grow', { ...args, nodes: 0, notes: 0, words: 0 });
   const [nodeCount = 0, wordCount = 0] = lab.i32(sizes, 2);
   const [nodes, notes] = [lab.output(16 * nodeCount), lab.output(8 * nodeCount)];

@@ -33,9 +33,15 @@ import { allWords } from '../trees/feature-count.ts';
 import { remapTrees } from '../trees/remap.ts';
 import { validateStoredTrees } from '../trees/stored.ts';
 import { locateWarmStartTrees } from '../trees/table.ts';
-import { estimateCapacity, growIsolationForest, isolationGrow, type ForestPlan } from './grow.ts';
+import {
+  estimateCapacity,
+  estimateTableBytes,
+  growIsolationForest,
+  isolationGrow,
+} from './grow.ts';
 import type { IsolationFacts } from './one-row.ts';
 import { scoreAnomalies } from './score.ts';
+import type { ForestPlan } from './solver.ts';
 
 /** The paper's values. */
 const [autoSamples, autoThreshold] = [256, 0.5];
@@ -184,11 +190,11 @@ export const isolationForest = defineModel<'samples', typeof options, IsolationF
     const all = { ...data, rows: hosts * data.rows, nonzeros: hosts * data.nonzeros };
     const plan = planForest(all, values);
     const setup = {
-      options: { ...plan, capacity: estimateCapacity(all, plan) },
+      options: { ...plan, capacity: estimateCapacity(plan) },
       partitions: estimateRowPartitions(estimate),
     };
     const growing = estimateBufferBytes(isolationGrow, { ...estimate, data: all }, setup);
-    return growing + scoringRowBytes * all.rows;
+    return growing + Math.ceil(estimateTableBytes(all, plan, hosts)) + scoringRowBytes * all.rows;
   },
   state(stored) {
     validateStoredTrees(stored);

@@ -358,6 +358,21 @@ export class Solver<
     };
   }
 
+  /** Like `parallelFor`, on the workers of all hosts. Worker w gets `splitRange(count, workers, w)`, and may call collectives. */
+  distributedFor<Argument = void>(
+    task: string,
+    run: (
+      ctx: this['Worker'] & { readonly buffers: Arrays<Shared> },
+      items: Range,
+      argument: Argument,
+    ) => void,
+  ): (ctx: this['Driver'], count: number, argument: Argument) => Steps<void> {
+    this.#register(task, (ctx, call) => run(ctx, call, call.argument as Argument));
+    return function* (ctx, count, argument) {
+      yield ranges(count, ctx.workers).map(({ first, last }) => ({ task, argument, first, last }));
+    };
+  }
+
   /**
    * Lets a worker on a single host solve a problem of its own, such as a fold. Returns a driver with private copies of
    * all buffers but the per-row and `shared` ones, and `run`, which carries out its tasks on this thread.
